@@ -243,6 +243,39 @@ CREATE TABLE IF NOT EXISTS failure ( -- each kind of failure of a run, the worst
     status       TEXT NOT NULL     -- in its campaign: accepted (--known); with --baseline regression, inherited or undecided; else open. '': the run is of no campaign, or the failure is a consequence of another
 );
 
+CREATE TABLE IF NOT EXISTS call ( -- each call of the API, also those of which a request in op makes several; long texts are shortened
+    run          INTEGER NOT NULL, -- run.run
+    n            INTEGER NOT NULL, -- as in `replay --call`
+    client       TEXT NOT NULL,    -- who called
+    member       TEXT NOT NULL,    -- whom, or the endpoint if that is no member
+    method       TEXT NOT NULL,    -- such as Put or LeaseGrant
+    sent_ns      INTEGER NOT NULL, -- when it was sent, or began to wait for a connection that it never got
+    end_ns       INTEGER,          -- NULL: it did not end within the run
+    outcome      TEXT NOT NULL,    -- ok, error, unprocessed, abandoned, none
+    request      TEXT NOT NULL,    -- with its fields
+    response     TEXT NOT NULL     -- with its fields, or the error
+);
+
+CREATE TABLE IF NOT EXISTS message ( -- the Raft messages between members of simulated etcd
+    run          INTEGER NOT NULL, -- run.run
+    n            INTEGER NOT NULL, -- in the order of sending, from 1, as in the trace
+    sender       TEXT NOT NULL,    -- a member
+    receiver     TEXT NOT NULL,    -- another one
+    type         TEXT NOT NULL,    -- etcd's name, such as MsgApp
+    sent_ns      INTEGER NOT NULL, -- when the sender wrote it
+    received_ns  INTEGER,          -- when the receiver read it; NULL: never within the run
+    text         TEXT NOT NULL     -- its term and indexes
+);
+
+CREATE TABLE IF NOT EXISTS evidence ( -- what the failure page says about the worst failure
+    run          INTEGER NOT NULL, -- run.run
+    kind         TEXT NOT NULL,    -- failure: its interval and culprits; proof: a call that proves it; clue: something that led to it
+    from_ns      INTEGER NOT NULL, -- when it happened or began
+    to_ns        INTEGER NOT NULL, -- when it ended
+    who          TEXT NOT NULL,    -- members, an instance or a client, separated by blanks; may be ''
+    text         TEXT NOT NULL     -- in words
+);
+
 -- The views group runs by the build of the tested programs. For the built-in server that is Quorate's own build.
 -- A build is newer than another one if its last run was added to the file later.
 

@@ -46,6 +46,13 @@ static int write_page(struct drawing *c, const struct report *report, bool drawn
     return drawing_write(c, "index", ".html", &page);
 }
 
+static int write_timeline(struct drawing *c, struct report_file *file, const struct report *report)
+{
+    struct buf page = {.mem = c->mem};
+    report_timeline(file, report, &page);
+    return drawing_write(c, "timeline", ".html", &page);
+}
+
 /* Writes the page of a run to which the campaign page links. It has no figure if the run is only a
  * summary, or if gnuplot is missing. */
 static int make_linked(const struct reporting *overview, int64_t run)
@@ -70,6 +77,7 @@ static int make_linked(const struct reporting *overview, int64_t run)
     }
     err = err == 0 ? drawing_make_folder(c.dir) : err;
     bool drawn = err == 0 && script.len > 0 && drawing_draw(&c, report_name(report), &script) == 0;
+    err = err == 0 && script.len > 0 ? write_timeline(&c, file, report) : err;
     err = err == 0 ? write_page(&c, report, drawn) : err;
     report_close(file);
     mem_pool_free(pool);
@@ -112,7 +120,8 @@ static int make_report(struct reporting *r, struct report_file *file)
     cmd_say(stdout, "run %s\n", report_id(report));
     report_script(report, &script);
     int err = drawing_draw(c, report_name(report), &script);
-    if (write_page(c, report, err == 0) != 0 || (err != 0 && err != ERR_NOT_FOUND)) {
+    if (write_timeline(c, file, report) != 0 || write_page(c, report, err == 0) != 0 ||
+        (err != 0 && err != ERR_NOT_FOUND)) {
         return EXIT_INVALID;
     }
     return EXIT_PASS;
@@ -188,7 +197,8 @@ const struct command command_report = {
     .operands_min = 0,
     .operands_max = 1,
     .text = "Writes a self-contained DIR/index.html, plus the chart as SVG, PNG and a gnuplot\n"
-            "script. If a response was wrong, NAME-calls.svg shows the conflicting calls. RUN\n"
+            "script. DIR/timeline.html has calls, Raft messages, fsyncs and log lines to zoom\n"
+            "into. If a response was wrong, NAME-calls.svg shows the conflicting calls. RUN\n"
             "is a run ID, a prefix of one, or the run's number (default: the newest run).",
     .options = options,
     .exits = exits,

@@ -139,7 +139,6 @@ static void json_message(const char *key, const ProtobufCMessageDescriptor *type
 
 static void json_call(const struct run_calls *calls, size_t index, struct mem *mem, struct json *j)
 {
-    static const char *const ends[] = {"none", "ok", "error", "unprocessed", "abandoned"};
     const struct call_log *log = calls->log;
     const struct call *call = &log->calls.items[index];
     json_object(j);
@@ -154,7 +153,7 @@ static void json_call(const struct run_calls *calls, size_t index, struct mem *m
     json_words("method", call_method_name(call->method), j);
     json_time(calls, "sent_ns", call->sent_ns, j);
     json_time(calls, "end_ns", call->end_ns, j);
-    json_words("end", ends[call->end], j);
+    json_words("end", call_end_name(call), j);
     const struct client_method *method = call_methods[call->method];
     json_message("request", method->request, call->request, j);
     if (call->first_message == CALL_NONE && call->end == CALL_END_OK) {

@@ -219,3 +219,9 @@ void call_write_message(const struct call_log *log, const struct call_message *m
 {
     write_fields(call_message_unpack(log, message, out->mem), brief, out);
 }
+
+const char *call_end_name(const struct call *call)
+{
+    static const char *const ends[] = {"none", "ok", "error", "unprocessed", "abandoned"};
+    return ends[call->end];
+}

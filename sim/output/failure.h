@@ -162,6 +162,8 @@ bool page_divergence(struct scene *scene, struct buf *out);
 void page_history(struct scene *scene, struct buf *out);
 
 /* failure_inspection.c */
+/* Returns the member or instance that most likely holds the cause; NULL: there is none. */
+const char *scene_culprit(const struct scene *scene);
 /* Appends the files that were damaged before the failure, and the commands that stop a replay
  * there. */
 void page_inspection(const struct scene *scene, struct buf *out);

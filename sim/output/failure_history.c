@@ -235,7 +235,7 @@ static void drop_repetitions(struct history *h)
     h->items.count = kept;
 }
 
-void page_history(struct scene *scene, struct buf *out)
+struct history history_of(struct scene *scene)
 {
     static const enum clue always[] = {CLUE_STEPS,    CLUE_OTHER_STEPS, CLUE_LEADERS,
                                        CLUE_RESTARTS, CLUE_DAMAGE,      CLUE_WARNINGS};
@@ -244,7 +244,7 @@ void page_history(struct scene *scene, struct buf *out)
                         .brief = scene->subjects,
                         .text = {.mem = scene->mem}};
     if (scene->topic->clues[0] == CLUE_END_OF_LIST) {
-        return;
+        return h;
     }
     for (size_t i = 0; i < TOPIC_CLUES; i++) {
         h.room[scene->topic->clues[i]] = limits[scene->topic->clues[i]];
@@ -268,11 +268,19 @@ void page_history(struct scene *scene, struct buf *out)
     history_add_calls(&h);
     history_add_streams(&h);
     history_add_members(&h);
+    if (h.items.count > 0) {
+        qsort(h.items.items, h.items.count, sizeof(h.items.items[0]), by_time);
+        drop_repetitions(&h);
+    }
+    return h;
+}
+
+void page_history(struct scene *scene, struct buf *out)
+{
+    const struct history h = history_of(scene);
     if (h.items.count == 0) {
         return;
     }
-    qsort(h.items.items, h.items.count, sizeof(h.items.items[0]), by_time);
-    drop_repetitions(&h);
     buf_add_str(out, "\n  what led to it\n");
     for (size_t i = 0; i < h.items.count; i++) {
         const struct history_item *item = &h.items.items[i];

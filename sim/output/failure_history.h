@@ -32,6 +32,8 @@ static inline bool history_wants(const struct history *h, enum clue clue, int64_
 }
 
 /* failure_history.c */
+/* Collects the clues of the scene's topic, in the order of time. */
+struct history history_of(struct scene *scene);
 /* Adds the text that was written into `text`. */
 struct history_item *history_note(struct history *h, enum clue clue, int64_t time_ns);
 /* Returns that text with the names of members in the place of their IDs, and empties it. */

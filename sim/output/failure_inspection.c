@@ -65,6 +65,11 @@ static struct suspect suspect_of(const struct scene *scene)
     return (struct suspect){0};
 }
 
+const char *scene_culprit(const struct scene *scene)
+{
+    return suspect_of(scene).name;
+}
+
 /* `at_ns` is rounded down to a millisecond. A time in the warm-up is left out. */
 static void add_command(const struct journal *journal, const char *label, int64_t at_ns,
                         const char *option, const char *value, struct buf *out)

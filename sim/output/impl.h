@@ -28,6 +28,17 @@ void json_goals(const struct journal *journal, struct json *j);
 void json_app_commands(const struct scenario *s, const struct app_commands *apps, struct json *j);
 void save_instances(const struct journal *journal, struct resultdb *store, int64_t number);
 
+/* store_calls.c */
+/* Returns the index of the oldest call that is stored. */
+size_t first_stored_call(const struct journal *journal);
+void save_calls(const struct journal *journal, struct resultdb *store, int64_t number);
+
+/* store_messages.c: returns the number of older messages that it has left out. */
+uint64_t save_messages(const struct journal *journal, struct resultdb *store, int64_t number);
+
+/* store_evidence.c */
+void save_evidence(const struct journal *journal, struct resultdb *store, int64_t number);
+
 /* Writes only the metrics that the lines of the outcome do not repeat. */
 void print_concise_figures(const struct journal *journal, struct buf *out);
 void print_figures(const struct journal *journal, const struct run_outcome *outcome,

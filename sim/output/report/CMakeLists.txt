@@ -1,12 +1,19 @@
-# The queries are part of the program: a report needs nothing from the source tree.
-foreach(name not-done builds new-failures tolerated slower clean-since)
-    string(REPLACE "-" "_" symbol query_${name})
-    set(source ${CMAKE_CURRENT_BINARY_DIR}/${name}.c)
-    set(query ${CMAKE_SOURCE_DIR}/reports/queries/${name}.sql)
-    set(embed ${CMAKE_SOURCE_DIR}/sim/output/resultdb/embed.cmake)
+# embed(FILE SYMBOL): makes the file a part of the program, so that a report needs nothing from the source tree.
+function(embed file symbol)
+    set(source ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.c)
+    set(script ${CMAKE_SOURCE_DIR}/sim/output/resultdb/embed.cmake)
     add_custom_command(OUTPUT ${source}
-        COMMAND ${CMAKE_COMMAND} -DIN=${query} -DOUT=${source} -DNAME=${symbol} -P ${embed}
-        DEPENDS ${query} ${embed})
-    list(APPEND queries ${source})
+        COMMAND ${CMAKE_COMMAND} -DIN=${file} -DOUT=${source} -DNAME=${symbol} -P ${script}
+        DEPENDS ${file} ${script})
+    set(embedded ${embedded} ${source} PARENT_SCOPE)
+endfunction()
+
+foreach(name not-done builds new-failures tolerated slower clean-since)
+    string(MAKE_C_IDENTIFIER query_${name} symbol)
+    embed(${CMAKE_SOURCE_DIR}/reports/queries/${name}.sql ${symbol})
 endforeach()
-quorate_module(report DEPS base figures resultdb LIBS PkgConfig::SQLITE SOURCES ${queries})
+foreach(name page.html items.js drawing.js controls.js)
+    string(MAKE_C_IDENTIFIER timeline_${name} symbol)
+    embed(${CMAKE_CURRENT_SOURCE_DIR}/timeline/${name} ${symbol})
+endforeach()
+quorate_module(report DEPS base figures resultdb LIBS PkgConfig::SQLITE SOURCES ${embedded})

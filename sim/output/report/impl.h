@@ -2,7 +2,7 @@
  * to sim/output/report.
  *
  *   data.c       reads the rows of a results file
- *   select_run.c       finds the requested run
+ *   select_run.c  finds the requested run
  *   lanes.c      states of members and numbers of voters over time
  *   clients.c    how the requests of the clients of `load` ended, over time
  *   instances.c  states and lines of the instances of applications
@@ -13,6 +13,7 @@
  *   gnuplot.c    runs gnuplot
  *   text.c       escaping and widths of texts
  *   page.c       the page about a run
+ *   timeline.c   the page with the timeline that one can explore
  *   page_parts.c what all pages share
  *   outcome.c    the outcome of a run, and those of all runs
  *   latency.c    the latency of requests over time, on that page
@@ -404,6 +405,12 @@ extern const char query_tolerated[];
 extern const char query_slower[];
 extern const char query_clean_since[];
 
+/* The files of timeline/, embedded by the build. */
+extern const char timeline_page_html[];
+extern const char timeline_items_js[];
+extern const char timeline_drawing_js[];
+extern const char timeline_controls_js[];
+
 /* outcome.c: reads r->outcome, and the version of the built-in server. */
 void outcome_read(struct report_file *file, struct report *r);
 void outcome_write_section(const struct report *r, struct buf *out);
@@ -433,6 +440,8 @@ struct marks {
     size_t bare;
 };
 
+/* True if a fault of this kind that was not undone lasts until the end of the timeline. */
+bool fault_lasts(const char *kind);
 void marks_faults(const struct report *r, struct marks *out);
 void marks_commands(const struct report *r, struct marks *out);
 void marks_wrong_answer(const struct report *r, struct marks *out);

@@ -100,7 +100,7 @@ static const char *join(struct mem *mem, const char *a, const char *joint, const
 
 /* True if the fault lasts until it is ended. Other faults are drawn as a single moment, even if
  * their effect lasts. */
-static bool lasts(const char *kind)
+bool fault_lasts(const char *kind)
 {
     static const char *const moments[] = {"start", "stop", "crash", "power-off", "transfer"};
     for (size_t i = 0; i < sizeof(moments) / sizeof(moments[0]); i++) {
@@ -122,7 +122,7 @@ void marks_faults(const struct report *r, struct marks *out)
         }
         struct mark m = {.from_ns = f->from_ns, .to_ns = f->to_ns, .style = "fault"};
         if (f->to_ns == NEVER_NS) {
-            m.to_ns = lasts(f->kind) ? r->to_ns : f->from_ns;
+            m.to_ns = fault_lasts(f->kind) ? r->to_ns : f->from_ns;
         }
         m.style = strcmp(f->kind, "start") == 0 ? "start" : "fault";
         m.text = join(r->mem, cut ? "isolate" : f->kind, " ", f->target);

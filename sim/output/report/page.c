@@ -374,8 +374,12 @@ void report_page(const struct report *report, struct slice svg, struct buf *out)
 {
     struct page p = {report, out};
     write_head(&p);
-    write_wrong_answer(&p);
     bool is_whole_run = report->changes.count > 0 || report->instances.count > 0;
+    if (is_whole_run) {
+        raw(&p, "<p><a href=\"timeline.html\">Explore the timeline</a>, with calls, Raft messages, "
+                "fsyncs and log lines.</p>\n");
+    }
+    write_wrong_answer(&p);
     if (svg.len > 0) {
         write_figure(&p, svg);
     } else if (is_whole_run) {

@@ -1,1 +1,2 @@
 quorate_test(campaign_page slow COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/campaign_page.py ${QUORATE})
+quorate_test(timeline slow COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/timeline.py ${QUORATE})

@@ -8,6 +8,7 @@ quorate_python_tests(runs.py quick SLOW Searches ARGS $<TARGET_FILE:counting_etc
 quorate_python_tests(verdicts.py quick)
 quorate_python_tests(failpoints.py quick SLOW Races)
 quorate_python_tests(hunt.py quick)
+quorate_python_tests(messages.py quick)
 quorate_python_tests(raft_search.py quick)
 quorate_python_tests(edge_requests.py quick)
 quorate_python_tests(checkup_state.py quick)

@@ -45,6 +45,9 @@ unsigned call_concerns(const struct call_log *log, const struct call *call,
 /* Returns the name of the member to which the call was sent, or else its endpoint. */
 const char *call_member_name(const struct scenario *s, const struct call *call);
 
+/* Returns one word, such as "ok" or "abandoned". */
+const char *call_end_name(const struct call *call);
+
 /* With `brief`, long lists show only the items that concern these subjects, or else their first. */
 void call_write_request(const struct call *call, const struct subjects *brief, struct buf *out);
 /* Writes how the call has ended, such as "revision 5 {deleted: 1}" or "error: …". */

@@ -66,6 +66,10 @@ bool report_wrong_answer(const struct report *report, struct buf *out);
 /* Writes the page about the run, with the figure's SVG in it unless that is empty. */
 void report_page(const struct report *report, struct slice svg, struct buf *out);
 
+/* Writes the page with the timeline that one can explore. The page about the run links to it as
+ * timeline.html. The report must come from report_load. */
+void report_timeline(struct report_file *file, const struct report *report, struct buf *out);
+
 /* Writes the page about all runs of the file, with the results of reports/queries. Returns ERR_IO
  * or ERR_FORMAT, with a message in `why`. */
 int report_campaign(struct report_file *file, struct buf *out, struct buf *why) MUST_CHECK;

@@ -265,7 +265,7 @@ static void test_every_column_has_a_comment(void **state)
         memcpy(line, at, len);
         line[len] = '\0';
         at += at[len] == '\n' ? len + 1 : len;
-        bool column = strncmp(line, "    ", 4) == 0;
+        bool column = strncmp(line, "    ", 4) == 0 && line[4] != ' ';
         bool table = strncmp(line, "CREATE TABLE", 12) == 0;
         if (column || table) {
             const char *comment = strstr(line, "-- ");
@@ -275,7 +275,7 @@ static void test_every_column_has_a_comment(void **state)
         }
     }
     assert_int_equal(columns, 25 + 11 + 7 + 10 + 7 + 6 + 7 + 7 + 7 + 3 + 3 + 3 + 8 + 2 + 4 + 4 + 6 +
-                                  3 + 5 + 10 + 12 + 5 + 4);
+                                  3 + 5 + 10 + 12 + 5 + 4 + 5 + 10 + 8 + 6);
 }
 
 int main(void)

@@ -1,0 +1,107 @@
+/* Writes what the failure page says about the worst failure into the table `evidence` of a results
+ * file, so that the timeline of a report opens there. */
+#include "base/each.h"
+#include "base/macros.h"
+#include "failure_history.h"
+#include "impl.h"
+
+struct evidence_row {
+    const char *kind;
+    int64_t from_ns;
+    int64_t to_ns;
+    const char *who;
+    const char *text;
+};
+
+struct saving {
+    const struct scene *scene;
+    struct resultdb *store;
+    int64_t number;
+};
+
+static void save(const struct saving *s, struct evidence_row e)
+{
+    const struct journal *journal = s->scene->journal;
+    RESULTDB_ROW(s->store, RESULTDB_EVIDENCE, resultdb_int(s->number), resultdb_text(e.kind),
+                 resultdb_int(journal_time(journal, e.from_ns)),
+                 resultdb_int(journal_time(journal, e.to_ns)), resultdb_text(e.who),
+                 resultdb_text(e.text));
+}
+
+static const char *exchange_words(const struct scene *scene, const char *request,
+                                  const char *answer)
+{
+    struct buf text = {.mem = scene->mem};
+    buf_add_str(&text, request);
+    if (answer != NULL && *answer != '\0') {
+        buf_printf(&text, " -> %s", answer);
+    }
+    return buf_cstr(&text);
+}
+
+static void save_failure(const struct saving *s)
+{
+    const struct scene *scene = s->scene;
+    const char *culprit = scene_culprit(scene);
+    save(s, (struct evidence_row){"failure", MIN(scene->from_ns, scene->failed_ns),
+                                  scene->failed_ns, culprit != NULL ? culprit : "", scene->text});
+}
+
+static void save_proof(const struct saving *s)
+{
+    const struct scene *scene = s->scene;
+    ARRAY_EACH (call, scene->proof->calls) {
+        const int64_t end_ns = call->answered_ns != INT64_MAX ? call->answered_ns : call->sent_ns;
+        struct buf request = {.mem = scene->mem};
+        buf_printf(&request, "%s to %s: %s", call->client, call->member, call->request);
+        save(s, (struct evidence_row){"proof", call->sent_ns, end_ns, call->client,
+                                      exchange_words(scene, buf_cstr(&request), call->answer)});
+    }
+}
+
+static bool is_in_proof(const struct scene *scene, const struct history_item *item)
+{
+    for (size_t i = 0; scene->proof != NULL && i < scene->proof->calls.count; i++) {
+        if (item->order != 0 && scene->proof->calls.items[i].sent_ns == item->time_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void save_clues(const struct saving *s, struct scene *scene)
+{
+    const struct history history = history_of(scene);
+    ARRAY_EACH (item, history.items) {
+        if (!is_in_proof(scene, item)) {
+            save(s, (struct evidence_row){
+                        "clue", item->time_ns, item->time_ns, "",
+                        exchange_words(scene, item->text.request, item->text.answer)});
+        }
+    }
+}
+
+void save_evidence(const struct journal *journal, struct resultdb *store, int64_t number)
+{
+    const struct failure *f = journal_worst_failure(journal);
+    if (f == NULL) {
+        return;
+    }
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
+    struct buf unused = {.mem = scene.mem};
+    const struct saving s = {&scene, store, number};
+    /* These two narrow the scene, as they do for the page. */
+    (void)page_divergence(&scene, &unused);
+    if (journal->member_count > 0 && journal->record != NULL) {
+        page_reasons(&scene, &unused);
+    }
+    save_failure(&s);
+    if (scene.proof != NULL) {
+        save_proof(&s);
+    }
+    if (journal->member_count > 0) {
+        save_clues(&s, &scene);
+    }
+    mem_pool_free(pool);
+}

@@ -112,8 +112,10 @@ static void exercise(struct auditing *a)
 static void keep_asked_stacks(struct auditing *a)
 {
     const char *name = a->journal->options.stacks_of;
-    bool is_asked = name != NULL && a->inspector->list_goroutines != NULL;
-    EACH_MEMBER (i, is_asked ? journal_running(a->journal) : 0) {
+    if (name == NULL || a->inspector->list_goroutines == NULL) {
+        return;
+    }
+    EACH_MEMBER (i, journal_running(a->journal)) {
         struct buf stacks = {.mem = a->mem};
         struct buf text = {.mem = a->mem};
         if (strcmp(name_of(a, i), name) == 0 &&

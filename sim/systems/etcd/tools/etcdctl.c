@@ -1,6 +1,6 @@
 /* An instance of `tool: etcdctl` runs one random command after another until the timeline ends.
  * Commands that never exit by themselves get SIGTERM once they have done their work, so one that
- * is still running at the end of the run hangs. checkers/etcdctl.c checks what they have done. */
+ * is still running at the end of the run hangs. check/etcdctl.c checks what they have done. */
 #include "etcdctl.h"
 #include "base/duration.h"
 #include "base/macros.h"

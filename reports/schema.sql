@@ -282,15 +282,15 @@ CREATE TABLE IF NOT EXISTS evidence ( -- what the failure page says about the wo
 CREATE VIEW IF NOT EXISTS tested_run AS
 SELECT *, max(run) OVER (PARTITION BY build) AS until
 FROM (SELECT run, scenario, seed, verdict, fingerprint, events, sim_ns, cpu_ns,
-             coalesce(iif(json_valid(knobs), knobs ->> 'tested', NULL), build) AS build,
-             iif(json_valid(knobs), knobs ->> 'server', NULL) AS server
-      FROM run);
+  coalesce(iif(json_valid(knobs), knobs ->> 'tested', NULL), build) AS build,
+  iif(json_valid(knobs), knobs ->> 'server', NULL) AS server
+  FROM run);
 
 -- The failures without their probable consequences. Runs of earlier releases have only their worst one.
 CREATE VIEW IF NOT EXISTS tested_failure AS
 SELECT r.run, scenario, seed, sim_ns, build, until, coalesce(f.verdict, r.verdict) AS verdict,
-       coalesce(f.fingerprint, r.fingerprint) AS fingerprint, coalesce(identifier, r.fingerprint) AS identifier,
-       coalesce(nullif(status, ''), 'open') AS status, f.run IS NULL AS is_legacy
+  coalesce(f.fingerprint, r.fingerprint) AS fingerprint, coalesce(identifier, r.fingerprint) AS identifier,
+  coalesce(nullif(status, ''), 'open') AS status, f.run IS NULL AS is_legacy
 FROM tested_run r LEFT JOIN failure f ON f.run = r.run
 WHERE r.fingerprint <> '' AND (status <> '' OR coalesce(f.fingerprint, r.fingerprint) = r.fingerprint);
 

@@ -30,6 +30,12 @@ static int64_t first_fault_ns(const struct journal *journal)
     return first_ns;
 }
 
+/* True if other rules check each response, so that an ok or a refusal can be trusted. */
+static bool has_checked_responses(const struct journal *journal)
+{
+    return (journal->system->lacks & NEEDS_ETCD_API) == 0;
+}
+
 static bool has_quorum(const struct journal *journal, int64_t time_ns)
 {
     const struct oracle_sample *sample = journal_sample_at(journal, time_ns);
@@ -42,7 +48,7 @@ static bool has_quorum(const struct journal *journal, int64_t time_ns)
 static bool could_serve(const struct journal *journal, const struct op *op, int64_t served_ns)
 {
     if (op->return_ns == NEVER_NS || op->return_ns > journal->end_ns || served_ns == NEVER_NS ||
-        (op->outcome == LOAD_REFUSED && journal_can(journal, HAS_ETCD_API))) {
+        (op->outcome == LOAD_REFUSED && has_checked_responses(journal))) {
         return false;
     }
     ARRAY_EACH (fault, journal->faults) {
@@ -298,7 +304,7 @@ static void check_changes(struct journal *journal, enum call_method method, cons
         const struct step *step = &journal->s->steps[i];
         const struct step_record *st = &journal->steps[i];
         const struct call *call = st->op != SIZE_MAX ? call_of(journal, st, method) : NULL;
-        is_served = call != NULL && call->end == CALL_END_OK && journal_can(journal, HAS_ETCD_API);
+        is_served = call != NULL && call->end == CALL_END_OK && has_checked_responses(journal);
         if (call != NULL && !step->expect.present && step->action.ctl.script == NULL &&
             could_serve(journal, &journal->ops.items[st->op], served_before_ns(journal, st->op)) &&
             fits_membership(journal, call)) {

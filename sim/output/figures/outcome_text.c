@@ -79,6 +79,13 @@ void harm_write(enum harm harm, int64_t amount, struct buf *out)
     write_amount(harms[harm].words, amount, out);
 }
 
+/* True if only the states of the members say whether the cluster serves at the end. */
+static bool shows_only_states(const struct run_outcome *o)
+{
+    return o->outage_ns == NOT_MEASURED ||
+           (o->has_unseen_clients && o->requests == 0 && o->recovery != RECOVERY_SERVES);
+}
+
 /* Claims no more than the run has checked. */
 static const char *harmless_summary(const struct run_outcome *o)
 {
@@ -106,7 +113,7 @@ void outcome_write_summary(const struct run_outcome *o, size_t columns, struct b
         bool is_loss = harm == HARM_LOST_WRITES || harm == HARM_MISSED_EVENTS;
         buf_add_str(out, len > start ? "; " : "");
         buf_add_str(out, is_loss && o->losses_are_least ? "at least " : "");
-        if (harm == HARM_DOWN_AT_END && o->outage_ns == NOT_MEASURED) {
+        if (harm == HARM_DOWN_AT_END && shows_only_states(o)) {
             buf_add_str(out, "no quorum or no leader at the end of the timeline");
         } else {
             harm_write(harm, o->harms[harm], out);
@@ -185,10 +192,9 @@ static void write_exit(const struct outcome_exit *e, struct buf *out)
                e->code < 0 ? -e->code : e->code, *e->reason != '\0' ? ": " : "", e->reason);
 }
 
-/* Without measured writes, only the states of the members were observed. */
 static const char *service_words(const struct run_outcome *o)
 {
-    switch (o->outage_ns == NOT_MEASURED ? o->recovery : RECOVERY_UNKNOWN) {
+    switch (shows_only_states(o) ? o->recovery : RECOVERY_UNKNOWN) {
     case RECOVERY_SERVES: return "the cluster has a leader and a quorum at the end";
     case RECOVERY_AFTER_REPAIR:
         return "no quorum or no leader at the end; it recovered with all faults undone";

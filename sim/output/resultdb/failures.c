@@ -3,24 +3,30 @@
 #include "impl.h"
 #include "resultdb/read.h"
 
-/* They are the last statements of the schema. */
+/* Runs the statement of the schema that begins here, for a temporary table or view. */
+static int create_temporary(sqlite3 *db, const char *statement)
+{
+    const char *rest = statement + strlen("CREATE");
+    const char *next = strstr(rest, "\nCREATE ");
+    size_t len = next != NULL ? (size_t)(next - rest) : strlen(rest);
+    char *sql = sqlite3_mprintf("CREATE TEMP%.*s", (int)len, rest);
+    int err = sql != NULL && sqlite3_exec(db, sql, NULL, NULL, NULL) == SQLITE_OK ? 0 : ERR_IO;
+    sqlite3_free(sql);
+    return err;
+}
+
 int resultdb_add_views(sqlite3 *db)
 {
     if (sqlite3_table_column_metadata(db, "main", "failure", NULL, NULL, NULL, NULL, NULL, NULL) ==
         SQLITE_OK) {
         return 0;
     }
-    int result = SQLITE_OK;
-    const char *next = strstr(resultdb_schema, "CREATE TABLE IF NOT EXISTS failure");
-    while (next != NULL && result == SQLITE_OK) {
-        const char *rest = next + strlen("CREATE");
-        next = strstr(rest, "CREATE VIEW");
-        char *sql = sqlite3_mprintf(
-            "CREATE TEMP%.*s", (int)(next != NULL ? (size_t)(next - rest) : strlen(rest)), rest);
-        result = sql != NULL ? sqlite3_exec(db, sql, NULL, NULL, NULL) : SQLITE_NOMEM;
-        sqlite3_free(sql);
+    int err = create_temporary(db, strstr(resultdb_schema, "CREATE TABLE IF NOT EXISTS failure"));
+    for (const char *view = strstr(resultdb_schema, "CREATE VIEW"); view != NULL && err == 0;
+         view = strstr(view + 1, "CREATE VIEW")) {
+        err = create_temporary(db, view);
     }
-    return result == SQLITE_OK ? 0 : ERR_IO;
+    return err;
 }
 
 int resultdb_failure_status(struct resultdb *store, const char *scenario, uint64_t seed,

@@ -114,7 +114,8 @@ class Checks(Case):
     def test_printed_waits_for_a_new_line(self):
         file = self.scenario("w: {instances: 2}", """when: 'printed(w.2, "^(2 b)$")'""",
                              """when: 'printed(w, " a")', each: true, pause: n1, for: 500ms""", more="until: 6s")
-        said = self.quorate("run", file, "--app", "w=for x in a b c a a; do echo $QUORATE_INSTANCE $x; sleep 1; done; sleep 9")
+        said = self.quorate("run", file, "--app", "w=for x in a b c a a; do echo $QUORATE_INSTANCE $x; sleep 1; done; sleep 9",
+                            code=6)  # it never talks to the member that is paused
         self.assertEqual(sorted(set(re.findall(r"(\d)\.\d+ +step +pause", said))), ["3", "4"])
 
     def test_all_members_are_healed_for_finally(self):

@@ -133,7 +133,7 @@ class Steps(Case):
         self.assertIn("IncompleteRead", self.quorate("run", file, "--app", "w=python3 w.py 0", code=7))
 
     def test_an_instance_that_ignores_sigterm_is_killed(self):
-        file = self.scenario("w: ", "at: 1s, stop: w", "crash: n1", more="")
+        file = self.scenario("w: ", "at: 1s, stop: w", "ctl: put a 1", more="")
         self.assertIn((11, "w.1", "down", None), self.events(file, "w=trap '' TERM; sleep 99"))
 
     def test_a_rolling_restart_waits_for_each_and_takes_the_leader_last(self):
@@ -295,7 +295,8 @@ class Commands(Case):
 
     def test_a_changed_program_is_no_nondeterminism(self):
         self.quorate("run", self.failing(), "--app", TURNS, "--db", "r.db", code=7)
-        self.assertIn("NOT the run", self.quorate("replay", "--db", "r.db", "--app", FIRST_LEADS))
+        changed = FIRST_LEADS.replace("sleep 999", "sleep 2; quoratectl get a; sleep 999")
+        self.assertIn("NOT the run", self.quorate("replay", "--db", "r.db", "--app", changed))
 
     def test_a_campaign_lists_the_files_whose_programs_are_missing(self):
         self.scenario("w: ", name="given")

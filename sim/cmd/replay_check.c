@@ -43,12 +43,37 @@ void replay_compare_beginning(const struct replay *r, const struct run *run)
     }
 }
 
-/* Returns the exit code. */
-static int explain_difference(const struct replay *r, const struct run_summary *sum,
-                              const char *hash)
+/* Names what the real CPU had then and has not now. Returns false if nothing, or if the results
+ * file does not say. */
+static bool explain_cpu(const struct replay *r, const struct run *run)
 {
+    struct slice then = resultdb_read_artifact(r->db, &r->kept.run, "cpu", r->mem);
+    struct buf text = {.mem = r->mem};
+    bool differs = false;
+    run_describe_cpu(run, &text);
+    for (struct slice now = buf_slice(&text); then.len > 0;) {
+        struct slice old = slice_cut(&then, '\n');
+        struct slice new = slice_cut(&now, '\n');
+        if (!slice_eq(old, new)) {
+            cmd_say(stdout, "the CPU differs:\n  then: %.*s\n  now:  %.*s\n", (int)old.len,
+                    (const char *)old.ptr, (int)new.len, (const char *)new.ptr);
+            differs = true;
+        }
+    }
+    if (differs) {
+        cmd_say(stdout, "A program can detect this, as Java does. Replay the run on the same CPU "
+                        "model and cores (taskset).\n");
+    }
+    return differs;
+}
+
+/* Returns the exit code. */
+static int explain_difference(const struct replay *r, const struct run *run, const char *hash)
+{
+    const enum verdict verdict = run_summary(run).verdict;
     cmd_say(stdout, "replay:  NOT the run that was recorded: %s, trace-hash %s then, %s now\n",
             r->kept.run.verdict, r->kept.run.trace_hash, hash);
+    bool has_other_cpu = explain_cpu(r, run);
     if (r->kept.changed_folders != NULL) {
         cmd_say(
             stdout,
@@ -58,24 +83,25 @@ static int explain_difference(const struct replay *r, const struct run_summary *
     }
     if (r->kept.run.changed_libraries != NULL) {
         saved_run_tell_libraries(&r->kept);
-        return verdict_exit(sum->verdict);
+        return verdict_exit(verdict);
     }
     struct buf apps = {.mem = r->mem};
     app_commands_add_options(&r->kept.apps, r->kept.s, &apps);
     if (strcmp(buf_cstr(&apps), r->kept.run.apps) != 0) {
         cmd_say(stdout, "recorded with other programs:%s\n",
                 *r->kept.run.apps != '\0' ? r->kept.run.apps : " none");
-        return verdict_exit(sum->verdict);
+        return verdict_exit(verdict);
     }
     if (r->debug != NULL && r->kept.same_build) {
         cmd_say(stdout,
                 "gdb changes a run if it writes memory, calls a function or kills the process\n");
     }
     if (!r->kept.same_build || r->debug != NULL) {
-        return verdict_exit(sum->verdict);
+        return verdict_exit(verdict);
     }
-    return verdict_exit(r->kept.changed_folders != NULL ? VERDICT_UNDECIDED
-                                                        : VERDICT_NONDETERMINISTIC);
+    return verdict_exit(r->kept.changed_folders != NULL || has_other_cpu
+                            ? VERDICT_UNDECIDED
+                            : VERDICT_NONDETERMINISTIC);
 }
 
 static void advise_campaign(const struct replay *r)
@@ -114,7 +140,7 @@ int replay_compare(const struct replay *r, const struct run *run)
         }
         return verdict_exit(sum.verdict);
     }
-    int code = explain_difference(r, &sum, hash);
+    int code = explain_difference(r, run, hash);
     if (*r->kept.run.fingerprint != '\0' && strcmp(sum.fingerprint, r->kept.run.fingerprint) != 0) {
         advise_campaign(r);
     }

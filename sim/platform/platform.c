@@ -257,6 +257,13 @@ void machine_disk_spare(struct machine *machine)
     }
 }
 
+void machine_disk_randomize(struct machine *machine)
+{
+    if (machine->platform->driver->disk_randomize != NULL) {
+        machine->platform->driver->disk_randomize(machine);
+    }
+}
+
 struct image *machine_disk_save(struct machine *machine)
 {
     return machine->platform->driver->disk_save(machine);

@@ -95,10 +95,19 @@ static void read_sync(struct parser *p, void *into, const struct tree *t)
     }
 }
 
+static void read_file_system(struct parser *p, void *into, const struct tree *t)
+{
+    static const char *const names[] = {"ext4", "xfs"};
+    bool is_xfs = value_choice(p, t, "`file-system`", names, 2) == 1;
+    ((struct scenario *)into)->file_system = is_xfs ? FILE_SYSTEM_XFS : FILE_SYSTEM_EXT4;
+}
+
 static const struct key_rule machines_keys[] = {
     {"latency", read_latency, "duration", "Maximum one-way network latency; default: 450us"},
     {"sync", read_sync, "span",
      "Maximum fsync latency or, in the simulator, a range; default: 1.2ms"},
+    {"file-system", read_file_system, "=ext4 | =xfs",
+     "File system of simulated etcd members, applications and stores; default: the seed picks one"},
     {"tcp-backoff", IN(struct scenario, tcp_backoff), "bool",
      "After a partition heals, connections wait for the next TCP retransmission"},
 };

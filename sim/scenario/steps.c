@@ -22,7 +22,18 @@ KEEP(host)
 KEEP(input)
 KEEP(program)
 KEEP(keep)
+KEEP(unsynced)
 KEEP(expect)
+
+static void read_unsynced(struct parser *p, struct action *a, const struct tree *t)
+{
+    static const char *const outcomes[] = {"random"};
+    if (a->kind != ACTION_POWER_OFF && a->kind != ACTION_POWER_OFF_AT) {
+        diagnostic_add(p->m, t->at, "`unsynced` belongs to `power-off`");
+    } else {
+        a->has_random_outcome = value_choice(p, t, "`unsynced`", outcomes, 1) == 0;
+    }
+}
 
 static void restart_expect_read(struct parser *p, struct step_expect *e, const struct tree *t)
 {
@@ -248,6 +259,9 @@ static void check_companions(struct parser *p, struct step_reading *r)
         results_read(p, r->input);
     }
     command_program_read(p, r);
+    if (r->unsynced != NULL) {
+        read_unsynced(p, a, r->unsynced);
+    }
     if (r->keep != NULL) {
         static const char *const kept[] = {"clients"};
         if (a->kind != ACTION_PARTITION) {
@@ -318,6 +332,8 @@ static const struct key_rule own_keys[] = {
     {"crash", action_crash, "texts | crash | failpoint", "Kills members with SIGKILL"},
     {"power-off", action_power_off, "texts | failpoint",
      "Simulates a power failure, which can lose unsynced writes"},
+    {"unsynced", keep_unsynced, "=random",
+     "Lets the power failure pick any outcome that Linux allows; default: it loses the page cache"},
     {"pause", action_pause, "texts | failpoint",
      "Suspends members, or pauses one goroutine at a failpoint"},
     {"partition", action_partition, "arrow | [texts] | partition", "Creates a network partition"},

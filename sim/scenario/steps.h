@@ -20,6 +20,7 @@ struct step_reading {
     const struct tree *input;
     const struct tree *program;
     const struct tree *keep;
+    const struct tree *unsynced;
     const struct tree *expect;
     /* the first key of the step that is only allowed with `link`; NULL: none */
     const struct tree *of_link;

@@ -235,8 +235,12 @@ static void add_settings(const struct scenario *s, struct buf *out)
 {
     bool probes = false;
     bool times = s->latency_max_ns != 0 || s->sync_max_ns != 0;
-    if (times || s->tcp_backoff) {
+    if (times || s->tcp_backoff || s->file_system != FILE_SYSTEM_BY_SEED) {
         buf_add_str(out, "machines: {");
+        if (s->file_system != FILE_SYSTEM_BY_SEED) {
+            buf_printf(out, "file-system: %s%s", s->file_system == FILE_SYSTEM_XFS ? "xfs" : "ext4",
+                       times || s->tcp_backoff ? ", " : "");
+        }
         if (s->tcp_backoff) {
             buf_printf(out, "tcp-backoff: true%s", times ? ", " : "");
         }

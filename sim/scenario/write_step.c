@@ -368,6 +368,7 @@ static void add_step(const struct writer *w, size_t index)
     size_t before = w->out->len;
     buf_add_str(w->out, ", ");
     if (add_action(w, step)) {
+        buf_add_str(w->out, step->action.has_random_outcome ? ", unsynced: random" : "");
         copy_keys(w, step->source, false);
     } else {
         w->out->len = before;

@@ -16,6 +16,15 @@ void simulated_allow_debugger(void)
     native_allow_ptrace();
 }
 
+void simulated_describe_cpu(bool with_cores, struct buf *out)
+{
+    native_describe_model(out);
+    if (with_cores) {
+        buf_add_u8(out, '\n');
+        native_describe_cores(out);
+    }
+}
+
 int simulated_debug(const struct task *task, struct debugger *debugger, const char *title,
                     struct buf *why)
 {

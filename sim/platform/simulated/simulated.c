@@ -324,6 +324,8 @@ static struct disk_totals sim_disk_totals(const struct machine *machine)
     return (struct disk_totals){.requests = disk_requests(disk_of(machine)),
                                 .failures = counts->failed - counts->refused + counts->reads_bad,
                                 .refusals = counts->refused,
+                                .failed_pages = counts->failed_pages,
+                                .failed_pages_lost = counts->failed_pages_lost,
                                 .losses = counts->false_syncs_lost + counts->damage_kept};
 }
 
@@ -369,6 +371,13 @@ static int sim_read_own_files(struct machine *machine, file_visitor *visit, void
 static void sim_disk_spare(struct machine *machine)
 {
     disk_keep_false_syncs(disk_of(machine));
+}
+
+static void sim_disk_randomize(struct machine *machine)
+{
+    if (host_is_on(simulated_host(machine))) {
+        disk_randomize_power_off(disk_of(machine));
+    }
 }
 
 static void sim_disk_flush(struct machine *machine)
@@ -436,6 +445,7 @@ static const struct platform_ops driver = {
     .disk_fault_is_idle = sim_disk_fault_is_idle,
     .disk_has_damaged = sim_disk_has_damaged,
     .disk_spare = sim_disk_spare,
+    .disk_randomize = sim_disk_randomize,
     .disk_flush = sim_disk_flush,
     .disk_save = sim_disk_save,
     .disk_put = sim_disk_put,
@@ -451,6 +461,7 @@ struct platform *simulated_new(struct mem *mem, const struct simulated_options *
 {
     struct world_options world = world_options_default(options->seed);
     world.memory_fill = options->memory_fill;
+    world.disk.file_system = options->file_system;
     world.net.tcp_backoff = options->tcp_backoff;
     if (options->latency_max_ns != 0) {
         world.net.latency_max_ns = options->latency_max_ns;

@@ -21,6 +21,10 @@ struct step *nemesis_step(struct nemesis *nemesis, enum nemesis_kind kind, enum 
     struct step *step = &s->steps[*index];
     *step =
         (struct step){.at = spec->at, .drawn = true, .action = {.kind = action, .at = spec->at}};
+    step->action.has_random_outcome =
+        (action == ACTION_POWER_OFF || action == ACTION_POWER_OFF_AT) &&
+        journal_can(nemesis->journal, HAS_VIRTUAL_TIME) &&
+        (journal_can(nemesis->journal, RUNS_PROGRAM) || s->instance_count > 0);
     step_init(nemesis->timeline, *index);
     return step;
 }

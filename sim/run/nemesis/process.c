@@ -144,7 +144,8 @@ void attack_members(struct nemesis *nemesis, struct attack *attack)
     } else if (more <= 2) {
         set |= bit(nemesis_pick(nemesis, running));
     }
-    if (attack->kind == NEMESIS_POWER_OFF && nemesis_explores(nemesis) && rng_chance(rng, 500000)) {
+    if (attack->kind == NEMESIS_POWER_OFF && nemesis_explores(nemesis) && nemesis->app == NULL &&
+        rng_chance(rng, 500000)) {
         draw_power_shares(nemesis, set);
     }
     struct step *step = nemesis_step(nemesis, attack->kind, actions[attack->kind], &index);

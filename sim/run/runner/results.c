@@ -1,5 +1,6 @@
 /* The results of a finished run, all of which come from its journal. */
 #include "run.h"
+#include "simulated/inspection.h"
 
 void run_write(const struct run *run, const char *build, struct buf *out)
 {
@@ -75,16 +76,33 @@ void run_checksums(const struct run *run, struct buf *out)
     target_add_backup_checksum(run->s, out);
 }
 
+void run_describe_cpu(const struct run *run, struct buf *out)
+{
+    struct buf user_files = {.mem = run->mem}; /* only applications and stores use any */
+    platform_checksums(run->platform, &user_files);
+    if (journal_can(run->journal, HAS_VIRTUAL_TIME) &&
+        (journal_can(run->journal, RUNS_PROGRAM) || user_files.len > 0)) {
+        simulated_describe_cpu(user_files.len > 0, out);
+    }
+    buf_fini(&user_files);
+}
+
 void run_save(const struct run *run, const char *build, struct resultdb *store, int64_t number)
 {
-    struct buf files = {.mem = run->mem};
+    struct buf text = {.mem = run->mem};
     output_save(run->journal, build, store, number);
-    run_checksums(run, &files);
-    if (files.len > 0) {
+    run_checksums(run, &text);
+    if (text.len > 0) {
         RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("files"),
-                     resultdb_slice(buf_slice(&files)));
+                     resultdb_slice(buf_slice(&text)));
     }
-    buf_fini(&files);
+    buf_clear(&text);
+    run_describe_cpu(run, &text);
+    if (text.len > 0) {
+        RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("cpu"),
+                     resultdb_slice(buf_slice(&text)));
+    }
+    buf_fini(&text);
 }
 
 void run_outcomes(const struct run *run, struct buf *out)

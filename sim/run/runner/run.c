@@ -129,6 +129,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
                                                 .latency_max_ns = run->s->latency_max_ns,
                                                 .sync_max_ns = run->s->sync_max_ns,
                                                 .sync_min_ns = run->s->sync_min_ns,
+                                                .file_system = run->s->file_system,
                                                 .tcp_backoff = run->s->tcp_backoff,
                                                 .tls = run->s->tls != TLS_NOWHERE};
     run->platform = journal_can(run->journal, HAS_VIRTUAL_TIME) ? simulated_new(mem, &simulated)

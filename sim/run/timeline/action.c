@@ -244,6 +244,9 @@ static void end_member(struct timeline *t, struct member *m, enum action_kind ki
     } else if (kind == ACTION_CRASH) {
         member_crash(m);
     } else {
+        if (t->s->steps[index].action.has_random_outcome) {
+            machine_disk_randomize(m->host);
+        }
         disk_power_fails(t, m);
         member_power_off(m);
     }

@@ -99,6 +99,9 @@ static void on_reached(struct failpoint_trap *reached)
     tell(trap, a->kind == ACTION_HOLD ? "a thread is held"
                : crashes              ? "crashes"
                                       : "loses its power");
+    if (a->has_random_outcome) {
+        machine_disk_randomize(trap->member != NULL ? trap->member->host : trap->instance->machine);
+    }
     if (a->kind == ACTION_HOLD) {
         set_holds(trap, true);
     } else if (trap->member == NULL) {

@@ -159,6 +159,9 @@ static void hit(struct step_state *st, uint64_t set)
         if ((set & bit(i)) != 0 && kind == ACTION_STOP) {
             await_end(st, &t->instances[i]);
         }
+        if ((set & bit(i)) != 0 && action_of(st)->has_random_outcome) {
+            machine_disk_randomize(t->instances[i].machine);
+        }
         if ((set & bit(i)) != 0) {
             instance_hit(&t->instances[i], kind);
         }

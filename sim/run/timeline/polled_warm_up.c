@@ -20,6 +20,17 @@ static bool changes_members(const struct timeline *t)
            t->journal->system->needs_old_links;
 }
 
+/* True if the member's files of the warm-up are made durable. On real processes, nothing becomes so
+ * with age. And a member that was told never to call fsync would lose its whole bootstrap, so that
+ * a power failure showed a cluster that cannot start instead of the writes that it loses. */
+static bool begins_flushed(const struct timeline *t, const struct member *m)
+{
+    const char *flag = t->journal->system->no_fsync_flag;
+    const char *value = flag != NULL ? member_flag(m->spec, t->cluster.flags, flag) : NULL;
+    return !journal_can(t->journal, HAS_VIRTUAL_TIME) ||
+           (value != NULL && strcmp(value, "false") != 0);
+}
+
 /* Ends the warm-up as soon as the cluster is ready. Until then, zero_ns is its deadline. */
 void polled_warm_up(struct engine_event *event)
 {
@@ -40,9 +51,10 @@ void polled_warm_up(struct engine_event *event)
         engine_set(t->engine, event, journal_now(t->journal) + LOOK_NS);
         return;
     }
-    /* The cluster stands for one that has run for long, so its first files are on the disk. */
     for (size_t i = 0; i < t->s->listed_count; i++) {
-        machine_disk_flush(t->members[i].host);
+        if (begins_flushed(t, &t->members[i])) {
+            machine_disk_flush(t->members[i].host);
+        }
     }
     t->journal->zero_ns = journal_now(t->journal);
     bool ends = t->s->until_given && t->journal->options.console == NULL;

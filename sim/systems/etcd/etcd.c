@@ -43,6 +43,7 @@ const struct system etcd_system = {
     .keeps_silent_streams = true,
     .ignores_clock_jumps = true,
 
+    .no_fsync_flag = "unsafe-no-fsync",
     .serves_after_replay = true,
     .persists_revision = true,
     .loads_ca_once = true,

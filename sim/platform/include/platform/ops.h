@@ -60,6 +60,7 @@ struct platform_ops {
     bool (*disk_fault_is_idle)(const struct machine *machine, uint32_t number);
     bool (*disk_has_damaged)(const struct machine *machine, const char *path);
     void (*disk_spare)(struct machine *machine);
+    void (*disk_randomize)(struct machine *machine);
     int (*read_files)(struct machine *machine, const char *directory, file_visitor *visit,
                       void *data);
     bool (*goroutines)(struct task *task, struct buf *out);

@@ -289,9 +289,11 @@ enum disk_quality {
 
 struct disk_totals {
     uint64_t requests;
-    uint64_t failures; /* requests that failed or read wrong bytes */
-    uint64_t refusals; /* further requests that failed because the disk was full */
-    uint64_t losses;   /* durable changes that are lost or damaged for good */
+    uint64_t failures;          /* requests that failed or read wrong bytes */
+    uint64_t refusals;          /* further requests that failed because the disk was full */
+    uint64_t losses;            /* durable changes that are lost or damaged for good */
+    uint64_t failed_pages;      /* pages of failed fsyncs that only the page cache has now */
+    uint64_t failed_pages_lost; /* those that a power failure has dropped */
 };
 
 #define DISK_ALL_FAULTS 0
@@ -326,6 +328,9 @@ int machine_read_files(struct machine *machine, const char *directory, file_visi
                        void *data);
 /* Lets the next power failure keep the data of false syncs. */
 void machine_disk_spare(struct machine *machine);
+/* Lets the next power failure pick any outcome that Linux allows. Only for unmodified programs in
+ * the simulator; otherwise it does nothing. */
+void machine_disk_randomize(struct machine *machine);
 /* Makes all writes durable, as a real kernel does after a while. */
 void machine_disk_flush(struct machine *machine);
 /* Creates or replaces a durable file in the working directory. Only in the simulator. */

@@ -41,9 +41,15 @@ int strike_fail(struct disk_req *req)
     engine_trace(disk->engine, req->node, "damage", "%s %s fails: %s", disk_op_name(req->op),
                  present_name(req), err_text(err));
     fault_met(disk, fault);
-    if (req->op == DISK_SYNC) {
+    if (req->op == DISK_SYNC && disk->is_mounted) {
+        cache_fail(req);
+        struct inode *file = req->handle->inode;
+        file->error = err;
+        file->is_error_unseen = false;
+        req->handle->errors_seen = ++file->errors;
+    } else if (req->op == DISK_SYNC) {
         inode_lose(req->handle->inode, req->mark);
-    } else if (req->op == DISK_SYNC_DIR) {
+    } else if (req->op == DISK_SYNC_DIR && !disk->is_mounted) { /* a journal never has a gap */
         struct inode *dir = names_find(disk, req->path);
         if (dir != NULL) {
             names_lose(disk, dir, req->mark);
@@ -61,10 +67,10 @@ bool strike_sync(struct disk_req *req)
     }
     disk->counts.false_syncs++;
     struct inode *synced = req->op == DISK_SYNC ? req->handle->inode : names_find(disk, req->path);
-    names_sync_falsely(disk, NULL, names_journal_end(disk, synced, req->mark), fault->number);
+    names_sync_falsely(disk, NULL, journal_end(req, synced), fault->number);
     if (req->op == DISK_SYNC) {
         inode_sync_falsely(synced, req->mark, fault->number);
-    } else {
+    } else if (!disk->is_mounted) {
         names_sync_falsely(disk, synced, req->mark, fault->number);
     }
     fault_met(disk, fault);

@@ -90,20 +90,9 @@ void damage_accept(struct inode *file)
     }
 }
 
-/* True if a process has the file open. */
-static bool is_open(const struct inode *file)
-{
-    list_each (it, &file->disk->handles) {
-        if (container_of(it, struct disk_handle, link)->inode == file) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void damage_end(struct inode *file, uint32_t fault)
 {
-    bool open = is_open(file);
+    bool open = inode_is_open(file);
     list_each_safe (it, &file->damages) {
         struct damage *damage = container_of(it, struct damage, link);
         if (fault != 0 && damage->fault != fault) {
@@ -155,7 +144,7 @@ void damage_reveal(struct disk *disk)
 {
     list_each (it, &disk->inodes) {
         struct inode *file = container_of(it, struct inode, link);
-        bool open = is_open(file);
+        bool open = inode_is_open(file);
         list_each_safe (at, &file->damages) {
             struct damage *damage = container_of(at, struct damage, link);
             damage->hidden = false;

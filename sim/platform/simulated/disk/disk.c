@@ -15,6 +15,10 @@ struct disk *disk_new(struct engine *engine, uint32_t machine, const struct disk
     disk->mem = engine->mem;
     disk->machine = machine;
     disk->options = *options;
+    if (options->file_system == FILE_SYSTEM_BY_SEED) {
+        bool is_xfs = rng_hash(engine_rng(engine, "file-system", 0).key, 0) % 2 != 0;
+        disk->options.file_system = is_xfs ? FILE_SYSTEM_XFS : FILE_SYSTEM_EXT4;
+    }
     list_init(&disk->inodes);
     list_init(&disk->outstanding);
     list_init(&disk->waiting);
@@ -87,6 +91,27 @@ struct disk_options *disk_options(struct disk *disk)
     return &disk->options;
 }
 
+void disk_mount(struct disk *disk)
+{
+    if (disk->is_mounted) {
+        return;
+    }
+    disk->is_mounted = true;
+    list_each (it, &disk->inodes) { /* earlier truncations have no record in the journal */
+        journal_apply(container_of(it, struct inode, link), disk->serial);
+    }
+}
+
+enum file_system disk_file_system(const struct disk *disk)
+{
+    return disk->options.file_system;
+}
+
+bool disk_is_mounted(const struct disk *disk)
+{
+    return disk->is_mounted;
+}
+
 const struct disk_counts *disk_counts(const struct disk *disk)
 {
     return &disk->counts;
@@ -156,6 +181,15 @@ void disk_slices(struct disk_req *req, const struct slice *bytes, size_t count)
     req->slice_count = count;
     for (size_t i = 0; i < count; i++) {
         req->len += bytes[i].len;
+    }
+}
+
+void req_shorten(struct disk_req *req, uint64_t len)
+{
+    req->len = len;
+    for (size_t i = 0; i < req->slice_count; i++) {
+        req->slices[i].len = req->slices[i].len < len ? req->slices[i].len : (size_t)len;
+        len -= req->slices[i].len;
     }
 }
 
@@ -269,8 +303,12 @@ void disk_submit(struct disk_req *req)
     struct disk *disk = req->disk;
     ASSERT(req->done != NULL);
     req->mark = disk->serial;
-    if (req->op == DISK_SYNC) {
-        req->handle->inode->sync_mark = req->mark;
+    if (disk->is_mounted) {
+        journal_age(disk, false);
+        if (req->op == DISK_SYNC) {
+            cache_write_out(req->handle->inode, pages_around(req->offset, req->len),
+                            STAGE_UNDER_WAY);
+        }
     }
     req->key = request_key(disk, req);
     req->event.run = complete;

@@ -5,6 +5,7 @@ static bool touches(const struct pending *p, uint64_t offset, uint64_t len)
 {
     switch (p->change) {
     case CHANGE_CUT: return p->offset < offset + len;
+    case CHANGE_ZERO:
     case CHANGE_WRITE: return p->offset < offset + len && p->offset + p->len > offset;
     case CHANGE_EXTEND: break;
     }
@@ -24,7 +25,7 @@ static bool survives(const struct inode *file, uint64_t offset, uint64_t len, bo
             return false;
         }
     }
-    return offset <= size && len <= size - offset;
+    return offset <= size && len <= size - offset && !cache_has_failed(file, offset, len);
 }
 
 bool disk_survives(const struct disk *disk, const char *path, uint64_t offset, uint64_t len)
@@ -162,7 +163,7 @@ bool disk_works(const struct disk *disk)
 bool disk_is_well(const struct disk *disk)
 {
     return list_empty(&disk->faults) && !disk_has_false_syncs(disk) && !has_damage(disk) &&
-           disk->used < disk->options.capacity;
+           disk_used(disk) < disk->options.capacity;
 }
 
 bool disk_has_false_syncs(const struct disk *disk)

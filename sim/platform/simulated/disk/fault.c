@@ -41,6 +41,7 @@ uint32_t disk_fault_add(struct disk *disk, const struct disk_fault *what)
     struct fault *fault = mem_zalloc(disk->mem, 1, sizeof(*fault));
     ASSERT(what->kind != DISK_FAULT_FAIL || what->err < 0);
     ASSERT(what->count > 0);
+    journal_age(disk, true); /* the fault must not affect what was written before it */
     list_init(&fault->copies);
     fault->number = ++disk->fault_last;
     fault->what = *what;

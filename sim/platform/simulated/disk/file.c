@@ -8,7 +8,7 @@
 
 void inode_set_size(struct inode *file, uint64_t size)
 {
-    file->disk->used = file->disk->used - file->size + size;
+    file->disk->sizes = file->disk->sizes - file->size + size;
     file->size = size;
 }
 
@@ -64,24 +64,32 @@ void platter_write(struct inode *file, uint64_t offset, const uint8_t *bytes, si
     platter_put(file, offset, bytes, len);
 }
 
-static void platter_cut(struct inode *file, uint64_t size)
+bool platter_has(const struct inode *file, uint64_t offset)
 {
-    if (size >= file->durable_size) {
-        return;
+    return offset / PAGE_BYTES < file->page_count && file->pages[offset / PAGE_BYTES] != NULL;
+}
+
+static void platter_zero(struct inode *file, uint64_t from, uint64_t to)
+{
+    damage_clear(file, from, to - from);
+    while (from < to && from / PAGE_BYTES < file->page_count) {
+        uint8_t **page = &file->pages[from / PAGE_BYTES];
+        size_t at = (size_t)(from % PAGE_BYTES);
+        size_t part = PAGE_BYTES - at < to - from ? PAGE_BYTES - at : (size_t)(to - from);
+        if (part == PAGE_BYTES) {
+            page_free(file->disk, *page);
+            *page = NULL;
+        } else if (*page != NULL) {
+            memset(*page + at, 0, part);
+        }
+        from += part;
     }
-    damage_clear(file, size, UINT64_MAX);
-    size_t first = (size_t)(size / PAGE_BYTES);
-    size_t keep = (size_t)(size % PAGE_BYTES);
-    for (size_t i = first; i < file->page_count; i++) {
-        if (file->pages[i] == NULL) {
-            continue;
-        }
-        if (i == first && keep > 0) {
-            memset(file->pages[i] + keep, 0, PAGE_BYTES - keep);
-        } else {
-            page_free(file->disk, file->pages[i]);
-            file->pages[i] = NULL;
-        }
+}
+
+void platter_resize(struct inode *file, uint64_t size)
+{
+    if (size < file->durable_size) {
+        platter_zero(file, size, UINT64_MAX);
     }
     file->durable_size = size;
 }
@@ -125,17 +133,15 @@ void inode_apply(struct inode *file, const struct pending *p)
             file->durable_size = p->offset;
         }
         break;
-    case CHANGE_CUT:
-        platter_cut(file, p->offset);
-        file->durable_size = p->offset;
-        break;
+    case CHANGE_CUT: platter_resize(file, p->offset); break;
+    case CHANGE_ZERO: platter_zero(file, p->offset, p->offset + p->len); break;
     }
 }
 
 static uint64_t size_after(uint64_t size, enum change change, uint64_t offset, uint64_t len)
 {
     uint64_t end = offset + len;
-    return change == CHANGE_CUT || end > size ? end : size;
+    return change == CHANGE_CUT || (end > size && change != CHANGE_ZERO) ? end : size;
 }
 
 uint64_t inode_size_after(uint64_t size, const struct pending *p)
@@ -155,23 +161,47 @@ static uint64_t copied_bytes(const struct inode *file, uint64_t offset, uint64_t
     return ((end + COPY_BYTES - 1) / COPY_BYTES - first) * COPY_BYTES;
 }
 
-bool inode_change(struct inode *file, enum change change, uint64_t offset, uint64_t len,
-                  const struct slice *bytes, size_t count)
+/* True if a disk that is not mounted has space for the change. It counts bytes, and has no holes.
+ */
+static bool fits(const struct inode *file, enum change change, uint64_t offset, uint64_t len)
 {
-    struct disk *disk = file->disk;
-    uint64_t capacity = disk_capacity(disk);
+    uint64_t capacity = disk_capacity(file->disk);
     uint64_t size = size_after(file->size, change, offset, len);
     uint64_t more = size > file->size ? size - file->size : 0;
     more += change == CHANGE_WRITE ? copied_bytes(file, offset, len) : 0;
-    if (more > 0 && (more > capacity || disk->used > capacity - more)) {
-        return false;
-    }
-    struct pending *p = mem_alloc(disk->mem, sizeof(*p) + (size_t)len);
+    return more == 0 || (more <= capacity && file->disk->sizes <= capacity - more);
+}
+
+struct pending *pending_add(struct inode *file, enum change change, uint64_t offset, uint64_t len)
+{
+    struct disk *disk = file->disk;
+    size_t bytes = change == CHANGE_WRITE ? (size_t)len : 0;
+    struct pending *p = mem_alloc(disk->mem, sizeof(*p) + bytes);
     *p = (struct pending){.change = change, .offset = offset, .len = len};
-    p->serial = ++disk->serial;
-    disk->dirty_bytes += len > PAGE_BYTES ? len : PAGE_BYTES;
+    p->serial = file->touched = ++disk->serial;
+    disk->dirty_bytes += bytes > PAGE_BYTES ? bytes : PAGE_BYTES;
     p->at_ns = disk->engine->now_ns;
     p->key = change_key(disk);
+    list_push_back(&file->pending, &p->link);
+    if (change != CHANGE_WRITE) {
+        journal_add(file, p);
+    }
+    return p;
+}
+
+bool inode_change(struct inode *file, enum change change, uint64_t offset, uint64_t len,
+                  const struct slice *bytes, size_t count)
+{
+    if (!file->disk->is_mounted && !fits(file, change, offset, len)) {
+        return false;
+    }
+    if (change == CHANGE_WRITE) {
+        cache_redirty(file, offset, len);
+        blocks_add(file, offset, len);
+    } else if (change == CHANGE_CUT && offset <= file->size) {
+        blocks_remove(file, (struct span){offset, UINT64_MAX});
+    }
+    struct pending *p = pending_add(file, change, offset, len);
     size_t at = 0;
     for (size_t i = 0; i < count; i++) {
         if (bytes[i].len > 0) {
@@ -179,10 +209,12 @@ bool inode_change(struct inode *file, enum change change, uint64_t offset, uint6
         }
         at += bytes[i].len;
     }
-    ASSERT(at == len);
-    list_push_back(&file->pending, &p->link);
-    inode_set_size(file, size);
-    mirrors_write(file, offset, slice_of(p->bytes, (size_t)len));
+    ASSERT(at == (change == CHANGE_WRITE ? len : 0));
+    if (change != CHANGE_WRITE) {
+        cache_resize(file, p);
+    }
+    inode_set_size(file, inode_size_after(file->size, p));
+    mirrors_write(file, offset, slice_of(p->bytes, at));
     return true;
 }
 
@@ -192,17 +224,18 @@ void inode_drop(struct inode *file, struct pending *p)
     mem_free(file->disk->mem, p);
 }
 
-/* Applies a pending change of the file to `len` bytes that a request has read from `offset`. */
-static void overlay(const struct pending *p, uint64_t offset, uint8_t *into, size_t len)
+void pending_overlay(const struct pending *p, uint64_t offset, uint8_t *into, size_t len)
 {
-    uint64_t end = offset + len;
-    if (p->change == CHANGE_CUT && p->offset < end) {
-        size_t from = p->offset > offset ? (size_t)(p->offset - offset) : 0;
-        memset(into + from, 0, len - from);
-    } else if (p->change == CHANGE_WRITE && p->offset < end && p->offset + p->len > offset) {
-        uint64_t from = p->offset > offset ? p->offset : offset;
-        uint64_t to = p->offset + p->len < end ? p->offset + p->len : end;
+    uint64_t end = p->change == CHANGE_CUT ? UINT64_MAX : p->offset + p->len;
+    uint64_t from = p->offset > offset ? p->offset : offset;
+    uint64_t to = end < offset + len ? end : offset + len;
+    if (from >= to) {
+        return;
+    }
+    if (p->change == CHANGE_WRITE) {
         memcpy(into + (from - offset), p->bytes + (from - p->offset), (size_t)(to - from));
+    } else {
+        memset(into + (from - offset), 0, (size_t)(to - from));
     }
 }
 
@@ -218,8 +251,9 @@ size_t inode_read(const struct inode *file, uint64_t offset, uint8_t *into, size
     memset(into + got, 0, len - got);
     damage_show(file, offset, into, len, false);
     list_each (it, &file->pending) {
-        overlay(container_of(it, struct pending, link), offset, into, len);
+        pending_overlay(container_of(it, struct pending, link), offset, into, len);
     }
+    cache_show(file, offset, into, len);
     return len;
 }
 
@@ -233,6 +267,10 @@ uint64_t inode_data_end(const struct inode *file)
     list_each (it, &file->pending) {
         const struct pending *p = container_of(it, struct pending, link);
         end = p->change == CHANGE_WRITE && p->offset + p->len > end ? p->offset + p->len : end;
+    }
+    list_each (it, &file->failed) {
+        uint64_t page_end = (container_of(it, struct failed_page, link)->index + 1) * PAGE_BYTES;
+        end = page_end > end ? page_end : end;
     }
     list_each (it, &file->damages) {
         const struct damage *damage = container_of(it, struct damage, link);
@@ -310,6 +348,8 @@ void inode_clear(struct inode *file)
         inode_drop(file, container_of(file->pending.next, struct pending, link));
     }
     damage_forget(file);
+    cache_evict(file, pages_around(0, 0));
+    blocks_remove(file, pages_around(0, 0));
     for (size_t i = 0; i < file->page_count; i++) {
         page_free(file->disk, file->pages[i]);
     }

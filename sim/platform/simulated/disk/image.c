@@ -12,6 +12,8 @@ struct image_node {
     uint64_t size;
     size_t len;
     uint8_t *bytes; /* the first `len` bytes of a file; the others are zeros */
+    struct span *extents;
+    size_t extent_count;
     struct image_node **below;
     size_t count;
 };
@@ -33,6 +35,11 @@ static struct image_node *save_node(struct mem *mem, const char *name, const str
         node->bytes = mem_alloc(mem, node->len);
         size_t got = inode_read(inode, 0, node->bytes, node->len);
         ASSERT(got == node->len);
+        node->extent_count = inode->extents.count;
+        node->extents = mem_zalloc(mem, node->extent_count + 1, sizeof(node->extents[0]));
+        for (size_t i = 0; i < node->extent_count; i++) {
+            node->extents[i] = inode->extents.items[i];
+        }
         return node;
     }
     node->below = mem_alloc(mem, (inode->entry_count + 1) * sizeof(struct image_node *));
@@ -60,6 +67,7 @@ static void free_node(struct mem *mem, struct image_node *node)
     }
     mem_free(mem, node->below);
     mem_free(mem, node->bytes);
+    mem_free(mem, node->extents);
     mem_free(mem, node->name);
     mem_free(mem, node);
 }
@@ -79,6 +87,10 @@ static void load_node(struct disk *disk, struct inode *dir, const struct image_n
         struct inode *inode = inode_new(disk, from->is_directory);
         inode->attributes = from->attributes;
         names_add_durable(dir, from->name, inode);
+        for (size_t k = 0; k < from->extent_count; k++) {
+            const struct span blocks = from->extents[k];
+            blocks_add(inode, blocks.from * PAGE_BYTES, (blocks.to - blocks.from) * PAGE_BYTES);
+        }
         if (from->is_directory) {
             load_node(disk, inode, from);
         } else if (from->size > 0) {
@@ -99,7 +111,7 @@ void disk_put(struct disk *disk, const char *name, struct slice bytes)
     inode_clear(file);
     if (bytes.len > 0) {
         platter_write(file, 0, bytes.ptr, bytes.len);
-        file->durable_size = bytes.len;
+        blocks_add(file, 0, bytes.len);
         inode_set_size(file, bytes.len);
     }
 }

@@ -7,16 +7,24 @@
  * directory refers to two inodes: what readers find under the name, and what is durable. Entries,
  * pending changes, handles and faults hold references to inodes.
  *
- *   disk.c    requests: latency, completion     fault.c   list of the faults in force
- *   perform.c what each request does            damage.c  damaged bytes of files
- *   file.c    bytes and pending changes         apply_fault.c  what a fault does to one request
- *   names.c   the directory tree                power.c   end of a process, power failure
- *   durable_bytes.c   questions of the checkers         image.c   saves and loads whole disks
- *   kernel.c  status, locks and mirrors of open files
+ *   disk.c           requests: latency, completion   fault.c        list of the faults in force
+ *   perform.c        what each request does          damage.c       damaged bytes of files
+ *   file.c           bytes and pending changes       apply_fault.c  a fault's effect on a request
+ *   names.c          the directory tree              power.c        crashes and power failures
+ *   durable_bytes.c  questions of the checkers       image.c        saves and loads whole disks
+ *   kernel.c         status, locks and mirrors of open files
+ *
+ * A mounted disk also has:
+ *
+ *   journal.c     the order in which metadata becomes durable, by syncs and with age
+ *   page_cache.c  syncs of ranges, direct I/O, and the pages of failed syncs
+ *   blocks.c      which blocks of a file take space
+ *   recovery.c    what is left after a power failure
  */
 #ifndef DISK_IMPL_H
 #define DISK_IMPL_H
 
+#include "base/array.h"
 #include "base/map.h"
 #include "disk/fault.h"
 #include "disk/kernel.h"
@@ -27,13 +35,28 @@
 enum change {
     CHANGE_WRITE,
     CHANGE_EXTEND, /* an allocation: grows the file to `offset` bytes if it is shorter */
-    CHANGE_CUT     /* a truncation to `offset` bytes */
+    CHANGE_CUT,    /* a truncation to `offset` bytes */
+    CHANGE_ZERO    /* `len` bytes from `offset` on become zeros; they lie within the file */
+};
+
+/* How far a write has come on a mounted disk. */
+enum stage {
+    STAGE_CACHED,    /* only the page cache has it */
+    STAGE_UNDER_WAY, /* a sync has begun */
+    STAGE_IN_DRIVE   /* the drive's volatile cache has it, so any flush makes it durable */
+};
+
+/* The bytes [from, to) of a file, or such blocks. */
+struct span {
+    uint64_t from;
+    uint64_t to;
 };
 
 /* A completed change of a file that is not durable yet. */
 struct pending {
     struct list link;
     enum change change;
+    enum stage stage;
     uint64_t serial;
     int64_t at_ns; /* when it was completed */
     uint64_t key;  /* key from which the random draws for this change are derived */
@@ -42,7 +65,14 @@ struct pending {
     uint32_t misdirected; /* number of the fault that sends the write to a wrong place; 0: none */
     uint64_t offset;
     uint64_t len;
-    uint8_t bytes[];
+    uint8_t bytes[]; /* of a write */
+};
+
+/* A page that a failed sync has marked clean. Reads return it, and the platter has older bytes. */
+struct failed_page {
+    struct list link;
+    uint64_t index;
+    uint8_t bytes[PAGE_BYTES];
 };
 
 /* Damaged bytes of a file: reads of [offset, offset + len) return them, not the intact ones. */
@@ -80,11 +110,22 @@ struct inode {
     struct disk_attributes attributes;
     bool is_directory;
     uint32_t locked_by; /* number of the node that holds the lock of this file; 0: not locked */
+    /* The serials of its latest changes, up to which a sync has to commit the journal. */
+    uint64_t reshaped; /* creation, truncation or allocation */
+    uint64_t relinked; /* those, and any other change of its metadata except times */
+    uint64_t touched;  /* any change */
     /* The following fields belong to files. */
     uint64_t size; /* size of the file as readers see it, with changes that are not durable */
     uint64_t durable_size;
-    uint64_t sync_mark; /* `mark` of the latest sync that has begun */
-    uint32_t mirrors;   /* how many of its handles have a mirror */
+    uint64_t replaced; /* serial of the latest rename by which it has replaced a file; 0: none */
+    ARRAY(struct span) extents; /* the blocks that it has, sorted and not adjacent */
+    uint64_t blocks;            /* their number */
+    struct list failed;         /* struct failed_page */
+    struct map failed_by_index;
+    uint32_t errors;      /* number of failed syncs */
+    int error;            /* of the latest */
+    bool is_error_unseen; /* no handle has reported it, so a new handle will */
+    uint32_t mirrors;     /* how many of its handles have a mirror */
     uint8_t **pages;
     size_t page_count;
     struct list pending;
@@ -99,10 +140,14 @@ struct inode {
 };
 
 /* A change of names that becomes durable as a whole: one name is created or removed, or a rename
- * changes two. */
+ * changes two. On a mounted disk these are the records of the journal, and one without names stands
+ * for a change of the size, blocks or mode of `file`. */
 struct name_change {
     struct list link;
     uint64_t serial;
+    int64_t at_ns;
+    struct inode *file;
+    uint32_t old_mode; /* not 0: the record is a change of the mode */
     uint64_t key;
     /* number of the fault whose false sync claimed to have written the change; 0: none */
     uint32_t false_sync;
@@ -125,6 +170,7 @@ struct disk_handle {
     unsigned flags;
     char *path;
     enum disk_lock lock;
+    uint32_t errors_seen;       /* of its file's `errors` */
     struct disk_mirror *mirror; /* NULL: none */
 };
 
@@ -182,7 +228,14 @@ struct disk {
     struct list faults; /* the faults in force, in the order in which they were added */
     struct list tallies;
     struct map tally_by_path;
-    uint64_t used;
+    bool is_mounted;
+    uint64_t sizes;               /* sum of the sizes of all files */
+    uint64_t blocks;              /* sum of their blocks */
+    uint64_t committed;           /* serial up to which the journal is durable */
+    uint64_t committed_elsewhere; /* the same if the disk had the other file system */
+    int64_t aged_ns;              /* when journal_age has last looked */
+    bool has_writes_in_drive;     /* false: no write has STAGE_IN_DRIVE */
+    bool is_power_off_random;
     uint64_t dirty_bytes; /* see disk_write_back */
     uint64_t inode_last;  /* number of the newest file or directory */
     uint64_t serial;
@@ -207,6 +260,8 @@ struct disk {
 uint64_t change_key(struct disk *disk);
 struct rng draw_from(uint64_t key, enum draw purpose, uint64_t more);
 void req_free(struct disk_req *req);
+/* Leaves a write only its first `len` bytes. */
+void req_shorten(struct disk_req *req, uint64_t len);
 /* Completes the requests that were held back by a stall, after its end. */
 void requests_resume(struct disk *disk);
 /* Completes the outstanding requests earlier, after the end of a fault that slowed them down. */
@@ -226,8 +281,8 @@ int64_t fault_latency(struct disk *disk, const struct disk_req *req, int64_t ns)
 struct disk_options fault_power(const struct disk *disk);
 
 /* apply_fault.c: what a fault does to one request. */
-/* Returns the error with which a fault lets this request fail; 0 if it does not fail. A failed sync
- * drops the unsynced changes. */
+/* Returns the error with which a fault lets this request fail; 0 if it does not fail. The writes of
+ * a failed sync never become durable. */
 int strike_fail(struct disk_req *req);
 /* Returns true if a fault makes this a false sync: it reports success and writes nothing. */
 bool strike_sync(struct disk_req *req);
@@ -264,9 +319,14 @@ void damage_accept(struct inode *file);
 
 /* file.c: the bytes of files. */
 void inode_set_size(struct inode *file, uint64_t size);
-/* Adds a completed change, which is not durable yet. Returns false if the disk is full. */
+/* Adds a completed change, which is not durable yet. Returns false if the disk is full; on a
+ * mounted disk the caller has to look for space. */
 bool inode_change(struct inode *file, enum change change, uint64_t offset, uint64_t len,
                   const struct slice *bytes, size_t count);
+/* Adds a pending change as it is, and returns it. The caller fills in the bytes of a write. */
+struct pending *pending_add(struct inode *file, enum change change, uint64_t offset, uint64_t len);
+/* Applies a pending change to `len` bytes that were read from `offset`. */
+void pending_overlay(const struct pending *p, uint64_t offset, uint8_t *into, size_t len);
 size_t inode_read(const struct inode *file, uint64_t offset, uint8_t *into, size_t len);
 /* Reads durable bytes as they were written, without damage. Returns their number. */
 size_t inode_read_durable(const struct inode *file, uint64_t offset, uint8_t *into, size_t len);
@@ -288,10 +348,75 @@ void inode_end_false_syncs(struct inode *file, uint32_t fault);
 void inode_end_misdirection(struct inode *file, uint32_t fault);
 /* Frees the file's bytes, pending changes and damage. Its size becomes 0. */
 void inode_clear(struct inode *file);
+/* Drops the durable bytes from `size` on, and makes that the durable size. */
+void platter_resize(struct inode *file, uint64_t size);
+/* True if the platter has a block for this offset. */
+bool platter_has(const struct inode *file, uint64_t offset);
 void platter_write(struct inode *file, uint64_t offset, const uint8_t *bytes, size_t len);
 /* Replaces intact bytes on the platter. Unlike platter_write, it leaves damage of these bytes in
  * place. */
 void platter_put(struct inode *file, uint64_t offset, const uint8_t *bytes, size_t len);
+
+/* journal.c */
+/* Adds the record of a pending change that is no write. */
+void journal_add(struct inode *file, const struct pending *p);
+/* Returns the serial up to which this sync of a file or directory commits the journal; 0 if the
+ * disk is not mounted. */
+uint64_t journal_end(const struct disk_req *sync, const struct inode *synced);
+/* Commits the journal as far as this sync does. */
+void journal_sync(const struct disk_req *sync, const struct inode *synced);
+void journal_commit(struct disk *disk, uint64_t serial);
+/* Makes the changes of the file up to the serial durable that are no writes. */
+void journal_apply(struct inode *file, uint64_t serial);
+/* Makes the changes durable that are old enough. Unless `now`, it looks only once a second. */
+void journal_age(struct disk *disk, bool now);
+/* True if the record would be durable on the other file system. */
+bool journal_is_durable_elsewhere(const struct disk *disk, const struct name_change *record);
+
+/* page_cache.c */
+/* Returns the whole pages that contain a range; `len` 0: up to the end of the file. */
+struct span pages_around(uint64_t offset, uint64_t len);
+bool pending_is_within(const struct pending *p, struct span pages);
+/* True if the write only replaces bytes of durable blocks, so that it needs no journal record. */
+bool pending_is_in_place(const struct inode *file, const struct pending *p);
+/* Moves the writes to these pages on to a stage. Splits those that reach beyond the pages. */
+void cache_write_out(struct inode *file, struct span pages, enum stage stage);
+/* Carries out the sync of a file. */
+void cache_sync(const struct disk_req *req);
+/* Marks the pages of a failed sync clean without writing them. */
+void cache_fail(const struct disk_req *req);
+/* Prepares the pages of failed syncs for a change of the file that is no write, or for a write,
+ * which makes its whole pages dirty again. */
+void cache_resize(struct inode *file, const struct pending *p);
+void cache_redirty(struct inode *file, uint64_t offset, uint64_t len);
+void cache_show(const struct inode *file, uint64_t offset, uint8_t *into, size_t len);
+bool cache_has_failed(const struct inode *file, uint64_t offset, uint64_t len);
+/* Drops the pages of failed syncs among these. */
+void cache_evict(struct inode *file, struct span pages);
+
+/* blocks.c */
+/* Gives the file the blocks that contain these bytes. */
+void blocks_add(struct inode *file, uint64_t offset, uint64_t len);
+/* Frees the blocks that lie wholly within these bytes. */
+void blocks_remove(struct inode *file, struct span bytes);
+/* Returns how many of these bytes the disk has space for, from their start on. With `overwrites`,
+ * a disk that copies on write needs new blocks for all of them. */
+uint64_t blocks_fitting(struct inode *file, uint64_t offset, uint64_t len, bool overwrites);
+/* Returns the bytes that files take. Removed ones count until their removal is durable. */
+uint64_t disk_used(const struct disk *disk);
+uint64_t disk_free_bytes(const struct disk *disk);
+
+/* recovery.c */
+void recovery_run(struct disk *disk);
+
+/* power.c */
+/* Writes each sector of a write to the platter or not, with equal chance. With `trash`, the other
+ * sectors get random bytes. */
+void power_tear(struct inode *file, const struct pending *p, struct rng *draw, bool trash);
+/* Traces what the file has lost since `before`. `from` is the lowest offset of its unsynced writes,
+ * and `suffix` ends the line. */
+void power_trace_losses(const struct inode *file, const struct disk_counts *before, uint64_t from,
+                        const char *suffix);
 
 /* spill.c */
 /* Frees a page of the platter, which may be NULL. */
@@ -300,6 +425,8 @@ void spill_free(struct disk *disk);
 
 /* names.c: the directory tree. */
 struct inode *inode_new(struct disk *disk, bool is_directory);
+/* True if a process has the file open. */
+bool inode_is_open(const struct inode *file);
 void inode_hold(struct inode *inode);
 void inode_release(struct inode *inode);
 /* Returns the file or directory that readers find at the path; NULL if there is none. */
@@ -320,20 +447,24 @@ void names_add_durable(struct inode *dir, const char *name, struct inode *inode)
 /* Lets the name refer to `to` (NULL: removes the name). Readers see the change at once; it becomes
  * durable with a sync of the directory. */
 void names_bind(struct inode *dir, const char *name, struct inode *to);
-void names_rename(struct inode *from_dir, const char *from, struct inode *to_dir, const char *to);
+/* With `exchanges`, `from` then refers to the file that `to` had. */
+void names_rename(struct inode *from_dir, const char *from, struct inode *to_dir, const char *to,
+                  bool exchanges);
 int names_make_dirs(struct disk *disk, const char *path);
-/* Returns the serial up to which a sync of this file or directory makes all changes of names
- * durable, for a sync that began at `serial`; 0 on a disk without a journal. */
-uint64_t names_journal_end(const struct disk *disk, const struct inode *synced, uint64_t serial);
 /* names_sync and names_sync_falsely take NULL for all directories. */
 void names_sync(struct disk *disk, struct inode *dir, uint64_t serial);
 void names_lose(struct disk *disk, struct inode *dir, uint64_t serial);
 void names_sync_falsely(struct disk *disk, struct inode *dir, uint64_t serial, uint32_t fault);
 void names_end_false_syncs(struct disk *disk, uint32_t fault);
+/* Keeps or drops each pending change, on a disk that is not mounted. */
 void names_power_off(struct disk *disk);
+/* Traces and counts a change that a power failure undoes. `suffix` ends the line. */
+void names_note_undone(struct disk *disk, const struct name_change *change, const char *suffix);
+/* Drops all pending changes, and lets readers see only the durable names. */
+void names_revert(struct disk *disk);
 /* Returns a name of the file without its directory, for the trace. */
 const char *names_of_file(const struct inode *file);
-/* Drops all pending changes of names, before the disk is freed. */
+/* Drops all pending changes of names. */
 void names_forget(struct disk *disk);
 bool names_empty(const struct inode *dir);
 /* Removes all entries of the directory with everything below them. */
@@ -343,6 +474,7 @@ void names_clear(struct inode *dir);
 bool inode_is_locked(const struct inode *file);
 /* Gives the file's mirrors its size and the bytes of a write. */
 void mirrors_write(struct inode *file, uint64_t offset, struct slice bytes);
+void mirrors_zero(struct inode *file, uint64_t offset, uint64_t len);
 /* Copies the whole file to its mirrors, after a fault has changed what reads return. */
 void mirrors_fill(struct inode *file);
 

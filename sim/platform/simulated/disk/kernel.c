@@ -11,8 +11,13 @@
 
 static struct disk_status status_of(struct inode *inode)
 {
-    return (struct disk_status){inode->number, inode->size,        inode->is_directory,
-                                inode->links,  &inode->attributes, inode};
+    return (struct disk_status){.number = inode->number,
+                                .size = inode->size,
+                                .allocated = inode->blocks * PAGE_BYTES,
+                                .is_directory = inode->is_directory,
+                                .links = inode->links,
+                                .attributes = &inode->attributes,
+                                .inode = inode};
 }
 
 bool disk_status(const struct disk *disk, const char *path, struct disk_status *status)
@@ -50,6 +55,16 @@ void disk_link(const struct disk_status *file, const char *path)
     names_bind(dir, name, file->inode);
 }
 
+uint32_t disk_count_subdirectories(const struct disk_status *dir)
+{
+    uint32_t count = 0;
+    for (size_t i = 0; i < dir->inode->entry_count; i++) {
+        const struct inode *below = dir->inode->entries[i]->now;
+        count += below != NULL && below->is_directory;
+    }
+    return count;
+}
+
 size_t disk_read_start(const struct disk_status *file, void *into, size_t len)
 {
     return inode_read(file->inode, 0, into, len);
@@ -66,6 +81,7 @@ uint64_t disk_write_back(struct disk *disk, uint64_t dirty_max)
     list_each (it, &disk->inodes) {
         const struct inode *inode = container_of(it, struct inode, link);
         bytes += sizeof(*inode) + inode->entry_count * NAME_BYTES_MAX;
+        bytes += inode->failed_by_index.count * sizeof(struct failed_page);
         for (size_t i = 0; i < inode->page_count; i++) {
             bytes += sizeof(inode->pages[i]) + (inode->pages[i] != NULL ? PAGE_BYTES : 0);
         }
@@ -80,6 +96,7 @@ struct disk_handle *disk_handle_new(const struct disk_status *file, uint32_t nod
     inode_hold(file->inode);
     handle->inode = file->inode;
     handle->node = node;
+    handle->errors_seen = file->inode->errors - file->inode->is_error_unseen;
     handle->flags = ENV_OPEN_READ | ENV_OPEN_WRITE;
     handle->path = mem_strdup(disk->mem, path, strlen(path));
     list_push_back(&disk->handles, &handle->link);
@@ -106,6 +123,16 @@ void disk_handle_close(struct disk_handle *handle)
     mem_free(file->disk->mem, handle->path);
     mem_free(file->disk->mem, handle);
     inode_release(file);
+}
+
+bool inode_is_open(const struct inode *file)
+{
+    list_each (it, &file->disk->handles) {
+        if (container_of(it, struct disk_handle, link)->inode == file) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Locks -----------------------------------------------------------------------------------------*/
@@ -159,6 +186,19 @@ void mirrors_write(struct inode *file, uint64_t offset, struct slice bytes)
     }
 }
 
+void mirrors_zero(struct inode *file, uint64_t offset, uint64_t len)
+{
+    if (file->mirrors == 0) {
+        return;
+    }
+    uint8_t *zeros = mem_zalloc(file->disk->mem, 1, COPY_STEP_BYTES);
+    for (uint64_t done = 0; done < len; done += COPY_STEP_BYTES) {
+        size_t part = len - done < COPY_STEP_BYTES ? (size_t)(len - done) : COPY_STEP_BYTES;
+        mirrors_write(file, offset + done, slice_of(zeros, part));
+    }
+    mem_free(file->disk->mem, zeros);
+}
+
 static void fill(struct inode *file, struct disk_mirror *mirror)
 {
     uint8_t *bytes = mem_alloc(file->disk->mem, COPY_STEP_BYTES);
@@ -189,6 +229,7 @@ static void collect(struct inode *file, struct disk_mirror *mirror, uint64_t at,
 {
     uint8_t *stored = mem_alloc(file->disk->mem, 2 * (size_t)COPY_STEP_BYTES);
     uint8_t *known = stored + COPY_STEP_BYTES;
+    uint64_t before = file->touched;
     for (size_t len; at < end && (len = mirror->read(mirror, &at, stored, COPY_STEP_BYTES)) > 0;
          at += len) {
         size_t common = inode_read(file, at, known, len);
@@ -201,11 +242,14 @@ static void collect(struct inode *file, struct disk_mirror *mirror, uint64_t at,
         }
     }
     mem_free(file->disk->mem, stored);
+    if (file->touched != before) {
+        mirror->stored(mirror);
+    }
 }
 
-void disk_handle_collect(const struct disk_handle *handle, uint64_t offset, uint64_t len)
+void disk_collect(const struct disk_status *status, uint64_t offset, uint64_t len)
 {
-    struct inode *file = handle->inode;
+    struct inode *file = status->inode;
     if (file->mirrors == 0) {
         return;
     }
@@ -215,6 +259,11 @@ void disk_handle_collect(const struct disk_handle *handle, uint64_t offset, uint
             collect(file, other->mirror, offset - offset % PAGE_BYTES, offset + len);
         }
     }
+}
+
+void disk_handle_collect(const struct disk_handle *handle, uint64_t offset, uint64_t len)
+{
+    disk_collect(&(struct disk_status){.inode = handle->inode}, offset, len);
 }
 
 void disk_handle_mirror(struct disk_handle *handle, struct disk_mirror *mirror)

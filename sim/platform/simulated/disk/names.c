@@ -16,6 +16,8 @@ struct inode *inode_new(struct disk *disk, bool is_directory)
     inode->is_directory = is_directory;
     list_init(&inode->pending);
     list_init(&inode->damages);
+    list_init(&inode->failed);
+    map_init(&inode->failed_by_index, disk->mem);
     list_push_back(&disk->inodes, &inode->link);
     return inode;
 }
@@ -82,7 +84,7 @@ void inode_release(struct inode *inode)
     mem_free(inode->disk->mem, inode);
 }
 
-/* Entries of a directory. They are a sorted array, so a listing is always in byte order. */
+/* Entries of a directory. They are an array that is sorted by name. */
 
 static size_t entry_place(const struct inode *dir, const char *name, bool *found)
 {
@@ -262,10 +264,19 @@ static struct name_change *change_new(struct disk *disk)
 {
     struct name_change *change = mem_zalloc(disk->mem, 1, sizeof(*change));
     change->serial = ++disk->serial;
+    change->at_ns = disk->engine->now_ns;
     disk->dirty_bytes += PAGE_BYTES;
     change->key = change_key(disk);
     list_push_back(&disk->names, &change->link);
     return change;
+}
+
+static void note_relinked(struct inode *inode, uint64_t serial)
+{
+    if (inode != NULL) {
+        inode->touched = inode->relinked = serial;
+        inode->reshaped = inode->refs == 0 ? serial : inode->reshaped; /* it is new */
+    }
 }
 
 static void change_add(struct name_change *change, struct inode *dir, const char *name,
@@ -273,6 +284,9 @@ static void change_add(struct name_change *change, struct inode *dir, const char
 {
     struct entry *entry = names_entry(dir, name, true);
     size_t i = change->count++;
+    note_relinked(dir, change->serial);
+    note_relinked(entry->now, change->serial);
+    note_relinked(to, change->serial);
     inode_hold(dir);
     if (to != NULL) {
         inode_hold(to);
@@ -289,14 +303,20 @@ void names_bind(struct inode *dir, const char *name, struct inode *to)
     change_add(change_new(dir->disk), dir, name, to);
 }
 
-void names_rename(struct inode *from_dir, const char *from, struct inode *to_dir, const char *to)
+void names_rename(struct inode *from_dir, const char *from, struct inode *to_dir, const char *to,
+                  bool exchanges)
 {
     struct entry *entry = names_entry(from_dir, from, false);
     ASSERT(entry != NULL && entry->now != NULL);
     struct inode *inode = entry->now;
+    struct inode *other = names_entry(to_dir, to, true)->now;
     struct name_change *change = change_new(from_dir->disk);
+    if (other != NULL && !exchanges) {
+        inode->replaced = change->serial;
+    }
+    /* The durable name or a pending change keeps `other` alive meanwhile. */
     change_add(change, to_dir, to, inode);
-    change_add(change, from_dir, from, NULL);
+    change_add(change, from_dir, from, exchanges ? other : NULL);
 }
 
 int names_make_dirs(struct disk *disk, const char *path)
@@ -321,6 +341,12 @@ int names_make_dirs(struct disk *disk, const char *path)
 static void change_end(struct disk *disk, struct name_change *change, bool durable)
 {
     list_remove(&change->link);
+    if (change->file != NULL) {
+        if (durable) {
+            journal_apply(change->file, change->serial);
+        }
+        inode_release(change->file);
+    }
     for (size_t i = 0; i < change->count; i++) {
         struct inode *dir = change->binding[i].dir;
         struct entry *entry = change->binding[i].entry;
@@ -342,11 +368,11 @@ static void change_end(struct disk *disk, struct name_change *change, bool durab
 static bool change_touches(const struct name_change *change, const struct inode *dir)
 {
     for (size_t i = 0; i < change->count; i++) {
-        if (dir == NULL || change->binding[i].dir == dir) {
+        if (change->binding[i].dir == dir) {
             return true;
         }
     }
-    return false;
+    return dir == NULL;
 }
 
 /* Returns the other directory of the latest pending rename between `dir` and another directory, and
@@ -374,25 +400,13 @@ static void sync_one(struct disk *disk, const struct inode *dir, uint64_t serial
 {
     list_each_safe (it, &disk->names) {
         struct name_change *change = container_of(it, struct name_change, link);
-        if (change->serial <= serial && !change->lost && change_touches(change, dir)) {
+        if (change->serial > serial) {
+            break;
+        }
+        if (!change->lost && change_touches(change, dir)) {
             change_end(disk, change, true);
         }
     }
-}
-
-uint64_t names_journal_end(const struct disk *disk, const struct inode *synced, uint64_t serial)
-{
-    uint64_t end = 0;
-    if (!disk->options.journal) {
-        return 0;
-    }
-    list_each (it, &disk->names) {
-        const struct name_change *change = container_of(it, struct name_change, link);
-        if (change->serial <= serial && (synced->is_directory || change->binding[0].to == synced)) {
-            end = change->serial;
-        }
-    }
-    return end;
 }
 
 void names_sync(struct disk *disk, struct inode *dir, uint64_t serial)
@@ -491,35 +505,53 @@ const char *names_of_file(const struct inode *file)
     return "a removed file";
 }
 
-static void trace_undone(struct disk *disk, const struct name_change *change)
+static void trace_undone(struct disk *disk, const struct name_change *change, const char *suffix)
 {
+    if (change->file != NULL) {
+        engine_trace(disk->engine, disk->user, "damage",
+                     "the power failure undoes a change of the %s of %s: %s%s",
+                     change->old_mode != 0 ? "mode" : "size or blocks", names_of_file(change->file),
+                     change->false_sync != 0 ? "a sync was false" : "it was not synced", suffix);
+        return;
+    }
     size_t last = change->count - 1;
     const char *what = last > 0                        ? "renaming"
                        : change->binding[0].to != NULL ? "creation"
                                                        : "removal";
-    engine_trace(disk->engine, disk->user, "damage",
-                 "the power failure undoes the %s of %s%s%s: %s", what,
-                 change->binding[last].entry->name, last > 0 ? " to " : "",
-                 last > 0 ? change->binding[0].entry->name : "",
-                 change->false_sync != 0 ? "a sync was false" : "its directory was not synced");
+    engine_trace(
+        disk->engine, disk->user, "damage", "the power failure undoes the %s of %s%s%s: %s%s", what,
+        change->binding[last].entry->name, last > 0 ? " to " : "",
+        last > 0 ? change->binding[0].entry->name : "",
+        change->false_sync != 0 ? "a sync was false" : "its directory was not synced", suffix);
+}
+
+void names_note_undone(struct disk *disk, const struct name_change *change, const char *suffix)
+{
+    if (engine_traced(disk->engine)) {
+        trace_undone(disk, change, suffix);
+    }
+    disk->counts.names_dropped += change->file == NULL;
+    disk->counts.false_syncs_lost += change->false_sync != 0;
+}
+
+void names_revert(struct disk *disk)
+{
+    names_forget(disk);
+    revert(disk->root);
 }
 
 void names_power_off(struct disk *disk)
 {
     struct disk_options shares = fault_power(disk);
-    bool journal_ended = false;
     while (!list_empty(&disk->names)) {
         struct name_change *change = container_of(disk->names.next, struct name_change, link);
         struct rng draw = draw_from(change->key, DRAW_POWER, disk->counts.power_failures);
-        bool kept = (!rng_chance(&draw, shares.name_drop_ppm) && !journal_ended) ||
+        bool kept = !rng_chance(&draw, shares.name_drop_ppm) ||
                     (change->false_sync != 0 && disk->keep_false_syncs);
         if (!kept) {
-            journal_ended = disk->options.journal;
-            trace_undone(disk, change);
-            disk->counts.names_dropped++;
-            disk->counts.false_syncs_lost += change->false_sync != 0;
+            names_note_undone(disk, change, "");
         }
         change_end(disk, change, kept && !change->lost);
     }
-    revert(disk->root);
+    names_revert(disk);
 }

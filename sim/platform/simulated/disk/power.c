@@ -5,8 +5,6 @@
 #include "env/env.h"
 #include "impl.h"
 
-#define PAGE_BYTES 4096
-
 static bool is_change(const struct disk_req *req)
 {
     switch (req->op) {
@@ -37,7 +35,8 @@ static void settle(struct disk_req *req, bool power)
         }
         if (fate == 1 && req->op == DISK_WRITE && req->len > 0) {
             uint64_t keep = rng_below(&draw, req->len);
-            if (req->disk->options.whole_pages && !req->appends) {
+            if (req->disk->is_mounted) { /* Linux looks for a fatal signal between pages */
+                req->offset = req->appends ? req->handle->inode->size : req->offset;
                 uint64_t end = (req->offset + keep) / PAGE_BYTES * PAGE_BYTES;
                 if (end <= req->offset) {
                     return;
@@ -48,13 +47,7 @@ static void settle(struct disk_req *req, bool power)
                          "the crash tears a write to %s at offset %llu: %llu of %llu bytes remain",
                          disk_request_path(req), (unsigned long long)req->offset,
                          (unsigned long long)keep, (unsigned long long)req->len);
-            req->len = 0;
-            for (size_t i = 0; i < req->slice_count; i++) {
-                uint64_t part = req->slices[i].len < keep ? req->slices[i].len : keep;
-                req->slices[i].len = (size_t)part;
-                req->len += part;
-                keep -= part;
-            }
+            req_shorten(req, keep);
         }
     }
     int status = disk_perform(req);
@@ -93,9 +86,7 @@ void disk_process_end(struct disk *disk, uint32_t node, bool power)
     damage_reveal(disk);
 }
 
-/* Writes each sector of a torn write to the platter or drops it, with equal chance. Dropped sectors
- * keep their old bytes, or zeros if the file grew; with `trash` they get random bytes. */
-static void tear(struct inode *file, const struct pending *p, struct rng *draw, bool trash)
+void power_tear(struct inode *file, const struct pending *p, struct rng *draw, bool trash)
 {
     uint64_t end = p->offset + p->len;
     uint8_t bytes[DISK_SECTOR];
@@ -120,21 +111,12 @@ static void tear(struct inode *file, const struct pending *p, struct rng *draw, 
     }
 }
 
-/* True if only the kernel has the write, and no fault says what becomes of it. */
-static bool is_only_cached(const struct inode *file, const struct pending *p)
-{
-    struct disk *disk = file->disk;
-    return p->change == CHANGE_WRITE && p->serial > file->sync_mark &&
-           disk->engine->now_ns - p->at_ns < disk->options.write_back_ns &&
-           fault_of(disk, DISK_FAULT_POWER, "") == NULL;
-}
-
 static void decide(struct inode *file, const struct pending *p, const struct disk_options *shares)
 {
     struct disk *disk = file->disk;
     struct rng draw = draw_from(p->key, DRAW_POWER, disk->counts.power_failures);
     uint64_t fate = rng_below(&draw, 1000000);
-    uint64_t drop = is_only_cached(file, p) ? 1000000 : shares->drop_ppm;
+    uint64_t drop = shares->drop_ppm;
     uint64_t tears = drop + shares->tear_ppm;
     uint64_t trash = tears + shares->trash_ppm;
     bool is_kept = fate >= trash || (fate >= drop && p->change != CHANGE_WRITE);
@@ -149,10 +131,10 @@ static void decide(struct inode *file, const struct pending *p, const struct dis
         disk->counts.writes_dropped++;
     } else if (fate < tears) {
         disk->counts.writes_torn++;
-        tear(file, p, &draw, false);
+        power_tear(file, p, &draw, false);
     } else {
         disk->counts.writes_trashed++;
-        tear(file, p, &draw, true);
+        power_tear(file, p, &draw, true);
     }
 }
 
@@ -161,11 +143,11 @@ void disk_flush(struct disk *disk)
     list_each (it, &disk->inodes) {
         inode_sync(container_of(it, struct inode, link), disk->serial);
     }
-    names_sync(disk, NULL, disk->serial);
+    journal_commit(disk, disk->serial);
 }
 
-/* `from` is the lowest offset of the file's unsynced writes. */
-static void trace_losses(const struct inode *file, const struct disk_counts *before, uint64_t from)
+void power_trace_losses(const struct inode *file, const struct disk_counts *before, uint64_t from,
+                        const char *suffix)
 {
     struct disk *disk = file->disk;
     const struct disk_counts *now = &disk->counts;
@@ -175,20 +157,18 @@ static void trace_losses(const struct inode *file, const struct disk_counts *bef
         now->writes_torn - before->writes_torn + now->writes_trashed - before->writes_trashed;
     if (dropped + torn > 0 && engine_traced(disk->engine)) {
         engine_trace(disk->engine, disk->user, "damage",
-                     "%s: %llu torn and %llu lost of %llu %s writes, from offset %llu",
+                     "%s: %llu torn and %llu lost of %llu %s writes, from offset %llu%s",
                      names_of_file(file), torn, dropped, kept + dropped + torn,
                      now->false_syncs_lost > before->false_syncs_lost ? "falsely synced"
                                                                       : "unsynced",
-                     (unsigned long long)from);
+                     (unsigned long long)from, suffix);
     }
 }
 
-void disk_power_off(struct disk *disk)
+/* Decides on each unsynced change by itself. */
+static void decide_all(struct disk *disk)
 {
     struct disk_options shares = fault_power(disk);
-    ASSERT(list_empty(&disk->outstanding) && list_empty(&disk->waiting));
-    ASSERT(list_empty(&disk->handles));
-    disk->counts.power_failures++;
     list_each (it, &disk->inodes) {
         struct inode *file = container_of(it, struct inode, link);
         const struct disk_counts before = disk->counts;
@@ -199,11 +179,28 @@ void disk_power_off(struct disk *disk)
             decide(file, p, &shares);
             inode_drop(file, p);
         }
-        trace_losses(file, &before, from);
+        power_trace_losses(file, &before, from, "");
         if (!file->is_directory) {
             inode_set_size(file, file->durable_size);
         }
     }
     names_power_off(disk);
-    disk->keep_false_syncs = false;
+}
+
+void disk_power_off(struct disk *disk)
+{
+    ASSERT(list_empty(&disk->outstanding) && list_empty(&disk->waiting));
+    ASSERT(list_empty(&disk->handles));
+    disk->counts.power_failures++;
+    if (disk->is_mounted) {
+        recovery_run(disk);
+    } else {
+        decide_all(disk);
+    }
+    disk->keep_false_syncs = disk->is_power_off_random = false;
+}
+
+void disk_randomize_power_off(struct disk *disk)
+{
+    disk->is_power_off_random = true;
 }

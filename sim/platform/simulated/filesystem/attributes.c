@@ -138,7 +138,9 @@ int64_t call_change(struct call *call)
     }
     struct disk_attributes *own = attributes_of(call->fs, &object);
     if (own != NULL) {
-        own->mode = args[1] >= 0 ? object.type | ((uint32_t)args[1] & ALLPERMS) : own->mode;
+        if (args[1] >= 0) {
+            disk_set_mode(&object.on_disk, object.type | ((uint32_t)args[1] & ALLPERMS));
+        }
         set_time(call->fs, &own->access_ns, args[2]);
         set_time(call->fs, &own->modify_ns, args[3]);
         note_file_event(call->fs, call->path, &object, IN_ATTRIB);

@@ -29,6 +29,17 @@ static int64_t offset_of(struct call *call)
     return call->file->position;
 }
 
+/* True if a read or write with these flags bypasses the page cache. */
+static bool is_direct(const struct open_file *file, int64_t flags)
+{
+    return (flags & STUB_DIRECT) != 0 && !path_is_within(file->path, SHARED_MEMORY);
+}
+
+static bool is_misaligned(int64_t flags, int64_t offset, uint64_t len)
+{
+    return (flags & STUB_MISALIGNED) != 0 || offset % DISK_SECTOR != 0 || len % DISK_SECTOR != 0;
+}
+
 static int64_t transferred(struct call *call, uint64_t offset, uint64_t count)
 {
     if (call->moves && call->message->args[3] == 0) {
@@ -64,11 +75,27 @@ int64_t call_read(struct call *call)
         call->payload.len = count > 0 ? (size_t)count : 0;
         return count < 0 ? count : transferred(call, (uint64_t)offset, (uint64_t)count);
     }
+    int64_t flags = call->message->args[STUB_READ_FLAGS];
+    if (is_direct(file, flags) && offset < size_of(file) && is_misaligned(flags, offset, len)) {
+        return -EINVAL;
+    }
     struct disk_req *req = file_call_request(call, DISK_READ);
+    req->flags = is_direct(file, flags) ? DISK_DIRECT : 0;
     req->offset = (uint64_t)offset;
     req->len = len;
     req->into = into;
     return call_submit(call, req, was_read);
+}
+
+static int64_t sync_range(struct call *call, uint64_t offset, uint64_t len, bool data_only,
+                          int64_t (*then)(struct call *call, struct disk_req *req))
+{
+    disk_handle_collect(call->file->handle, offset, len != 0 ? len : (uint64_t)size_of(call->file));
+    struct disk_req *req = file_call_request(call, DISK_SYNC);
+    req->offset = offset;
+    req->len = len;
+    req->flags = data_only ? DISK_DATA_ONLY : 0;
+    return call_submit(call, req, then);
 }
 
 static int64_t was_written_and_synced(struct call *call, struct disk_req *req)
@@ -81,8 +108,11 @@ static int64_t was_written(struct call *call, struct disk_req *req)
 {
     int64_t count = transferred(call, req->offset, req->len);
     note_open_file_event(call->file, IN_MODIFY);
-    if ((call->file->flags & O_DSYNC) != 0) {
-        return call_submit(call, file_call_request(call, DISK_SYNC), was_written_and_synced);
+    int64_t flags = call->message->args[2];
+    call->message->len = req->len;
+    if ((flags & (STUB_SYNCS_DATA | STUB_SYNCS_ALL)) != 0) {
+        return sync_range(call, req->offset, req->len, (flags & STUB_SYNCS_ALL) == 0,
+                          was_written_and_synced);
     }
     return count;
 }
@@ -101,18 +131,39 @@ int64_t call_write(struct call *call)
     if (offset < 0) {
         return offset;
     }
-    bool appends = call->message->args[2] != 0;
+    int64_t flags = call->message->args[2];
+    bool appends = (flags & STUB_APPENDS) != 0;
     int64_t start = appends ? size_of(file) : offset;
     int64_t room = call->message->args[STUB_SIZE_LIMIT] - start;
     if (room <= 0 || start > FILE_BYTES_MAX - (int64_t)bytes.len) {
         return -EFBIG;
     }
     call->message->len = bytes.len = (uint64_t)room < bytes.len ? (size_t)room : bytes.len;
+    if (is_direct(file, flags) && is_misaligned(flags, start, bytes.len)) {
+        return -EINVAL;
+    }
     struct disk_req *req = file_call_request(call, DISK_WRITE);
+    req->flags = is_direct(file, flags) ? DISK_DIRECT : DISK_PARTLY;
+    req->is_cached = !is_direct(file, flags);
     req->offset = (uint64_t)offset;
     req->appends = appends;
     disk_slices(req, &bytes, 1);
     return call_submit(call, req, was_written);
+}
+
+/* Carries out SEEK_DATA or SEEK_HOLE. */
+static int64_t find_data(const struct open_file *file, int64_t offset, bool hole)
+{
+    if (offset < 0 || offset >= size_of(file)) {
+        return -ENXIO;
+    }
+    if (file->handle == NULL) {
+        return hole ? size_of(file) : offset;
+    }
+    disk_handle_collect(file->handle, (uint64_t)offset, (uint64_t)size_of(file));
+    const struct disk_status status = disk_handle_status(file->handle);
+    int64_t found = (int64_t)disk_seek(&status, (uint64_t)offset, hole);
+    return hole || found < size_of(file) ? found : -ENXIO;
 }
 
 int64_t call_seek(struct call *call)
@@ -128,11 +179,11 @@ int64_t call_seek(struct call *call)
     }
     if (whence == SEEK_CUR || whence == SEEK_END) {
         offset += whence == SEEK_CUR ? file->position : size_of(file);
-    } else if (whence == SEEK_DATA || whence == SEEK_HOLE) { /* files have no holes */
-        if (offset < 0 || offset >= size_of(file)) {
-            return -ENXIO;
+    } else if (whence == SEEK_DATA || whence == SEEK_HOLE) {
+        offset = find_data(file, offset, whence == SEEK_HOLE);
+        if (offset < 0) {
+            return offset;
         }
-        offset = whence == SEEK_DATA ? offset : size_of(file);
     } else if (whence != SEEK_SET) {
         return -EINVAL;
     }
@@ -148,13 +199,33 @@ int64_t call_sync(struct call *call)
     const struct open_file *file = call->file;
     struct disk_status status;
     if (file->handle != NULL) {
-        disk_handle_collect(file->handle, 0, (uint64_t)size_of(file));
-        return call_submit(call, file_call_request(call, DISK_SYNC), NULL);
+        const int64_t *args = call->message->args;
+        return sync_range(call, (uint64_t)args[1], (uint64_t)args[2], args[3] != 0, NULL);
     }
     if (file->object.source == SOURCE_DISK && disk_status(call->fs->disk, file->path, &status)) {
         return call_submit(call, file_call_request(call, DISK_SYNC_DIR), NULL);
     }
     return file->object.type == S_IFCHR ? -EINVAL : 0;
+}
+
+int64_t call_write_out(struct call *call)
+{
+    const int64_t *args = call->message->args;
+    if (call->file->handle != NULL) {
+        disk_handle_write_out(call->file->handle, (uint64_t)args[1], (uint64_t)args[2],
+                              args[3] != 0);
+    }
+    return 0;
+}
+
+int64_t call_evict(struct call *call)
+{
+    const int64_t *args = call->message->args;
+    if (call->file->handle != NULL && args[1] >= 0 && args[1] < FILE_BYTES_MAX) {
+        disk_handle_evict(call->file->handle, (uint64_t)args[1],
+                          args[2] < FILE_BYTES_MAX ? (uint64_t)args[2] : 0);
+    }
+    return 0;
 }
 
 static int64_t all_synced(struct call *call, struct disk_req *req)
@@ -165,13 +236,7 @@ static int64_t all_synced(struct call *call, struct disk_req *req)
 
 int64_t call_sync_all(struct call *call)
 {
-    const struct filesystem *fs = call->fs;
-    for (size_t i = 0; i < fs->files.count; i++) {
-        const struct open_file *file = fs->files.items[i];
-        if (file != NULL && file->mirror.read != NULL) {
-            disk_handle_collect(file->handle, 0, (uint64_t)size_of(file));
-        }
-    }
+    (void)windows_collect(call->fs);
     return call_submit(call, file_call_request(call, DISK_SYNC_DIR), all_synced);
 }
 
@@ -182,15 +247,26 @@ static int64_t was_resized(struct call *call, struct disk_req *req)
     return 0;
 }
 
-static int64_t check_space(struct call *call, struct disk_req *req)
+/* Returns the enum disk_flags for a mode of fallocate, or an error. */
+static int allocation_flags(int64_t mode)
 {
-    int64_t added = call->message->args[2] + call->message->args[3] - size_of(call->file);
-    return added > 0 && (uint64_t)added > req->size ? -ENOSPC : 0;
+    switch (mode) {
+    case 0: return 0;
+    case FALLOC_FL_KEEP_SIZE: return DISK_KEEP_SIZE;
+    case FALLOC_FL_ZERO_RANGE: return DISK_ZERO;
+    case FALLOC_FL_ZERO_RANGE | FALLOC_FL_KEEP_SIZE: return DISK_ZERO | DISK_KEEP_SIZE;
+    case FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE: return DISK_PUNCH | DISK_KEEP_SIZE;
+    case FALLOC_FL_COLLAPSE_RANGE: return DISK_COLLAPSE;
+    case FALLOC_FL_INSERT_RANGE: return DISK_INSERT;
+    default:
+        return (mode & (FALLOC_FL_COLLAPSE_RANGE | FALLOC_FL_INSERT_RANGE)) != 0 ? -EINVAL
+                                                                                 : -EOPNOTSUPP;
+    }
 }
 
 int64_t call_allocate(struct call *call)
 {
-    int64_t mode = call->message->args[1];
+    int flags = allocation_flags(call->message->args[1]);
     int64_t offset = call->message->args[2];
     int64_t len = call->message->args[3];
     if (offset < 0 || len <= 0) {
@@ -199,18 +275,20 @@ int64_t call_allocate(struct call *call)
     if (!may_write(call->file) || call->file->handle == NULL) {
         return may_write(call->file) ? -ENODEV : -EBADF;
     }
-    if (mode != 0 && mode != FALLOC_FL_KEEP_SIZE) {
-        return -EOPNOTSUPP;
+    if (flags < 0) {
+        return flags;
     }
-    if (offset > FILE_BYTES_MAX - len || (mode == 0 && offset + len > size_of(call->file) &&
-                                          offset + len > call->message->args[STUB_SIZE_LIMIT])) {
+    bool grows = (flags & DISK_KEEP_SIZE) == 0 && len > size_of(call->file) - offset;
+    if (offset > FILE_BYTES_MAX - len ||
+        (grows && offset + len > call->message->args[STUB_SIZE_LIMIT]) ||
+        (flags == DISK_INSERT && size_of(call->file) > FILE_BYTES_MAX - len)) {
         return -EFBIG;
     }
-    if (mode != 0) { /* the disk cannot hold space beyond the end of a file */
-        call->path = mem_strdup(call->fs->mem, "/", 1);
-        return call_submit(call, file_call_request(call, DISK_SPACE), check_space);
+    if ((flags & (DISK_COLLAPSE | DISK_INSERT)) != 0 && (offset | len) % BLOCK_BYTES != 0) {
+        return -EINVAL;
     }
     struct disk_req *req = file_call_request(call, DISK_ALLOCATE);
+    req->flags = (unsigned)flags;
     req->offset = (uint64_t)offset;
     req->len = (uint64_t)len;
     return call_submit(call, req, was_resized);

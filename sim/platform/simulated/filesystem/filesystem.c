@@ -8,7 +8,6 @@
 #include "base/fmt.h"
 #include "impl.h"
 
-#define WRITE_BACK_NS (30 * SEC_NS) /* the default of vm.dirty_expire_centisecs */
 /* A call that waits for another one is tried again after times that double between these. */
 #define AGAIN_MIN_NS (20 * US_NS)
 #define AGAIN_MAX_NS (10 * MS_NS)
@@ -48,6 +47,8 @@ static const struct {
     KIND(LINK) = {call_link, 2},
     KIND(CHANGE_DIR) = {call_change_dir, 1},
     KIND(WORKING_DIR) = {call_working_dir, -1},
+    KIND(WRITE_OUT) = {call_write_out, 0},
+    KIND(EVICT) = {call_evict, 0},
 #undef KIND
 };
 
@@ -59,7 +60,8 @@ static void add_directory(struct filesystem *fs, const char *path, uint32_t mode
         status.attributes->mode == 0) {
         const struct object object = object_on_disk(status);
         object_begin(fs, &object, S_IFDIR | mode);
-        status.attributes->is_volatile = strcmp(path, SHARED_MEMORY) == 0;
+        status.attributes->is_volatile =
+            strcmp(path, SHARED_MEMORY) == 0 || strcmp(path, "/run") == 0;
     }
 }
 
@@ -73,12 +75,11 @@ struct filesystem *filesystem_new(const struct filesystem_options *options)
     list_init(&fs->calls);
     buf_init(&fs->payload, fs->mem);
     buf_init(&fs->synced, fs->mem);
-    disk_options(fs->disk)->journal = true;
-    disk_options(fs->disk)->whole_pages = true;
-    disk_options(fs->disk)->write_back_ns = WRITE_BACK_NS;
+    disk_mount(fs->disk);
     if (options->user_files != NULL) {
         add_directory(fs, USER_HOME, 0700);
         add_directory(fs, "/tmp", 01777);
+        add_directory(fs, "/run", 0755);
         add_directory(fs, "/var", 0755);
         add_directory(fs, "/var/tmp", 01777);
         add_directory(fs, "/dev", 0755);
@@ -100,6 +101,7 @@ void filesystem_drop(struct filesystem *fs)
     for (size_t i = 0; i < fs->files.count; i++) {
         close_real(fs->files.items[i]);
     }
+    engine_cancel(disk_engine(fs->disk), &fs->collection);
     list_each (it, &fs->calls) {
         engine_cancel(disk_engine(fs->disk), &container_of(it, struct call, link)->again);
     }

@@ -18,6 +18,7 @@
 #include "filesystem/filesystem.h"
 
 #define FILE_BYTES_MAX (INT64_C(1) << 36)
+#define BLOCK_BYTES    4096
 #define FILE_SECONDS   1700000000 /* the time of files that have none of their own */
 #define FULL_DEVICE    "/dev/full"
 #define SHARED_MEMORY  "/dev/shm"
@@ -117,6 +118,8 @@ struct filesystem {
     struct buf synced;
     char trouble[160];
     const struct call *naming; /* the call that changes a name; others of that kind wait for it */
+    struct engine_event collection; /* see window.c */
+    bool is_collecting;
     bool has_watches;
     uint32_t renames;
 };
@@ -158,7 +161,7 @@ int path_find(struct filesystem *fs, const char *path, struct object *object);
 /* Returns 0 if a file with this path could be created. */
 int path_check_parent(struct filesystem *fs, const char *path);
 /* Updates the paths of the open files after a rename. */
-void paths_move(struct filesystem *fs, const char *from, const char *to);
+void paths_move(struct filesystem *fs, const char *from, const char *to, bool exchanges);
 
 /* attributes.c */
 uint32_t object_permissions(const struct object *object);
@@ -185,6 +188,10 @@ int input_find(struct filesystem *fs, const char *path, struct object *object);
 int64_t input_read(struct open_file *file, int64_t offset, uint8_t *into, size_t len);
 /* Calls `each` for the names in a directory, in byte order. */
 void input_list(struct open_file *dir, void (*each)(struct open_file *dir, const char *name));
+
+/* window.c */
+/* Turns the stores to all mapped files into writes. Returns the sum of their sizes. */
+uint64_t windows_collect(struct filesystem *fs);
 
 /* user_files.c */
 /* True if the path belongs to those of user_files.h, whether or not there is such a file. */
@@ -220,6 +227,8 @@ int64_t call_read(struct call *call);
 int64_t call_write(struct call *call);
 int64_t call_seek(struct call *call);
 int64_t call_sync(struct call *call);
+int64_t call_write_out(struct call *call);
+int64_t call_evict(struct call *call);
 int64_t call_allocate(struct call *call);
 int64_t call_truncate(struct call *call);
 int64_t call_lock(struct call *call);

@@ -11,6 +11,29 @@
 
 static const char *const real_dirs[] = {"/lib", "/lib64", "/usr/lib", "/usr/lib64"};
 
+#define CPU "/sys/devices/system/cpu"
+#define DIRECTORY(path)                \
+    {                                  \
+        path, SOURCE_TEXT, S_IFDIR, "" \
+    }
+#define LINE(path, text)                      \
+    {                                         \
+        path, SOURCE_TEXT, S_IFREG, text "\n" \
+    }
+/* `mask` has the bit of core `n`. */
+#define CORE(n, mask)                                                                          \
+    DIRECTORY(CPU "/cpu" n), LINE(CPU "/cpu" n "/online", "1"),                                \
+        DIRECTORY(CPU "/cpu" n "/topology"), LINE(CPU "/cpu" n "/topology/core_cpus_list", n), \
+        LINE(CPU "/cpu" n "/topology/core_id", n),                                             \
+        LINE(CPU "/cpu" n "/topology/core_siblings", "3"),                                     \
+        LINE(CPU "/cpu" n "/topology/core_siblings_list", "0-1"),                              \
+        LINE(CPU "/cpu" n "/topology/physical_package_id", "0"),                               \
+        LINE(CPU "/cpu" n "/topology/thread_siblings", mask),                                  \
+        LINE(CPU "/cpu" n "/topology/thread_siblings_list", n)
+#define INTERFACE(name, index, mtu, state)                                             \
+    DIRECTORY("/sys/class/net/" name), LINE("/sys/class/net/" name "/ifindex", index), \
+        LINE("/sys/class/net/" name "/mtu", mtu), LINE("/sys/class/net/" name "/operstate", state)
+
 /* Sorted by path. Everything else below these directories does not exist. */
 static const struct {
     const char *path;
@@ -25,13 +48,29 @@ static const struct {
     {"/dev/urandom", SOURCE_RANDOM, S_IFCHR, ""},
     {"/dev/zero", SOURCE_ZERO, S_IFCHR, ""},
     {"/etc", SOURCE_TEXT, S_IFDIR, ""},
-    {"/etc/group", SOURCE_TEXT, S_IFREG, "user:x:1000:\n"},
+    {"/etc/group", SOURCE_TEXT, S_IFREG, "root:x:0:\nuser:x:1000:\n"},
     {"/etc/hosts", SOURCE_TEXT, S_IFREG, "127.0.0.1 localhost\n"},
     {"/etc/nsswitch.conf", SOURCE_TEXT, S_IFREG, "hosts: files dns\n"},
-    {"/etc/passwd", SOURCE_TEXT, S_IFREG, "user:x:1000:1000::/:/bin/false\n"},
+    {"/etc/passwd", SOURCE_TEXT, S_IFREG,
+     "root:x:0:0::/:/bin/false\nuser:x:1000:1000::/:/bin/false\n"},
     {"/etc/resolv.conf", SOURCE_TEXT, S_IFREG, "nameserver 127.0.0.53\noptions use-vc\n"},
     {"/proc", SOURCE_TEXT, S_IFDIR, ""},
     {"/sys", SOURCE_TEXT, S_IFDIR, ""},
+    DIRECTORY("/sys/class"),
+    DIRECTORY("/sys/class/net"),
+    INTERFACE("eth0", "2", "1500", "up"),
+    INTERFACE("lo", "1", "65536", "unknown"),
+    DIRECTORY("/sys/devices"),
+    DIRECTORY("/sys/devices/system"),
+    DIRECTORY(CPU),
+    CORE("0", "1"),
+    CORE("1", "2"),
+    LINE(CPU "/isolated", ""),
+    LINE(CPU "/kernel_max", "1"),
+    LINE(CPU "/offline", ""),
+    LINE(CPU "/online", "0-1"),
+    LINE(CPU "/possible", "0-1"),
+    LINE(CPU "/present", "0-1"),
     {"/usr", SOURCE_TEXT, S_IFDIR, ""},
 };
 
@@ -47,8 +86,9 @@ static bool is_real(const char *path)
 
 bool is_input(const char *path)
 {
-    for (size_t i = 0; i < COUNT(fixed); i++) {
-        if (path_is_within(path, fixed[i].path)) {
+    static const char *const tops[] = {"/dev", "/etc", "/proc", "/sys", "/usr"};
+    for (size_t i = 0; i < COUNT(tops); i++) {
+        if (path_is_within(path, tops[i])) {
             return true;
         }
     }
@@ -61,7 +101,10 @@ static int find_real(struct filesystem *fs, const char *path, struct object *obj
 {
     char real[PATH_MAX];
     struct stat status;
-    if (realpath(path, real) == NULL || !is_real(real) || stat(real, &status) != 0 ||
+    if (realpath(path, real) == NULL) {
+        return errno == ENOTDIR ? -ENOTDIR : -ENOENT;
+    }
+    if (!is_real(real) || stat(real, &status) != 0 ||
         !(S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)) || (status.st_mode & S_IROTH) == 0) {
         return -ENOENT;
     }
@@ -100,6 +143,9 @@ int input_find(struct filesystem *fs, const char *path, struct object *object)
                                       .size = strlen(fixed[i].text),
                                       .text = fixed[i].text};
             return 0;
+        }
+        if (fixed[i].type != S_IFDIR && path_is_within(path, fixed[i].path)) {
+            return -ENOTDIR;
         }
     }
     return is_real(path) ? find_real(fs, path, object) : -ENOENT;
@@ -163,8 +209,10 @@ void input_list(struct open_file *dir, void (*each)(struct open_file *dir, const
         return;
     }
     for (size_t i = 0; i < COUNT(fixed); i++) {
-        if (path_is_within(fixed[i].path, dir->path) && strcmp(fixed[i].path, dir->path) != 0) {
-            each(dir, fixed[i].path + strlen(dir->path) + 1);
+        const char *slash = strrchr(fixed[i].path, '/');
+        if (path_is_within(fixed[i].path, dir->path) &&
+            (size_t)(slash - fixed[i].path) == strlen(dir->path)) {
+            each(dir, slash + 1);
         }
     }
 }

@@ -235,18 +235,37 @@ static int64_t renamed(struct call *call, struct disk_req *req)
 {
     struct filesystem *fs = call->fs;
     struct object moved;
-    (void)req;
-    paths_move(fs, call->path, call->path_to);
+    bool exchanges = (req->flags & DISK_EXCHANGE) != 0;
+    paths_move(fs, call->path, call->path_to, exchanges);
     fs->renames++;
     if (path_find(fs, call->path_to, &moved) == 0) {
         note_name_event(fs, call->path, &moved, IN_MOVED_FROM);
         note_name_event(fs, call->path_to, &moved, IN_MOVED_TO);
         note_file_event(fs, NULL, &moved, IN_MOVE_SELF);
     }
-    if (call->object.type != 0) {
+    if (exchanges) {
+        fs->renames++;
+        note_name_event(fs, call->path_to, &call->object, IN_MOVED_FROM);
+        note_name_event(fs, call->path, &call->object, IN_MOVED_TO);
+    } else if (call->object.type != 0) {
         note_unlinked(fs, &call->object);
     }
     return 0;
+}
+
+/* Carries out RENAME_EXCHANGE. */
+static int64_t exchange(struct call *call, const struct object *from)
+{
+    int err = path_find(call->fs, call->path_to, &call->object);
+    if (err != 0 || from->inode == call->object.inode) {
+        return err;
+    }
+    if (path_is_within(call->path_to, call->path) || path_is_within(call->path, call->path_to)) {
+        return -EINVAL;
+    }
+    struct disk_req *req = file_call_request(call, DISK_RENAME);
+    req->flags = DISK_EXCHANGE;
+    return call_submit(call, req, renamed);
 }
 
 int64_t call_rename(struct call *call)
@@ -254,12 +273,16 @@ int64_t call_rename(struct call *call)
     int64_t flags = call->message->args[2];
     struct object from;
     struct object to;
-    int err = (flags & ~RENAME_NOREPLACE) != 0 ? -EINVAL
-              : crosses_mounts(call)           ? -EXDEV
-                                               : find_removable(call, &from);
+    if (flags != 0 && flags != RENAME_NOREPLACE && flags != RENAME_EXCHANGE) {
+        return -EINVAL;
+    }
+    int err = crosses_mounts(call) ? -EXDEV : find_removable(call, &from);
     err = err != 0 ? err : path_check_parent(call->fs, call->path_to);
     if (err != 0) {
         return err;
+    }
+    if (flags == RENAME_EXCHANGE) {
+        return exchange(call, &from);
     }
     if (path_find(call->fs, call->path_to, &to) == 0) {
         if (flags != 0) {

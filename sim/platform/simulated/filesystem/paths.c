@@ -117,21 +117,30 @@ static int walk_along(struct walk *walk, struct slice name, bool keeps_link)
     return err;
 }
 
+/* Returns 0 if a relative path can start from this open file. */
+static int check_start(const struct open_file *dir, struct slice name)
+{
+    const struct object object = object_of_file(dir);
+    if (object.type != S_IFDIR) {
+        return -ENOTDIR;
+    }
+    if (object.source != SOURCE_DISK) {
+        return 0;
+    }
+    if (object.on_disk.inode == NULL) { /* another directory may have taken its name */
+        return slice_starts_with(name, "..") ? 0 : -ENOENT;
+    }
+    return object_allows(&object, X_OK) ? 0 : -EACCES;
+}
+
 int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slice name,
                  bool keeps_link, char **path)
 {
     struct walk walk = {.fs = fs, .path = {.mem = fs->mem}};
     const char *start = dir != NULL ? dir->path : fs->first_dir;
-    bool is_below_file =
-        dir != NULL && dir->object.type != S_IFDIR && name.len > 0 && name.ptr[0] != '/';
     buf_add_str(&walk.path, start[1] != '\0' ? start : "");
-    /* Another directory may have taken the name of a removed one. */
-    bool is_below_removed = dir != NULL && name.len > 0 && name.ptr[0] != '/' &&
-                            !slice_starts_with(name, "..") && dir->object.source == SOURCE_DISK &&
-                            object_of_file(dir).on_disk.inode == NULL;
-    int err = is_below_file      ? -ENOTDIR
-              : is_below_removed ? -ENOENT
-                                 : walk_along(&walk, name, keeps_link);
+    int err = dir != NULL && name.len > 0 && name.ptr[0] != '/' ? check_start(dir, name) : 0;
+    err = err != 0 ? err : walk_along(&walk, name, keeps_link);
     if (walk.path.len == 0) {
         buf_add_str(&walk.path, "/");
     }
@@ -205,11 +214,13 @@ static bool move(struct mem *mem, char **path, const char *from, const char *to)
     return true;
 }
 
-void paths_move(struct filesystem *fs, const char *from, const char *to)
+void paths_move(struct filesystem *fs, const char *from, const char *to, bool exchanges)
 {
     for (size_t i = 0; i < fs->files.count; i++) {
         struct open_file *file = fs->files.items[i];
-        if (file != NULL && move(fs->mem, &file->path, from, to) && file->handle != NULL) {
+        bool has_moved = file != NULL && (move(fs->mem, &file->path, from, to) ||
+                                          (exchanges && move(fs->mem, &file->path, to, from)));
+        if (has_moved && file->handle != NULL) {
             disk_handle_rename(file->handle, file->path + 1);
         }
     }

@@ -9,8 +9,9 @@
 #include "base/hash.h"
 #include "impl.h"
 
-#define BLOCK_BYTES 4096
-#define OWNER       1000
+#define OWNER 1000
+/* stat looks for stores to a mapped file up to this size. Larger ones get their time later. */
+#define COLLECTED_BYTES_MAX (UINT64_C(4) << 20)
 
 static bool is_link(const struct object *object)
 {
@@ -32,6 +33,9 @@ static int64_t describe(struct call *call, struct disk_req *req)
     if (err != 0) {
         return err;
     }
+    if (object.on_disk.inode != NULL && object.size <= COLLECTED_BYTES_MAX) {
+        disk_collect(&object.on_disk, 0, object.size);
+    }
     if (call->message->args[STUB_KEEPS_LINK] != 0 && is_link(&object)) {
         object.type = S_IFLNK;
         object.size = strlen(object.user_file->name);
@@ -48,7 +52,12 @@ static int64_t describe(struct call *call, struct disk_req *req)
     status.st_atime = status.st_mtime = status.st_ctime = FILE_SECONDS;
     if (object.source == SOURCE_DISK) {
         const struct disk_attributes *own = object.on_disk.attributes;
-        status.st_nlink = object.type == S_IFDIR ? own != NULL : object.on_disk.links;
+        if (object.type == S_IFDIR) {
+            status.st_nlink = own != NULL ? 2 + disk_count_subdirectories(&object.on_disk) : 0;
+        } else {
+            status.st_nlink = object.on_disk.links;
+            status.st_blocks = (blkcnt_t)(object.on_disk.allocated / DISK_SECTOR);
+        }
         if (own != NULL && own->mode != 0) {
             status.st_atim = time_of(own->access_ns);
             status.st_mtim = time_of(own->modify_ns);
@@ -73,9 +82,13 @@ static int64_t describe_space(struct call *call, struct disk_req *req)
 {
     struct statfs space;
     memset(&space, 0, sizeof(space));
-    space.f_type = req != NULL && req->copies ? BTRFS_SUPER_MAGIC : EXT4_SUPER_MAGIC;
+    const struct disk_options *disk = disk_options(call->fs->disk);
+    space.f_type = disk->file_system == FILE_SYSTEM_XFS ? XFS_SUPER_MAGIC : EXT4_SUPER_MAGIC;
+    if (req != NULL && req->copies) {
+        space.f_type = BTRFS_SUPER_MAGIC;
+    }
     space.f_bsize = space.f_frsize = BLOCK_BYTES;
-    space.f_blocks = disk_options(call->fs->disk)->capacity / BLOCK_BYTES;
+    space.f_blocks = (req != NULL ? req->capacity : disk->capacity) / BLOCK_BYTES;
     space.f_bfree = space.f_bavail = req != NULL ? req->size / BLOCK_BYTES : 0;
     space.f_namelen = NAME_MAX;
     buf_add(&call->payload, &space, sizeof(space));
@@ -193,7 +206,10 @@ int64_t call_list(struct call *call)
     if (dir->position > 0) {
         return give_records(call);
     }
-    return dir->object.source == SOURCE_DISK
-               ? call_submit(call, file_call_request(call, DISK_LIST), listed)
-               : listed(call, NULL);
+    if (dir->object.source != SOURCE_DISK) {
+        return listed(call, NULL);
+    }
+    struct disk_req *req = file_call_request(call, DISK_LIST);
+    req->flags = DISK_HASHED;
+    return call_submit(call, req, listed);
 }

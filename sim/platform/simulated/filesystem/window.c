@@ -9,11 +9,16 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/duration.h"
 #include "base/fmt.h"
 #include "impl.h"
 #include "symbols/symbols.h"
 
 #define HOLE_MIN 65536
+/* Stores are found by comparing a window with its file. So that they age like other writes, that is
+ * also done at this interval, and less often for many bytes. */
+#define COLLECTION_NS    (5 * SEC_NS)
+#define COLLECTION_BYTES (UINT64_C(16) << 20)
 
 /* After filesystem_drop, the disk may still finish requests; the window is closed then. */
 static void resize(struct disk_mirror *mirror, uint64_t size)
@@ -61,9 +66,46 @@ static size_t read_stores(struct disk_mirror *mirror, uint64_t *offset, uint8_t 
     return count > 0 ? (size_t)count : 0;
 }
 
+static void stored(struct disk_mirror *mirror)
+{
+    const struct open_file *file = container_of(mirror, struct open_file, mirror);
+    struct disk_attributes *own = disk_handle_status(file->handle).attributes;
+    own->modify_ns = own->change_ns = file->fs->options.wall_ns(file->fs->options.data);
+}
+
+uint64_t windows_collect(struct filesystem *fs)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < fs->files.count; i++) {
+        const struct open_file *file = fs->files.items[i];
+        if (file != NULL && file->mirror.read != NULL) {
+            disk_handle_collect(file->handle, 0, file->mirror_size);
+            bytes += file->mirror_size;
+        }
+    }
+    return bytes;
+}
+
+static void collect_later(struct filesystem *fs, uint64_t bytes);
+
+static void collect(struct engine_event *event)
+{
+    struct filesystem *fs = container_of(event, struct filesystem, collection);
+    collect_later(fs, windows_collect(fs));
+}
+
+static void collect_later(struct filesystem *fs, uint64_t bytes)
+{
+    struct engine *engine = disk_engine(fs->disk);
+    fs->collection =
+        (struct engine_event){.run = collect, .node = fs->options.node, .kind = ENGINE_DISK};
+    engine_set(engine, &fs->collection,
+               engine->now_ns + COLLECTION_NS * (int64_t)(1 + bytes / COLLECTION_BYTES));
+}
+
 static void begin_mirror(struct open_file *file)
 {
-    file->mirror = (struct disk_mirror){resize, copy, NULL};
+    file->mirror = (struct disk_mirror){.resize = resize, .write = copy, .stored = stored};
     disk_handle_mirror(file->handle, &file->mirror);
 }
 
@@ -91,6 +133,9 @@ int64_t call_window(struct call *call)
 {
     struct open_file *file = call->file;
     int64_t action = call->message->args[1];
+    if (action == STUB_WINDOW_OPEN) {
+        buf_add(&call->payload, file->path, strlen(file->path) + 1);
+    }
     if (action == STUB_WINDOW_OPEN && file->fd < 0 && file->handle != NULL) {
         int fd = open_window((int)call->message->args[2], (int)call->message->args[3]);
         if (fd < 0) {
@@ -101,8 +146,10 @@ int64_t call_window(struct call *call)
         begin_mirror(file);
     } else if (action == STUB_WINDOW_STORES && file->mirror.write != NULL) {
         file->mirror.read = read_stores;
-        disk_handle_status(file->handle).attributes->modify_ns =
-            call->fs->options.wall_ns(call->fs->options.data);
+        if (!call->fs->is_collecting) {
+            call->fs->is_collecting = true;
+            collect_later(call->fs, 0);
+        }
     } else if (action == STUB_WINDOW_CLOSE && file->mirror.write != NULL) {
         disk_handle_mirror(file->handle, NULL);
         resize(&file->mirror, 0); /* the stub uses it again */
@@ -120,11 +167,12 @@ int64_t call_map(struct call *call)
     if ((file->flags & O_ACCMODE) == O_WRONLY) {
         return -EACCES;
     }
-    struct stub_randoms randoms = {0};
+    struct stub_cpu_reads cpu_reads = {0};
     if (file->object.user_file != NULL && call->message->args[1] != 0) {
-        randoms.count = symbols_find_randoms(file->object.text, randoms.offsets, STUB_RANDOMS_MAX);
+        cpu_reads.count =
+            symbols_find_cpu_reads(file->object.text, cpu_reads.offsets, STUB_CPU_READS_MAX);
     }
-    buf_add(&call->payload, &randoms, sizeof(randoms));
+    buf_add(&call->payload, &cpu_reads, sizeof(cpu_reads));
     if ((file->object.source == SOURCE_REAL && file->object.type == S_IFREG) ||
         file->object.source == SOURCE_ZERO) {
         buf_add(&call->payload, file->object.text, strlen(file->object.text) + 1);

@@ -44,6 +44,7 @@ struct host {
     char *address;
     uint32_t machine;
     bool on;
+    uint32_t reboots;
     bool power_pending; /* the machine is to be switched off at the end of the running turn */
     struct disk *disk;
     /* The monotonic clock shows base_mono_ns at engine time base_ns, and runs on from there, faster
@@ -308,5 +309,9 @@ void watchdog_stop(int64_t turn_cpu_max_ns);
 /* Number of turns so far. The watchdog compares it at intervals, to notice a turn that does not
  * end. */
 extern uint64_t watchdog_turns;
+
+/* time.c */
+/* Lets the monotonic clock count from a boot that has just ended. The wall clock goes on. */
+void host_clock_restart(struct host *host);
 
 #endif

@@ -72,6 +72,15 @@ static void rearm_all(struct host *host)
     }
 }
 
+void host_clock_restart(struct host *host)
+{
+    struct rng rng = {.key = host_boot_key(host)};
+    int64_t wall_ns = host_wall_ns(host);
+    host->base_ns = host->world->engine.now_ns;
+    host->base_mono_ns = rng_range(&rng, SEC_NS, 10 * SEC_NS);
+    host->wall_offset_ns = wall_ns - host->base_mono_ns;
+}
+
 void host_clock_drift(struct host *host, int32_t ppm)
 {
     ASSERT(ppm > -MILLION / 2 && ppm < MILLION);

@@ -221,6 +221,12 @@ struct disk *host_disk(struct host *host)
     return host->disk;
 }
 
+uint64_t host_boot_key(const struct host *host)
+{
+    return rng_hash(engine_rng(&host->world->engine, "host.boot", host->machine).key,
+                    host->reboots);
+}
+
 bool host_is_on(const struct host *host)
 {
     return host->on;
@@ -253,6 +259,10 @@ void host_power_on(struct host *host)
 {
     if (!host->on) {
         host->on = true;
+        host->reboots++;
+        if (disk_is_mounted(host->disk)) {
+            host_clock_restart(host);
+        }
         net_machine_up(host->world->net, host->machine, true);
         engine_trace(&host->world->engine, 0, "power", "%s is on", host->name);
     }

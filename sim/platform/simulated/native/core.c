@@ -5,9 +5,13 @@
  * processor, because that is idle, the stubs follow. So runs side by side spread out. */
 #define _GNU_SOURCE /* for sched_getcpu and sched_setaffinity */
 #include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
+#include "base/hash.h"
 #include "impl.h"
+#include "native/processes.h"
 
 #define BOUND_TURNS 4096
 
@@ -56,5 +60,50 @@ void core_share(struct child *child)
     child->core = bound; /* a new process inherits it */
     if (child->pid != 0 && ++turns % BOUND_TURNS == 0) {
         core_release();
+    }
+}
+
+/* The first entry of /proc/cpuinfo gives the model, and a checksum of its features. */
+void native_describe_model(struct buf *out)
+{
+    FILE *file = fopen("/proc/cpuinfo", "re");
+    char *line = NULL;
+    size_t size = 0;
+    while (file != NULL && getline(&line, &size, file) > 1) {
+        char name[32];
+        int value = 0;
+        line[strcspn(line, "\n")] = '\0';
+        if (sscanf(line, "%31[^\t:]%*[\t:] %n", name, &value) != 1 || value == 0) {
+            continue;
+        }
+        if (strcmp(name, "vendor_id") == 0 || strcmp(name, "model name") == 0) {
+            buf_printf(out, "%s, ", line + value);
+        } else if (strcmp(name, "cpu family") == 0 || strcmp(name, "model") == 0) {
+            buf_printf(out, "%s %s, ", name, line + value);
+        } else if (strcmp(name, "flags") == 0) {
+            buf_printf(out, "features %08x", (uint32_t)hash64(line, strlen(line), 0));
+        }
+    }
+    free(line);
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+}
+
+void native_describe_cores(struct buf *out)
+{
+    cpu_set_t cores = allowed;
+    buf_add_str(out, "cores");
+    if (bound < 0 && sched_getaffinity(0, sizeof(cores), &cores) != 0) {
+        CPU_ZERO(&cores);
+    }
+    for (int core = 0; core < CPU_SETSIZE; core++) {
+        int first = core;
+        while (CPU_ISSET(core, &cores) && core + 1 < CPU_SETSIZE && CPU_ISSET(core + 1, &cores)) {
+            core++;
+        }
+        if (CPU_ISSET(core, &cores)) {
+            buf_printf(out, first == core ? " %d" : " %d-%d", first, core);
+        }
     }
 }

@@ -118,7 +118,8 @@ const struct stub_program *program_file(struct native_program *program, const ch
     file->number = (uint32_t)program->files.count;
     find_points(file);
     if (program->user_files != NULL) {
-        file->randoms.count = symbols_find_randoms(path, file->randoms.offsets, STUB_RANDOMS_MAX);
+        file->cpu_reads.count =
+            symbols_find_cpu_reads(path, file->cpu_reads.offsets, STUB_CPU_READS_MAX);
     }
     *ARRAY_PUSH(program->mem, program->files) = file;
     return file;

@@ -116,6 +116,8 @@ static void describe(struct native *native, const struct exec *exec, struct stub
     start->schedule_key = env_random(native->env, "native.schedule").key;
     native->random_bytes = env_random(native->env, "native.bytes");
     start->bytes_key = native->random_bytes.key;
+    start->boot_key = host_boot_key(host);
+    start->has_xfs = disk_file_system(host_disk(node_host(native->node))) == FILE_SYSTEM_XFS;
     start->real_cpuid = program->options.real_cpuid;
     if (native->keeps_input_open && native->input.len > 0) {
         memcpy(native_post(native, STUB_TYPED, native->input.len)->payload, native->input.ptr,

@@ -79,28 +79,16 @@ static const struct iovec *parts_of(const struct iocb *request, struct iovec *on
     return is_vector ? one->iov_base : one;
 }
 
-static long on_synced(const long *args, const struct stub_message *answer)
+static long on_answer(const long *args, const struct stub_message *answer)
 {
-    return complete(args, answer->args[0] < 0 ? answer->args[0] : (long)current->found);
+    return complete(args, answer->args[0]);
 }
 
-static long sync_file(const struct file *file, long result)
+static long sync_file(const struct file *file, bool data_only)
 {
-    current->found = (uint64_t)result;
-    return mail_await(file_post(STUB_FILE_SYNC, file_number(file), 0), on_synced);
-}
-
-static long on_written(const long *args, const struct stub_message *answer)
-{
-    const struct iocb *request = present_request(args);
-    const struct file *file = file_of(request->aio_fildes);
-    if (answer->args[0] < 0 || (request->aio_rw_flags & (RWF_DSYNC | RWF_SYNC)) == 0) {
-        return complete(args, answer->args[0]);
-    }
-    if (file == NULL || file_number(file) == 0) {
-        call_missing("for a file that is closed during its write");
-    }
-    return sync_file(file, answer->args[0]);
+    struct stub_message *message = file_post(STUB_FILE_SYNC, file_number(file), 0);
+    message->args[3] = data_only;
+    return mail_await(message, on_answer);
 }
 
 static long on_read(const long *args, const struct stub_message *answer)
@@ -122,15 +110,18 @@ static long transfer(const struct iocb *request, const struct file *file, bool w
     if ((request->aio_rw_flags & ~(RWF_DSYNC | RWF_SYNC | RWF_HIPRI)) != 0) {
         return -EOPNOTSUPP;
     }
+    int count = parts == &one ? 1 : (int)MIN(one.iov_len, UIO_MAXIOV);
+    int flags = file_transfer_flags(file, parts, count, request->aio_rw_flags);
     if (writes) {
-        struct stub_message *message = file_post_write(file, request->aio_offset, len);
+        struct stub_message *message = file_post_write(file, request->aio_offset, len, flags);
         parts_gather(message->payload, parts, len);
         hash_add_bytes(message->payload, len);
-        return mail_await(message, on_written);
+        return mail_await(message, on_answer);
     }
     struct stub_message *message = file_post(STUB_FILE_READ, file_number(file), 0);
     message->args[1] = request->aio_offset;
     message->args[2] = (int64_t)len;
+    message->args[STUB_READ_FLAGS] = flags;
     return mail_await(message, on_read);
 }
 
@@ -153,7 +144,7 @@ static long start(const struct iocb *request)
     case IOCB_CMD_PWRITE:
     case IOCB_CMD_PWRITEV: return transfer(request, file, true);
     case IOCB_CMD_FSYNC:
-    case IOCB_CMD_FDSYNC: return sync_file(file, 0);
+    case IOCB_CMD_FDSYNC: return sync_file(file, request->aio_lio_opcode == IOCB_CMD_FDSYNC);
     default: return -EINVAL;
     }
 }

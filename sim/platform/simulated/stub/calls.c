@@ -62,19 +62,13 @@ static bool is_optional(long number)
     switch (number) {
     case SYS_clone3:
     case SYS_rseq:
-    case SYS_membarrier:
-    case SYS_sched_getattr:
     case SYS_get_mempolicy:
     case SYS_io_uring_setup:
-    case SYS_epoll_pwait2:
     case SYS_pidfd_open:
     case SYS_pkey_alloc:
     case SYS_statx:
-    case SYS_preadv2:
-    case SYS_pwritev2:
     case SYS_openat2:
-    case FCHMODAT2:
-    case SYS_copy_file_range: return true;
+    case FCHMODAT2: return true;
     default: return false;
     }
 }
@@ -158,10 +152,10 @@ static void complete(long number, long result)
  * does not poll is repeated after a handler with SA_RESTART. */
 static void interrupt(long number)
 {
-    bool polls = number == SYS_epoll_wait || number == SYS_epoll_pwait || number == SYS_poll ||
-                 number == SYS_ppoll || number == SYS_select || number == SYS_pselect6 ||
-                 number == SYS_pause || number == SYS_rt_sigsuspend ||
-                 number == SYS_rt_sigtimedwait;
+    bool polls = number == SYS_epoll_wait || number == SYS_epoll_pwait ||
+                 number == SYS_epoll_pwait2 || number == SYS_poll || number == SYS_ppoll ||
+                 number == SYS_select || number == SYS_pselect6 || number == SYS_pause ||
+                 number == SYS_rt_sigsuspend || number == SYS_rt_sigtimedwait;
     if (signal_restarts() && current->deadline_ns == STUB_NEVER && !polls &&
         current->written == 0) {
         current->registers[REG_RIP] -= SYSCALL_BYTES;

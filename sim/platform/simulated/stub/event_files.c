@@ -26,8 +26,8 @@ static long counter_take(struct file *file, const struct iovec *parts, int count
     }
     parts_scatter(parts, &taken, sizeof(taken));
     file->data = (void *)(value - taken);
-    if (file->references > 1) { /* a writer may wait for room */
-        file_changed(file);
+    if (file->references > 1 || file->watchers > 0) { /* a writer may wait for room */
+        file_got_room(file);
     }
     return sizeof(taken);
 }
@@ -53,7 +53,7 @@ static long counter_write(struct file *file, const struct iovec *parts, int coun
         return added > COUNTER_MAX ? -EINVAL : file_would_block(file, 0);
     }
     file->data = (void *)((uint64_t)file->data + added);
-    file_changed(file);
+    file_got_input(file);
     return sizeof(added);
 }
 
@@ -65,7 +65,7 @@ bool is_event_counter(const struct file *file)
 void event_counter_raise(struct file *file)
 {
     file->data = (void *)MIN((uint64_t)file->data + 1, COUNTER_MAX);
-    file_changed(file);
+    file_got_input(file);
 }
 
 static uint32_t counter_ready(struct file *file)

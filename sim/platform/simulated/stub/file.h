@@ -29,8 +29,12 @@ long file_data_call(long number, const long *args);
 long file_tell(const struct file *file, int whence);
 /* Carries out FIONREAD. */
 long file_count_unread(const struct file *file);
+/* Returns the enum stub_transfer_flags of a read or write with these buffers and flags of
+ * pwritev2. */
+int file_transfer_flags(const struct file *file, const struct iovec *parts, int count, int rwf);
 /* Posts a write of `len` bytes, which the caller fills in. */
-struct stub_message *file_post_write(const struct file *file, int64_t offset, size_t len);
+struct stub_message *file_post_write(const struct file *file, int64_t offset, size_t len,
+                                     int flags);
 
 /* paths.c */
 /* A path as the supervisor takes it. */
@@ -92,6 +96,9 @@ void notices_receive(const struct stub_message *message);
 long file_map(struct file *file, uint64_t at, uint64_t len, int prot, int flags, int64_t offset);
 /* Prepares for stores to a range. Returns false if it has a shared mapping that is read-only. */
 bool file_allow_stores(uint64_t at, uint64_t len);
+/* Returns the path that a mapped file had; "" if the mapping has no window. */
+struct mapping;
+const char *file_path_of_mapping(const struct mapping *mapping);
 /* Carries out msync with MS_SYNC. */
 long file_sync_mappings(uint64_t at, uint64_t len);
 

@@ -6,6 +6,9 @@
 #include "parts.h"
 #include "thread.h"
 
+#define SECTOR    512
+#define RWF_KNOWN (RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT | RWF_APPEND)
+
 struct stub_message *file_post(uint32_t kind, long number, size_t len)
 {
     struct stub_message *message = mail_post(kind, len);
@@ -53,47 +56,73 @@ static size_t next_len(const struct iovec *parts, int count)
     return MIN(parts_len(parts, count) - current->written, STUB_PAYLOAD_MAX);
 }
 
-static long read_at(long number, const struct iovec *parts, int count, int64_t offset)
+int file_transfer_flags(const struct file *file, const struct iovec *parts, int count, int rwf)
+{
+    int flags = (file->flags & O_APPEND) != 0 || (rwf & RWF_APPEND) != 0 ? STUB_APPENDS : 0;
+    flags |= (file->flags & O_DSYNC) != 0 || (rwf & RWF_DSYNC) != 0 ? STUB_SYNCS_DATA : 0;
+    flags |= (file->flags & O_SYNC) == O_SYNC || (rwf & RWF_SYNC) != 0 ? STUB_SYNCS_ALL : 0;
+    if ((file->flags & O_DIRECT) == 0) {
+        return flags;
+    }
+    for (int i = 0; i < count; i++) {
+        if (parts[i].iov_len != 0 && ((size_t)parts[i].iov_base | parts[i].iov_len) % SECTOR != 0) {
+            flags |= STUB_MISALIGNED;
+        }
+    }
+    return flags | STUB_DIRECT;
+}
+
+static long read_at(const struct file *file, const struct iovec *parts, int count, int64_t offset)
 {
     long call = current->registers[REG_RAX];
-    struct stub_message *request = file_post(STUB_FILE_READ, number, 0);
+    struct stub_message *request = file_post(STUB_FILE_READ, file_number(file), 0);
     request->args[1] = offset;
     request->args[2] = (int64_t)next_len(parts, count);
+    request->args[STUB_READ_FLAGS] = file_transfer_flags(file, parts, count, 0);
     request->args[STUB_ECHO] = call != SYS_read && call != SYS_pread64;
     return mail_await(request, give_bytes);
 }
 
-struct stub_message *file_post_write(const struct file *file, int64_t offset, size_t len)
+struct stub_message *file_post_write(const struct file *file, int64_t offset, size_t len, int flags)
 {
     struct stub_message *request = file_post(STUB_FILE_WRITE, file_number(file), len);
     request->args[1] = offset;
-    request->args[2] = (file->flags & O_APPEND) != 0; /* fcntl may have changed it */
+    request->args[2] = flags;
     request->args[STUB_SIZE_LIMIT] = limits_file_bytes();
     /* A write to the kernel's cache takes much less time than the rest of a turn. */
     SHARED->horizon_ns = SHARED->clock_ns;
     return request;
 }
 
-static long write_at(const struct file *file, const struct iovec *parts, int count, int64_t offset)
+static long write_at(const struct file *file, const struct iovec *parts, int count, int64_t offset,
+                     int rwf)
 {
-    struct stub_message *request = file_post_write(file, offset, next_len(parts, count));
+    struct stub_message *request = file_post_write(file, offset, next_len(parts, count),
+                                                   file_transfer_flags(file, parts, count, rwf));
     parts_gather_from(request->payload, parts, current->written, request->len);
     hash_add_bytes(request->payload, request->len);
     return mail_await(request, transferred);
 }
 
-/* Carries out pread, pwrite, preadv or pwritev. */
-static long transfer_at(const struct file *file, const long *args, bool writes, bool is_vector)
+/* Carries out pread, pwrite, or one of their variants with a vector. */
+static long transfer_at(const struct file *file, long call, const long *args)
 {
+    bool is_vector = call != SYS_pread64 && call != SYS_pwrite64;
+    bool has_flags = call == SYS_preadv2 || call == SYS_pwritev2;
+    bool writes = call == SYS_pwrite64 || call == SYS_pwritev || call == SYS_pwritev2;
     const struct iovec one = {(void *)args[1], (size_t)args[2]};
     const struct iovec *parts = is_vector ? (const struct iovec *)args[1] : &one;
     int count = is_vector ? (int)args[2] : 1;
-    int64_t offset = args[3] + (int64_t)current->written;
-    if (args[3] < 0 || count < 0 || count > UIO_MAXIOV) {
+    int rwf = has_flags ? (int)args[5] : 0;
+    bool uses_position = has_flags && args[3] == -1;
+    int64_t offset = uses_position ? STUB_AT_POSITION : args[3] + (int64_t)current->written;
+    if ((args[3] < 0 && !uses_position) || count < 0 || count > UIO_MAXIOV) {
         return -EINVAL;
     }
-    return writes ? write_at(file, parts, count, offset)
-                  : read_at(file_number(file), parts, count, offset);
+    if ((rwf & ~RWF_KNOWN) != 0 || (writes && (rwf & RWF_NOWAIT) != 0)) {
+        return -EOPNOTSUPP;
+    }
+    return writes ? write_at(file, parts, count, offset, rwf) : read_at(file, parts, count, offset);
 }
 
 static long ask_offset(const struct file *file, int whence,
@@ -132,12 +161,12 @@ long file_count_unread(const struct file *file)
 
 static long read_file(struct file *file, const struct iovec *parts, int count)
 {
-    return read_at(file_number(file), parts, count, STUB_AT_POSITION);
+    return read_at(file, parts, count, STUB_AT_POSITION);
 }
 
 static long write_file(struct file *file, const struct iovec *parts, int count)
 {
-    return write_at(file, parts, count, STUB_AT_POSITION);
+    return write_at(file, parts, count, STUB_AT_POSITION, 0);
 }
 
 static void close_file(struct file *file)
@@ -207,6 +236,8 @@ static long error_without_file(long call)
     case SYS_pwrite64:
     case SYS_preadv:
     case SYS_pwritev:
+    case SYS_preadv2:
+    case SYS_pwritev2:
     case SYS_lseek:
     case SYS_sync_file_range:
     case SYS_fadvise64:
@@ -219,6 +250,24 @@ static long error_without_file(long call)
     case SYS_getdents64: return -ENOTDIR;
     default: return CALL_UNKNOWN;
     }
+}
+
+static long write_out(long number, int64_t offset, int64_t len, int flags)
+{
+    if (offset < 0 || len < 0 || offset > INT64_MAX - len) {
+        return -EINVAL;
+    }
+    return (flags & SYNC_FILE_RANGE_WRITE) != 0 ? ask(STUB_FILE_WRITE_OUT, number, offset, len,
+                                                      (flags & SYNC_FILE_RANGE_WAIT_AFTER) != 0)
+                                                : 0;
+}
+
+static long advise(long number, int64_t offset, int64_t len, int advice)
+{
+    if (len < 0) {
+        return -EINVAL;
+    }
+    return advice == POSIX_FADV_DONTNEED ? ask(STUB_FILE_EVICT, number, offset, len, 0) : 0;
 }
 
 long file_data_call(long call, const long *args)
@@ -235,24 +284,25 @@ long file_data_call(long call, const long *args)
         return lock_whole(file, (int)args[1]);
     }
     long number = file_number(file);
+    if (number == 0 && (call == SYS_preadv2 || call == SYS_pwritev2) && args[3] == -1) {
+        return ((int)args[5] & ~(RWF_KNOWN & ~RWF_NOWAIT)) != 0
+                   ? -EOPNOTSUPP
+                   : descriptors_call(call == SYS_preadv2 ? SYS_readv : SYS_writev, args);
+    }
     if (number == 0) {
         return is_proc_file(file) ? proc_call(file, call, args) : error;
     }
     switch (call) {
-    case SYS_pread64: return transfer_at(file, args, false, false);
-    case SYS_pwrite64: return transfer_at(file, args, true, false);
-    case SYS_preadv: return transfer_at(file, args, false, true);
-    case SYS_pwritev: return transfer_at(file, args, true, true);
     case SYS_lseek: return ask(STUB_FILE_SEEK, number, args[1], (int)args[2], 0);
     case SYS_fallocate: return ask(STUB_FILE_ALLOCATE, number, (int)args[1], args[2], args[3]);
     case SYS_fsync:
-    case SYS_fdatasync: return ask(STUB_FILE_SYNC, number, 0, 0, 0);
+    case SYS_fdatasync: return ask(STUB_FILE_SYNC, number, 0, 0, call == SYS_fdatasync);
     case SYS_ftruncate: return ask(STUB_FILE_TRUNCATE, number, args[1], limits_file_bytes(), 0);
-    case SYS_getdents64:
-        return list(number, args[1], (uint32_t)args[2]);
-        /* The others are hints, which make nothing durable. */
+    case SYS_getdents64: return list(number, args[1], (uint32_t)args[2]);
+    case SYS_sync_file_range: return write_out(number, args[1], args[2], (int)args[3]);
+    case SYS_fadvise64: return advise(number, args[1], args[2], (int)args[3]);
     case SYS_readahead:
         return !file_allows(file, false) ? -EBADF : file->type != S_IFREG ? -EINVAL : 0;
-    default: return args[2] < 0 || (call == SYS_sync_file_range && args[1] < 0) ? -EINVAL : 0;
+    default: return transfer_at(file, call, args);
     }
 }

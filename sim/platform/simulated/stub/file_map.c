@@ -14,6 +14,7 @@ static struct window {
     long number;       /* of the supervisor's file that it mirrors */
     uint64_t object;
     long real_fd; /* which all real processes share. It stays open for the next use. */
+    char path[128];
 } windows[WINDOWS_MAX];
 static struct window *windows_end = windows;
 
@@ -77,7 +78,9 @@ static long map_real(long fd, uint64_t at, const long *args)
 
 static long window_filled(const long *args, const struct stub_message *answer)
 {
-    const struct window *window = current->held->data;
+    struct window *window = current->held->data;
+    text_format(window->path, sizeof(window->path), "%s",
+                answer->len > 0 ? (const char *)answer->payload : "");
     uint64_t at = (uint64_t)answer->args[STUB_ECHO];
     long result = answer->args[0] < 0 ? answer->args[0] : map_real(window->real_fd, at, args);
     if (result < 0) {
@@ -90,8 +93,8 @@ static long window_filled(const long *args, const struct stub_message *answer)
 
 static long map_answered(const long *args, const struct stub_message *answer)
 {
-    const struct stub_randoms *randoms = (const void *)answer->payload;
-    const char *path = (const char *)(randoms + 1);
+    const struct stub_cpu_reads *cpu_reads = (const void *)answer->payload;
+    const char *path = (const char *)(cpu_reads + 1);
     struct mapping mapping = {.at = (uint64_t)answer->args[STUB_ECHO], .len = (uint64_t)args[1]};
     long number = answer->args[0];
     if (number < 0) {
@@ -110,8 +113,8 @@ static long map_answered(const long *args, const struct stub_message *answer)
     (void)REAL(close, fd);
     if (number == 0) {
         memcpy(mail_post(STUB_INPUT, strlen(path))->payload, path, strlen(path));
-        processor_trap_randoms(randoms, mapping.at, result >= 0 ? mapping.len : 0,
-                               (uint64_t)args[5]);
+        processor_trap_cpu_reads(cpu_reads, mapping.at, result >= 0 ? mapping.len : 0,
+                                 (uint64_t)args[5]);
         return result;
     }
     mapping.file = file_adopt_unnamed(number);
@@ -145,6 +148,7 @@ long file_map(struct file *file, uint64_t at, uint64_t len, int prot, int flags,
                                  .offset = (uint64_t)offset,
                                  .object = is_shared ? window->object : 0,
                                  .file = window->file,
+                                 .is_writable = (prot & PROT_WRITE) != 0,
                                  .is_read_only = is_shared && !file_allows(file, true)});
     struct stub_message *request = post_window(window, STUB_WINDOW_OPEN);
     request->args[STUB_ECHO] = (int64_t)at;
@@ -157,6 +161,13 @@ static const struct window *window_of(const struct mapping *mapping)
     return mapping->object != 0 && mapping->file != NULL && mapping->file->ops == &window_ops
                ? mapping->file->data
                : NULL;
+}
+
+const char *file_path_of_mapping(const struct mapping *mapping)
+{
+    return mapping->file != NULL && mapping->file->ops == &window_ops
+               ? ((const struct window *)mapping->file->data)->path
+               : "";
 }
 
 /* Returns the next mapping before `end`, and moves *at past it; NULL if there is none. */
@@ -189,11 +200,16 @@ static long synced(const long *args, const struct stub_message *answer)
 /* `found` is the address up to which the files are synced. */
 long file_sync_mappings(uint64_t at, uint64_t len)
 {
-    current->found = MAX(current->found, at);
-    for (const struct mapping *mapping;
-         (mapping = next_mapping(&current->found, at + len)) != NULL;) {
+    uint64_t end = at + len;
+    uint64_t from = current->found = MAX(current->found, at);
+    for (const struct mapping *mapping; (mapping = next_mapping(&current->found, end)) != NULL;) {
         if (window_of(mapping) != NULL) {
-            return mail_await(file_post(STUB_FILE_SYNC, window_of(mapping)->number, 0), synced);
+            struct stub_message *request = file_post(STUB_FILE_SYNC, window_of(mapping)->number, 0);
+            from = MAX(from, mapping->at);
+            request->args[1] = (int64_t)(mapping->offset + from - mapping->at);
+            request->args[2] = (int64_t)(MIN(end, current->found) - from);
+            request->args[3] = true;
+            return mail_await(request, synced);
         }
     }
     return 0;

@@ -90,9 +90,9 @@ static void load(const char *path, uint64_t base, struct image *image)
             }
             map_segment(fd, segment, image->base);
             if ((segment->p_flags & PF_X) != 0 && base == PROGRAM_AT) {
-                processor_trap_randoms(&SHARED->start.program.randoms,
-                                       image->base + segment->p_vaddr, segment->p_filesz,
-                                       segment->p_offset);
+                processor_trap_cpu_reads(&SHARED->start.program.cpu_reads,
+                                         image->base + segment->p_vaddr, segment->p_filesz,
+                                         segment->p_offset);
             }
         }
     }

@@ -150,7 +150,7 @@ static long local_accept(struct socket *listener, int flags)
     long fd = file_attach(file, flags);
     if (fd >= 0) {
         file->flags |= flags & O_NONBLOCK;
-        file_changed(file); /* a connect may wait for the backlog */
+        file_got_room(file); /* a connect may wait for the backlog */
         file_release(file);
         queue_drop(&listener->unread, sizeof(uint32_t));
     }
@@ -178,7 +178,7 @@ static void wake_senders(const struct socket *socket)
 {
     for (struct socket *one = sockets; one < sockets_end; one++) {
         if (is_local(one) && (one->peer == socket || one->state == SOCKET_NEW)) {
-            file_changed(one->file);
+            file_got_room(one->file);
         }
     }
 }

@@ -200,7 +200,10 @@ static long map(uint64_t at, uint64_t len, int prot, int flags, long fd, int64_t
         return require_memory(file->ops->map(file, at, len, prot, flags, offset));
     }
     if ((flags & MAP_SHARED) != 0) {
-        mapping_add((struct mapping){.at = at, .len = len, .object = mapping_new_object()});
+        mapping_add((struct mapping){.at = at,
+                                     .len = len,
+                                     .object = mapping_new_object(),
+                                     .is_writable = (prot & PROT_WRITE) != 0});
     }
     long result = require_memory(REAL(mmap, at, len, prot, flags, -1, 0));
     /* Go's heap grows in this way, and is dense. Its other large mappings are sparse. */

@@ -31,7 +31,7 @@ void packet_add(struct socket *socket, const struct packet *head, struct file *c
         file_hold(files[i]);
     }
     socket->unread.len += size_of(packet);
-    file_changed(socket->file);
+    file_got_input(socket->file);
 }
 
 struct packet *packet_next(const struct socket *socket, const struct packet *before)

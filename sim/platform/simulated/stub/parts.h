@@ -91,12 +91,11 @@ long notices_call(long number, const long *args);
 void processor_hide(void);
 void processor_replace_ticks(uint8_t *function);
 void processor_end_traps(void);
-/* Makes rdrand and rdseed fault in a mapping of instructions, which begins at `offset` of its file.
- */
-void processor_trap_randoms(const struct stub_randoms *randoms, uint64_t at, uint64_t len,
-                            uint64_t offset);
-/* Carries out such an instruction from the seed; returns false if the thread is at another one. */
-bool processor_draw(void);
+/* Makes these instructions fault in a mapping of code, which begins at `offset` of its file. */
+void processor_trap_cpu_reads(const struct stub_cpu_reads *cpu_reads, uint64_t at, uint64_t len,
+                              uint64_t offset);
+/* Carries out such an instruction; returns false if the thread is at another one. */
+bool processor_emulate_patched(void);
 /* Carries out the instruction at which the thread has faulted, if it is one that is hidden. */
 bool processor_emulate(void);
 

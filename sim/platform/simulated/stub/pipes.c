@@ -30,11 +30,11 @@ static struct end {
     uint32_t missed; /* files of the other side that were closed before this one was opened */
 } ends[STUB_FILES_MAX];
 
-static void tell(const struct pipe *pipe, enum side side)
+static void tell(const struct pipe *pipe, enum side side, void (*changed)(struct file *file))
 {
     for (struct file *file = pipe->first; file != NULL; file = ends[file->index].next) {
         if (file_allows(file, side == WRITERS)) {
-            file_changed(file);
+            changed(file);
         }
     }
 }
@@ -68,7 +68,7 @@ static long pipe_read(struct file *file, const struct iovec *parts, int count)
         call_missing("across or within the packets of a pipe with O_DIRECT");
     }
     if (room(pipe) < PIPE_BUF) {
-        tell(pipe, WRITERS);
+        tell(pipe, WRITERS, file_got_room);
     }
     queue_drop(&pipe->unread, (size_t)len);
     return len;
@@ -92,7 +92,7 @@ static long pipe_write(struct file *file, const struct iovec *parts, int count)
         call_missing("of packets of several sizes to a pipe with O_DIRECT");
     }
     pipe->unread.len += len;
-    tell(pipe, READERS);
+    tell(pipe, READERS, file_got_input);
     return file_wrote(file, 0, len, left);
 }
 
@@ -136,7 +136,7 @@ static void pipe_close(struct file *file)
     *link = ends[file->index].next;
     for (enum side side = READERS; side <= WRITERS; side++) {
         if (file_allows(file, side == WRITERS) && --pipe->open[side] == 0) {
-            tell(pipe, side == READERS ? WRITERS : READERS);
+            tell(pipe, side == READERS ? WRITERS : READERS, file_changed);
         }
     }
 }
@@ -221,7 +221,7 @@ long pipe_resize(struct file *file, bool sets, uint32_t size)
     }
     if (sets) {
         pipe->size = rounded;
-        tell(pipe, WRITERS);
+        tell(pipe, WRITERS, file_got_room);
     }
     return (long)pipe->size;
 }

@@ -23,6 +23,8 @@ struct watch {
 static struct instance {
     bool is_open;
     uint32_t count;
+    bool was_cut_short; /* the last wait had no room for more events */
+    uint32_t next;      /* then the watch at which it has stopped */
     struct watch *watches;
 } instances[INSTANCES_MAX];
 
@@ -56,14 +58,18 @@ static uint32_t instance_ready(struct file *file);
 
 static const struct file_ops instance_ops = {.ready = instance_ready, .close = instance_close};
 
-/* The changes of an instance include those of the files that it watches. */
+/* Returns the number of edges that the watch has had. Those of an instance include the edges of its
+ * own watches. */
 // NOLINTNEXTLINE(misc-no-recursion): instances form no loop
-static uint64_t changes_of(const struct file *file)
+static uint64_t changes_of(const struct watch *watch)
 {
+    const struct file *file = watch->file;
     const struct instance *instance = file->data;
     uint64_t changes = file->changes;
+    changes -= (watch->events & (EPOLLIN | EPOLLRDNORM)) == 0 ? file->inputs : 0;
+    changes -= (watch->events & (EPOLLOUT | EPOLLWRNORM)) == 0 ? file->rooms : 0;
     for (uint32_t i = 0; file->ops == &instance_ops && i < instance->count; i++) {
-        changes += changes_of(instance->watches[i].file);
+        changes += changes_of(&instance->watches[i]);
     }
     return changes;
 }
@@ -82,7 +88,7 @@ static bool would_loop(const struct file *file, const struct file *epoll, int de
 
 static uint32_t pending_events(const struct watch *watch)
 {
-    bool is_old = (watch->events & EPOLLET) != 0 && watch->changes_seen == changes_of(watch->file);
+    bool is_old = (watch->events & EPOLLET) != 0 && watch->changes_seen == changes_of(watch);
     return is_old ? 0 : polling_events(watch->file) & watch->events;
 }
 
@@ -113,6 +119,7 @@ static long open_instance(int flags)
     }
     long fd = file_open(&instance_ops, O_RDWR | flags, instance);
     instance->is_open = fd >= 0;
+    instance->was_cut_short = false;
     return fd;
 }
 
@@ -167,22 +174,24 @@ static long change_watch(struct file *epoll, int op, int fd, const struct epoll_
 static uint32_t take_events(struct watch *watch)
 {
     uint32_t events = pending_events(watch);
-    watch->changes_seen = changes_of(watch->file);
+    watch->changes_seen = changes_of(watch);
     if (events != 0 && (watch->events & EPOLLONESHOT) != 0) {
         watch->events = 0;
     }
     return events;
 }
 
-static long await_events(struct file *epoll, struct epoll_event *out, int most, int timeout_ms)
+static long await_events(struct file *epoll, struct epoll_event *out, int most, int64_t timeout_ns)
 {
     if (epoll == NULL || epoll->ops != &instance_ops || most <= 0) {
         return epoll == NULL ? -EBADF : -EINVAL;
     }
     struct instance *instance = epoll->data;
     int count = 0;
-    /* The seed chooses the order in which descriptors are reported. */
-    uint32_t i = (uint32_t)schedule_draw(instance->count);
+    /* The seed chooses the order in which descriptors are reported, but all get their turn. */
+    uint32_t i = instance->was_cut_short && instance->next < instance->count
+                     ? instance->next
+                     : (uint32_t)schedule_draw(instance->count);
     for (uint32_t left = instance->count; left > 0 && count < most; left--) {
         struct watch *watch = &instance->watches[i];
         uint32_t events = take_events(watch);
@@ -192,9 +201,11 @@ static long await_events(struct file *epoll, struct epoll_event *out, int most, 
         }
         i = i + 1 < instance->count ? i + 1 : 0;
     }
+    instance->was_cut_short = count == most;
+    instance->next = i;
     /* Go rounds the time until its next timer down, and would wake only to wait for 1 ms more. */
-    bool is_rounded = timeout_ms > 1 && space->program.is_go && !SHARED->start.is_application;
-    wait_limit(timeout_ms * MS_NS + (is_rounded ? MS_NS : 0));
+    bool is_rounded = timeout_ns > MS_NS && space->program.is_go && !SHARED->start.is_application;
+    wait_limit(timeout_ns + (is_rounded ? MS_NS : 0));
     return count > 0 ? count : file_wait(epoll, 0);
 }
 
@@ -248,7 +259,17 @@ long polling_call(long number, const long *args)
     case SYS_epoll_wait:
     case SYS_epoll_pwait:
         signal_block_during_call(number == SYS_epoll_pwait ? (void *)args[4] : NULL);
-        return await_events(file_of_call(args[0]), (void *)args[1], (int)args[2], (int)args[3]);
+        return await_events(file_of_call(args[0]), (void *)args[1], (int)args[2],
+                            (int)args[3] * MS_NS);
+    case SYS_epoll_pwait2: {
+        const struct timespec *limit = (const void *)args[3];
+        if (limit != NULL && clock_ns_of(limit) < 0) {
+            return -EINVAL;
+        }
+        signal_block_during_call((void *)args[4]);
+        return await_events(file_of_call(args[0]), (void *)args[1], (int)args[2],
+                            limit != NULL ? clock_ns_of(limit) : -1);
+    }
     case SYS_poll:
         return await_descriptors((void *)args[0], (uint32_t)args[1], (int)args[2] * MS_NS);
     case SYS_ppoll:

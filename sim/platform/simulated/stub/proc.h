@@ -4,7 +4,7 @@
 
 #include "thread.h"
 
-#define PROC_TEXT_MAX (2 * PAGE)
+#define PROC_TEXT_MAX (8 * PAGE)
 
 struct proc_entry {
     const char *name; /* below /proc, or below the directory of a process */

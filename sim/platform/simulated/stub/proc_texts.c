@@ -1,6 +1,8 @@
 /* What the files of /proc say. Amounts of memory are constants. */
 #include <sys/stat.h>
 
+#include "base/rng.h"
+#include "file.h"
 #include "proc.h"
 
 #define TICK_NS    (10 * MS_NS)
@@ -17,7 +19,7 @@
     "0 kB\n"                                                                                       \
     "Active: 0 kB\nInactive: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\nShmem: 0 kB\nSReclaimable: 0 " \
     "kB\n"
-#define MOUNTS "/dev/root / ext4 rw,noatime 0 0\nproc /proc proc rw 0 0\n"
+#define MAPS_LINE_MAX 256
 #define ROUTES                                                                           \
     "Iface\tDestination\tGateway\tFlags\tRefCnt\tUse\tMetric\tMask\tMTU\tWindow\tIRTT\n" \
     "eth0\t00000000\t00000000\t0001\t0\t0\t0\t00000000\t0\t0\t0\n"
@@ -90,11 +92,36 @@ static size_t write_command(char *out, const struct process *process)
     return process->state == PROCESS_RUNS ? process->heritage.command_len : 0;
 }
 
-/* Only the stack, which pthread_getattr_np looks for. */
+/* The stack, which pthread_getattr_np looks for, and the shared mappings and those of files on the
+ * disk. Other memory is left out, because a run must not depend on its sizes. */
 static size_t write_maps(char *out, const struct process *process)
 {
+    size_t len = 0;
+    bool has_stack = false;
+    for (uint64_t at = 0;;) {
+        const struct mapping *next = process->space == space ? mapping_find(at, OWN_AT - at) : NULL;
+        next = len + 2 * MAPS_LINE_MAX < PROC_TEXT_MAX ? next : NULL;
+        if (!has_stack && (next == NULL || next->at >= STACK_END)) {
+            has_stack = true;
+            len += text_format(out + len, MAPS_LINE_MAX, "%x-%x rw-p 00000000 00:00 0 [stack]\n",
+                               STACK_END - STACK_BYTES, STACK_END);
+        }
+        if (next == NULL) {
+            return len;
+        }
+        at = next->at + next->len;
+        long inode = next->file != NULL ? (long)next->file->inode / 2 : 0;
+        len += text_format(out + len, MAPS_LINE_MAX, "%x-%x r%s-%s %x 00:0%d %d %s\n", next->at, at,
+                           next->is_writable ? "w" : "-", next->object != 0 ? "s" : "p",
+                           next->offset, (long)(inode != 0), inode, file_path_of_mapping(next));
+    }
+}
+
+static size_t write_mounts(char *out, const struct process *process)
+{
     (void)process;
-    return WRITE("%x-%x rw-p 00000000 00:00 0 [stack]\n", STACK_END - STACK_BYTES, STACK_END);
+    return WRITE("/dev/root / %s rw,noatime 0 0\nproc /proc proc rw 0 0\n",
+                 SHARED->start.has_xfs ? "xfs" : "ext4");
 }
 
 static size_t write_limits(char *out, const struct process *process)
@@ -127,18 +154,35 @@ static size_t write_host(char *out, const struct process *process)
     return WRITE("%s\n", SHARED->start.host_name);
 }
 
-static size_t write_uuid(char *out, const struct process *process)
+#define UUID "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx\n"
+
+static size_t format_uuid(char *out, const uint8_t *drawn)
 {
-    uint8_t drawn[36];
-    size_t len = WRITE("xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx\n");
-    (void)process;
-    random_fill(drawn, sizeof(drawn));
-    for (size_t i = 0; i < sizeof(drawn); i++) {
+    size_t len = WRITE(UUID);
+    for (size_t i = 0; i < len; i++) {
         if (out[i] == 'x') {
             out[i] = "0123456789abcdef"[drawn[i] % 16];
         }
     }
     return len;
+}
+
+static size_t write_uuid(char *out, const struct process *process)
+{
+    uint8_t drawn[sizeof(UUID)];
+    (void)process;
+    random_fill(drawn, sizeof(drawn));
+    return format_uuid(out, drawn);
+}
+
+static size_t write_boot_id(char *out, const struct process *process)
+{
+    uint8_t drawn[sizeof(UUID)];
+    (void)process;
+    for (size_t i = 0; i < sizeof(drawn); i++) {
+        drawn[i] = (uint8_t)rng_hash(SHARED->start.boot_key, i);
+    }
+    return format_uuid(out, drawn);
 }
 
 const struct proc_entry proc_entries[] = {
@@ -152,14 +196,14 @@ const struct proc_entry proc_entries[] = {
     {"comm", true, S_IFREG, NULL, write_name},
     {"limits", true, S_IFREG, NULL, write_limits},
     {"maps", true, S_IFREG, NULL, write_maps},
-    {"mounts", true, S_IFREG, MOUNTS, NULL},
+    {"mounts", true, S_IFREG, NULL, write_mounts},
     {"stat", true, S_IFREG, NULL, write_stat},
     {"statm", true, S_IFREG, "65536 8192 0 0 0 0 0\n", NULL},
     {"status", true, S_IFREG, NULL, write_status},
     {"cpuinfo", false, S_IFREG, CORE(0) CORE(1), NULL},
     {"loadavg", false, S_IFREG, "0.00 0.00 0.00 1/1 100\n", NULL},
     {"meminfo", false, S_IFREG, MEMORY, NULL},
-    {"mounts", false, S_IFREG, MOUNTS, NULL},
+    {"mounts", false, S_IFREG, NULL, write_mounts},
     {"stat", false, S_IFREG, NULL, write_system},
     {"uptime", false, S_IFREG, NULL, write_uptime},
     {"version", false, S_IFREG, "Linux version 6.1.0 #1\n", NULL},
@@ -168,6 +212,7 @@ const struct proc_entry proc_entries[] = {
     {"sys/kernel/hostname", false, S_IFREG, NULL, write_host},
     {"sys/kernel/osrelease", false, S_IFREG, "6.1.0\n", NULL},
     {"sys/kernel/pid_max", false, S_IFREG, "4194304\n", NULL},
+    {"sys/kernel/random/boot_id", false, S_IFREG, NULL, write_boot_id},
     {"sys/kernel/random/uuid", false, S_IFREG, NULL, write_uuid},
     {"sys/net/core/somaxconn", false, S_IFREG, "4096\n", NULL},
     {"sys/vm/overcommit_memory", false, S_IFREG, "1\n", NULL},

@@ -35,6 +35,7 @@ struct space {
         uint8_t *next_detour; /* NULL: the program gets no detours */
         uint8_t *code;
         uint8_t *code_end;
+        int barriers; /* the commands of membarrier for which it has registered */
         bool has_replaced_ticks;
         bool have_traps_ended;
     } program;
@@ -221,6 +222,7 @@ struct mapping {
     uint64_t offset;
     uint64_t object;   /* equal for all mappings of the same shared memory; 0: it is private */
     struct file *file; /* may be NULL */
+    bool is_writable;  /* as it was mapped */
     bool is_read_only; /* mprotect cannot change that */
 };
 /* Returns a new value for `object`, which is no ID of a space. */

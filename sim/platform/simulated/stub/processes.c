@@ -388,10 +388,13 @@ long processes_call(long number, const long *args)
         return wait_for_info((int)args[0], (int)args[1], (void *)args[2], (int)args[3],
                              (void *)args[4]);
     case SYS_getpid: return own->id;
-    case SYS_getppid: return own->parent != NULL ? own->parent->id : 1;
+    case SYS_getppid: return own->parent != NULL ? own->parent->id : INIT_PID;
     case SYS_getpgrp: return own->group;
     case SYS_getpgid:
-    case SYS_getsid: return get_group(process_find((int)args[0]), number == SYS_getsid);
+    case SYS_getsid:
+        return (int)args[0] == INIT_PID
+                   ? INIT_PID
+                   : get_group(process_find((int)args[0]), number == SYS_getsid);
     case SYS_setpgid: return set_group(process_find((int)args[0]), (int)args[1]);
     case SYS_setsid: return begin_session(own);
     default: return CALL_UNKNOWN;

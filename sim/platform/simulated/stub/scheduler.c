@@ -64,6 +64,18 @@ void file_changed(struct file *file)
     files_changed = true;
 }
 
+void file_got_input(struct file *file)
+{
+    file->inputs++;
+    file_changed(file);
+}
+
+void file_got_room(struct file *file)
+{
+    file->rooms++;
+    file_changed(file);
+}
+
 static bool can_run(const struct thread *thread)
 {
     return thread->state == THREAD_READY && !thread->process->is_stopped;

@@ -1,5 +1,6 @@
-/* sendfile and splice. Each looks at some bytes of its source, writes as many as the target takes
- * at once, and then removes these from the source. Both may copy fewer bytes than asked. */
+/* sendfile, splice and copy_file_range. Each looks at some bytes of its source, writes as many as
+ * the target takes at once, and then removes these from the source. All may copy fewer bytes than
+ * asked. */
 #include <poll.h>
 #include <sys/stat.h>
 
@@ -88,8 +89,9 @@ static long pass_on(const struct copy *copy, const void *bytes, long len)
     if (file_number(copy->to) == 0) {
         return consume(copy, transfer_now(copy->to, true, bytes, (size_t)len));
     }
-    struct stub_message *request = file_post_write(
-        copy->to, copy->to_offset != NULL ? *copy->to_offset : STUB_AT_POSITION, (size_t)len);
+    struct stub_message *request =
+        file_post_write(copy->to, copy->to_offset != NULL ? *copy->to_offset : STUB_AT_POSITION,
+                        (size_t)len, file_transfer_flags(copy->to, NULL, 0, 0));
     memcpy(request->payload, bytes, (size_t)len);
     return mail_await(request, was_written);
 }
@@ -100,14 +102,41 @@ static long was_read(const long *args, const struct stub_message *answer)
     return read_arguments(args, &copy) ? pass_on(&copy, answer->payload, answer->args[0]) : -EBADF;
 }
 
+/* Returns 0 if copy_file_range can copy between these files. */
+static long check_files(const struct copy *copy, uint32_t flags)
+{
+    const int64_t *from = copy->from_offset;
+    const int64_t *to = copy->to_offset;
+    if (copy->from->type == S_IFDIR) {
+        return -EISDIR;
+    }
+    if (flags != 0 || copy->from->type != S_IFREG || copy->to->type != S_IFREG ||
+        (to != NULL && *to < 0)) {
+        return -EINVAL;
+    }
+    if ((copy->to->flags & O_APPEND) != 0) {
+        return -EBADF;
+    }
+    if (copy->from->inode % 2 == 0 || file_number(copy->to) == 0) { /* it is not on the disk */
+        return -EXDEV;
+    }
+    bool overlaps = copy->from->inode == copy->to->inode && from != NULL && to != NULL &&
+                    *from >= 0 && (uint64_t)MAX(*from - *to, *to - *from) < copy->len;
+    return overlaps ? -EINVAL : 0;
+}
+
 long copies_call(long number, const long *args)
 {
     struct copy copy;
-    if (number != SYS_sendfile && number != SYS_splice) {
+    if (number != SYS_sendfile && number != SYS_splice && number != SYS_copy_file_range) {
         return CALL_UNKNOWN;
     }
     if (!read_arguments(args, &copy)) {
         return -EBADF;
+    }
+    long error = number == SYS_copy_file_range ? check_files(&copy, (uint32_t)args[5]) : 0;
+    if (error != 0) {
+        return error;
     }
     long source = file_number(copy.from);
     bool fits =

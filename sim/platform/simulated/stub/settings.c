@@ -25,6 +25,9 @@ static long exchange_priority(const long *args, bool sets)
     if ((uint32_t)args[0] > PRIO_USER) {
         return -EINVAL;
     }
+    if ((uint32_t)args[0] == PRIO_PROCESS && (int)args[1] == INIT_PID) {
+        return sets ? -EPERM : NICE_MAX + 1;
+    }
     for (struct thread *thread = threads; thread < threads_end; thread++) {
         int *nice = &thread->priority.nice;
         if (thread->state != THREAD_FREE &&

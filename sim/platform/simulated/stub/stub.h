@@ -19,6 +19,7 @@
 #define SHARED       ((struct stub_shared *)SHARED_AT)
 #define PAGE         4096
 #define PID          100  /* of the first process */
+#define INIT_PID     1    /* its parent, which belongs to root and only sleeps */
 #define USER         1000 /* the ID of its user and of its group */
 #define PROCESSORS   2    /* with one, Go would hardly ever change the order of its goroutines */
 #define MEMORY_BYTES (UINT64_C(8) << 30)
@@ -130,6 +131,8 @@ struct file {
     uint32_t references;
     uint32_t watchers;  /* number of epoll instances that watch it */
     uint64_t changes;   /* counts what makes an edge for EPOLLET */
+    uint64_t inputs;    /* those of them that only a watch for EPOLLIN sees */
+    uint64_t rooms;     /* those that only one for EPOLLOUT sees */
     uint64_t inode;     /* as STUB_INODE; 0: it has none */
     uint32_t type;      /* as in st_mode */
     int owner;          /* as F_SETOWN takes it */

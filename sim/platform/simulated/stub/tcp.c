@@ -383,8 +383,16 @@ void tcp_receive(const struct stub_message *message)
     switch (message->kind) {
     case STUB_INCOMING: queue_add(&socket->unread, &incoming, sizeof(incoming)); break;
     case STUB_OPENED: set_open(socket); break;
-    case STUB_DATA: queue_add(&socket->unread, message->payload, message->len); break;
-    case STUB_CREDIT: socket->unsent -= (size_t)args[1]; break;
+    case STUB_DATA:
+        queue_add(&socket->unread, message->payload, message->len);
+        file_got_input(socket->file);
+        return;
+    case STUB_CREDIT:
+        if (socket->unsent == STUB_SOCKET_BYTES) { /* otherwise Linux wakes nobody */
+            file_got_room(socket->file);
+        }
+        socket->unsent -= (size_t)args[1];
+        return;
     case STUB_EOF: socket->has_eof = true; break;
     case STUB_FAILED:
         socket->state = SOCKET_BROKEN;

@@ -95,6 +95,8 @@ void threads_end_others(const struct process *process, const struct thread *kept
 void threads_wake(const struct process *process);
 /* Returns the thread with this ID; NULL if there is none. */
 struct thread *thread_find(long id);
+/* Returns the number of the core on which `current` believes that it runs. */
+uint32_t thread_core(void);
 long threads_call(long number, const long *args);
 
 /* futex.c */
@@ -129,6 +131,9 @@ long wait_for_files(long result);
 long wait_as_monitor(long result);
 /* Reports that a file may have become ready. */
 void file_changed(struct file *file);
+/* Likewise, if it only has new input, or only new room for output. */
+void file_got_input(struct file *file);
+void file_got_room(struct file *file);
 /* Returns a number from 0 to below - 1, from the stream that decides the order of threads. */
 uint64_t schedule_draw(uint64_t below);
 

@@ -1,5 +1,6 @@
 /* Creates and ends threads. */
 #include <asm/prctl.h>
+#include <linux/membarrier.h>
 #include <sched.h>
 
 #include "thread.h"
@@ -212,14 +213,81 @@ static long set_policy(struct thread *thread, int policy, const int *priority)
     return 0;
 }
 
+/* The first version of struct sched_attr. */
+struct scheduling {
+    uint32_t size;
+    uint32_t policy;
+    uint64_t flags;
+    int32_t nice;
+    int32_t priority;
+    uint64_t deadline_times[3];
+};
+
+static long get_scheduling(const struct thread *thread, struct scheduling *out, uint32_t size,
+                           int flags)
+{
+    if (out == NULL || size < sizeof(*out) || size > PAGE || flags != 0) {
+        return -EINVAL;
+    }
+    *out = (struct scheduling){.size = sizeof(*out),
+                               .policy = (uint32_t)thread->priority.policy,
+                               .nice = thread->priority.nice};
+    return 0;
+}
+
+static long set_scheduling(struct thread *thread, const struct scheduling *wanted, int flags)
+{
+    if (wanted == NULL || flags != 0) {
+        return -EINVAL;
+    }
+    long error = wanted->policy == SCHED_DEADLINE
+                     ? -EPERM
+                     : set_policy(thread, (int)wanted->policy, &wanted->priority);
+    if (error == 0) {
+        thread->priority.nice = MAX(-20, MIN(wanted->nice, 19));
+    }
+    return error;
+}
+
+/* Only one thread runs at a time, so a barrier has nothing to do. Each command to register is the
+ * bit above the command that it allows. */
+static long order_memory(int command, int flags)
+{
+    const int registers = MEMBARRIER_CMD_REGISTER_GLOBAL_EXPEDITED |
+                          MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED |
+                          MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED_SYNC_CORE;
+    const int known = MEMBARRIER_CMD_GLOBAL | registers | registers >> 1;
+    if (flags != 0 || (command & ~known) != 0 || (command & (command - 1)) != 0) {
+        return -EINVAL;
+    }
+    if (command == MEMBARRIER_CMD_QUERY) {
+        return known;
+    }
+    space->program.barriers |= (command & registers) >> 1;
+    bool is_private = command == MEMBARRIER_CMD_PRIVATE_EXPEDITED ||
+                      command == MEMBARRIER_CMD_PRIVATE_EXPEDITED_SYNC_CORE;
+    return is_private && (space->program.barriers & command) == 0 ? -EPERM : 0;
+}
+
 /* Carries out a call whose first argument is a thread, or 0 for the caller. */
 static long call_on_thread(long number, const long *args)
 {
     struct thread *thread = (int)args[0] != 0 ? thread_find((int)args[0]) : current;
+    if ((int)args[0] == INIT_PID) {
+        static struct thread init;
+        thread = &init;
+        if (number == SYS_sched_setaffinity || number == SYS_sched_setparam ||
+            number == SYS_sched_setscheduler || number == SYS_sched_setattr) {
+            return -EPERM;
+        }
+    }
     if (thread == NULL) {
         return -ESRCH;
     }
     switch (number) {
+    case SYS_sched_getattr:
+        return get_scheduling(thread, (void *)args[1], (uint32_t)args[2], (int)args[3]);
+    case SYS_sched_setattr: return set_scheduling(thread, (void *)args[1], (int)args[2]);
     case SYS_sched_getaffinity:
         if ((uint32_t)args[1] == 0 || args[1] % 8 != 0) {
             return -EINVAL;
@@ -240,10 +308,15 @@ static long call_on_thread(long number, const long *args)
     }
 }
 
+uint32_t thread_core(void)
+{
+    return (uint32_t)__builtin_ctz(~(uint32_t)current->barred_cores);
+}
+
 static long get_core(uint32_t *core, uint32_t *node)
 {
     if (core != NULL) {
-        *core = (uint32_t)__builtin_ctz(~(uint32_t)current->barred_cores);
+        *core = thread_core();
     }
     if (node != NULL) {
         *node = 0;
@@ -262,6 +335,9 @@ long threads_call(long number, const long *args)
     case SYS_arch_prctl: return set_segment(args[0], args[1]);
     case SYS_sched_yield: return yield();
     case SYS_getcpu: return get_core((uint32_t *)args[0], (uint32_t *)args[1]);
+    case SYS_membarrier: return order_memory((int)args[0], (int)args[1]);
+    case SYS_sched_getattr:
+    case SYS_sched_setattr:
     case SYS_sched_getaffinity:
     case SYS_sched_setaffinity:
     case SYS_sched_getparam:

@@ -109,7 +109,7 @@ static void on_trap(int signal, siginfo_t *info, void *data)
         on_trapped_call(info);
     } else if (stepped) {
         cycle_suspend();
-    } else if (signal == SIGILL && processor_draw()) {
+    } else if (signal == SIGILL && processor_emulate_patched()) {
         busy_delay();
     } else if (signal != SIGSEGV || info->si_code != SI_KERNEL) {
         crash_note_fault(signal);

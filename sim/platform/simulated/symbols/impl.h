@@ -31,8 +31,8 @@ struct symbols {
     int go_format;
     ARRAY(struct function) functions; /* sorted by address */
     bool has_functions;
-    ARRAY(uint32_t) randoms; /* see symbols_find_randoms */
-    bool has_randoms;
+    ARRAY(uint32_t) cpu_reads; /* see symbols_find_cpu_reads */
+    bool has_cpu_reads;
     struct go_code go_code; /* made at its first use */
 };
 

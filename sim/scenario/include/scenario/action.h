@@ -244,6 +244,7 @@ struct action {
     struct who_list *groups;
     size_t group_count;
     bool keep_clients;
+    bool has_random_outcome; /* power-off: `unsynced: random` */
     bool heal_all;
     size_t heal_step;
 };

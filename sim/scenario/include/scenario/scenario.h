@@ -166,7 +166,8 @@ struct scenario {
     /* `machines`: how long a message or a sync takes at most without faults; 0: by default */
     int64_t latency_max_ns;
     int64_t sync_max_ns;
-    int64_t sync_min_ns;         /* in the simulator; it counts only up to sync_max_ns */
+    int64_t sync_min_ns; /* in the simulator; it counts only up to sync_max_ns */
+    enum file_system file_system;
     bool tcp_backoff;            /* connections behave as over real packets; see net/net.h */
     const struct tree *root;     /* the file, with the values of this case */
     const struct tree **expects; /* the items of `expect`, with the values of this case */

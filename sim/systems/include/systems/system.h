@@ -63,6 +63,7 @@ struct system {
     bool ignores_clock_jumps;    /* leases rely on the monotonic clock, and do not notice a jump */
 
     /* Starts, exits and storage */
+    const char *no_fsync_flag; /* the flag with which a member never calls fsync; NULL: none */
     bool serves_after_replay;  /* a member responds only after it has applied its WAL */
     bool persists_revision;    /* the database on disk soon has each revision that was served */
     bool loads_ca_once;        /* it loads its CA bundle only at startup */

@@ -9,6 +9,10 @@
 int simulated_read_tree(const struct machine *machine, const char *directory, file_visitor *visit,
                         void *data);
 
+/* Appends what unmodified programs may learn of the real CPU: a line for its model, and one for the
+ * cores that this process may use. */
+void simulated_describe_cpu(bool with_cores, struct buf *out);
+
 /* To be called before the processes start to which gdb may be attached. */
 void simulated_allow_debugger(void);
 /* Attaches gdb to a running task; results are those of debugger_attach. */

@@ -17,6 +17,7 @@ struct simulated_options {
     int64_t latency_max_ns; /* 0: the default */
     int64_t sync_min_ns;    /* 0, or above the maximum: the default */
     int64_t sync_max_ns;    /* 0: the default */
+    enum file_system file_system;
     bool tcp_backoff;
     bool tls; /* members encrypt their messages */
 };

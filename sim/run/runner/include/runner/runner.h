@@ -101,6 +101,9 @@ void run_tell(const struct run *run, const char *build, bool story, struct buf *
 void run_tell_json(const struct run *run, const char *build, struct buf *out);
 /* Appends a line CHECKSUM NAME for each file that applications have used in the simulator. */
 void run_checksums(const struct run *run, struct buf *out);
+/* Appends a line for the model of the real CPU if the run simulates unmodified programs, and one
+ * for its cores if these are applications or stores. */
+void run_describe_cpu(const struct run *run, struct buf *out);
 /* Stores everything except the lines of the trace. `number` is the one that resultdb_begin has
  * returned. */
 void run_save(const struct run *run, const char *build, struct resultdb *store, int64_t number);

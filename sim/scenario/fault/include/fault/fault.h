@@ -40,12 +40,19 @@ enum disk_op {
 
 const char *disk_op_name(enum disk_op op);
 
+/* The file system whose behaviour the disks of unmodified programs have. */
+enum file_system {
+    FILE_SYSTEM_BY_SEED,
+    FILE_SYSTEM_EXT4,
+    FILE_SYSTEM_XFS
+};
+
 /* clang-format off */
 /* The kinds of disk faults: name, name in output, and whether the fault is silent: whether a process
  * can lose data or read wrong data without getting an error. The disk budget counts silent faults.
  *
- *   FAIL       requests of `op` end with `err`; a failed write changes nothing, a failed sync loses
- *              the writes that it should have made durable
+ *   FAIL       requests of `op` end with `err`; a failed write changes nothing, the writes of a failed sync
+ *              never become durable
  *   FALSE_SYNC syncs return 0 and make nothing durable; when the fault ends, the drive writes the data
  *              that it still holds
  *   SHORT      reads return fewer bytes than exist, but at least one

@@ -3,12 +3,16 @@
  *
  * Each file has its durable bytes (on the platter) and a list of completed writes that are not
  * durable yet, in the order of their completion. Reads see both. A sync makes those writes durable
- * whose completion was delivered before the sync was called. A power failure decides for each other
- * write, outstanding ones included, whether it is kept, dropped, torn at sectors of 512 bytes, or
- * partly replaced by other bytes. Names belong to their directory: a created, renamed or removed
- * name is pending until the directory is synced, and a power failure keeps or drops each change. A
- * failed sync drops its pages; the next sync succeeds. A crash of the process alone loses only
- * outstanding requests.
+ * whose completion was delivered before the sync was called. A crash of the process alone loses
+ * only outstanding requests. The rest depends on which of two models the disk has:
+ *
+ * - At first it promises only what POSIX does, which is less than any real file system gives. The
+ *   built-in server is tested against this. A power failure decides for each unsynced write,
+ *   outstanding ones included, whether it is kept, dropped, torn at sectors of 512 bytes, or partly
+ *   replaced by other bytes. A created, renamed or removed name is pending until its directory is
+ *   synced, and a power failure keeps or drops each such change. Nothing becomes durable with age.
+ * - After disk_mount it has the page cache, journal and drive of Linux, with ext4 or XFS.
+ *   docs/concepts/disk.md says what each system call guarantees there.
  *
  * Further faults are in disk/fault.h.
  *
@@ -18,8 +22,7 @@
  *
  * Not modelled: a power failure that damages bytes near those being written (a sector is written
  * completely or not at all, except for trash, which stays within the written bytes and spares
- * unchanged ones); a file that loses its length but keeps its bytes; corrupt directories; cache
- * eviction while a process runs; the order of a queue inside the drive. */
+ * unchanged ones); corrupt directories; cache eviction that no program has asked for. */
 #ifndef DISK_DISK_H
 #define DISK_DISK_H
 
@@ -60,18 +63,24 @@ struct disk_options {
     /* chance that a power failure replaces some sectors of an unsynced write by random bytes */
     uint32_t trash_ppm;
     uint32_t name_drop_ppm; /* chance that a power failure drops an unsynced change of a name */
-    /* The file system has a journal, like ext4 and XFS: changes of names become durable in their
-     * order, and also by the sync of a file to which they refer, or of any directory. */
-    bool journal;
-    /* A killed process leaves only whole pages of an unfinished write, as on Linux. Otherwise the
-     * write may end at any byte. */
-    bool whole_pages;
-    /* How long the kernel keeps a write from the drive unless a sync of its file begins. A power
-     * failure drops such a write, except with the shares of a DISK_FAULT_POWER. */
-    int64_t write_back_ns;
+    enum file_system file_system; /* for disk_mount */
 };
 
 extern const struct disk_options disk_options_default;
+
+/* Variants of requests that only a mounted disk has. */
+enum disk_flags {
+    DISK_DIRECT = 1,     /* read, write: bypasses the page cache */
+    DISK_PARTLY = 2,     /* write: a full disk shortens `len` to what fits, unless nothing does */
+    DISK_DATA_ONLY = 4,  /* sync: as fdatasync */
+    DISK_KEEP_SIZE = 8,  /* allocate: the file does not grow */
+    DISK_ZERO = 16,      /* allocate: the range becomes zeros */
+    DISK_PUNCH = 32,     /* allocate: the range becomes a hole */
+    DISK_COLLAPSE = 64,  /* allocate: the range is removed, and later bytes move down */
+    DISK_INSERT = 128,   /* allocate: later bytes move up, and the range becomes zeros */
+    DISK_EXCHANGE = 256, /* rename: the two names swap their files */
+    DISK_HASHED = 512    /* list: in the order of the names' hashes */
+};
 
 /* One request to the disk. disk_request allocates it; the disk frees it after calling `done`. */
 struct disk_req {
@@ -86,15 +95,15 @@ struct disk_req {
     enum disk_op op;
     /* number of the node that made the request; the end of its process drops the request */
     uint32_t node;
-    unsigned flags; /* open: flags of enum env_open */
+    unsigned flags; /* open: flags of enum env_open; otherwise of enum disk_flags */
     bool appends;   /* write: `offset` becomes the size of the file when the write is carried out */
     bool is_cached; /* the kernel's cache serves the request, so DISK_FAULT_SLOW does not apply */
     struct disk_handle *handle;
     char *path;
     char *path_to;
     uint64_t offset; /* truncate: the new size */
-    uint64_t len;
-    uint8_t *into; /* read: the buffer for the bytes; it must exist until `done` is called */
+    uint64_t len;    /* sync: with `offset` the range of the file; 0: up to its end */
+    uint8_t *into;   /* read: the buffer for the bytes; it must exist until `done` is called */
     /* write: the buffers to write. The array is copied, the bytes are not: they must exist until
      * `done` is called */
     struct slice *slices;
@@ -109,10 +118,11 @@ struct disk_req {
     /* The result of the request, valid while `done` runs. */
     struct disk_handle *opened;
     size_t count;
-    /* list: the names in the directory, in byte order; valid until `done` returns */
+    /* list: the names in the directory, by default in byte order; valid until `done` returns */
     const char **names;
     uint64_t size;
     bool is_directory;
+    uint64_t capacity; /* space: the size of the disk, of which `size` bytes are free */
     bool copies; /* space: true if the disk copies on write, so that overwriting needs free space */
 };
 
@@ -124,6 +134,12 @@ void disk_free(struct disk *disk);
 void disk_forget(struct disk *disk);
 struct engine *disk_engine(const struct disk *disk);
 struct disk_options *disk_options(struct disk *disk);
+/* Gives the disk the behaviour of Linux from now on. */
+void disk_mount(struct disk *disk);
+/* Returns what the disk has once it is mounted. The seed picks one file system for all disks whose
+ * options name none. */
+enum file_system disk_file_system(const struct disk *disk);
+bool disk_is_mounted(const struct disk *disk);
 
 /* Creates a request; the caller fills in what the operation needs (disk_path copies a path) and
  * passes it to disk_submit, which takes ownership. */
@@ -143,6 +159,9 @@ void disk_process_end(struct disk *disk, uint32_t node, bool power);
 void disk_flush(struct disk *disk);
 /* Cuts the power: keeps, drops or tears each unsynced change. Every process must have ended. */
 void disk_power_off(struct disk *disk);
+/* Lets the next power failure of a mounted disk pick among all outcomes that Linux allows, instead
+ * of losing the page cache. The shares of a DISK_FAULT_POWER take precedence. */
+void disk_randomize_power_off(struct disk *disk);
 
 /* Calls `reached` just before the n-th request from now is carried out, for instance to cut the
  * power there. A new call replaces the earlier one; n = 0 cancels it. */
@@ -205,8 +224,10 @@ struct disk_counts {
     uint64_t writes_torn;
     uint64_t writes_trashed;
     uint64_t names_dropped;
-    uint64_t failed;  /* number of requests that failed because of a fault or a full disk */
-    uint64_t refused; /* those of them that a full disk has refused */
+    uint64_t failed;       /* number of requests that failed because of a fault or a full disk */
+    uint64_t refused;      /* those of them that a full disk has refused */
+    uint64_t failed_pages; /* pages of failed syncs that only the cache has now */
+    uint64_t failed_pages_lost; /* those that a power failure has dropped */
     uint64_t false_syncs;
     /* number of writes and changes of names that a power failure dropped after a false sync of
      * them */

@@ -5,7 +5,7 @@
 
 #include "disk/disk.h"
 
-/* What a file system keeps with a file. A change is durable at once. */
+/* What a file system keeps with a file. A change is durable at once, except by disk_set_mode. */
 struct disk_attributes {
     uint32_t mode; /* as st_mode; 0: none of these was ever set */
     int64_t access_ns;
@@ -18,6 +18,7 @@ struct disk_attributes {
 struct disk_status {
     uint64_t number; /* differs between all files and directories that the disk ever had */
     uint64_t size;
+    uint64_t allocated; /* bytes of its blocks; holes have none */
     bool is_directory;
     uint32_t links; /* number of its names */
     struct disk_attributes *attributes;
@@ -32,6 +33,12 @@ void disk_add_directory(struct disk *disk, const char *path);
 struct disk_status disk_create(struct disk *disk, struct slice content);
 /* Gives a file a further name, which has to be free in an existing directory. */
 void disk_link(const struct disk_status *file, const char *path);
+uint32_t disk_count_subdirectories(const struct disk_status *dir);
+/* Changes the mode, which becomes durable like a change of a name. */
+void disk_set_mode(const struct disk_status *file, uint32_t mode);
+/* Returns the first offset from `offset` on that has a block, or with `hole` that has none. The
+ * result is at most the size. */
+uint64_t disk_seek(const struct disk_status *file, uint64_t offset, bool hole);
 /* Reads the first bytes of a file, and returns their number. */
 size_t disk_read_start(const struct disk_status *file, void *into, size_t len);
 /* Opens a file for reading and writing. Faults select its requests by `path`. */
@@ -49,6 +56,12 @@ uint64_t disk_spill(struct disk *disk, uint64_t memory_max, uint64_t spilled_max
 struct disk_status disk_handle_status(const struct disk_handle *handle);
 /* Changes the path by which faults select the handle's requests, after its file was renamed. */
 void disk_handle_rename(struct disk_handle *handle, const char *path);
+/* Hands the dirty pages of a range to the drive, which makes nothing durable. With `waits`, the
+ * drive has them when this returns. `len` 0: up to the end of the file. */
+void disk_handle_write_out(const struct disk_handle *handle, uint64_t offset, uint64_t len,
+                           bool waits);
+/* Drops the clean pages of a range from the cache, so that reads return what the drive has. */
+void disk_handle_evict(const struct disk_handle *handle, uint64_t offset, uint64_t len);
 /* Frees the handle, which must have no outstanding request. */
 void disk_handle_close(struct disk_handle *handle);
 
@@ -76,6 +89,8 @@ struct disk_mirror {
     /* For a copy to which a program stores; else NULL. Moves *offset past whole pages that were
      * never touched, reads from there, and returns the number of bytes. */
     size_t (*read)(struct disk_mirror *mirror, uint64_t *offset, uint8_t *into, size_t len);
+    /* With `read`: called when stores were found. */
+    void (*stored)(struct disk_mirror *mirror);
 };
 
 /* Fills an empty mirror, and updates it until the handle is closed. Damaged bytes in a mirror count
@@ -83,6 +98,7 @@ struct disk_mirror {
 void disk_handle_mirror(struct disk_handle *handle, struct disk_mirror *mirror);
 /* Turns the stores to a range of the file's mirrors into writes. A read does this by itself, and so
  * does the end of a mirror. */
+void disk_collect(const struct disk_status *status, uint64_t offset, uint64_t len);
 void disk_handle_collect(const struct disk_handle *handle, uint64_t offset, uint64_t len);
 
 #endif

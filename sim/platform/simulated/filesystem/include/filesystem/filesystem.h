@@ -8,11 +8,12 @@
  *   /lib, /lib64, /usr/lib, /usr/lib64  those of the real machine, for the dynamic linker
  *   /etc                                fixed texts, such as hosts, resolv.conf and passwd
  *   /dev                                null, zero, and random and urandom from the seed
- *   /proc, /sys, the rest of /usr       empty; the stub has the files of /proc
+ *   /sys                                the two processors
+ *   /proc, the rest of /usr             empty; the stub has the files of /proc
  *
  * An application also reads those of user_files.h, and starts in the user's working folder. Nothing
  * else of the real machine can be seen, and nothing is written to it. Owners are constants,
- * inodes are numbered by the run, and directories are sorted.
+ * inodes are numbered by the run, and the seed decides the order of names in a directory.
  *
  * Only applications have /dev/shm, and shared mappings that can be written. Their locks are in the
  * stub. The module knows the disk and the engine, not nodes. It makes real system calls. */
@@ -39,7 +40,7 @@ struct filesystem_answer {
 
 struct filesystem_options {
     struct mem *mem;   /* has to be freed as a whole, after disk_process_end */
-    struct disk *disk; /* it gets Linux's `journal` and `write_back_ns` */
+    struct disk *disk; /* filesystem_new mounts it */
     uint32_t node;
     struct rng random;             /* for /dev/urandom */
     struct user_files *user_files; /* NULL: the program is no application */

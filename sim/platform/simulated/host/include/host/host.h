@@ -116,7 +116,10 @@ const char *host_given_file(const struct host *host, const char *path);
 /* Cuts the power of the machine: every process on it ends at once, and the disk model decides which
  * unsynced writes remain. */
 void host_power_off(struct host *host);
+/* If the machine has run an unmodified program, its monotonic clock starts anew, as on Linux. */
 void host_power_on(struct host *host);
+/* Returns a random number that stays the same until the next power failure. */
+uint64_t host_boot_key(const struct host *host);
 bool host_is_on(const struct host *host);
 
 /* Clocks of a machine. The monotonic clock can drift and jump forward, the wall clock can jump both

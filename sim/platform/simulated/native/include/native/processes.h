@@ -1,4 +1,4 @@
-/* The real processes behind unmodified programs, for a debugger. */
+/* The real processes behind unmodified programs, and their CPU. */
 #ifndef NATIVE_PROCESSES_H
 #define NATIVE_PROCESSES_H
 
@@ -11,5 +11,8 @@
 void native_allow_ptrace(void);
 /* Sets the IDs of the node's real processes, and returns their number. */
 size_t native_process_ids(struct node *node, int pids[NATIVE_PROCESSES_MAX]);
+/* Append the model of the real CPU, and the cores on which programs may run. */
+void native_describe_model(struct buf *out);
+void native_describe_cores(struct buf *out);
 
 #endif

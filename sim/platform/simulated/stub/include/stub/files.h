@@ -22,6 +22,8 @@
 #define STUB_TYPE  2
 /* The index of RLIMIT_FSIZE in a write or an allocation. */
 #define STUB_SIZE_LIMIT 4
+/* The index of enum stub_transfer_flags in a read. */
+#define STUB_READ_FLAGS 4
 /* Times for STUB_FILE_CHANGE. */
 #define STUB_TIME_KEPT INT64_MIN
 #define STUB_TIME_NOW  INT64_MAX
@@ -31,18 +33,18 @@ enum stub_file_kind {
     STUB_FILE_OPEN = STUB_FILES, /* flags, mode, path: the number of the file; 0 for a named pipe */
     STUB_FILE_CLOSE,             /* ends one open or one mapping, and has no answer */
     STUB_FILE_READ,              /* offset, length, whether the position stays: the bytes */
-    STUB_FILE_WRITE,             /* offset, whether it appends, the bytes */
+    STUB_FILE_WRITE,             /* offset, enum stub_transfer_flags, the bytes */
     STUB_FILE_SEEK,              /* offset, whence, whether the position stays */
-    STUB_FILE_SYNC,
-    STUB_FILE_ALLOCATE, /* mode, offset, length */
-    STUB_FILE_TRUNCATE, /* size, RLIMIT_FSIZE */
-    STUB_FILE_LOCK,     /* for members: F_RDLCK, F_WRLCK or F_UNLCK; enum stub_lock_flags */
-    /* whether it is for instructions: a struct stub_randoms and the path of a real file to map,
+    STUB_FILE_SYNC,              /* offset, length (0: up to the end), whether it is an fdatasync */
+    STUB_FILE_ALLOCATE,          /* mode, offset, length */
+    STUB_FILE_TRUNCATE,          /* size, RLIMIT_FSIZE */
+    STUB_FILE_LOCK, /* for members: F_RDLCK, F_WRLCK or F_UNLCK; enum stub_lock_flags */
+    /* whether it is for instructions: a struct stub_cpu_reads and the path of a real file to map,
      * which is empty for zeros. The result is the file's number if a STUB_FILE_CLOSE has to end the
      * mapping. */
     STUB_FILE_MAP,
     /* enum stub_window, and to open it the real process and descriptor of a file in memory. It has
-     * an answer only if a thread waits. */
+     * an answer only if a thread waits: the path of the file. */
     STUB_FILE_WINDOW,
     STUB_FILE_LIST,        /* length: the records of getdents64 */
     STUB_FILE_STAT,        /* path: struct stat */
@@ -60,10 +62,20 @@ enum stub_file_kind {
     STUB_FILE_SYNC_ALL,    /* path */
     STUB_FILE_CHANGE_DIR,  /* path: the number of the directory, which is then open */
     STUB_FILE_WORKING_DIR, /* : the path of any open file */
+    STUB_FILE_WRITE_OUT,   /* offset, length, whether it waits for the drive */
+    STUB_FILE_EVICT,       /* offset, length */
     /* From the supervisor, without the number of a file. */
     /* inode, and mask, cookie and name as inotify has them; IN_EXCL_UNLINK: the file has no name */
     STUB_FILE_NOTICE,
     STUB_FILE_TROUBLE /* the payload says why the process cannot go on */
+};
+
+enum stub_transfer_flags {
+    STUB_APPENDS = 1,
+    STUB_SYNCS_DATA = 2, /* as with O_DSYNC */
+    STUB_SYNCS_ALL = 4,  /* as with O_SYNC */
+    STUB_DIRECT = 8,
+    STUB_MISALIGNED = 16 /* a buffer does not consist of whole sectors */
 };
 
 /* A window is the memory through which an application maps a file on the disk. It keeps that open.

@@ -21,7 +21,7 @@
 #define STUB_FILES_MAX     16384      /* descriptors of a process, and open files of all */
 #define STUB_PROCESSES_MAX 256
 #define STUB_POINTS_MAX    16
-#define STUB_RANDOMS_MAX   64
+#define STUB_CPU_READS_MAX 256
 #define STUB_PATH_MAX      4096
 #define STUB_TEXT_MAX      (2 << 20) /* bytes of all arguments and environment variables */
 /* Bytes of a connection that the stub holds unread, and that it may write ahead of STUB_CREDIT. */
@@ -107,10 +107,10 @@ enum stub_state {
     STUB_BROKEN   /* the stub cannot go on: see `why`, and `code` if that is an error */
 };
 
-/* Where an ELF file has the instructions rdrand and rdseed: the offsets of their byte 0xc7. */
-struct stub_randoms {
+/* Where an ELF file has instructions that read from the real processor (symbols_find_cpu_reads). */
+struct stub_cpu_reads {
     uint32_t count;
-    uint32_t offsets[STUB_RANDOMS_MAX];
+    uint32_t offsets[STUB_CPU_READS_MAX];
 };
 
 /* An ELF file to load. */
@@ -123,7 +123,7 @@ struct stub_program {
     uint32_t point_count;
     bool is_go;
     uint64_t go_ticks; /* address of runtime.cputicks in the ELF file; 0: none */
-    struct stub_randoms randoms;
+    struct stub_cpu_reads cpu_reads;
 };
 
 /* The real process that has the turn. */
@@ -164,7 +164,9 @@ struct stub_start {
     char host_name[64];
     uint64_t schedule_key; /* keys of the stub's two random streams */
     uint64_t bytes_key;
-    bool real_cpuid; /* true: `cpuid` is not trapped, as on a processor that cannot do that */
+    uint64_t boot_key; /* for the ID of the host's present boot */
+    bool has_xfs;      /* false: the disk has ext4 */
+    bool real_cpuid;   /* true: `cpuid` is not trapped, as on a processor that cannot do that */
 };
 
 /* What the supervisor asks of a real process that is parked at a checkpoint (stub/checkpoint.c). */

@@ -24,9 +24,9 @@ const char *symbols_name(const struct symbols *symbols, uint64_t address);
  * Returns 0 if there is no such table. */
 int symbols_go_format(const struct symbols *symbols);
 
-/* Finds the instructions rdrand and rdseed in those functions of a program or library that its
- * table for unwinding has. Sets the offsets of their bytes 0xc7 in the file, and returns their
- * number. Each file is searched once, unless it changes. */
-uint32_t symbols_find_randoms(const char *path, uint32_t *offsets, uint32_t most);
+/* Finds the instructions rdrand, rdseed, rdpid, lsl and cpuid in those functions of a program or
+ * library that its table for unwinding has. Sets the offsets in the file of their byte after 0x0f,
+ * and returns their number. Each file is searched once, unless it changes. */
+uint32_t symbols_find_cpu_reads(const char *path, uint32_t *offsets, uint32_t most);
 
 #endif

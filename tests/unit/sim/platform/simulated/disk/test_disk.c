@@ -216,13 +216,13 @@ static void test_outstanding_write_of_a_crash_is_done_cut_or_dropped(void **stat
     assert_true(seen[0] > 0 && seen[1] > 0 && seen[2] > 0);
 }
 
-static void test_with_whole_pages_a_crash_cuts_a_write_only_between_pages(void **state)
+static void test_on_a_mounted_disk_a_crash_cuts_a_write_only_between_pages(void **state)
 {
     struct fixture *f = *state;
     static const char bytes[9000] = {1};
     const struct slice text = slice_of(bytes, sizeof(bytes));
     unsigned cut = 0;
-    disk_options(f->disk)->whole_pages = true;
+    disk_mount(f->disk);
     for (int i = 0; i < 60; i++) {
         disk_wipe(f->disk);
         struct disk_req *write = ask(f, DISK_WRITE);
@@ -311,7 +311,7 @@ int main(void)
         CASE(test_removed_file_may_come_back),
         CASE(test_process_crash_keeps_completed_writes),
         CASE(test_outstanding_write_of_a_crash_is_done_cut_or_dropped),
-        CASE(test_with_whole_pages_a_crash_cuts_a_write_only_between_pages),
+        CASE(test_on_a_mounted_disk_a_crash_cuts_a_write_only_between_pages),
         CASE(test_write_beyond_capacity_is_refused),
         CASE(test_lock_is_held_until_the_process_ends),
         CASE(test_stall_delays_requests),

@@ -45,7 +45,10 @@ const char *guest_wait(struct guest *guest, int64_t ns)
 const char *guest_run(struct guest *guest, const char *steps)
 {
     guest_start(guest, steps);
-    const char *output = guest_wait(guest, 60 * SEC_NS);
+    const char *output = "";
+    for (int i = 0; i < 60 && node_state(guest->node) == NODE_RUNNING; i++) {
+        output = guest_wait(guest, SEC_NS); /* changes must not become durable with age */
+    }
     assert_string_equal(node_fault_text(guest->node), "");
     assert_int_equal(node_state(guest->node), NODE_EXITED);
     assert_int_equal(node_exit_code(guest->node), 0);

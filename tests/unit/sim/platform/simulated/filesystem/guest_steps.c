@@ -35,13 +35,14 @@ static long print_status(const char *path)
                      s.st_ctime, s.st_mtime, s.st_mtim.tv_nsec);
 }
 
-static long print_names(const char *path)
+static long print_names(const char *path, bool sorts)
 {
-    DIR *dir = opendir(path);
-    for (struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
-        printf("%s ", entry->d_name);
+    struct dirent **entries;
+    int count = scandir(path, &entries, NULL, sorts ? alphasort : NULL);
+    for (int i = 0; i < count; i++) {
+        printf("%s ", entries[i]->d_name);
     }
-    return dir == NULL ? -1 : putchar('\n');
+    return count < 0 ? -1 : putchar('\n');
 }
 
 static long fill(const char *letter)
@@ -109,7 +110,8 @@ static long step(const char *verb, const char *object)
     VERB("peek", print_bytes(map, n))
     VERB("sectors", print_sectors())
     VERB("stat", print_status(object))
-    VERB("list", print_names(object))
+    VERB("list", print_names(object, true))
+    VERB("readdir", print_names(object, false))
     VERB("link", print_bytes(bytes, readlink(object, bytes, sizeof(bytes))))
     VERB("cwd", puts(getcwd(bytes, sizeof(bytes))))
     VERB("time", print_time())

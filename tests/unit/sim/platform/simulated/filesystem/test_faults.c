@@ -72,7 +72,8 @@ static void test_a_crash_keeps_unsynced_writes(void **state)
 
 static void test_a_sync_makes_the_names_on_the_path_durable_but_no_later_ones(void **state)
 {
-    (void)guest_run(*state, "mkdir a, mkdir a/b, create a/b/log, mkdir later, write text, sync");
+    (void)guest_run(*state,
+                    "mkdir a, mkdir a/b, create a/b/log, write text, sync, mkdir later, sync");
     lose_all_unsynced(*state);
     assert_string_equal(guest_run(*state, "open a/b/log, read 99, list /"), "text\n. .. a \n");
 }
@@ -111,13 +112,16 @@ static void test_the_process_crashes_at_the_nth_sync_of_a_renamed_file(void **st
     assert_int_equal(node_state(guest->node), NODE_CRASHED);
 }
 
-static void test_a_failed_sync_drops_the_write_also_from_the_mapping(void **state)
+static void test_a_failed_sync_leaves_the_write_in_the_mapping_until_a_power_failure(void **state)
 {
     struct guest *guest = *state;
     (void)guest_run(guest, SYNCED);
     disk_fail(guest->disk, DISK_SYNC, 1, ERR_IO, NULL);
     assert_string_equal(guest_run(guest, "create file, map, write new, peek 4, sync, peek 4, sync"),
-                        "new3\nsync: Input/output error\n0123\n");
+                        "new3\nsync: Input/output error\nnew3\n");
+    assert_string_equal(guest_run(guest, "open file, sync, read 4"), "new3\n");
+    guest_power_cycle(guest);
+    assert_string_equal(guest_run(guest, "open file, read 4"), "0123\n");
 }
 
 static void test_each_operation_can_fail(void **state)
@@ -262,7 +266,7 @@ int main(void)
         CASE(test_a_rename_needs_a_sync),
         cmocka_unit_test(test_a_power_failure_keeps_changes_of_names_in_their_order),
         CASE(test_the_process_crashes_at_the_nth_sync_of_a_renamed_file),
-        CASE(test_a_failed_sync_drops_the_write_also_from_the_mapping),
+        CASE(test_a_failed_sync_leaves_the_write_in_the_mapping_until_a_power_failure),
         CASE(test_each_operation_can_fail),
         CASE(test_allocated_space_counts_on_a_full_disk),
         CASE(test_allocated_space_costs_no_memory_also_in_an_image),

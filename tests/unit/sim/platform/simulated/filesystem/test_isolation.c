@@ -40,20 +40,20 @@ static void test_status_has_no_real_times_owners_or_inodes(void **state)
     /* The simulated wall clock begins with the year 2026. */
     const char *own = guest_run(*state, "mkdir dir, create dir/file, stat dir, stat dir/file");
     assert_non_null(
-        strstr(own, "device 1 inode 2 links 1 mode 40700 owner 1000:1000 times 1767225600 "));
+        strstr(own, "device 1 inode 2 links 2 mode 40700 owner 1000:1000 times 1767225600 "));
     assert_non_null(
         strstr(own, "device 1 inode 3 links 1 mode 100600 owner 1000:1000 times 1767225600 "));
     /* The dynamic linker has seen a few directories and the library before. */
     const char *status = guest_run(*state, "stat " LIBC);
-    assert_in_range(strtol(status + strlen("device 2 inode "), NULL, 10), 1, 30);
+    assert_in_range(strtol(status + strlen("device 2 inode "), NULL, 10), 1, 70);
     assert_string_equal(strstr(status, " links"), " links 1 mode 100555 owner 0:0" TIMES);
 }
 
-static void test_directories_are_sorted(void **state)
+static void test_directories_of_the_real_machine_are_sorted(void **state)
 {
-    assert_string_equal(guest_run(*state, "create b, create c, create a, list /, list /dev"),
+    assert_string_equal(guest_run(*state, "create b, create c, create a, list /, readdir /dev"),
                         ". .. a b c \n. .. full null random urandom zero \n");
-    struct slice names = slice_str(guest_run(*state, "list /usr/lib/x86_64-linux-gnu") + 5);
+    struct slice names = slice_str(guest_run(*state, "readdir /usr/lib/x86_64-linux-gnu") + 5);
     assert_true(names.len > 1000);
     for (struct slice last = slice_cut(&names, ' '); names.len > 1;) {
         struct slice next = slice_cut(&names, ' ');
@@ -145,7 +145,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_calls_have_the_results_of_linux),
         CASE(test_status_has_no_real_times_owners_or_inodes),
-        CASE(test_directories_are_sorted),
+        CASE(test_directories_of_the_real_machine_are_sorted),
         CASE(test_files_that_describe_the_machine_are_absent_or_fixed),
         cmocka_unit_test(test_a_fresh_copy_of_the_program_gives_the_same_run),
         CASE(test_nothing_is_written_to_the_real_machine),

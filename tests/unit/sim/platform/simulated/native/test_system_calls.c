@@ -238,6 +238,29 @@ static void test_random_instructions_draw_from_the_seed(void **state)
         first.output);
 }
 
+static void test_instructions_show_the_simulated_core(void **state)
+{
+    (void)state;
+    assert_line_prints(ONLY "core", "0 1 0 0\n1 1 1 1\n");
+}
+
+static void test_newer_calls_and_sys_work(void **state)
+{
+    (void)state;
+    assert_line_prints(ONLY "newer_calls", "unregistered = EPERM\nbarrier = 0\nattributes = 0\n"
+                                           "seconds = 2\n0-1\n");
+}
+
+static void test_files_behave_as_on_ext4(void **state)
+{
+    (void)state;
+    assert_line_prints(ONLY "ranges", "bcde 4\nbcd_e 3\nb_d_e 1\n24 0 8192\nb_d___ 1\n"
+                                      "without KEEP_SIZE = EOPNOTSUPP\n");
+    assert_line_prints(ONLY "direct", "aligned = 4096\nlength = EINVAL\noffset = EINVAL\n"
+                                      "address = EINVAL\ntail = 100\nend = 0\n");
+    assert_line_prints(ONLY "order", "is shuffled = 1\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -254,6 +277,9 @@ int main(void)
         cmocka_unit_test(test_a_wait_keeps_its_file_and_costs_no_cpu_time),
         cmocka_unit_test(test_script_on_the_simulated_disk_runs),
         cmocka_unit_test(test_random_instructions_draw_from_the_seed),
+        cmocka_unit_test(test_instructions_show_the_simulated_core),
+        cmocka_unit_test(test_newer_calls_and_sys_work),
+        cmocka_unit_test(test_files_behave_as_on_ext4),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -66,7 +66,7 @@ static void test_home_and_tmp_are_on_the_simulated_disk(void **state)
     struct node *other = start_guest(&f, f.hosts[1], "ls /data /sys");
     run_for(&f, SEC_NS);
     assert_printed(same, "kept\nquorate-simulated-only\n");
-    assert_printed(other, "/data:\n\n/sys:\n");
+    assert_printed(other, "/data:\n\n/sys:\nclass\ndevices\n");
     assert_int_equal(access("/tmp/quorate-simulated-only", F_OK), -1);
     fixture_fini(&f);
 }

@@ -1,7 +1,11 @@
 /* Cases that need faults or exact times, and the calls that differ from Linux. */
+#include <cpuid.h>
 #include <immintrin.h>
+#include <linux/membarrier.h>
 #include <netinet/tcp.h>
+#include <sched.h>
 #include <semaphore.h>
+#include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -156,6 +160,41 @@ SIMULATED(random)
     print_random();
 }
 
+/* Prints the number of the core as getcpu, cpuid, lsl and rdpid give it. */
+static void print_core(void)
+{
+    unsigned id, unused[3];
+    unsigned limit = 99;
+    unsigned long pid = 99;
+    __cpuid(1, unused[0], id, unused[1], unused[2]);
+    __asm__ volatile("lsl %1, %0" : "+r"(limit) : "r"(0x7b) : "cc");
+    __asm__ volatile("rdpid %0" : "=r"(pid));
+    printf("%d %d %u %lu\n", sched_getcpu(), id >> 24 <= (unsigned)sched_getcpu(), limit, pid);
+}
+
+SIMULATED(core)
+{
+    DO(socket(AF_INET, SOCK_STREAM, 0));
+    print_core();
+    DO(sched_setaffinity(0, sizeof(unsigned long), (const cpu_set_t *)&(unsigned long[16]){2}));
+    print_core();
+}
+
+SIMULATED(newer_calls)
+{
+    uint32_t attributes[14];
+    show("unregistered", syscall(SYS_membarrier, MEMBARRIER_CMD_PRIVATE_EXPEDITED, 0, 0));
+    DO(syscall(SYS_membarrier, MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED, 0, 0));
+    show("barrier", syscall(SYS_membarrier, MEMBARRIER_CMD_PRIVATE_EXPEDITED, 0, 0));
+    show("attributes", syscall(SYS_sched_getattr, 1, attributes, sizeof(attributes), 0));
+    DO(syscall(SYS_sched_setattr, 0, attributes, 0));
+    int64_t before_ms = now_ms(CLOCK_MONOTONIC);
+    DO(syscall(SYS_epoll_pwait2, epoll_create1(0), bytes, 1, &(struct timespec){2, 0}, NULL, 8));
+    show("seconds", (now_ms(CLOCK_MONOTONIC) - before_ms) / 1000);
+    DO(read(open("/sys/devices/system/cpu/possible", O_RDONLY), memset(bytes, 0, 9), 8));
+    (void)fputs(bytes, stdout);
+}
+
 SIMULATED(socket_option)
 {
     DO(socketpair(AF_UNIX, SOCK_DGRAM, 0, ends));
@@ -198,9 +237,8 @@ static void differs(bool does, const char *reason)
 /* Each of these is what some Linux does, so a portable program has to allow for it. */
 SIMULATED(differences)
 {
-    static const long newer[] = {
-        SYS_clone3,     SYS_rseq,  SYS_membarrier, SYS_io_uring_setup, SYS_epoll_pwait2,
-        SYS_pidfd_open, SYS_statx, SYS_openat2,    SYS_preadv2,        SYS_copy_file_range};
+    static const long newer[] = {SYS_clone3,     SYS_rseq,  SYS_io_uring_setup,
+                                 SYS_pidfd_open, SYS_statx, SYS_openat2};
     struct stat status;
     int fd = create("file", "text");
     int stream = socket(AF_INET, SOCK_STREAM, 0);
@@ -211,15 +249,9 @@ SIMULATED(differences)
             "older kernels lack the option");
     differs(FAILS(fcntl(fd, F_SETLEASE, F_WRLCK), EINVAL), "as with fs.leases-enable = 0");
     differs(FAILS(prctl(PR_SET_SECCOMP, 1), EINVAL), "as without CONFIG_SECCOMP");
-    differs(read(MUST(open("file", O_RDONLY | O_DIRECT)), bytes + 1, 1) == 1,
-            "btrfs needs no alignment");
     differs(FAILS(socket(AF_INET6, SOCK_STREAM, 0), EAFNOSUPPORT), "as with ipv6.disable=1");
     differs(FAILS(open(".", O_TMPFILE | O_RDWR, 0600), EOPNOTSUPP), "NFS has no O_TMPFILE");
     differs(FAILS(fsetxattr(fd, "user.a", "", 0, 0), EOPNOTSUPP), "NFS 3 has no attributes");
-    differs(FAILS(fallocate(fd, FALLOC_FL_ZERO_RANGE, 0, 1), EOPNOTSUPP), "as on tmpfs");
-    differs(FAILS(renameat2(AT_FDCWD, "file", AT_FDCWD, "file", RENAME_EXCHANGE), EINVAL),
-            "as on NFS");
-    differs(stat(".", &status) == 0 && status.st_nlink == 1, "a directory of btrfs has one link");
     DO(futimens(fd, (struct timespec[]){{5, 0}, {5, 0}}));
     DO(pread(fd, bytes, 1, 0));
     differs(fstat(fd, &status) == 0 && status.st_atime == 5, "as with the mount option noatime");

@@ -1,0 +1,115 @@
+"""The disk of unmodified programs, as their users see it: mounted.py QUORATE [TEST]."""
+import collections
+import pathlib
+import re
+import shlex
+import shutil
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import unittest
+
+HERE = pathlib.Path(__file__).resolve().parent
+QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+TABLE = re.findall(r"(?m)^\| (\*\*.*?) \| (.*?) \| (.*?) \|", (HERE.parents[2] / "docs/concepts/disk.md").read_text())
+ROUNDS = 32
+OUTCOMES = {"kept": {"kept"}, "may be lost": {"kept", "lost"}}
+# Replaces a file without an fsync of its content, and fails if it finds it empty.
+REPLACES = ("app=cd $QUORATE_DIR; [ -e f -a ! -s f ] && exit 1; "
+            "while :; do echo text >next; mv next f; sync .; sleep 1; done")
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.dir = pathlib.Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.dir)
+
+    def quorate(self, *words, code=0):
+        done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, timeout=500)
+        if code is not None:
+            self.assertEqual(done.returncode, code, done.stdout[-4000:])
+        return done.stdout
+
+    def scenario(self, more):
+        (self.dir / "s.yaml").write_text(f"version: 1\nscenario: s\nmembers: []\napps: {{app: {{instances: 1}}}}\n{more}\n")
+        return "s.yaml"
+
+    def lines(self, more, app):
+        said = self.quorate("run", self.scenario(more), "--app", app, "--trace")
+        return re.findall(r"(?m) app\.1 +log +(.*?) *(?:<.*)?$", said)
+
+
+class Guarantees(Case):
+    def check_table(self, file_system, column):
+        subprocess.run(["cc", HERE / "guarantees_app.c", "-o", self.dir / "app"], check=True)
+        self.assertGreater(len(TABLE), 30)
+        seen = collections.defaultdict(set)
+        for first in range(0, len(TABLE), 20):  # a scenario has at most 4,096 steps
+            rows = [row[0] for row in TABLE[first:first + 20]]
+            lines = self.lines(f"""machines: {{file-system: {file_system}}}
+timeline:
+  - repeat:
+      times: {ROUNDS * len(rows) + 1}
+      steps:
+        - {{when: 'printed(app.1, "^armed")', within: 2m}}
+        - {{power-off: app.1, unsynced: random}}
+        - {{after: 1ms, start: app.1}}""", f"app=./app {ROUNDS} {shlex.join(rows)}")
+            for row, outcome in re.findall(r"row (\d+): (\w+)", "\n".join(lines)):
+                seen[first + int(row)].add(outcome)
+        self.assertEqual({row[0]: seen[i] for i, row in enumerate(TABLE)},
+                         {row[0]: OUTCOMES[row[column]] for row in TABLE})
+
+    def test_the_table_holds_on_ext4(self):
+        self.check_table("ext4", 1)
+
+    def test_the_table_holds_on_xfs(self):
+        self.check_table("xfs", 2)
+
+
+class PowerFailures(Case):
+    RANDOM = "nemesis: {power-off: {mean-every: 2s, for: 10ms}}\nuntil: 30s"
+
+    def test_a_failure_names_the_file_system_that_it_needs(self):
+        self.quorate("run", self.scenario("machines: {file-system: ext4}\n" + self.RANDOM), "--app", REPLACES)
+        said = self.quorate("run", self.scenario("machines: {file-system: xfs}\n" + self.RANDOM), "--app", REPLACES,
+                            "--db", "r.db", code=None)
+        self.assertRegex(" ".join(said.split()), r"f: 0 torn and 1 lost .*\(possible on XFS, not on ext4\)")
+        recording = self.quorate("record", "--db", "r.db", "--app", REPLACES)
+        self.assertIn("file-system: xfs", recording)
+        self.assertIn("unsynced: random", recording)
+
+    def test_the_seed_picks_the_file_system(self):
+        file = self.scenario("until: 1s")
+        said = "".join(self.quorate("run", file, "--app", "app=stat -f -c type=%t /; sleep 9", "--seed", str(seed),
+                                    "--trace") for seed in range(1, 9))
+        self.assertEqual(set(re.findall(r"log +type=(\w+)", said)), {"ef53", "58465342"})
+
+    def test_a_reboot_resets_what_a_crash_keeps(self):
+        app = ("app=echo $(cat /proc/sys/kernel/random/boot_id) $(cut -d. -f1 /proc/uptime) $(date +%s) "
+               "$(ls /run /dev/shm | grep -c mark); touch /run/mark /dev/shm/mark; sync; sleep 999")
+        first, crashed, rebooted = (line.split() for line in self.lines(
+            "timeline:\n  - {at: 20s, crash: app.1, for: 1s}\n  - {at: 40s, power-off: app.1, for: 1s}\nuntil: 45s",
+            app))
+        self.assertEqual((crashed[0], crashed[3]), (first[0], "2"))
+        self.assertGreaterEqual(int(crashed[1]), int(first[1]) + 20)
+        self.assertNotEqual(rebooted[0], first[0])
+        self.assertLess(int(rebooted[1]), 12)
+        self.assertIn(int(rebooted[2]) - int(crashed[2]), (19, 20, 21))
+        self.assertEqual(rebooted[3], "0")
+
+
+class Replay(Case):
+    def test_a_different_run_on_another_cpu_is_undecided(self):
+        self.quorate("run", self.scenario("until: 1s"), "--app", "app=sleep 9", "--db", "r.db")
+        with sqlite3.connect(self.dir / "r.db") as db:
+            db.execute("UPDATE run SET trace_hash = '0000000000000000'")
+        self.assertIn("NOT the run", self.quorate("replay", "--db", "r.db", "--app", "app=sleep 9", code=4))
+        with sqlite3.connect(self.dir / "r.db") as db:
+            db.execute("UPDATE artifact SET text = 'Other CPU' || char(10) || 'cores 7' WHERE name = 'cpu'")
+        self.assertIn("Other CPU", self.quorate("replay", "--db", "r.db", "--app", "app=sleep 9", code=6))
+
+
+if __name__ == "__main__":
+    unittest.main()

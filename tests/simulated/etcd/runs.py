@@ -510,6 +510,11 @@ class Disks(Case):
         self.assertRegex(said, r"n3 +exits by itself.*\n.* failed \(caller: .*, error:\s+(wal|proto)")
         self.assertRegex(said, r"n2 +skipped: 1 of the voters beside n2 has an undamaged\s")
 
+    def test_a_member_that_restarts_after_a_failed_fsync_loses_its_wal_in_a_power_failure(self):
+        file = "etcd-failed-fsync-trusted"
+        said = " ".join(self.quorate("run", file, *ON, code=3).split())
+        self.assertRegex(said, r"cached pages are lost whose fsync had failed.*known: failed-fsync-trusted")
+
     def test_a_member_that_has_lost_synced_entries_panics_by_a_known_hazard(self):
         file = self.scenario("disk: {member: n3, lie: true, drop: 100%}", "at: 500ms, power-off: n3, for: 100ms",
                              "after: 1s", members=THREE, head=self.HEAD)

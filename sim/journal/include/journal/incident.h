@@ -51,6 +51,7 @@
     X(PAUSE, "pause", "is paused")                                                            \
     X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                    \
     X(LEASES_HELD, "leases-held", "has a thread held in the code of leases")                  \
+    X(FAILED_PAGES, "failed-pages", "starts after a failed fsync; `number` pages are lost")   \
     X(POWER_OFF, "power-off", "has no power")                                                 \
     X(LEADER, "leader", "takes itself for the leader")
 

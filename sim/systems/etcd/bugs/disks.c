@@ -94,6 +94,28 @@ static struct bug_match overwritten_tail(const struct bug *bug, struct journal *
                                                 etcd_seconds(journal, it->from_ns), bug->evidence));
 }
 
+/* A member that has lost pages in the middle of its WAL or database exits, stalls, or forgets
+ * entries and votes. While the cache still has them, only the rules about durability can tell. */
+static struct bug_match trusted_cache(const struct bug *bug, struct journal *journal,
+                                      const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    bool is_about_durability = slice_starts_with(slice_str(f->checker), "durable/");
+    ARRAY_EACH (it, *journal->incidents) {
+        if (it->kind == INCIDENT_FAILED_PAGES && it->from_ns <= f->time_ns &&
+            (it->number > 0 || is_about_durability) &&
+            (f->members == 0 || (f->members & bit(it->member)) != 0)) {
+            return etcd_match(journal, bug, it->member, it->from_ns,
+                              journal_text(journal, "%s started at %s %s", it->name,
+                                           etcd_seconds(journal, it->from_ns),
+                                           it->number > 0
+                                               ? "without cached pages whose fsync had failed"
+                                               : "with pages whose fsync had failed"));
+        }
+    }
+    return NO_MATCH;
+}
+
 static const struct bug rows[] = {
     {.name = "overwritten-entries-return",
      .issue = 22442,
@@ -133,6 +155,14 @@ static const struct bug rows[] = {
      .evidence = "the panic is a nil pointer in the backend, and the process has met a fault of "
                  "its disk and has not finished a defragmentation",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = failed_defragmentation, .rank = 1})},
+    {.name = "failed-fsync-trusted",
+     .what = "after a failed fsync, a restarted member relies on bytes that only the page cache "
+             "has, and a later power failure takes the rest of its WAL with them",
+     .scenario = "etcd-failed-fsync-trusted",
+     .evidence = "the member has started after a failed fsync, the failure concerns it or the "
+                 "whole cluster, and it is about durability or follows the loss of those pages",
+     .impact = IMPACT_LOSES_DATA,
+     .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = trusted_cache, .rank = 99})},
 };
 
 const struct bug_subject disks_bugs = {rows, COUNT(rows)};

@@ -121,6 +121,7 @@ struct member {
      * was started */
     uint64_t disk_failed;
     uint64_t disk_refused;
+    uint64_t disk_pages_lost;
     struct raft_process *followed; /* the model of its process; NULL: there is none */
 };
 

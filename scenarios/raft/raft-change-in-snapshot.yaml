@@ -7,7 +7,7 @@ members: [n1, n2, n3]
 leader: n1
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2,
-        strict-reconfig-check: false, max-learners: 2}
+        strict-reconfig-check: false}
 probe: {put: 200ms}
 timeline:
   - {at: 0s, partition: {isolate: n3}, as: cut}

@@ -4,7 +4,7 @@ about: |
   Members stall in their state machine while they apply an entry, commit their database meanwhile, and crash.
 members: [n1, n2, n3]
 boot: quick
-flags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false, max-learners: 2}
+flags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false}
 timeline:
   - {at: 100ms, calls: [{LeaseGrant: {ID: 7, TTL: 60}, wait: false, timeout: 200ms},
                         {Put: {key: a}, times: 4, at-once: 4, timeout: 200ms}]}

@@ -6,7 +6,7 @@ about: |
 members: [n1, n2, n3, n4]
 leader: n1
 boot: quick
-flags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false, max-learners: 2}
+flags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false}
 probe: {put: 200ms}
 timeline:
   - {at: 50ms, link: all -> all, messages: append-response, loss: 100%, for: 600ms..900ms}

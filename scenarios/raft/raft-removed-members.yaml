@@ -5,7 +5,7 @@ about: |
 members: [n1, n2, n3, n4, n5]
 leader: n1
 boot: quick
-flags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false, max-learners: 2, pre-vote: false}
+flags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false, pre-vote: false}
 load: {clients: 2, mix: {put: 1, get: 1}, keys: 1, rate: 10/s open, timeout: 200ms}
 timeline:
   - {at: 0s, partition: [[n4, n5], [n1, n2, n3]], keep: clients, for: 500ms..800ms}

@@ -8,7 +8,7 @@ learners: [n4]
 leader: n1
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2,
-        strict-reconfig-check: false, max-learners: 2, bcrypt-cost: 4}
+        strict-reconfig-check: false, bcrypt-cost: 4}
 load: {hold: lease, ttl: 2s}
 timeline:
   - {at: 0s, calls: [{LeaseGrant: {ID: 7, TTL: 60}}, {Put: {key: a, lease: 7}}, {Put: {key: b}}], expect: ok}

@@ -13,7 +13,7 @@ boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, pre-vote: "${pre-vote}"}
 load: {clients: 3, mix: {put: 1, get: 1}, keys: 1, rate: 20/s open, timeout: 300ms}
 nemesis:
-  partition: {mean-every: 250ms, for: 150ms..500ms, aim: [election, write, commit]}
+  partition: {mean-every: 250ms, for: 150ms..500ms, aim: [election, write, commit, read]}
   link: {mean-every: 300ms, for: 50ms..400ms, messages: all, reset: true, aim: [campaign, election]}
   membership: {mean-every: 80ms, kinds: transfer}
   subsets: true

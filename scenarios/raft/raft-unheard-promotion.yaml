@@ -6,7 +6,7 @@ members: [n1, n2, n3]
 learners: [n4]
 leader: n1
 boot: quick
-flags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false, max-learners: 2}
+flags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false}
 probe: {put: 200ms}
 timeline:
   - {at: 50ms, partition: [[n1, n4], [n2, n3]], keep: clients, for: 100ms}

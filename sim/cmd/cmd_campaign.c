@@ -277,7 +277,7 @@ static int choose_platform(const struct command *command, struct running *r, str
     r->line.options.has_baseline = baseline.on != NULL;
     r->line.options.repeats_open_failures = true;
     if (r->line.options.target == NULL && !r->line.seeds_given && r->line.options.time_ns == 0) {
-        cmd_say(stderr, "quorate: `campaign` needs --seeds A..B\n");
+        cmd_say(stderr, "quorate: `campaign` needs --seeds A..B, or --time\n");
         command_usage(command, stderr);
         return ERR_USAGE;
     }

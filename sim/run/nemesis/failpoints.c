@@ -199,7 +199,8 @@ static void on_round(struct engine_event *event)
     r->traps.count = 0;
     r->began_ns = journal_now(t->journal);
     int64_t left_ns = t->journal->until_ns - r->began_ns;
-    if (left_ns <= 0 || t->failpoints_ended || !nemesis_has_room(r->nemesis)) {
+    if (left_ns <= 0 || t->failpoints_ended || !nemesis_has_room(r->nemesis) ||
+        nemesis_is_calm(r->nemesis)) {
         return;
     }
     for (size_t i = 0; i < t->member_count && !t->s->failpoints.spares_members; i++) {

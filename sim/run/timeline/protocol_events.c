@@ -126,6 +126,8 @@ static void note_received(struct timeline *t, const struct member *m, const stru
         own->last_term = e->log_term;
         protocol_event(t, m, AIM_SNAPSHOT);
         situations_note_snapshot(t, m);
+    } else if (e->type == ETCD_READ_INDEX || e->type == ETCD_READ_INDEX_RESULT) {
+        protocol_event(t, m, AIM_READ);
     } else if (e->type == ETCD_TIMEOUT_NOW) {
         situation_reached(t, SITUATION_TRANSFER);
     }
@@ -136,6 +138,8 @@ static void note_sent(struct timeline *t, const struct member *m, const struct e
     struct raft_progress *own = &t->progress[m->index];
     if (e->type == ETCD_APPEND) {
         note_entries(t, m, e);
+    } else if (e->type == ETCD_HEARTBEAT && e->context != 0) {
+        protocol_event(t, m, AIM_READ);
     } else if (e->type == ETCD_VOTE || e->type == ETCD_PRE_VOTE) {
         own->campaign_last = own->last = e->index;
         own->last_term = e->log_term;

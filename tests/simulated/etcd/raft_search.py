@@ -112,6 +112,12 @@ class Walk(Case):
             self.assertEqual(len(lanes[0]), 3)
             self.assertFalse(any(lane.endswith("x") for lane in lanes[0]), "all members return for the calm")
 
+    def test_a_failure_shrinks_to_a_few_of_its_steps(self):
+        file = self.scenario(self.WALK + "\nexpect: [{at: end, elections: 0}]")
+        self.assertGreater(self.recording(file, "--seed=2").count("for: "), 4)
+        self.quorate("shrink", file, "--seed=2", "--jobs=1", "-o", "small.yaml")
+        self.assertIn(pathlib.Path("small.yaml").read_text().count("\n  - {at: "), (1, 2, 3))
+
 
 class Summary(Case):
     def test_it_lists_the_situations_that_were_reached_and_those_that_never_were(self):

@@ -107,7 +107,7 @@ static void test_mistakes_are_reported_with_the_word(void **state)
         {"run a.yaml --db", "--db needs a value: --db FILE\n"},
         {"run a.yaml --db=", "--db needs a value: --db FILE\n"},
         {"report -o x", "`report` needs --db FILE\n"},
-        {"campaign a.yaml", "`campaign` needs --seeds A..B\n"},
+        {"campaign a.yaml", "`campaign` needs --seeds A..B, or --time\n"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof(mistakes) / sizeof(mistakes[0]); i++) {

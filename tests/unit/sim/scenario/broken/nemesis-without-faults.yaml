@@ -1,4 +1,4 @@
-# 6:10: `nemesis` names no kind of fault: crash, power-off, pause, partition, link, disk, membership, clock, cpu, commands, recovery or failpoints
+# 6:10: `nemesis` names no kind of fault: crash, power-off, pause, partition, link, disk, membership, clock, cpu, commands, recovery, failpoints or walk
 version: 1
 scenario: t
 members: [n1, n2, n3]

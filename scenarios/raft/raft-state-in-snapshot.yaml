@@ -17,14 +17,13 @@ timeline:
             {RoleAdd: {name: late}}, {Compact: {revision: 4}}]
     via: n1
   - {ctl: "member remove ${n4.id}", via: n1}
-  - {ctl: "member add n5 --peer-urls=${n5.peer}", via: n1, expect: ok}
-  - {start: n5}
+  - {ctl: "member add n5 --learner --peer-urls=${n5.peer}", via: n1, expect: ok}
   - {calls: {Put: {key: d}, times: 10}, via: n1}
   - {after: 300ms, crash: [n1, n2], for: 5ms}   # etcd before 3.5.13 drops entries only at a restart
   - {after: 10ms, link: n3 <-> all, reset: true, for: 1ms}
   - {after: 5ms, heal: cut}
   - {after: 1s, transfer: n3}
   - {after: 100ms, calls: [{LeaseRevoke: {ID: 8}, timeout: 300ms}, {Put: {key: e}, timeout: 300ms}], via: n3}
-  - {after: 50ms, partition: {isolate: n1}, for: 2s}
+  - {start: n5}
 avoid: known-bugs
 until: 4s

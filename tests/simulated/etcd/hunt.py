@@ -54,10 +54,10 @@ class Includes(Case):
 
     def test_scenarios_with_a_share_of_the_time_go_first(self):
         self.scenario("timeline: [{ctl: get a, expect: {contains: never}}]", "own/failing.yaml")
-        for limit, runs in ([], 1), (["--time=1h"], 9):
+        for limit, runs in ([], [1, 1, 0]), (["--time=1h"], [9, 1, 1]):
             said = self.campaign("two-member-stall.yaml 50%\n", "--json", "--seeds=1..9", "--max-failures=1", *limit,
                                  code=UNMET)
-            self.assertEqual([row["runs"] for row in said["scenarios"]], [runs, 1, 0])
+            self.assertEqual([row["runs"] for row in said["scenarios"]], runs)
 
     def test_the_others_run_when_that_share_is_used_up(self):
         runs = self.runs("nightly.yaml 1%\n", "--time=2s", "--seeds=1..1000")

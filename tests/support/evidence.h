@@ -35,14 +35,14 @@ struct evidence_claims {
     bool made[EVIDENCE_KINDS][RULES_MAX]; /* by the number of the rule or exempt */
 };
 
-struct evidence {
+struct test_evidence {
     struct rule_tally runs[2];
     struct evidence_claims claims;
     int process;
 };
 
 /* Weak, so that the files of one program share it. */
-__attribute__((weak)) struct evidence evidence;
+__attribute__((weak)) struct test_evidence evidence;
 
 static inline void evidence_note(const struct rule_tally *tally)
 {

@@ -31,6 +31,7 @@ class Row:
     runs: int
     failure: str  # the fingerprint
     command: str  # repeats the failed run
+    reasons: str  # the texts of all its new failures
     effect: str
 
 
@@ -79,9 +80,9 @@ class Score:
                 for failure in new:
                     if failure["verdict"] in VERDICTS and not self.fails_unchanged(failure, folder):
                         return Row(bug.name, seconds <= self.options.seconds, round(seconds, 1), summary["runs"],
-                                   failure["fingerprint"], failure["command"], bug.effect)
+                                   failure["fingerprint"], failure["command"], "\n".join(each["reason"] for each in new), bug.effect)
                 if not new or seconds >= self.options.seconds:
-                    return Row(bug.name, False, round(seconds, 1), summary["runs"], "", "", bug.effect)
+                    return Row(bug.name, False, round(seconds, 1), summary["runs"], "", "", "", bug.effect)
                 known += [failure["fingerprint"] for failure in new]
 
     def say(self, data: object, text: str) -> None:

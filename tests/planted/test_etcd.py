@@ -1,0 +1,47 @@
+#!/usr/bin/env python3
+"""`./dev mutants --etcd` builds the installed source of etcd, and `raft` finds some of its bugs: test_etcd.py QUORATE"""
+
+import json
+import pathlib
+import subprocess
+import sys
+import unittest
+
+import etcd_bugs
+import etcd_build
+
+BUILD = pathlib.Path(sys.argv.pop(1)).resolve().parents[1]
+# These trigger within the first runs, whatever the seeds draw. The model of Raft has to name their cause.
+RULES = {"vote-not-synced": "durable: true", "response-before-fsync": "durable: true", "heartbeat-commits-tail": "commit: heartbeat"}
+
+
+def mutants(*words):
+    return subprocess.run([pathlib.Path(__file__).with_name("mutants.py"), "--build", BUILD, "--json", "--etcd", *words],
+                          capture_output=True, text=True, check=False)
+
+
+class Etcd(unittest.TestCase):
+    def test_raft_finds_bugs_by_their_cause(self):
+        done = mutants(*RULES)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        *rows, total = map(json.loads, done.stdout.splitlines())
+        self.assertEqual(total["found"], len(RULES), done.stdout)
+        for row in rows:
+            self.assertIn(RULES[row["name"]], row["reasons"])
+
+    def test_an_unknown_bug_is_refused_with_the_names(self):
+        done = mutants("vote")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("there is no bug vote; the bugs are vote-not-synced, ", done.stderr)
+
+    def test_an_edit_has_to_fit_exactly_one_place(self):
+        text = "func (r *raft) step() {\n\ta()\n\tb()\n\tb()\n}\n\nfunc other() {\n\ta()\n}\n"
+        self.assertEqual(etcd_build.edited(text, etcd_bugs.Edit("", "step", "a()", "if !BUG { @ }"), "x"),
+                         text.replace("a()", 'if !(plantedBug == "x") { a() }', 1))
+        for function, words in ("step", "b()"), ("step", "c()"), ("missing", ""):
+            with self.assertRaisesRegex(ValueError, "adapt etcd_bugs.py"):
+                etcd_build.edited(text, etcd_bugs.Edit("", function, words, "@"), "x")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -19,6 +19,8 @@ import etcd_build
 import programs
 
 QUICK_SECONDS = 3
+# With --time, a campaign samples its scenarios by their weights. The limit on CPU time comes first.
+WALL_TIME = "24h"
 # The other verdicts say that a run has proved nothing.
 VERDICTS = ("unsafe", "stalled", "aborted", "unmet")
 
@@ -75,7 +77,7 @@ class Score:
                 summary, seconds = run_limited(
                     [self.quorate, "campaign", str(self.options.scenario), "--on", f"sim:etcd={self.etcd}", "--env",
                      f"{etcd_build.VARIABLE}={bug.name}", "--seeds", f"{first}..{first + self.options.seeds - 1}", "--jobs", "1",
-                     "--max-failures", "1", "--known", ",".join(known), "--json"], self.options.seconds, folder)
+                     "--time", WALL_TIME, "--max-failures", "1", "--known", ",".join(known), "--json"], self.options.seconds, folder)
                 new = [failure for failure in summary["failures"] if not failure["known"] and failure["fingerprint"] not in known]
                 for failure in new:
                     if failure["verdict"] in VERDICTS and not self.fails_unchanged(failure, folder):

@@ -41,17 +41,19 @@ def run_limited(words: list[str], seconds: float, folder: str) -> tuple[dict[str
     """Returns the summary of a campaign that is stopped after this CPU time, and the CPU time that it has used."""
     with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as errors:
         process = subprocess.Popen(words, cwd=folder, stdout=out, stderr=errors)
-        stopped = False
+        stopped, seen = False, 0.0
         while (ended := os.wait4(process.pid, os.WNOHANG))[0] == 0:
-            if not stopped and programs.cpu_seconds(process.pid) >= seconds:
+            seen = max(seen, programs.cpu_seconds(process.pid))
+            if not stopped and seen >= seconds:
                 os.kill(process.pid, signal.SIGTERM)
                 stopped = True
-            time.sleep(0.1)
+            time.sleep(0.2)
         process.returncode = os.waitstatus_to_exitcode(ended[1])
         out.seek(0)
         errors.seek(0)
         try:
-            return json.load(out), ended[2].ru_utime + ended[2].ru_stime
+            # The usage lacks the processes that a campaign ends without waiting for them.
+            return json.load(out), max(seen, ended[2].ru_utime + ended[2].ru_stime)
         except json.JSONDecodeError as error:
             raise ValueError(f"{shlex.join(words)} has printed no summary:\n{errors.read().decode()[-2000:]}") from error
 

@@ -112,6 +112,7 @@ static uint32_t aims_seen(const struct target *target, const struct scenario *s)
                 BIT(AIM_REJOIN) | BIT(AIM_COMMAND) | BIT(AIM_OVERLAP);
     }
     seen |= target_can(target, HAS_ETCD_API) ? BIT(AIM_COMMIT) : 0;
+    seen |= target_can(target, HAS_VIRTUAL_TIME) ? BIT(AIM_APPLICATION) : 0;
     return seen | (messages_are_read(target, s) ? of_messages : 0);
 }
 

@@ -356,6 +356,8 @@ static void test_mistakes_are_invalid(void **state)
     assert_says("broken.yaml:8:1: unknown key \"untill\"; did you mean \"until\"?\n");
     assert_says("2 errors; nothing was run\n");
     assert_int_equal(quorate("scenario check broken.yaml"), 2);
+    /* Its flags are tried on the built-in server, which has no etcdctl. */
+    assert_int_equal(quorate("scenario check " SCENARIOS "/hunt/hunt-etcdctl.yaml"), 0);
     assert_int_equal(quorate("scenario check " SCENARIOS "/two-member-stall.yaml"), 0);
     assert_int_equal(quorate("run no-such-file.yaml"), 2);
     assert_int_equal(quorate("run " SCENARIOS "/two-member-stall.yaml --sed 2"), 2);

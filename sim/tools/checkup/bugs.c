@@ -96,7 +96,7 @@ const char *profile_data_loss_bugs(const struct profile *p)
     struct buf out = {.mem = p->mem};
     for (size_t i = 0; i < bug_count(); i++) {
         if (bug_at(i)->impact == IMPACT_LOSES_DATA && bug_affects(bug_at(i), p->version) &&
-            exclusion(p, bug_at(i)) == NULL) {
+            bug_fix(bug_at(i), p->version) != NULL && exclusion(p, bug_at(i)) == NULL) {
             buf_add_str(&out, "In ");
             bug_write_reference(bug_at(i), &out);
             buf_printf(&out, ", %s. ", bug_at(i)->what);

@@ -213,10 +213,20 @@ static uint32_t harms_of(const struct answer *a)
     return harms;
 }
 
+/* Split votes prolong some elections of any cluster. True if only a minority of the runs had a long
+ * outage, writes returned, and neither other timeouts nor further members are there to try. */
+static bool has_unlucky_elections(const struct answer *a)
+{
+    return a->event.by_chance && a->remedy.text.len == 0 &&
+           a->event.outcome.recovery == RECOVERY_SERVES &&
+           2 * a->event.outcomes.harms[HARM_OUTAGE].runs < a->event.runs;
+}
+
 static bool shows_avoidable_harm(const struct checkup *c, const struct answer *a)
 {
     bool outage_is_usual = (a->usual & 1U << HARM_OUTAGE) != 0;
-    return (harms_of(a) & ~a->usual & ~DOUBTS) != 0 || a->event.bug != NULL ||
+    uint32_t usual = a->usual | (has_unlucky_elections(a) ? 1U << HARM_OUTAGE : 0);
+    return (harms_of(a) & ~usual & ~DOUBTS) != 0 || a->event.bug != NULL ||
            (answer_demotion(c, a) >= DEMOTION_MAYBE && !outage_is_usual);
 }
 

@@ -150,7 +150,8 @@ bool play_has_new_failure(const struct play *play);
 void checkup_find_bugs(struct checkup *c, struct answer *a);
 /* Returns the first release that fixes the bug; NULL: none is known. */
 const char *checkup_bug_fix(const struct checkup *c, const struct checkup_bug *b);
-/* Returns a sentence for each bug of the user's version that loses data in ordinary use. */
+/* Returns a sentence for each bug of the user's version that loses data in ordinary use, and that
+ * an upgrade fixes. */
 const char *profile_data_loss_bugs(const struct profile *p);
 bool profile_has_defragmentation_bug(const struct profile *p);
 

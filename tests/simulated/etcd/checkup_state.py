@@ -351,6 +351,12 @@ class Settings(Case):
         self.assertEqual([bug["name"] for bug in json.loads(self.checkup("--json").stdout)["bugs"][:3]],
                          ["crash-skips-entry", "defragment-crash-reapplies", "snapshot-drops-permissions"])
 
+    def test_a_bug_that_no_release_fixes_is_named_but_is_no_reason_to_act(self):
+        self.assert_healthy()
+        done = self.checkup("--only", "known-bugs", "--json")
+        self.assertEqual(done.returncode, 0)
+        self.assertRegex(json.loads(done.stdout)["answers"][0]["answer"], "No patch release fixes .*overwritten-entries-return")
+
     def test_the_timers_of_patroni(self):
         self.files["patroni.yml"] = "bootstrap: {dcs: {ttl: 60, retry_timeout: 20}}"
         self.assertIn("of over 20s, and does after 30s", self.checkup().stdout)

@@ -28,6 +28,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 EXIT_INVALID = 2
 # The ID of the build and real times.
 VARYING = re.compile(r"   build \S+|@[0-9a-f]{7}[\w.+-]*|(simulated in|took) [\d.]+s")
+PROGRESS = re.compile(r"\d+% \d+/\d+ runs")
 VARYING_FIELDS = {"build", "wall_ns", "cpu_ns"}
 # A longer table is compared by its first rows and a hash of all of them.
 ROWS_SHOWN = 300
@@ -102,6 +103,8 @@ def execute(program: pathlib.Path, command: Command) -> list[str]:
                               errors="replace", check=False)
         lines: list[str] = []
         for line in (done.stdout + done.stderr).splitlines():
+            if PROGRESS.search(line):
+                continue
             lines += flatten("json", json.loads(line)) if line.startswith('{"') else [line]
         if (folder / "results.db").exists():
             lines += result_rows(folder / "results.db")
@@ -159,7 +162,7 @@ def full(args: argparse.Namespace) -> Iterator[Command]:
     for etcd in args.etcd:
         for scenario in shipped(*FOR_ETCD):
             # Scenarios of upgrades and downgrades name further binaries.
-            names = set(re.findall(r"\bprogram: (\w+)", (ROOT / scenario).read_text())) - {"first"}
+            names = set(re.findall(r"\bprogram:? (\w+)[=,}\n]", (ROOT / scenario).read_text())) - {"first"}
             programs = [word for name in sorted(names) for word in ("--program", f"{name}={args.etcd[-1]}")]
             yield from runs(args, scenario, f"sim:etcd={etcd}", *programs)
         yield Command(f"bugs of {etcd}", ["bugs", etcd, "--on", "sim:etcd", "--only", "stale-read,18667", "--json"])
@@ -197,7 +200,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--histories", type=pathlib.Path, nargs="+", default=[], help="compare `history check` of these")
     parser.add_argument("--planted", action="store_true",
                         help="compare the first failure of each program tests/quorate_* of the old build directory")
-    parser.add_argument("--cache", type=pathlib.Path, help="keep the results of the old build in this directory")
+    parser.add_argument("--cache", type=pathlib.Path,
+                        help="keep the results of the old build in this directory; empty it after installing packages")
     parser.add_argument("--jobs", type=int, default=1, help="commands that run at the same time")
     args = parser.parse_args()
     args.etcd = args.etcd or [shutil.which("etcd") or "etcd"]

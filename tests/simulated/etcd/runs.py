@@ -186,8 +186,7 @@ class Commands(Case):
         self.assertIn("differ", self.quorate("diff", "--db", "r.db", "own/1", "own/2", code=1))
         self.assertIn("reproduces the run", self.quorate("record", "--db", "r.db", "own/1", "-o", "again.yaml"))
         self.quorate("report", "--db", "r.db", "own/1", "-o", "pages")
-        page, = (name for name in os.listdir(os.path.join(self.dir, "pages")) if name.endswith(".html"))
-        with open(os.path.join(self.dir, "pages", page)) as text:
+        with open(os.path.join(self.dir, "pages", "index.html")) as text:
             self.assertRegex(text.read(), "(?s)--on sim:etcd.*Computing takes no virtual time")
 
     def test_a_campaign_stores_failures_that_replay_repeats(self):

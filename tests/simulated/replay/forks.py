@@ -95,12 +95,10 @@ class Groups(Case):
 
 
 def children_of(pid):
-    found = []
-    for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
-        with contextlib.suppress(OSError):
-            if int(stat.read_text().rpartition(")")[2].split()[1]) == pid:
-                found.append(int(stat.parent.name))
-    return found
+    """A forked run lasts milliseconds, which is less than a search of all of /proc may take."""
+    with contextlib.suppress(OSError):
+        return [int(child) for child in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
+    return []
 
 
 class Processes(Case):
@@ -115,7 +113,7 @@ class Processes(Case):
                     for pid in children_of(checkpoint)]
             if len(pids) > 5:  # four are parked
                 return campaign, pids
-            time.sleep(0.01)
+            time.sleep(0.001)
         return self.fail("the campaign has not forked")
 
     def test_a_checkpoint_that_loses_a_process_changes_no_result(self):

@@ -256,7 +256,7 @@ static void test_a_file_of_another_kind_is_refused(void **state)
 /* Every table and column of the schema has a comment: each line ends in `-- words`. */
 static void test_every_column_has_a_comment(void **state)
 {
-    char line[512];
+    char line[1024];
     size_t columns = 0;
     (void)state;
     for (const char *at = resultdb_schema; *at != '\0';) {

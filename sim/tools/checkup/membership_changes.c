@@ -171,7 +171,7 @@ void advise_growth(struct advice *a)
         return;
     }
     advise(a, "Set NAME, PEER_URL and CLIENT_URL for a member on a new machine, and add it as a "
-              "learner.");
+              "learner. etcd refuses that until all voters have been connected for 5 s.");
     add(a, n, via, true);
     advise(a,
            "Start it with an empty data directory, %s, and initial-cluster as that step prints it. "

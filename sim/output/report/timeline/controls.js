@@ -88,7 +88,7 @@ function connectControls() {
     element('show-all').onclick = () => show(whole.from, whole.to);
     for (const name of ['search', 'who']) {
         element(name).oninput = () => {
-            view[name] = element(name).value;
+            view[name] = /** @type {HTMLInputElement} */ (element(name)).value;
             update();
         };
     }

@@ -22,7 +22,7 @@ function timeOf(x) {
 }
 
 function contextOf(id, height) {
-    const canvas = document.getElementById(id);
+    const canvas = /** @type {HTMLCanvasElement} */ (document.getElementById(id));
     canvas.style.height = `${height}px`;
     canvas.width = width * devicePixelRatio;
     canvas.height = height * devicePixelRatio;

@@ -199,7 +199,7 @@ static void test_tap_sees_bytes_when_they_are_read_and_changes_no_hash(void **st
 {
     struct fixture *plain = *state;
     struct fixture tapped;
-    struct counting_tap counts = {.tap = {on_wrote, on_read, on_ended}};
+    struct counting_tap counts = {.tap = {.wrote = on_wrote, .read = on_read, .ended = on_ended}};
     fixture_init(&tapped, (struct setup){.seed = 1, .options.tap = &counts.tap});
     start_transfer(&tapped);
     assert_true(counts.written == 100000 && counts.read == 0 && counts.ends == 1);

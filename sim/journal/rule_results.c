@@ -2,6 +2,7 @@
 #include "journal/rule_results.h"
 
 #include "base/assert.h"
+#include "journal/halt.h"
 #include "journal/place.h"
 #include "rules/sums.h"
 
@@ -193,10 +194,10 @@ static void stop_if_needed(struct journal *journal, enum rule_name rule)
     /* The deadlines of the built-in server assume that all earlier ones were met. */
     bool ends_timeline = journal->phase == RUN_TIMELINE && !journal_can(journal, RUNS_PROGRAM) &&
                          rule_at(rule)->verdict == VERDICT_STALLED;
-    bool halts = journal->phase != RUN_OVER && halts_run(journal, rule);
-    if (halts || ends_timeline) {
+    if (journal->phase != RUN_OVER && halts_run(journal, rule)) {
+        journal_halt(journal);
+    } else if (ends_timeline) {
         journal->stopping = true;
-        journal->halted |= halts;
         journal->timeline_incomplete |= journal->end_ns == 0;
     }
 }

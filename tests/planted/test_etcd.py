@@ -3,8 +3,10 @@
 
 import json
 import pathlib
+import shlex
 import subprocess
 import sys
+import tempfile
 import unittest
 
 import etcd_bugs
@@ -20,6 +22,13 @@ def mutants(*words):
                           capture_output=True, text=True, check=False)
 
 
+def again(command):
+    """Returns the output of a command that begins with `quorate`."""
+    with tempfile.TemporaryDirectory() as directory:
+        return subprocess.run([BUILD / "bin/quorate", *shlex.split(command)[1:]], cwd=directory, capture_output=True, text=True,
+                              check=False).stdout
+
+
 class Etcd(unittest.TestCase):
     def test_raft_finds_bugs_by_their_cause(self):
         done = mutants(*RULES)
@@ -28,6 +37,7 @@ class Etcd(unittest.TestCase):
         self.assertEqual(total["found"], len(RULES), done.stdout)
         for row in rows:
             self.assertIn(RULES[row["name"]], row["reasons"])
+            self.assertIn("a failure ended the run early", again(row["command"]))
 
     def test_an_unknown_bug_is_refused_with_the_names(self):
         done = mutants("vote")

@@ -1,5 +1,6 @@
 /* Connects the processes of members whose messages are read to the model of Raft. */
 #include "impl.h"
+#include "journal/halt.h"
 #include "journal/incident.h"
 
 static struct invariants_place *place_of(const struct member *m)
@@ -59,6 +60,31 @@ static void count_case(void *data, enum rule_name rule, bool held)
     invariants_count(place_of(data), rule, held);
 }
 
+/* Returns the failure of the rule at this moment; NULL if the run has failed before. */
+static const struct failure *first_failure(const struct journal *journal, enum rule_name rule)
+{
+    const struct failure *found = NULL;
+    for (size_t i = 0; i < journal->failures.count + journal->deferred.count; i++) {
+        const struct failure *f = i < journal->failures.count
+                                      ? &journal->failures.items[i]
+                                      : &journal->deferred.items[i - journal->failures.count];
+        if (f->time_ns < journal_now(journal)) {
+            return NULL;
+        }
+        found = f->row == rule_at(rule) ? f : found;
+    }
+    return found;
+}
+
+/* A known bug must not hide a new one, and a scenario without a disk budget is about what follows
+ * from the loss of data. So those runs go on. */
+static bool ends_run(struct journal *journal, enum rule_name rule)
+{
+    const struct failure *f = first_failure(journal, rule);
+    return f != NULL && f->verdict == VERDICT_UNSAFE && journal->phase != RUN_OVER &&
+           !journal->s->unbounded && !journal_explains(journal, f);
+}
+
 static void violated(void *data, enum rule_name rule, const char *text, enum raft_circumstance seen)
 {
     struct member *m = data;
@@ -74,6 +100,9 @@ static void violated(void *data, enum rule_name rule, const char *text, enum raf
     }
     invariants_report(place_of(m), engine->now_ns, engine->event, rule, text);
     member_pass_violations(m);
+    if (ends_run(m->cluster->journal, rule)) {
+        journal_halt(m->cluster->journal);
+    }
 }
 
 static const struct raft_host host = {list_files, read_file, survives,   has_sound_disk,

@@ -41,14 +41,12 @@ int strike_fail(struct disk_req *req)
     engine_trace(disk->engine, req->node, "damage", "%s %s fails: %s", disk_op_name(req->op),
                  present_name(req), err_text(err));
     fault_met(disk, fault);
-    if (req->op == DISK_SYNC && disk->is_mounted) {
+    if (req->op == DISK_SYNC) {
         cache_fail(req);
         struct inode *file = req->handle->inode;
         file->error = err;
         file->is_error_unseen = false;
         req->handle->errors_seen = ++file->errors;
-    } else if (req->op == DISK_SYNC) {
-        inode_lose(req->handle->inode, req->mark);
     } else if (req->op == DISK_SYNC_DIR && !disk->is_mounted) { /* a journal never has a gap */
         struct inode *dir = names_find(disk, req->path);
         if (dir != NULL) {

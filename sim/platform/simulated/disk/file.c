@@ -291,23 +291,6 @@ void inode_sync(struct inode *file, uint64_t serial)
     }
 }
 
-/* Drops the pending changes of a file up to this serial, as a failed sync drops cached pages. Data
- * of an earlier false sync stays, because the system has already passed it to the drive. */
-void inode_lose(struct inode *file, uint64_t serial)
-{
-    uint64_t size = file->durable_size;
-    list_each_safe (it, &file->pending) {
-        struct pending *p = container_of(it, struct pending, link);
-        if (p->serial <= serial && p->false_sync == 0) {
-            inode_drop(file, p);
-        } else {
-            size = inode_size_after(size, p);
-        }
-    }
-    inode_set_size(file, size);
-    mirrors_fill(file);
-}
-
 void inode_sync_falsely(struct inode *file, uint64_t serial, uint32_t fault)
 {
     list_each (it, &file->pending) {

@@ -12,12 +12,12 @@
  *   file.c           bytes and pending changes       apply_fault.c  a fault's effect on a request
  *   names.c          the directory tree              power.c        crashes and power failures
  *   durable_bytes.c  questions of the checkers       image.c        saves and loads whole disks
- *   kernel.c         status, locks and mirrors of open files
+ *   kernel.c         status, locks and mirrors       failed_sync.c  the pages of failed syncs
  *
  * A mounted disk also has:
  *
  *   journal.c     the order in which metadata becomes durable, by syncs and with age
- *   page_cache.c  syncs of ranges, direct I/O, and the pages of failed syncs
+ *   page_cache.c  syncs of ranges, and direct I/O
  *   blocks.c      which blocks of a file take space
  *   recovery.c    what is left after a power failure
  */
@@ -72,6 +72,7 @@ struct pending {
 struct failed_page {
     struct list link;
     uint64_t index;
+    struct span changed; /* the bytes of the file within which the page differs from the platter */
     uint8_t bytes[PAGE_BYTES];
 };
 
@@ -336,10 +337,8 @@ uint64_t inode_data_end(const struct inode *file);
 void inode_apply(struct inode *file, const struct pending *p);
 void inode_drop(struct inode *file, struct pending *p);
 uint64_t inode_size_after(uint64_t size, const struct pending *p);
-/* inode_sync makes changes up to the serial durable; inode_lose drops them, as a failed sync does.
- */
+/* Makes the changes up to the serial durable. */
 void inode_sync(struct inode *file, uint64_t serial);
-void inode_lose(struct inode *file, uint64_t serial);
 /* Marks changes up to the serial as covered by a false sync of this fault. They stay pending. */
 void inode_sync_falsely(struct inode *file, uint64_t serial, uint32_t fault);
 /* Writes the data that false syncs of this fault did not write; 0: those of all faults. */
@@ -383,6 +382,8 @@ bool pending_is_in_place(const struct inode *file, const struct pending *p);
 void cache_write_out(struct inode *file, struct span pages, enum stage stage);
 /* Carries out the sync of a file. */
 void cache_sync(const struct disk_req *req);
+
+/* failed_sync.c */
 /* Marks the pages of a failed sync clean without writing them. */
 void cache_fail(const struct disk_req *req);
 /* Prepares the pages of failed syncs for a change of the file that is no write, or for a write,
@@ -393,6 +394,9 @@ void cache_show(const struct inode *file, uint64_t offset, uint8_t *into, size_t
 bool cache_has_failed(const struct inode *file, uint64_t offset, uint64_t len);
 /* Drops the pages of failed syncs among these. */
 void cache_evict(struct inode *file, struct span pages);
+/* Drops all of them in a power failure, with the memory of their errors. `suffix` ends the line of
+ * the trace. */
+void cache_lose_failed(struct inode *file, const char *suffix);
 
 /* blocks.c */
 /* Gives the file the blocks that contain these bytes. */

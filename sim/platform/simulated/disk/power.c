@@ -20,7 +20,7 @@ static bool is_change(const struct disk_req *req)
 }
 
 /* Decides what remains of an outstanding request of a killed process: all, nothing, or the first
- * bytes of a write. If the power fails too, the request is carried out, and disk_power_off decides
+ * pages of a write. If the power fails too, the request is carried out, and disk_power_off decides
  * what remains. */
 static void settle(struct disk_req *req, bool power)
 {
@@ -34,15 +34,13 @@ static void settle(struct disk_req *req, bool power)
             return;
         }
         if (fate == 1 && req->op == DISK_WRITE && req->len > 0) {
-            uint64_t keep = rng_below(&draw, req->len);
-            if (req->disk->is_mounted) { /* Linux looks for a fatal signal between pages */
-                req->offset = req->appends ? req->handle->inode->size : req->offset;
-                uint64_t end = (req->offset + keep) / PAGE_BYTES * PAGE_BYTES;
-                if (end <= req->offset) {
-                    return;
-                }
-                keep = end - req->offset;
+            /* Linux looks for a fatal signal only between pages. */
+            req->offset = req->appends ? req->handle->inode->size : req->offset;
+            uint64_t end = (req->offset + rng_below(&draw, req->len)) / PAGE_BYTES * PAGE_BYTES;
+            if (end <= req->offset) {
+                return;
             }
+            uint64_t keep = end - req->offset;
             engine_trace(req->disk->engine, req->node, "damage",
                          "the crash tears a write to %s at offset %llu: %llu of %llu bytes remain",
                          disk_request_path(req), (unsigned long long)req->offset,
@@ -180,6 +178,7 @@ static void decide_all(struct disk *disk)
             inode_drop(file, p);
         }
         power_trace_losses(file, &before, from, "");
+        cache_lose_failed(file, "");
         if (!file->is_directory) {
             inode_set_size(file, file->durable_size);
         }

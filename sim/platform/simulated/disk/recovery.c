@@ -347,24 +347,6 @@ static void settle_writes(const struct failure *f, struct inode *file)
     power_trace_losses(file, &before, from, suffix(f, needs_xfs));
 }
 
-/* Drops the pages of failed syncs, and the memory of their errors. */
-static void forget_failed_syncs(const struct failure *f, struct inode *file)
-{
-    uint64_t from = UINT64_MAX;
-    list_each (it, &file->failed) {
-        from = min(from, container_of(it, struct failed_page, link)->index * PAGE_BYTES);
-    }
-    if (from != UINT64_MAX && engine_traced(f->disk->engine)) {
-        engine_trace(f->disk->engine, f->disk->user, "damage",
-                     "%s: %zu cached pages are lost whose fsync had failed, from offset %llu%s",
-                     names_of_file(file), file->failed_by_index.count, (unsigned long long)from,
-                     suffix(f, false));
-    }
-    f->disk->counts.failed_pages_lost += file->failed_by_index.count;
-    cache_evict(file, pages_around(0, 0));
-    file->is_error_unseen = false;
-}
-
 void recovery_run(struct disk *disk)
 {
     struct failure f = {.disk = disk,
@@ -380,7 +362,7 @@ void recovery_run(struct disk *disk)
         if (!list_empty(&file->pending)) {
             settle_writes(&f, file);
         }
-        forget_failed_syncs(&f, file);
+        cache_lose_failed(file, suffix(&f, false));
         if (file->size > file->durable_size) {
             blocks_remove(file, (struct span){file->durable_size, UINT64_MAX});
         }

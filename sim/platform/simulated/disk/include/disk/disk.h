@@ -4,7 +4,8 @@
  * Each file has its durable bytes (on the platter) and a list of completed writes that are not
  * durable yet, in the order of their completion. Reads see both. A sync makes those writes durable
  * whose completion was delivered before the sync was called. A crash of the process alone loses
- * only outstanding requests. The rest depends on which of two models the disk has:
+ * only outstanding requests, and cuts a write only between pages. The writes of a failed sync stay
+ * readable, and are not durable. The rest depends on which of two models the disk has:
  *
  * - At first it promises only what POSIX does, which is less than any real file system gives. The
  *   built-in server is tested against this. A power failure decides for each unsynced write,

@@ -106,17 +106,22 @@ static void test_sync_covers_only_writes_completed_before_it(void **state)
     assert_true(disk_survives(f->disk, "log", 0, 5));
 }
 
-static void test_failed_sync_loses_its_pages_and_the_next_one_succeeds(void **state)
+static void test_writes_of_a_failed_sync_are_only_cached_and_the_next_sync_succeeds(void **state)
 {
     struct fixture *f = *state;
     struct disk_handle *handle = synced_file(f, "old");
     disk_fail(f->disk, DISK_SYNC, 1, ERR_IO, "log");
-    assert_int_equal(write_at(f, handle, 0, "newer", 5), 0);
+    assert_int_equal(write_at(f, handle, 1, "ff", 2), 0);
     assert_int_equal(on_file(f, DISK_SYNC, handle, 0, 0), ERR_IO);
     assert_int_equal(on_file(f, DISK_SYNC, handle, 0, 0), 0);
     char text[8];
     assert_int_equal(read_at(f, handle, 0, text, 8), 3);
-    expect_durable(f, "log", "old");
+    assert_memory_equal(text, "off", 3);
+    assert_true(disk_survives(f->disk, "log", 0, 1));
+    assert_false(disk_survives(f->disk, "log", 1, 1));
+    power_cycle(f);
+    assert_int_equal(read_at(f, open_file(f, "log"), 0, text, 8), 3);
+    assert_memory_equal(text, "old", 3);
 }
 
 static void test_failed_write_changes_nothing(void **state)
@@ -195,7 +200,7 @@ static void test_process_crash_keeps_completed_writes(void **state)
     assert_int_equal(read_at(f, handle, 0, text, 8), 6);
 }
 
-static void test_outstanding_write_of_a_crash_is_done_cut_or_dropped(void **state)
+static void test_small_outstanding_write_of_a_crash_is_done_or_dropped(void **state)
 {
     struct fixture *f = *state;
     unsigned seen[3] = {0, 0, 0};
@@ -213,16 +218,15 @@ static void test_outstanding_write_of_a_crash_is_done_cut_or_dropped(void **stat
         assert_int_equal(on_path(f, DISK_STAT, "log", NULL), 0);
         seen[f->size == 0 ? 0 : f->size == 10 ? 1 : 2]++;
     }
-    assert_true(seen[0] > 0 && seen[1] > 0 && seen[2] > 0);
+    assert_true(seen[0] > 0 && seen[1] > 0 && seen[2] == 0);
 }
 
-static void test_on_a_mounted_disk_a_crash_cuts_a_write_only_between_pages(void **state)
+static void test_a_crash_cuts_a_write_only_between_pages(void **state)
 {
     struct fixture *f = *state;
     static const char bytes[9000] = {1};
     const struct slice text = slice_of(bytes, sizeof(bytes));
     unsigned cut = 0;
-    disk_mount(f->disk);
     for (int i = 0; i < 60; i++) {
         disk_wipe(f->disk);
         struct disk_req *write = ask(f, DISK_WRITE);
@@ -304,14 +308,14 @@ int main(void)
         CASE(test_kept_write_after_a_dropped_one_leaves_zeros_between),
         CASE(test_torn_write_is_whole_in_each_sector),
         CASE(test_sync_covers_only_writes_completed_before_it),
-        CASE(test_failed_sync_loses_its_pages_and_the_next_one_succeeds),
+        CASE(test_writes_of_a_failed_sync_are_only_cached_and_the_next_sync_succeeds),
         CASE(test_failed_write_changes_nothing),
         CASE(test_name_is_durable_once_its_directory_is_synced),
         CASE(test_lost_rename_restores_only_the_old_name),
         CASE(test_removed_file_may_come_back),
         CASE(test_process_crash_keeps_completed_writes),
-        CASE(test_outstanding_write_of_a_crash_is_done_cut_or_dropped),
-        CASE(test_on_a_mounted_disk_a_crash_cuts_a_write_only_between_pages),
+        CASE(test_small_outstanding_write_of_a_crash_is_done_or_dropped),
+        CASE(test_a_crash_cuts_a_write_only_between_pages),
         CASE(test_write_beyond_capacity_is_refused),
         CASE(test_lock_is_held_until_the_process_ends),
         CASE(test_stall_delays_requests),

@@ -131,6 +131,18 @@ uint64_t disk_free_bytes(const struct disk *disk)
     return rest_of(disk, used);
 }
 
+bool disk_is_full(const struct disk *disk)
+{
+    /* The first test is the quick one. */
+    return rest_of(disk, disk_used(disk)) < PAGE_BYTES && disk_free_bytes(disk) < PAGE_BYTES;
+}
+
+void disk_count_refusal(struct disk *disk)
+{
+    disk->counts.failed++;
+    disk->counts.refused++;
+}
+
 static uint64_t fitting_now(const struct inode *file, uint64_t offset, uint64_t len, bool copies)
 {
     uint64_t left = rest_of(file->disk, disk_used(file->disk)) / PAGE_BYTES;

@@ -75,6 +75,7 @@ struct filesystem *filesystem_new(const struct filesystem_options *options)
     list_init(&fs->calls);
     buf_init(&fs->payload, fs->mem);
     buf_init(&fs->synced, fs->mem);
+    buf_init(&fs->holes, fs->mem);
     disk_mount(fs->disk);
     if (options->user_files != NULL) {
         add_directory(fs, USER_HOME, 0700);
@@ -340,12 +341,13 @@ static int64_t begin(struct call *call)
     struct slice rest = slice_of(message->payload, (size_t)message->len);
     int err = 0;
     if (kinds[kind].paths > 0) {
+        uint64_t resolve = message->kind == STUB_FILE_OPEN ? (uint64_t)message->args[3] : 0;
         err = path_resolve(fs, call->file, take_path(call, &rest),
-                           message->args[STUB_KEEPS_LINK] != 0, &call->path);
+                           message->args[STUB_KEEPS_LINK] != 0, resolve, &call->path);
     }
     if (kinds[kind].paths > 1 && err == 0) {
         err = path_resolve(fs, open_file_numbered(fs, message->args[1]), take_path(call, &rest),
-                           true, &call->path_to);
+                           true, 0, &call->path_to);
     }
     return err != 0 ? err : run(call);
 }

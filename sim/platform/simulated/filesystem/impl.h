@@ -18,6 +18,7 @@
 #include "filesystem/filesystem.h"
 
 #define FILE_BYTES_MAX (INT64_C(1) << 36)
+#define DEEP_PATH_MAX  (4 * STUB_PATH_MAX) /* bytes of a path that is reached in several calls */
 #define BLOCK_BYTES    4096
 #define FILE_SECONDS   1700000000 /* the time of files that have none of their own */
 #define FULL_DEVICE    "/dev/full"
@@ -120,6 +121,7 @@ struct filesystem {
     const struct call *naming; /* the call that changes a name; others of that kind wait for it */
     struct engine_event collection; /* see window.c */
     bool is_collecting;
+    struct buf holes; /* the array of struct stub_hole that the stub has */
     bool has_watches;
     uint32_t renames;
 };
@@ -145,9 +147,10 @@ int filesystem_refused(struct filesystem *fs, const char *what);
 
 /* paths.c */
 /* Sets *path to the absolute form of `name`, which starts from `dir` or the working directory. It
- * leads through no link on the disk, and ends in one only with `keeps_link`. */
+ * leads through no link on the disk, and ends in one only with `keeps_link`. `resolve` has the
+ * flags of openat2. */
 int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slice name,
-                 bool keeps_link, char **path);
+                 bool keeps_link, uint64_t resolve, char **path);
 /* Return an open file as it is now, and a file on the disk. */
 struct object object_of_file(const struct open_file *file);
 struct object object_on_disk(struct disk_status status);

@@ -48,7 +48,7 @@ static const struct {
     {"/dev/urandom", SOURCE_RANDOM, S_IFCHR, ""},
     {"/dev/zero", SOURCE_ZERO, S_IFCHR, ""},
     {"/etc", SOURCE_TEXT, S_IFDIR, ""},
-    {"/etc/group", SOURCE_TEXT, S_IFREG, "root:x:0:\nuser:x:1000:\n"},
+    {"/etc/group", SOURCE_TEXT, S_IFREG, "root:x:0:\nuser:x:1000:\nnogroup:x:65534:\n"},
     {"/etc/hosts", SOURCE_TEXT, S_IFREG, "127.0.0.1 localhost\n"},
     {"/etc/nsswitch.conf", SOURCE_TEXT, S_IFREG, "hosts: files dns\n"},
     {"/etc/passwd", SOURCE_TEXT, S_IFREG,

@@ -322,6 +322,9 @@ int64_t call_working_dir(struct call *call)
         object_of_file(call->file).on_disk.inode == NULL) {
         return -ENOENT;
     }
+    if (strlen(path) >= STUB_PATH_MAX) {
+        return -ENAMETOOLONG;
+    }
     buf_add(&call->payload, path, strlen(path) + 1);
     return (int64_t)call->payload.len;
 }

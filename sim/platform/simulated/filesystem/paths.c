@@ -1,5 +1,6 @@
 /* Makes paths absolute, and finds what they refer to. */
 #include <limits.h>
+#include <linux/openat2.h>
 #include <unistd.h>
 
 #include "impl.h"
@@ -10,6 +11,10 @@ struct walk {
     struct filesystem *fs;
     struct buf path; /* so far; empty for the root */
     int links;
+    uint64_t resolve; /* the flags of openat2 */
+    /* The length of the path of the first directory, if those flags confine the walk to that. */
+    size_t root_len;
+    bool is_on_disk; /* the first directory */
 };
 
 struct object object_on_disk(struct disk_status status)
@@ -54,7 +59,7 @@ static int add_component(struct buf *path, struct slice name)
         buf_add_str(path, "/");
         buf_add_slice(path, name);
     }
-    return name.len > NAME_MAX || path->len >= STUB_PATH_MAX ? -ENAMETOOLONG : 0;
+    return name.len > NAME_MAX || path->len >= DEEP_PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
 /* Prepares for a "." or "..", which needs a directory. If that is a link of the user, ".." leads
@@ -70,6 +75,24 @@ static int require_directory(struct walk *walk, bool leaves)
     return err != 0 ? err : object.type != S_IFDIR ? -ENOTDIR : 0;
 }
 
+/* Applies the flags of openat2 to a component that is not on the disk. The real machine resolves
+ * the links there, so it is their final target that has to lie within the root. */
+static int check_host_file(struct walk *walk)
+{
+    struct object object;
+    if (walk->resolve == 0 || path_find(walk->fs, buf_cstr(&walk->path), &object) != 0) {
+        return 0;
+    }
+    bool is_link = object.user_file != NULL && object.user_file->is_link;
+    if (is_link && (walk->resolve & RESOLVE_NO_SYMLINKS) != 0) {
+        return -ELOOP;
+    }
+    const char *target = is_link ? object.user_file->name : buf_cstr(&walk->path);
+    bool escapes = strncmp(target, buf_cstr(&walk->path), walk->root_len) != 0 ||
+                   (target[walk->root_len] != '/' && target[walk->root_len] != '\0');
+    return escapes || ((walk->resolve & RESOLVE_NO_XDEV) != 0 && walk->is_on_disk) ? -EXDEV : 0;
+}
+
 static int walk_along(struct walk *walk, struct slice name, bool keeps_link);
 
 /* Looks at the component that was just added. `is_inner`: a slash follows it. */
@@ -78,13 +101,19 @@ static int pass(struct walk *walk, bool is_inner, bool is_searched)
 {
     struct disk_status status;
     if (!disk_status(walk->fs->disk, buf_cstr(&walk->path), &status)) {
-        return 0;
+        return check_host_file(walk);
+    }
+    if ((walk->resolve & RESOLVE_NO_XDEV) != 0 && !walk->is_on_disk) {
+        return -EXDEV;
     }
     const struct object object = object_on_disk(status);
     if (object.type != S_IFLNK) {
         return is_inner && object.type != S_IFDIR             ? -ENOTDIR
                : is_searched && !object_allows(&object, X_OK) ? -EACCES
                                                               : 0;
+    }
+    if ((walk->resolve & RESOLVE_NO_SYMLINKS) != 0) {
+        return -ELOOP;
     }
     struct buf target = {.mem = walk->fs->mem};
     target.len = disk_read_start(&status, buf_reserve(&target, STUB_PATH_MAX), STUB_PATH_MAX);
@@ -100,12 +129,17 @@ static int walk_along(struct walk *walk, struct slice name, bool keeps_link)
 {
     int err = 0;
     if (slice_starts_with(name, "/")) {
-        buf_clear(&walk->path);
+        err = (walk->resolve & RESOLVE_BENEATH) != 0 ? -EXDEV : 0;
+        walk->path.len = walk->root_len;
     }
     while (err == 0 && name.len > 0) {
         size_t before = name.len;
         struct slice part = slice_cut(&name, '/');
         bool is_inner = part.len < before;
+        if (slice_eq_str(part, "..") && walk->path.len == walk->root_len) {
+            err = (walk->resolve & RESOLVE_BENEATH) != 0 ? -EXDEV : 0;
+            continue;
+        }
         if (slice_eq_str(part, "..") || slice_eq_str(part, ".")) {
             err = require_directory(walk, part.len == 2);
         }
@@ -134,11 +168,15 @@ static int check_start(const struct open_file *dir, struct slice name)
 }
 
 int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slice name,
-                 bool keeps_link, char **path)
+                 bool keeps_link, uint64_t resolve, char **path)
 {
-    struct walk walk = {.fs = fs, .path = {.mem = fs->mem}};
+    struct disk_status status;
+    struct walk walk = {.fs = fs, .path = {.mem = fs->mem}, .resolve = resolve};
     const char *start = dir != NULL ? dir->path : fs->first_dir;
     buf_add_str(&walk.path, start[1] != '\0' ? start : "");
+    walk.root_len = (resolve & (RESOLVE_BENEATH | RESOLVE_IN_ROOT)) != 0 ? walk.path.len : 0;
+    walk.is_on_disk = (resolve & RESOLVE_NO_XDEV) != 0 &&
+                      (slice_starts_with(name, "/") || disk_status(fs->disk, start, &status));
     int err = dir != NULL && name.len > 0 && name.ptr[0] != '/' ? check_start(dir, name) : 0;
     err = err != 0 ? err : walk_along(&walk, name, keeps_link);
     if (walk.path.len == 0) {
@@ -157,7 +195,7 @@ bool path_is_within(const char *path, const char *dir)
 
 int path_find_parent(const struct filesystem *fs, const char *path, struct object *parent)
 {
-    char above[STUB_PATH_MAX];
+    char above[DEEP_PATH_MAX];
     struct disk_status status;
     size_t len = strnlen(path, sizeof(above) - 1);
     memcpy(above, path, len);

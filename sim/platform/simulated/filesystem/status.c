@@ -137,7 +137,7 @@ int64_t call_read_link(struct call *call)
 
 static void add_record(struct open_file *dir, const char *name)
 {
-    char path[STUB_PATH_MAX];
+    char path[DEEP_PATH_MAX];
     struct object object;
     fmt(path, sizeof(path), "%s/%s", dir->path[1] != '\0' ? dir->path : "", name);
     for (size_t up = strcmp(name, "..") == 0 ? 2 : strcmp(name, ".") == 0; up > 0; up--) {

@@ -118,7 +118,7 @@ int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name
 {
     struct object object;
     char *path;
-    int err = path_resolve(fs, open_file_numbered(fs, dir), slice_str(name), false, &path);
+    int err = path_resolve(fs, open_file_numbered(fs, dir), slice_str(name), false, 0, &path);
     err = err != 0 ? err : path_find(fs, path, &object);
     mem_free(fs->mem, path);
     if (err != 0) {

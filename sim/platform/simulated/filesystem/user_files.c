@@ -261,7 +261,7 @@ bool is_user_path(struct filesystem *fs, const char *path)
     char top[NAME_MAX + 2];
     struct object fixed;
     struct disk_status status;
-    if (fs->options.user_files == NULL || path[1] == '\0') {
+    if (fs->options.user_files == NULL || path[1] == '\0' || strlen(path) >= PATH_MAX) {
         return false;
     }
     if (is_within_any(path, hidden, COUNT(hidden))) {

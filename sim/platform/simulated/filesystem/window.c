@@ -103,6 +103,45 @@ static void collect_later(struct filesystem *fs, uint64_t bytes)
                engine->now_ns + COLLECTION_NS * (int64_t)(1 + bytes / COLLECTION_BYTES));
 }
 
+/* Lists the holes of the mapped files, except of those that lie in memory on Linux. */
+static void list_holes(const struct filesystem *fs, struct buf *out)
+{
+    for (size_t i = 0; i < fs->files.count; i++) {
+        const struct open_file *file = fs->files.items[i];
+        if (file == NULL || file->mirror.write == NULL || path_is_within(file->path, "/dev")) {
+            continue;
+        }
+        const struct disk_status status = disk_handle_status(file->handle);
+        for (uint64_t at = 0; (at = disk_seek(&status, at, true)) < status.size &&
+                              out->len < STUB_HOLES_MAX * sizeof(struct stub_hole);) {
+            uint64_t end = disk_seek(&status, at, false);
+            const struct stub_hole hole = {file->number, at,
+                                           (end + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES};
+            buf_add(out, &hole, sizeof(hole));
+            at = end;
+        }
+    }
+}
+
+bool filesystem_renew_holes(struct filesystem *fs, struct slice *holes)
+{
+    struct buf now = {.mem = fs->mem};
+    if (disk_is_full(fs->disk)) {
+        list_holes(fs, &now);
+    }
+    bool has_changed = !slice_eq(buf_slice(&now), buf_slice(&fs->holes));
+    buf_clear(&fs->holes);
+    if (has_changed && now.len > 0) {
+        (void)windows_collect(fs); /* the stores so far have found space */
+        list_holes(fs, &fs->holes);
+    } else {
+        buf_add_slice(&fs->holes, buf_slice(&now));
+    }
+    buf_fini(&now);
+    *holes = buf_slice(&fs->holes);
+    return has_changed;
+}
+
 static void begin_mirror(struct open_file *file)
 {
     file->mirror = (struct disk_mirror){.resize = resize, .write = copy, .stored = stored};
@@ -150,6 +189,8 @@ int64_t call_window(struct call *call)
             call->fs->is_collecting = true;
             collect_later(call->fs, 0);
         }
+    } else if (action == STUB_WINDOW_REFUSED) {
+        disk_count_refusal(call->fs->disk);
     } else if (action == STUB_WINDOW_CLOSE && file->mirror.write != NULL) {
         disk_handle_mirror(file->handle, NULL);
         resize(&file->mirror, 0); /* the stub uses it again */
@@ -176,6 +217,8 @@ int64_t call_map(struct call *call)
     if ((file->object.source == SOURCE_REAL && file->object.type == S_IFREG) ||
         file->object.source == SOURCE_ZERO) {
         buf_add(&call->payload, file->object.text, strlen(file->object.text) + 1);
+        buf_add(&call->payload, file->path, strlen(file->path) + 1);
+        call->object = file->object;
         return 0;
     }
     if (file->handle == NULL) {

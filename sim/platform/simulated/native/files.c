@@ -102,6 +102,20 @@ void native_files_receive(struct native *native, const struct stub_message *mess
     }
 }
 
+void native_files_post_holes(struct native *native)
+{
+    struct slice holes;
+    struct turn *turn = turn_enter(NULL);
+    bool has_changed = filesystem_renew_holes(native->files->fs, &holes);
+    turn_leave(turn);
+    if (has_changed) {
+        struct stub_message *message = native_post(native, STUB_FILE_HOLES, holes.len);
+        if (holes.len > 0) {
+            memcpy(message->payload, holes.ptr, holes.len);
+        }
+    }
+}
+
 void native_files_drop(struct native *native)
 {
     if (native->files != NULL) {

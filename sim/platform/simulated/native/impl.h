@@ -187,6 +187,9 @@ void native_files_start(struct native *native);
 struct filesystem *native_filesystem(const struct native *native);
 /* Receives a message of a kind from STUB_FILES on, which is valid until the function returns. */
 void native_files_receive(struct native *native, const struct stub_message *message);
+/* Tells an application's stub, before its turn, for which mapped pages a full disk has no blocks.
+ */
+void native_files_post_holes(struct native *native);
 /* Called outside of turns when the process has ended, to release what is not in env->mem. */
 void native_files_drop(struct native *native);
 

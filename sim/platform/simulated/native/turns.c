@@ -162,6 +162,9 @@ static void run_stub(struct native *native, int64_t now_ns)
     native->rested_ns = now_ns + REST_NS;
     shared->wall_offset_ns = host_wall_ns(node_host(native->node)) - now_ns;
     shared->salt = engine_of(native)->salt;
+    if (native->program->user_files != NULL) {
+        native_files_post_holes(native);
+    }
     fill_inbox(native);
     struct turn *turn = turn_enter(NULL);
     int error = 0;

@@ -43,6 +43,7 @@ static const struct rule {
     [SYS_sched_get_priority_min] = RANGE(0, 0, 6),
     [SYS_sched_getparam] = NOT_NEGATIVE(0),
     [SYS_sched_getscheduler] = NOT_NEGATIVE(0),
+    [SYS_sched_rr_get_interval] = NOT_NEGATIVE(0),
     [SYS_sched_setparam] = NOT_NEGATIVE(0),
     [SYS_sched_setscheduler] = NOT_NEGATIVE(0),
     [SYS_set_robust_list] = RANGE(1, 24, 24),
@@ -67,4 +68,18 @@ bool arguments_are_valid(long number, const long *args)
     const struct rule *rule = &rules[number];
     uint32_t value = (uint32_t)args[rule->arg];
     return (value & ~rule->bits) == 0 && value >= rule->least && value <= rule->most;
+}
+
+long arguments_copy(void *own, size_t own_size, size_t least, const void *given, size_t size)
+{
+    if (size < least || size > PAGE) {
+        return size < least ? -EINVAL : -E2BIG;
+    }
+    for (size_t i = own_size; i < size; i++) {
+        if (((const uint8_t *)given)[i] != 0) {
+            return -E2BIG;
+        }
+    }
+    memcpy(memset(own, 0, own_size), given, MIN(size, own_size));
+    return 0;
 }

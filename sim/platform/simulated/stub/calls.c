@@ -56,18 +56,21 @@ _Noreturn void stub_fail(const char *why, long error)
     stub_end(STUB_BROKEN, error);
 }
 
-/* True for calls that older kernels lack, and that programs are known to do without. */
+/* True for calls that older kernels or those without NUMA lack, and that programs do without. */
 static bool is_optional(long number)
 {
     switch (number) {
-    case SYS_clone3:
-    case SYS_rseq:
     case SYS_get_mempolicy:
+    case SYS_set_mempolicy:
+    case SYS_set_mempolicy_home_node:
+    case SYS_mbind:
+    case SYS_migrate_pages:
+    case SYS_move_pages:
     case SYS_io_uring_setup:
     case SYS_pidfd_open:
-    case SYS_pkey_alloc:
+    case SYS_pidfd_getfd:
+    case SYS_pidfd_send_signal:
     case SYS_statx:
-    case SYS_openat2:
     case FCHMODAT2: return true;
     default: return false;
     }

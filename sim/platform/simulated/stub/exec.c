@@ -60,6 +60,7 @@ static uint64_t load(void)
     *(uint32_t *)(current->vectors + MXCSR_AT) = MXCSR_DEFAULT;
     current->fs = current->signal_stack = current->signal_stack_size = 0;
     current->clear_id = NULL;
+    current->rseq.area = NULL;
     return code_bytes;
 }
 

@@ -99,7 +99,19 @@ bool file_allow_stores(uint64_t at, uint64_t len);
 /* Returns the path that a mapped file had; "" if the mapping has no window. */
 struct mapping;
 const char *file_path_of_mapping(const struct mapping *mapping);
+/* True if the program may store to the mapping, and that changes a file on the disk. */
+bool file_is_stored_to(const struct mapping *mapping);
+void file_note_refused_store(const struct mapping *mapping);
+/* Returns the `object` of the shared mappings of the supervisor's file; 0 if it has none. */
+uint64_t file_window_object(long number);
 /* Carries out msync with MS_SYNC. */
 long file_sync_mappings(uint64_t at, uint64_t len);
+
+/* holes.c */
+void holes_receive(const struct stub_message *message);
+/* Protects the holes in the running space after a change of its mappings, or ends that. */
+void holes_protect(bool protects);
+/* Called after an access that was not permitted. True if it was a store to a hole. */
+bool holes_refuse_store(uint64_t address);
 
 #endif

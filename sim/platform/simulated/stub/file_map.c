@@ -5,6 +5,7 @@
 
 #include "file.h"
 #include "parts.h"
+#include "regions.h"
 #include "thread.h"
 
 #define WINDOWS_MAX 8192
@@ -87,6 +88,7 @@ static long window_filled(const long *args, const struct stub_message *answer)
         mappings_remove(space, at, (uint64_t)args[1]);
     } else if ((args[2] & PROT_WRITE) != 0) {
         file_allow_stores(at, (uint64_t)args[1]);
+        holes_protect(true);
     }
     return result;
 }
@@ -95,7 +97,8 @@ static long map_answered(const long *args, const struct stub_message *answer)
 {
     const struct stub_cpu_reads *cpu_reads = (const void *)answer->payload;
     const char *path = (const char *)(cpu_reads + 1);
-    struct mapping mapping = {.at = (uint64_t)answer->args[STUB_ECHO], .len = (uint64_t)args[1]};
+    struct mapping mapping = {
+        .at = (uint64_t)answer->args[STUB_ECHO], .len = (uint64_t)args[1], .prot = (int)args[2]};
     long number = answer->args[0];
     if (number < 0) {
         return number;
@@ -108,6 +111,9 @@ static long map_answered(const long *args, const struct stub_message *answer)
     long fd = REAL(openat, AT_FDCWD, path, O_RDONLY);
     if (fd < 0) {
         stub_fail("cannot open a file to map it", fd);
+    }
+    if (number == 0) {
+        maps_name_file(fd, path, path + strlen(path) + 1, (uint64_t)answer->args[STUB_INODE] / 2);
     }
     long result = map_real(fd, mapping.at, args);
     (void)REAL(close, fd);
@@ -148,7 +154,7 @@ long file_map(struct file *file, uint64_t at, uint64_t len, int prot, int flags,
                                  .offset = (uint64_t)offset,
                                  .object = is_shared ? window->object : 0,
                                  .file = window->file,
-                                 .is_writable = (prot & PROT_WRITE) != 0,
+                                 .prot = prot,
                                  .is_read_only = is_shared && !file_allows(file, true)});
     struct stub_message *request = post_window(window, STUB_WINDOW_OPEN);
     request->args[STUB_ECHO] = (int64_t)at;
@@ -161,6 +167,26 @@ static const struct window *window_of(const struct mapping *mapping)
     return mapping->object != 0 && mapping->file != NULL && mapping->file->ops == &window_ops
                ? mapping->file->data
                : NULL;
+}
+
+bool file_is_stored_to(const struct mapping *mapping)
+{
+    return window_of(mapping) != NULL && (mapping->prot & PROT_WRITE) != 0;
+}
+
+void file_note_refused_store(const struct mapping *mapping)
+{
+    post_window(window_of(mapping), STUB_WINDOW_REFUSED);
+}
+
+uint64_t file_window_object(long number)
+{
+    for (const struct window *one = windows; one < windows_end; one++) {
+        if (one->file != NULL && one->number == number) {
+            return one->object;
+        }
+    }
+    return 0;
 }
 
 const char *file_path_of_mapping(const struct mapping *mapping)

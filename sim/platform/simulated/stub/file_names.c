@@ -1,5 +1,6 @@
 /* Calls that open, make, remove and rename files. The older calls become their variants with a
  * directory. */
+#include <linux/openat2.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,6 +15,11 @@
 
 #define LARGE_FILE      0100000 /* O_LARGEFILE, which the C library defines as 0 */
 #define MEMORY_NAME_MAX 249
+#define OPEN_FLAGS                                                                        \
+    (O_ACCMODE | O_CREAT | O_EXCL | O_NOCTTY | O_TRUNC | O_APPEND | O_NONBLOCK | O_SYNC | \
+     O_ASYNC | O_DIRECT | LARGE_FILE | O_NOATIME | O_TMPFILE | PATH_FLAGS)
+#define SCOPES    (RESOLVE_BENEATH | RESOLVE_IN_ROOT)
+#define LINK_BANS (RESOLVE_NO_MAGICLINKS | RESOLVE_NO_SYMLINKS)
 
 /* Returns a path for a call that concerns the name itself. */
 static struct path name_at(long fd, long text)
@@ -64,7 +70,24 @@ static long opened(const long *args, const struct stub_message *answer)
     return fd;
 }
 
-static long open_at(long fd, long text, int flags, long mode)
+/* Returns the error that RESOLVE_ flags give for the part of a path that the stub has resolved. */
+static long check_resolution(const struct path *path, const char *text, uint64_t resolve)
+{
+    bool is_absolute = text[0] == '/';
+    bool has_magic_link = path->file != NULL || path->text != text;
+    if (is_absolute && (resolve & RESOLVE_BENEATH) != 0) {
+        return -EXDEV;
+    }
+    if (has_magic_link && (resolve & LINK_BANS) != 0) {
+        return -ELOOP;
+    }
+    if (has_magic_link && (resolve & (SCOPES | RESOLVE_NO_XDEV)) != 0) {
+        return -EXDEV;
+    }
+    return is_absolute && path->in_proc != 0 && (resolve & RESOLVE_NO_XDEV) != 0 ? -EXDEV : 0;
+}
+
+static long open_at(long fd, long text, int flags, long mode, uint64_t resolve)
 {
     if (current->found != 0) {
         return pipe_open_named(current->found, flags);
@@ -73,6 +96,10 @@ static long open_at(long fd, long text, int flags, long mode)
     bool keeps_link =
         (flags & O_NOFOLLOW) != 0 || (flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL);
     const struct path path = path_at(fd, text, keeps_link ? AT_SYMLINK_NOFOLLOW : 0);
+    long error = check_resolution(&path, (const char *)text, resolve);
+    if (error != 0) {
+        return error;
+    }
     if (strcmp(path.text, "/dev/ptmx") == 0) {
         call_missing("of a pseudoterminal");
     }
@@ -90,7 +117,32 @@ static long open_at(long fd, long text, int flags, long mode)
     if ((flags & O_CREAT) != 0 && path.size > 1 && path.text[path.size - 2] == '/') {
         return -EISDIR;
     }
-    return path_ask(STUB_FILE_OPEN, path, NULL, ARGS(flags, masked(mode)), opened);
+    return path_ask(STUB_FILE_OPEN, path, NULL, ARGS(flags, masked(mode), (int64_t)resolve),
+                    opened);
+}
+
+/* Carries out openat2, which refuses the flags that openat ignores. */
+static long open_as(long fd, const char *text, const void *given, size_t size)
+{
+    struct open_how how;
+    long error = arguments_copy(&how, sizeof(how), sizeof(how), given, size);
+    if (error != 0) {
+        return error;
+    }
+    bool creates = (how.flags & O_CREAT) != 0 || (how.flags & O_TMPFILE) == O_TMPFILE;
+    uint64_t known_flags = (how.flags & O_PATH) != 0 ? PATH_FLAGS : OPEN_FLAGS;
+    if ((how.flags & ~known_flags) != 0 || how.mode > (creates ? ALLPERMS : 0) ||
+        (how.resolve & ~(SCOPES | LINK_BANS | RESOLVE_NO_XDEV | RESOLVE_CACHED)) != 0 ||
+        (how.resolve & SCOPES) == SCOPES) {
+        return -EINVAL;
+    }
+    if ((how.resolve & RESOLVE_CACHED) != 0 && (creates || (how.flags & O_TRUNC) != 0)) {
+        return -EAGAIN;
+    }
+    while ((how.resolve & RESOLVE_IN_ROOT) != 0 && text[0] == '/') {
+        text = text[1] != '\0' ? text + 1 : ".";
+    }
+    return open_at(fd, (long)text, (int)how.flags, (long)how.mode, how.resolve);
 }
 
 static long open_memory(const char *name, uint32_t flags)
@@ -213,10 +265,11 @@ static long change_umask(long mask)
 
 void files_receive(const struct stub_message *message)
 {
-    if (message->kind != STUB_FILE_NOTICE) {
-        stub_fail((const char *)message->payload, 0);
+    switch (message->kind) {
+    case STUB_FILE_NOTICE: notices_receive(message); break;
+    case STUB_FILE_HOLES: holes_receive(message); break;
+    default: stub_fail((const char *)message->payload, 0);
     }
-    notices_receive(message);
 }
 
 static long special_file_call(long number, const long *a)
@@ -240,9 +293,10 @@ long files_call(long number, const long *args)
 {
     const long *a = args;
     switch (number) {
-    case SYS_open: return open_at(AT_FDCWD, a[0], (int)a[1], a[2]);
-    case SYS_openat: return open_at(a[0], a[1], (int)a[2], a[3]);
-    case SYS_creat: return open_at(AT_FDCWD, a[0], O_CREAT | O_WRONLY | O_TRUNC, a[1]);
+    case SYS_open: return open_at(AT_FDCWD, a[0], (int)a[1], a[2], 0);
+    case SYS_openat: return open_at(a[0], a[1], (int)a[2], a[3], 0);
+    case SYS_openat2: return open_as(a[0], (const char *)a[1], (void *)a[2], (size_t)a[3]);
+    case SYS_creat: return open_at(AT_FDCWD, a[0], O_CREAT | O_WRONLY | O_TRUNC, a[1], 0);
     case SYS_mkdir: return make_dir(name_at(AT_FDCWD, a[0]), a[1]);
     case SYS_mkdirat: return make_dir(name_at(a[0], a[1]), a[2]);
     case SYS_unlink: return remove_name(name_at(AT_FDCWD, a[0]), 0);

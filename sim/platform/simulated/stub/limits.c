@@ -1,7 +1,6 @@
 /* The limits of a process, as getrlimit(2) describes them. */
-#include <fcntl.h>
-
 #include "parts.h"
+#include "regions.h"
 #include "thread.h"
 
 #define OPEN_FILES_MAX (1 << 20) /* fs.nr_open */
@@ -75,51 +74,16 @@ struct usage {
     uint64_t data;
 };
 
-/* Reads a hexadecimal number and the character after it. */
-static uint64_t take_address(const char **text)
+static void add_region(const struct region *region, void *data)
 {
-    uint64_t address = 0;
-    for (char digit; (digit = *(*text)++) >= '0';) {
-        address = address * 16 + (uint64_t)(digit <= '9' ? digit - '0' : digit - 'a' + 10);
-    }
-    return address;
-}
-
-/* `line` is one of /proc/self/maps: "FROM-TO rwxp ...". */
-static void add_mapping(struct usage *usage, const char *line)
-{
-    uint64_t from = take_address(&line);
-    uint64_t to = take_address(&line);
-    if (from >= OWN_AT || (from >= SHARED_AT && from < STUB_END) ||
-        (from > VDSO_AT && from < STACK_END)) {
+    struct usage *usage = data;
+    if (region->from > VDSO_AT && region->from < STACK_END) {
         return;
     }
-    uint64_t low = MAX(from, usage->from);
-    uint64_t len = to - from - (MAX(MIN(to, usage->to), low) - low);
+    uint64_t low = MAX(region->from, usage->from);
+    uint64_t len = region->to - region->from - (MAX(MIN(region->to, usage->to), low) - low);
     usage->all += len;
-    usage->data += line[1] == 'w' && line[3] == 'p' ? len : 0;
-}
-
-static void measure(struct usage *usage)
-{
-    char piece[PAGE] = "";
-    char line[48] = "";
-    size_t len = 0;
-    long fd = REAL(openat, AT_FDCWD, "/proc/self/maps", O_RDONLY);
-    if (fd < 0) {
-        stub_fail("cannot read /proc/self/maps", fd);
-    }
-    for (long got; (got = REAL(read, fd, piece, sizeof(piece))) > 0;) {
-        for (long i = 0; i < got; i++) {
-            if (piece[i] == '\n') {
-                add_mapping(usage, line);
-                len = 0;
-            } else if (len < sizeof(line)) {
-                line[len++] = piece[i];
-            }
-        }
-    }
-    REAL(close, fd);
+    usage->data += region->rights[1] == 'w' && region->rights[3] == 'p' ? len : 0;
 }
 
 bool limits_allow_memory(uint64_t at, uint64_t len, bool is_data)
@@ -129,7 +93,7 @@ bool limits_allow_memory(uint64_t at, uint64_t len, bool is_data)
     len = page_up(len);
     struct usage usage = {at, at != 0 ? at + len : 0, FIRST_STACK_BYTES + len, len};
     if (MIN(limits[RLIMIT_AS].rlim_cur, data_max) < OWN_AT) {
-        measure(&usage);
+        regions_visit(add_region, &usage);
     }
     return usage.all <= limits[RLIMIT_AS].rlim_cur && usage.data <= data_max;
 }

@@ -4,7 +4,7 @@
 #include <sys/mman.h>
 
 #include "parts.h"
-#include "process.h"
+#include "regions.h"
 
 #define SEGMENTS_MAX 64
 #define RANDOM_BYTES 16
@@ -57,8 +57,8 @@ static void map_segment(long fd, const Elf64_Phdr *segment, uint64_t base)
     }
 }
 
-/* `base` is for a position-independent file. */
-static void load(const char *path, uint64_t base, struct image *image)
+/* `name` is the path that an application sees. `base` is for a position-independent file. */
+static void load(const char *path, const char *name, uint64_t base, struct image *image)
 {
     Elf64_Ehdr header = {0};
     Elf64_Phdr segments[SEGMENTS_MAX] = {0};
@@ -67,6 +67,7 @@ static void load(const char *path, uint64_t base, struct image *image)
         stub_fail("the program or its dynamic linker cannot be opened", fd);
     }
     memcpy(mail_post(STUB_INPUT, strlen(path))->payload, path, strlen(path));
+    maps_name_file(fd, path, name, 0);
     read_exactly(fd, &header, sizeof(header), 0);
     if (memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 || header.e_machine != EM_X86_64 ||
         header.e_phnum > SEGMENTS_MAX) {
@@ -165,12 +166,12 @@ uint64_t loader_load(uint64_t *entry, uint64_t *stack)
 {
     struct image program = {0};
     struct image linker = {0};
-    load(SHARED->start.program.path, PROGRAM_AT, &program);
+    load(SHARED->start.program.path, SHARED->start.program.name, PROGRAM_AT, &program);
     space->running.program = SHARED->start.program.number;
     space->running.base = program.base;
     SHARED->running = space->running;
     if (program.linker[0] != '\0') {
-        load(program.linker, LINKER_AT, &linker);
+        load(program.linker, program.linker, LINKER_AT, &linker);
     }
     if (SHARED->start.program.is_go) {
         adapt_go(&program);

@@ -64,6 +64,22 @@ void mappings_remove(const struct space *owner, uint64_t at, uint64_t len)
     }
 }
 
+void mappings_protect(uint64_t at, uint64_t len, int prot)
+{
+    uint64_t end = at + page_up(len);
+    for (size_t i = mapping_count; i-- > 0;) {
+        if (overlaps(&mappings[i], space, at, len) && mappings[i].prot != prot) {
+            struct mapping old = mappings[i];
+            mappings[i] = mappings[--mapping_count];
+            add_part(old, old.at, at);
+            add_part(old, end, old.at + old.len);
+            old.prot = prot;
+            add_part(old, MAX(old.at, at), MIN(old.at + old.len, end));
+            file_release(old.file);
+        }
+    }
+}
+
 void mappings_inherit(const struct space *child)
 {
     for (size_t i = mapping_count; i-- > 0;) {

@@ -200,10 +200,8 @@ static long map(uint64_t at, uint64_t len, int prot, int flags, long fd, int64_t
         return require_memory(file->ops->map(file, at, len, prot, flags, offset));
     }
     if ((flags & MAP_SHARED) != 0) {
-        mapping_add((struct mapping){.at = at,
-                                     .len = len,
-                                     .object = mapping_new_object(),
-                                     .is_writable = (prot & PROT_WRITE) != 0});
+        mapping_add(
+            (struct mapping){.at = at, .len = len, .object = mapping_new_object(), .prot = prot});
     }
     long result = require_memory(REAL(mmap, at, len, prot, flags, -1, 0));
     /* Go's heap grows in this way, and is dense. Its other large mappings are sparse. */
@@ -254,9 +252,12 @@ static long remap(uint64_t at, uint64_t len, uint64_t new_len, int flags)
         !limits_allow_memory(0, page_up(new_len) - page_up(len), mapping_find(at, 1) == NULL)) {
         return -ENOMEM;
     }
+    holes_protect(false); /* the real kernel moves only memory with one protection */
     long result = REAL(mremap, at, len, new_len, MREMAP_MAYMOVE | MREMAP_FIXED,
                        memory_fresh_address(new_len));
-    return remapped(at, len, new_len, require_memory(result));
+    result = remapped(at, len, new_len, require_memory(result));
+    holes_protect(true);
+    return result;
 }
 
 /* ENOMEM has two meanings here: a part of the range is not mapped, or a limit is reached. */
@@ -279,6 +280,10 @@ static long protect(uint64_t at, uint64_t len, long prot)
         prot &= ~PROT_GROWSDOWN;
     }
     long result = REAL(mprotect, at, len, prot);
+    if (result == 0) {
+        mappings_protect(at, len, (int)prot);
+        holes_protect(true);
+    }
     return result == -ENOMEM && memory_is_mapped(at, len) ? require_memory(result) : result;
 }
 
@@ -365,6 +370,10 @@ long memory_call(long number, const long *args)
     case SYS_munmap: return unmap(at, len);
     case SYS_mremap: return remap(at, len, (uint64_t)args[2], (int)args[3]);
     case SYS_mprotect: return protect(at, len, args[2]);
+    /* The simulated CPU has no protection keys. */
+    case SYS_pkey_alloc: return args[0] != 0 ? -EINVAL : -ENOSPC;
+    case SYS_pkey_free: return -EINVAL;
+    case SYS_pkey_mprotect: return (int)args[3] == -1 ? protect(at, len, args[2]) : -EINVAL;
     case SYS_madvise: return advise(at, len, (int)args[2]);
     case SYS_mincore: return get_residence(at, len, (uint8_t *)args[2]);
     case SYS_msync: return synchronize(at, len, (int)args[2]);

@@ -101,6 +101,9 @@ bool processor_emulate(void);
 
 /* arguments.c */
 bool arguments_are_valid(long number, const long *args);
+/* Copies a structure that grows with the versions of Linux, and had `least` bytes in the first.
+ * Returns 0 or an error. */
+long arguments_copy(void *own, size_t own_size, size_t least, const void *given, size_t size);
 
 /* machine.c */
 long machine_call(long number, const long *args);

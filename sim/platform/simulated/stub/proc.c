@@ -7,6 +7,7 @@
 
 #include "file.h"
 #include "parts.h"
+#include "regions.h"
 
 /* An open file, by its index. */
 static struct reading {
@@ -150,6 +151,29 @@ struct path proc_follow(uint64_t found)
         .dir = has_dir ? file_number(own->working_dir) : 0, .text = ".", .size = 2};
 }
 
+/* Returns the text of an open file. All lists of mappings share one buffer, because it is large. */
+static const char *text_of(struct reading *reading, const struct proc_entry *entry,
+                           const struct process *process, bool renews)
+{
+    static char *maps;
+    static const struct reading *maps_reader;
+    if (entry->write == maps_write) {
+        maps = maps != NULL ? maps : memory_own(MAPS_TEXT_MAX);
+        if (renews || maps_reader != reading) {
+            reading->len = maps_write(maps, process);
+            maps_reader = reading;
+        }
+        return maps;
+    }
+    if (renews) {
+        reading->text = reading->text != NULL ? reading->text : memory_own(PROC_TEXT_MAX);
+        reading->len = entry->write != NULL
+                           ? entry->write(reading->text, process)
+                           : text_format(reading->text, PROC_TEXT_MAX, "%s", entry->text);
+    }
+    return reading->text;
+}
+
 static long read_at(struct file *file, const struct iovec *parts, int count, size_t offset)
 {
     struct reading *reading = &readings[file->index];
@@ -158,15 +182,10 @@ static long read_at(struct file *file, const struct iovec *parts, int count, siz
     if (entry->type != S_IFREG || process == NULL) {
         return process == NULL ? -ESRCH : -EISDIR;
     }
-    if (offset == 0 || reading->len == 0) {
-        reading->text = reading->text != NULL ? reading->text : memory_own(PROC_TEXT_MAX);
-        reading->len = entry->write != NULL
-                           ? entry->write(reading->text, process)
-                           : text_format(reading->text, PROC_TEXT_MAX, "%s", entry->text);
-    }
+    const char *text = text_of(reading, entry, process, offset == 0 || reading->len == 0);
     offset = MIN(offset, reading->len);
     size_t len = MIN(parts_len(parts, count), reading->len - offset);
-    parts_scatter(parts, reading->text + offset, len);
+    parts_scatter(parts, text + offset, len);
     return (long)len;
 }
 

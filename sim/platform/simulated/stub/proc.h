@@ -11,8 +11,8 @@ struct proc_entry {
     bool is_of_process;
     uint32_t type;
     const char *text;
-    /* For a regular file without `text`: writes at most PROC_TEXT_MAX bytes, and returns their
-     * number. */
+    /* For a regular file without `text`: writes at most PROC_TEXT_MAX bytes, except for
+     * maps_write, and returns their number. */
     size_t (*write)(char *out, const struct process *process);
 };
 

@@ -2,8 +2,8 @@
 #include <sys/stat.h>
 
 #include "base/rng.h"
-#include "file.h"
 #include "proc.h"
+#include "regions.h"
 
 #define TICK_NS    (10 * MS_NS)
 #define WRITE(...) text_format(out, PROC_TEXT_MAX, __VA_ARGS__)
@@ -19,7 +19,6 @@
     "0 kB\n"                                                                                       \
     "Active: 0 kB\nInactive: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\nShmem: 0 kB\nSReclaimable: 0 " \
     "kB\n"
-#define MAPS_LINE_MAX 256
 #define ROUTES                                                                           \
     "Iface\tDestination\tGateway\tFlags\tRefCnt\tUse\tMetric\tMask\tMTU\tWindow\tIRTT\n" \
     "eth0\t00000000\t00000000\t0001\t0\t0\t0\t00000000\t0\t0\t0\n"
@@ -71,14 +70,44 @@ static size_t write_stat(char *out, const struct process *process)
                  process->start_ns / TICK_NS, STACK_END - PAGE);
 }
 
+/* Writes a line with a set of signals in 16 digits, and returns its length. */
+static size_t write_signals(char *out, const char *name, uint64_t set)
+{
+    size_t len = WRITE("%s:\t", name);
+    for (int shift = SIGNALS - 4; shift >= 0; shift -= 4) {
+        out[len++] = "0123456789abcdef"[set >> shift & 15];
+    }
+    out[len++] = '\n';
+    return len;
+}
+
+static size_t write_signal_states(char *out, const struct process *process)
+{
+    const struct thread *first = thread_find(process->id);
+    uint64_t ignored = 0;
+    uint64_t caught = 0;
+    for (int signal = 1; signal <= SIGNALS; signal++) {
+        uint64_t handler = process->heritage.actions[signal].handler;
+        ignored |= handler == (uint64_t)SIG_IGN ? SIGNAL_BIT(signal) : 0;
+        caught |= handler > (uint64_t)SIG_IGN ? SIGNAL_BIT(signal) : 0;
+    }
+    size_t len = write_signals(out, "SigPnd", first != NULL ? first->pending : 0);
+    len += write_signals(out + len, "ShdPnd", process->pending);
+    len += write_signals(out + len, "SigBlk", first != NULL ? first->blocked : 0);
+    len += write_signals(out + len, "SigIgn", ignored);
+    return len + write_signals(out + len, "SigCgt", caught);
+}
+
 static size_t write_status(char *out, const struct process *process)
 {
-    return WRITE("Name:\t%s\nState:\t%s\nTgid:\t%d\nPid:\t%d\nPPid:\t%d\nTracerPid:\t0\n"
-                 "Uid:\t1000\t1000\t1000\t1000\nGid:\t1000\t1000\t1000\t1000\n"
-                 "VmSize:\t262144 kB\nVmRSS:\t32768 kB\nThreads:\t%d\n"
-                 "voluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n",
-                 name_of(process), state_of(process), (long)process->id, (long)process->id,
-                 parent_of(process), count_threads(process));
+    size_t len = WRITE("Name:\t%s\nState:\t%s\nTgid:\t%d\nPid:\t%d\nPPid:\t%d\nTracerPid:\t0\n"
+                       "Uid:\t1000\t1000\t1000\t1000\nGid:\t1000\t1000\t1000\t1000\n"
+                       "VmSize:\t262144 kB\nVmRSS:\t32768 kB\nThreads:\t%d\n",
+                       name_of(process), state_of(process), (long)process->id, (long)process->id,
+                       parent_of(process), count_threads(process));
+    len += write_signal_states(out + len, process);
+    return len + text_format(out + len, PROC_TEXT_MAX - len,
+                             "voluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n");
 }
 
 static size_t write_name(char *out, const struct process *process)
@@ -90,31 +119,6 @@ static size_t write_command(char *out, const struct process *process)
 {
     memcpy(out, process->heritage.command, process->heritage.command_len);
     return process->state == PROCESS_RUNS ? process->heritage.command_len : 0;
-}
-
-/* The stack, which pthread_getattr_np looks for, and the shared mappings and those of files on the
- * disk. Other memory is left out, because a run must not depend on its sizes. */
-static size_t write_maps(char *out, const struct process *process)
-{
-    size_t len = 0;
-    bool has_stack = false;
-    for (uint64_t at = 0;;) {
-        const struct mapping *next = process->space == space ? mapping_find(at, OWN_AT - at) : NULL;
-        next = len + 2 * MAPS_LINE_MAX < PROC_TEXT_MAX ? next : NULL;
-        if (!has_stack && (next == NULL || next->at >= STACK_END)) {
-            has_stack = true;
-            len += text_format(out + len, MAPS_LINE_MAX, "%x-%x rw-p 00000000 00:00 0 [stack]\n",
-                               STACK_END - STACK_BYTES, STACK_END);
-        }
-        if (next == NULL) {
-            return len;
-        }
-        at = next->at + next->len;
-        long inode = next->file != NULL ? (long)next->file->inode / 2 : 0;
-        len += text_format(out + len, MAPS_LINE_MAX, "%x-%x r%s-%s %x 00:0%d %d %s\n", next->at, at,
-                           next->is_writable ? "w" : "-", next->object != 0 ? "s" : "p",
-                           next->offset, (long)(inode != 0), inode, file_path_of_mapping(next));
-    }
 }
 
 static size_t write_mounts(char *out, const struct process *process)
@@ -152,6 +156,12 @@ static size_t write_host(char *out, const struct process *process)
 {
     (void)process;
     return WRITE("%s\n", SHARED->start.host_name);
+}
+
+static size_t write_pipe_limit(char *out, const struct process *process)
+{
+    (void)process;
+    return WRITE("%d\n", (long)STUB_SOCKET_BYTES);
 }
 
 #define UUID "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx\n"
@@ -195,7 +205,7 @@ const struct proc_entry proc_entries[] = {
     {"cmdline", true, S_IFREG, NULL, write_command},
     {"comm", true, S_IFREG, NULL, write_name},
     {"limits", true, S_IFREG, NULL, write_limits},
-    {"maps", true, S_IFREG, NULL, write_maps},
+    {"maps", true, S_IFREG, NULL, maps_write},
     {"mounts", true, S_IFREG, NULL, write_mounts},
     {"stat", true, S_IFREG, NULL, write_stat},
     {"statm", true, S_IFREG, "65536 8192 0 0 0 0 0\n", NULL},
@@ -216,5 +226,6 @@ const struct proc_entry proc_entries[] = {
     {"sys/kernel/random/uuid", false, S_IFREG, NULL, write_uuid},
     {"sys/net/core/somaxconn", false, S_IFREG, "4096\n", NULL},
     {"sys/vm/overcommit_memory", false, S_IFREG, "1\n", NULL},
+    {"sys/fs/pipe-max-size", false, S_IFREG, NULL, write_pipe_limit},
     {0},
 };

@@ -159,6 +159,8 @@ extern struct process processes[STUB_PROCESSES_MAX];
 extern struct process *processes_end; /* all processes from here on are free */
 /* Creates the first process and its thread, which becomes `current`. */
 void processes_start(void);
+/* True if process_clone supports these flags. */
+bool process_can_clone(long flags);
 /* Carries out a clone without CLONE_THREAD. */
 long process_clone(long flags, long stack, uint32_t *parent_id, uint32_t *child_id);
 /* `code` is the exit status, or minus a signal. This may free `current`. */
@@ -222,7 +224,7 @@ struct mapping {
     uint64_t offset;
     uint64_t object;   /* equal for all mappings of the same shared memory; 0: it is private */
     struct file *file; /* may be NULL */
-    bool is_writable;  /* as it was mapped */
+    int prot;          /* as the program has set it */
     bool is_read_only; /* mprotect cannot change that */
 };
 /* Returns a new value for `object`, which is no ID of a space. */
@@ -232,6 +234,8 @@ void mapping_add(struct mapping mapping);
 /* Returns the lowest mapping of the running space that overlaps the range; NULL: none does. */
 const struct mapping *mapping_find(uint64_t at, uint64_t len);
 void mappings_remove(const struct space *owner, uint64_t at, uint64_t len);
+/* Notes an mprotect in the running space. */
+void mappings_protect(uint64_t at, uint64_t len, int prot);
 void mappings_inherit(const struct space *child);
 bool mappings_are_shared(const struct space *owner);
 /* Iterates over the space's shared memory without a file, from *next = 0 until NULL. What several

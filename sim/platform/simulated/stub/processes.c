@@ -1,5 +1,5 @@
 /* Creates and ends processes, and reports both to their parents. */
-#include <sched.h>
+#include <linux/sched.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -11,7 +11,7 @@
 #define UMASK_DEFAULT 022
 #define KNOWN_FLAGS                                                                \
     (CSIGNAL | CLONE_VM | CLONE_VFORK | CLONE_PARENT_SETTID | CLONE_CHILD_SETTID | \
-     CLONE_CHILD_CLEARTID)
+     CLONE_CHILD_CLEARTID | CLONE_CLEAR_SIGHAND)
 
 struct process processes[STUB_PROCESSES_MAX];
 struct process *processes_end = processes;
@@ -65,6 +65,11 @@ static struct space *copy_with_id(uint32_t *child_id, uint32_t id)
     return copy;
 }
 
+bool process_can_clone(long flags)
+{
+    return (flags & ~KNOWN_FLAGS) == 0 && (flags & (CLONE_VM | CLONE_VFORK)) != CLONE_VM;
+}
+
 long process_clone(long flags, long stack, uint32_t *parent_id, uint32_t *child_id)
 {
     struct process *parent = current->process;
@@ -72,7 +77,7 @@ long process_clone(long flags, long stack, uint32_t *parent_id, uint32_t *child_
     if (!SHARED->start.is_application) {
         call_missing("for a child process");
     }
-    if ((flags & ~KNOWN_FLAGS) != 0 || (shares && (flags & CLONE_VFORK) == 0)) {
+    if (!process_can_clone(flags)) {
         call_missing("for a process with a namespace, or one that shares more than vfork does");
     }
     if (!thread_may_start()) {
@@ -94,7 +99,11 @@ long process_clone(long flags, long stack, uint32_t *parent_id, uint32_t *child_
     memcpy(&child->heritage, &parent->heritage, sizeof(child->heritage));
     file_hold(child->heritage.working_dir);
     descriptors_inherit(child, parent);
+    if ((flags & CLONE_CLEAR_SIGHAND) != 0) {
+        signals_forget_handlers(child);
+    }
     struct thread *thread = thread_copy(child, stack);
+    thread->rseq = shares ? (struct rseq_state){0} : current->rseq;
     thread->signal_stack = current->signal_stack;
     thread->disarms_signal_stack = current->disarms_signal_stack;
     thread->signal_stack_size = current->signal_stack_size;

@@ -165,7 +165,9 @@ _Noreturn void schedule(bool preempt)
             call_try();
             continue;
         }
-        signal_deliver();
+        if (rseq_resume()) {
+            signal_deliver();
+        }
         if (!can_run(current)) {
             continue;
         }

@@ -90,7 +90,7 @@ static long attach(struct segment *segment, long address, int flags)
         stub_fail("the real machine refuses shared memory to the program", at);
     }
     mapping_add((struct mapping){.at = (uint64_t)at,
-                                 .is_writable = (flags & SHM_RDONLY) == 0,
+                                 .prot = PROT_READ | (is_read_only ? 0 : PROT_WRITE),
                                  .len = len,
                                  .object = segment->object,
                                  .file = segment->file,

@@ -26,7 +26,7 @@ struct frame {
     siginfo_t info;
 };
 
-static volatile bool is_writing_frame;
+static volatile bool are_faults_fatal;
 
 /* Real-time signals that wait behind a pending one of the same number, oldest first. */
 static struct queued {
@@ -206,16 +206,19 @@ static struct frame *enter_handler(int signal, struct origin origin)
         act_by_default(current->process, signal);
         return NULL;
     }
+    if (!rseq_interrupt()) {
+        return NULL;
+    }
     uint64_t top = (uint64_t)registers[REG_RSP] - RED_ZONE;
     if ((action->flags & SA_ONSTACK) && current->signal_stack_size > 0 && !is_on_signal_stack()) {
         top = current->signal_stack + current->signal_stack_size;
     }
     uint64_t vectors = (top - XSAVE_BYTES) & ~UINT64_C(63);
     struct frame *frame = (struct frame *)(((vectors - sizeof(*frame)) & ~UINT64_C(15)) - 8);
-    is_writing_frame = true;
+    signal_set_faults_fatal(true);
     memset(frame, 0, sizeof(*frame));
     frame->machine.fpregs = memcpy((void *)vectors, current->vectors, XSAVE_BYTES);
-    is_writing_frame = false;
+    signal_set_faults_fatal(false);
     memcpy(frame->machine.gregs, registers, sizeof(current->registers));
     signal_get_stack(&frame->stack);
     if (current->disarms_signal_stack) {
@@ -301,14 +304,21 @@ void signal_fault(int signal, int code, void *address)
     }
 }
 
-bool signal_check_frame(void)
+void signal_set_faults_fatal(bool are_fatal)
 {
-    bool was_writing = is_writing_frame;
-    is_writing_frame = false;
-    if (was_writing) {
+    __atomic_signal_fence(__ATOMIC_SEQ_CST);
+    are_faults_fatal = are_fatal;
+    __atomic_signal_fence(__ATOMIC_SEQ_CST);
+}
+
+bool signal_check_fault(void)
+{
+    bool is_fatal = are_faults_fatal;
+    are_faults_fatal = false;
+    if (is_fatal) {
         process_end(current->process, -SIGSEGV);
     }
-    return was_writing;
+    return is_fatal;
 }
 
 bool signal_restarts(void)

@@ -29,6 +29,13 @@ struct futex {
     uint64_t offset;
 };
 
+/* See rseq.c. */
+struct rseq_state {
+    struct rseq_area *area; /* NULL: the thread has not registered one */
+    uint32_t signature;
+    uint32_t core; /* that the area shows */
+};
+
 struct thread {
     enum thread_state state;
     uint32_t id;
@@ -55,6 +62,7 @@ struct thread {
     uint64_t cycle_place; /* 0: it was found in none */
     uint32_t *clear_id;
     uint64_t robust_list;
+    struct rseq_state rseq;
     int64_t cpu_ns;
     uint8_t barred_cores; /* by sched_setaffinity */
     /* Settings that a new thread inherits, and that change no order of threads. */
@@ -98,6 +106,14 @@ struct thread *thread_find(long id);
 /* Returns the number of the core on which `current` believes that it runs. */
 uint32_t thread_core(void);
 long threads_call(long number, const long *args);
+
+/* rseq.c */
+long rseq_register(struct rseq_area *area, uint32_t len, int flags, uint32_t signature);
+/* Moves `current` out of its critical section, and shows it its core. Returns false if that has
+ * ended its process. */
+bool rseq_interrupt(void);
+/* Likewise before `current` runs, if another thread has run meanwhile or its core has changed. */
+bool rseq_resume(void);
 
 /* futex.c */
 void futex_wake_all(const uint32_t *word);
@@ -189,9 +205,11 @@ void signals_forget_handlers(struct process *process);
 void signal_deliver(void);
 /* Likewise for a signal that its last instruction has caused. */
 void signal_fault(int signal, int code, void *address);
-/* Called after an access to bad memory. If that was the stack of a handler, it ends the process
- * and returns true. */
-bool signal_check_frame(void);
+/* Brackets accesses to the memory of `current` that belong to no system call, such as those to the
+ * stack of a handler. */
+void signal_set_faults_fatal(bool are_fatal);
+/* Called after an access to bad memory. If that is fatal, it ends the process and returns true. */
+bool signal_check_fault(void);
 /* True if the handler of the next signal of `current` was set with SA_RESTART. */
 bool signal_restarts(void);
 

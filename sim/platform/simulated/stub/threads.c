@@ -1,11 +1,14 @@
 /* Creates and ends threads. */
 #include <asm/prctl.h>
 #include <linux/membarrier.h>
+#include <linux/sched.h>
 #include <sched.h>
 
+#include "parts.h"
 #include "thread.h"
 
 #define ALL_CORES     ((1 << PROCESSORS) - 1)
+#define TIME_SLICE_NS (4 * MS_NS) /* as sched_rr_get_interval reports it */
 #define SHARING_FLAGS (CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD)
 #define OPTIONAL_FLAGS                                                                   \
     (CSIGNAL | CLONE_SYSVSEM | CLONE_SETTLS | CLONE_PARENT_SETTID | CLONE_CHILD_SETTID | \
@@ -117,6 +120,11 @@ struct thread *thread_find(long id)
     return NULL;
 }
 
+static bool can_clone_thread(long flags)
+{
+    return (flags & ~OPTIONAL_FLAGS) == SHARING_FLAGS;
+}
+
 static long clone_thread(long flags, long stack, uint32_t *parent_id, uint32_t *child_id, long tls)
 {
     if ((flags & (CLONE_THREAD | CLONE_SIGHAND)) == CLONE_THREAD ||
@@ -126,7 +134,7 @@ static long clone_thread(long flags, long stack, uint32_t *parent_id, uint32_t *
     if ((flags & CLONE_THREAD) == 0) {
         return process_clone(flags, stack, parent_id, child_id);
     }
-    if (((uint32_t)flags & ~OPTIONAL_FLAGS) != SHARING_FLAGS) {
+    if (!can_clone_thread(flags)) {
         call_missing_value("for a thread with the flags 0x%x", flags);
     }
     if (!thread_may_start()) {
@@ -142,6 +150,28 @@ static long clone_thread(long flags, long stack, uint32_t *parent_id, uint32_t *
         *child_id = thread->id;
     }
     return thread->id;
+}
+
+/* Variants that the stub lacks fail with ENOSYS, so that the program falls back on clone. */
+static long clone_with_arguments(const void *given, size_t size)
+{
+    struct clone_args a;
+    long error = arguments_copy(&a, sizeof(a), CLONE_ARGS_SIZE_VER0, given, size);
+    if (error != 0) {
+        return error;
+    }
+    bool is_thread = (a.flags & CLONE_THREAD) != 0;
+    if (a.exit_signal > (is_thread ? 0 : SIGNALS) || (a.stack == 0) != (a.stack_size == 0) ||
+        (a.flags & ((CSIGNAL & ~CLONE_NEWTIME) | CLONE_DETACHED)) != 0) {
+        return -EINVAL;
+    }
+    long flags = (long)(a.flags | a.exit_signal);
+    if (a.set_tid_size != 0 || (a.flags & CLONE_NEWTIME) != 0 ||
+        !(can_clone_thread(flags) || process_can_clone(flags))) {
+        return -ENOSYS;
+    }
+    return clone_thread(flags, (long)(a.stack + a.stack_size), (uint32_t *)a.parent_tid,
+                        (uint32_t *)a.child_tid, (long)a.tls);
 }
 
 static long exit_thread(long status)
@@ -255,9 +285,12 @@ static long order_memory(int command, int flags)
 {
     const int registers = MEMBARRIER_CMD_REGISTER_GLOBAL_EXPEDITED |
                           MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED |
-                          MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED_SYNC_CORE;
+                          MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED_SYNC_CORE |
+                          MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED_RSEQ;
     const int known = MEMBARRIER_CMD_GLOBAL | registers | registers >> 1;
-    if (flags != 0 || (command & ~known) != 0 || (command & (command - 1)) != 0) {
+    int known_flags =
+        command == MEMBARRIER_CMD_PRIVATE_EXPEDITED_RSEQ ? MEMBARRIER_CMD_FLAG_CPU : 0;
+    if ((flags & ~known_flags) != 0 || (command & ~known) != 0 || (command & (command - 1)) != 0) {
         return -EINVAL;
     }
     if (command == MEMBARRIER_CMD_QUERY) {
@@ -265,7 +298,8 @@ static long order_memory(int command, int flags)
     }
     space->program.barriers |= (command & registers) >> 1;
     bool is_private = command == MEMBARRIER_CMD_PRIVATE_EXPEDITED ||
-                      command == MEMBARRIER_CMD_PRIVATE_EXPEDITED_SYNC_CORE;
+                      command == MEMBARRIER_CMD_PRIVATE_EXPEDITED_SYNC_CORE ||
+                      command == MEMBARRIER_CMD_PRIVATE_EXPEDITED_RSEQ;
     return is_private && (space->program.barriers & command) == 0 ? -EPERM : 0;
 }
 
@@ -301,6 +335,9 @@ static long call_on_thread(long number, const long *args)
         thread->barred_cores = (uint8_t) ~*(const uint8_t *)args[2];
         return 0;
     case SYS_sched_getparam: *(int *)args[1] = 0; return 0;
+    case SYS_sched_rr_get_interval:
+        *(struct timespec *)args[1] = (struct timespec){.tv_nsec = TIME_SLICE_NS};
+        return 0;
     case SYS_sched_setparam:
         return set_policy(thread, thread->priority.policy, (const int *)args[1]);
     case SYS_sched_setscheduler: return set_policy(thread, (int)args[1], (const int *)args[2]);
@@ -326,9 +363,18 @@ static long get_core(uint32_t *core, uint32_t *node)
 
 long threads_call(long number, const long *args)
 {
+    /* A member's C library does the same without these two, as in a container. Fewer or further
+     * calls would change the run that each seed of etcd stands for. */
+    if ((number == SYS_clone3 || number == SYS_rseq) && !SHARED->start.is_application) {
+        return -ENOSYS;
+    }
     switch (number) {
     case SYS_clone:
-        return clone_thread(args[0], args[1], (uint32_t *)args[2], (uint32_t *)args[3], args[4]);
+        return clone_thread((uint32_t)args[0], args[1], (uint32_t *)args[2], (uint32_t *)args[3],
+                            args[4]);
+    case SYS_clone3: return clone_with_arguments((void *)args[0], (size_t)args[1]);
+    case SYS_rseq:
+        return rseq_register((void *)args[0], (uint32_t)args[1], (int)args[2], (uint32_t)args[3]);
     case SYS_exit: return exit_thread(args[0]);
     case SYS_gettid: return current->id;
     case SYS_set_tid_address: current->clear_id = (uint32_t *)args[0]; return current->id;
@@ -342,6 +388,7 @@ long threads_call(long number, const long *args)
     case SYS_sched_setaffinity:
     case SYS_sched_getparam:
     case SYS_sched_setparam:
+    case SYS_sched_rr_get_interval:
     case SYS_sched_getscheduler:
     case SYS_sched_setscheduler: return call_on_thread(number, args);
     case SYS_sched_get_priority_min: return is_real_time(args[0]) ? 1 : 0;

@@ -3,6 +3,7 @@
 #include <linux/audit.h>
 #include <sys/time.h>
 
+#include "file.h"
 #include "parts.h"
 #include "thread.h"
 
@@ -96,7 +97,7 @@ static void on_trap(int signal, siginfo_t *info, void *data)
         if (signal == SIGSYS) {
             stub_fail("the filter has refused a system call of the stub", 0);
         }
-        if (!signal_check_frame() && ((signal != SIGSEGV && signal != SIGBUS) || !call_fault())) {
+        if (!signal_check_fault() && ((signal != SIGSEGV && signal != SIGBUS) || !call_fault())) {
             stub_fail("the stub has crashed", 0);
         }
         schedule(false);
@@ -111,6 +112,10 @@ static void on_trap(int signal, siginfo_t *info, void *data)
         cycle_suspend();
     } else if (signal == SIGILL && processor_emulate_patched()) {
         busy_delay();
+    } else if (signal == SIGSEGV && info->si_code == SEGV_ACCERR &&
+               holes_refuse_store((uint64_t)info->si_addr)) {
+        crash_note_fault(SIGBUS);
+        signal_fault(SIGBUS, BUS_ADRERR, info->si_addr);
     } else if (signal != SIGSEGV || info->si_code != SI_KERNEL) {
         crash_note_fault(signal);
         signal_fault(signal, info->si_code, info->si_addr);

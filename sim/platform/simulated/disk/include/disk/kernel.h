@@ -39,6 +39,10 @@ void disk_set_mode(const struct disk_status *file, uint32_t mode);
 /* Returns the first offset from `offset` on that has a block, or with `hole` that has none. The
  * result is at most the size. */
 uint64_t disk_seek(const struct disk_status *file, uint64_t offset, bool hole);
+/* True if the disk has no free block. */
+bool disk_is_full(const struct disk *disk);
+/* Counts a store to a mapping that the full disk has refused. */
+void disk_count_refusal(struct disk *disk);
 /* Reads the first bytes of a file, and returns their number. */
 size_t disk_read_start(const struct disk_status *file, void *into, size_t len);
 /* Opens a file for reading and writing. Faults select its requests by `path`. */

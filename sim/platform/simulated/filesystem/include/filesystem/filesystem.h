@@ -63,6 +63,8 @@ void filesystem_drop(struct filesystem *fs);
  * if that comes later, or if the call has none. */
 const struct filesystem_answer *filesystem_call(struct filesystem *fs,
                                                 const struct stub_message *message);
+/* Sets *holes to the payload of STUB_FILE_HOLES, and returns true if that has changed. */
+bool filesystem_renew_holes(struct filesystem *fs, struct slice *holes);
 /* A file that an application can run. The texts live as long as its user_files. */
 struct filesystem_program {
     const char *real; /* NULL: the file is on the disk */

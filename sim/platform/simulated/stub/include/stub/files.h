@@ -30,7 +30,8 @@
 
 /* The comments list the further arguments, the payload, and after a colon the answer. */
 enum stub_file_kind {
-    STUB_FILE_OPEN = STUB_FILES, /* flags, mode, path: the number of the file; 0 for a named pipe */
+    STUB_FILE_OPEN = STUB_FILES, /* flags, mode, RESOLVE_ flags, path: the number of the file; 0 for
+                                    a named pipe */
     STUB_FILE_CLOSE,             /* ends one open or one mapping, and has no answer */
     STUB_FILE_READ,              /* offset, length, whether the position stays: the bytes */
     STUB_FILE_WRITE,             /* offset, enum stub_transfer_flags, the bytes */
@@ -40,8 +41,8 @@ enum stub_file_kind {
     STUB_FILE_TRUNCATE,          /* size, RLIMIT_FSIZE */
     STUB_FILE_LOCK, /* for members: F_RDLCK, F_WRLCK or F_UNLCK; enum stub_lock_flags */
     /* whether it is for instructions: a struct stub_cpu_reads and the path of a real file to map,
-     * which is empty for zeros. The result is the file's number if a STUB_FILE_CLOSE has to end the
-     * mapping. */
+     * which is empty for zeros, and then the path that the program has opened. The result is the
+     * file's number if a STUB_FILE_CLOSE has to end the mapping. */
     STUB_FILE_MAP,
     /* enum stub_window, and to open it the real process and descriptor of a file in memory. It has
      * an answer only if a thread waits: the path of the file. */
@@ -67,6 +68,7 @@ enum stub_file_kind {
     /* From the supervisor, without the number of a file. */
     /* inode, and mask, cookie and name as inotify has them; IN_EXCL_UNLINK: the file has no name */
     STUB_FILE_NOTICE,
+    STUB_FILE_HOLES,  /* an array of struct stub_hole, which replaces the one before */
     STUB_FILE_TROUBLE /* the payload says why the process cannot go on */
 };
 
@@ -81,10 +83,19 @@ enum stub_transfer_flags {
 /* A window is the memory through which an application maps a file on the disk. It keeps that open.
  */
 enum stub_window {
-    STUB_WINDOW_OPEN,   /* unless the file has one */
-    STUB_WINDOW_STORES, /* the application may store to it from now on */
+    STUB_WINDOW_OPEN,    /* unless the file has one */
+    STUB_WINDOW_STORES,  /* the application may store to it from now on */
+    STUB_WINDOW_REFUSED, /* a store to one of its holes has raised SIGBUS */
     STUB_WINDOW_CLOSE
 };
+
+/* Bytes of a file with a window, for which the full disk has no blocks. */
+struct stub_hole {
+    int64_t file;
+    uint64_t from;
+    uint64_t to;
+};
+#define STUB_HOLES_MAX 4096
 
 enum stub_lock_flags {
     STUB_LOCK_WAIT = 1,

@@ -251,6 +251,40 @@ static void test_newer_calls_and_sys_work(void **state)
                                            "seconds = 2\n0-1\n");
 }
 
+static void test_clone3_starts_a_process(void **state)
+{
+    (void)state;
+    assert_line_prints(ONLY "clone3", "short = EINVAL\nunknown field = E2BIG\nstack = EINVAL\n"
+                                      "handler of the child = 0\nstatus = 768\npidfd = ENOSYS\n");
+}
+
+static void test_openat2_confines_paths(void **state)
+{
+    (void)state;
+    assert_line_prints(ONLY "openat2", "up ok EXDEV in ok\nabsolute ok EXDEV in ELOOP\n"
+                                       "link in in in ELOOP\nsub/../file in in in in\n"
+                                       "mode = EINVAL\nmagic link = ELOOP\nmount = EXDEV\n");
+}
+
+static void test_a_signal_aborts_a_restartable_sequence(void **state)
+{
+    (void)state;
+    assert_line_prints(ONLY "rseq", "again = EBUSY\ncore = 1\nundisturbed = 0\naborted = 1\n");
+}
+
+static void test_store_to_a_hole_on_a_full_disk_raises_sigbus(void **state)
+{
+    struct fixture f;
+    (void)state;
+    fixture_init(&f, application);
+    disk_options(host_disk(f.hosts[0]))->capacity = 1 << 20;
+    struct node *node = start_guest(&f, f.hosts[0], ONLY "full_disk");
+    run_for(&f, 5 * SEC_NS);
+    assert_printed(node, "stored before = 0\nhole = 7\nread into a hole = EFAULT\n"
+                         "after mprotect = 7\nnew mapping = 7\nwith space = 0\n");
+    fixture_fini(&f);
+}
+
 static void test_files_behave_as_on_ext4(void **state)
 {
     (void)state;
@@ -279,6 +313,10 @@ int main(void)
         cmocka_unit_test(test_random_instructions_draw_from_the_seed),
         cmocka_unit_test(test_instructions_show_the_simulated_core),
         cmocka_unit_test(test_newer_calls_and_sys_work),
+        cmocka_unit_test(test_clone3_starts_a_process),
+        cmocka_unit_test(test_openat2_confines_paths),
+        cmocka_unit_test(test_a_signal_aborts_a_restartable_sequence),
+        cmocka_unit_test(test_store_to_a_hole_on_a_full_disk_raises_sigbus),
         cmocka_unit_test(test_files_behave_as_on_ext4),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /* Calls on files whose results depend on the file system, so that the test lists those of ext4. */
 #include <dirent.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 
 #include "cases.h"
@@ -131,4 +132,66 @@ CASE(mapped_file)
     DO(fread(bytes, 1, sizeof(bytes) - 1, fopen("/proc/self/maps", "r")));
     char *line = strtok(strstr(bytes, start), "\n");
     SHOW(strstr(line, " rw-s ") != NULL && strstr(line, "/file") != NULL);
+}
+
+CASE(list_of_mappings)
+{
+    char wanted[64];
+    char *memory = (char *)DO(mmap(NULL, 3 * PAGE, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
+    DO(mprotect(memory + PAGE, PAGE, PROT_READ));
+    (void)snprintf(wanted, sizeof(wanted), "\n%lx-%lx r--p 00000000 00:00 0 \n",
+                   (unsigned long)memory + PAGE, (unsigned long)memory + 2 * PAGE);
+    DO(fread(bytes, 1, sizeof(bytes) - 1, fopen("/proc/self/maps", "r")));
+    SHOW(strstr(bytes, wanted) != NULL);
+    SHOW(strstr(bytes, "[heap]\n") != NULL && strstr(bytes, "[stack]\n") != NULL);
+    for (char *line = strtok(bytes, "\n"); line != NULL; line = strtok(NULL, "\n")) {
+        char *rest;
+        uintptr_t from = strtoul(line, &rest, 16);
+        uintptr_t to = strtoul(rest + 1, &rest, 16);
+        if (from <= (uintptr_t)show && (uintptr_t)show < to) {
+            printf("%.5s %s\n", rest, strrchr(line, '/'));
+            SHOW(access(strchr(line, '/'), R_OK));
+        }
+    }
+}
+
+CASE(deep_directories)
+{
+    memset(page, 'a', 200);
+    for (int i = 0; i < 25; i++) {
+        DO(mkdir(page, 0700) | chdir(page));
+    }
+    close(create("file", ""));
+    SHOW(syscall(SYS_getcwd, bytes, sizeof(bytes)));
+    SHOW(scandir(".", &(struct dirent **){NULL}, NULL, NULL));
+    SHOW(unlink("file"));
+}
+
+static char *stored;
+
+/* Returns the signal by which a store ends a child; 0 if it succeeds. */
+static int store(size_t at)
+{
+    IN_CHILD(stored[at] = 'x');
+    return status_of(child, 0);
+}
+
+SIMULATED(full_disk)
+{
+    int fd = create("sparse", "");
+    int filler = create("filler", "");
+    DO(ftruncate(fd, 3 * PAGE));
+    stored = map_shared(fd, 3 * PAGE);
+    stored[0] = 'a';
+    while (write(filler, page, PAGE) > 0) {
+    }
+    show("stored before", store(1));
+    show("hole", store(PAGE));
+    show("read into a hole", pread(filler, stored + PAGE, 1, 0));
+    DO(mprotect(stored, 3 * PAGE, PROT_READ) | mprotect(stored, 3 * PAGE, PROT_READ | PROT_WRITE));
+    show("after mprotect", store(PAGE));
+    stored = map_shared(fd, 3 * PAGE);
+    show("new mapping", store(2 * PAGE));
+    DO(ftruncate(filler, 0));
+    show("with space", store(2 * PAGE));
 }

@@ -237,14 +237,15 @@ static void differs(bool does, const char *reason)
 /* Each of these is what some Linux does, so a portable program has to allow for it. */
 SIMULATED(differences)
 {
-    static const long newer[] = {SYS_clone3,     SYS_rseq,  SYS_io_uring_setup,
-                                 SYS_pidfd_open, SYS_statx, SYS_openat2};
+    static const long newer[] = {SYS_io_uring_setup, SYS_pidfd_open,    SYS_statx,
+                                 SYS_get_mempolicy,  SYS_set_mempolicy, SYS_mbind};
     struct stat status;
     int fd = create("file", "text");
     int stream = socket(AF_INET, SOCK_STREAM, 0);
     for (size_t i = 0; i < sizeof(newer) / sizeof(newer[0]); i++) {
-        differs(FAILS(syscall(newer[i], 0, 0, 0), ENOSYS), "older kernels lack the call");
+        differs(FAILS(syscall(newer[i], 0, 0, 0), ENOSYS), "some kernels lack the call");
     }
+    differs(FAILS(pkey_alloc(0, 0), ENOSPC), "as on a CPU without protection keys");
     differs(FAILS(set_option(stream, IPPROTO_TCP, TCP_INQ, 1), ENOPROTOOPT),
             "older kernels lack the option");
     differs(FAILS(fcntl(fd, F_SETLEASE, F_WRLCK), EINVAL), "as with fs.leases-enable = 0");

@@ -110,7 +110,8 @@ static void add_logs(struct issue *it)
     for (size_t i = 0; i < count; i++) {
         const struct resultdb_line *line = &lines[i];
         if (line->time_ns < 0 || strcmp(line->kind, "log") != 0 ||
-            strstr(line->text, "\"level\":\"info\"") || strstr(line->text, "\"level\":\"debug\"")) {
+            strstr(line->text, "\"level\":\"info\"") || strstr(line->text, "\"level\":\"debug\"") ||
+            strstr(line->text, " INFO ")) {
             continue;
         }
         size_t k = 0;
@@ -147,7 +148,8 @@ static void add_recipe(struct issue *it)
     const struct resultdb_run *run = &it->kept.run;
     struct buf command = {.mem = it->mem};
     resultdb_run_command("scenario.yaml", run->scenario, run->seed, &command);
-    add_option(&command, "--on", mem_strdup(it->mem, run->platform, strcspn(run->platform, "=")));
+    const char *kind = mem_strdup(it->mem, run->platform, strcspn(run->platform, "="));
+    add_option(&command, "--on", strcmp(kind, "sim:store") == 0 ? "sim:store=./driver" : kind);
     add_option(&command, "--flag", run->flags);
     add_option(&command, "--env", run->env);
     buf_printf(&it->out, "\n### Versions\n\n* %s, %s\n",

@@ -63,7 +63,7 @@ static int read_programs(struct target *target, const char *given, struct buf *w
 {
     int err = 0;
     for (struct slice rest = slice_str(given != NULL ? given : ""); rest.len > 0 && err == 0;) {
-        err = target_add_program(target, cut_program(&rest), why);
+        err = target_add_program(target, cut_program(&rest), run_find_target, why);
     }
     return err;
 }
@@ -93,10 +93,9 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
          rest.len > 0;) {
         const char *name = copy(mem, slice_cut(&rest, ','));
         struct target *target = strcmp(name, "sim") != 0 ? mem_alloc(mem, sizeof(*target)) : NULL;
-        bool has_etcd_options = platforms->flags != NULL || platforms->config_file != NULL ||
-                                platforms->programs != NULL;
+        bool has_etcd_options = platforms->flags != NULL || platforms->config_file != NULL;
         if (target_names_store(name) && has_etcd_options) {
-            cmd_say(stderr, "quorate: --flag, --config-file and --program are for etcd and "
+            cmd_say(stderr, "quorate: --flag and --config-file are for etcd and "
                             "quorated; pass settings to a driver with --env\n");
             return ERR_USAGE;
         }

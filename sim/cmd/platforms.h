@@ -39,7 +39,8 @@ bool platforms_accept(const struct platforms *platforms, const struct scenario *
          .value = "NAME=PATH",                                                                     \
          .list = true,                                                                             \
          .at = offsetof(type, field.programs),                                                     \
-         .text = "an additional server binary, such as new=/opt/etcd-3.6/etcd. Steps select it "   \
+         .text = "an additional server binary, such as new=/opt/etcd-3.6/etcd, or a store's "      \
+                 "additional driver. Steps select it "                                             \
                  "with `program: NAME`, and the --on binary with `program: first` (not on sim)"},  \
         {.name = "--env",                                                                          \
          .value = "NAME=VALUE",                                                                    \

@@ -232,7 +232,7 @@ static void print_reasons(struct scene *scene, struct buf *out)
         if (!matters || (left_out & bit(i)) != 0) {
             continue;
         }
-        if (m->wiped && m->ever_started) {
+        if ((m->wiped || m->rejoining) && m->ever_started) {
             buf_printf(&text,
                        "    %s came back without its data: its disk was emptied or replaced\n",
                        m->spec->name);

@@ -5,8 +5,8 @@
 #include "base/text.h"
 #include "scenario/driver.h"
 
-const char *const driver_op_names[DRIVER_OPS] = {"put", "get",    "cas",    "status",
-                                                 "add", "remove", "promote"};
+const char *const driver_op_names[DRIVER_OPS] = {"put",    "get",     "cas",      "status", "add",
+                                                 "remove", "promote", "transfer", "wipe"};
 
 const struct target *target_program(const struct target *target, const char *label)
 {
@@ -90,6 +90,7 @@ void target_add_id(const struct target *target, struct buf *out)
                    target->etcd ? "etcd" : "quorated", strchr(target->version, ' ') + 1);
     }
     for (size_t i = 0; target != NULL && i < target->program_count; i++) {
-        buf_printf(out, "+%s", strchr(target->programs[i].version, ' ') + 1);
+        const char *version = target->programs[i].version;
+        buf_printf(out, "+%s", target->driver != NULL ? version : strchr(version, ' ') + 1);
     }
 }

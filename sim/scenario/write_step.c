@@ -206,7 +206,7 @@ static void add_disk(const struct writer *w, const struct action *a)
             add_disk_fault(w, &a->disk.faults[i].fault);
         }
     }
-    buf_add_u8(w->out, '}');
+    buf_add_str(w->out, a->disk.wipe ? ", wipe: true}" : "}");
 }
 
 static void add_dir(const struct writer *w, const struct action *a)

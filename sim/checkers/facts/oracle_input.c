@@ -15,7 +15,7 @@ static void view_member(struct facts *facts, size_t i)
     o->running = m->running && !m->paused && !m->foreign;
     /* The others refuse a member whose disk was replaced, but it may never learn that. A member
      * that has lost entries does not vote until it has them again. */
-    o->leaving = m->stopping || m->wiped || (m->lacks_writes && m->fetching) ||
+    o->leaving = m->stopping || m->wiped || m->rejoining || (m->lacks_writes && m->fetching) ||
                  (m->config.voter_count > 0 && m->published && !config_has(&m->config, m->id));
     if (!m->spec->startable) {
         return;

@@ -86,6 +86,16 @@ static bool reports_disk_fault(const struct member_view *m)
            (m->db_is_damaged && last_words_refuse_pages(slice_str(m->last_lines)));
 }
 
+/* True if the process has crashed in a way that no fault explains. Some stores have no other way to
+ * stop after a disk error than a panic with that error. */
+static bool has_defect(const struct journal *journal, const struct member_view *m)
+{
+    struct slice panic = last_words_panic(slice_str(m->last_lines));
+    bool stops_for_disk = journal->system->has_unknown_errors && m->disk_has_failed &&
+                          text_find(slice_cut(&panic, '\n'), err_text(ERR_IO)) >= 0;
+    return !stops_for_disk && last_words_are_a_defect(slice_str(m->last_lines), m->exit_code);
+}
+
 /* Returns why a member may have ended with an error; EXEMPTION_NONE: it may not. */
 static enum exemption_name exemption_of_error(const struct journal *journal,
                                               const struct member_view *m, const char *why)
@@ -160,7 +170,7 @@ void check_exit(struct journal *journal, const struct member_view *m, bool expec
     }
     enum exemption_name exemption =
         code != 0 ? exemption_of_error(journal, m, why) : exemption_of_success(journal, m);
-    bool defect = last_words_are_a_defect(slice_str(m->last_lines), code);
+    bool defect = has_defect(journal, m);
     if (!defect && !expected && joined_with_removed_id(journal, m)) {
         const char *text =
             journal_text(journal, "%s was added again, but started with its removed ID and exited",

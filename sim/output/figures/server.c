@@ -81,15 +81,18 @@ static void measure_database(struct measuring *m)
     const struct journal *journal = m->journal;
     struct buf bytes = {.mem = journal->mem};
     ProtobufCMessage *answer = NULL;
+    int64_t size = 0;
     for (size_t i = journal->calls.calls.count; i-- > 0 && answer == NULL;) {
         const struct call *call = &journal->calls.calls.items[i];
         if (call->method == METHOD_STATUS && call->end == CALL_END_OK &&
             call->end_ns >= m->from_ns && call->end_ns <= m->to_ns &&
             pb_unpack(journal->mem, &etcdserverpb__status_response__descriptor,
                       call_bytes_read(call->answer, &bytes), &pb_limits_request, &answer) == 0) {
-            figure_add(m, FIGURE_DATABASE, GROUP_CLUSTER,
-                       ((Etcdserverpb__StatusResponse *)answer)->dbsize);
+            size = ((Etcdserverpb__StatusResponse *)answer)->dbsize;
         }
+    }
+    if (size > 0) { /* a driver does not report it */
+        figure_add(m, FIGURE_DATABASE, GROUP_CLUSTER, size);
     }
     pb_free(journal->mem, answer);
     buf_fini(&bytes);

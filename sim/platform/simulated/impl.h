@@ -122,7 +122,8 @@ bool quiet_member(struct polled_process *polled);
 
 /* stores.c */
 void stores_open(struct simulated *sim);
-bool stores_start(struct simulated_task *t, const struct node_start *member);
+bool stores_start(struct simulated_task *t, const struct target *server,
+                  const struct node_start *member);
 
 /* unmodified.c */
 /* Ends the run with platform.trouble, unless it has one. */

@@ -109,10 +109,11 @@ static void on_ended(struct node *node, void *data)
     }
 }
 
-bool stores_start(struct simulated_task *t, const struct node_start *member)
+bool stores_start(struct simulated_task *t, const struct target *server,
+                  const struct node_start *member)
 {
     struct simulated *sim = simulated_of(&t->task);
-    const char *const args[] = {sim->target->driver->command, "serve"};
+    const char *const args[] = {server->driver->command, "serve"};
     const struct node_start start = {.args = args,
                                      .arg_count = COUNT(args),
                                      .vars = member->vars,
@@ -125,6 +126,7 @@ bool stores_start(struct simulated_task *t, const struct node_start *member)
     }
     t->is_store = true;
     t->crash_code = 0;
-    adapter_attach(sim->adapter, t->node, member->vars, member->var_count, member->observer);
+    adapter_attach(sim->adapter, t->node, server->driver->command, member->vars, member->var_count,
+                   member->observer);
     return true;
 }

@@ -318,16 +318,16 @@ bool unmodified_start(struct simulated_task *t, const struct task_start *start,
     }
     /* A server without an observer is no member, but a service such as discovery. */
     if (start->program == NULL && start->observer != NULL) {
-        if (simulated_of(&t->task)->target->driver != NULL) {
-            return stores_start(t, node);
+        const struct target *server =
+            start->server != NULL ? start->server : simulated_of(&t->task)->target;
+        if (server->driver != NULL) {
+            return stores_start(t, server, node);
         }
         t->message = start->message;
         t->synced = start->synced;
         t->stream = start->stream;
         t->polled.epoch = start->epoch;
-        return start_member(t,
-                            start->server != NULL ? start->server : simulated_of(&t->task)->target,
-                            start->flag_source, node);
+        return start_member(t, server, start->flag_source, node);
     }
     t->observer = start->observer;
     t->relay = (struct observer){.event = relay_event, .call = relay_call};

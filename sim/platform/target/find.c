@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "child/child.h"
 #include "impl.h"
+#include "scenario/driver.h"
 #include "scenario/name.h"
 
 #define SIMULATED "sim:"
@@ -147,7 +148,9 @@ int target_find(const char *name, target_ask_fn *ask_simulated, struct target *t
     return 0;
 }
 
-int target_add_program(struct target *target, struct slice given, struct buf *why)
+int target_add_program(struct target *target, struct slice given,
+                       int (*find)(const char *name, struct target *found, struct buf *why),
+                       struct buf *why)
 {
     struct slice path = given;
     struct slice label = slice_cut(&path, '=');
@@ -169,8 +172,13 @@ int target_add_program(struct target *target, struct slice given, struct buf *wh
                (const char *)path.ptr);
     size_t before = why->len;
     buf_printf(why, "--program %s: ", name);
-    if (target_find(buf_cstr(&platform), target->ask, &program, why) != 0) {
+    if (find(buf_cstr(&platform), &program, why) != 0) {
         return ERR_NOT_FOUND;
+    }
+    if (target->driver != NULL && program.lacks != target->lacks) {
+        buf_printf(why, "%s has to offer the same `operations` as %s", program.driver->command,
+                   target->driver->command);
+        return ERR_USAGE;
     }
     why->len = before;
     program.label = name;

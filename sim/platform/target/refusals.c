@@ -471,11 +471,14 @@ static const struct {
     {SEES_TWO_CLUSTERS, NEMESIS_RECOVERY, ~BIT(DRAW_FORCE), "forced clusters"},
     {CAN_CRASH_AT_PROBES, NEMESIS_CRASH, ~BIT(CRASH_PROBE), "crashes at probes"},
     {HAS_ETCD_API, NEMESIS_COMMANDS, 0, "commands"},
-    {HAS_ETCD_API, NEMESIS_MEMBERSHIP, ADDS | REMOVALS | OF_LEARNERS,
+    {HAS_ETCD_API, NEMESIS_MEMBERSHIP,
+     ADDS | REMOVALS | OF_LEARNERS | BIT(DRAW_TRANSFER) | BIT(DRAW_EMPTY_START),
      "etcd's own membership changes"},
-    {CAN_ADD_MEMBERS, NEMESIS_MEMBERSHIP, REMOVALS, "added members"},
+    {CAN_ADD_MEMBERS, NEMESIS_MEMBERSHIP, ~(ADDS | OF_LEARNERS), "added members"},
     {CAN_REMOVE_MEMBERS, NEMESIS_MEMBERSHIP, ~REMOVALS, "removed members"},
     {HAS_LEARNERS, NEMESIS_MEMBERSHIP, ~OF_LEARNERS, "learners"},
+    {CAN_TRANSFER, NEMESIS_MEMBERSHIP, ~BIT(DRAW_TRANSFER), "leadership transfers"},
+    {CAN_WIPE, NEMESIS_MEMBERSHIP, ~BIT(DRAW_EMPTY_START), "wiped disks"},
 };
 
 static void limit_to_abilities(const struct target *target, struct scenario *s, struct buf *removed)
@@ -517,9 +520,11 @@ static void limit_to_abilities(const struct target *target, struct scenario *s, 
 void target_limit_nemesis(const struct target *target, struct scenario *s, struct buf *removed)
 {
     /* Only the entries of each log would tell whether a cluster has to survive a replaced directory
-     * or a silent fault of a disk. And etcd's database has no checksums. */
+     * or a silent fault of a disk. And etcd's database has no checksums. A driver says itself
+     * whether its store survives an empty one. */
     const uint32_t replaced = BIT(DRAW_STALE_START) | BIT(DRAW_FOREIGN_START) |
-                              BIT(DRAW_EMPTY_START) | BIT(DRAW_OLD_START);
+                              BIT(DRAW_OLD_START) |
+                              (target->driver == NULL ? BIT(DRAW_EMPTY_START) : 0);
     struct nemesis_spec *n = s->nemesis;
     uint32_t allowed = 0;
     for (enum disk_fault_kind kind = 0; kind < DISK_FAULT_COUNT; kind++) {

@@ -47,9 +47,12 @@ static bool read_operations(struct json_reader *r, struct description *d)
         }
         offers[op] = true;
     }
-    bool changes_members = offers[DRIVER_ADD] || offers[DRIVER_REMOVE] || offers[DRIVER_PROMOTE];
+    bool needs_status = false;
+    for (enum driver_op op = DRIVER_ADD; op < DRIVER_OPS; op++) {
+        needs_status |= offers[op];
+    }
     return r->token == JSON_ARRAY_END && offers[DRIVER_PUT] && offers[DRIVER_GET] &&
-           (offers[DRIVER_STATUS] || !changes_members);
+           (offers[DRIVER_STATUS] || !needs_status);
 }
 
 static bool read_recovery(struct json_reader *r, struct description *d)
@@ -84,7 +87,7 @@ static const struct {
     {"name", read_name, true, "`name` has to be a word of letters, digits and dashes"},
     {"operations", read_operations, true,
      "`operations` has to list put and get; it may list cas and status, and with status also add, "
-     "remove and promote"},
+     "remove, promote, transfer and wipe"},
     {"recovery_seconds", read_recovery, true,
      "`recovery_seconds` has to be a whole number from 1 to 600"},
     {"exit_codes", read_exit_codes, false, "`exit_codes` has to be a list of numbers below 256"},
@@ -152,11 +155,11 @@ static bool ask_driver(target_describe_fn *describe, struct description *d, stru
 
 static uint64_t abilities_lacking(const struct driver *driver)
 {
-    static const enum ability of_op[DRIVER_OPS] = {[DRIVER_CAS] = HAS_CAS,
-                                                   [DRIVER_STATUS] = SEES_ROLES,
-                                                   [DRIVER_ADD] = CAN_ADD_MEMBERS,
-                                                   [DRIVER_REMOVE] = CAN_REMOVE_MEMBERS,
-                                                   [DRIVER_PROMOTE] = HAS_LEARNERS};
+    static const enum ability of_op[DRIVER_OPS] = {
+        [DRIVER_CAS] = HAS_CAS,          [DRIVER_STATUS] = SEES_ROLES,
+        [DRIVER_ADD] = CAN_ADD_MEMBERS,  [DRIVER_REMOVE] = CAN_REMOVE_MEMBERS,
+        [DRIVER_PROMOTE] = HAS_LEARNERS, [DRIVER_TRANSFER] = CAN_TRANSFER,
+        [DRIVER_WIPE] = CAN_WIPE};
     uint64_t lacks = UINT64_C(1) << HAS_ETCD_API;
     for (enum driver_op op = DRIVER_CAS; op < DRIVER_OPS; op++) {
         lacks |= driver->offers[op] ? 0 : UINT64_C(1) << of_op[op];

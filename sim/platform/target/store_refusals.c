@@ -84,6 +84,10 @@ static void check_command(struct checking *c, const struct action *a)
                    {"list", SEES_ROLES}};
     const char *first = word_at(&a->ctl, 0);
     bool is_known = strcmp(first, "put") == 0 || strcmp(first, "get") == 0;
+    if (strcmp(first, "move-leader") == 0) {
+        is_known = true;
+        need(c, a->at, CAN_TRANSFER);
+    }
     for (size_t i = 0; i < COUNT(changes) && strcmp(first, "member") == 0; i++) {
         if (strcmp(word_at(&a->ctl, 1), changes[i].verb) == 0) {
             is_known = true;
@@ -92,7 +96,8 @@ static void check_command(struct checking *c, const struct action *a)
     }
     if (!is_known || a->ctl.script != NULL) {
         refuse(c, a->at,
-               "the commands for a store are put, get, and member add, remove, promote and list");
+               "the commands for a store are put, get, move-leader, and member add, remove, "
+               "promote and list");
         return;
     }
     for (size_t i = 1; i < a->ctl.word_count; i++) {
@@ -117,10 +122,14 @@ static void check_step(struct checking *c, const struct step *step)
     if (a->restart.kind == RESTART_ROLLING && of_members) {
         need(c, a->at, SEES_ROLES);
     }
-    bool replaces_data = a->dir != DIR_OWN || a->data != NULL || a->disk.wipe || a->disk.clone;
-    need_etcd(c, replaces_data && of_members, a->at, "replacing a data directory");
-    need_etcd(c, a->peer_url != NULL || a->program != NULL, a->at,
-              "a start with another URL or binary");
+    if ((a->dir == DIR_EMPTY || a->disk.wipe) && of_members) {
+        need(c, a->at, CAN_WIPE);
+    }
+    bool loads_data =
+        (a->dir != DIR_OWN && a->dir != DIR_EMPTY) || a->data != NULL || a->disk.clone;
+    need_etcd(c, loads_data && of_members, a->at, "a start with another data directory");
+    need_etcd(c, a->peer_url != NULL, a->at, "a start with another URL");
+    need_etcd(c, a->program != NULL && a->kind == ACTION_CTL, a->at, "a command with `program`");
 }
 
 static void refuse_workload(struct checking *c, struct position at)

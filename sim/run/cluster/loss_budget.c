@@ -1,4 +1,5 @@
 /* Decides which members may lose their data, and which may be removed. */
+#include "base/each.h"
 #include "impl.h"
 
 /* True if the member's disk may have lost or damaged durable data. */
@@ -74,9 +75,48 @@ static bool is_known_to_all(const struct cluster *cluster, size_t member)
     return published_at != 0;
 }
 
+/* True if a put that was sent after this time has been acknowledged. */
+static bool has_written_since(const struct journal *journal, int64_t time_ns)
+{
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->method == METHOD_PUT && call->end == CALL_END_OK && call->sent_ns > time_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A member with an empty disk may vote for any candidate. That is safe once the others have
+ * committed a write without it, because a quorum of them then has all earlier entries, unless a
+ * candidate with an outdated configuration counts on it. For a running member, this says whether
+ * the others could commit such a write. */
+static bool can_rejoin_empty(const struct cluster *cluster, const struct member *m)
+{
+    const struct journal *journal = cluster->journal;
+    size_t running = 0;
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        const struct member *other = &cluster->members[i];
+        running +=
+            other != m && other->view->running && config_votes(&journal->newest, other->view->id);
+        bool is_outdated = other->seen.index < journal->newest.index &&
+                           config_votes(&other->seen, other->view->id) &&
+                           config_votes(&other->seen, m->view->id);
+        if (other->view->rejoining || (other != m && is_outdated)) {
+            return false;
+        }
+    }
+    return m->view->ever_booted && config_has(&journal->newest, m->view->id) &&
+           others_are_undamaged(cluster, m->index, NULL) &&
+           (m->view->running ? running >= oracle_quorum(journal->newest.voter_count)
+                             : has_written_since(journal, m->ended_ns));
+}
+
 bool cluster_can_wipe(struct cluster *cluster, size_t member)
 {
     const struct member *m = &cluster->members[member];
+    if (cluster->journal->system->rejoins_after_wipe) {
+        return can_rejoin_empty(cluster, m);
+    }
     return m->view->ever_booted && !m->view->wiped &&
            config_has(&cluster->journal->newest, m->view->id) &&
            m->view->last <= cluster->journal->commit_max && is_known_to_all(cluster, member) &&

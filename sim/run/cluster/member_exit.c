@@ -74,12 +74,15 @@ bool member_met_disk_fault(const struct member *m)
 
 void member_replace_disk(struct member *m, const struct image *image)
 {
+    bool rejoins = image == NULL && m->cluster->journal->system->rejoins_after_wipe;
     if (m->view->running) {
         member_power_off(m);
     }
     machine_power(m->host, true);
     machine_disk_load(m->host, image);
-    m->view->wiped = true;
+    m->view->wiped = !rejoins;
+    m->view->rejoining = rejoins && m->view->ever_started;
+    m->was_emptied |= m->view->rejoining;
     m->view->foreign = false;
     m->loaded_ns = cluster_now(m->cluster);
     m->source = SIZE_MAX;
@@ -93,8 +96,8 @@ void member_replace_disk(struct member *m, const struct image *image)
     m->logs[0] = (struct log_file){0};
     m->logs[1] = (struct log_file){0};
     /* If the member ends with an error at its next start, that is no failure: it may rightly refuse
-     * the new data. */
-    m->view->ever_booted = false;
+     * the new data, unless it has to rejoin. */
+    m->view->ever_booted = m->view->ever_booted && rejoins;
     m->view->last = 0;
     m->seen = (struct oracle_config){0};
     m->seen_before = (struct oracle_config){0};

@@ -255,6 +255,10 @@ const struct invariants_violation *cluster_observe(struct member *m, const struc
         m->view->role = e->role.role;
         m->view->term = e->role.term;
         m->view->leader = e->role.leader;
+        if (m->view->rejoining && e->role.leader != 0) {
+            m->view->rejoining = false;
+            cluster->changed = true;
+        }
         break;
     case OBS_VOTE:
         m->view->vote_term = e->vote.term;

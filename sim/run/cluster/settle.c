@@ -206,8 +206,8 @@ static bool agrees(const struct settle *s)
         if (!config_has(&cluster->journal->newest, m->view->id)) {
             continue;
         }
-        if (!m->view->running || !m->view->published || m->view->applied < needed ||
-            m->view->config.index < cluster->journal->newest.index) {
+        if (!m->view->running || !m->view->published || m->view->rejoining ||
+            m->view->applied < needed || m->view->config.index < cluster->journal->newest.index) {
             return false;
         }
         if (exact && first != NULL &&

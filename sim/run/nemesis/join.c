@@ -181,8 +181,36 @@ size_t joiner_again(struct nemesis *nemesis)
     return serves ? add : joiner_start(nemesis, member, add, soon_ns, empty ? DIR_EMPTY : DIR_OWN);
 }
 
+/* Wipes the disk of a member that another fault keeps down. Returns SIZE_MAX if there is none. */
+static size_t wipe_absent(struct nemesis *nemesis)
+{
+    uint64_t set = 0;
+    size_t index;
+    for (size_t i = 0; i < nemesis->journal->member_count; i++) {
+        bool can = !nemesis->journal->members[i].running &&
+                   cluster_can_wipe(&nemesis->timeline->cluster, i);
+        set |= can ? bit(i) : 0;
+    }
+    if (set == 0) {
+        return SIZE_MAX;
+    }
+    struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_DISK, &index);
+    nemesis_name(nemesis, &step->action.who, nemesis_pick(nemesis, set));
+    step->action.disk.wipe = true;
+    nemesis_after(nemesis, index, SIZE_MAX, 0);
+    return index;
+}
+
 size_t restart_without_data(struct nemesis *nemesis, bool older)
 {
+    bool rejoins = nemesis->journal->system->rejoins_after_wipe;
+    if (rejoins && nemesis_is_pending(nemesis, nemesis->change)) {
+        return SIZE_MAX; /* it may be another wipe, which cluster_can_wipe does not see yet */
+    }
+    size_t wipe = rejoins ? wipe_absent(nemesis) : SIZE_MAX;
+    if (wipe != SIZE_MAX) {
+        return wipe;
+    }
     uint64_t set = 0;
     size_t save = 0;
     size_t crash;
@@ -211,7 +239,9 @@ size_t restart_without_data(struct nemesis *nemesis, bool older)
     nemesis_name(nemesis, &step->action.who, member);
     step->action.dir = older ? DIR_SAVED : DIR_EMPTY;
     step->action.dir_of = save;
-    nemesis_after(nemesis, start, crash, rng_range(&nemesis->rng, 100, 2000) * MS_NS);
+    /* A store has to commit a write meanwhile, perhaps after an election. */
+    int64_t most_ms = rejoins ? 5000 : 2000;
+    nemesis_after(nemesis, start, crash, rng_range(&nemesis->rng, 100, most_ms) * MS_NS);
     return start;
 }
 

@@ -64,6 +64,9 @@ struct member_view {
     index_t last; /* of its log */
     /* What is known of the member's disk. */
     bool wiped; /* true if the disk was replaced and the member has not served clients since */
+    /* In place of `wiped`, with system.rejoins_after_wipe: the disk was emptied, and the member has
+     * not had a leader since. Unlike `wiped`, it exempts the member from no rule. */
+    bool rejoining;
     /* a process of the member has started on this disk after the disk had lost or damaged durable
      * data */
     bool on_damaged_disk;

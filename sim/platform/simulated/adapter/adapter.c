@@ -79,12 +79,13 @@ static void add_founders(struct adapter *adapter, struct slice peers)
     }
 }
 
-void adapter_attach(struct adapter *adapter, struct node *node, const struct env_var *vars,
-                    size_t var_count, struct observer *observer)
+void adapter_attach(struct adapter *adapter, struct node *node, const char *driver,
+                    const struct env_var *vars, size_t var_count, struct observer *observer)
 {
     struct server *server = find_server(adapter, node);
     server = server != NULL ? server : server_new(adapter, node);
     server->runs = true;
+    server->driver = driver;
     server->observer = observer;
     server->vars.count = 0;
     for (size_t i = 0; i < var_count; i++) {

@@ -7,7 +7,7 @@
 #include "pb/rpc.pb-c.h"
 
 /* Before the response to an error, so that a client without a rate does not spin; and to a
- * membership change, so that polls show it before the next step. */
+ * membership change or a transfer, so that polls show it before the next step. */
 #define DELAY_NS (50 * MS_NS)
 
 struct job {
@@ -109,16 +109,16 @@ static void on_done(struct request *request)
     struct job *job = container_of(request, struct job, request);
     struct env *env = request->server->env;
     enum result result = request->reply.result;
-    bool changes_members = request->op >= DRIVER_ADD;
+    bool changes_status = request->op >= DRIVER_ADD;
     const struct server *next =
         result == RESULT_FAILED && job->call != NULL ? next_server(job) : NULL;
-    if (changes_members) {
+    if (changes_status) {
         status_hurry(request->server->adapter);
     }
     if (next != NULL) {
         job->tried |= bit(next->index);
         relay_submit(request, next);
-    } else if (result != RESULT_OK || changes_members) {
+    } else if (result != RESULT_OK || changes_status) {
         job->delay = (struct env_timer){.fire = on_delay_over, .data = job};
         env_timer_set(env, &job->delay, env_now_ns(env) + DELAY_NS);
     } else if (request->op == DRIVER_CAS && !request->reply.swapped) {
@@ -349,6 +349,23 @@ static void start_promote(struct job *job)
                   ((const Etcdserverpb__MemberPromoteRequest *)job->message)->id);
 }
 
+/* Leadership ------------------------------------------------------------------------------------*/
+
+/* `move-leader` finds the leader with this call. */
+static void respond_status(struct job *job, Etcdserverpb__ResponseHeader *header)
+{
+    Etcdserverpb__StatusResponse status = ETCDSERVERPB__STATUS_RESPONSE__INIT;
+    status.header = header;
+    status.leader = job->request.server->reported.leader;
+    send_message(job, &status.base);
+}
+
+static void start_transfer(struct job *job)
+{
+    submit_change(job, DRIVER_TRANSFER,
+                  ((const Etcdserverpb__MoveLeaderRequest *)job->message)->targetid);
+}
+
 /* Methods ---------------------------------------------------------------------------------------*/
 
 static const struct handler {
@@ -365,6 +382,8 @@ static const struct handler {
     {"MemberRemove", &etcdserverpb__member_remove_request__descriptor, start_remove, respond_plain},
     {"MemberPromote", &etcdserverpb__member_promote_request__descriptor, start_promote,
      respond_plain},
+    {"Status", &etcdserverpb__status_request__descriptor, finish, respond_status},
+    {"MoveLeader", &etcdserverpb__move_leader_request__descriptor, start_transfer, respond_plain},
 };
 
 static void on_message(struct grpc_call *call, struct slice bytes)
@@ -402,8 +421,12 @@ static void on_canceled(struct grpc_call *call)
 static const struct grpc_method kv[] = {METHOD("Range"), METHOD("Put"), METHOD("Txn")};
 static const struct grpc_method cluster[] = {METHOD("MemberList"), METHOD("MemberAdd"),
                                              METHOD("MemberRemove"), METHOD("MemberPromote")};
+static const struct grpc_method maintenance[] = {METHOD("Status"), METHOD("MoveLeader")};
 static const struct grpc_service kv_service = {"etcdserverpb.KV", kv, COUNT(kv)};
 static const struct grpc_service cluster_service = {"etcdserverpb.Cluster", cluster,
                                                     COUNT(cluster)};
+static const struct grpc_service maintenance_service = {"etcdserverpb.Maintenance", maintenance,
+                                                        COUNT(maintenance)};
 
-const struct grpc_service *const gateway_services[2] = {&kv_service, &cluster_service};
+const struct grpc_service *const gateway_services[3] = {&kv_service, &cluster_service,
+                                                        &maintenance_service};

@@ -60,8 +60,7 @@ static void blame(const struct driver_client *client, const char *kind, const ch
     const struct adapter *adapter = client->server->adapter;
     struct slice errors = node_output(client->node, ENV_STDOUT);
     struct buf text = {.mem = adapter->mem};
-    buf_printf(&text, "`%s client %s` %s", adapter->options.driver->command, client->server->host,
-               what);
+    buf_printf(&text, "`%s client %s` %s", client->server->driver, client->server->host, what);
     if (client->request != NULL) {
         add_line(&text, "request:", buf_slice(&client->request->line));
     }
@@ -112,7 +111,7 @@ static void on_ended(struct node *node, void *data)
 static void start(struct server *server, struct driver_client *client)
 {
     const struct adapter_options *options = &server->adapter->options;
-    const char *const args[] = {options->driver->command, "client", server->host};
+    const char *const args[] = {server->driver, "client", server->host};
     if (client->node == NULL) {
         char name[16];
         fmt(name, sizeof(name), "driver%d", (int)(client - server->clients) + 1);

@@ -88,6 +88,7 @@ struct server {
     const char *host;
     member_id_t id;
     bool runs;
+    const char *driver; /* the command that has started it, and that starts its clients */
     ARRAY(struct env_var) vars;
     struct observer *observer;
 
@@ -126,7 +127,7 @@ const char *adapter_host(const struct adapter *adapter, member_id_t id);
 void id_set_add(struct id_set *set, member_id_t id);
 
 /* calls.c */
-extern const struct grpc_service *const gateway_services[2];
+extern const struct grpc_service *const gateway_services[3];
 
 /* clients.c */
 void request_init(struct request *request, struct server *server);

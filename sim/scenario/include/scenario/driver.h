@@ -24,6 +24,8 @@ enum driver_op {
     DRIVER_ADD,
     DRIVER_REMOVE,
     DRIVER_PROMOTE,
+    DRIVER_TRANSFER,
+    DRIVER_WIPE, /* no request: a member may restart with an empty data directory */
     DRIVER_OPS
 };
 

@@ -48,6 +48,7 @@ struct system {
 
     /* Membership */
     bool founders_join_singly;    /* the first leader may be elected before all founders vote */
+    bool rejoins_after_wipe;      /* a member whose disk was emptied has to catch up by itself */
     bool needs_old_links;         /* it refuses membership changes until its links are 5 s old */
     bool removes_last_voter;      /* it does not refuse that without the strict check */
     bool needs_tls_srv_records;   /* discovery by DNS fails without SRV records for TLS */

@@ -24,11 +24,11 @@ uint64_t store_member_id(const struct member_spec *spec)
 size_t store_member_variables(const struct member *m, struct env_var *vars)
 {
     const struct journal *journal = m->cluster->journal;
+    bool founds = m->spec->listed && !m->was_emptied;
     struct buf peers = {.mem = m->cluster->mem};
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct member_view *other = &journal->members[i];
-        bool is_peer =
-            m->spec->listed ? other->spec->listed : config_has(&journal->newest, other->id);
+        bool is_peer = founds ? other->spec->listed : config_has(&journal->newest, other->id);
         if (is_peer || i == m->index) {
             buf_printf(&peers, "%s%s", peers.len > 0 ? "," : "", other->spec->host);
         }
@@ -38,7 +38,7 @@ size_t store_member_variables(const struct member *m, struct env_var *vars)
         {"QUORATE_HOST", m->spec->host},
         {"QUORATE_DIR", TASK_OWN_DIR},
         {"QUORATE_PEERS", buf_cstr(&peers)},
-        {"QUORATE_CLUSTER", m->spec->listed ? "new" : "existing"},
+        {"QUORATE_CLUSTER", founds ? "new" : "existing"},
         {"PYTHONUNBUFFERED", "1"}};
     memcpy(vars, own, sizeof(own));
     return SYSTEM_VARIABLES_MAX;

@@ -9,9 +9,13 @@
 
 static const char driver[] =
     "#!/bin/sh\n"
+    "[ \"$QUORATE_CLUSTER\" = existing ] && BUG=$BUG+joined\n"
     "case $1-$BUG in\n"
     "describe-) exec cat description ;;\n"
-    "serve-start) echo no such flag; exit 3 ;;\n"
+    "serve-panics*) cd; while echo >>log; do sleep 0.2; done\n"
+    "  printf 'panic: %s\\n\\ngoroutine 1 [running]:\\n' \"$WHY\"\n"
+    "  printf 'example/raft.save()\\n\\t/raft.go:1\\n'; exit 2 ;;\n"
+    "serve-start | serve-refuses+joined) echo no such flag; exit 3 ;;\n"
     "serve-exits) sleep 3; exit 3 ;;\n"
     "serve-child) sh -c 'sleep 2; kill -SEGV $$' & exec sleep 999 ;;\n"
     "serve-*) cd; echo >>starts; exec sleep 999 ;;\n"
@@ -30,17 +34,19 @@ static const char driver[] =
     "  broken-*-cas-* | tires-2-*-put-load*) echo '{\"result\":\"unknown\"}' ;;\n"
     "  blank-*-put-a) echo '{\"result\":\"failed\",\"error\":\"locked by \"}' ;;\n"
     "  slow-*-get-load*) sleep 0.9; echo '{\"result\":\"unknown\"}' ;;\n"
-    "  *-add-*) ok ;;\n"
+    "  *-add-* | *-transfer-*) ok ;;\n"
+    "  lonely+joined-*-status-) ok ',\"role\":\"candidate\"' ;;\n"
     "  endless-*-probe) yes | tr -d '\\n' ;;\n"
     "  alone-*-status-) ok ',\"role\":\"leader\",\"voters\":[\"10.0.0.1\"]' ;;\n"
     "  *-n1-status- | rivals-2-*-status-) ok ',\"role\":\"leader\",\"term\":1' ;;\n"
     "  *-status-) ok ',\"role\":\"follower\",\"term\":1' ;;\n"
     "  stale-*-n2-get-*) ok ',\"value\":null' ;;\n"
-    "  *-n[23]-* | wedged-2-* | unread-*-get-load*) echo '{\"result\":\"failed\"}' ;;\n"
+    "  *-n[2-5]-* | wedged-2-* | unread-*-get-load*) echo '{\"result\":\"failed\"}' ;;\n"
     "  *-get-*) [ \"$old\" ] && ok \",\\\"value\\\":\\\"$old\\\"\" || ok ',\"value\":null' ;;\n"
     "  never-*-cas-*) ok ',\"swapped\":false' ;;\n"
     "  *) if [ $op = put ] || [ $BUG = always ] || [ \"$old\" = \"$expected\" ]; then\n"
-    "       printf '%-40s\\n' $value 1<>$file; ok ',\"swapped\":true'\n"
+    "       printf '%-40s\\n' $value 1<>$file; [ $BUG = syncs ] && sync $file .\n"
+    "       ok ',\"swapped\":true'\n"
     "     else ok ',\"swapped\":false'; fi ;;\n"
     "  esac\n"
     "done\n";
@@ -48,8 +54,9 @@ static const char driver[] =
 #define DESCRIBES(operations, more)                                                            \
     "{\"protocol\": 1, \"name\": \"toy\", \"recovery_seconds\": 2, \"operations\": [\"put\", " \
     "\"get\"" operations "]" more "}"
-#define USUAL DESCRIBES(", \"cas\", \"status\"", "")
-#define HEAD  "version: 1\nscenario: t\nmembers: 3\nprobe: {put: 500ms}\n"
+#define USUAL    DESCRIBES(", \"cas\", \"status\"", "")
+#define OPERATED DESCRIBES(", \"status\", \"transfer\", \"wipe\"", "")
+#define HEAD     "version: 1\nscenario: t\nmembers: 3\nprobe: {put: 500ms}\n"
 #define LOAD(mix, keys) \
     HEAD "until: 3s\nload: {clients: 2, rate: 10/s, mix: {" mix "}, keys: {count: " #keys "}}\n"
 
@@ -173,6 +180,69 @@ static void test_a_server_may_exit_only_with_a_declared_code(void **state)
     assert_run("exits", 0, "exits by itself, code 3");
 }
 
+static void test_a_panic_is_accepted_only_if_it_reports_a_disk_error(void **state)
+{
+    (void)state;
+    prepare(USUAL,
+            HEAD "until: 2s\ntimeline: [{disk: {member: n2, fail: {op: write}}, for: 1s}]\n");
+    assert_run("panics --env 'WHY=write log: input/output error'", 0, "exits by itself, code 2");
+    assert_run("panics --env 'WHY=log not found'", 5, "node/exit");
+}
+
+static void test_the_leader_is_asked_to_transfer(void **state)
+{
+    (void)state;
+    prepare(OPERATED, HEAD "until: 1s\ntimeline: [{ctl: \"move-leader ${n3.id}\", expect: ok}]\n");
+    assert_run("none --trace", 0, "request  {\"op\":\"transfer\",\"host\":\"10.0.0.3\"}");
+    write_file("t.yaml",
+               HEAD "until: 2s\nnemesis: {membership: {mean-every: 300ms, kinds: transfer}}\n");
+    assert_run("none --trace", 0, "{\"op\":\"transfer\"");
+}
+
+static void test_a_wiped_member_has_to_rejoin(void **state)
+{
+    (void)state;
+    prepare(OPERATED, HEAD "until: 2s\n"
+                           "timeline: [{at: 1s, disk: {member: n2, wipe: true}}, {start: n2}]\n");
+    assert_run("none", 0, "verdict: pass");
+    assert_run("refuses", 5, "node/exit");
+    assert_run("lonely", 3, "n2 came back without its data");
+}
+
+/* Only n1 has the data, and no write succeeds while it is down. */
+static void test_random_wipes_wait_for_a_write_without_the_member(void **state)
+{
+    (void)state;
+    prepare(OPERATED, "version: 1\nscenario: t\nmembers: 5\nuntil: 8s\n"
+                      "load: {rate: 2/s, mix: {put: 1}, keys: {count: 9999}}\n"
+                      "timeline: [{at: 0s, crash: n5, for: 1500ms}, {at: 2s, crash: n1, for: 2s}]\n"
+                      "nemesis: {membership: {mean-every: 1s, kinds: empty-start}}\n");
+    assert_run("syncs", 0, "disk of n5, wipe");
+    assert_int_equal(quorate("campaign t.yaml --on sim:store=driver --env BUG=syncs --seeds 2..4"),
+                     0);
+    assert_run("refuses", 5, "node/exit");
+    assert_int_equal(quorate("record t.yaml --on sim:store=driver --env BUG=refuses -o again.yaml"),
+                     0);
+    assert_int_equal(quorate("run again.yaml --on sim:store=driver --env BUG=refuses"), 5);
+}
+
+static void test_a_second_driver_starts_and_asks_upgraded_members(void **state)
+{
+    (void)state;
+    prepare(USUAL, LOAD("put: 1, get: 1",
+                        1) "timeline: [{restart: {member: n2, program: new, down: 10ms}}]\n");
+    write_file("next", "#!/bin/sh\n[ $1 = describe ] || export BUG=stale\nexec ./driver \"$@\"\n");
+    write_file("other", "#!/bin/sh\necho '" OPERATED "'\n");
+    assert_int_equal(chmod("next", 0755), 0);
+    assert_int_equal(chmod("other", 0755), 0);
+    assert_run("none", 2, "the program `new` was not given");
+    assert_run("none --program new=other", 2, "./other has to offer the same `operations`");
+    assert_run("none --program new=driver", 0, "verdict: pass");
+    assert_run("none --program new=next --db up.db", 1, "had sent its request to n2");
+    assert_int_equal(quorate("replay --db up.db"), 1);
+    assert_says("the same run as recorded");
+}
+
 static void test_a_broken_driver_is_blamed_in_place_of_the_store(void **state)
 {
     (void)state;
@@ -199,11 +269,14 @@ static void test_what_the_driver_does_not_offer_is_rejected(void **state)
     assert_run("none", 0, "verdict: pass");
     write_file("t.yaml",
                LOAD("txn: 1, watch: 1",
-                    1) "timeline: [{crash: leader}, {ctl: defrag}, {ctl: member remove 1}]\n");
+                    1) "timeline: [{crash: leader}, {ctl: defrag}, {ctl: member remove 1}, "
+                       "{ctl: move-leader 1}, {start: {member: n1, dir: empty}}]\n");
     assert_run("none", 2, "nothing was run");
     assert_says("a driver's `cas`");
     assert_says("a driver's `status`");
     assert_says("a driver's `remove`");
+    assert_says("a driver's `transfer`");
+    assert_says("a driver's `wipe`");
     assert_says("the `mix` for a store");
     assert_says("the commands for a store");
 }
@@ -219,6 +292,11 @@ int main(void)
         cmocka_unit_test(test_what_never_succeeds_leaves_the_run_undecided),
         cmocka_unit_test(test_the_adapter_causes_no_error_or_outage_of_its_own),
         cmocka_unit_test(test_a_server_may_exit_only_with_a_declared_code),
+        cmocka_unit_test(test_a_panic_is_accepted_only_if_it_reports_a_disk_error),
+        cmocka_unit_test(test_the_leader_is_asked_to_transfer),
+        cmocka_unit_test(test_a_wiped_member_has_to_rejoin),
+        cmocka_unit_test(test_random_wipes_wait_for_a_write_without_the_member),
+        cmocka_unit_test(test_a_second_driver_starts_and_asks_upgraded_members),
         cmocka_unit_test(test_a_broken_driver_is_blamed_in_place_of_the_store),
         cmocka_unit_test(test_what_the_driver_does_not_offer_is_rejected),
     };

@@ -17,8 +17,11 @@ typedef int target_describe_fn(const char *driver, struct buf *out, struct buf *
 bool target_names_store(const char *name);
 int target_find_store(const char *name, target_describe_fn *describe, struct target *target,
                       struct buf *why) MUST_CHECK;
-/* Adds a further server, given as NAME=PATH. Errors and texts are as for target_find. */
-int target_add_program(struct target *target, struct slice given, struct buf *why) MUST_CHECK;
+/* Adds a further server, or for a store a further driver, given as NAME=PATH. `find` takes a value
+ * of --on. Errors and texts are as for target_find. */
+int target_add_program(struct target *target, struct slice given,
+                       int (*find)(const char *name, struct target *found, struct buf *why),
+                       struct buf *why) MUST_CHECK;
 /* Sets target.env (NULL: none) and its variables. Returns ERR_USAGE, and says why, for a mistake.
  */
 int target_set_variables(struct target *target, const char *given, struct buf *why) MUST_CHECK;

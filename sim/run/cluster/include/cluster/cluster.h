@@ -74,6 +74,8 @@ struct member {
     bool founds;     /* polled: the process has started as one of the first members of a cluster */
     size_t founders; /* how many those are */
     int64_t started_ns; /* of the process */
+    int64_t ended_ns;   /* of the last process */
+    bool was_emptied;   /* it has ever been `rejoining` */
     /* The disk was loaded at `loaded_ns` with what the disk of member `source` had at `source_ns`;
      * SIZE_MAX: of no member. */
     int64_t loaded_ns;
@@ -325,7 +327,8 @@ bool cluster_can_lose(struct cluster *cluster, size_t member, struct buf *who);
 bool cluster_can_forget(struct cluster *cluster, size_t member, struct buf *who);
 /* True if the member may restart with an empty disk: no committed entry is lost, and every other
  * member has durably recorded that this member has started before. A member without that record
- * could mistake the restarted member for a new one (core/README.md). */
+ * could mistake the restarted member for a new one (core/README.md). For a store, see
+ * loss_budget.c. */
 bool cluster_can_wipe(struct cluster *cluster, size_t member);
 /* True if, once this member is removed, a quorum of the other voters runs or can run again. */
 bool cluster_can_remove(const struct cluster *cluster, member_id_t id);

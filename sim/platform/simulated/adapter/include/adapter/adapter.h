@@ -35,10 +35,10 @@ struct adapter_options {
 };
 
 struct adapter *adapter_new(const struct adapter_options *options);
-/* To be called when a server was started with these variables, and when it has exited. Their texts
- * have to live as long as the run. */
-void adapter_attach(struct adapter *adapter, struct node *node, const struct env_var *vars,
-                    size_t var_count, struct observer *observer);
+/* To be called when a server was started by this driver with these variables, and when it has
+ * exited. The texts have to live as long as the run. */
+void adapter_attach(struct adapter *adapter, struct node *node, const char *driver,
+                    const struct env_var *vars, size_t var_count, struct observer *observer);
 void adapter_detach(struct adapter *adapter, const struct node *node);
 
 #endif

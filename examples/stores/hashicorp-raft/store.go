@@ -101,6 +101,8 @@ func (s *store) handle(q request) response {
 		err = s.raft.AddVoter(id, address, 0, 0).Error()
 	case q.Op == "remove":
 		err = s.raft.RemoveServer(id, 0, 0).Error()
+	case q.Op == "transfer":
+		err = s.raft.LeadershipTransferToServer(id, address).Error()
 	case q.Op == "get" && os.Getenv("READS") == "local":
 		return s.execute(q)
 	default:

@@ -1,8 +1,8 @@
 version: 1
 scenario: raft-store-storm
 about: |
-  Faults aimed at elections, at returning members and at their file operations, with random membership changes where
-  the store offers them. It runs on any store.
+  Faults aimed at elections, at returning members and at their file operations, and disk errors. Membership changes,
+  leadership transfers and wiped disks are added where the store offers them. It runs on any store.
 members: 3
 load:
   - {name: once, clients: 3, mix: {put: 1}, rate: 8/s, keys: {count: 100000}, timeout: 1s}
@@ -13,7 +13,10 @@ nemesis:
   crash: {mean-every: 4s, for: 10ms..2s, kinds: once, file-ops: 50%, aim: [election, return, rejoin, change]}
   power-off: {mean-every: 4s, for: 10ms..2s, file-ops: 50%, aim: [election, return, rejoin, change]}
   pause: {mean-every: 8s, for: 500ms..3s, file-ops: 50%, aim: [election, rejoin]}
-  membership: {mean-every: 4s, kinds: [add, add-learner, never-start, promote, remove, remove-leader, transfer]}
+  disk: {mean-every: 6s, for: 200ms..2s, kinds: fail, aim: [election, return, rejoin, change]}
+  membership:
+    mean-every: 4s
+    kinds: [add, add-learner, never-start, promote, remove, remove-leader, remove-unheard, transfer, empty-start]
   subsets: true
   calm: 3s
 avoid: known-bugs

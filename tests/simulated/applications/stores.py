@@ -19,7 +19,8 @@ class Hashicorp(Case):
         self.start(["./build"], 0)
 
     def test_it_passes_until_it_reads_locally_or_skips_fsync(self):
-        self.quorate("campaign", "stores", *ON, "--seeds", "1..1", "--jobs", "1")
+        said = self.quorate("campaign", "stores", *ON, "--program", "new=./driver", "--seeds", "1..1", "--jobs", "1")
+        self.assertNotIn("NOT run", said)
         self.assertIn("store/linearizable", find(self, "leader-paused", "--env", "READS=local"))
         self.assertIn("store/lost-write", find(self, "crashes", "--env", "FSYNC=off"))
 
@@ -43,6 +44,16 @@ class Nats(Case):
         self.example("stores/nats")
         db = re.search(r"replay --db (\S+)", find(self, "leader-isolated"))[1]
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", db, code=1))
+
+
+class ZooKeeper(Case):
+    def test_it_survives_wiped_disks_but_not_a_crash_in_a_rewritten_snapshot(self):
+        self.example("stores/zookeeper")
+        self.start(["./build"], 0)
+        # With -Xshare:on, the JVM exits if it cannot use the archive.
+        said = self.quorate("run", "stores/wiped-disks", *ON, "--env", "JAVA_TOOL_OPTIONS=-Xshare:on")
+        self.assertRegex(said, "with an empty directory|, wipe")
+        self.assertIn("store/lost-write", self.quorate("run", "rewritten-snapshot.yaml", *ON, code=1))
 
 
 class Etcd(Case):

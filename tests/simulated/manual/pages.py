@@ -61,6 +61,7 @@ def mistakes():
         if page != index and f"]({page.relative_to(DOCS)})" not in index.read_text():
             yield f"{index} has no link to {page}"
     yield from unlisted_reports(ROOT / "reports/etcd")
+    yield from unlisted_reports(ROOT / "reports/zookeeper")
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 """`driver client HOST`, over ZooKeeper's wire protocol. A client library would retry by itself."""
 import json
+import select
 import socket
 import struct
 import sys
@@ -27,6 +28,10 @@ class Session:
         self.socket = socket.create_connection(ADDRESS, timeout=1)
         self.stream = self.socket.makefile("rb")
         self.exchange(struct.pack(">iqiqi16s?", 0, 0, SESSION_MS, 0, 16, b"", False))
+
+    def is_closed(self) -> bool:
+        """A server closes all connections at each election. Otherwise it sends only responses."""
+        return bool(select.select([self.socket], [], [], 0)[0])
 
     def exchange(self, message: bytes) -> bytes:
         self.socket.sendall(number(len(message)) + message)
@@ -87,8 +92,10 @@ def status() -> dict[str, object]:
     return {"role": "follower" if facts["Mode"] == "follower" else "leader", "applied": int(facts["Zxid"], 16)}
 
 
-session = None
+session: Session | None = None
 for request in map(json.loads, sys.stdin):
+    if session and session.is_closed():
+        session = None
     try:
         if request["op"] == "status":
             response = {"result": "ok", **status()}

@@ -10,11 +10,11 @@ load:
 probe: {put: 1s}
 timeline:
   - {at: 2s}
-  - {when: running(n1), restart: {member: n1, program: new, by: crash, down: 10ms}}
+  - {when: running(n1), within: 20s, restart: {member: n1, program: new, by: crash, down: 10ms}}
   - {at: 7s}
-  - {when: running(n2), restart: {member: n2, program: new, by: crash, down: 10ms}}
+  - {when: running(n2), within: 20s, restart: {member: n2, program: new, by: crash, down: 10ms}}
   - {at: 13s}
-  - {when: running(n3), restart: {member: n3, program: new, by: crash, down: 10ms}}
+  - {when: running(n3), within: 20s, restart: {member: n3, program: new, by: crash, down: 10ms}}
 nemesis:
   walk: {for: 500ms..2500ms, within: 10s}
   calm: 1s

@@ -5,6 +5,19 @@ import unittest
 from runs import Case
 
 ON = "--on", "sim:store=./driver"
+# n3 lacks the write and n1 loses it, so these two must not elect a leader before n2 is back.
+WIPE = """version: 1
+scenario: wipe
+members: [n1, n2, n3]
+timeline:
+  - {crash: n3}
+  - {after: 100ms, when: role(n1) == leader or role(n2) == leader, within: 10s}
+  - {after: 1s, ctl: put a 1, expect: ok}
+  - {pause: n2, for: 3s, as: away}
+  - {disk: {member: n1, wipe: true}}
+  - {start: [n1, n3]}
+  - {after: away.end, when: joined(all), within: 20s}
+"""
 
 
 def find(case, scenario, *words):
@@ -47,12 +60,12 @@ class Nats(Case):
 
 
 class ZooKeeper(Case):
-    def test_it_survives_wiped_disks_but_not_a_crash_in_a_rewritten_snapshot(self):
+    def test_it_survives_a_wiped_disk_but_not_a_crash_in_a_rewritten_snapshot(self):
         self.example("stores/zookeeper")
         self.start(["./build"], 0)
+        (self.dir / "wipe.yaml").write_text(WIPE)
         # With -Xshare:on, the JVM exits if it cannot use the archive.
-        said = self.quorate("run", "stores/wiped-disks", *ON, "--env", "JAVA_TOOL_OPTIONS=-Xshare:on")
-        self.assertRegex(said, "with an empty directory|, wipe")
+        self.quorate("run", "wipe.yaml", *ON, "--env", "JAVA_TOOL_OPTIONS=-Xshare:on")
         self.assertIn("store/lost-write", self.quorate("run", "rewritten-snapshot.yaml", *ON, code=1))
 
 

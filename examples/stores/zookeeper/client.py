@@ -93,6 +93,7 @@ def status() -> dict[str, object]:
 
 
 session: Session | None = None
+response: dict[str, object]
 for request in map(json.loads, sys.stdin):
     if session and session.is_closed():
         session = None

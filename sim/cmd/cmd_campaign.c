@@ -176,7 +176,7 @@ static void tell_ci(const struct running *running, struct campaign *c, struct bu
 static void run_baseline(struct running *running, struct campaign *c, struct mem *mem)
 {
     struct buf why = {.mem = mem};
-    if (!baseline_is_identical(running->line.options.target, running->baseline_target)) {
+    if (baseline_needs_runs(c, running->baseline_target)) {
         campaign_meter_begin(&running->meter, mem, "baseline");
         if (baseline_repeat(c, running->baseline_target, &running->baseline, &why) != 0) {
             campaign_meter_end(&running->meter);

@@ -14,7 +14,7 @@ struct difference {
 };
 
 /* A driver may start other files, relative to its own. */
-bool baseline_is_identical(const struct target *tested, const struct target *baseline)
+static bool is_identical(const struct target *tested, const struct target *baseline)
 {
     if (tested == NULL || baseline == NULL) {
         return tested == baseline;
@@ -23,6 +23,13 @@ bool baseline_is_identical(const struct target *tested, const struct target *bas
            (strcmp(tested->path, baseline->path) == 0 ||
             (*tested->checksums != '\0' && strcmp(tested->checksums, baseline->checksums) == 0 &&
              strcmp(tested->version, baseline->version) == 0));
+}
+
+/* On real processes one build can respond differently in two runs. */
+bool baseline_needs_runs(const struct campaign *tested, const struct target *baseline)
+{
+    return !is_identical(tested->options.target, baseline) ||
+           (baseline != NULL && !baseline->simulated && tested->responses.runs.count > 0);
 }
 
 static void add_repeats(struct campaign *c, const struct campaign *tested)
@@ -238,14 +245,14 @@ void baseline_tell(const struct campaign *c, struct buf *out)
 {
     struct difference d;
     tell_side(c, "tested:", out);
+    tell_side(c->baseline, "baseline:", out);
     if (c->baseline == c) {
-        buf_add_str(out, "baseline: the same build, so nothing was run again\n");
+        buf_add_str(out, "          the same build, so these are the same runs\n");
     } else {
-        tell_side(c->baseline, "baseline:", out);
         campaign_tell_not_run(c->baseline, out);
-        tell_counts(c, out);
-        differences_tell(c, out);
     }
+    tell_counts(c, out);
+    differences_tell(c, out);
     for (size_t at = 0; next_difference(c, &at, &d) && at <= c->kinds.count;) {
         if (!d.kind->known) {
             tell_trial(c, &d, out);

@@ -93,7 +93,10 @@ static void test_an_equally_frequent_failure_is_inherited(void **state)
         0);
     assert_says("<code>inherited</code>");
     assert_int_equal(campaign("always", "--seeds 1..1 --baseline sim:store=always"), 0);
-    assert_says("the same build, so nothing was run again\n\ninherited: step/ctl/@write");
+    assert_says("the same build, so these are the same runs");
+    assert_says("both           1         1  step/ctl/@write\n\ninherited: step/ctl/@write");
+    assert_int_equal(quorate("campaign hunt-requests --seeds 1..1 --baseline sim"), 0);
+    assert_says("responses: 0 kinds of differences in ");
 }
 
 static void test_a_failure_that_is_too_rare_to_decide_is_reported(void **state)

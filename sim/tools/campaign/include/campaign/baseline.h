@@ -12,8 +12,9 @@ enum baseline_exit {
     BASELINE_MISTAKE = 128
 };
 
-/* True if both are the same build of the same server, on the same platform. */
-bool baseline_is_identical(const struct target *tested, const struct target *baseline);
+/* False if the baseline is the same build on the same platform, and the runs of the finished
+ * campaign can stand for its runs. */
+bool baseline_needs_runs(const struct campaign *tested, const struct target *baseline);
 /* Repeats the runs of a finished campaign on the baseline, which shows the failures and responses
  * that only one build has. The caller frees *out after `tested` has been written, also on errors.
  */

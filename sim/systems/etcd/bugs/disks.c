@@ -68,43 +68,140 @@ static const struct incident *tail_at(const struct journal *journal, const struc
                                  (size_t)__builtin_ctzll(f->members), f->time_ns, f->time_ns);
 }
 
-/* Returns the incident of a wrong vote, if a leader without a committed entry has followed it by
- * this time. The members then disagree about the log, and any other rule may break. */
+/* True if the rule breaks when members have committed different entries at one index, or have lost
+ * committed ones. */
+static bool shows_two_histories(const struct failure *f)
+{
+    static const char *const rules[] = {"election/leader-completeness",
+                                        "log/",
+                                        "commit/state-machine-safety",
+                                        "state/hash",
+                                        "linearizability/",
+                                        "serializable-reads/",
+                                        "durability/",
+                                        "answer/header",
+                                        "audit/agree",
+                                        "audit/acknowledged",
+                                        "watch/differ",
+                                        "watch/order"};
+    bool is_listed = false;
+    for (size_t i = 0; i < COUNT(rules); i++) {
+        is_listed |= slice_starts_with(slice_str(f->row->id), rules[i]);
+    }
+    return is_listed && f->verdict == VERDICT_UNSAFE;
+}
+
+static bool is_panic_about_log(const struct failure *f)
+{
+    return f->exited != NULL && (mentions(f->details, "conflict with committed entry") ||
+                                 mentions(f->details, "out of range [committed") ||
+                                 mentions(f->details, "is out of range [lastIndex"));
+}
+
+/* Returns the incident of a wrong vote, if its election has made a leader without a committed entry
+ * by this time. */
 static const struct incident *tail_elected_leader(const struct journal *journal, int64_t time_ns)
 {
-    const struct incident *vote = NULL;
     ARRAY_EACH (f, journal->failures) {
-        if (f->row == rule_at(RULE_VOTE_UP_TO_DATE) && vote == NULL) {
-            vote = tail_at(journal, f);
-        } else if (f->row == rule_at(RULE_LEADER_COMPLETE) && f->time_ns <= time_ns) {
+        const struct incident *vote =
+            f->row == rule_at(RULE_LEADER_COMPLETE) && f->time_ns <= time_ns
+                ? incident_during(journal->incidents, INCIDENT_OVERWRITTEN_TAIL, SIZE_MAX,
+                                  f->time_ns - journal->oracle.bound_ns, f->time_ns)
+                : NULL;
+        if (vote != NULL) {
             return vote;
         }
     }
     return NULL;
 }
 
+/* True if a member that the failure concerns has a committed entry that its leader lacks. It then
+ * panics, or takes none of the leader's entries. */
+static bool is_stall_by_conflict(const struct journal *journal, const struct failure *f)
+{
+    bool has_panicked = false;
+    ARRAY_EACH (exit, journal->failures) {
+        has_panicked |= is_panic_about_log(exit) && exit->time_ns <= f->time_ns &&
+                        (f->members == 0 || (f->members & exit->members) != 0);
+    }
+    return has_panicked && f->verdict == VERDICT_STALLED;
+}
+
 static struct bug_match overwritten_tail(const struct bug *bug, struct journal *journal,
                                          const struct symptom *s)
 {
-    const struct incident *it = tail_at(journal, s->failure);
-    it = it != NULL ? it : tail_elected_leader(journal, s->failure->time_ns);
+    const struct failure *f = s->failure;
+    const struct incident *it = tail_at(journal, f);
+    if (it == NULL &&
+        (shows_two_histories(f) || is_panic_about_log(f) || is_stall_by_conflict(journal, f))) {
+        it = tail_elected_leader(journal, f->time_ns);
+    }
     return it == NULL ? NO_MATCH
                       : etcd_match(journal, bug, it->member, it->from_ns,
                                    journal_text(journal, "on %s, at %s: %s", it->name,
                                                 etcd_seconds(journal, it->from_ns), bug->evidence));
 }
 
-/* A member that has lost pages in the middle of its WAL or database exits, stalls, or forgets
- * entries and votes. While the cache still has them, only the rules about durability can tell. */
+/* Returns when the member had applied more than any member before its loss; INT64_MAX: never. */
+static int64_t caught_up_ns(const struct journal *journal, const struct incident *loss)
+{
+    index_t before = 0;
+    ARRAY_EACH (poll, journal->polls) {
+        if (poll->time_ns <= loss->from_ns + POLL_LAG_NS) {
+            before = MAX(before, poll->index);
+        } else if (poll->member == loss->member && poll->index > before) {
+            return poll->time_ns;
+        }
+    }
+    return INT64_MAX;
+}
+
+/* True if an election was decided between the times. */
+static bool leader_was_elected(const struct journal *journal, int64_t from_ns, int64_t to_ns)
+{
+    ARRAY_EACH (role, journal->roles) {
+        if (role->role == OBS_LEADER && !role->down && role->time_ns >= from_ns &&
+            role->time_ns <= to_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Until it has caught up, a member that has lost pages of its WAL exits, stalls, or forgets entries
+ * and votes. Only an election in that time can spread the loss to the cluster's history. */
+static bool follows_from_loss(const struct journal *journal, const struct incident *loss,
+                              const struct failure *f)
+{
+    int64_t repaired_ns = caught_up_ns(journal, loss);
+    bool is_own = (f->members & bit(loss->member)) != 0;
+    bool is_forgetful = f->row == rule_at(RULE_ONE_VOTE) || f->row == rule_at(RULE_MONOTONIC) ||
+                        f->row == rule_at(RULE_VOTE_UP_TO_DATE) ||
+                        f->row == rule_at(RULE_ACKNOWLEDGED) ||
+                        slice_starts_with(slice_str(f->row->id), "durable/");
+    bool is_exit_for_data =
+        f->exited != NULL && (is_panic_about_log(f) || mentions(f->details, "wal") ||
+                              mentions(f->details, "WAL") || mentions(f->details, "bbolt"));
+    if (f->time_ns <= repaired_ns && (is_own || f->members == 0) &&
+        (f->verdict == VERDICT_STALLED || (is_own && (is_forgetful || is_exit_for_data)))) {
+        return true;
+    }
+    return (shows_two_histories(f) || is_panic_about_log(f)) &&
+           leader_was_elected(journal, loss->from_ns, MIN(repaired_ns, f->time_ns + POLL_LAG_NS));
+}
+
+/* While the cache still has the pages, only the rules about durability can tell. */
 static struct bug_match trusted_cache(const struct bug *bug, struct journal *journal,
                                       const struct symptom *s)
 {
     const struct failure *f = s->failure;
-    bool is_about_durability = slice_starts_with(slice_str(f->checker), "durable/");
     ARRAY_EACH (it, *journal->incidents) {
-        if (it->kind == INCIDENT_FAILED_PAGES && it->from_ns <= f->time_ns &&
-            (it->number > 0 || is_about_durability) &&
-            (f->members == 0 || (f->members & bit(it->member)) != 0)) {
+        if (it->kind != INCIDENT_FAILED_PAGES || it->from_ns > f->time_ns) {
+            continue;
+        }
+        bool is_about_durability = slice_starts_with(slice_str(f->checker), "durable/") &&
+                                   (f->members & bit(it->member)) != 0;
+        if (it->number > 0 ? follows_from_loss(journal, it, f) : is_about_durability) {
             return etcd_match(journal, bug, it->member, it->from_ns,
                               journal_text(journal, "%s started at %s %s", it->name,
                                            etcd_seconds(journal, it->from_ns),
@@ -125,7 +222,8 @@ static const struct bug rows[] = {
      .scenario = "etcd-overwritten-entries-return",
      .needs_votes = true,
      .evidence = "the log in the member's WAL ends at its snapshot, an overwritten entry has a "
-                 "higher index, and the member campaigns or votes before it saves another entry",
+                 "higher index, and the member campaigns or votes before it saves another entry; "
+                 "a later failure shows two histories after that election",
      .impact = IMPACT_LOSES_DATA,
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = overwritten_tail})},
@@ -159,8 +257,9 @@ static const struct bug rows[] = {
      .what = "after a failed fsync, a restarted member relies on bytes that only the page cache "
              "has, and a later power failure takes the rest of its WAL with them",
      .scenario = "etcd-failed-fsync-trusted",
-     .evidence = "the member has started after a failed fsync, the failure concerns it or the "
-                 "whole cluster, and it is about durability or follows the loss of those pages",
+     .evidence = "the member has started after a failed fsync, and the failure is about its "
+                 "durability; or it has lost those pages, and before it caught up it failed, or an "
+                 "election lost committed entries",
      .impact = IMPACT_LOSES_DATA,
      .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = trusted_cache, .rank = 99})},
 };

@@ -40,6 +40,53 @@ KNOWN(member_campaigns_with_overwritten_entries, "overwritten-entries-return", "
     journal_add_deferred(journal);
 }
 
+/* Only the last failure is kept, because the test reads the first one. */
+static void keep_last_failure(void)
+{
+    journal_add_deferred(journal);
+    journal_recognise(journal, 0);
+    journal->failures.items[0] = journal->failures.items[journal->failures.count - 1];
+    journal->failures.count = 1;
+}
+
+KNOWN(wrong_vote_explains_a_lost_write_but_no_later_stall, "overwritten-entries-return", "3.5.30")
+{
+    model_sees(INCIDENT_OVERWRITTEN_TAIL, 0);
+    fails_with(RULE_LEADER_COMPLETE, (struct breach){.text = "", .members = bit(1)});
+    at(S(9));
+    fails(wrong ? RULE_LEASE_LATE : RULE_LOST_WRITE, "");
+    keep_last_failure();
+}
+
+static void loses_pages(size_t member)
+{
+    shows(member, 40, 30);
+    at(S(1));
+    *PUSH(journal, *journal->incidents) =
+        (struct incident){INCIDENT_FAILED_PAGES, member, "n1", now, INT64_MAX, NULL, 3};
+    at(S(2));
+}
+
+KNOWN(lost_pages_explain_a_stall_until_the_member_catches_up, "failed-fsync-trusted", "3.5.30")
+{
+    loses_pages(0);
+    shows(0, wrong ? 41 : 15, 10);
+    at(S(30));
+    fails(RULE_LEASE_LATE, "");
+    keep_last_failure();
+}
+
+KNOWN(lost_pages_explain_a_lost_write_only_after_an_election, "failed-fsync-trusted", "3.5.30")
+{
+    loses_pages(0);
+    *PUSH(journal, journal->roles) =
+        (struct role_change){.time_ns = now, .role = wrong ? OBS_FOLLOWER : OBS_LEADER};
+    shows(0, 41, 10);
+    at(S(30));
+    fails(RULE_LOST_WRITE, "");
+    keep_last_failure();
+}
+
 KNOWN(repeated_round_confirms_another_read, "stale-read", "3.5.16")
 {
     model_sees(INCIDENT_REPEATED_ROUND, 0);
@@ -659,6 +706,9 @@ int main(void)
         cmocka_unit_test(test_only_a_wrong_notification_explains_a_gap_of_the_client_library),
         cmocka_unit_test(test_last_voter_is_removed),
         cmocka_unit_test(test_member_campaigns_with_overwritten_entries),
+        cmocka_unit_test(test_wrong_vote_explains_a_lost_write_but_no_later_stall),
+        cmocka_unit_test(test_lost_pages_explain_a_stall_until_the_member_catches_up),
+        cmocka_unit_test(test_lost_pages_explain_a_lost_write_only_after_an_election),
         cmocka_unit_test(test_repeated_round_confirms_another_read),
         cmocka_unit_test(test_compactor_runs_before_the_start),
         cmocka_unit_test(test_log_is_damaged_after_a_failed_write),

@@ -285,28 +285,71 @@ static struct bug_match match_follower_promotion(const struct bug *bug, struct j
                      etcd_seconds(journal, call->sent_ns)));
 }
 
-/* etcd compares a new permission only with the first one that has its key. */
+static bool have_same_range(const Authpb__Permission *a, const Authpb__Permission *b)
+{
+    return slice_eq(pb_slice(a->key), pb_slice(b->key)) &&
+           slice_eq(pb_slice(a->range_end), pb_slice(b->range_end));
+}
+
+/* Keeps one of the sorted permissions for each range. The digits of `choice` say which. Returns
+ * false if it is beyond the last choice. */
+static bool keep_one_of_each(Authpb__Permission *const *all, size_t count, size_t choice,
+                             Etcdserverpb__AuthRoleGetResponse *role)
+{
+    role->n_perm = 0;
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        Authpb__Permission *distinct[3]; /* one for each type */
+        size_t types = 0;
+        for (; end < count && have_same_range(all[first], all[end]); end++) {
+            size_t at = 0;
+            while (at < types && distinct[at]->permtype != all[end]->permtype) {
+                at++;
+            }
+            if (at == types && types < COUNT(distinct)) {
+                distinct[types++] = all[end];
+            }
+        }
+        role->perm[role->n_perm++] = distinct[choice % MAX(types, 1)];
+        choice /= MAX(types, 1);
+    }
+    return choice == 0;
+}
+
+/* etcd compares a new permission only with the first one that has its key. Its sort is not stable,
+ * so the newest grant can be any of the duplicates. */
 static bool has_permission_twice(const struct bug *bug, struct verifier *a, struct deviation *d)
 {
+    enum {
+        CHOICES_MAX = 256
+    };
     struct permission_query q = *d->query;
     Etcdserverpb__AuthRoleGetResponse *role = q.u.response;
     if (q.x->call->method != METHOD_ROLE_GET || role == NULL) {
         return false;
     }
-    size_t count = 0;
+    size_t count = role->n_perm;
+    bool twice = false;
     bool shares_key = false;
-    for (size_t i = 0; i < role->n_perm; i++) {
-        bool same_key = count > 0 && slice_eq(pb_slice(role->perm[count - 1]->key),
-                                              pb_slice(role->perm[i]->key));
-        bool same = same_key && slice_eq(pb_slice(role->perm[count - 1]->range_end),
-                                         pb_slice(role->perm[i]->range_end));
-        shares_key |= same_key && !same;
-        count -= same;
-        role->perm[count++] = role->perm[i];
+    for (size_t i = 1; i < count; i++) {
+        bool same = have_same_range(role->perm[i - 1], role->perm[i]);
+        twice |= same;
+        shares_key |=
+            !same && slice_eq(pb_slice(role->perm[i - 1]->key), pb_slice(role->perm[i]->key));
     }
-    bool twice = count < role->n_perm;
+    if (!twice || !shares_key) {
+        return false;
+    }
+    Authpb__Permission **all = role->perm;
+    bool agrees = false;
+    role->perm = mem_zalloc(a->mem, count, sizeof(void *));
+    for (size_t choice = 0;
+         choice < CHOICES_MAX && !agrees && keep_one_of_each(all, count, choice, role); choice++) {
+        agrees = permissions_allow(a, &q);
+    }
+    mem_free(a->mem, role->perm);
+    role->perm = all;
     role->n_perm = count;
-    return twice && shares_key && permissions_allow(a, &q) &&
+    return agrees &&
            verifier_allows(a, bug, verifier_member(a, q.x), q.x->call->end_ns,
                            "the role has one range twice, beside another range with the same key");
 }

@@ -188,6 +188,17 @@ KNOWN(call_without_a_user_does_not_prove_an_unanswered_disabling, "calls-need-no
     refuse(METHOD_PUT, A, ERR_ETCD_USER_EMPTY);
 }
 
+KNOWN(first_duplicate_has_the_newest_type, "role-has-permission-twice", "3.5.30", "auth/differ")
+{
+    ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
+    ok(METHOD_ROLE_GRANT_PERMISSION, "'name':'r','perm':{" A "}", 1, "");
+    ok(METHOD_ROLE_GRANT_PERMISSION, "'name':'r','perm':{" ALL "}", 1, "");
+    ok(METHOD_ROLE_GRANT_PERMISSION, "'name':'r','perm':{'permType':2," ALL "}", 1, "");
+    ok(METHOD_ROLE_GET, "'role':'r'", 1,
+       wrong ? "'perm':[{" A "},{'permType':1," ALL "},{" ALL "}]"
+             : "'perm':[{" A "},{'permType':2," ALL "},{" ALL "}]");
+}
+
 KNOWN(role_has_a_permission_twice, "role-has-permission-twice", "3.5.30", "auth/differ")
 {
     ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
@@ -232,6 +243,7 @@ int main(void)
         cmocka_unit_test(test_new_token_is_not_outdated_at_its_issuer),
         cmocka_unit_test(test_watch_of_all_keys_from_a_permitted_one),
         cmocka_unit_test(test_call_without_a_user_does_not_prove_an_unanswered_disabling),
+        cmocka_unit_test(test_first_duplicate_has_the_newest_type),
         cmocka_unit_test(test_role_has_a_permission_twice),
         cmocka_unit_test(test_a_known_bug_hides_no_later_missing_permission),
     };

@@ -1,8 +1,10 @@
 /* Creates a journal, and adds texts and entries to it. */
 #include "journal/journal.h"
 #include "base/bisect.h"
+#include "base/each.h"
 #include "base/fmt.h"
 #include "base/hash.h"
+#include "base/macros.h"
 #include "journal/incident.h"
 
 const char *journal_copy(struct journal *journal, struct slice text)
@@ -103,6 +105,17 @@ struct fault *journal_add_fault(struct journal *journal, const char *label, cons
                             .from_ns = journal_now(journal),
                             .to_ns = NEVER_NS};
     return fault;
+}
+
+int64_t journal_first_fault_ns(const struct journal *journal)
+{
+    int64_t first_ns = INT64_MAX;
+    ARRAY_EACH (fault, journal->faults) {
+        if (fault_harms(fault) && fault->from_ns <= journal->end_ns) {
+            first_ns = MIN(first_ns, fault->from_ns);
+        }
+    }
+    return first_ns;
 }
 
 void journal_add_caveat(struct journal *journal, enum caveat_kind kind, const char *text,

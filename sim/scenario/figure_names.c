@@ -31,3 +31,38 @@ const char *scenario_group_name(const struct scenario *s, size_t group)
     }
     return group < s->load_count ? s->loads[group].name : probe_names[group - s->load_count];
 }
+
+static bool list_limits(const struct scenario *s, const struct figure_expects *list,
+                        const struct app_spec *app, enum figure_kind kind)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        const struct figure_expect *e = &list->items[i];
+        if (e->kind == kind && (e->group == GROUP_EACH || scenario_group_app(s, e->group) == app)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool limits(const struct scenario *s, const struct app_spec *app, enum figure_kind kind)
+{
+    bool found = false;
+    for (size_t i = 0; i < s->end_count; i++) {
+        found |= list_limits(s, &s->ends[i].figures, app, kind);
+    }
+    for (size_t i = 0; i < s->interval_count; i++) {
+        found |= list_limits(s, &s->intervals[i].figures, app, kind);
+    }
+    return found && app->patterns[SIGN_LEADS] != NULL;
+}
+
+bool app_limits_leaderless_time(const struct scenario *s, const struct app_spec *app)
+{
+    return limits(s, app, FIGURE_WITHOUT_HOLDER) || limits(s, app, FIGURE_HOLDER_GAP);
+}
+
+bool app_has_leader_expectation(const struct scenario *s, const struct app_spec *app)
+{
+    return limits(s, app, FIGURE_MOST_LEADERS) || limits(s, app, FIGURE_SEVERAL_LEADERS) ||
+           limits(s, app, FIGURE_LEADER_CHANGES) || app_limits_leaderless_time(s, app);
+}

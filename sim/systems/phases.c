@@ -11,6 +11,8 @@ const struct phase phase_table[] = {
     {etcd_sample_all_stacks, BEFORE_END, &etcd_system},
     {store_read_keys, BEFORE_END, &store_system},
     {phase_finish_applications, BEFORE_END, NULL},
+    {store_repeat_without_faults, BEFORE_END, &store_system},
+    {store_write_with_bare_quorums, BEFORE_END, &store_system},
     {etcd_read_compactions, BEFORE_END, &etcd_system},
     {etcd_audit, BEFORE_END, &etcd_system},
     {quorated_audit, BEFORE_END, &quorated_system},

@@ -27,21 +27,41 @@ static bool move_to_timeline(const struct journal *journal, struct history *hist
     return true;
 }
 
-/* A store that never accepts a write has a linearizable history, and so has one that is never read.
- */
-static void accept_if_tested(struct journal *journal, const struct history *history)
+/* True if the response shows an earlier write, and so could have shown its loss. */
+static bool shows_write(const struct history_op *op)
 {
+    return op->count > 0 || op->revision != 0 || (op->swap && op->expected.len > 0);
+}
+
+/* A store that never accepts a write has a linearizable history, and so has one whose writes are
+ * never read. `fault_ns` is the first fault by the history's clock; NEVER_NS: not known. */
+static void accept_if_tested(struct journal *journal, const struct history *history,
+                             int64_t fault_ns)
+{
+    bool has_faults = journal_first_fault_ns(journal) != INT64_MAX;
     bool has_written = false;
     bool has_read = false;
+    bool has_read_back = false;
+    bool has_read_after_fault = false;
     for (size_t i = 0; i < history_count(history); i++) {
         const struct history_op *op = history_at(history, i);
         if (op->outcome == HISTORY_OK) {
             has_written |= op->kind == HISTORY_PUT || op->count > 0;
             has_read |= op->kind != HISTORY_PUT || op->swap || op->revision != 0;
+            has_read_back |= shows_write(op);
+            has_read_after_fault |= shows_write(op) && op->return_ns >= fault_ns;
         }
+    }
+    if (has_faults && faults_are_drawn(journal)) {
+        add_evidence(journal, "a read in the history that finds a value after the first fault",
+                     has_read_after_fault, EVIDENCE_CHANCES / 2);
     }
     if (!has_written && history_count(history) >= ATTEMPTS_MIN) {
         undecided(journal, "no write was acknowledged, and no read found a value");
+    } else if (has_faults && !has_read_back) {
+        undecided(journal, "no read found a value, so it cannot show a lost write");
+    } else if (has_faults && !has_read_after_fault && !faults_are_drawn(journal)) {
+        undecided(journal, "no read found a value after the first fault had begun");
     } else if (!has_read) {
         rule_exempted_as(journal, RULE_APPLICATION_TESTED, EXEMPTION_APPLICATION_PARTLY,
                          "the history has no successful read, so it cannot show a lost write", 1);
@@ -69,7 +89,9 @@ static void check_calls(struct journal *journal, struct history *history)
         journal_text(journal, "%zu calls, %zu answered, %zu unknown; %s\n%s",
                      history_count(history), v.answered, v.unknown, v.methods, buf_cstr(&why));
     if (v.result == HISTORY_LINEARIZABLE) {
-        accept_if_tested(journal, history);
+        accept_if_tested(journal, history,
+                         is_on_timeline ? journal_time(journal, journal_first_fault_ns(journal))
+                                        : NEVER_NS);
     } else if (v.result == HISTORY_UNDECIDED || ambiguous) {
         undecided(journal, journal_text(journal, "%s%s", buf_cstr(&why), v.text));
     } else {

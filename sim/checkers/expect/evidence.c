@@ -3,31 +3,19 @@
 #include "base/duration.h"
 #include "base/macros.h"
 #include "impl.h"
+#include "journal/attempts.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
-#include "workloads/table.h"
 
 #define REQUEST_CHANCES 5 /* in one run */
 #define CHANGE_WEIGHT   4 /* of a random membership change, in the chances of a request */
 
-static void add_evidence(struct journal *journal, const char *what, bool is_seen, size_t chances)
+void add_evidence(struct journal *journal, const char *what, bool is_seen, size_t chances)
 {
     if (is_seen || chances > 0) {
         *PUSH(journal, journal->evidence) =
             (struct evidence){what, is_seen, (uint32_t)MIN(chances, EVIDENCE_CHANCES)};
     }
-}
-
-/* Returns INT64_MAX if the timeline had no fault. */
-static int64_t first_fault_ns(const struct journal *journal)
-{
-    int64_t first_ns = INT64_MAX;
-    ARRAY_EACH (fault, journal->faults) {
-        if (fault_harms(fault) && fault->from_ns <= journal->end_ns) {
-            first_ns = MIN(first_ns, fault->from_ns);
-        }
-    }
-    return first_ns;
 }
 
 /* True if other rules check each response, so that an ok or a refusal can be trusted. */
@@ -76,7 +64,9 @@ static int64_t served_at_first_ns(const struct journal *journal)
 static void fail_unserved(struct journal *journal, const char *kind, struct position at,
                           const char *what, const struct op *last)
 {
-    if (journal->failures.count == 0 || rule_has_failed(journal, RULE_KIND_SERVED)) {
+    if (journal->failures.count == 0 ||
+        (rule_has_failed(journal, RULE_KIND_SERVED) &&
+         !journal_has_failure(journal, rule_at(RULE_KIND_SERVED), kind))) {
         rule_broken(
             journal, RULE_KIND_SERVED,
             (struct breach){
@@ -98,66 +88,18 @@ struct attempts {
     bool is_served_after_fault;
     size_t chances;
     size_t chances_after_fault;
-    const struct op *last; /* that had a chance */
+    size_t failed_after_fault; /* with or without a chance */
+    const struct op *last;     /* that had a chance */
 };
-
-static bool allows_no_service(const struct figure_expects *list, size_t group)
-{
-    ARRAY_EACH (e, *list) {
-        if (e->kind == FIGURE_SERVED && (e->group == group || e->group == GROUP_EACH) &&
-            scenario_compare(&e->compare, 0)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* True if the scenario allows that no request of the group is served, or its clients give up before
- * any cluster could respond. */
-static bool may_fail(const struct journal *journal, size_t group)
-{
-    const struct scenario *s = journal->s;
-    const struct oracle_timeouts *timeouts = &journal->oracle.timeouts;
-    int64_t timeout_ns = group < s->load_count ? s->loads[group].timeout_ns : 0;
-    bool may =
-        timeout_ns != 0 &&
-        timeout_ns < 3 * (timeouts->round_trip_ns + timeouts->distance_ns) + 2 * timeouts->sync_ns;
-    for (size_t i = 0; i < s->end_count; i++) {
-        const struct compare *ok = &s->ends[i].ops_ok;
-        may |= allows_no_service(&s->ends[i].figures, group) ||
-               (ok->op != COMPARE_NONE && scenario_compare(ok, 0));
-    }
-    for (size_t i = 0; i < s->interval_count; i++) {
-        may |= allows_no_service(&s->intervals[i].figures, group);
-    }
-    return may;
-}
-
-/* Returns NULL unless a client of `load` or `probe` has sent the request in the timeline. The
- * groups of `probe` follow those of `load`, as in figure.h. */
-static struct attempts *attempts_of(const struct journal *journal, struct attempts *all,
-                                    const struct op *op)
-{
-    enum load_op kind =
-        op->key != NULL && !op->settling ? workload_named(slice_str(op->kind)) : LOAD_OPS;
-    size_t group = op->load ? op->group : journal->s->load_count + op->service;
-    return kind < LOAD_OPS ? &all[group * LOAD_OPS + kind] : NULL;
-}
-
-/* A compare-and-swap that has not swapped has only read, and its result is the value. */
-static bool has_succeeded(const struct op *op, enum load_op kind)
-{
-    return op->outcome == LOAD_OK && (kind != LOAD_OP_TXN || *op->result == '\0');
-}
 
 static void count_attempts(const struct journal *journal, struct attempts *all)
 {
-    int64_t fault_ns = first_fault_ns(journal);
+    int64_t fault_ns = journal_first_fault_ns(journal);
     int64_t served_ns = served_at_first_ns(journal);
     ARRAY_EACH (op, journal->ops) {
-        struct attempts *a = attempts_of(journal, all, op);
-        if (a != NULL && op->return_ns != NEVER_NS &&
-            has_succeeded(op, (enum load_op)((a - all) % LOAD_OPS))) {
+        size_t slot = op->settling ? SIZE_MAX : attempt_slot(journal, op);
+        struct attempts *a = slot != SIZE_MAX ? &all[slot] : NULL;
+        if (a != NULL && attempt_has_succeeded(op, slot)) {
             a->is_served = true;
             a->is_served_after_fault |= op->call_ns > fault_ns;
         } else if (a != NULL && op->outcome != LOAD_OK && !a->is_served_after_fault &&
@@ -165,6 +107,9 @@ static void count_attempts(const struct journal *journal, struct attempts *all)
             a->chances++;
             a->chances_after_fault += op->call_ns > fault_ns;
             a->last = op;
+        }
+        if (a != NULL && op->outcome != LOAD_OK && op->call_ns > fault_ns) {
+            a->failed_after_fault++;
         }
         served_ns = shows_service(op) ? op->call_ns : served_ns;
     }
@@ -193,22 +138,27 @@ static void check_attempts(struct journal *journal, size_t group, enum load_op k
     }
     add_evidence(journal, journal_text(journal, "a `%s`%s that succeeds", name, whose),
                  a->is_served, a->chances);
+    /* A store's recovery time may outlast the timeline, so that no request has a chance. */
+    bool is_excused_for_long = journal->system->declares_recovery_time &&
+                               faults_are_drawn(journal) &&
+                               a->failed_after_fault >= EVIDENCE_CHANCES;
     /* A group with its own endpoints may have lost them for good. */
     if (a->is_served && (load == NULL || load->endpoints.count == 0)) {
         add_evidence(
             journal,
             journal_text(journal, "a `%s`%s that succeeds after the first fault", name, whose),
-            a->is_served_after_fault, a->chances_after_fault);
+            a->is_served_after_fault,
+            a->chances_after_fault + (is_excused_for_long ? EVIDENCE_CHANCES / 2 : 0));
     }
 }
 
 static void check_requests(struct journal *journal)
 {
-    size_t groups = journal->s->load_count + SERVICE_COUNT + 1;
-    struct attempts *all = mem_zalloc(journal->mem, groups * LOAD_OPS, sizeof(*all));
+    size_t slots = attempt_slot_count(journal);
+    struct attempts *all = mem_zalloc(journal->mem, slots, sizeof(*all));
     count_attempts(journal, all);
-    for (size_t i = 0; i < groups * LOAD_OPS; i++) {
-        if ((all[i].is_served || all[i].chances > 0) && !may_fail(journal, i / LOAD_OPS)) {
+    for (size_t i = 0; i < slots; i++) {
+        if ((all[i].is_served || all[i].chances > 0) && !attempts_may_fail(journal, i / LOAD_OPS)) {
             check_attempts(journal, i / LOAD_OPS, (enum load_op)(i % LOAD_OPS), &all[i]);
         }
     }
@@ -326,99 +276,12 @@ static void check_changes(struct journal *journal, enum call_method method, cons
                  drawn_chances);
 }
 
-/* Applications ----------------------------------------------------------------------------------*/
-
-/* True if an application can meet the faults without a word to the cluster. */
-static bool faults_hit_only_instances(const struct journal *journal)
-{
-    bool hits_instances = journal->s->site_count > 0;
-    for (size_t i = 0; i < journal->s->step_count; i++) {
-        hits_instances |= action_names_instances(&journal->s->steps[i].action);
-    }
-    ARRAY_EACH (fault, journal->faults) {
-        hits_instances &= !fault_harms(fault) || fault->victims == 0;
-    }
-    return hits_instances;
-}
-
-static bool awaits_exit(const struct scenario *s)
-{
-    for (size_t i = 0; i < s->step_count; i++) {
-        if (s->steps[i].action.kind == ACTION_EXIT && action_names_instances(&s->steps[i].action)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Returns why the work of these instances was over before this time; NULL: it was not. */
-static const char *why_over(struct journal *journal, const struct instance_view *views,
-                            size_t count, bool needs_traffic, int64_t time_ns)
-{
-    int64_t ended_ns = NEVER_NS;
-    int64_t traffic_ns = 0;
-    for (const struct instance_view *v = views; v < views + count; v++) {
-        ended_ns = MAX(ended_ns, v->ended_ns != NEVER_NS && v->state == INSTANCE_DOWN ? v->ended_ns
-                                                                                      : INT64_MAX);
-        traffic_ns = MAX(traffic_ns, v->traffic_ns);
-    }
-    if (ended_ns < time_ns) {
-        return journal_text(journal, "ended at %ss", failure_time(journal, ended_ns));
-    }
-    if (!needs_traffic || traffic_ns >= time_ns || time_ns == INT64_MAX) {
-        return NULL;
-    }
-    return traffic_ns == 0 ? "had not connected to a member"
-                           : journal_text(journal, "last talked to a member at %ss",
-                                          failure_time(journal, traffic_ns));
-}
-
-static void check_workload(struct journal *journal, const char *name,
-                           const struct instance_view *views, size_t count, bool needs_traffic)
-{
-    int64_t fault_ns = first_fault_ns(journal);
-    needs_traffic =
-        needs_traffic && journal->member_count > 0 && journal_can(journal, HAS_VIRTUAL_TIME);
-    const char *why = why_over(journal, views, count, needs_traffic, fault_ns);
-    bool is_met = why == NULL && fault_ns != INT64_MAX;
-    bool is_drawn = journal->s->from.given || journal->given->failpoints.chance_ppm != 0;
-    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
-        is_drawn |= journal->given->nemesis[i].mean_ns != 0 && i != NEMESIS_MEMBERSHIP &&
-                    i != NEMESIS_COMMANDS;
-    }
-    if (is_met) {
-        rule_held(journal, RULE_FAULT_MET);
-    }
-    if (is_drawn) {
-        add_evidence(journal,
-                     journal_text(journal, "%s still at work when the first fault begins", name),
-                     is_met, why != NULL ? EVIDENCE_CHANCES : 0);
-    } else if (why != NULL && fault_ns != INT64_MAX && journal->failures.count == 0) {
-        rule_broken(
-            journal, RULE_FAULT_MET,
-            (struct breach){.text = journal_text(journal, "%s %s, before the first fault at %ss",
-                                                 name, why, failure_time(journal, fault_ns)),
-                            .why = "it was tested without faults; for a short test suite, use the "
-                                   "scenario test-suite, "
-                                   "whose faults follow the application's requests"});
-    }
-}
-
 void check_evidence(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
-    const struct scenario *s = journal->s;
     check_requests(journal);
     check_changes(journal, METHOD_MEMBER_ADD, "add");
     check_changes(journal, METHOD_MEMBER_REMOVE, "remove");
     check_changes(journal, METHOD_MEMBER_PROMOTE, "promote");
-    if (s->app_count > scenario_tool_count(s) && !awaits_exit(s)) {
-        check_workload(journal, s->app_count == 1 ? s->apps[0].name : "the applications",
-                       journal->instances, s->instance_count, !faults_hit_only_instances(journal));
-    }
-    /* Beside `apps`, the command may be their client. */
-    if (journal->instance_count > s->instance_count) {
-        check_workload(journal, "the application", &journal->instances[s->instance_count], 1,
-                       s->app_count == 0);
-    }
+    check_application_evidence(journal);
 }

@@ -15,6 +15,16 @@ struct rewording {
     const char *today;
 };
 
+/* evidence.c */
+/* Leaves it to the campaign to require that some run has seen `what`. */
+void add_evidence(struct journal *journal, const char *what, bool is_seen, size_t chances);
+
+/* app_evidence.c */
+void check_application_evidence(struct journal *journal);
+/* True if the seed has chosen faults, so that only a campaign can require them to meet something.
+ */
+bool faults_are_drawn(const struct journal *journal);
+
 /* intervals.c */
 void fail_open_interval(struct journal *journal, const struct interval_expect *e);
 

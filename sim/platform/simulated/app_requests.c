@@ -46,10 +46,18 @@ static void *begin_reading(struct simulated *sim, const struct native_connection
     return traffic;
 }
 
+static void note_other_host(struct simulated *sim, const struct node *node, const char *address)
+{
+    struct task *task = sim->platform.tasks.items[node_number(node) - 1];
+    const struct machine *other = machine_find(&sim->platform, address);
+    task->reached_other_host |= other != NULL && other != task->machine;
+}
+
 static void note_traffic(struct simulated *sim, const struct native_connection *c, bool answer)
 {
     struct task *task = sim->platform.tasks.items[node_number(c->node) - 1];
     if (member_of(sim, c) == NULL) {
+        note_other_host(sim, c->node, c->remote_address);
         return;
     }
     task->traffic_ns = sim->platform.engine->now_ns;
@@ -84,6 +92,14 @@ static void on_read(struct native_tap *tap, struct native_connection *c, struct 
     look(tap, c, true, bytes);
 }
 
+static void on_sent_datagram(struct native_tap *tap, struct node *node, const char *address)
+{
+    struct simulated *sim = container_of(tap, struct simulated, applications_tap);
+    if (!sim->detached) {
+        note_other_host(sim, node, address);
+    }
+}
+
 static void on_ended(struct native_tap *tap, struct native_connection *c)
 {
     if (c->data != NULL && c->data != &unread) {
@@ -96,7 +112,7 @@ static void on_ended(struct native_tap *tap, struct native_connection *c)
 
 struct native_tap *app_requests_tap(struct simulated *sim)
 {
-    sim->applications_tap =
-        (struct native_tap){.wrote = on_wrote, .read = on_read, .ended = on_ended};
+    sim->applications_tap = (struct native_tap){
+        .wrote = on_wrote, .read = on_read, .ended = on_ended, .sent_datagram = on_sent_datagram};
     return &sim->applications_tap;
 }

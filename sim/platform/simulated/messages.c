@@ -124,5 +124,9 @@ void messages_tap(struct simulated *sim)
 {
     sim->platform.reads_messages = true;
     map_init(&sim->message_routes, sim->platform.mem);
-    sim->tap = (struct native_tap){on_wrote, on_read, on_ended, on_synced, on_dropped};
+    sim->tap = (struct native_tap){.wrote = on_wrote,
+                                   .read = on_read,
+                                   .ended = on_ended,
+                                   .synced = on_synced,
+                                   .dropped = on_dropped};
 }

@@ -35,6 +35,11 @@ void phase_finish_applications(const struct phase_host *host)
         wait_until(host, journal->end_ns + wait_ns);
     }
     application_end(t);
+    wait_ns = goes_on(t) ? takeovers_await(t) : 0;
+    if (wait_ns > 0) {
+        wait_until(host, journal_now(journal) + wait_ns);
+        takeovers_check(t);
+    }
     while (goes_on(t) && instances_await_ends(t)) {
         wait_until(host, INT64_MAX); /* SIGKILL follows SIGTERM */
     }

@@ -14,9 +14,9 @@ static bool apps_have_finally(const struct scenario *s)
     return false;
 }
 
-bool apps_outlast_timeline(const struct scenario *s)
+bool apps_outlast_timeline(const struct timeline *t)
 {
-    return apps_have_finally(s) || scenario_tool_count(s) > 0;
+    return apps_have_finally(t->s) || scenario_tool_count(t->s) > 0 || takeovers_are_pending(t);
 }
 
 static void heal(struct instance *instance)
@@ -46,8 +46,9 @@ static void stop_all(struct timeline *t)
 
 void instances_settle(struct timeline *t)
 {
+    takeovers_plan(t);
     /* An application without `finally` may serve one that has it, or the command after `--`. */
-    if (!apps_outlast_timeline(t->s) && (t->member_count > 0 || t->application == NULL)) {
+    if (!apps_outlast_timeline(t) && (t->member_count > 0 || t->application == NULL)) {
         stop_all(t);
         return;
     }
@@ -80,6 +81,7 @@ static struct instance *first_late(const struct timeline *t)
 void instances_look(struct timeline *t)
 {
     if ((t->app_checks->awaits_finally && first_late(t) == NULL) ||
+        (t->app_checks->awaits_takeovers && !takeovers_are_pending(t)) ||
         (t->app_checks->awaits_tools && t->journal->system->tools->are_done(t)) ||
         (t->app_checks->awaits_ends && instances_running(t) == 0)) {
         t->journal->stopping = true;

@@ -37,7 +37,7 @@ bool printed_since(struct timeline *t, const struct predicate *p, int64_t since_
 
 /* app_settle.c */
 /* True if instances keep running while the cluster settles. */
-bool apps_outlast_timeline(const struct scenario *s);
+bool apps_outlast_timeline(const struct timeline *t);
 /* Ends the faults of instances, and asks them to end unless they are still needed. */
 void instances_settle(struct timeline *t);
 
@@ -247,6 +247,7 @@ bool predicates_ask_disks(const struct timeline *t);
  * limit of a `must`. */
 const char *client_timeout_flag(struct timeline *t, int64_t given_ns);
 void probes_make(struct timeline *t);
+void probe_begin(struct timeline *t, struct load_client *probe);
 void probes_begin(struct timeline *t);
 void probes_end(struct timeline *t);
 void metrics_begin(struct timeline *t); /* metrics.c */

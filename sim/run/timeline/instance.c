@@ -114,6 +114,11 @@ static bool read_line(struct app_process *process, const char *line)
 {
     struct instance *instance = container_of(process, struct instance, process);
     bool changes = process->timeline->journal->phase == RUN_TIMELINE && read_signs(instance, line);
+    if (process->timeline->journal->phase == RUN_SETTLING &&
+        takeovers_are_pending(process->timeline) && says(instance, SIGN_LEADS, line) &&
+        !says(instance, SIGN_YIELDS, line)) {
+        takeovers_note_leader(instance);
+    }
     app_checks_read(instance, line);
     if (instance->etcdctl != NULL) {
         tools_of(instance)->command_printed(instance, line);

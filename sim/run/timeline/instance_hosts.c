@@ -139,6 +139,7 @@ void instances_survey(struct timeline *t)
         const struct task *task = process->task;
         view->connected = task->connections > 0;
         view->traffic_ns = task->traffic_ns;
+        view->reached_instance = task->reached_other_host;
         view->process = task->state == TASK_NEW       ? "never started"
                         : task->state == TASK_RUNNING ? "running"
                         : task->state == TASK_KILLED

@@ -200,6 +200,18 @@ void loads_begin(struct timeline *t)
     }
 }
 
+struct task *client_repeat(const struct load_client *client)
+{
+    struct timeline *t = client->timeline;
+    struct load_client *copy = mem_alloc(t->mem, sizeof(*copy));
+    *copy = *client;
+    memset(&copy->ops, 0, sizeof(copy->ops));
+    copy->name = journal_text(t->journal, "%s-again", client->name);
+    copy->node = task_new(client->node->machine, copy->name);
+    (copy->load ? client_begin : probe_begin)(t, copy);
+    return copy->node;
+}
+
 void loads_end(struct timeline *t)
 {
     for (size_t i = 0; i < t->clients.count; i++) {

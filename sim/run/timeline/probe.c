@@ -59,25 +59,29 @@ static const char *endpoints_flag(struct timeline *t, enum service service)
     return buf_cstr(&endpoints);
 }
 
+void probe_begin(struct timeline *t, struct load_client *probe)
+{
+    const char *args[] = {
+        "load",
+        journal_text(t->journal, "--kind=%s", probe->kind),
+        journal_text(t->journal, "--name=%s", probe->name),
+        "--key=probe",
+        client_timeout_flag(t, 0),
+        journal_text(t->journal, "--interval-ns=%lld", (long long)probe->interval_ns),
+        endpoints_flag(t, probe->service),
+    };
+    struct task_start start = {.program = &load_program,
+                               .args = args,
+                               .arg_count = sizeof(args) / sizeof(args[0]),
+                               .observer = client_observer(probe)};
+    bool started = task_start(probe->node, &start);
+    ASSERT(started);
+}
+
 void probes_begin(struct timeline *t)
 {
     for (size_t i = 0; i < t->probe_count; i++) {
-        struct load_client *probe = &t->probes[i];
-        const char *args[] = {
-            "load",
-            journal_text(t->journal, "--kind=%s", probe->kind),
-            journal_text(t->journal, "--name=%s", probe->name),
-            "--key=probe",
-            client_timeout_flag(t, 0),
-            journal_text(t->journal, "--interval-ns=%lld", (long long)probe->interval_ns),
-            endpoints_flag(t, probe->service),
-        };
-        struct task_start start = {.program = &load_program,
-                                   .args = args,
-                                   .arg_count = sizeof(args) / sizeof(args[0]),
-                                   .observer = client_observer(probe)};
-        bool started = task_start(probe->node, &start);
-        ASSERT(started);
+        probe_begin(t, &t->probes[i]);
     }
 }
 

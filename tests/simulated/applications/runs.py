@@ -296,7 +296,7 @@ class Commands(Case):
     def test_a_changed_program_is_no_nondeterminism(self):
         self.quorate("run", self.failing(), "--app", TURNS, "--db", "r.db", code=7)
         changed = FIRST_LEADS.replace("sleep 999", "sleep 2; quoratectl get a; sleep 999")
-        self.assertIn("NOT the run", self.quorate("replay", "--db", "r.db", "--app", changed))
+        self.assertIn("NOT the run", self.quorate("replay", "--db", "r.db", "--app", changed, code=6))
 
     def test_a_campaign_lists_the_files_whose_programs_are_missing(self):
         self.scenario("w: ", name="given")

@@ -20,14 +20,15 @@ struct instance_view {
     bool ever_started;
     bool ever_ready;
     bool ever_led;
-    bool ever_slowed;     /* by the simulator, because it never slept */
-    bool connected;       /* true if it has opened a connection to a member; valid after the run */
-    int64_t ended_ns;     /* when it ended by itself, if it has not run since; else NEVER_NS */
-    int64_t traffic_ns;   /* when it last exchanged bytes with a simulated member; 0: never */
-    uint64_t lines;       /* how many it has printed */
-    uint64_t lines_shown; /* how many of them are rows of the kind ROW_PLAIN */
-    bool clock_changed;   /* by a step */
-    uint64_t calls;       /* how many lines of a history it has written */
+    bool ever_slowed;      /* by the simulator, because it never slept */
+    bool connected;        /* true if it has opened a connection to a member; valid after the run */
+    int64_t ended_ns;      /* when it ended by itself, if it has not run since; else NEVER_NS */
+    int64_t traffic_ns;    /* when it last exchanged bytes with a simulated member; 0: never */
+    bool reached_instance; /* it has exchanged bytes with another simulated instance */
+    uint64_t lines;        /* how many it has printed */
+    uint64_t lines_shown;  /* how many of them are rows of the kind ROW_PLAIN */
+    bool clock_changed;    /* by a step */
+    uint64_t calls;        /* how many lines of a history it has written */
     uint64_t starts;
     uint64_t failed_starts; /* that ended at once, with an error that the scenario does not name */
     bool ever_stayed_up;    /* or has exited in another way */

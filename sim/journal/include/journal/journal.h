@@ -271,6 +271,8 @@ struct row *journal_add_step_row(struct journal *journal, enum row_event event, 
 void journal_recount_step_row(struct journal *journal);
 struct fault *journal_add_fault(struct journal *journal, const char *label, const char *kind,
                                 const char *target);
+/* Returns INT64_MAX if the timeline had no fault. */
+int64_t journal_first_fault_ns(const struct journal *journal);
 /* Equal caveats are counted. The text must live as long as the run. */
 void journal_add_caveat(struct journal *journal, enum caveat_kind kind, const char *text,
                         size_t count);

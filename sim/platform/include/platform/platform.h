@@ -76,6 +76,7 @@ struct task {
     const char *fault_text; /* and its description */
     uint64_t connections;   /* that its external programs have opened to members */
     int64_t traffic_ns; /* when they last exchanged bytes with one, in the simulator; 0: never */
+    bool reached_other_host; /* they have exchanged bytes with one that is no member; likewise */
     /* The callbacks of the newest start. */
     void (*printed)(struct task *task, struct slice text, void *data);
     void (*logged)(struct task *task, struct slice text, void *data);

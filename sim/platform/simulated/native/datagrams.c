@@ -88,7 +88,11 @@ void datagrams_send(struct native *native, const struct stub_message *message)
         (uint16_t)args[3], args[4] != 0,      slice_of(message->payload, message->len)};
     char name[ENV_ADDRESS_MAX];
     if (datagram.to_address != STUB_NAME_SERVER) {
+        struct native_tap *tap = native->program->options.tap;
         address_name(native, datagram.to_address, name);
+        if (tap != NULL && tap->sent_datagram != NULL) {
+            tap->sent_datagram(tap, native->node, name);
+        }
         net_send_datagram(net_of(native), machine_of(native), net_resolve(net_of(native), name),
                           &datagram);
     } else if (!datagram.is_refusal) {

@@ -12,6 +12,9 @@
 #include "systems/checker.h"
 
 #define FAILED_PROBES 3
+/* Polls may miss a new leader for so many writes, or for so long. */
+#define LEADERLESS_WRITES 8
+#define LEADERLESS_NS     (4 * SEC_NS)
 
 void check_store_leaders(const struct facts *facts)
 {
@@ -139,6 +142,52 @@ void check_store_quorum(const struct facts *facts)
                                     .op = op_of_call(journal, call),
                                     .call = call});
         return;
+    }
+}
+
+/* True if `status` has shown one of these members as a leader at this time. */
+static bool has_leader(const struct journal *journal, uint64_t set, int64_t time_ns)
+{
+    uint64_t leaders = 0;
+    ARRAY_EACH (change, journal->roles) {
+        if (change->time_ns <= time_ns) {
+            leaders &= ~bit(change->member);
+            leaders |= change->role == OBS_LEADER && !change->down ? bit(change->member) : 0;
+        }
+    }
+    return (leaders & set) != 0;
+}
+
+/* If `status` names the wrong leader, the faults that a scenario aims at the leader miss it. */
+void check_store_status(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    int64_t since_ns = NEVER_NS; /* of the writes in a row that no leader explains */
+    size_t count = 0;
+    if (!journal_can(journal, SEES_ROLES) || journal->failures.count > 0) {
+        return;
+    }
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->end_ns > journal->end_ns || !has_written(journal, call)) {
+            continue;
+        }
+        uint64_t set =
+            reachable(journal, journal_find_endpoint(journal, call->route->endpoint), call);
+        count = has_leader(journal, set, call->end_ns) ? 0 : count + 1;
+        since_ns = count == 1 ? call->end_ns : since_ns;
+        if (count >= LEADERLESS_WRITES && call->end_ns - since_ns >= LEADERLESS_NS) {
+            const char *details =
+                journal_text(journal,
+                             "from %ss to %ss writes succeeded, but `status` showed no leader that "
+                             "they can have "
+                             "reached\nso faults that are aimed at the leader may miss it",
+                             failure_time(journal, since_ns), failure_time(journal, call->end_ns));
+            rule_broken(journal, RULE_DRIVER,
+                        (struct breach){.text = "the driver's `status` does not follow the leader",
+                                        .details = details,
+                                        .name = "status"});
+            return;
+        }
     }
 }
 

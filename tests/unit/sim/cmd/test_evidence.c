@@ -55,6 +55,7 @@ static void test_a_short_suite_meets_the_faults_that_its_requests_trigger(void *
         "for i in 1 2 3 4 5; do quoratectl --command-timeout=100ms put a $i || exit; done\n");
     write_file("robust.sh",
                "for i in 1 2 3 4 5; do until quoratectl put a $i; do sleep 1; done; done\n");
+    assert_int_equal(run("run test-suite -- echo 42 skipped"), 6);
     assert_int_equal(run("campaign test-suite --seeds 1..4 -- sh fragile.sh"), 7);
     assert_int_equal(run("campaign test-suite --seeds 1..4 -- sh robust.sh"), 0);
 }
@@ -68,6 +69,96 @@ static void test_a_leader_that_only_computes_is_a_second_leader(void **state)
                        "[ $QUORATE_INSTANCE = 1 ] || echo following\nsleep 99\n");
     assert_int_equal(run("run t.yaml --app w='sh w.sh'"), 7);
     assert_says("w.1 and w.2 led from 1.");
+}
+
+#define LEADERS                                                             \
+    HEAD "apps: {w: {instances: 2, leads: ^leading, yields: ^following}}\n" \
+         "timeline: [{at: 2s, crash: n1, for: 1s}]\nexpect: [{at: end, most-leaders: <= 1}]\n"
+#define FIRST_LEADS "[ $QUORATE_INSTANCE = 1 ] && echo leading\n"
+
+static int run_script(const char *script)
+{
+    write_file("w.sh", script);
+    return run("run t.yaml --app w='sh w.sh'");
+}
+
+static void test_another_instance_has_to_take_over_from_the_only_leader(void **state)
+{
+    (void)state;
+    write_file("t.yaml", LEADERS);
+    assert_int_equal(
+        run_script("exec quoratectl lock --ttl 3 a -- sh -c 'echo leading; sleep 999'"), 0);
+    assert_says("takes over");
+    assert_int_equal(run_script(FIRST_LEADS "sleep 3; quoratectl put a 1; sleep 999"), 6);
+    assert_says("only w.1 ever led");
+    BROKEN(RULE_TAKEOVER);
+}
+
+static void test_elections_have_to_go_on_to_the_end(void **state)
+{
+    (void)state;
+    write_file("t.yaml", LEADERS);
+    assert_int_equal(
+        run_script("quoratectl lock a -- sh -c 'echo leading; sleep 2; echo following'\n"
+                   "sleep 999"),
+        6);
+    assert_says("no instance of w led at the end of the timeline");
+}
+
+static void test_leaders_need_an_election_and_have_to_meet_a_fault(void **state)
+{
+    (void)state;
+    write_file("t.yaml", LEADERS);
+    assert_int_equal(run_script("sleep $((QUORATE_INSTANCE * 4 - 4)); " GET "; echo leading\n"
+                                "sleep 3; echo following; sleep 999"),
+                     6);
+    assert_says("neither wrote a key nor talked to each other");
+    assert_int_equal(run_script("while sleep 1.5; do\n"
+                                "quoratectl lock a -- sh -c 'echo leading; echo following'; done"),
+                     6);
+    assert_says("had a leader for less than 5% of the timeline");
+}
+
+static void test_a_history_has_to_read_a_value_from_another_host_after_the_first_fault(void **state)
+{
+    (void)state;
+    write_file("t.yaml", HEAD "apps: {w: {}}\ntimeline: [{at: 2s, partition: {isolate: n1}}]\n");
+    write_file("call", "printf '{\"client\":\"a\",\"key\":\"x\",\"op\":\"%s\",\"value\":\"1\",'"
+                       "'\"call\":%s,\"return\":%s}\\n' $1 $(date +%s%N) $(date +%s%N) "
+                       ">>$QUORATE_HISTORY");
+    assert_int_equal(run_script("sh call put; sleep 3; sh call get; " GET "; sleep 99"), 0);
+    assert_int_equal(run_script("sh call put; sleep 3; " GET "; sleep 99"), 6);
+    assert_says("no read found a value, so");
+    assert_int_equal(run_script("sh call put; sh call get; sleep 3; " GET "; sleep 99"), 6);
+    assert_says("no read found a value after the first fault");
+    write_file("t.yaml",
+               "version: 1\nscenario: t\nmembers: []\nuntil: 6s\napps: {w: {}, server: {}}\n"
+               "timeline: [{at: 2s, partition: {isolate: server}}]\n");
+    assert_int_equal(run("run t.yaml --app server='sleep 99' "
+                         "--app w='sh call put; sleep 3; sh call get; sleep 99'"),
+                     6);
+    assert_says("w never exchanged a byte with another host");
+}
+
+static void test_finally_proves_nothing_on_an_empty_cluster(void **state)
+{
+    (void)state;
+    write_file("t.yaml",
+               HEAD "apps: {w: {finally: ^ok}}\ntimeline: [{at: 2s, crash: n1, for: 1s}]\n");
+    write_file("w.sh", "while sleep 2; do quoratectl $*; echo ok; done");
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sh w.sh get a'"), 6);
+    assert_says("a written key that w could read");
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sh w.sh put a 1'"), 0);
+}
+
+static void test_a_campaign_needs_an_application_that_outlasts_a_fault(void **state)
+{
+    (void)state;
+    write_file("t.yaml", "version: 1\nscenario: t\nmembers: 3\nuntil: 15s\napps: {w: {}}\n"
+                         "timeline: [{at: 1s, crash: n1, for: 1s}]\n");
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sleep 1.5; " GET "; sleep 99'"), 6);
+    assert_says("w still at work after a fault has ended");
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sleep 9; " GET "; sleep 99'"), 0);
 }
 
 static void test_a_thread_that_dies_of_an_exception_is_named(void **state)
@@ -110,6 +201,13 @@ int main(void)
         cmocka_unit_test(test_a_campaign_needs_one_run_in_which_it_meets_a_random_fault),
         cmocka_unit_test(test_a_short_suite_meets_the_faults_that_its_requests_trigger),
         cmocka_unit_test(test_a_leader_that_only_computes_is_a_second_leader),
+        cmocka_unit_test(test_another_instance_has_to_take_over_from_the_only_leader),
+        cmocka_unit_test(test_elections_have_to_go_on_to_the_end),
+        cmocka_unit_test(test_leaders_need_an_election_and_have_to_meet_a_fault),
+        cmocka_unit_test(
+            test_a_history_has_to_read_a_value_from_another_host_after_the_first_fault),
+        cmocka_unit_test(test_finally_proves_nothing_on_an_empty_cluster),
+        cmocka_unit_test(test_a_campaign_needs_an_application_that_outlasts_a_fault),
         cmocka_unit_test(test_a_thread_that_dies_of_an_exception_is_named),
         cmocka_unit_test(test_writes_to_an_isolated_leader_are_no_outage_beside_an_application),
         cmocka_unit_test(test_a_run_that_is_cut_short_blames_no_flag),

@@ -36,6 +36,10 @@ static const char driver[] =
     "  slow-*-get-load*) sleep 0.9; echo '{\"result\":\"unknown\"}' ;;\n"
     "  *-add-* | *-transfer-*) ok ;;\n"
     "  lonely+joined-*-status-) ok ',\"role\":\"candidate\"' ;;\n"
+    "  fresh-*-n1-put-load*) [ \"$old\" ] && echo '{\"result\":\"unknown\"}' && continue\n"
+    "     echo $value >$file; ok ;;\n"
+    "  needy-*-put-bare*) echo '{\"result\":\"failed\"}' ;;\n"
+    "  modest-2-n1-status-) ok ',\"role\":\"follower\",\"term\":1' ;;\n"
     "  endless-*-probe) yes | tr -d '\\n' ;;\n"
     "  alone-*-status-) ok ',\"role\":\"leader\",\"voters\":[\"10.0.0.1\"]' ;;\n"
     "  *-n1-status- | rivals-2-*-status-) ok ',\"role\":\"leader\",\"term\":1' ;;\n"
@@ -158,6 +162,24 @@ static void test_what_never_succeeds_leaves_the_run_undecided(void **state)
     assert_run("alone", 6, "no `member add` took effect");
 }
 
+static void test_requests_that_mostly_fail_are_repeated_without_faults(void **state)
+{
+    (void)state;
+    prepare(USUAL, LOAD("put: 1", 1) "timeline: [{at: 500ms, crash: n1, for: 2s}]\n");
+    assert_run("none", 0, "most requests of some clients have failed");
+    assert_run("fresh", 6, "fingerprint: run/rarely-served/put");
+    BROKEN(RULE_MOSTLY_SERVED);
+}
+
+static void test_each_voter_has_to_serve_in_a_bare_quorum_after_the_faults(void **state)
+{
+    (void)state;
+    prepare(USUAL, HEAD "until: 1s\ntimeline: [{crash: n2, for: 100ms}]\n");
+    assert_run("none --story", 0, "isolates n3 for one write");
+    assert_says("isolates n2 for one write");
+    assert_run("needy", 3, "the quorum n1, n2 served no write within 2s while n3 was cut off");
+}
+
 static void test_the_adapter_causes_no_error_or_outage_of_its_own(void **state)
 {
     (void)state;
@@ -256,6 +278,9 @@ static void test_a_broken_driver_is_blamed_in_place_of_the_store(void **state)
     assert_run("endless", 6, "driver/long-line");
     assert_run("start", 6, "`./driver serve` exited with code 3");
     BROKEN(RULE_DRIVER);
+    write_file("t.yaml", "version: 1\nscenario: t\nmembers: 1\nprobe: {put: 500ms}\nuntil: 6s\n"
+                         "settle: none\ntimeline: [{crash: n1, for: 100ms}]\n");
+    assert_run("modest", 6, "driver/status");
     write_file("description", DESCRIBES(", \"add\"", ""));
     assert_run("none", 2, "the driver failed at `./driver describe`: `operations`");
     write_file("description", "{");
@@ -290,6 +315,8 @@ int main(void)
         cmocka_unit_test(test_the_store_has_to_recover_in_its_declared_time),
         cmocka_unit_test(test_a_fault_lasts_until_the_store_recovers_or_its_time_is_over),
         cmocka_unit_test(test_what_never_succeeds_leaves_the_run_undecided),
+        cmocka_unit_test(test_requests_that_mostly_fail_are_repeated_without_faults),
+        cmocka_unit_test(test_each_voter_has_to_serve_in_a_bare_quorum_after_the_faults),
         cmocka_unit_test(test_the_adapter_causes_no_error_or_outage_of_its_own),
         cmocka_unit_test(test_a_server_may_exit_only_with_a_declared_code),
         cmocka_unit_test(test_a_panic_is_accepted_only_if_it_reports_a_disk_error),

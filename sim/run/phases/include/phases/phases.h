@@ -14,7 +14,7 @@ void phase_settle(const struct phase_host *host);
 int64_t settle_limit_ns(const struct timeline *t);
 
 /* applications.c */
-/* Waits for `finally`, for the command after `--` and for the instances to exit. */
+/* Waits for `finally`, for the command after `--`, for takeovers and for the instances to exit. */
 void phase_finish_applications(const struct phase_host *host);
 
 #endif

@@ -112,6 +112,8 @@ struct app_patterns {
     regex_t *of[APP_CHECKS];
     uint64_t broken;   /* the patterns of `never` that have matched */
     size_t first_goal; /* in journal.goals, of its `sometimes` */
+    /* The instances of which one has yet to lead after the timeline; 0: that is not needed. */
+    uint64_t successors;
 };
 
 /* A condition `printed` of a step. */
@@ -135,6 +137,7 @@ struct app_checks {
         struct engine_event due;
     } forbidden;
     bool awaits_finally;
+    bool awaits_takeovers;
     bool awaits_ends;
     bool awaits_tools;
 };
@@ -215,6 +218,13 @@ void app_reports_end(struct app_process *process);
 /* app_settle.c */
 /* Stops the event loop if it has waited for instances, and these have printed or ended. */
 void instances_look(struct timeline *t);
+
+/* app_takeover.c */
+/* Decides which applications still have to show a takeover. To be called when the timeline ends. */
+void takeovers_plan(struct timeline *t);
+bool takeovers_are_pending(const struct timeline *t);
+/* To be called when the instance prints a line of `leads` after the timeline. */
+void takeovers_note_leader(struct instance *instance);
 
 /* proxy_urls.c */
 #define PROXY_PORT 23790

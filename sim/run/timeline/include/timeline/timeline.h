@@ -218,6 +218,16 @@ bool instances_await_finally(struct timeline *t);
 void instances_check_finally(struct timeline *t);
 bool instances_await_ends(struct timeline *t);
 
+/* app_takeover.c */
+/* Stops each instance that was the only leader of its application. Returns how long the event loop
+ * may run until others have taken over; 0: there is nothing to wait for. */
+int64_t takeovers_await(struct timeline *t);
+void takeovers_check(struct timeline *t);
+
+/* load.c */
+/* Starts a client like this one of `load` or `probe` on its machine, under another name. */
+struct task *client_repeat(const struct load_client *client);
+
 /* instance_hosts.c */
 /* Completes the views of the instances. To be called at the end of the run. */
 void instances_survey(struct timeline *t);

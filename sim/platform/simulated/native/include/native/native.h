@@ -40,6 +40,7 @@ struct native_tap {
     void (*read)(struct native_tap *tap, struct native_connection *connection, struct slice bytes);
     /* The last call for a connection: the program has closed it, or its process has ended. */
     void (*ended)(struct native_tap *tap, struct native_connection *connection);
+    void (*sent_datagram)(struct native_tap *tap, struct node *node, const char *address);
     /* An fsync of a file or directory has completed, and the program does not know that yet. */
     void (*synced)(struct native_tap *tap, struct node *node);
     /* A fault has dropped this message of etcd, which the program would have read. */

@@ -6,6 +6,13 @@
 #include "systems/phase.h"
 #include "timeline/timeline.h"
 
+/* True if a quorum has served a write after the faults, and nothing has failed so far. */
+static inline bool store_has_settled(const struct timeline *t)
+{
+    return t->journal->settle.done && t->settle.set != 0 && t->journal->failures.count == 0 &&
+           journal_goes_on(t->journal) && t->platform->trouble == NULL;
+}
+
 /* members.c */
 /* Sets the oracle's bound, and leads clients to the gateways. */
 void store_prepare(struct journal *journal, struct platform *platform);
@@ -15,6 +22,12 @@ size_t store_member_variables(const struct member *m, struct env_var *vars);
 
 /* final_reads.c */
 void store_read_keys(const struct phase_host *host);
+
+/* control.c */
+void store_repeat_without_faults(const struct phase_host *host);
+
+/* bare_quorums.c */
+void store_write_with_bare_quorums(const struct phase_host *host);
 
 /* blame.c */
 void store_blame_driver(struct journal *journal, const struct platform *platform);

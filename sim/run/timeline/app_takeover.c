@@ -1,0 +1,125 @@
+/* An application without failover never has two leaders, and neither has one that has stopped
+ * electing. If the timeline has not ruled these out, the run does so afterwards: it stops the only
+ * leader, and waits until another instance leads. */
+#include "base/duration.h"
+#include "base/macros.h"
+#include "impl.h"
+#include "journal/rule_results.h"
+#include "timeline/instances.h"
+
+#define TAKEOVER_NS (120 * SEC_NS) /* longer than common leases; a longer `settle` replaces it */
+
+static uint64_t successors_of(const struct timeline *t, const struct app_spec *app)
+{
+    uint64_t started = 0;
+    uint64_t have_led = 0;
+    bool has_leader = false;
+    bool goes_on = false;
+    for (size_t i = app->first; i < app->first + app->count; i++) {
+        const struct instance *instance = &t->instances[i];
+        started |= instance->process.view->ever_started ? bit(i) : 0;
+        have_led |= instance->process.view->ever_led ? bit(i) : 0;
+        has_leader |= instance->leads;
+        goes_on |= instance_runs(instance) || instance->doomed || app->restarts;
+    }
+    if (__builtin_popcountll(have_led) == 1 && started != have_led) {
+        return started & ~have_led;
+    }
+    bool may_rest = have_led == 0 || !goes_on || app_limits_leaderless_time(t->s, app);
+    return has_leader || may_rest ? 0 : started;
+}
+
+void takeovers_plan(struct timeline *t)
+{
+    for (size_t k = 0; k < t->s->app_count; k++) {
+        if (t->journal->failures.count == 0 && journal_first_fault_ns(t->journal) != INT64_MAX &&
+            app_has_leader_expectation(t->s, &t->s->apps[k])) {
+            t->app_checks->patterns[k].successors = successors_of(t, &t->s->apps[k]);
+        }
+    }
+}
+
+bool takeovers_are_pending(const struct timeline *t)
+{
+    for (size_t k = 0; k < t->s->app_count; k++) {
+        if (t->app_checks->patterns[k].successors != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void takeovers_note_leader(struct instance *instance)
+{
+    struct timeline *t = instance->process.timeline;
+    uint64_t *successors = &t->app_checks->patterns[instance->spec->app].successors;
+    if ((*successors & bit((size_t)(instance - t->instances))) != 0) {
+        *successors = 0;
+        rule_held(t->journal, RULE_TAKEOVER);
+        journal_add_row(t->journal, ROW_PLAIN, instance->spec->name, "takes over");
+        instances_look(t);
+    }
+}
+
+/* Returns the instance that has to make way; NULL: any instance may lead. */
+static struct instance *only_leader(const struct timeline *t, size_t k)
+{
+    const struct app_spec *app = &t->s->apps[k];
+    uint64_t successors = t->app_checks->patterns[k].successors;
+    for (size_t i = app->first; i < app->first + app->count && successors != 0; i++) {
+        if (t->instances[i].process.view->ever_led && (successors & bit(i)) == 0) {
+            return &t->instances[i];
+        }
+    }
+    return NULL;
+}
+
+int64_t takeovers_await(struct timeline *t)
+{
+    if (!takeovers_are_pending(t) || !t->journal->settle.done ||
+        (t->member_count > 0 && t->settle.set == 0)) {
+        return 0;
+    }
+    for (size_t k = 0; k < t->s->app_count; k++) {
+        struct instance *leader = only_leader(t, k);
+        if (leader != NULL) {
+            journal_add_row(t->journal, ROW_PLAIN, "settle",
+                            journal_text(t->journal, "stops %s, the only instance that has led",
+                                         leader->spec->name));
+            leader->process.muted = true;
+            instance_shut_down(leader);
+        }
+    }
+    t->app_checks->awaits_takeovers = true;
+    return MAX(TAKEOVER_NS, t->s->settle_ns);
+}
+
+void takeovers_check(struct timeline *t)
+{
+    struct journal *journal = t->journal;
+    long long waited_s = MAX(TAKEOVER_NS, t->s->settle_ns) / SEC_NS;
+    t->app_checks->awaits_takeovers = false;
+    for (size_t k = 0; k < t->s->app_count && journal_goes_on(journal); k++) {
+        const struct app_spec *app = &t->s->apps[k];
+        const struct instance *leader = only_leader(t, k);
+        if (t->app_checks->patterns[k].successors == 0) {
+            continue;
+        }
+        const char *text =
+            leader != NULL
+                ? journal_text(journal,
+                               "only %s ever led, and no other instance took over within %llds "
+                               "after it was stopped",
+                               leader->spec->name, waited_s)
+                : journal_text(journal,
+                               "no instance of %s led at the end of the timeline, or within %llds "
+                               "after the faults",
+                               app->name, waited_s);
+        rule_broken(journal, RULE_TAKEOVER,
+                    (struct breach){.at = app->at,
+                                    .text = text,
+                                    .place = app->name,
+                                    .why = "without elections there are never two leaders; if a "
+                                           "takeover takes longer, raise `settle`"});
+    }
+}

@@ -1,5 +1,6 @@
 """`driver client HOST`, over ZooKeeper's wire protocol. A client library would retry by itself."""
 import json
+import os
 import select
 import socket
 import struct
@@ -103,6 +104,10 @@ for request in map(json.loads, sys.stdin):
         else:
             session = session or Session()
             response = {"result": "ok", **session.execute(request)}
+            # ZooKeeper does not fsync its first snapshot, and cannot start after a power failure has lost it.
+            # That would end most runs, so the disks are flushed once before the faults, unless FLUSH=no.
+            if request["key"].startswith("quorate-trial") and os.environ.get("FLUSH") != "no":
+                os.sync()
     except OSError as error:
         response = {"result": "unknown" if session else "failed", "error": str(error)}
         session = None

@@ -60,13 +60,15 @@ class Nats(Case):
 
 
 class ZooKeeper(Case):
-    def test_it_survives_a_wiped_disk_but_not_a_crash_in_a_rewritten_snapshot(self):
+    def test_it_survives_a_wiped_disk_and_shows_its_reported_bugs(self):
         self.example("stores/zookeeper")
         self.start(["./build"], 0)
         (self.dir / "wipe.yaml").write_text(WIPE)
         # With -Xshare:on, the JVM exits if it cannot use the archive.
         self.quorate("run", "wipe.yaml", *ON, "--env", "JAVA_TOOL_OPTIONS=-Xshare:on")
         self.assertIn("store/lost-write", self.quorate("run", "rewritten-snapshot.yaml", *ON, code=1))
+        said = self.quorate("run", "unsynced-snapshot.yaml", *ON, "--env", "FLUSH=no", code=5)
+        self.assertIn("No snapshot found", said)
 
 
 class Etcd(Case):

@@ -8,6 +8,7 @@
 #include "replay.h"
 #include "runner/moments.h"
 #include "shipped/shipped.h"
+#include "simulated/inspection.h"
 
 #define SEEDS_LEAST 200
 /* A failure that takes N seeds on average is missed by 5 N seeds with a chance below 1 %. */
@@ -43,8 +44,7 @@ void replay_compare_beginning(const struct replay *r, const struct run *run)
     }
 }
 
-/* Names what the real CPU had then and has not now. Returns false if nothing, or if the results
- * file does not say. */
+/* Names what can have differed in the real CPU. Returns false if nothing is known. */
 static bool explain_cpu(const struct replay *r, const struct run *run)
 {
     struct slice then = resultdb_read_artifact(r->db, &r->kept.run, "cpu", r->mem);
@@ -63,6 +63,11 @@ static bool explain_cpu(const struct replay *r, const struct run *run)
     if (differs) {
         cmd_say(stdout, "A program can detect this, as Java does. Replay the run on the same CPU "
                         "model and cores (taskset).\n");
+    } else if (simulated_may_show_core()) {
+        cmd_say(stdout,
+                "an application generates code, which can read the number of its real CPU "
+                "core.\nTo rule that out, pin the run and its replay to one core (taskset).\n");
+        return true;
     }
     return differs;
 }

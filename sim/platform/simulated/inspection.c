@@ -25,6 +25,11 @@ void simulated_describe_cpu(bool with_cores, struct buf *out)
     }
 }
 
+bool simulated_may_show_core(void)
+{
+    return native_may_show_core();
+}
+
 int simulated_debug(const struct task *task, struct debugger *debugger, const char *title,
                     struct buf *why)
 {

@@ -18,6 +18,7 @@
 static cpu_set_t allowed; /* before the supervisor was bound */
 static int bound = -1;    /* its processor; -1: it is loose */
 static uint32_t turns;
+static bool has_run_generated_code;
 
 /* Failures are ignored: they only cost time. */
 static void bind_to(pid_t pid, int core)
@@ -90,13 +91,30 @@ void native_describe_model(struct buf *out)
     }
 }
 
-void native_describe_cores(struct buf *out)
+static cpu_set_t allowed_cores(void)
 {
     cpu_set_t cores = allowed;
-    buf_add_str(out, "cores");
     if (bound < 0 && sched_getaffinity(0, sizeof(cores), &cores) != 0) {
         CPU_ZERO(&cores);
     }
+    return cores;
+}
+
+void core_note_turn(const struct child *child)
+{
+    has_run_generated_code |= child->shared->generates_code;
+}
+
+bool native_may_show_core(void)
+{
+    const cpu_set_t cores = allowed_cores();
+    return has_run_generated_code && CPU_COUNT(&cores) > 1;
+}
+
+void native_describe_cores(struct buf *out)
+{
+    const cpu_set_t cores = allowed_cores();
+    buf_add_str(out, "cores");
     for (int core = 0; core < CPU_SETSIZE; core++) {
         int first = core;
         while (CPU_ISSET(core, &cores) && core + 1 < CPU_SETSIZE && CPU_ISSET(core + 1, &cores)) {

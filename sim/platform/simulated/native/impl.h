@@ -109,6 +109,8 @@ bool process_memory_can_fork(pid_t pid);
 void core_share(struct child *child);
 /* Lets the supervisor run on all of its processors again. */
 void core_release(void);
+/* Called after each turn, for native_may_show_core. */
+void core_note_turn(const struct child *child);
 
 /* program.c */
 /* Returns the description of an ELF file; NULL if the stub cannot load it. */

@@ -181,6 +181,7 @@ static void run_stub(struct native *native, int64_t now_ns)
         give_up(native, result);
     }
     engine_digest(engine_of(native), shared->hash);
+    core_note_turn(child);
     report_slowdown(native);
 }
 

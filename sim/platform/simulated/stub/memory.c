@@ -196,6 +196,8 @@ static long map(uint64_t at, uint64_t len, int prot, int flags, long fd, int64_t
         at = choose_address(at, len, prot, flags);
     }
     flags = (flags & (MAP_SHARED | MAP_PRIVATE | MAP_ANONYMOUS)) | MAP_FIXED | MAP_NORESERVE;
+    SHARED->generates_code |=
+        (prot & PROT_EXEC) != 0 && ((prot & PROT_WRITE) != 0 || (flags & MAP_SHARED) != 0);
     if (file != NULL) {
         return require_memory(file->ops->map(file, at, len, prot, flags, offset));
     }
@@ -281,6 +283,7 @@ static long protect(uint64_t at, uint64_t len, long prot)
     }
     long result = REAL(mprotect, at, len, prot);
     if (result == 0) {
+        SHARED->generates_code |= (prot & PROT_EXEC) != 0;
         mappings_protect(at, len, (int)prot);
         holes_protect(true);
     }

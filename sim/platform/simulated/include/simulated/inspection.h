@@ -12,6 +12,8 @@ int simulated_read_tree(const struct machine *machine, const char *directory, fi
 /* Appends what unmodified programs may learn of the real CPU: a line for its model, and one for the
  * cores that this process may use. */
 void simulated_describe_cpu(bool with_cores, struct buf *out);
+/* True if the runs of this process can differ by the real core that Linux has picked for them. */
+bool simulated_may_show_core(void);
 
 /* To be called before the processes start to which gdb may be attached. */
 void simulated_allow_debugger(void);

@@ -14,5 +14,8 @@ size_t native_process_ids(struct node *node, int pids[NATIVE_PROCESSES_MAX]);
 /* Append the model of the real CPU, and the cores on which programs may run. */
 void native_describe_model(struct buf *out);
 void native_describe_cores(struct buf *out);
+/* True if a program has generated code, which can read the number of its real core, and may run on
+ * more than one. */
+bool native_may_show_core(void);
 
 #endif

@@ -208,8 +208,9 @@ struct stub_shared {
     int64_t wake_ns; /* when the process needs its next turn without a message; or STUB_NEVER */
     int64_t sent_ns; /* the clock at the last message in the outbox */
     uint64_t outbox_len;
-    uint64_t hash;   /* of all calls of the program so far, with their results and bytes */
-    bool was_slowed; /* see STUB_BUSY_NS */
+    uint64_t hash;       /* of all calls of the program so far, with their results and bytes */
+    bool was_slowed;     /* see STUB_BUSY_NS */
+    bool generates_code; /* it has made memory executable that it can have written */
     struct stub_running running;
     int32_t real_ids[STUB_PROCESSES_MAX + 1]; /* of all real processes; 0: none */
     uint64_t real_exits;                      /* number of those that were told to exit */

@@ -18,6 +18,24 @@ static bool is_defined(struct slice error)
     return false;
 }
 
+/* True if a waiting Lock or Campaign passes on why its own watch was refused. etcd puts the whole
+ * gRPC error into the message. */
+static bool is_refused_watch(const struct call *call, struct slice error)
+{
+    static const char *const reasons[] = {
+        "rpc error: code = InvalidArgument desc = etcdserver: user name is empty",
+        "rpc error: code = InvalidArgument desc = etcdserver: revision of auth store is old",
+        "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",
+        "rpc error: code = PermissionDenied desc = etcdserver: permission denied"};
+    bool waits = call->method == METHOD_LOCK || call->method == METHOD_CAMPAIGN;
+    for (size_t i = 0; waits && i < sizeof(reasons) / sizeof(reasons[0]); i++) {
+        if (slice_eq_str(error, reasons[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True if the run shows why the member gave an error that etcd does not have: a defragmentation
  * passes on errors of the disk. */
 static bool has_cause(const struct facts *facts, const struct call *call, size_t member)
@@ -49,8 +67,8 @@ static bool check_error(const struct facts *facts, const struct call *call, size
         (call->status == GRPC_INTERNAL && !malformed && !slice_eq_str(error, err_text(ERR_IO)))) {
         return fail(journal, call, RULE_GRPC, error);
     }
-    if (is_defined(error) || responses_rejects_password(call, error, journal->mem) ||
-        has_cause(facts, call, member)) {
+    if (is_defined(error) || is_refused_watch(call, error) ||
+        responses_rejects_password(call, error, journal->mem) || has_cause(facts, call, member)) {
         rule_held(journal, RULE_API_ERROR);
     } else if (call->route->client->source == SOURCE_COMMAND &&
                (malformed || call->status == GRPC_INVALID_ARGUMENT)) {

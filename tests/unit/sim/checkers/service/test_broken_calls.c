@@ -79,6 +79,15 @@ static void test_an_error_is_one_of_the_api(void **state)
            NULL);
 }
 
+static void test_only_a_lock_passes_on_the_refusal_of_its_watch(void **state)
+{
+    const char *lock = "{at: 5s, ctl: lock name true}";
+    const char *wrapped = "rpc error: code = InvalidArgument desc = etcdserver: user name is empty";
+    (void)state;
+    expect(lock, (struct forgery){METHOD_LOCK, GRPC_UNKNOWN, wrapped, 0}, NULL);
+    expect("", (struct forgery){METHOD_PUT, GRPC_UNKNOWN, wrapped, 0}, "the errors of etcd's API");
+}
+
 static void test_only_a_step_sends_malformed_requests(void **state)
 {
     (void)state;
@@ -217,6 +226,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_no_fault_excuses_an_answer_that_cannot_be_read),
         cmocka_unit_test(test_an_error_is_one_of_the_api),
+        cmocka_unit_test(test_only_a_lock_passes_on_the_refusal_of_its_watch),
         cmocka_unit_test(test_only_a_step_sends_malformed_requests),
         cmocka_unit_test(test_an_answer_in_pieces_is_given_up_with_an_error_of_the_api),
         cmocka_unit_test(test_a_watch_does_not_end_without_an_error),

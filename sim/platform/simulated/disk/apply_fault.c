@@ -150,6 +150,7 @@ struct search {
     const struct fault *fault;
     /* number of the randomly chosen place, counted over all files that the fault affects */
     uint64_t nth;
+    bool skips_blank; /* files that have only zeros, such as etcd's preallocated next WAL file */
     struct inode *file;
     uint64_t offset;
 };
@@ -172,7 +173,8 @@ static uint64_t corruptible(const struct search *s, const struct inode *file)
     const struct disk_fault *what = &s->fault->what;
     uint64_t end = file->durable_size < what->below ? file->durable_size : what->below;
     if (what->offset != DISK_ANYWHERE) {
-        return what->offset < end && what->bytes <= end - what->offset ? 1 : 0;
+        bool is_skipped = s->skips_blank && written_end(file) == 0;
+        return !is_skipped && what->offset < end && what->bytes <= end - what->offset ? 1 : 0;
     }
     end = what->below == DISK_ANYWHERE ? written_end(file) : end;
     return what->bytes <= end ? end - what->bytes + 1 : 0;
@@ -211,11 +213,15 @@ static uint64_t walk(struct search *s, const struct inode *dir, struct buf *path
 
 bool strike_corrupt(struct disk *disk, struct fault *fault)
 {
-    struct search s = {.fault = fault};
+    struct search s = {.fault = fault, .skips_blank = true};
     struct rng draw = draw_from(disk->key, DRAW_FAULT, fault->what.key);
     struct buf path;
     buf_init(&path, disk->mem);
     uint64_t places = walk(&s, disk->root, &path, false);
+    if (places == 0) {
+        s.skips_blank = false;
+        places = walk(&s, disk->root, &path, false);
+    }
     if (places > 0 && fault->what.bytes > 0) {
         s.nth = rng_below(&draw, places);
         walk(&s, disk->root, &path, true);

@@ -96,6 +96,22 @@ static void test_corruption_stays_in_the_named_file_below_the_limit(void **state
     assert_int_equal(disk_fault_add(f->disk, &nowhere), 0);
 }
 
+static void test_corruption_at_an_offset_passes_over_a_preallocated_file(void **state)
+{
+    struct fixture *f = *state;
+    struct disk_handle *next = open_file(f, "log.tmp");
+    assert_int_equal(on_file(f, DISK_ALLOCATE, next, 0, 100), 0);
+    assert_int_equal(on_file(f, DISK_SYNC, next, 0, 0), 0);
+    (void)synced_file(f, "0123456789");
+    for (uint64_t key = 0; key < 20; key++) {
+        uint32_t rot = begin(
+            f, (struct disk_fault){
+                   .kind = DISK_FAULT_CORRUPT, .key = key, .bytes = 1, .offset = 4, .below = 10});
+        assert_false(disk_is_good(f->disk, "log", 4, 1));
+        disk_fault_end(f->disk, rot);
+    }
+}
+
 static void test_write_over_corrupt_bytes_is_intact(void **state)
 {
     struct fixture *f = *state;
@@ -548,6 +564,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(test_corruption_changes_durable_bytes_until_it_ends),
         CASE(test_corruption_stays_in_the_named_file_below_the_limit),
+        CASE(test_corruption_at_an_offset_passes_over_a_preallocated_file),
         CASE(test_write_over_corrupt_bytes_is_intact),
         CASE(test_damage_is_permanent_after_a_read_and_a_write),
         CASE(test_damage_that_was_only_read_ends_with_the_process),

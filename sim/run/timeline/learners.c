@@ -62,7 +62,8 @@ void learners_begin(struct timeline *t)
     if (!learners_have_joined(t)) {
         t->learner_event.run = look;
         t->learner_event.kind = ENGINE_STEP;
-        engine_set(t->engine, &t->learner_event, journal_now(t->journal) + LINKS_OLD_NS);
+        engine_set(t->engine, &t->learner_event,
+                   journal_now(t->journal) + (t->s->boots_quickly ? LOOK_NS : LINKS_OLD_NS));
     }
 }
 

@@ -2,7 +2,7 @@ version: 1
 scenario: raft-storm-membership
 about: |
   Membership changes in quick succession and two at once, while leaders change and members miss them.
-weight: 3
+weight: 4
 members: 3
 learners: [n4]
 machines: {latency: 8ms, sync: 8ms}
@@ -12,8 +12,8 @@ flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experi
 load: {clients: 3, mix: {put: 1, get: 1}, keys: 2, rate: 20/s open, timeout: 200ms}
 nemesis:
   membership: {mean-every: 300ms, aim: [election, change],
-               kinds: [add, add-learner, never-start, promote, promote-race, remove, remove-leader, remove-unheard,
-                       remove-cut-leader, replace, transfer]}
+               kinds: [add, add-again, add-learner, never-start, promote, promote-race, remove, remove-leader,
+                       remove-unheard, remove-cut-leader, replace, transfer]}
   partition: {mean-every: 500ms, for: 150ms..700ms, aim: [command, change, promote, election]}
   link: {mean-every: 500ms, for: 50ms..500ms, messages: [append, append-response, heartbeat, snapshot], reset: true,
          aim: [command, campaign, election]}

@@ -1,0 +1,16 @@
+version: 1
+scenario: raft-interrupted-transfer
+about: |
+  Leadership is handed to a member that is down, and then to one that never hears of it. The leader stops accepting
+  writes for a transfer, so it has to give both up (thesis 3.10).
+members: [n1, n2, n3]
+leader: n1
+boot: quick
+flags: {heartbeat-interval: 30, election-timeout: 150}
+probe: {put: 200ms}
+timeline:
+  - {at: 0s, crash: n3}
+  - {at: 50ms, ctl: "move-leader ${n3.id} --command-timeout=200ms", via: n1}
+  - {at: 1500ms, link: n1 -> n2, messages: timeout-now, loss: 100%, for: 100ms}
+  - {at: 1510ms, ctl: "move-leader ${n2.id} --command-timeout=200ms", via: n1}
+until: 3s

@@ -24,6 +24,12 @@ static const char *snap_file_name(struct entry_id snapshot, char name[FILE_NAME_
     return name;
 }
 
+static const char *received_database_name(struct entry_id snapshot, char name[FILE_NAME_BYTES])
+{
+    fmt(name, FILE_NAME_BYTES, "%016llx.snap.db", U(snapshot.index));
+    return name;
+}
+
 static void read_members(struct raft_process *p, struct entry_id snapshot, struct config *config)
 {
     char name[FILE_NAME_BYTES];
@@ -68,8 +74,7 @@ static void install_incoming(struct raft_process *p)
     if (p->phase == PROCESS_FOLLOWED) {
         char name[FILE_NAME_BYTES];
         struct config config;
-        fmt(name, sizeof(name), "%016llx.snap.db", U(p->snapshot.index));
-        demand_file(p, p->snapshot, name);
+        demand_file(p, p->snapshot, received_database_name(p->snapshot, name));
         read_members(p, p->snapshot, &config);
         adopt_members(p, &config);
     }
@@ -290,6 +295,16 @@ void storage_boot(struct raft_process *p)
     t->config_floor = p->state.commit;
     t->transfer_floor = p->log.base.index;
     p->phase = p->state.commit <= p->log.last ? PROCESS_FOLLOWED : PROCESS_LOST;
+}
+
+bool raft_process_has_two_databases(struct raft_process *p)
+{
+    char name[FILE_NAME_BYTES];
+    index_t applied = 0;
+    return p->snapshot.index != 0 &&
+           snap_file_state(&p->start, p->mem, received_database_name(p->snapshot, name)) !=
+               FILE_MISSING &&
+           database_durable_index(&p->start, p->mem, &applied) && applied >= p->snapshot.index;
 }
 
 void storage_synced(struct raft_process *p)

@@ -85,18 +85,23 @@ static bool ends_run(struct journal *journal, enum rule_name rule)
            !journal->s->unbounded && !journal_explains(journal, f);
 }
 
+static void note_incident(const struct member *m, enum incident_kind kind)
+{
+    struct journal *journal = m->cluster->journal;
+    *PUSH(journal, *journal->incidents) = (struct incident){.kind = kind,
+                                                            .member = m->index,
+                                                            .name = m->spec->name,
+                                                            .from_ns = journal_now(journal),
+                                                            .to_ns = journal_now(journal)};
+}
+
 static void violated(void *data, enum rule_name rule, const char *text, enum raft_circumstance seen)
 {
     struct member *m = data;
     const struct engine *engine = m->cluster->platform->engine;
     if (seen != RAFT_NOTHING_ELSE) {
-        *PUSH(m->cluster->journal, *m->cluster->journal->incidents) =
-            (struct incident){.kind = seen == RAFT_OVERWRITTEN_TAIL ? INCIDENT_OVERWRITTEN_TAIL
-                                                                    : INCIDENT_REPEATED_ROUND,
-                              .member = m->index,
-                              .name = m->spec->name,
-                              .from_ns = engine->now_ns,
-                              .to_ns = engine->now_ns};
+        note_incident(m, seen == RAFT_OVERWRITTEN_TAIL ? INCIDENT_OVERWRITTEN_TAIL
+                                                       : INCIDENT_REPEATED_ROUND);
     }
     invariants_report(place_of(m), engine->now_ns, engine->event, rule, text);
     member_pass_violations(m);
@@ -117,6 +122,9 @@ void member_follow(struct member *m, struct raft_process_start start)
     start.host = &host;
     start.data = m;
     m->followed = raft_process_new(cluster->raft_model, &start);
+    if (raft_process_has_two_databases(m->followed)) {
+        note_incident(m, INCIDENT_OLD_DATABASE);
+    }
 }
 
 void member_unfollow(struct member *m)

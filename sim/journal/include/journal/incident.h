@@ -32,6 +32,11 @@
     X(LEAVING, "leaving", "stops because it has learned of its own removal")                  \
     X(SNAPSHOT, "snapshot", "installs a snapshot")                                            \
     X(INSTALLING, "installing", "replaces its database by a snapshot")                        \
+    X(SNAPSHOT_SAVED, "snapshot-saved", "has saved the leader's snapshot at entry `number`")  \
+    X(BOOT_SNAPSHOT, "boot-snapshot", "restarts from the snapshot at entry `number`")         \
+    X(URL_REJECTED, "url-rejected", "rejects a committed change, because its URL is in use")  \
+    X(REPLAYED_UPDATE, "replayed-update", "has applied a member's update again at its start") \
+    X(JOIN_REFUSED, "join-refused", "gives up joining, because a peer lists other members")   \
     X(SENDING, "sending", "sends a snapshot, or waits for the answer")                        \
     X(DEFRAGMENTING, "defragmenting", "defragments its database")                             \
     X(RETURNING, "returning", "has restarted Raft, and does not serve clients yet")           \
@@ -44,7 +49,8 @@
     X(READ_STATE_WAITS, "read-state-waits", "has blocked its Raft loop for 1 s on a read")    \
     X(INITIAL_CHECK, "initial-check", "compares its hash with its peers before it serves")    \
     X(STOPPING, "stopping", "has got SIGTERM")                                                \
-    /* From the model of Raft, at the moment of a violation. */                               \
+    /* From the model of Raft, at a start or a violation. */                                  \
+    X(OLD_DATABASE, "old-database", "starts with its snapshot's database beside its own")     \
     X(OVERWRITTEN_TAIL, "overwritten-tail", "has overwritten entries after its snapshot")     \
     X(REPEATED_ROUND, "repeated-round", "has begun the heartbeats of a read a second time")   \
     /* From the faults and roles in the journal; the checkers add these. */                   \

@@ -68,8 +68,8 @@ struct bug_subject {
 };
 
 extern const struct bug_subject keys_bugs, alarms_bugs, clients_bugs, watches_bugs, leases_bugs,
-    permissions_bugs, users_bugs, membership_bugs, disks_bugs, starts_bugs, requests_bugs,
-    races_bugs, leftovers_bugs;
+    permissions_bugs, users_bugs, membership_bugs, disks_bugs, snapshots_bugs, starts_bugs,
+    requests_bugs, races_bugs, leftovers_bugs;
 
 /* table.c: these return the first split that a row claims, or the one that begins first. */
 struct responses_split *claim_split(struct journal *journal, const struct symptom *s);

@@ -308,6 +308,10 @@ static struct bug_match removed_all_voters(const struct bug *bug, struct journal
                 : NO_MATCH;
 }
 
+#define REPLAYED_REJECTED_UPDATE                                    \
+    .during = {INCIDENT_REPLAYED_UPDATE, 0}, .of_any_member = true, \
+    .beside = {INCIDENT_URL_REJECTED, INT64_MAX / 2}
+
 static const struct bug rows[] = {
     {.name = "no-leader-with-quorum",
      .hazard = true,
@@ -322,6 +326,20 @@ static const struct bug rows[] = {
      .avoided_by = AVOIDING(NO_PRE_VOTE),
      .claims = CLAIMS(
          {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_no_leader, .rank = 9})},
+    {.name = "rejected-update-applied",
+     .since = {"3.7.0"},
+     .what = "a restarted member applies a `member update` that it had rejected, and then has a "
+             "wrong peer URL for that member",
+     .scenario = "etcd-rejected-update-applied",
+     .evidence =
+         "the member has rejected a change for a peer URL in use, and has applied an update "
+         "again after a restart",
+     .unnamed = "an outage because the member cannot reach that peer",
+     .needs = WITH_SEVERAL_MEMBERS,
+     .claims =
+         CLAIMS({.signature = {"answer/field", .method = "MemberList", REPLAYED_REJECTED_UPDATE}},
+                {.signature = {"audit/agree/member", REPLAYED_REJECTED_UPDATE}},
+                {.signature = {"audit/database/member", REPLAYED_REJECTED_UPDATE}})},
     {.name = "forced-cluster-interrupted",
      .fixed = {"3.7.0"},
      .what = "a member that crashes between --force-new-cluster and its first election waits for "

@@ -308,6 +308,49 @@ static struct bug_match damaged_log(const struct bug *bug, struct journal *journ
                 : NO_MATCH;
 }
 
+/* Returns a running member that does not know as many members as the cluster has; SIZE_MAX: none.
+ */
+static size_t find_stale_member(const struct journal *journal)
+{
+    const struct oracle_config *newest = &journal->newest;
+    for (size_t m = 0; m < journal->member_count; m++) {
+        const struct member_view *view = &journal->members[m];
+        if (view->running && view->config.voter_count + view->config.learner_count !=
+                                 newest->voter_count + newest->learner_count) {
+            return m;
+        }
+    }
+    return SIZE_MAX;
+}
+
+static size_t running_voters(const struct journal *journal)
+{
+    size_t count = 0;
+    for (size_t m = 0; m < journal->member_count; m++) {
+        const struct member_view *view = &journal->members[m];
+        count += view->running && config_votes(&journal->newest, view->id) ? 1 : 0;
+    }
+    return count;
+}
+
+static struct bug_match match_stale_list(const struct bug *bug, struct journal *journal,
+                                         const struct symptom *s)
+{
+    const struct incident *refused = incident_during(journal->incidents, INCIDENT_JOIN_REFUSED,
+                                                     SIZE_MAX, journal->end_ns, s->to_ns);
+    size_t stale = find_stale_member(journal);
+    if (refused == NULL || stale == SIZE_MAX || journal->members[refused->member].running ||
+        running_voters(journal) >= oracle_quorum(journal->newest.voter_count)) {
+        return NO_MATCH;
+    }
+    return etcd_match(journal, bug, refused->member, refused->from_ns,
+                      journal_text(journal,
+                                   "%s gave up joining at %s while %s had an outdated member list, "
+                                   "and the others were no quorum",
+                                   refused->name, etcd_seconds(journal, refused->from_ns),
+                                   name_of_member(journal, stale)));
+}
+
 static const struct bug rows[] = {
     {.name = "second-voter-waits",
      .issue = 18385,
@@ -356,6 +399,14 @@ static const struct bug rows[] = {
                  "neither has started Raft",
      .claims =
          CLAIMS({.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_added, .rank = 6})},
+    {.name = "join-asks-stale-member",
+     .what = "an added voter exits if the first peer that responds has an outdated member list, "
+             "which lasts for good if the quorum needs that voter",
+     .scenario = "etcd-join-asks-stale-member",
+     .evidence = "after all faults, an added member exits with \"error validating peerURLs\", a "
+                 "running member has an outdated member list, and the others are no quorum",
+     .needs = WITH_NO_STRICT_CHECK,
+     .claims = CLAIMS({.symptoms = SYMPTOM_UNSETTLED, .recognise = match_stale_list, .rank = 12})},
     {.name = "stop-waits-for-version",
      .pull = 13750,
      .fixed = {"3.6.0"},

@@ -5,9 +5,9 @@
 #define CLAIMS_MAX ((size_t)4 * RESPONSES_BUGS_MAX)
 
 static const struct bug_subject *const subjects[] = {
-    &keys_bugs,        &alarms_bugs, &clients_bugs,    &watches_bugs, &leases_bugs,
-    &permissions_bugs, &users_bugs,  &membership_bugs, &disks_bugs,   &starts_bugs,
-    &requests_bugs,    &races_bugs,  &leftovers_bugs};
+    &keys_bugs,        &alarms_bugs,   &clients_bugs,    &watches_bugs,  &leases_bugs,
+    &permissions_bugs, &users_bugs,    &membership_bugs, &disks_bugs,    &snapshots_bugs,
+    &starts_bugs,      &requests_bugs, &races_bugs,      &leftovers_bugs};
 
 size_t bug_count(void)
 {

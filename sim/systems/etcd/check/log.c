@@ -41,10 +41,11 @@ enum effect_of_line {
     MOMENT
 };
 
-#define ALARM_OF "\",\"alarm\":\""
-#define USER     "\"user-name\":\""
-#define PEER     "\"remote-peer-id\":\""
-#define FOLLOWER "\"follower-peer-id\":\""
+#define ALARM_OF       "\",\"alarm\":\""
+#define USER           "\"user-name\":\""
+#define PEER           "\"remote-peer-id\":\""
+#define FOLLOWER       "\"follower-peer-id\":\""
+#define SNAPSHOT_INDEX "\"snapshot-index\":"
 #define STREAM_READER \
     " TCP streaming connection with remote peer\",\"stream-reader-type\":\"stream Message\""
 
@@ -97,6 +98,11 @@ static const struct {
     {"restoring mvcc store\"", INCIDENT_SNAPSHOT, MOMENT, NULL},
     {"applying snapshot\"", INCIDENT_INSTALLING, BEGINS, NULL},
     {"applied snapshot\"", INCIDENT_INSTALLING, ENDS, NULL},
+    {"applied incoming Raft snapshot\"", INCIDENT_SNAPSHOT_SAVED, MOMENT, SNAPSHOT_INDEX},
+    {"constructed a snapshot from WAL record\"", INCIDENT_BOOT_SNAPSHOT, MOMENT, SNAPSHOT_INDEX},
+    {"Validation on configuration change failed\"", INCIDENT_URL_REJECTED, MOMENT, NULL},
+    {"ignored already updated member\"", INCIDENT_REPLAYED_UPDATE, BEGINS, NULL},
+    {"discovery failed\"", INCIDENT_JOIN_REFUSED, MOMENT, NULL},
     {"sending database snapshot\"", INCIDENT_SENDING, BEGINS, PEER},
     {"sent database snapshot\"", INCIDENT_SENDING, ENDS, PEER},
     {"failed to send database snapshot\"", INCIDENT_SENDING, ENDS, PEER},
@@ -146,6 +152,8 @@ static const char *error_of(enum incident_kind kind)
     case INCIDENT_HAS_LEARNER: return ") learners=(";
     case INCIDENT_NO_VOTERS: return "\"commit-index\":0";
     case INCIDENT_DROPS_EXPIRY: return "raft proposal dropped";
+    case INCIDENT_URL_REJECTED: return "peerURL exists";
+    case INCIDENT_JOIN_REFUSED: return "error validating peerURLs";
     default: return NULL;
     }
 }

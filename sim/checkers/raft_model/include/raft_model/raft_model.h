@@ -78,6 +78,10 @@ struct raft_model *raft_model_new(struct mem *mem);
 struct raft_process *raft_process_new(struct raft_model *model,
                                       const struct raft_process_start *start);
 void raft_process_free(struct raft_process *p);
+/* True if a new process finds the database of its snapshot still under the name that it was
+ * received with, although its own database has that snapshot's index. This breaks no rule, because
+ * a snapshot can be received twice. It is evidence for a known bug. */
+bool raft_process_has_two_databases(struct raft_process *p);
 
 /* The events of a process. After a violation without such a circumstance, it is no longer checked.
  */

@@ -95,6 +95,36 @@ KNOWN(repeated_round_confirms_another_read, "stale-read", "3.5.16")
     journal_add_deferred(journal);
 }
 
+KNOWN(member_restarts_from_an_older_snapshot, "older-snapshot-saved-last", "3.7.1")
+{
+    logs(0, "applied incoming Raft snapshot", ",\"snapshot-index\":94");
+    restarts(0);
+    logs(0, "constructed a snapshot from WAL record",
+         wrong ? ",\"snapshot-index\":94" : ",\"snapshot-index\":21");
+    exits("panic: state.commit 94 is out of range [21, 34]");
+}
+
+KNOWN(rejected_update_is_applied_at_a_restart, "rejected-update-applied", "3.7.1")
+{
+    logs(wrong ? 1 : 0, "Validation on configuration change failed",
+         ",\"error\":\"membership: peerURL exists\"");
+    restarts(0);
+    logs(0, "ignored already updated member", "");
+    fails(RULE_STEP, "");
+    journal->failures.items->checker = "audit/agree/member";
+}
+
+KNOWN(added_voter_asks_a_member_with_an_old_list, "join-asks-stale-member", "3.7.1")
+{
+    journal->newest = (struct oracle_config){.voters = {0xa, 0xb}, .voter_count = 2};
+    journal->members[0].config = journal->newest;
+    journal->members[2].config = wrong ? journal->newest : (struct oracle_config){0};
+    at(S(20));
+    logs(1, "discovery failed", ",\"error\":\"error validating peerURLs\"");
+    journal->members[1].running = false;
+    fails(RULE_SETTLE, "");
+}
+
 KNOWN(compactor_runs_before_the_start, "compactor-before-start", "3.5.30")
 {
     shows(wrong ? 0 : 1, 5, 1);
@@ -376,6 +406,13 @@ static void lags(size_t member, size_t other, revision_t revision)
         shows(other, index, revision + 1);
         shows(member, index, revision);
     }
+}
+
+KNOWN(old_database_returns_after_a_snapshot, "old-database-returns", "3.7.1")
+{
+    restarts(2);
+    model_sees(INCIDENT_OLD_DATABASE, wrong ? 1 : 2);
+    lags(2, 0, 2);
 }
 
 #define READ_AT_9 "{'request_range':{" A ",'revision':9}}"
@@ -725,6 +762,10 @@ int main(void)
         cmocka_unit_test(test_added_members_that_wait_for_a_quorum_are_no_regression),
         cmocka_unit_test(test_a_forced_start_explains_a_stored_member_only_after_a_discard),
         cmocka_unit_test(test_a_restore_explains_a_missing_member_only_if_it_never_started),
+        cmocka_unit_test(test_old_database_returns_after_a_snapshot),
+        cmocka_unit_test(test_member_restarts_from_an_older_snapshot),
+        cmocka_unit_test(test_rejected_update_is_applied_at_a_restart),
+        cmocka_unit_test(test_added_voter_asks_a_member_with_an_old_list),
         cmocka_unit_test(test_leader_waits_for_a_paused_member),
         cmocka_unit_test(test_hashes_differ_only_during_a_compaction),
         cmocka_unit_test(test_refused_transaction_is_applied),

@@ -13,6 +13,10 @@ struct join {
     struct membership found;   /* members in the answer that was received last */
     size_t member_next;        /* index in `initial` of the member to ask next */
     size_t url_next;
+    /* The first round waits only an election timeout for each member, because the quorum may need
+     * this one while others are unreachable. If it has left a member out, a patient one follows. */
+    bool is_patient;
+    bool has_timed_out;
     struct buf not_built; /* why the first URL that this version cannot dial was skipped */
     struct buf mismatch;  /* why an answer did not fit the flags; empty: none has come yet */
     bool mismatch_lists;  /* the answer that `mismatch` describes lists this member */
@@ -156,6 +160,7 @@ static void fetched(struct peer_fetch *fetch, int err, int status, struct slice 
     member_id_t own = 0;
     struct buf why;
     join->fetching = false;
+    join->has_timed_out |= err == ERR_TIMEOUT;
     server->fetches--;
     if (join->dropped) {
         release(join);
@@ -170,11 +175,21 @@ static void fetched(struct peer_fetch *fetch, int err, int status, struct slice 
     buf_fini(&why);
 }
 
+/* False if all members were asked. Begins the patient round if that is due. */
+static bool has_next(struct join *join)
+{
+    if (join->member_next == join->initial.count && join->has_timed_out && !join->is_patient) {
+        join->is_patient = true;
+        join->member_next = 0;
+    }
+    return join->member_next < join->initial.count;
+}
+
 static void ask_next(struct join *join)
 {
     struct server *server = join->server;
     const struct member *own = membership_find_name(&join->initial, slice_str(server->config.name));
-    while (join->member_next < join->initial.count) {
+    while (has_next(join)) {
         const struct member *member = join->initial.members[join->member_next];
         if (member == own || join->url_next >= member->peer_urls.count) {
             join->member_next++;
@@ -198,7 +213,7 @@ static void ask_next(struct join *join)
             .port = url.port,
             .tls = url.secure ? server->peer_tls : NULL,
             .target = slice_str("/members"),
-            .timeout_ns = SEC_NS + server->config.election_ns,
+            .timeout_ns = server->config.election_ns + (join->is_patient ? SEC_NS : 0),
         };
         peer_fetch_start(&join->fetch, server->env, &request);
         return;

@@ -19,6 +19,7 @@ struct file_listing {
     index_t applied; /* as of the last poll */
     struct file_series snapshots;
     struct file_series segments;
+    size_t broken;    /* snapshots that a start has found incomplete, and renamed */
     index_t unsynced; /* the oldest snapshot that a power failure could lose; 0: none */
 };
 

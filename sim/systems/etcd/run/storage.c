@@ -60,6 +60,8 @@ static void list_file(void *data, const char *name, bool durable)
         if (!durable && (l->now.unsynced == 0 || index < l->now.unsynced)) {
             l->now.unsynced = index;
         }
+    } else if (slice_eq_str(rest, "snap.broken")) {
+        l->now.broken++;
     } else if (slice_eq_str(rest, "wal")) {
         count_in(&l->now.segments, &l->before.segments, first + 1);
         if (index < l->before.snapshots.newest) {
@@ -89,6 +91,8 @@ void etcd_list_files(const struct member *m, bool at_once)
     l.now.segments.created = l.before.segments.created;
     machine_disk_visit(m->host, m->data, list_file, &l);
     count_late_files(&l.now.snapshots, &l.before.snapshots);
+    /* The member takes a broken snapshot again, often under the same name. */
+    l.now.snapshots.created += l.now.broken - MIN(l.before.broken, l.now.broken);
     l.now.snapshots.unlocked = l.now.snapshots.count;
     /* WAL.ReleaseLockTo keeps the lock of the segment that has the snapshot's entry. */
     l.now.segments.unlocked = l.covered > 0 ? l.covered - 1 : 0;

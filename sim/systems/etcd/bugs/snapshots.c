@@ -51,11 +51,14 @@ static const struct bug rows[] = {
      .scenario = "etcd-old-database-returns",
      .needs_votes = true,
      .evidence = "the member starts with a database that has the index of its snapshot while that "
-                 "snapshot's .snap.db file still exists, and it then has fewer revisions",
-     .unnamed = "a difference in members, users or leases alone",
+                 "snapshot's .snap.db file still exists, and it then has fewer revisions or panics "
+                 "about an unknown member",
+     .unnamed = "other effects of missing members, users or leases",
      .impact = IMPACT_DIVERGES,
      .needs = WITH_SEVERAL_MEMBERS,
-     .claims = CLAIMS({.symptoms = SYMPTOM_PROCESS_START, .splits = old_database})},
+     .claims = CLAIMS({.symptoms = SYMPTOM_PROCESS_START, .splits = old_database},
+                      {.signature = {"node/exit/", .texts = {"member unknown"},
+                                     .beside = {INCIDENT_OLD_DATABASE, 0}}})},
     {.name = "older-snapshot-saved-last",
      .since = {"3.7.0"},
      .what =

@@ -415,6 +415,15 @@ KNOWN(old_database_returns_after_a_snapshot, "old-database-returns", "3.7.1")
     lags(2, 0, 2);
 }
 
+KNOWN(old_database_lacks_a_member, "old-database-returns", "3.7.1")
+{
+    restarts(0);
+    model_sees(INCIDENT_OLD_DATABASE, wrong ? 1 : 0);
+    at(S(1));
+    journal->members[0].last_lines = "panic: failed to update; member unknown";
+    exits("");
+}
+
 #define READ_AT_9 "{'request_range':{" A ",'revision':9}}"
 
 KNOWN(refused_transaction_is_applied, "refused-transaction-applied", "3.5.30")
@@ -763,6 +772,7 @@ int main(void)
         cmocka_unit_test(test_a_forced_start_explains_a_stored_member_only_after_a_discard),
         cmocka_unit_test(test_a_restore_explains_a_missing_member_only_if_it_never_started),
         cmocka_unit_test(test_old_database_returns_after_a_snapshot),
+        cmocka_unit_test(test_old_database_lacks_a_member),
         cmocka_unit_test(test_member_restarts_from_an_older_snapshot),
         cmocka_unit_test(test_rejected_update_is_applied_at_a_restart),
         cmocka_unit_test(test_added_voter_asks_a_member_with_an_old_list),

@@ -34,6 +34,16 @@ static const char stub_settings[] =
     "  quorate-pass-steps\n"
     "end\n";
 
+/* A fault is the program's own unless it happens in the stub, or at an instruction that the stub
+ * emulates: hlt, cpuid, rdtsc and rdtscp, which raise SI_KERNEL, and illegal ones other than ud2.
+ */
+static const char catch_faults[] =
+    "    pipe catch signal SIGSEGV SIGBUS SIGILL SIGFPE | cat >/dev/null\n"
+    "    with language c -- condition $bpnum (unsigned long)$pc >> 28 != 7 && "
+    "($_siginfo.si_signo == 4 ? *(unsigned short *)$pc == 0x0b0f : $_siginfo.si_code != 128 || "
+    "!(*(unsigned char *)$pc == 0xf4 || *(unsigned short *)$pc == 0xa20f || "
+    "*(unsigned short *)$pc == 0x310f || *(unsigned short *)$pc == 0x010f))\n";
+
 struct loaded_file {
     const char *path;
     uint64_t at; /* the address of its first byte */
@@ -41,12 +51,13 @@ struct loaded_file {
 
 /* The binary comes first, because the stub loads it below its libraries. */
 struct loaded_files {
+    struct mem *mem;
     ARRAY(struct loaded_file) list;
 };
 
 static struct loaded_files loaded_files_of(int pid, struct mem *mem)
 {
-    struct loaded_files files = {0};
+    struct loaded_files files = {.mem = mem};
     struct loaded_file candidate = {0};
     char line[4352];
     fmt(line, sizeof(line), "/proc/%d/maps", pid);
@@ -130,6 +141,44 @@ static int add_binary(const struct loaded_file *binary, struct buf *out)
     return fd;
 }
 
+static bool has_file(const struct loaded_files *files, const char *name)
+{
+    for (size_t i = 0; i < files->list.count; i++) {
+        if (slice_starts_with(slice_str(strrchr(files->list.items[i].path, '/') + 1), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_break(const char *function, struct buf *out)
+{
+    buf_printf(out, "    pipe with breakpoint pending on -- break -qualified %s | cat >/dev/null\n",
+               function);
+}
+
+/* The first `continue` sets the stops at crashes, so that the user's breakpoints get the low
+ * numbers. Abort and Go's panic end a process without a real signal. Java's virtual machine handles
+ * many faults itself, and aborts after the others. */
+static void add_crash_stops(const struct loaded_files *files, struct buf *out)
+{
+    struct buf elf = {.mem = files->mem};
+    buf_add_str(out, "set $quorate_armed = 0\n"
+                     "define hook-continue\n"
+                     "  if $quorate_armed == 0\n"
+                     "    set $quorate_armed = 1\n");
+    if (!has_file(files, "libjvm.") && !has_file(files, "libjli.")) {
+        buf_add_str(out, catch_faults);
+    }
+    if (symbols_write_go_debug_info(files->list.items[0].path, &elf)) {
+        add_break("runtime.fatalpanic", out);
+        add_break("runtime.fatalthrow", out);
+    } else {
+        add_break("abort", out);
+    }
+    buf_add_str(out, "  end\nend\n");
+}
+
 static int attach_to(struct debugger *debugger, int pid, const struct loaded_files *files,
                      const char *title, struct buf *why)
 {
@@ -143,9 +192,9 @@ static int attach_to(struct debugger *debugger, int pid, const struct loaded_fil
     for (size_t i = 1; i < files->list.count; i++) {
         add_load("add-symbol-file", &files->list.items[i], files->list.items[i].path, &commands);
     }
-    buf_add_str(
-        &commands,
-        "echo Set breakpoints, then `continue`. After `quit` the replay runs to its end.\\n\n");
+    add_crash_stops(files, &commands);
+    buf_add_str(&commands, "echo Set breakpoints, then `continue`; it also stops at a crash. After "
+                           "`quit` the replay runs to its end.\\n\n");
     int err = session_start(debugger, pid, &commands, why);
     if (fd >= 0) {
         close(fd);

@@ -78,6 +78,35 @@ static int take_config(const struct settings *config, struct target *target, str
     return err;
 }
 
+static bool runs_go_tool(const char *command)
+{
+    for (const char *at = command; (at = strstr(at, "go ")) != NULL; at++) {
+        const struct slice rest = slice_str(at);
+        if ((at == command || strchr(" /;&|(", at[-1]) != NULL) &&
+            (slice_starts_with(rest, "go test") || slice_starts_with(rest, "go run "))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* In the simulator, Go's tool finds no module cache, and cannot start the binary that it builds. */
+static void warn_about_go(const struct app_commands *apps, struct mem *mem)
+{
+    struct buf commands = {.mem = mem};
+    for (size_t i = 0; i < apps->count; i++) {
+        buf_printf(&commands, "%s;", apps->named[i].line);
+    }
+    for (size_t i = 0; apps->beside != NULL && apps->beside[i] != NULL; i++) {
+        buf_printf(&commands, "%s ", apps->beside[i]);
+    }
+    if (runs_go_tool(buf_cstr(&commands))) {
+        cmd_warn(
+            "`go test` and `go run` do not work in the simulator. Build the binary first, with "
+            "`go test -c -o tests` or `go build`, and give that as the command");
+    }
+}
+
 int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
 {
     struct buf why = {.mem = mem};
@@ -131,6 +160,9 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
         cmd_say(stderr, "quorate: --program needs a platform such as sim:etcd, sim:quorated or "
                         "etcd; sim has only its built-in server\n");
         return ERR_USAGE;
+    }
+    if (target_can(platforms->targets[0], HAS_VIRTUAL_TIME)) {
+        warn_about_go(&platforms->apps, mem);
     }
     platforms->apps.checksum = app_checksum(&platforms->apps, platforms->targets[0], mem);
     return 0;

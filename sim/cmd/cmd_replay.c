@@ -433,7 +433,7 @@ static int replay(struct replay *r)
                 (unsigned long long)print.seen);
     }
     bool is_whole = r->exec == NULL && run_summary(run).until_ns == r->kept.run.until_ns;
-    saved_run_compare_files(&r->kept, r->db, run, is_whole, r->mem);
+    saved_run_compare_files(&r->kept, run, is_whole, r->mem);
     int code = r->exec != NULL ? execute(r, run) : tell(r, run);
     run_free(run);
     return code;

@@ -12,6 +12,7 @@ struct saved_run {
     struct scenario *s;
     const struct target *target; /* set by saved_run_choose_platform; NULL: the built-in server */
     struct app_commands apps;    /* likewise, from the command line */
+    const char *files;           /* the run_checksums of the run; "": none */
     bool same_build;
     bool has_other_files;        /* set by saved_run_compare_files */
     const char *changed_folders; /* likewise: a line for each; NULL: none */
@@ -31,8 +32,8 @@ void saved_run_close(struct saved_run *kept);
 enum verdict saved_run_verdict(const struct saved_run *kept);
 /* Adds to run.changed_libraries the files of applications that differ in a repetition of the run.
  * `is_whole` is false if that has ended earlier. */
-void saved_run_compare_files(struct saved_run *kept, const char *db, const struct run *run,
-                             bool is_whole, struct mem *mem);
+void saved_run_compare_files(struct saved_run *kept, const struct run *run, bool is_whole,
+                             struct mem *mem);
 /* Prints the libraries that have changed since the run was recorded, if any have. */
 void saved_run_tell_libraries(const struct saved_run *kept);
 /* Returns options that repeat the run exactly. */

@@ -1,6 +1,6 @@
 /* Compares the files that the applications of a stored run have used with those of its repetition.
  * Both lists have a line CHECKSUM NAME for each file. A name that ends in a slash stands for the
- * list of a folder, or for PATH. */
+ * list of a folder, for PATH, or for the entries of all lists. */
 #include "saved_run.h"
 
 #define NAMED_MAX 10
@@ -42,7 +42,7 @@ static const char *changed_folders(struct slice then, struct slice now, struct m
         struct slice name = slice_cut(&then, '\n');
         struct slice own = slice_cut(&name, ' ');
         struct slice other = is_folder(name) ? checksum_in(now, name) : own;
-        if (other.len == 0 || slice_eq(own, other)) {
+        if (other.len == 0 || slice_eq(own, other) || slice_eq_str(name, "LISTED/")) {
             continue;
         }
         if (slice_eq_str(name, "PATH/")) {
@@ -70,14 +70,14 @@ static void add_differing(struct slice list, struct slice other, bool lacking, c
     }
 }
 
-void saved_run_compare_files(struct saved_run *kept, const char *db, const struct run *run,
-                             bool is_whole, struct mem *mem)
+void saved_run_compare_files(struct saved_run *kept, const struct run *run, bool is_whole,
+                             struct mem *mem)
 {
     struct buf now = {.mem = mem};
     struct buf changed = {.mem = mem};
     size_t count = 0;
     run_checksums(run, &now);
-    struct slice then = resultdb_read_artifact(db, &kept->run, "files", mem);
+    struct slice then = slice_str(kept->files);
     if (then.len == 0) {
         return;
     }

@@ -73,6 +73,7 @@ bool applications_start(struct simulated_task *t, struct node_start *node)
     struct simulated *sim = simulated_of(&t->task);
     const struct native_options options = {.tap = app_requests_tap(sim),
                                            .failpoints = sim->failpoints,
+                                           .recorded_files = sim->recorded_files,
                                            .slowed = on_slowed,
                                            .reported = on_reported,
                                            .crashed = on_crashed,

@@ -30,6 +30,7 @@ struct simulated {
     struct native_program *store; /* the processes of a driver; NULL: there is none */
     struct adapter *adapter;
     struct native_program *applications; /* NULL: none was started */
+    const char *recorded_files;          /* of struct simulated_options */
     ARRAY(struct env_var) client_files;  /* paths and texts; a later one replaces an earlier one */
     bool detached;                       /* the run is over: ends of processes are not reported */
 };

@@ -474,6 +474,7 @@ struct platform *simulated_new(struct mem *mem, const struct simulated_options *
     }
     world.net.kind_of_record = quorated_message_kind;
     struct platform *platform = simulated_with(mem, &world);
+    ((struct simulated *)platform)->recorded_files = options->recorded_files;
     if (options->target != NULL) {
         unmodified_open((struct simulated *)platform, options->target);
     }

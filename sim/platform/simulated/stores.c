@@ -70,8 +70,11 @@ static void on_failed(struct node *node, bool in_background, int code, void *dat
 void stores_open(struct simulated *sim)
 {
     struct platform *platform = &sim->platform;
-    const struct native_options native = {
-        .failpoints = sim->failpoints, .crashed = on_crashed, .failed = on_failed, .data = sim};
+    const struct native_options native = {.failpoints = sim->failpoints,
+                                          .recorded_files = sim->recorded_files,
+                                          .crashed = on_crashed,
+                                          .failed = on_failed,
+                                          .data = sim};
     char why[WHY_MAX];
     platform->slack_ns = ADAPTER_SLACK_NS;
     platform->driver_record = mem_zalloc(platform->mem, 1, sizeof(*platform->driver_record));

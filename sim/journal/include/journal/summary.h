@@ -71,8 +71,9 @@ struct run_options {
     bool keeps_trace;     /* with `record`: run_store can store the run without repeating it */
     uint64_t break_event; /* number of the event before which at_break is called; 0: none */
     void (*at_break)(const struct run *run);
-    const char *stacks_of; /* the member whose stacks are taken at the end; NULL: none */
-    const char *files;     /* the folder that gets the files of applications; NULL: none */
+    const char *stacks_of;      /* the member whose stacks are taken at the end; NULL: none */
+    const char *files;          /* the folder that gets the files of applications; NULL: none */
+    const char *recorded_files; /* run_checksums of the stored run that this one repeats, or NULL */
     struct run_sink *sink;
     struct run_progress *progress; /* NULL: none */
     /* Receives warnings for the user while the run is in progress; NULL: they are dropped. */

@@ -59,6 +59,10 @@ struct user_files {
     ARRAY(const char *) shown;    /* within hidden directories */
     struct map known;             /* struct user_file, by the hash of `seen` */
     ARRAY(struct user_file *) used;
+    /* Hashes of the paths of listed directories and their entries, as keys; see user_listings.c. */
+    struct map listed;
+    struct buf listed_text;
+    struct map listed_then; /* by the run that this one repeats */
 };
 
 /* A file or directory. */
@@ -209,6 +213,8 @@ void user_file_title(const struct user_file *file, struct buf *out);
 int python_hook_find(const char *path, struct object *object);
 /* Notes that the run depends on the content of the file. */
 void user_file_use(struct user_files *files, struct user_file *file);
+/* Returns false if the listing of a directory has to leave out this entry. Otherwise notes it. */
+bool user_files_list(struct user_files *files, const char *dir, const char *name);
 /* Changes bytes that were read from the file, if they depend on when it was installed. */
 void user_file_adapt(const struct user_file *file, int64_t offset, uint8_t *bytes, size_t len);
 

@@ -144,7 +144,8 @@ static void add_record(struct open_file *dir, const char *name)
         char *slash = strrchr(path, '/');
         slash[slash == path] = '\0';
     }
-    if (path_find(dir->fs, path, &object) == 0) {
+    if (path_find(dir->fs, path, &object) == 0 &&
+        user_files_list(dir->fs->options.user_files, dir->path, name)) {
         size_t len = (offsetof(struct dirent64, d_name) + strlen(name) + 8) & ~(size_t)7;
         struct dirent64 record;
         memset(&record, 0, sizeof(record));

@@ -109,6 +109,10 @@ void user_files_checksums(const struct user_files *files, struct buf *out)
         user_file_title(file, out);
         buf_add_str(out, is_folder ? "/\n" : "\n");
     }
+    if (files->listed_text.len > 0) {
+        buf_add_slice(out, buf_slice(&files->listed_text));
+        buf_add_str(out, " " USER_LISTED "\n");
+    }
     buf_printf(out, "%016llx PATH/\n",
                (unsigned long long)hash64(files->search_path, strlen(files->search_path), 0));
 }

@@ -8,10 +8,9 @@
 #include "base/macros.h"
 #include "impl.h"
 
-#define PARENTS      "/up"
 #define NO_DIRECTORY "/none" /* takes a place in PATH, so that each search makes as many calls */
 
-static const char *const levels[] = {USER_FOLDER, "/up/up/up", "/up/up", PARENTS};
+static const char *const levels[] = {USER_FOLDER, "/up/up/up", "/up/up", USER_PARENTS};
 static const char *const hidden[] = {USER_HOME, "/etc", "/run", "/tmp", "/var"};
 static const char *const forbidden[] = {"/dev", "/proc", "/sys"};
 
@@ -155,6 +154,9 @@ struct user_files *user_files_new(void)
     files->pool = pool;
     files->mem = mem_pool_mem(pool);
     map_init(&files->known, files->mem);
+    map_init(&files->listed, files->mem);
+    map_init(&files->listed_then, files->mem);
+    buf_init(&files->listed_text, files->mem);
     bool has_folder = getcwd(folder, sizeof(folder)) != NULL;
     files->folder = copy(files, !has_folder ? NO_DIRECTORY : folder[1] != '\0' ? folder : "");
     files->home = copy(files, home != NULL ? home : NO_DIRECTORY);
@@ -200,7 +202,7 @@ static void real_path(const struct user_files *files, const char *seen, char rea
 /* True for Python's compiled copies of the user's own modules, which a fresh clone lacks. */
 static bool is_leftover(const char *seen)
 {
-    return path_is_within(seen, PARENTS) && strstr(seen, "/__pycache__") != NULL &&
+    return path_is_within(seen, USER_PARENTS) && strstr(seen, "/__pycache__") != NULL &&
            strstr(seen, "-packages/") == NULL;
 }
 

@@ -20,6 +20,9 @@ struct simulated_options {
     enum file_system file_system;
     bool tcp_backoff;
     bool tls; /* members encrypt their messages */
+    /* The platform_checksums of the run that is repeated; NULL: none. Applications then do not see
+     * files that were added to the directories which they list. */
+    const char *recorded_files;
 };
 
 /* `mem` is a pool, which the caller frees after platform_free. */

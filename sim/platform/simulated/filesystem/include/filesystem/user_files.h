@@ -16,9 +16,13 @@
 #include "base/slice.h"
 
 #define USER_FOLDER   "/up/up/up/here"
+#define USER_PARENTS  "/up"
 #define USER_PROGRAMS "/path"
 #define USER_PYTHON   "/python-user"
 #define USER_HOME     "/data" /* on the simulated disk, like /tmp */
+
+/* The name of the line of user_files_checksums that has the entries of all listed directories. */
+#define USER_LISTED "LISTED/"
 
 /* For all applications of one world. It looks at each path once. */
 struct user_files;
@@ -31,7 +35,10 @@ void user_files_show(struct user_files *files, const char *text);
 /* Returns the value of PATH for applications. */
 const char *user_files_search_path(const struct user_files *files);
 /* Appends a line CHECKSUM NAME for each file that applications have opened or run. Lines whose name
- * ends in a slash stand for the list of a folder, or for PATH. */
+ * ends in a slash stand for the list of a folder, for PATH, or for USER_LISTED. */
 void user_files_checksums(const struct user_files *files, struct buf *out);
+/* Takes the checksums of an earlier run. The directories that it has listed then show only the
+ * entries that they had. */
+void user_files_repeat(struct user_files *files, const char *checksums);
 
 #endif

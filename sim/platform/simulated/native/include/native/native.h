@@ -53,6 +53,9 @@ struct native_options {
     struct failpoints *failpoints; /* NULL: none */
     /* CPU time that a thread may compute without a call or a read of the clock; 0: 10 s */
     int64_t stuck_ns;
+    /* For applications: the checksums of the run that is repeated, see user_files_repeat; or NULL.
+     */
+    const char *recorded_files;
     bool is_etcd; /* faults of links with `messages` apply to the Raft messages that it receives */
     bool real_cpuid; /* true: acts as on a processor that cannot trap `cpuid` */
     /* Called once for each start of an application that never sleeps, when its calls begin to take

@@ -40,11 +40,10 @@ static double seconds(int64_t ns)
     return (double)ns / (double)SEC_NS;
 }
 
-static void tell_row(const struct blaming *b, const char *without, const struct blame_row *row,
-                     bool needed)
+static void tell_row(const char *without, const struct blame_row *row, bool needed)
 {
     cmd_say(stdout, "%5llu of %-5llu %s%s", (unsigned long long)row->fails,
-            (unsigned long long)b->seeds, without, row->what);
+            (unsigned long long)row->runs, without, row->what);
     cmd_say(stdout, "%s", needed ? "   <- needed" : "");
     if (row->others > 0) {
         cmd_say(stdout, " (%llu fail in another way)", (unsigned long long)row->others);
@@ -105,7 +104,7 @@ static void tell(const struct blaming *b)
     const struct blame *blame = &b->blame;
     bool telling = blame->whole.fails > 0 || blame->continued != SIZE_MAX;
     cmd_say(stdout, "how many fresh seeds fail with %s\n\n", blame->fails);
-    tell_row(b, "with all steps", &blame->whole, false);
+    tell_row("with all steps", &blame->whole, false);
     if (blame->rare) {
         tell_moments(b);
     }
@@ -114,7 +113,7 @@ static void tell(const struct blaming *b)
         if (row->referred) {
             cmd_say(stdout, "%-14s %s (the file refers to this step)\n", "  not tried", row->what);
         } else {
-            tell_row(b, "without: ", row, telling && row->fails == 0);
+            tell_row("without: ", row, telling && row->fails == 0);
         }
     }
     if (blame->rows.count < blame->steps) {
@@ -130,6 +129,7 @@ static void add_row(struct json *j, const struct blame_row *row)
     json_key_u64(j, "fails", row->fails);
     json_key_u64(j, "fails_otherwise", row->others);
     json_key_bool(j, "tried", !row->referred);
+    json_key_u64(j, "runs", row->runs);
     json_object_end(j);
 }
 
@@ -234,8 +234,9 @@ static const struct option options[] = {
      .value = "TIME",
      .time = true,
      .at = offsetof(struct blaming, limit_ns),
-     .text = "CPU time limit per worker (default: 120s). On sim:etcd, on real processes and with "
-             "applications, it limits wall-clock time instead (default: 10m)"},
+     .text =
+         "CPU time limit per worker (default: 120s). On sim:etcd, on real processes and with "
+         "applications, it limits wall-clock time instead (default: 10m). No run starts after it"},
     {.name = "--json",
      .at = offsetof(struct blaming, json),
      .text = "print one JSON object and nothing else"},

@@ -25,6 +25,7 @@ struct shrinker {
     uint64_t seeds;
     uint64_t jobs;
     int64_t limit_ns;
+    int64_t cpu_limit_ns;
     bool json;
     struct shrink shrink;
 };
@@ -107,6 +108,17 @@ static void add_commands(struct buf *out, const struct shrinker *s)
     }
 }
 
+static void add_verification(struct buf *out, const struct shrink *shrink)
+{
+    if (shrink->verified == 0) {
+        buf_add_str(out, "not verified: the time was over before the file could be run again\n");
+    } else {
+        buf_printf(out, "verified %s, trace-hash %016llx\n",
+                   shrink->verified == 1 ? "once" : "twice",
+                   (unsigned long long)shrink->trace_hash);
+    }
+}
+
 static void tell(const struct shrinker *s)
 {
     const struct shrink *shrink = &s->shrink;
@@ -118,23 +130,26 @@ static void tell(const struct shrinker *s)
     buf_printf(&out, "%llu runs, ", (unsigned long long)shrink->runs);
     add_seconds(&out, shrink->cpu_ns);
     if (!target_can(shrink->target, HAS_VIRTUAL_TIME)) {
-        buf_printf(&out, "; %llu of %d further runs on %s fail\n",
-                   (unsigned long long)shrink->failing, SHRINK_REAL_RUNS, shrink->target->version);
+        buf_printf(&out, "; %llu of %llu further runs on %s fail\n",
+                   (unsigned long long)shrink->failing, (unsigned long long)shrink->fresh,
+                   shrink->target->version);
     } else {
         buf_printf(&out, "%s; %llu of %llu fresh seeds fail, too\n",
-                   shrink->unmodified ? "" : " of CPU time", (unsigned long long)shrink->failing,
-                   (unsigned long long)shrink->fresh);
-        buf_printf(&out, "verified twice, trace-hash %016llx\n",
-                   (unsigned long long)shrink->trace_hash);
+                   shrink->counts_wall_time ? "" : " of CPU time",
+                   (unsigned long long)shrink->failing, (unsigned long long)shrink->fresh);
+        add_verification(&out, shrink);
     }
     if (shrink->failing > 0) {
         buf_printf(&out, "CI should run %llu seeds to catch this bug with 99%% probability\n",
                    (unsigned long long)shrink->ci_seeds);
-    } else {
+    } else if (shrink->fresh > 0) {
         buf_add_str(&out, "this is not a reliable regression test yet: a later version may pass "
                           "despite the bug\n");
     }
-    buf_printf(&out, "\nthe story\n%.*s", (int)shrink->story.len, (const char *)shrink->story.ptr);
+    if (shrink->story.len > 0) {
+        buf_add_str(&out, "\nthe story\n");
+        buf_add_slice(&out, buf_slice(&shrink->story));
+    }
     if (s->out != NULL) {
         add_commands(&out, s);
     }
@@ -169,6 +184,7 @@ static void tell_json(const struct shrinker *s)
     json_key_u64(&j, "runs", shrink->runs);
     json_key_i64(&j, "cpu_ns", shrink->cpu_ns);
     json_key_bool(&j, "complete", shrink->complete);
+    json_key_i64(&j, "verified", shrink->verified);
     json_key_u64(&j, "fresh_seeds", shrink->fresh);
     json_key_u64(&j, "failing_seeds", shrink->failing);
     json_key_u64(&j, "ci_seeds", shrink->ci_seeds);
@@ -190,6 +206,14 @@ static int shrink(struct shrinker *s)
                        : !target_can(options.target, HAS_VIRTUAL_TIME) ? REAL_LIMIT_NS
                                                                        : UNMODIFIED_LIMIT_NS;
     s->shrink.limit_ns = s->limit_ns != 0 ? s->limit_ns : usual_ns;
+    if (s->cpu_limit_ns != 0) {
+        if (s->limit_ns != 0 || !target_can(options.target, HAS_VIRTUAL_TIME)) {
+            cmd_say(stderr, "quorate: --cpu-time replaces --time, and only in the simulator\n");
+            return EXIT_INVALID;
+        }
+        s->shrink.limit_ns = s->cpu_limit_ns;
+        s->shrink.limits_cpu = true;
+    }
     s->shrink.build = BUILD_ID;
     s->shrink.path = s->out;
     s->shrink.progress = isatty(STDERR_FILENO) != 0 ? on_progress : NULL;
@@ -255,7 +279,15 @@ static const struct option options[] = {
      .time = true,
      .at = offsetof(struct shrinker, limit_ns),
      .text = "CPU time limit per worker (default: 120s). It limits wall-clock time instead on "
-             "sim:etcd and with applications (default: 10m), and on real processes (default: 20m)"},
+             "sim:etcd and with applications (default: 10m), and on real processes (default: 20m). "
+             "No run starts after it"},
+    {.name = "--cpu-time",
+     .value = "TIME",
+     .time = true,
+     .at = offsetof(struct shrinker, cpu_limit_ns),
+     .text =
+         "like --time, but limits CPU time on sim:etcd, on stores and with applications too, so "
+         "that a busy machine gives as small a file"},
     {.name = "--json",
      .at = offsetof(struct shrinker, json),
      .text = "print one JSON object, which includes the scenario"},

@@ -210,17 +210,6 @@ void output_scenario(const struct journal *journal, const char *build, struct bu
     mem_pool_free(pool);
 }
 
-void output_fired(const struct journal *journal, int64_t *fired_ns, size_t count)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < journal->s->step_count && kept < count; i++) {
-        int64_t fired = fired_time(journal, i);
-        if (fired != INT64_MIN) {
-            fired_ns[kept++] = fired;
-        }
-    }
-}
-
 static uint64_t voters_at(const struct journal *journal, int64_t time_ns)
 {
     const struct oracle_config *newest = NULL;

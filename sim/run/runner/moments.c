@@ -1,5 +1,6 @@
 #include "runner/moments.h"
 
+#include "journal/halt.h"
 #include "run.h"
 
 void run_pause_at(struct run *run, int64_t at_ns, void (*reached)(struct run *run, void *data),
@@ -56,6 +57,25 @@ static void cut(struct run *run, void *data)
 void run_cut_at(struct run *run, int64_t at_ns)
 {
     run_pause_at(run, at_ns, cut, NULL);
+}
+
+void run_stop_at(struct run *run, const char *fingerprint)
+{
+    run->stops_at = fingerprint;
+}
+
+void run_stop_if_failed(struct run *run)
+{
+    struct journal *journal = run->journal;
+    for (; run->failures_seen < journal->failures.count; run->failures_seen++) {
+        const struct failure *f = &journal->failures.items[run->failures_seen];
+        /* The evidence for a known bug can follow an exit or a stall of a member. */
+        bool is_final =
+            f->violation != NULL || f->instance != NULL || journal->system->recognise == NULL;
+        if (is_final && run_fails_alike(run->stops_at, f->checker)) {
+            journal_halt(journal);
+        }
+    }
 }
 
 void run_diverge(struct run *run, int64_t from_ns, uint64_t variant)

@@ -7,11 +7,6 @@ void run_write(const struct run *run, const char *build, struct buf *out)
     output_scenario(run->journal, build, out);
 }
 
-void run_fired(const struct run *run, int64_t *fired_ns, size_t count)
-{
-    output_fired(run->journal, fired_ns, count);
-}
-
 struct run_calls run_calls(const struct run *run)
 {
     return (struct run_calls){&run->journal->calls, run->s, run->journal->zero_ns};

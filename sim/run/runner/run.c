@@ -59,6 +59,9 @@ static void after_event(struct engine_watch *watch)
     if (run->journal->system->after_event != NULL) {
         run->journal->system->after_event(&run->timeline->cluster);
     }
+    if (run->stops_at != NULL) {
+        run_stop_if_failed(run);
+    }
     if (run->journal->stopping) {
         engine_stop(run->engine);
     }

@@ -50,6 +50,8 @@ struct run {
     int64_t started_cpu_ns;
     struct run_pause *pauses; /* sorted by time */
     bool is_cut;              /* by run_cut_at: no further event runs */
+    const char *stops_at;     /* the fingerprint of run_stop_at; NULL: none */
+    size_t failures_seen;     /* by run_stop_if_failed */
 };
 
 /* run.c */
@@ -62,6 +64,8 @@ void run_loop(struct run *run, int64_t until_ns);
 /* Adds a pause, before those that have the same time. */
 void run_pause_at(struct run *run, int64_t at_ns, void (*reached)(struct run *run, void *data),
                   void *data);
+/* Carries out run_stop_at. To be called after each event. */
+void run_stop_if_failed(struct run *run);
 /* Gives a run that was created with the first seed of its group its own seed, which takes effect at
  * the scenario's checkpoint. */
 void run_set_own_seed(struct run *run, uint64_t seed);

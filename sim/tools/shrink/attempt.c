@@ -4,13 +4,18 @@
 #include <sys/types.h>
 #include <unistd.h>
 
+#include "base/each.h"
 #include "base/hash.h"
+#include "base/macros.h"
 #include "impl.h"
+#include "journal/journal.h"
+#include "runner/moments.h"
 
 #define EVENTS_SPARE 100000
 /* number of events that the runs of one change may have, even if this means more seeds than
  * demanded; about 0.2 s of CPU time */
 #define ATTEMPT_EVENTS 100000
+#define FEW_RUNS       25
 #define SEEDS_FACTOR   8
 /* A scenario is steady if so many seeds fail, among them the first, before two have passed. */
 #define STEADY_FAILS            5
@@ -19,7 +24,19 @@
 
 bool is_over(const struct shrinking *sh)
 {
-    return workers_clock_ns(sh) >= sh->end_ns;
+    int64_t limit_ns = sh->shrink->limit_ns;
+    int64_t closing_ns = MIN((int64_t)sh->closing_runs * sh->best.run_ns, limit_ns / 2);
+    return workers_clock_ns(sh) >= MIN(sh->end_ns, limit_ns - closing_ns);
+}
+
+bool is_short_of_time(const struct shrinking *sh)
+{
+    return sh->best.run_ns > sh->shrink->limit_ns / FEW_RUNS;
+}
+
+bool is_past_limit(const struct shrinking *sh)
+{
+    return workers_clock_ns(sh) >= sh->shrink->limit_ns;
 }
 
 struct run_failure failure_like(const struct run_summary *sum, const char *fingerprint)
@@ -60,6 +77,54 @@ struct shrink_size size_of(const struct scenario *s)
     return size;
 }
 
+/* Writes the scenario of a finished run with the seed of that run. */
+static void write_as_given(const struct run *run, struct buf *out)
+{
+    const struct journal *journal = run_journal(run);
+    struct scenario s = *journal->given;
+    s.from.seed = journal->options.seed;
+    scenario_write(&s, NULL, out);
+}
+
+static bool is_futile(const struct journal *journal, size_t step)
+{
+    const struct step_record *record = &journal->steps[step];
+    return record->fired_ns == NEVER_NS || record->misses == record->firings ||
+           (record->firings == 1 && record->op != SIZE_MAX &&
+            journal->ops.items[record->op].return_ns != NEVER_NS &&
+            journal->ops.items[record->op].outcome == LOAD_REFUSED);
+}
+
+/* A recording leaves out the drawn steps that have not fired. */
+static void note_steps(struct shrinking *sh, const struct run *run)
+{
+    const struct journal *journal = run_journal(run);
+    struct mem *mem = sh->shrink->mem;
+    struct best *best = &sh->best;
+    size_t count = best->s->step_count;
+    mem_free(mem, best->fired_ns);
+    mem_free(mem, best->is_futile);
+    best->fired_ns = mem_zalloc(mem, count + 1, sizeof(best->fired_ns[0]));
+    best->is_futile = mem_zalloc(mem, count + 1, sizeof(best->is_futile[0]));
+    for (size_t i = 0, kept = 0; i < journal->s->step_count && kept < count; i++) {
+        if (sh->recurs || journal->steps[i].fired_ns != NEVER_NS || !journal->s->steps[i].drawn) {
+            best->fired_ns[kept] = run_step_fired(run, i);
+            best->is_futile[kept++] = is_futile(journal, i);
+        }
+    }
+}
+
+static int64_t failure_time_of(const struct shrinking *sh, const struct run *run)
+{
+    const struct journal *journal = run_journal(run);
+    ARRAY_EACH (f, journal->failures) {
+        if (run_fails_alike(sh->shrink->fails, f->checker)) {
+            return journal_time(journal, f->time_ns);
+        }
+    }
+    return 0;
+}
+
 void attempt_take(struct shrinking *sh, const struct run *run)
 {
     struct shrink *shrink = sh->shrink;
@@ -68,7 +133,11 @@ void attempt_take(struct shrinking *sh, const struct run *run)
     struct scenario *s = NULL;
     buf_init(&mistakes, shrink->mem);
     buf_clear(&shrink->text);
-    run_write(run, shrink->build, &shrink->text);
+    if (sh->recurs) {
+        write_as_given(run, &shrink->text);
+    } else {
+        run_write(run, shrink->build, &shrink->text);
+    }
     const char *path = shrink->path != NULL ? shrink->path : "shrunk";
     int err = scenario_parse(buf_slice(&shrink->text), path, &s, &mistakes, &wrong);
     buf_fini(&mistakes);
@@ -76,14 +145,14 @@ void attempt_take(struct shrinking *sh, const struct run *run)
         return; /* the file has mistakes, so the smallest run so far is kept */
     }
     scenario_free(sh->best.s);
-    mem_free(shrink->mem, sh->best.fired_ns);
     sh->best.s = s;
-    sh->best.fired_ns = mem_zalloc(shrink->mem, s->step_count + 1, sizeof(int64_t));
-    run_fired(run, sh->best.fired_ns, s->step_count);
+    note_steps(sh, run);
     past_note(sh, run);
     calls_note(sh, run);
     struct run_summary sum = run_summary(run);
     sh->best.events = sum.events;
+    sh->best.failure_ns = failure_time_of(sh, run);
+    sh->best.run_ns = shrink->counts_wall_time ? sum.wall_ns : sum.cpu_ns;
     shrink->seed = s->from.seed;
     shrink->trace_hash = sum.trace_hash;
     shrink->now = size_of(s);
@@ -94,6 +163,7 @@ struct run_options attempt_options(const struct shrinking *sh, uint64_t seed)
     struct run_options options = run_options_default(seed);
     options.target = sh->shrink->target;
     options.apps = sh->shrink->apps;
+    options.recorded_files = sh->recorded_files;
     options.events_limit = 2 * sh->best.events + EVENTS_SPARE;
     return options;
 }
@@ -101,7 +171,11 @@ struct run_options attempt_options(const struct shrinking *sh, uint64_t seed)
 struct run *attempt_new(const struct shrinking *sh, const struct scenario *s, uint64_t seed)
 {
     const struct run_options options = attempt_options(sh, seed);
-    return run_new(s, &options);
+    struct run *run = run_new(s, &options);
+    if (sh->stops_early) {
+        run_stop_at(run, sh->shrink->fails);
+    }
+    return run;
 }
 
 bool attempt_go(const struct shrinking *sh, struct run *run, struct tally *tally)
@@ -141,6 +215,9 @@ bool attempt_play(const struct shrinking *sh, const struct scenario *s, uint64_t
 static bool take_if_alike(struct shrinking *sh, const struct scenario *s, uint64_t seed,
                           struct tally *tally)
 {
+    if (is_past_limit(sh)) {
+        return false;
+    }
     struct run *run = attempt_new(sh, s, seed);
     bool same = attempt_go(sh, run, tally);
     if (same) {

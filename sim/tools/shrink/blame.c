@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/macros.h"
 #include "impl.h"
 #include "runner/moments.h"
 
@@ -11,6 +12,7 @@
 #define FEW_FAIL 3
 /* Runs of an unmodified server are costly, so those with a wrong answer end so long after it. */
 #define AFTER_FAILURE_NS (2 * SEC_NS)
+#define FORKS_LEAST      4
 #define MOMENTS_MAX      14
 #define FINEST_NS        (2 * MS_NS) /* shorter intervals between moments are not divided */
 
@@ -18,6 +20,7 @@ struct blaming {
     struct blame *blame;
     struct shrinking sh;
     struct draft whole;
+    ARRAY(size_t) row_steps; /* the step of each row */
 };
 
 /* Takes the scenario as it is. Its recording would lack the rounds and requests after the failure,
@@ -44,22 +47,26 @@ static const char *title_of(const struct blaming *b, size_t step)
     return scenario_step_title(&b->whole.s, step, &title);
 }
 
-/* Counts the failing runs of a scenario: with fresh seeds, or continued from a moment. Returns
- * false if the time was over before the last run. */
-static bool count(struct blaming *b, const struct scenario *s, const int64_t *from_ns,
-                  struct blame_row *row)
+/* Adds runs of a scenario to a row, until it has so many failures or all seeds, or the time is
+ * over. The runs have fresh seeds, or are continued from a moment. */
+static void count(struct blaming *b, const struct scenario *s, const int64_t *from_ns,
+                  uint64_t fails, struct blame_row *row)
 {
-    struct tally tally = {0};
-    const struct sample sample = {.first = 1,
-                                  .count = b->blame->seeds,
-                                  .continued = from_ns != NULL,
-                                  .from_ns = from_ns != NULL ? *from_ns : 0};
-    if (s != NULL) {
+    const struct blame *blame = b->blame;
+    while (s != NULL && row->runs < blame->seeds && row->fails < fails && !is_over(&b->sh)) {
+        struct tally tally = {0};
+        uint64_t left = blame->seeds - row->runs;
+        /* Continued runs are forked from one checkpoint, which only pays for several. */
+        uint64_t batch = b->sh.shrink->jobs * (from_ns != NULL ? FORKS_LEAST : 1);
+        const struct sample sample = {.first = row->runs + 1,
+                                      .count = fails < blame->seeds ? MIN(batch, left) : left,
+                                      .continued = from_ns != NULL,
+                                      .from_ns = from_ns != NULL ? *from_ns : 0};
         rate_measure(&b->sh, s, sample, &tally);
+        row->runs += tally.runs;
+        row->fails += tally.fails;
+        row->others += tally.others;
     }
-    row->fails = tally.fails;
-    row->others = tally.others;
-    return s == NULL || tally.runs == sample.count;
 }
 
 static void show_progress(const struct blame *blame)
@@ -79,10 +86,11 @@ static bool has_row(const struct blaming *b, size_t step, const int64_t *from_ns
                : !is_recurring(s) && fired_ns >= *from_ns && fired_ns <= b->blame->failure_ns;
 }
 
-static void add_row(struct blaming *b, size_t step, const int64_t *from_ns)
+/* Like `count`, for the scenario without a step. */
+static void count_without(struct blaming *b, size_t step, const int64_t *from_ns, uint64_t fails,
+                          struct blame_row *row)
 {
     const struct step *steps = b->whole.s.steps;
-    struct blame_row row = {.what = title_of(b, step)};
     struct draft d;
     draft_copy(&d, &b->whole);
     for (size_t i = step; i < d.s.step_count; i++) {
@@ -91,24 +99,34 @@ static void add_row(struct blaming *b, size_t step, const int64_t *from_ns)
         draft_remove_steps(&d, i, i == step || same ? i + 1 : i);
     }
     struct scenario *s = draft_read(&d, b->blame->mem);
-    row.referred = s == NULL;
-    if (count(b, s, from_ns, &row)) {
-        *ARRAY_PUSH(b->blame->mem, b->blame->rows) = row;
-        show_progress(b->blame);
-    }
+    row->referred = s == NULL;
+    count(b, s, from_ns, fails, row);
     scenario_free(s);
     draft_fini(&d);
 }
 
+/* One failure shows that a step is not needed. So each step is decided before any row gets the rest
+ * of its seeds. */
 static void add_rows(struct blaming *b, const int64_t *from_ns)
 {
+    struct blame *blame = b->blame;
     for (size_t i = 0; i < b->whole.s.step_count; i++) {
-        b->blame->steps += has_row(b, i, from_ns) ? 1 : 0;
+        blame->steps += has_row(b, i, from_ns) ? 1 : 0;
     }
     for (size_t i = 0; i < b->whole.s.step_count && !is_over(&b->sh); i++) {
-        if (has_row(b, i, from_ns)) {
-            add_row(b, i, from_ns);
+        if (!has_row(b, i, from_ns)) {
+            continue;
         }
+        struct blame_row row = {.what = title_of(b, i)};
+        count_without(b, i, from_ns, 1, &row);
+        if (row.referred || row.fails > 0 || row.runs == blame->seeds) {
+            *ARRAY_PUSH(blame->mem, blame->rows) = row;
+            *ARRAY_PUSH(blame->mem, b->row_steps) = i;
+            show_progress(blame);
+        }
+    }
+    for (size_t i = 0; i < blame->rows.count && !is_over(&b->sh); i++) {
+        count_without(b, b->row_steps.items[i], from_ns, blame->seeds, &blame->rows.items[i]);
     }
 }
 
@@ -131,8 +149,9 @@ static size_t steepest(const struct blame *blame, int64_t apart_ns, int64_t leas
 static bool add_moment(struct blaming *b, const struct scenario *s, size_t at, int64_t time_ns)
 {
     struct blame *blame = b->blame;
-    struct blame_row row;
-    if (!count(b, s, &time_ns, &row)) {
+    struct blame_row row = {0};
+    count(b, s, &time_ns, blame->seeds, &row);
+    if (row.runs < blame->seeds) {
         return false;
     }
     ARRAY_PUSH(blame->mem, blame->moments);
@@ -173,7 +192,8 @@ static void blame_rare(struct blaming *b, const struct scenario *given,
 {
     struct blame *blame = b->blame;
     struct tally tally = {0};
-    bool repeats = recording != NULL && attempt_play(&b->sh, recording, b->sh.first_seed, &tally);
+    bool repeats = recording != NULL && !is_over(&b->sh) &&
+                   attempt_play(&b->sh, recording, b->sh.first_seed, &tally);
     for (size_t i = 0; i < b->whole.s.step_count; i++) {
         if (b->whole.fired_ns[i] <= blame->failure_ns && !is_recurring(&b->whole.s.steps[i])) {
             *ARRAY_PUSH(blame->mem, blame->fired) =
@@ -195,7 +215,7 @@ int blame_run(struct blame *blame, const struct scenario *s, const struct run_op
               struct buf *why)
 {
     struct shrink shrink = {
-        .mem = blame->mem, .build = blame->build, .jobs = blame->jobs, .limit_ns = INT64_MAX};
+        .mem = blame->mem, .build = blame->build, .jobs = blame->jobs, .limit_ns = blame->limit_ns};
     struct blaming b = {.blame = blame, .sh.shrink = &shrink};
     struct run_options recorded = *options;
     recorded.record = true; /* for the exact moment of a wrong answer */
@@ -204,7 +224,8 @@ int blame_run(struct blame *blame, const struct scenario *s, const struct run_op
         shrinking_end(&b.sh);
         return err;
     }
-    if (scenario_draws_faults(s) || !target_can(shrink.target, HAS_VIRTUAL_TIME)) {
+    if (scenario_draws_faults(s) || !target_can(shrink.target, HAS_VIRTUAL_TIME) ||
+        is_over(&b.sh)) {
         draft_init(&b.whole, &b.sh.best);
     } else {
         take_as_given(&b, s, options);
@@ -221,14 +242,15 @@ int blame_run(struct blame *blame, const struct scenario *s, const struct run_op
     blame->failure_ns = b.sh.failure_ns;
     blame->whole.what = "";
     blame->rise = blame->continued = SIZE_MAX;
-    count(&b, whole, NULL, &blame->whole);
-    b.sh.end_ns = blame->limit_ns;
+    count(&b, whole, NULL, FEW_FAIL, &blame->whole);
     blame->rare = blame->whole.fails < FEW_FAIL && blame->whole.fails < blame->seeds &&
+                  (whole == NULL || blame->whole.runs == blame->seeds) &&
                   target_can(shrink.target, HAS_VIRTUAL_TIME);
     if (blame->rare) {
         blame_rare(&b, s, whole);
     } else {
         add_rows(&b, NULL);
+        count(&b, whole, NULL, blame->seeds, &blame->whole);
     }
     scenario_free(whole);
     draft_fini(&b.whole);

@@ -109,7 +109,7 @@ void calls_note(struct shrinking *sh, const struct run *run)
         if (record->client != NULL) {
             note_step(journal, record, made, &best->s->steps[kept].action.ctl);
         }
-        kept += record->fired_ns != NEVER_NS || !journal->s->steps[i].drawn ? 1 : 0;
+        kept += sh->recurs || record->fired_ns != NEVER_NS || !journal->s->steps[i].drawn ? 1 : 0;
     }
     best->first_leader = run_past(run, 0).leader;
     best->transcript =

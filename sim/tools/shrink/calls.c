@@ -36,14 +36,15 @@ static bool replace_by_puts(struct shrinking *sh)
     return same;
 }
 
-static bool transcribe(struct shrinking *sh, uint64_t seeds)
+static bool transcribe(struct shrinking *sh, uint64_t seeds, size_t steps_max)
 {
     bool same = false;
     /* An expectation may be about the clients. */
     for (int i = 0; i < MANNERS && !same && sh->shrink->verdict != VERDICT_UNMET; i++) {
         struct draft d;
         draft_init(&d, &sh->best);
-        same = draft_transcribe(&d, &sh->best, (enum manner)i) && attempt(sh, &d, seeds);
+        same = draft_transcribe(&d, &sh->best, (enum manner)i) && draft_steps(&d) <= steps_max &&
+               attempt(sh, &d, seeds);
         draft_fini(&d);
     }
     return same;
@@ -55,7 +56,7 @@ bool calls_write_down(struct shrinking *sh, uint64_t seeds)
         return false;
     }
     sh->shrink->stage = SHRINK_CALLS;
-    return replace_by_puts(sh) || transcribe(sh, seeds);
+    return replace_by_puts(sh) || transcribe(sh, seeds, SIZE_MAX);
 }
 
 bool calls_write_down_plain(struct shrinking *sh)
@@ -66,7 +67,8 @@ bool calls_write_down_plain(struct shrinking *sh)
         return false;
     }
     sh->steady = true;
-    bool same = transcribe(sh, 1);
+    /* Costly runs leave no time to remove the steps that this adds. */
+    bool same = transcribe(sh, 1, sh->shrink->unmodified ? SMALL_STEPS : SIZE_MAX);
     sh->steady = same || was_steady;
     return same;
 }

@@ -3,15 +3,17 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/macros.h"
 #include "impl.h"
 
 #define TAIL_NS (3 * SEC_NS) /* length of a packed run after its last step */
 /* DELAY_NS and SYNC_NS are the shortest times that a scenario may set for messages and syncs. The
  * times then do not vary. */
-#define DELAY_NS (150 * US_NS)
-#define SYNC_NS  (300 * US_NS)
-#define GONE     SIZE_MAX  /* new index of a member that the scenario loses */
-#define SUBNET   "10.0.0." /* of the usual addresses */
+#define DELAY_NS  (150 * US_NS)
+#define SYNC_NS   (300 * US_NS)
+#define MARGIN_NS (200 * MS_NS)
+#define GONE      SIZE_MAX  /* new index of a member that the scenario loses */
+#define SUBNET    "10.0.0." /* of the usual addresses */
 
 bool draft_remove_steps(struct draft *d, size_t from, size_t to)
 {
@@ -270,6 +272,7 @@ bool draft_begin_at(struct draft *d, const struct run_past *past)
     s->listed_count = next;
     for (size_t i = 0; i < s->member_count; i++) {
         now[i] = (past->voters >> i & 1) != 0 ? listed++ : next++;
+        s->members[i].learner = s->members[i].learner && (past->voters >> i & 1) == 0;
     }
     for (size_t i = 0; i < s->step_count; i++) {
         d->fired_ns[i] = d->fired_ns[i] < past->time_ns ? REMOVED : d->fired_ns[i];
@@ -319,7 +322,7 @@ bool draft_end_at(struct draft *d, int64_t until_ns)
     s->until_given = true;
     s->until_ns = until_ns;
     for (size_t i = 0; i < s->step_count; i++) {
-        if (d->fired_ns[i] >= until_ns) {
+        if (d->fired_ns[i] >= until_ns && !is_recurring(&s->steps[i])) {
             d->fired_ns[i] = REMOVED;
         }
     }
@@ -331,6 +334,15 @@ bool draft_end_at(struct draft *d, int64_t until_ns)
         }
     }
     return true;
+}
+
+bool draft_end_after_failure(struct draft *d, const struct best *best)
+{
+    /* In a changed run, the failure may come some elections later. */
+    int64_t margin_ns = MAX(2 * scenario_election_timeouts(&d->s).high, MARGIN_NS);
+    bool settles = d->s.settle;
+    d->s.settle = false;
+    return draft_end_at(d, MAX(best->failure_ns, 0) / MS_NS * MS_NS + margin_ns) || settles;
 }
 
 bool draft_shift(struct draft *d, int64_t from_ns, int64_t by_ns)

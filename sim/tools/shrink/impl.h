@@ -8,6 +8,7 @@
 #include "shrink/shrink.h"
 
 #define RECENT_PARTS 6
+#define SMALL_STEPS  5  /* a file with so few steps is easy to read */
 #define TRIALS_MAX   64 /* in one batch */
 /* The search uses the seeds from this one on, so that the lower ones are fresh for its result. */
 #define SEARCH_SEEDS 1000
@@ -26,7 +27,10 @@ struct best {
     struct scenario *s;
     const struct target *target;
     int64_t *fired_ns; /* when each step fired, as a time of the timeline */
+    bool *is_futile;   /* for each step: its command was refused, or its fault hit nothing */
+    int64_t failure_ns;
     uint64_t events;
+    int64_t run_ns;         /* how long the run has taken, by workers_clock_ns */
     struct run_past *pasts; /* the cluster when each step fired */
     /* where its last parts begin, the shortest part first */
     struct run_past recent[RECENT_PARTS];
@@ -38,17 +42,25 @@ struct best {
 struct shrinking {
     struct shrink *shrink;
     struct best best;
+    const char *recorded_files; /* of the first run's options */
     uint64_t first_seed;
     int64_t failure_ns; /* when the first run failed */
     /* the broken rule or the reason of the failure, for the key `about` of the file */
     const char *about;
-    bool idle;   /* no request of the first run was acknowledged */
-    bool varied; /* `strengthen` has changed the file */
+    bool idle;            /* no request of the first run was acknowledged */
+    bool varied;          /* `strengthen` has changed the file */
+    bool is_seen_at_once; /* the failure is a broken rule of Raft or an exit, in the timeline */
+    bool stops_early;     /* trials end at the failure */
+    bool ends_at_failure; /* the failure needs no later steps, requests or phases */
+    /* The steps recur, and the clients draw their requests. A run is taken as it is, because its
+     * recording would end at the failure and lose the later chances. */
+    bool recurs;
     /* Nearly all seeds fail, and a change is only kept if they still do. */
     bool steady;
     uint64_t steady_seeds; /* number of seeds that have tested this */
     uint64_t events;       /* of all runs so far */
     int64_t end_ns;        /* of the present stage, by workers_clock_ns */
+    size_t closing_runs;   /* for which every stage has to leave time before the limit */
     /* Changed files of unmodified programs that did not fail. Later stages make many of them again.
      */
     ARRAY(struct tried {
@@ -120,6 +132,8 @@ bool draft_calm(struct draft *d);
 /* Removes flags that apply to all members. */
 bool draft_remove_flags(struct draft *d, size_t from, size_t to);
 bool draft_end_at(struct draft *d, int64_t until_ns);
+/* Lets the run end soon after the time of the failure, without a settle phase. */
+bool draft_end_after_failure(struct draft *d, const struct best *best);
 /* Removes all steps and requests before this moment, and lets the run begin there, with a new
  * cluster that has the same voters and leader. */
 bool draft_begin_at(struct draft *d, const struct run_past *past);
@@ -252,7 +266,12 @@ struct run_failure failure_like(const struct run_summary *sum, const char *finge
 /* True if the run has the failure that is being shrunk. A new one must not become a known bug. */
 bool fails_the_same(const struct shrink *shrink, const struct run_summary *sum);
 struct shrink_size size_of(const struct scenario *s);
+/* True if the present stage may start no further run. */
 bool is_over(const struct shrinking *sh);
+/* True if the limit allows only a few dozen runs like the smallest one. */
+bool is_short_of_time(const struct shrinking *sh);
+/* True if no run at all may start any more. */
+bool is_past_limit(const struct shrinking *sh);
 
 typedef bool (*remover)(struct draft *d, size_t from, size_t to);
 
@@ -274,7 +293,7 @@ typedef void trial_fn(struct shrinking *sh, void *data, size_t index, struct tal
 size_t workers_try(struct shrinking *sh, trial_fn *trial, void *data, size_t count,
                    struct tally *tallies);
 /* Returns the time to which the limit applies. In each batch it advances by the CPU time of the
- * busiest worker, as the wall time does on an idle machine. On real processes it is wall time. */
+ * busiest worker, as the wall time does on an idle machine, or by the wall time itself. */
 int64_t workers_clock_ns(const struct shrinking *sh);
 
 /* rate.c ----------------------------------------------------------------------------------------*/
@@ -303,16 +322,23 @@ bool strengthen(struct shrinking *sh);
 
 /* Makes a few random changes that may let the draft fail more often, or make it smaller. */
 void vary(const struct shrinking *sh, struct draft *d, struct rng *rng);
+/* Lets a command give up soon, so that it can be sent more often. */
+void vary_patience(struct draft *d, struct ctl_action *ctl);
 
 /* repeat_steps.c
  * ---------------------------------------------------------------------------------------*/
 
 /* Has a step fire again and again: at random intervals, or at each event of a random kind. */
 void recur_step(struct draft *d, size_t step, struct rng *rng);
+/* Has a step fire every few election timeouts, or with `may_aim` perhaps at each event of a random
+ * kind. Some faults then hit a role instead of a member, a file operation, or a type of message. */
+void recur_densely(struct draft *d, size_t step, bool may_aim, struct rng *rng);
 /* Has all steps, in their order, begin again after a pause, until the run ends. */
 void recur_all(struct draft *d, int64_t pause_ns);
 /* Has a group of clients draw requests of the kinds that it has sent. */
 void recur_requests(struct draft *d, size_t group, uint64_t rate);
+/* Does that for all groups, at a multiple of the rate that they have had. */
+void recur_all_requests(struct draft *d, uint64_t factor);
 bool is_recurring(const struct step *step);
 
 /* random_slices.c
@@ -323,6 +349,12 @@ bool is_recurring(const struct step *step);
 void past_note(struct shrinking *sh, const struct run *run);
 /* Replaces the run by small random parts of it, as long as they still fail in the same way. */
 void random_slices_shrink(struct shrinking *sh);
+
+/* step_search.c ---------------------------------------------------------------------------------*/
+
+/* Removes steps from a run of unmodified programs with few trials. Once it has only SMALL_STEPS,
+ * the search ends at small_end_ns. */
+void step_search(struct shrinking *sh, int64_t small_end_ns);
 
 /* times.c ---------------------------------------------------------------------------------------*/
 

@@ -17,8 +17,11 @@ struct continuation {
 static void adapt(struct run *run, struct slice request, void *data)
 {
     struct continuation continuation;
-    (void)data;
+    const struct shrinking *sh = data;
     memcpy(&continuation, request.ptr, sizeof(continuation));
+    if (sh->stops_early) {
+        run_stop_at(run, sh->shrink->fails);
+    }
     run_diverge(run, continuation.from_ns, continuation.variant);
 }
 
@@ -62,7 +65,7 @@ static void try_run(struct shrinking *sh, void *data, size_t index, struct tally
         return;
     }
     const struct continuation continuation = {m->left.from_ns, m->left.first + index};
-    if (fork_continuation(sh, m->s, continuation, tally)) {
+    if (fork_continuation(sh, m->s, continuation, tally) || is_past_limit(sh)) {
         return;
     }
     struct run *run = attempt_new(sh, m->s, sh->first_seed);

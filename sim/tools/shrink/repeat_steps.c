@@ -3,9 +3,13 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/macros.h"
 #include "impl.h"
 
 #define ROUNDS_MAX 100
+#define RATE_USUAL 10 /* requests per second of a group that has sent too few to tell */
+#define RATE_MAX   200
+#define ALL_PPM    1000000
 
 bool is_recurring(const struct step *step)
 {
@@ -58,6 +62,86 @@ void recur_step(struct draft *d, size_t step, struct rng *rng)
     bool ends = kind == ACTION_CRASH || kind == ACTION_POWER_OFF || kind == ACTION_STOP;
     if (s->duration.present ? s->duration.high > most_ns || rng_below(rng, 2) == 0 : ends) {
         s->duration = (struct range){.present = true, .low = most_ns / 10, .high = most_ns};
+    }
+}
+
+static struct trigger draw_protocol_aim(struct draft *d, const struct action *a, struct rng *rng)
+{
+    /* Of the events after the first two, only a platform that reads Raft's messages has any. */
+    static const char *const events[] = {"change", "rejoin", "campaign", "vote",
+                                         "write",  "ack",    "truncate", "snapshot"};
+    size_t count = target_can(d->target, SEES_ELECTIONS) ? COUNT(events) : 2;
+    struct buf text = {.mem = d->mem};
+    if (rng_below(rng, 3) == 0) {
+        buf_add_str(&text, "election(leader)");
+    } else {
+        const char *event = events[rng_below(rng, count)];
+        buf_printf(&text, "%s(%s)", event, victim_of(d, a, rng));
+    }
+    return (struct trigger){.kind = TRIGGER_WHEN, .when_text = buf_cstr(&text), .each = true};
+}
+
+/* Lets a fault of one member hit the leader or a follower. */
+static void hit_role(struct draft *d, struct action *a, struct rng *rng)
+{
+    bool isolates = a->kind == ACTION_PARTITION && a->partition == PARTITION_ISOLATE;
+    bool ends = a->kind == ACTION_CRASH || a->kind == ACTION_POWER_OFF || a->kind == ACTION_PAUSE;
+    struct who_list one = {mem_zalloc(d->mem, 1, sizeof(struct who)), 1};
+    one.items[0].kind = (enum who_kind)ONE_OF(rng, WHO_LEADER, WHO_LEADER, WHO_FOLLOWER);
+    if (isolates) {
+        a->groups = draft_dup(d, &one, 1, sizeof(one));
+    } else if (ends) {
+        a->who = one;
+    }
+}
+
+/* Lets a crash or power failure wait for a file operation, and a fault of links drop only appends
+ * or their responses. */
+static void narrow(struct draft *d, struct action *a, struct rng *rng)
+{
+    bool ends = a->kind == ACTION_CRASH || a->kind == ACTION_POWER_OFF;
+    if (ends && a->who.count == 1 && target_can(d->target, HAS_FAILPOINTS)) {
+        a->kind = a->kind == ACTION_CRASH ? ACTION_CRASH_AT : ACTION_POWER_OFF_AT;
+        a->failpoint =
+            (struct failpoint){.op = FILE_OP_SYNC, .nth = (uint64_t)rng_range(rng, 1, 4)};
+    } else if (a->kind == ACTION_LINK && !a->link.clients &&
+               target_can(d->target, SEES_ELECTIONS)) {
+        a->link.reset_now = false;
+        a->link.fault = (struct net_fault){
+            .messages = 1U << ONE_OF(rng, MSG_APPEND, MSG_APPEND_RESPONSE), .loss_ppm = ALL_PPM};
+    }
+}
+
+void recur_densely(struct draft *d, size_t step, bool may_aim, struct rng *rng)
+{
+    struct step *s = &d->s.steps[step];
+    struct action *a = &s->action;
+    struct trigger *g = &s->trigger;
+    int64_t election_ns = scenario_election_timeouts(&d->s).high;
+    int64_t most_ns = ONE_OF(rng, 1, 1, 1, 2, 4) * election_ns;
+    if (a->kind == ACTION_CTL) {
+        vary_patience(d, &a->ctl);
+    }
+    if (a->kind != ACTION_CTL && action_end_of(a) != ENDS_AT_ONCE) {
+        int64_t length_ns = s->duration.present ? s->duration.high : 0;
+        length_ns = MAX(length_ns, ONE_OF(rng, 0, 1, 3) * election_ns);
+        length_ns = MIN(length_ns, 4 * election_ns) / (10 * MS_NS) * (10 * MS_NS) + 10 * MS_NS;
+        s->duration = (struct range){.present = true, .low = length_ns / 2, .high = length_ns};
+        most_ns = 2 * (length_ns + most_ns);
+    }
+    if (!action_names_instances(a) && rng_below(rng, 4) == 0) {
+        hit_role(d, a, rng);
+    }
+    if (!action_names_instances(a) && rng_below(rng, 8) == 0) {
+        narrow(d, a, rng);
+    }
+    if (may_aim && g->kind == TRIGGER_WHEN && rng_below(rng, 2) == 0) {
+        *g = (struct trigger){.kind = TRIGGER_WHEN, .when_text = g->when_text, .each = true};
+    } else if (may_aim && rng_below(rng, 5) == 0) {
+        *g = draw_protocol_aim(d, a, rng);
+    } else {
+        *g = (struct trigger){.kind = TRIGGER_EVERY,
+                              .every = {.present = true, .low = most_ns / 2, .high = most_ns}};
     }
 }
 
@@ -122,5 +206,20 @@ void recur_requests(struct draft *d, size_t group, uint64_t rate)
     load->recorded = false;
     load->request_count = 0;
     load->rate = rate;
+    load->rate_ns = SEC_NS;
     load->open = true;
+}
+
+void recur_all_requests(struct draft *d, uint64_t factor)
+{
+    for (size_t i = 0; i < d->s.load_count; i++) {
+        const struct load_spec *load = &d->s.loads[i];
+        size_t count = load->request_count;
+        if (!load->recorded || load->hold != HOLD_NOTHING) {
+            continue;
+        }
+        int64_t span_ns = count > 2 ? load->requests[count - 1].at_ns - load->requests[0].at_ns : 0;
+        uint64_t rate = span_ns > 0 ? count * SEC_NS / (uint64_t)span_ns + 1 : RATE_USUAL;
+        recur_requests(d, i, MIN(factor * rate, RATE_MAX));
+    }
 }

@@ -4,17 +4,20 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/macros.h"
 #include "impl.h"
 #include "journal/journal.h"
 #include "runner/moments.h"
 
 #define ROUNDS_MAX 12
 /* number of parts into which the first round divides the steps and requests */
-#define FIRST_PARTS          8
-#define STORY_LINES          10
-#define FINISH_NS            (10 * SEC_NS) /* CPU time for the last changes, in addition to the limit */
-#define UNMODIFIED_FINISH_NS (30 * SEC_NS)
-#define AFTER_FAILURE_NS     (200 * MS_NS)
+#define FIRST_PARTS    8
+#define STORY_LINES    10
+#define VERIFYING_RUNS 2
+/* The fresh seeds at the end get one of so many parts of the limit, and at most these times. */
+#define FRESH_PARTS         8
+#define FRESH_NS            (10 * SEC_NS)
+#define UNMODIFIED_FRESH_NS (30 * SEC_NS)
 /* The limit of time has so many parts. The first ones are for the leaps, and the stages that make
  * the run smaller end with the part SMALLER_PARTS; with LONG_PARTS if much is left then. */
 #define TIME_PARTS    10
@@ -170,7 +173,12 @@ static void finish(struct shrinking *sh)
     d.s.about = sh->about;
     d.s.settle = true;
     d.s.until_ns = (d.s.until_ns / SEC_NS + 2) * SEC_NS;
-    if (!attempt(sh, &d, 4 * sh->shrink->seeds)) {
+    bool is_done = attempt(sh, &d, sh->shrink->unmodified ? 2 : 4 * sh->shrink->seeds);
+    if (!is_done && sh->shrink->unmodified) {
+        d.s.name = sh->best.s->name;
+        is_done = attempt(sh, &d, 1);
+    }
+    if (!is_done) {
         d.s.name = sh->best.s->name;
         d.s.settle = sh->best.s->settle;
         d.s.until_ns = sh->best.s->until_ns;
@@ -251,39 +259,56 @@ static bool make_smaller(struct shrinking *sh, int64_t tidy_ns)
     return complete && !is_over(sh);
 }
 
-static int64_t finish_time_ns(const struct shrink *shrink)
+static int64_t fresh_time_ns(const struct shrink *shrink)
 {
-    return shrink->unmodified ? UNMODIFIED_FINISH_NS : FINISH_NS;
+    return shrink->unmodified ? UNMODIFIED_FRESH_NS : FRESH_NS;
 }
 
-static void reduce(struct shrinking *sh, int64_t time_ns)
+/* Returns when the search has to end, so that fresh seeds can test its result. */
+static int64_t search_end_ns(const struct shrink *shrink)
+{
+    return shrink->limit_ns - MIN(shrink->limit_ns / FRESH_PARTS, fresh_time_ns(shrink));
+}
+
+/* Prepares the file for its use as a test, and has it fail with more seeds. */
+static void make_reliable(struct shrinking *sh)
 {
     struct shrink *shrink = sh->shrink;
-    int64_t end_ns = sh->end_ns;
-    int64_t part_ns = time_ns / TIME_PARTS;
-    int64_t finish_ns = finish_time_ns(shrink);
-    sh->end_ns = end_ns - (TIME_PARTS - RANDOM_SLICES) * part_ns;
+    sh->end_ns = shrink->limit_ns;
+    finish(sh);
+    int64_t end_ns = search_end_ns(shrink);
+    int64_t soon_ns = workers_clock_ns(sh) + shrink->limit_ns / RATE_PARTS;
+    sh->end_ns = is_small_for_applications(sh) ? MIN(soon_ns, end_ns) : end_ns;
+    shrink->stage = SHRINK_RATE;
+    shrink->complete = strengthen(sh) && shrink->complete;
+}
+
+static void reduce(struct shrinking *sh)
+{
+    struct shrink *shrink = sh->shrink;
+    int64_t begin_ns = workers_clock_ns(sh);
+    int64_t part_ns = MAX(search_end_ns(shrink) - begin_ns, 0) / TIME_PARTS;
+    sh->end_ns = begin_ns + RANDOM_SLICES * part_ns;
     if (!is_small_for_applications(sh)) {
         random_slices_shrink(sh);
     }
     bool leaped = !is_over(sh);
-    sh->end_ns = end_ns - (TIME_PARTS - SMALLER_PARTS) * part_ns;
+    sh->end_ns = begin_ns + SMALLER_PARTS * part_ns;
     bool complete = make_smaller(sh, part_ns / 2);
     shrink->complete = leaped && complete;
     if (!complete && (is_large(sh) || has_seeded_requests(sh->best.s))) {
-        sh->end_ns = end_ns - (TIME_PARTS - LONG_PARTS) * part_ns;
+        sh->end_ns = begin_ns + LONG_PARTS * part_ns;
         make_smaller(sh, part_ns / 2);
     }
-    sh->end_ns = end_ns + finish_ns;
-    finish(sh);
-    int64_t soon_ns = workers_clock_ns(sh) + shrink->limit_ns / RATE_PARTS;
-    sh->end_ns = is_small_for_applications(sh) && soon_ns < end_ns ? soon_ns : end_ns;
-    shrink->stage = SHRINK_RATE;
-    shrink->complete = strengthen(sh) && shrink->complete;
+    make_reliable(sh);
+}
 
+static void try_fresh_seeds(struct shrinking *sh)
+{
+    struct shrink *shrink = sh->shrink;
     struct tally tally = {0};
-    bool hurries = shrink->unmodified && shrink->limit_ns < finish_ns;
-    sh->end_ns = workers_clock_ns(sh) + (hurries ? shrink->limit_ns : finish_ns);
+    sh->closing_runs = 0;
+    sh->end_ns = workers_clock_ns(sh) + fresh_time_ns(shrink);
     rate_measure(sh, sh->best.s, (struct sample){.first = 1, .count = SHRINK_FRESH_SEEDS}, &tally);
     shrink->fresh = tally.runs;
     shrink->failing = tally.fails;
@@ -331,15 +356,17 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
     sh->best.target = options->target;
     shrink->apps = options->apps;
     shrink->unmodified = run_has_processes(s, options);
+    shrink->counts_wall_time = shrink->unmodified && !shrink->limits_cpu;
     shrink->jobs =
         shrink->jobs == 0 || !target_can(shrink->target, HAS_VIRTUAL_TIME) ? 1 : shrink->jobs;
     sh->clock_offset_ns = -workers_clock_ns(sh);
     sh->end_ns = shrink->limit_ns;
     sh->first_seed = options->seed;
+    sh->recorded_files = options->recorded_files;
     buf_init(&shrink->text, shrink->mem);
     struct run *run = play(s, options);
     for (int i = 1; i < SHRINK_REAL_RUNS && !target_can(options->target, HAS_VIRTUAL_TIME) &&
-                    !fails_as_recorded(run, s);
+                    !fails_as_recorded(run, s) && !is_past_limit(sh);
          i++) {
         run_free(run);
         run = play(s, options);
@@ -359,9 +386,15 @@ int shrinking_begin(struct shrinking *sh, const struct scenario *s,
     shrink->bug = failure.match.bug;
     shrink->has_unfinished_step = sum.has_unfinished_step;
     sh->idle = run_is_idle(run);
+    sh->stops_early =
+        shrink->unmodified && shrink->bug == NULL && target_can(shrink->target, HAS_VIRTUAL_TIME);
     if (is_failure(sum.verdict)) {
         sh->about = about_of(run, shrink->mem);
+        const struct failure *worst = journal_worst_failure(run_journal(run));
         sh->failure_ns = run_failure_time(run);
+        sh->is_seen_at_once = sh->failure_ns <= sum.timeline_ns &&
+                              (worst->violation != NULL || worst->exited != NULL) &&
+                              strcmp(worst->checker, shrink->fails) == 0;
         attempt_take(sh, run);
     }
     run_free(run);
@@ -387,24 +420,44 @@ void shrinking_end(struct shrinking *sh)
     }
 }
 
-/* Checks that the run still fails in the same way when it is repeated from its file. The check has
- * time of its own, because a short limit may have passed during the first run. */
-static int check_file(struct shrinking *sh, struct buf *why)
+/* Wrong answers are checked when the run is over, so all that follows the first one is needless. */
+static bool end_after_failure(struct shrinking *sh)
 {
     struct draft d;
     draft_init(&d, &sh->best);
-    int64_t end_ns = sh->end_ns;
-    sh->end_ns += finish_time_ns(sh->shrink);
-    bool same = attempt(sh, &d, 4 * sh->shrink->seeds);
-    bool over = is_over(sh);
-    sh->end_ns = end_ns;
+    bool is_in_timeline = !d.s.until_given || sh->best.failure_ns < d.s.until_ns;
+    draft_end_after_failure(&d, &sh->best);
+    sh->ends_at_failure = is_in_timeline && attempt(sh, &d, 1);
     draft_fini(&d);
-    if (!same && over) {
-        buf_add_str(why, "the time was over before the run could be repeated; --time allows more");
-    } else if (!same) {
-        buf_printf(why, "the run fails with %s, but its recording does not", sh->shrink->fails);
+    return sh->ends_at_failure;
+}
+
+/* Checks that the run still fails in the same way when it is repeated from its file, if there is
+ * time for that. */
+static int check_file(struct shrinking *sh, struct buf *why)
+{
+    struct shrink *shrink = sh->shrink;
+    if (shrink->unmodified && target_can(shrink->target, HAS_VIRTUAL_TIME)) {
+        /* Each trial that fails checks the file, too. */
+        sh->ends_at_failure = sh->is_seen_at_once && is_short_of_time(sh);
+        if (sh->ends_at_failure || end_after_failure(sh)) {
+            return 0;
+        }
     }
-    return same ? 0 : ERR_INVALID;
+    struct draft d;
+    draft_init(&d, &sh->best);
+    bool same = attempt(sh, &d, 1);
+    if (!same) {
+        sh->tried.count = 0;
+        sh->stops_early = false;
+        same = attempt(sh, &d, 4 * shrink->seeds);
+    }
+    draft_fini(&d);
+    if (!same && !is_over(sh)) {
+        buf_printf(why, "the run fails with %s, but its recording does not", shrink->fails);
+        return ERR_INVALID;
+    }
+    return 0;
 }
 
 /* Writes why the run was not made smaller. */
@@ -419,7 +472,7 @@ static void explain(struct shrinking *sh)
     if (!shrink->complete) {
         buf_printf(out,
                    "not smaller: a stage used up its share of the %stime (--time allows more)\n",
-                   shrink->unmodified ? "" : "CPU ");
+                   shrink->counts_wall_time ? "" : "CPU ");
         return;
     }
     if (sh->varied || sh->steady) {
@@ -437,31 +490,33 @@ static void explain(struct shrinking *sh)
     }
 }
 
-/* Runs the smallest scenario twice more. Both runs have to fail in the same way and be equal. The
- * story is that of the second run. */
+/* Runs the smallest scenario twice more, to its end. Both runs have to fail in the same way and be
+ * equal. The story is that of the first. */
 static int verify(struct shrinking *sh, struct buf *why)
 {
     struct shrink *shrink = sh->shrink;
-    uint64_t hashes[2];
-    for (int i = 0; i < 2; i++) {
+    for (; shrink->verified < VERIFYING_RUNS && !is_past_limit(sh); shrink->verified++) {
         struct run_options options = run_options_default(shrink->seed);
         options.target = shrink->target;
         options.apps = shrink->apps;
-        options.record = i == 1;
+        options.recorded_files = sh->recorded_files;
+        options.record = shrink->verified == 0;
         struct run *run = play(sh->best.s, &options);
         struct run_summary sum = run_summary(run);
-        bool same = fails_the_same(shrink, &sum);
-        hashes[i] = sum.trace_hash;
-        if (i == 1 && same) {
+        /* The trials could not see a worse failure that follows. */
+        sum.verdict = sh->stops_early ? shrink->verdict : sum.verdict;
+        bool same = fails_the_same(shrink, &sum) &&
+                    (options.record || sum.trace_hash == shrink->trace_hash);
+        shrink->trace_hash = sum.trace_hash;
+        if (options.record && same) {
             run_story(run, STORY_LINES, &shrink->story);
         }
         run_free(run);
-        if (!same || (i == 1 && hashes[0] != hashes[1])) {
+        if (!same) {
             buf_add_str(why, "the small run does not fail in the same way each time");
             return ERR_INVALID;
         }
     }
-    shrink->trace_hash = hashes[0];
     return 0;
 }
 
@@ -472,13 +527,19 @@ static void reduce_coarsely(struct shrinking *sh)
     struct shrink *shrink = sh->shrink;
     uint64_t seeds = shrink->seeds;
     shrink->seeds = 1;
-    cut_end(sh);
+    if (sh->ends_at_failure) {
+        end_after_failure(sh);
+    } else {
+        cut_end(sh);
+    }
     for (size_t parts = 2; !is_over(sh); parts *= FIRST_PARTS) {
         bool last =
             parts > draft_requests(sh->best.s) + count_calls(sh->best.s) + sh->best.s->step_count;
         shrink->seeds = last ? seeds : 1;
         shrink->stage = SHRINK_STEPS;
-        thin_out(sh, draft_remove_steps, count_steps, parts);
+        if (last || !target_can(shrink->target, HAS_VIRTUAL_TIME)) {
+            thin_out(sh, draft_remove_steps, count_steps, parts);
+        }
         shrink->stage = SHRINK_REQUESTS;
         if (parts == 2) {
             drop_groups(sh);
@@ -495,38 +556,49 @@ static void reduce_coarsely(struct shrinking *sh)
     shrink->seeds = seeds;
 }
 
-/* Wrong answers are checked when the run is over, so all that follows the first one is needless. */
-static void end_after_failure(struct shrinking *sh)
+/* Recorded requests and fixed times would take away the chances that recurring steps give. */
+static void reduce_recurring(struct shrinking *sh)
 {
-    struct draft d;
-    draft_init(&d, &sh->best);
-    d.s.settle = false;
-    if (draft_end_at(&d, sh->failure_ns + AFTER_FAILURE_NS)) {
-        attempt(sh, &d, 1);
+    struct shrink *shrink = sh->shrink;
+    uint64_t seed = 0;
+    sh->varied = true;
+    sh->steady = attempt_is_steady(sh, sh->best.s, &seed);
+    if (sh->steady) {
+        drop_members(sh);
+        thin_out(sh, draft_remove_flags, count_flags, SIZE_MAX);
     }
-    draft_fini(&d);
+    sh->steady = false;
+    shrink->complete = !is_over(sh);
+    make_reliable(sh);
 }
 
-/* Makes the runs of an unmodified server in the simulator cheap enough for `reduce`, which gets at
- * least half of the time. */
-static void reduce_in_two_stages(struct shrinking *sh)
+/* Steps come first, and may take most of the time. The second stage makes the runs cheap enough for
+ * `reduce`, which gets at least half of the rest. */
+static void reduce_unmodified(struct shrinking *sh)
 {
-    int64_t end_ns = sh->end_ns;
-    sh->end_ns = end_ns / 2;
-    end_after_failure(sh);
-    reduce_coarsely(sh);
-    sh->end_ns = end_ns;
-    reduce(sh, end_ns - workers_clock_ns(sh));
+    int64_t end_ns = search_end_ns(sh->shrink);
+    sh->end_ns = end_ns - end_ns / TIME_PARTS / 2;
+    step_search(sh, end_ns / 2);
+    bool complete = !is_over(sh);
+    sh->end_ns = (workers_clock_ns(sh) + end_ns) / 2;
+    if (sh->recurs) {
+        reduce_recurring(sh);
+    } else {
+        reduce_coarsely(sh);
+        reduce(sh);
+    }
+    sh->shrink->complete = sh->shrink->complete && complete;
 }
 
 /* Each run on real processes has another timing, so the result is a rate of failure. */
 static void reduce_by_rate(struct shrinking *sh)
 {
     struct shrink *shrink = sh->shrink;
+    sh->closing_runs = SHRINK_REAL_RUNS;
     reduce_coarsely(sh);
     shrink->complete = !is_over(sh);
     struct tally tally = {0};
-    for (; shrink->fresh < SHRINK_REAL_RUNS; shrink->fresh++) {
+    for (; shrink->fresh < SHRINK_REAL_RUNS && !is_past_limit(sh); shrink->fresh++) {
         struct run *run = attempt_new(sh, sh->best.s, shrink->seed);
         attempt_go(sh, run, &tally);
         if (shrink->failing == 0 && tally.fails > 0) {
@@ -555,13 +627,17 @@ int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run
         reduce_by_rate(&sh);
         explain(&sh);
     } else if (err == 0) {
+        sh.closing_runs = VERIFYING_RUNS;
         if (shrink->unmodified) {
-            reduce_in_two_stages(&sh);
+            reduce_unmodified(&sh);
         } else {
-            reduce(&sh, shrink->limit_ns);
+            reduce(&sh);
         }
         explain(&sh);
         err = verify(&sh, why);
+        if (err == 0) {
+            try_fresh_seeds(&sh);
+        }
     }
     if (err == 0 && shrink->target != NULL) {
         buf_add_str(&shrink->text, "# It fails with");

@@ -112,8 +112,7 @@ static void change_victim(struct draft *d, size_t step, struct rng *rng)
     }
 }
 
-/* Lets a command give up soon, so that it can be sent more often. */
-static void make_impatient(struct draft *d, struct ctl_action *ctl)
+void vary_patience(struct draft *d, struct ctl_action *ctl)
 {
     struct buf text = {.mem = d->mem};
     for (size_t i = 0; i < ctl->call_count; i++) {
@@ -146,7 +145,7 @@ static void make_stronger(struct draft *d, size_t step, struct rng *rng)
         d->s.steps[step].duration.present =
             rng_below(rng, 2) == 0 && d->s.steps[step].duration.present;
     } else if (a->kind == ACTION_CTL) {
-        make_impatient(d, &a->ctl);
+        vary_patience(d, &a->ctl);
     } else if (a->kind == ACTION_PARTITION) {
         a->keep_clients = !a->keep_clients;
     } else {

@@ -5,12 +5,14 @@
 #include <errno.h>
 #include <stdatomic.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/macros.h"
 #include "impl.h"
 
 struct batch {
@@ -23,8 +25,13 @@ struct batch {
 static int64_t own_clock_ns(const struct shrinking *sh)
 {
     struct timespec now;
-    clock_gettime(sh->shrink->unmodified ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID, &now);
-    return now.tv_sec * SEC_NS + now.tv_nsec;
+    struct rusage children = {0};
+    clock_gettime(sh->shrink->counts_wall_time ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID, &now);
+    if (!sh->shrink->counts_wall_time && sh->shrink->unmodified) {
+        getrusage(RUSAGE_CHILDREN, &children);
+    }
+    return (now.tv_sec + children.ru_utime.tv_sec + children.ru_stime.tv_sec) * SEC_NS +
+           now.tv_nsec + (children.ru_utime.tv_usec + children.ru_stime.tv_usec) * US_NS;
 }
 
 int64_t workers_clock_ns(const struct shrinking *sh)
@@ -68,13 +75,17 @@ static void work_together(struct shrinking *sh, struct batch *batch, size_t help
         }
     }
     work(sh, batch, trial, data);
+    int64_t most_ns = workers_clock_ns(sh) - begin_ns;
+    int64_t all_ns = most_ns;
     for (size_t i = 0; i < helpers; i++) {
         while (pids[i] > 0 && waitpid(pids[i], NULL, 0) < 0 && errno == EINTR) {
         }
-        int64_t ahead_ns = begin_ns + batch->spent_ns[i] - workers_clock_ns(sh);
-        ahead_ns = ahead_ns > 0 ? ahead_ns : 0;
-        sh->clock_offset_ns += ahead_ns;
-        sh->helpers_ns += batch->spent_ns[i] - ahead_ns;
+        most_ns = MAX(most_ns, batch->spent_ns[i]);
+        all_ns += batch->spent_ns[i];
+    }
+    if (!sh->shrink->counts_wall_time) {
+        sh->clock_offset_ns = begin_ns + most_ns - own_clock_ns(sh);
+        sh->helpers_ns += all_ns - most_ns;
     }
 }
 

@@ -293,6 +293,32 @@ class Commands(Case):
         self.assertRegex(said, r"steps +3 -> 1\b")
         self.assertIn("no instance led from", self.again(said, "run", code=7))
 
+    def test_shrink_leaves_one_of_many_steps_with_few_runs(self):
+        pauses = [f"at: {n}00ms, pause: w.2, for: 10ms" for n in range(1, 25)]
+        file = self.scenario("w: {instances: 2, never: [^resumed]}", *pauses, "at: 1s, crash: w.1, for: 100ms", more="until: 1h")
+        app = "w=[ -e $QUORATE_DIR/started ] && echo resumed; : >$QUORATE_DIR/started; sleep 9999"
+        shrunk = json.loads(self.quorate("shrink", file, "--cpu-time", "3s", "--jobs", "1", "--json", "--app", app))
+        self.assertEqual((shrunk["to"]["steps"], shrunk["verified"]), (1, 2), shrunk)
+        self.assertIn("replaces --time", self.quorate("shrink", file, "--cpu-time", "3s", "--time", "3s", "--app", app, code=2))
+
+    def test_what_quorate_writes_beside_an_application_leaves_its_replay_the_same(self):
+        file = "t.yaml"
+        (self.dir / file).write_text("version: 1\nscenario: t\nmembers: 1\nuntil: 1s\n")
+        runner = "--", "sh", "-c", "find . -name 'test_*'; exit 1"
+        self.quorate("run", file, "--db", "r.db", *runner, code=7)
+        self.quorate("report", "--db", "r.db", "-o", "report")
+        self.quorate("record", "--db", "r.db", "-o", "test_recorded.yaml", *runner)
+        self.quorate("campaign", file, "--seeds", "2", "--junit", "junit.xml", "--db", "r2.db", *runner, code=7)
+        self.assertIn("the same run as recorded", self.quorate("replay", "--db", "r.db", "--files", "files", *runner, code=7))
+        self.assertIn("the same run as recorded", self.quorate("replay", "--db", "r2.db", *runner, code=7))
+
+    def test_a_binary_has_to_be_built_before_the_run(self):
+        file = self.scenario("w: {exit: 0}", more="until: 1s")
+        self.assertIn("`go test -c -o tests`", self.quorate("run", file, "--app", "w=true || go test ./..."))
+        self.assertNotIn("warning", self.quorate("run", file, "--app", "w=true || cargo test"))
+        said = self.quorate("run", file, "--app", "w=cd; cp /bin/true .; ./true", code=6)
+        self.assertRegex(said, r"build\s+the\s+binary\s+before\s+the\s+run")
+
     def test_a_changed_program_is_no_nondeterminism(self):
         self.quorate("run", self.failing(), "--app", TURNS, "--db", "r.db", code=7)
         changed = FIRST_LEADS.replace("sleep 999", "sleep 2; quoratectl get a; sleep 999")
@@ -359,7 +385,7 @@ class Host(Case):
     def test_replay_names_a_folder_that_has_changed_the_run(self):
         said = self.command("--", "sh", "-c", "ls; exit 1", code=7)
         self.assertIn("the same run as recorded", self.again(said, "replay", code=7))
-        (self.dir / "notes").touch()
+        (self.dir / "reach.sh").unlink()
         self.assertIn("./: files were added to or removed from this directory", self.again(said, "replay", code=6))
 
 

@@ -12,7 +12,6 @@ struct journal;
 
 /* export_scenario.c */
 void output_scenario(const struct journal *journal, const char *build, struct buf *out);
-void output_fired(const struct journal *journal, int64_t *fired_ns, size_t count);
 struct run_past output_past(const struct journal *journal, int64_t time_ns);
 
 /* failure_summary.c */

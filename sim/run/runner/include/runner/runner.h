@@ -57,9 +57,6 @@ void run_free(struct run *run);
 /* Writes the finished run as a scenario file that repeats the run with the same seed: the options,
  * requests and faults that were drawn have become explicit. */
 void run_write(const struct run *run, const char *build, struct buf *out);
-/* Returns when each of the `count` steps in the file of run_write fired, as a time of the timeline;
- * INT64_MAX: never. */
-void run_fired(const struct run *run, int64_t *fired_ns, size_t count);
 
 /* Returns the calls that clients have made so far. */
 struct run_calls run_calls(const struct run *run);

@@ -12,6 +12,7 @@
 /* How often the scenario failed without one of its steps. */
 struct blame_row {
     const char *what; /* title of the removed step; "": no step was removed */
+    uint64_t runs;    /* fewer than blame.seeds if the time was over */
     uint64_t fails;
     uint64_t others; /* number of runs that failed in another way */
     bool referred;   /* the step was not removed, because steps or expectations refer to it */
@@ -34,7 +35,7 @@ struct blame {
     const char *build;
     uint64_t seeds;   /* number of runs for each row and moment */
     size_t jobs;      /* number of processes that do them; 0 means 1 */
-    int64_t limit_ns; /* CPU time of each after which no further row or moment is added */
+    int64_t limit_ns; /* time after which no further run starts, as for struct shrink */
     /* Called when a row or a moment was added; may be NULL. */
     void (*progress)(const struct blame *blame);
     /* The following fields are the result. */
@@ -49,7 +50,8 @@ struct blame {
     /* The moment from which the runs of `rows` are continued; SIZE_MAX: they have fresh seeds. */
     size_t continued;
     ARRAY(struct blame_row) rows;
-    size_t steps; /* that can have a row; `rows` has fewer if the limit of CPU time was reached */
+    /* Steps that can have a row. If the time was over, `rows` lacks those that are undecided. */
+    size_t steps;
 };
 
 /* Runs the scenario with several seeds, first complete and then without each of its steps. Returns

@@ -11,6 +11,7 @@
  *   edit.c    changes that make it smaller      rate.c        counts failing seeds
  *   times.c   changes of times                  strengthen.c  has it fail with more seeds,
  *   random_slices.c    small random parts of a long run  vary.c        by these changes
+ *   step_search.c      fewer steps with few costly runs
  *   blame.c   which steps and moments matter    repeat_steps.c       and these
  *
  * The requests of random clients are seeds, which say nothing to a reader. So their calls are
@@ -60,7 +61,9 @@ struct shrink {
     const char *path; /* of the file for the small run, as messages name it; NULL: "shrunk" */
     uint64_t seeds;   /* number of seeds with which each change is tried */
     size_t jobs;      /* number of processes that try changes; 0 means 1 */
-    int64_t limit_ns; /* CPU time of each after which no further change is tried */
+    int64_t limit_ns; /* time after which no further run starts */
+    /* The limit is for the CPU time of each worker even if runs have processes of their own. */
+    bool limits_cpu;
     /* Called after each batch of runs; may be NULL. */
     void (*progress)(const struct shrink *shrink);
     void *data;
@@ -73,9 +76,9 @@ struct shrink {
      * requests are removed, and `fresh` is SHRINK_REAL_RUNS runs. */
     const struct target *target;
     struct app_commands apps; /* those of the options */
-    /* True if runs have processes of a server or of applications: they are slow, and times are wall
-     * times. */
+    /* True if runs have processes of a server or of applications: they are slow. */
     bool unmodified;
+    bool counts_wall_time; /* false: times are CPU times */
     struct shrink_size first;
     struct shrink_size now;
     enum shrink_stage stage;
@@ -88,6 +91,7 @@ struct shrink {
     uint64_t fresh;
     uint64_t failing;
     uint64_t ci_seeds; /* of so many seeds, at least one fails with a chance of 99 % */
+    int verified;      /* how often the file was run at the end: twice, unless the time was over */
     uint64_t trace_hash;
     struct buf text;    /* the smallest failing run as a scenario file */
     struct buf why_not; /* why the run is not smaller */

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "base/duration.h"
 #include "fields.h"
 #include "impl.h"
 #include "journal/call_fields.h"
@@ -245,9 +246,42 @@ static void test_each_field_can_be_removed(void **state)
     mem_pool_free(pool);
 }
 
+static void test_recurring_steps_and_requests_are_valid_files(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f, HEAD "members: 3\nload: {mix: {put: 1}, rate: 20/s open}\nuntil: 3s\ntimeline:\n"
+                   "  - {at: 100ms, ctl: put a 1}\n"
+                   "  - {at: 200ms, crash: leader, for: 100ms}\n"
+                   "  - {when: election(leader), after: 2ms, within: 5s, pause: n2, for: 10ms}\n"
+                   "  - {at: 400ms, link: n1 <-> n2, reset: true, for: 1ms}\n"
+                   "  - {at: 500ms, partition: {isolate: n3}}\n");
+    for (uint64_t seed = 0; seed < 200; seed++) {
+        struct rng rng = rng_stream(seed, "test", 0);
+        struct draft d;
+        draft_init(&d, &f.sh.best);
+        d.s.until_ns = 60 * SEC_NS;
+        recur_all_requests(&d, 2);
+        for (size_t i = 0; i < d.s.step_count; i++) {
+            recur_densely(&d, i, i > 0, &rng);
+        }
+        struct scenario *s = draft_read(&d, d.mem);
+        if (s == NULL) {
+            fail_msg("%s", written(&d));
+            return;
+        }
+        assert_in_range(s->loads[0].rate, 30, 50);
+        assert_true(is_recurring(&s->steps[4]) && s->steps[4].duration.present);
+        scenario_free(s);
+        draft_fini(&d);
+    }
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_recurring_steps_and_requests_are_valid_files),
         cmocka_unit_test(test_each_kind_of_request_is_sent_again_as_it_was_written_down),
         cmocka_unit_test(test_leases_get_small_ids_also_in_the_keys_of_locks),
         cmocka_unit_test(test_revisions_follow_the_removal_of_writes),

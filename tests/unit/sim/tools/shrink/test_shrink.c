@@ -268,6 +268,41 @@ static void test_a_limit_that_passes_in_the_first_run_still_gives_a_file(void **
     assert_int_equal(shrink_run(&shrink, f.s, &f.options, &f.why), 0);
     assert_false(shrink.complete);
     assert_true(shrink.text.len > 0);
+    assert_int_equal(shrink.runs + shrink.fresh + (uint64_t)shrink.verified, 0);
+    teardown(&f);
+}
+
+static void test_blame_starts_no_run_after_its_limit(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f, text);
+    struct blame blame = {.mem = f.mem, .build = "test", .seeds = 20, .limit_ns = 1};
+    assert_int_equal(blame_run(&blame, f.s, &f.options, &f.why), 0);
+    assert_int_equal(blame.whole.runs + blame.rows.count + blame.moments.count, 0);
+    assert_int_equal(blame.steps, 5);
+    assert_false(blame.rare);
+    teardown(&f);
+}
+
+static void test_a_trial_stops_at_its_own_failure_only(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nuntil: 9s\n"
+              "timeline: [{at: 1s, ctl: get a, expect: {contains: b}}]\n");
+    struct run *whole = run_new(f.s, &f.options);
+    run_stop_at(whole, "election/one-leader");
+    run_go(whole);
+    struct run *trial = run_new(f.s, &f.options);
+    run_stop_at(trial, run_summary(whole).fingerprint);
+    run_go(trial);
+    assert_int_equal(run_summary(whole).timeline_ns / SEC_NS, 9);
+    assert_int_equal(run_summary(trial).timeline_ns / SEC_NS, 1);
+    assert_int_equal(run_summary(trial).settle, RUN_SETTLE_NONE);
+    assert_string_equal(run_summary(trial).fingerprint, run_summary(whole).fingerprint);
+    run_free(trial);
+    run_free(whole);
     teardown(&f);
 }
 
@@ -349,6 +384,8 @@ int main(void)
         cmocka_unit_test(test_a_continued_run_differs_only_from_its_moment_on),
         cmocka_unit_test(test_a_run_that_passes_is_refused),
         cmocka_unit_test(test_a_limit_that_passes_in_the_first_run_still_gives_a_file),
+        cmocka_unit_test(test_blame_starts_no_run_after_its_limit),
+        cmocka_unit_test(test_a_trial_stops_at_its_own_failure_only),
         cmocka_unit_test(test_blame_names_the_cause),
         cmocka_unit_test(test_members_keep_an_address_that_a_command_names),
         cmocka_unit_test(test_a_missed_limit_keeps_the_members),

@@ -1,0 +1,548 @@
+/* Removes steps from a run of unmodified programs. The time allows only a hundred runs or so, and
+ * each change is therefore tried once. Three ways take turns, and one that succeeds goes on:
+ *
+ *   deletion    Each step has a probability of being needed, which is higher shortly before the
+ *               failure and rises whenever a run without it passes. The next trial removes the
+ * steps that promise the largest gain (Wang et al. 2021, Probabilistic Delta Debugging). slice A
+ * few late steps run on a new cluster, with the voters and the leader that they met. recurrence  A
+ * few steps recur, at intervals or at events of the protocol. This gives a failure that needs lucky
+ * timing many chances in one run. */
+#include <string.h>
+#include <sys/types.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/duration.h"
+#include "base/hash.h"
+#include "base/macros.h"
+#include "impl.h"
+
+#define EXPECTED_STEPS 2.5 /* how many steps a failure needs, before any trial */
+#define NEED_PRIOR_MAX 0.6
+#define NEED_CERTAIN   0.85 /* such a step is not removed again */
+#define FUTILE_WEIGHT  0.15 /* of a step without any effect */
+/* The chance that a run still fails if it has all steps that it needs. */
+#define REPEAT_CHANCE 0.75
+#define MISSES_MAX    200 /* the search ends after so many trials without a gain */
+#define SHORT_SLICES  3
+#define FILES_KEPT    64
+/* A run with recurring steps lasts so many election timeouts, or as long as the failing one. */
+#define RECURRING_ELECTIONS 20
+#define RECURRING_MAX_NS    (30 * SEC_NS)
+
+enum way {
+    WAY_DELETION,
+    WAY_SLICE,
+    WAY_RECURRENCE,
+    WAYS
+};
+
+struct belief {
+    uint64_t name; /* hash of the step's name, which stays the same when others are removed */
+    double need;
+};
+
+/* What the trials so far have shown. It advances as if each trial passed, so that several workers
+ * can try the next ones at once. */
+struct plan {
+    uint64_t trials;
+    size_t slices;
+    uint64_t misses;    /* trials since the last gain */
+    double spent[WAYS]; /* the estimated cost of each way's trials, less a credit for its gains */
+    uint64_t files[FILES_KEPT]; /* hashes of the latest trials */
+    struct belief steps[SCENARIO_STEPS_MAX];
+    size_t count;
+};
+
+struct trial {
+    enum way way;
+    struct scenario *s; /* NULL: the file has mistakes */
+    uint64_t seed;
+};
+
+struct search {
+    struct shrinking *sh;
+    struct plan plan;
+    struct plan *after;       /* each trial of the present batch */
+    struct scenario *pattern; /* its step transfers the leadership to a follower */
+    int64_t length_ns;        /* of a run with recurring steps */
+    struct trial trials[TRIALS_MAX];
+    pid_t caller;
+    bool is_taken;
+};
+
+/* Beliefs ---------------------------------------------------------------------------------------*/
+
+static uint64_t name_of(const struct shrinking *sh, size_t step)
+{
+    struct buf name = {.mem = sh->shrink->mem};
+    scenario_step_name(sh->best.s, step, &name);
+    uint64_t hash = hash64(name.ptr, name.len, 0);
+    buf_fini(&name);
+    return hash;
+}
+
+static double weight_of(const struct shrinking *sh, size_t step)
+{
+    const struct best *best = &sh->best;
+    size_t later = 0;
+    for (size_t i = 0; i < best->s->step_count && sh->ends_at_failure; i++) {
+        later += best->fired_ns[i] > best->fired_ns[step] && best->fired_ns[i] <= best->failure_ns;
+    }
+    bool is_late = sh->ends_at_failure && best->fired_ns[step] > best->failure_ns;
+    return (best->is_futile[step] || is_late ? FUTILE_WEIGHT : 1) / (1 + (double)later / 3);
+}
+
+static void forget(const struct shrinking *sh, struct plan *plan)
+{
+    double sum = 0;
+    plan->count = sh->best.s->step_count;
+    for (size_t i = 0; i < plan->count; i++) {
+        plan->steps[i] = (struct belief){name_of(sh, i), weight_of(sh, i)};
+        sum += plan->steps[i].need;
+    }
+    for (size_t i = 0; i < plan->count; i++) {
+        plan->steps[i].need = MIN(plan->steps[i].need * EXPECTED_STEPS / sum, NEED_PRIOR_MAX);
+    }
+}
+
+/* Keeps the beliefs about the steps that a deletion has left. */
+static void keep_beliefs(const struct shrinking *sh, struct plan *plan)
+{
+    size_t from = 0;
+    for (size_t i = 0; i < sh->best.s->step_count; i++, from++) {
+        uint64_t name = name_of(sh, i);
+        while (from < plan->count && plan->steps[from].name != name) {
+            from++;
+        }
+        if (from >= plan->count) {
+            forget(sh, plan);
+            return;
+        }
+        plan->steps[i] = plan->steps[from];
+    }
+    plan->count = sh->best.s->step_count;
+}
+
+static size_t doubtful_steps(const struct plan *plan)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < plan->count; i++) {
+        count += plan->steps[i].need < NEED_CERTAIN;
+    }
+    return count;
+}
+
+/* Deletion --------------------------------------------------------------------------------------*/
+
+/* Returns the step of the draft that is least likely to be needed; SIZE_MAX: all are needed. */
+static size_t least_needed(const struct plan *plan, const struct draft *d)
+{
+    size_t least = SIZE_MAX;
+    for (size_t i = 0; i < plan->count; i++) {
+        double bound = least != SIZE_MAX ? plan->steps[least].need : NEED_CERTAIN;
+        least = d->fired_ns[i] != REMOVED && plan->steps[i].need < bound ? i : least;
+    }
+    return least;
+}
+
+/* Removes steps as long as that raises the expected gain, and raises their need. Returns their
+ * number. */
+static size_t remove_unlikely(struct plan *plan, struct draft *d)
+{
+    double spared = 1; /* the chance that none of them is needed */
+    size_t count = 0;
+    for (size_t i; (i = least_needed(plan, d)) != SIZE_MAX; count++) {
+        if ((double)(count + 1) * (1 - plan->steps[i].need) < (double)count) {
+            break;
+        }
+        spared *= 1 - plan->steps[i].need;
+        d->fired_ns[i] = REMOVED;
+    }
+    for (size_t i = 0; i < plan->count; i++) {
+        if (d->fired_ns[i] == REMOVED) {
+            plan->steps[i].need /= 1 - REPEAT_CHANCE * spared;
+        }
+    }
+    return count;
+}
+
+static size_t first_step(const struct draft *d)
+{
+    size_t first = SIZE_MAX;
+    for (size_t i = 0; i < d->s.step_count; i++) {
+        if (d->fired_ns[i] != REMOVED &&
+            (first == SIZE_MAX || d->fired_ns[i] < d->fired_ns[first])) {
+            first = i;
+        }
+    }
+    return first;
+}
+
+static void set_leader(struct draft *d, size_t leader)
+{
+    if (leader < d->s.listed_count) {
+        d->s.leader = leader;
+        d->s.leader_given = true;
+    }
+}
+
+static void draw_deletion(const struct shrinking *sh, struct plan *plan, struct draft *d)
+{
+    /* Beliefs that leave only small gains come from bad luck more often than from true need. */
+    if (remove_unlikely(plan, d) <= plan->count / 10 && plan->count > 2 * SMALL_STEPS) {
+        forget(sh, plan);
+    }
+    size_t first = first_step(d);
+    /* Steps name their members, so they have to meet the same leader. */
+    if (first != SIZE_MAX && first > 0 && sh->best.pasts[first].leader != sh->best.first_leader &&
+        !sh->recurs && sh->shrink->verdict != VERDICT_UNMET) {
+        set_leader(d, sh->best.pasts[first].leader);
+    }
+}
+
+/* Slices and recurrence -------------------------------------------------------------------------*/
+
+static bool hits_leader(const struct action *a)
+{
+    const struct who_list *list = a->group_count > 0 ? &a->groups[0] : &a->who;
+    return list->count == 1 && list->items[0].kind == WHO_LEADER;
+}
+
+static bool is_command(const struct action *a, const char *start)
+{
+    return a->kind == ACTION_CTL && a->ctl.text != NULL &&
+           slice_starts_with(slice_str(a->ctl.text), start);
+}
+
+static bool is_alike(const struct action *a, const struct action *b)
+{
+    const size_t verb = strlen("member add"); /* tells the commands of the nemesis apart */
+    if (a->kind != b->kind || hits_leader(a) != hits_leader(b)) {
+        return false;
+    }
+    return !is_command(a, "") || !is_command(b, "") || strncmp(a->ctl.text, b->ctl.text, verb) == 0;
+}
+
+static bool is_weak(const struct best *best, const struct draft *d, size_t step)
+{
+    const struct action *a = &d->s.steps[step].action;
+    return best->is_futile[step] || is_command(a, "member list") ||
+           (a->kind == ACTION_LINK && a->link.reset_now && a->link.fault.loss_ppm == 0);
+}
+
+/* Returns in how many of 100 trials a step is kept, if there is room. */
+static uint64_t chance_of(const struct best *best, const struct draft *d, size_t step, enum way way)
+{
+    const struct action *a = &d->s.steps[step].action;
+    bool weak = is_weak(best, d, step);
+    if (way == WAY_SLICE) {
+        return weak ? 35 : 80;
+    }
+    if (a->kind == ACTION_START || a->kind == ACTION_HEAL || a->kind == ACTION_WAIT) {
+        return 0;
+    }
+    for (size_t i = step + 1; i < d->s.step_count; i++) {
+        if (d->fired_ns[i] != REMOVED && is_alike(a, &d->s.steps[i].action)) {
+            return weak ? 0 : 15;
+        }
+    }
+    return weak ? 15 : 70;
+}
+
+/* Keeps at most so many steps, mostly from shortly before the failure. */
+static void keep_few(const struct shrinking *sh, struct draft *d, size_t most, enum way way,
+                     struct rng *rng)
+{
+    size_t end = d->s.step_count;
+    /* The cause of a failure can be long before it. */
+    if (way == WAY_SLICE && (!sh->ends_at_failure || rng_below(rng, 4) == 0)) {
+        end = 1 + rng_below(rng, end + most);
+    }
+    for (size_t i = d->s.step_count; i-- > 0;) {
+        bool is_early = !sh->ends_at_failure || d->fired_ns[i] <= sh->best.failure_ns;
+        bool fits = i < end && most > 0 && is_early && d->fired_ns[i] != REMOVED;
+        if (fits && rng_below(rng, 100) < chance_of(&sh->best, d, i, way)) {
+            most--;
+        } else {
+            d->fired_ns[i] = REMOVED;
+        }
+    }
+}
+
+static void keep_last(const struct best *best, struct draft *d, size_t count)
+{
+    for (size_t i = d->s.step_count; i-- > 0;) {
+        if (count > 0 && d->fired_ns[i] != REMOVED && d->fired_ns[i] <= best->failure_ns &&
+            !is_weak(best, d, i)) {
+            count--;
+        } else {
+            d->fired_ns[i] = REMOVED;
+        }
+    }
+}
+
+/* Ends the timeline some elections after its last fault. */
+static void end_after_steps(struct draft *d)
+{
+    int64_t end_ns = 0;
+    for (size_t i = 0; i < d->s.step_count; i++) {
+        const struct range *length = &d->s.steps[i].duration;
+        if (d->fired_ns[i] != REMOVED && d->fired_ns[i] != INT64_MAX) {
+            end_ns = MAX(end_ns, d->fired_ns[i] + (length->present ? length->high : 0));
+        }
+    }
+    draft_end_at(d, end_ns / MS_NS * MS_NS + 3 * scenario_election_timeouts(&d->s).high);
+}
+
+/* The first slices are the shortest, which cost least. */
+static void draw_slice(const struct shrinking *sh, struct plan *plan, struct draft *d,
+                       struct rng *rng)
+{
+    if (++plan->slices <= SHORT_SLICES && sh->ends_at_failure) {
+        keep_last(&sh->best, d, plan->slices);
+    } else {
+        size_t most = (size_t)ONE_OF(rng, 2, 3, 5, 5, 5, 8);
+        keep_few(sh, d, MIN(most, d->s.step_count - 1), WAY_SLICE, rng);
+    }
+    if (!sh->ends_at_failure) {
+        end_after_steps(d);
+    }
+    size_t first = first_step(d);
+    if (first == SIZE_MAX || d->fired_ns[first] == INT64_MAX) {
+        return;
+    }
+    struct run_past past = sh->best.pasts[first];
+    int64_t lead_ns = ONE_OF(rng, 1, 1, 3) * scenario_election_timeouts(&d->s).high;
+    past.time_ns = MAX(past.time_ns - lead_ns, 0) / MS_NS * MS_NS;
+    past.voters = past.voters != 0 ? past.voters : UINT64_MAX >> (64 - MAX(d->s.listed_count, 1));
+    if (rng_below(rng, 2) == 0) {
+        recur_all_requests(d, 2);
+    }
+    if (d->s.listed_count > 0) {
+        draft_begin_at(d, &past);
+    }
+}
+
+static void draw_recurrence(const struct search *search, struct draft *d, struct rng *rng)
+{
+    const struct step *transfer = &search->pattern->steps[0];
+    bool is_first = true;
+    /* Three members cost less, and each fault hits a larger part of them. */
+    for (bool shrinks = rng_below(rng, 3) > 0; shrinks && d->s.listed_count > 3;) {
+        draft_remove_member(d, rng_below(rng, d->s.listed_count));
+    }
+    keep_few(search->sh, d, (size_t)ONE_OF(rng, 3, 4, SMALL_STEPS, SMALL_STEPS), WAY_RECURRENCE,
+             rng);
+    recur_all_requests(d, (uint64_t)ONE_OF(rng, 1, 2));
+    d->s.until_ns = search->length_ns;
+    d->s.until_given = true;
+    for (size_t i = 0; i < d->s.step_count; i++) {
+        struct step *step = &d->s.steps[i];
+        if (d->fired_ns[i] == REMOVED) {
+            continue;
+        }
+        if (is_command(&step->action, "move-leader")) {
+            step->source = transfer->source;
+            step->action = transfer->action;
+        }
+        /* Without one step at intervals, the events for the others may never come. */
+        recur_densely(d, i, !is_first, rng);
+        is_first = false;
+    }
+}
+
+/* The search ------------------------------------------------------------------------------------*/
+
+/* Returns how many of the ways may be tried. An expectation may be unmet just because a fault
+ * recurs, and one about a time just because the steps move. */
+static enum way open_ways(const struct shrinking *sh, const struct plan *plan)
+{
+    bool is_unmet = sh->shrink->verdict == VERDICT_UNMET;
+    if (plan->count <= SMALL_STEPS ||
+        (is_unmet && !slice_starts_with(slice_str(sh->shrink->fails), "application/"))) {
+        return WAY_SLICE;
+    }
+    return is_unmet ? WAY_RECURRENCE : WAYS;
+}
+
+static enum way next_way(const struct shrinking *sh, const struct plan *plan)
+{
+    /* The other ways change more than deletion does, so they begin later. */
+    static const double begin[WAYS] = {0, 0.3, 1};
+    static const double share[WAYS] = {1.5, 1, 2};
+    enum way next = WAY_DELETION;
+    for (enum way way = WAY_SLICE; way < open_ways(sh, plan); way++) {
+        if (begin[way] + plan->spent[way] / share[way] <
+            begin[next] + plan->spent[next] / share[next]) {
+            next = way;
+        }
+    }
+    return next;
+}
+
+static bool is_finished(const struct shrinking *sh, const struct plan *plan)
+{
+    return open_ways(sh, plan) == WAY_SLICE ? doubtful_steps(plan) == 0
+                                            : plan->misses >= MISSES_MAX;
+}
+
+/* Returns the seed of the smallest run for a new file, because its beginning is then the same. */
+static uint64_t choose_seed(const struct shrinking *sh, struct plan *plan, struct draft *d)
+{
+    struct buf text = {.mem = d->mem};
+    bool is_new = true;
+    draft_write(d, &text);
+    uint64_t hash = hash64(text.ptr, text.len, 0);
+    for (size_t i = 0; i < FILES_KEPT; i++) {
+        is_new = is_new && plan->files[i] != hash;
+    }
+    plan->files[plan->trials % FILES_KEPT] = hash;
+    if (!is_new && !d->s.leader_given && !sh->recurs && sh->shrink->verdict != VERDICT_UNMET) {
+        set_leader(d, sh->best.first_leader);
+    }
+    return is_new ? sh->shrink->seed : SEARCH_SEEDS + plan->trials;
+}
+
+/* Returns the estimated time of a trial, in failing runs. It counts up to three times if even its
+ * success would leave many steps. */
+static double price_of(const struct search *search, const struct draft *d)
+{
+    size_t count = search->plan.count;
+    double length = MIN((double)d->s.until_ns / (double)search->length_ns, 1);
+    double trials = ((double)count - SMALL_STEPS) / (double)(count - draft_steps(d));
+    return (1 + 2 * length) / 3 * MIN(MAX(trials, 1), 3);
+}
+
+static struct trial draw_trial(struct search *search)
+{
+    const struct shrinking *sh = search->sh;
+    struct plan *plan = &search->plan;
+    struct rng rng = rng_stream(sh->first_seed, "steps", plan->trials);
+    struct trial trial = {.way = next_way(sh, plan)};
+    struct draft d;
+    draft_init(&d, &sh->best);
+    if (doubtful_steps(plan) == 0) {
+        forget(sh, plan);
+    }
+    if (plan->trials == 0 && !is_short_of_time(sh)) {
+        draft_remove_steps(&d, 0, SIZE_MAX);
+    } else if (trial.way == WAY_DELETION) {
+        draw_deletion(sh, plan, &d);
+    }
+    if (sh->ends_at_failure) {
+        draft_end_after_failure(&d, &sh->best);
+    }
+    if (trial.way == WAY_SLICE) {
+        draw_slice(sh, plan, &d, &rng);
+    } else if (trial.way == WAY_RECURRENCE) {
+        draw_recurrence(search, &d, &rng);
+    }
+    trial.seed = choose_seed(sh, plan, &d);
+    bool is_smaller =
+        draft_steps(&d) < plan->count && (draft_steps(&d) > 0 || trial.way == WAY_DELETION);
+    trial.s = is_smaller ? draft_read(&d, sh->shrink->mem) : NULL;
+    plan->spent[trial.way] += trial.s != NULL ? price_of(search, &d) : FUTILE_WEIGHT;
+    draft_fini(&d);
+    plan->misses++;
+    plan->trials++;
+    return trial;
+}
+
+/* Runs a trial, and with `takes` makes it the smallest run if it fails in the same way. */
+static bool play(struct shrinking *sh, const struct trial *trial, bool takes, struct tally *tally)
+{
+    struct run *run = attempt_new(sh, trial->s, trial->seed);
+    bool same = attempt_go(sh, run, tally);
+    if (same && takes) {
+        sh->recurs = sh->recurs || trial->way == WAY_RECURRENCE;
+        sh->ends_at_failure = sh->ends_at_failure && !sh->recurs;
+        attempt_take(sh, run);
+    }
+    run_free(run);
+    return same;
+}
+
+static void try_trial(struct shrinking *sh, void *data, size_t index, struct tally *tally)
+{
+    struct search *search = data;
+    bool takes = index == 0 && getpid() == search->caller;
+    const struct trial *trial = &search->trials[index];
+    tally->ends_batch = trial->s != NULL && play(sh, trial, takes, tally);
+    search->is_taken = search->is_taken || (takes && tally->ends_batch);
+}
+
+static void note_gain(struct search *search, enum way way)
+{
+    struct plan *plan = &search->plan;
+    double left = (double)search->sh->best.s->step_count / (double)plan->count;
+    plan->misses = 0;
+    for (enum way other = 0; other < WAYS; other++) {
+        plan->spent[other] *= other == way ? left * left : left;
+    }
+    if (way == WAY_DELETION) {
+        keep_beliefs(search->sh, plan);
+    } else {
+        forget(search->sh, plan);
+    }
+}
+
+/* Gives each worker one trial. The result does not depend on their number: the plan continues from
+ * the first trial that fails. */
+static void try_batch(struct search *search)
+{
+    struct shrinking *sh = search->sh;
+    struct tally tallies[TRIALS_MAX];
+    size_t count = 0;
+    search->is_taken = false;
+    for (; count < sh->shrink->jobs && !is_finished(sh, &search->plan); count++) {
+        search->trials[count] = draw_trial(search);
+        search->after[count] = search->plan;
+    }
+    size_t done = workers_try(sh, try_trial, search, count, tallies);
+    if (done > 0 && tallies[done - 1].ends_batch) {
+        const struct trial *trial = &search->trials[done - 1];
+        search->plan = search->after[done - 1];
+        if (search->is_taken || (!is_past_limit(sh) && play(sh, trial, true, &tallies[0]))) {
+            note_gain(search, trial->way);
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        scenario_free(search->trials[i].s);
+    }
+}
+
+static struct scenario *parse_pattern(struct mem *mem)
+{
+    static const char text[] =
+        "version: 1\nscenario: pattern\nmembers: 3\ntimeline: [{at: 0s, transfer: follower}]\n";
+    struct scenario *s = NULL;
+    struct buf mistakes = {.mem = mem};
+    size_t wrong = 0;
+    int err = scenario_parse(slice_str(text), "pattern", &s, &mistakes, &wrong);
+    ASSERT(err == 0);
+    buf_fini(&mistakes);
+    return s;
+}
+
+void step_search(struct shrinking *sh, int64_t small_end_ns)
+{
+    struct mem *mem = sh->shrink->mem;
+    struct search *search = mem_zalloc(mem, 1, sizeof(*search));
+    int64_t election_ns = scenario_election_timeouts(sh->best.s).high;
+    int64_t length_ns = MAX(RECURRING_ELECTIONS * election_ns, sh->best.failure_ns);
+    search->sh = sh;
+    search->after = mem_zalloc(mem, sh->shrink->jobs, sizeof(search->after[0]));
+    search->pattern = parse_pattern(mem);
+    search->length_ns = (MIN(length_ns, RECURRING_MAX_NS) / SEC_NS + 1) * SEC_NS;
+    search->caller = getpid();
+    sh->shrink->stage = SHRINK_STEPS;
+    forget(sh, &search->plan);
+    while (!is_over(sh) && !is_finished(sh, &search->plan) &&
+           (search->plan.count > SMALL_STEPS || workers_clock_ns(sh) < small_end_ns)) {
+        try_batch(search);
+    }
+    scenario_free(search->pattern);
+    mem_free(mem, search->after);
+    mem_free(mem, search);
+}

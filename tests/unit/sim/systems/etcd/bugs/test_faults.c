@@ -422,6 +422,7 @@ KNOWN(old_database_lacks_a_member, "old-database-returns", "3.7.1")
     at(S(1));
     journal->members[0].last_lines = "panic: failed to update; member unknown";
     exits("");
+    journal->failures.items->checker = "node/exit/failed-to-update-member-unknown";
 }
 
 #define READ_AT_9 "{'request_range':{" A ",'revision':9}}"

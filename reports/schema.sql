@@ -276,6 +276,16 @@ CREATE TABLE IF NOT EXISTS evidence ( -- what the failure page says about the wo
     text         TEXT NOT NULL     -- in words
 );
 
+CREATE TABLE IF NOT EXISTS origin ( -- when each violation happened, and who caused it
+    run          INTEGER NOT NULL, -- run.run
+    n            INTEGER NOT NULL, -- violation.n
+    from_ns      INTEGER NOT NULL, -- the beginning of its interval
+    to_ns        INTEGER NOT NULL, -- the end
+    culprit      TEXT NOT NULL,    -- a member or an instance; '' if no single one is to blame
+    involved     TEXT NOT NULL,    -- members and instances, separated by blanks; may be ''
+    why          TEXT NOT NULL     -- the line `culprit` of the failure page
+);
+
 -- The views group runs by the build of the tested programs. For the built-in server that is Quorate's own build.
 -- A build is newer than another one if its last run was added to the file later.
 

@@ -99,7 +99,7 @@ static int list_calls(const struct replay *r, const struct run_calls *calls)
     filter.until_ns = r->until_ns;
     if (call_list_write(calls, &filter, r->json, &out) == 0) {
         cmd_say(stderr, "quorate: none of the %zu calls matches the options\n",
-                calls->log->calls.count);
+                call_list_count(calls));
     }
     cmd_say(stdout, "%s", buf_cstr(&out));
     return verdict_exit(saved_run_verdict(&r->kept));
@@ -109,6 +109,8 @@ static int list_calls(const struct replay *r, const struct run_calls *calls)
 static int repeat_for_calls(const struct replay *r)
 {
     struct run_options options = saved_run_options(&r->kept);
+    /* Only a recorded run reads the calls of applications. */
+    options.record = options.apps.beside != NULL || r->kept.s->app_count > 0;
     struct run *run = run_new(r->kept.s, &options);
     char hash[17];
     run_go(run);

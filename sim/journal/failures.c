@@ -61,6 +61,9 @@ static bool join(struct journal *journal, const struct failure *cause, struct fa
         return false;
     }
     f->text = journal_text(journal, "%s\nalso broken: %s", f->text, cause->text);
+    if (cause->violation != NULL) {
+        *PUSH(journal, f->joined) = cause->violation;
+    }
     return true;
 }
 

@@ -160,6 +160,7 @@ struct journal *journal_new(struct mem *mem, const struct system *system)
     journal->system = system;
     journal->incidents = mem_zalloc(mem, 1, sizeof(*journal->incidents));
     call_log_init(&journal->calls, mem, call_time_ns, journal);
+    call_log_init(&journal->instance_calls, mem, call_time_ns, journal);
     map_init(&journal->texts, mem);
     return journal;
 }

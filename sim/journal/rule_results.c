@@ -254,6 +254,7 @@ struct failure *rule_broken(struct journal *journal, enum rule_name rule, struct
     failure->objection = breach.objection;
     failure->violation = breach.violation;
     failure->missed = breach.missed;
+    failure->origin = breach.origin;
     failure->witness = SIZE_MAX;
     failure->calls = calls_of(journal, &breach);
     if (breach.op != NULL && breach.op->return_ns != NEVER_NS) {

@@ -49,6 +49,8 @@ enum clue {
     CLUE_SERVER,   /* what the member of the failed call has done meanwhile, or which members ran */
     CLUE_CUT,      /* faults that cut off or pause the member of the failed or the earlier call */
     CLUE_DIALS,    /* the last attempts to connect, for a stall or a rule about clients */
+    CLUE_INSTANCE, /* the last lines and calls of the instances that are involved */
+    CLUE_MESSAGES, /* the last Raft messages of a culprit among polled members */
     CLUE_UNDIALLED, /* the members that another one has not dialled since its start */
     CLUE_COUNT
 };
@@ -79,8 +81,10 @@ struct divergence_told {
     uint32_t calls[DIVERGENCE_CALLS];
     size_t count;
     struct subjects subjects; /* what the first call writes */
-    bool certain;  /* the first call is the cause; the others prove that, or fit as well */
-    bool explains; /* that call needs no other fault or event */
+    bool certain;      /* the first call is the cause; the others prove that, or fit as well */
+    bool explains;     /* that call needs no other fault or event */
+    size_t applied_by; /* of polled members, as in struct divergence */
+    size_t skipped_by;
 };
 
 /* What a failure is about. */
@@ -103,8 +107,10 @@ struct scene {
     uint64_t event;         /* of that time */
     const char *operations; /* see page_operations */
     struct divergence_told diverged;
-    struct buf summary;  /* the lines that are repeated at the end of a long page */
-    size_t summary_room; /* how many lines it should have at most */
+    struct failure_origin origin; /* complete; see scene_set_origin */
+    bool is_past;                 /* the checker has noticed the failure after `time_ns` */
+    struct buf summary;           /* the lines that are repeated at the end of a long page */
+    size_t summary_room;          /* how many lines it should have at most */
 };
 
 /* failure_operations.c */
@@ -122,6 +128,9 @@ bool scene_names_part(const struct scene *scene, enum call_method method);
 
 /* failure_scene.c */
 struct scene scene_of(const struct journal *journal, const struct failure *f, struct mem *mem);
+/* Sets the origin, after page_divergence. Moves the scene there if a checker has noticed it late.
+ */
+void scene_set_origin(struct scene *scene);
 /* True if the request has one of the scene's users or roles, or turns authentication on or off. */
 bool scene_has_name(const struct scene *scene, const struct call *call);
 /* True if the call is one of those that have failed as a whole. */
@@ -161,11 +170,19 @@ bool page_divergence(struct scene *scene, struct buf *out);
 /* Appends the clues of the topic in the order of time, and the most telling ones to the summary. */
 void page_history(struct scene *scene, struct buf *out);
 
+/* origin.c */
+struct failure_origin scene_origin(const struct scene *scene);
+/* Returns the scene as the page has it before its evidence. */
+struct scene scene_with_origin(const struct journal *journal, const struct failure *f,
+                               struct mem *mem);
+/* These append "from 1.000s to 2.000s"; "n1 n3"; and "n2, which did not step down". */
+void origin_write_interval(const struct scene *scene, struct buf *out);
+void origin_write_involved(const struct scene *scene, struct buf *out);
+void origin_write_culprit(const struct scene *scene, struct buf *out);
+
 /* failure_inspection.c */
-/* Returns the member or instance that most likely holds the cause; NULL: there is none. */
-const char *scene_culprit(const struct scene *scene);
-/* Appends the files that were damaged before the failure, and the commands that stop a replay
- * there. */
+/* Appends the files that were damaged before the failure, its origin, and the commands that stop a
+ * replay there. */
 void page_inspection(const struct scene *scene, struct buf *out);
 
 /* failure_events.c */

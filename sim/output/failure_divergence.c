@@ -211,6 +211,8 @@ static bool page_polled(struct scene *scene, struct buf *out)
         note_call(scene, d.seen[i].writer);
         note_call(scene, d.seen[i].shown_by);
     }
+    scene->diverged.applied_by = d.applied_by;
+    scene->diverged.skipped_by = d.skipped_by;
     scene->members |= bit(d.applied_by) | bit(d.skipped_by);
     /* What comes after the first proof of the divergence does not explain it. */
     int64_t proven_ns =

@@ -127,7 +127,7 @@ static bool comes_in_series(enum clue clue)
 {
     return clue == CLUE_LOG || clue == CLUE_ALARMS || clue == CLUE_VOTES || clue == CLUE_RENEWALS ||
            clue == CLUE_DAMAGE || clue == CLUE_CHANGES || clue == CLUE_STREAM ||
-           clue == CLUE_CLIENT;
+           clue == CLUE_CLIENT || clue == CLUE_INSTANCE;
 }
 
 static void choose_faults(struct choice *c)
@@ -144,6 +144,7 @@ static void choose_clues(struct choice *c)
     const enum clue *clues = scene->topic->clues;
     (void)choose(c, CLUE_EPOCH);
     (void)choose(c, CLUE_SERVER);
+    (void)choose(c, CLUE_MESSAGES);
     for (size_t k = 0; k < DIALS_FIRST && choose(c, CLUE_UNDIALLED); k++) {
     }
     if (scene->f->calls.client != NULL) {
@@ -268,6 +269,8 @@ struct history history_of(struct scene *scene)
     history_add_calls(&h);
     history_add_streams(&h);
     history_add_members(&h);
+    history_add_instances(&h);
+    history_add_messages(&h);
     if (h.items.count > 0) {
         qsort(h.items.items, h.items.count, sizeof(h.items.items[0]), by_time);
         drop_repetitions(&h);

@@ -57,6 +57,12 @@ struct history_item *history_add_message(struct history *h, const struct call_me
 void history_add_members(struct history *h);
 void history_add_row(struct history *h, const struct row *row, enum clue clue);
 
+/* failure_history_instances.c */
+void history_add_instances(struct history *h);
+
+/* failure_history_messages.c */
+void history_add_messages(struct history *h);
+
 /* failure_history_trace.c, for recorded runs */
 void history_add_trace(struct history *h);
 /* Returns the last line of this node and kind before another line; NULL: there is none. */

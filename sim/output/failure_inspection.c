@@ -1,73 +1,63 @@
-/* The part of a failure page that leads into the run: damaged files, and the commands that stop a
- * replay at the right member and time. */
+/* The part of a failure page that leads into the run: damaged files, the origin, and the commands
+ * that stop a replay at the right member and time. */
 #include "base/duration.h"
+#include "base/each.h"
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "failure.h"
+#include "journal/past_roles.h"
+#include "journal/stalls.h"
+#include "rules/table.h"
 
 #define DAMAGES_SHOWN 6
 #define LEAD_NS       SEC_NS /* by which gdb is attached before a failure that has no call */
+#define LABEL_COLUMNS 9
 
-/* The process that most likely holds the cause, and a time before it. */
-struct suspect {
-    const char *name; /* NULL: there is none */
-    int64_t from_ns;
-};
-
-/* gdb does not follow a restart, so the time is after the exit of the previous process. */
-static struct suspect suspect_member(const struct scene *scene, size_t member)
+/* Returns the culprit, or else someone who is involved; NULL: nobody is. */
+static const char *process_to_debug(const struct scene *scene)
 {
     const struct journal *journal = scene->journal;
-    struct suspect suspect = {journal->members[member].spec->name, scene->failed_ns - LEAD_NS};
-    for (size_t i = 0; i < journal->roles.count; i++) {
-        const struct role_change *change = &journal->roles.items[i];
-        if (change->member == member && change->down && change->time_ns < scene->failed_ns) {
-            suspect.from_ns = MAX(suspect.from_ns, change->time_ns + MS_NS);
-        }
+    const struct failure_origin *o = &scene->origin;
+    const struct call *call =
+        scene->call != CALL_NONE ? &journal->calls.calls.items[scene->call] : NULL;
+    const uint64_t asked = call != NULL ? call_member_set(journal, call) & o->members : 0;
+    if (o->culprit != NULL) {
+        return o->culprit;
     }
-    return suspect;
+    if (o->instances != 0) {
+        return journal->instances[__builtin_ctzll(o->instances)].name;
+    }
+    return o->members != 0
+               ? journal->members[__builtin_ctzll(asked != 0 ? asked : o->members)].spec->name
+               : NULL;
 }
 
-static struct suspect suspect_instance(const struct scene *scene, const char *name)
+/* Returns a time before the process acts. gdb does not follow a restart, so it is after the exit of
+ * the previous process. */
+static int64_t attach_ns(const struct scene *scene, const char *name)
 {
     const struct journal *journal = scene->journal;
-    struct suspect suspect = {name, scene->failed_ns - LEAD_NS};
-    for (size_t i = 0; i < journal->instance_events.count; i++) {
-        const struct instance_event *e = &journal->instance_events.items[i];
-        if (e->state == INSTANCE_DOWN && e->time_ns < scene->failed_ns &&
-            strcmp(journal->instances[e->instance].name, name) == 0) {
-            suspect.from_ns = MAX(suspect.from_ns, e->time_ns + MS_NS);
-        }
-    }
-    return suspect;
-}
-
-static struct suspect suspect_of(const struct scene *scene)
-{
-    const struct journal *journal = scene->journal;
-    uint32_t index = scene->diverged.count > 0 ? scene->diverged.calls[0] : scene->call;
-    if (scene->f->instance != NULL) {
-        return suspect_instance(scene, scene->f->instance);
-    }
-    if (index != CALL_NONE && journal->calls.calls.items[index].route->endpoint != NULL) {
-        const struct call *call = &journal->calls.calls.items[index];
-        size_t member = journal_find_endpoint(journal, call->route->endpoint);
-        if (member != SIZE_MAX && call->sent_ns != INT64_MAX) {
-            return (struct suspect){journal->members[member].spec->name, call->sent_ns};
+    const int64_t acted_ns = scene->origin.acted_ns;
+    int64_t from_ns =
+        acted_ns >= journal->zero_ns ? MAX(acted_ns - LEAD_NS, journal->zero_ns) : acted_ns;
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->sent_ns == acted_ns) {
+            return acted_ns; /* the next call that it gets is the one that matters */
         }
     }
     for (size_t i = 0; i < journal->member_count; i++) {
-        if ((scene->f->members & bit(i)) != 0) {
-            return suspect_member(scene, i);
+        if (strcmp(journal->members[i].spec->name, name) == 0) {
+            from_ns = MAX(from_ns, last_exit_ns(journal, i, acted_ns) + MS_NS);
         }
     }
-    return (struct suspect){0};
-}
-
-const char *scene_culprit(const struct scene *scene)
-{
-    return suspect_of(scene).name;
+    ARRAY_EACH (e, journal->instance_events) {
+        if (e->state == INSTANCE_DOWN && e->time_ns < acted_ns &&
+            strcmp(journal->instances[e->instance].name, name) == 0) {
+            from_ns = MAX(from_ns, e->time_ns + MS_NS);
+        }
+    }
+    return MIN(from_ns, acted_ns - 1);
 }
 
 /* `at_ns` is rounded down to a millisecond. A time in the warm-up is left out. */
@@ -90,7 +80,7 @@ static void add_command(const struct journal *journal, const char *label, int64_
 
 static bool is_damage(const struct scene *scene, const struct record_line *line)
 {
-    return strcmp(line->kind, "damage") == 0 && line->time_ns <= scene->failed_ns;
+    return strcmp(line->kind, "damage") == 0 && line->time_ns <= scene->origin.to_ns;
 }
 
 /* Lists the last files that faults have damaged. Returns the time of the last damage, or NEVER_NS.
@@ -127,11 +117,26 @@ static int64_t add_damages(const struct scene *scene, struct buf *out)
     return last_ns;
 }
 
+static void add_origin(const struct scene *scene, struct buf *out)
+{
+    struct buf culprit = {.mem = scene->mem};
+    buf_add_str(out, "when:    ");
+    origin_write_interval(scene, out);
+    buf_add_str(out, "\nculprit: ");
+    origin_write_culprit(scene, &culprit);
+    text_wrap(out, buf_cstr(&culprit), LABEL_COLUMNS, PRINT_WIDTH - LABEL_COLUMNS);
+}
+
 void page_inspection(const struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
     int64_t damaged_ns = add_damages(scene, out);
-    int64_t before_ns = scene->failed_ns - 1;
+    const struct failure_origin *o = &scene->origin;
+    /* The state that a metric is about is already changing at the end of its interval. */
+    int64_t before_ns = scene->f->row == rule_at(RULE_EXPECT_FIGURE)
+                            ? o->from_ns + (o->to_ns - o->from_ns) / 2
+                            : o->to_ns - 1;
+    add_origin(scene, out);
     if (journal->stored.path == NULL || !journal_can(journal, HAS_VIRTUAL_TIME)) {
         return;
     }
@@ -144,9 +149,8 @@ void page_inspection(const struct scene *scene, struct buf *out)
         fmt(command, sizeof(command), "%s endpoint status -w table", journal->system->ctl);
         add_command(journal, "ask:", before_ns, "--exec", command, out);
     }
-    const struct suspect suspect = suspect_of(scene);
-    if (suspect.name != NULL) {
-        add_command(journal, "debug:", MIN(suspect.from_ns, before_ns), "--debug", suspect.name,
-                    out);
+    const char *name = process_to_debug(scene);
+    if (name != NULL) {
+        add_command(journal, "debug:", attach_ns(scene, name), "--debug", name, out);
     }
 }

@@ -7,7 +7,7 @@
 #include "shipped/shipped.h"
 
 /* So many last lines of a failed run's output say what failed and why. */
-#define LAST_LINES    20
+#define LAST_LINES    22
 #define VERDICT_LINES 4 /* that follow the page */
 #define SUMMARY_LEAST 5
 
@@ -125,18 +125,26 @@ static void page_others(const struct journal *journal, const struct failure *f, 
     buf_fini(&text);
 }
 
+static void page_origin(const struct scene *scene, struct buf *out)
+{
+    struct buf text = {.mem = scene->mem};
+    origin_write_interval(scene, &text);
+    buf_add_str(&text, "; culprit: ");
+    origin_write_culprit(scene, &text);
+    page_text(buf_cstr(&text), 4, out);
+}
+
 /* The other failures of a run on an unmodified server. */
 static void page_further(const struct journal *journal, struct mem *mem, struct buf *out)
 {
     struct run_summary sum = journal_summary(journal);
     for (size_t i = 0; i < sum.further_count; i++) {
-        const struct failure *f = journal->failures.items;
-        while (f->text != sum.further[i].reason) {
-            f++;
-        }
+        const struct failure *f = failure_of(journal, &sum.further[i]);
         const struct scene scene = scene_of(journal, f, mem);
+        const struct scene traced = scene_with_origin(journal, f, mem);
         buf_printf(out, "\nALSO  %.*s\n", (int)strcspn(scene.text, "\n"), scene.text);
         page_details(&scene, true, SIZE_MAX, out);
+        page_origin(&traced, out);
         bug_match_write(&sum.further[i].match, 4, out);
         if (scene.proof != NULL) {
             page_contradiction(&scene, out);
@@ -338,11 +346,16 @@ void print_failure_page(const struct journal *journal, enum page_length length, 
     page_commands(&scene, &commands);
     size_t after = page_count_lines(buf_slice(&commands)) + VERDICT_LINES;
     size_t taken = after + 1;
-    scene.summary_room = taken + SUMMARY_LEAST < LAST_LINES ? LAST_LINES - taken : SUMMARY_LEAST;
 
     size_t start = out->len + 1; /* after the empty line */
     page_title(&scene, out);
-    if (!page_divergence(&scene, out)) {
+    const bool has_diverged = page_divergence(&scene, out);
+    struct buf origin = {.mem = scene.mem};
+    scene_set_origin(&scene);
+    page_origin(&scene, &origin);
+    taken += page_count_lines(buf_slice(&origin));
+    scene.summary_room = taken + SUMMARY_LEAST < LAST_LINES ? LAST_LINES - taken : SUMMARY_LEAST;
+    if (!has_diverged) {
         begin_summary(&scene);
     }
     page_details(&scene, true, SIZE_MAX, out);
@@ -351,6 +364,8 @@ void print_failure_page(const struct journal *journal, enum page_length length, 
         page_evidence(&scene, out);
         page_further(journal, scene.mem, out);
         page_safety(journal, f, out);
+    } else {
+        page_history(&scene, out);
     }
     page_secondary(journal, f, out);
     page_inspection(&scene, out);
@@ -365,6 +380,7 @@ void print_failure_page(const struct journal *journal, enum page_length length, 
         out->len = brief ? start - 1 : out->len;
         buf_printf(out, "\nin short: %.*s\n", (int)strcspn(scene.text, "\n"), scene.text);
         add_first_lines(buf_slice(&scene.summary), scene.summary_room, out);
+        buf_add_slice(out, buf_slice(&origin));
     }
     buf_add_slice(out, buf_slice(&commands));
     mem_pool_free(pool);

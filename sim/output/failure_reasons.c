@@ -265,6 +265,9 @@ static void print_reasons(struct scene *scene, struct buf *out)
 void page_reasons(struct scene *scene, struct buf *out)
 {
     const struct journal *at_end = scene->journal;
+    if (scene->is_past) {
+        return; /* the states of that time are gone */
+    }
     if (scene->f->moment != NULL) {
         scene->journal = journal_at_moment(at_end, scene->f->moment, scene->mem);
     }

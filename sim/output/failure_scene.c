@@ -265,6 +265,25 @@ static void read_names(struct scene *scene)
     }
 }
 
+void scene_set_origin(struct scene *scene)
+{
+    const struct failure *f = scene->f;
+    const struct failure_origin o = scene->origin = scene_origin(scene);
+    if (scene->members != UINT64_MAX) {
+        scene->members |= o.members;
+    }
+    if (f->origin.to_ns == 0 || o.to_ns >= scene->time_ns || f->instance != NULL) {
+        return;
+    }
+    scene->is_past = true;
+    scene->from_ns = o.from_ns;
+    scene->time_ns = o.to_ns;
+    if (f->verdict == VERDICT_UNMET) {
+        scene->failed_ns = o.to_ns;
+        scene->event = scene_event_at(scene, o.to_ns);
+    }
+}
+
 struct scene scene_of(const struct journal *journal, const struct failure *f, struct mem *mem)
 {
     struct buf text = {.mem = mem};

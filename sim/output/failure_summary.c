@@ -117,6 +117,7 @@ static void add_deciding(const struct journal *journal, const struct failure *f,
     page_text(f->objection != NULL ? f->objection->model : "", INDENT, out);
     page_text(scene.operations, INDENT, out);
     (void)page_divergence(&scene, out);
+    scene_set_origin(&scene);
     buf_clear(&scene.summary);
     scene.summary_room = DECIDING_LINES;
     if (journal->record != NULL) {

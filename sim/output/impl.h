@@ -29,14 +29,15 @@ void json_app_commands(const struct scenario *s, const struct app_commands *apps
 void save_instances(const struct journal *journal, struct resultdb *store, int64_t number);
 
 /* store_calls.c */
-/* Returns the index of the oldest call that is stored. */
-size_t first_stored_call(const struct journal *journal);
+/* Returns how many of the oldest calls are not stored. */
+size_t calls_left_out(const struct journal *journal);
 void save_calls(const struct journal *journal, struct resultdb *store, int64_t number);
 
 /* store_messages.c: returns the number of older messages that it has left out. */
 uint64_t save_messages(const struct journal *journal, struct resultdb *store, int64_t number);
 
 /* store_evidence.c */
+void save_origins(const struct journal *journal, struct resultdb *store, int64_t number);
 void save_evidence(const struct journal *journal, struct resultdb *store, int64_t number);
 
 /* Writes only the metrics that the lines of the outcome do not repeat. */
@@ -123,7 +124,12 @@ void print_programs(const struct target *target, struct buf *out);
 void json_programs(const struct target *target, struct json *j);
 void print_platform_notes(const struct journal *journal, bool concise, struct buf *out);
 
+/* origin.c: writes the key "origin". */
+void json_origin(const struct journal *journal, const struct failure *f, struct json *j);
+
 /* known_bugs.c */
+/* Returns the failure that a summary of the journal lists. */
+const struct failure *failure_of(const struct journal *journal, const struct run_failure *listed);
 void json_failures(const struct journal *journal, const struct run_summary *sum, struct json *j);
 void save_failure_rows(const struct run_summary *sum, struct mem *mem, struct resultdb *store,
                        int64_t number);

@@ -20,12 +20,24 @@ static void json_checkers(const struct journal *journal, struct json *j)
     json_array_end(j);
 }
 
+const struct failure *failure_of(const struct journal *journal, const struct run_failure *listed)
+{
+    const struct failure *f = journal->failures.items;
+    while (f->text != listed->reason) {
+        f++;
+    }
+    return f;
+}
+
 void json_failures(const struct journal *journal, const struct run_summary *sum, struct json *j)
 {
     struct buf text = {.mem = journal->mem};
     run_identifier(sum->fingerprint, &sum->cause, &text);
     json_key_str(j, "identifier", buf_slice(&text));
     bug_match_json(&sum->match, j);
+    if (sum->rule != NULL) {
+        json_origin(journal, journal_worst_failure(journal), j);
+    }
     json_checkers(journal, j);
     size_t count = sum->further_count + sum->secondary_count;
     if (count == 0) {
@@ -46,6 +58,7 @@ void json_failures(const struct journal *journal, const struct run_summary *sum,
         format_names(journal, f->reason, &text);
         json_str(j, buf_slice(&text));
         bug_match_json(&f->match, j);
+        json_origin(journal, failure_of(journal, f), j);
         json_object_end(j);
     }
     json_array_end(j);

@@ -1,5 +1,5 @@
 /* Writes what the failure page says about the worst failure into the table `evidence` of a results
- * file, so that the timeline of a report opens there. */
+ * file, so that the timeline of a report opens there; and the origins of all failures. */
 #include "base/each.h"
 #include "base/macros.h"
 #include "failure_history.h"
@@ -42,9 +42,9 @@ static const char *exchange_words(const struct scene *scene, const char *request
 static void save_failure(const struct saving *s)
 {
     const struct scene *scene = s->scene;
-    const char *culprit = scene_culprit(scene);
-    save(s, (struct evidence_row){"failure", MIN(scene->from_ns, scene->failed_ns),
-                                  scene->failed_ns, culprit != NULL ? culprit : "", scene->text});
+    const struct failure_origin *o = &scene->origin;
+    save(s, (struct evidence_row){"failure", o->from_ns, o->to_ns,
+                                  o->culprit != NULL ? o->culprit : "", scene->text});
 }
 
 static void save_proof(const struct saving *s)
@@ -81,6 +81,26 @@ static void save_clues(const struct saving *s, struct scene *scene)
     }
 }
 
+void save_origins(const struct journal *journal, struct resultdb *store, int64_t number)
+{
+    for (size_t i = 0; i < journal->failures.count; i++) {
+        struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+        const struct scene scene =
+            scene_with_origin(journal, &journal->failures.items[i], mem_pool_mem(pool));
+        const struct failure_origin *o = &scene.origin;
+        struct buf involved = {.mem = scene.mem};
+        struct buf why = {.mem = scene.mem};
+        origin_write_involved(&scene, &involved);
+        origin_write_culprit(&scene, &why);
+        RESULTDB_ROW(store, RESULTDB_ORIGIN, resultdb_int(number), resultdb_int((int64_t)i + 1),
+                     resultdb_int(journal_time(journal, o->from_ns)),
+                     resultdb_int(journal_time(journal, o->to_ns)),
+                     resultdb_text(o->culprit != NULL ? o->culprit : ""),
+                     resultdb_text(buf_cstr(&involved)), resultdb_text(buf_cstr(&why)));
+        mem_pool_free(pool);
+    }
+}
+
 void save_evidence(const struct journal *journal, struct resultdb *store, int64_t number)
 {
     const struct failure *f = journal_worst_failure(journal);
@@ -88,11 +108,10 @@ void save_evidence(const struct journal *journal, struct resultdb *store, int64_
         return;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
+    struct scene scene = scene_with_origin(journal, f, mem_pool_mem(pool));
     struct buf unused = {.mem = scene.mem};
     const struct saving s = {&scene, store, number};
-    /* These two narrow the scene, as they do for the page. */
-    (void)page_divergence(&scene, &unused);
+    /* This narrows the scene, as it does for the page. */
     if (journal->member_count > 0 && journal->record != NULL) {
         page_reasons(&scene, &unused);
     }
@@ -100,8 +119,6 @@ void save_evidence(const struct journal *journal, struct resultdb *store, int64_
     if (scene.proof != NULL) {
         save_proof(&s);
     }
-    if (journal->member_count > 0) {
-        save_clues(&s, &scene);
-    }
+    save_clues(&s, &scene);
     mem_pool_free(pool);
 }

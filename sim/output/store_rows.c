@@ -344,7 +344,7 @@ static void save_metrics(struct saving *s)
     save_metric(s, "left-out.events",
                 s->journal->stored.kept_from > 0 ? s->journal->stored.kept_from - 1 : 0);
     save_metric(s, "left-out.requests", first_op(s->journal));
-    save_metric(s, "left-out.calls", first_stored_call(s->journal));
+    save_metric(s, "left-out.calls", calls_left_out(s->journal));
 }
 
 void run_tested_build(const struct target *target, const struct app_commands *apps,
@@ -469,6 +469,7 @@ void output_save(const struct journal *journal, const char *build, struct result
     save_observed(&s, SERVICE_SERIALIZABLE);
     save_failures(&s);
     save_pictures(&s);
+    save_origins(journal, store, number);
     save_evidence(journal, store, number);
     save_artifact(&s, "step-calls", commands_write_calls);
     save_artifact(&s, "fault-titles", write_fault_titles);

@@ -70,6 +70,41 @@ static void accept_if_tested(struct journal *journal, const struct history *hist
     }
 }
 
+/* A client that is named like an instance stands for it. It is to blame only if no other
+ * application can have served its calls. */
+static void blame_instance(const struct journal *journal, const struct history *history,
+                           const struct clients_verdict *v, struct failure_origin *origin)
+{
+    const struct history_op *wrong = NULL;
+    size_t writers = 0;
+    size_t suspect = SIZE_MAX;
+    for (size_t i = 0; i < v->shown_count; i++) {
+        const struct history_op *op = history_at(history, v->shown[i]);
+        wrong = wrong == NULL || (op->kind == HISTORY_RANGE && (wrong->kind != HISTORY_RANGE ||
+                                                                op->return_ns > wrong->return_ns))
+                    ? op
+                    : wrong;
+    }
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        if (journal->instances[i].calls > 0) {
+            writers++;
+            origin->instances |= i < SCENARIO_INSTANCES_MAX ? bit(i) : 0;
+        }
+        if (wrong != NULL && strcmp(wrong->client, journal->instances[i].name) == 0) {
+            suspect = i;
+        }
+    }
+    if (writers == 1 && origin->instances != 0) {
+        suspect = (size_t)__builtin_ctzll(origin->instances);
+    }
+    if (suspect != SIZE_MAX && journal->s->app_count <= 1) {
+        origin->culprit = journal->instances[suspect].name;
+        origin->why = "recorded the wrong result";
+    } else {
+        origin->why = "the history does not show which process served the wrong result";
+    }
+}
+
 static void check_calls(struct journal *journal, struct history *history)
 {
     const struct value_search_limits limits = value_search_limits_default();
@@ -106,7 +141,13 @@ static void check_calls(struct journal *journal, struct history *history)
                     history_op_end_ns(history_at(history, v.shown[v.shown_count - 1])));
             failure_backdate(journal, failure,
                              journal->zero_ns + MIN(time_ns, journal_now(journal)));
+            failure->origin.from_ns =
+                journal->zero_ns + MIN(history_at(history, v.shown[0])->call_ns,
+                                       history_at(history, v.shown[v.shown_count - 1])->call_ns);
+        } else {
+            failure->origin.from_ns = journal->zero_ns;
         }
+        blame_instance(journal, history, &v, &failure->origin);
     }
 }
 

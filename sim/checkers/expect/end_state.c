@@ -1,19 +1,25 @@
 /* Checks the expectations for the end of the timeline. */
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/macros.h"
 #include "impl.h"
+#include "journal/past_roles.h"
 
-static void fail_end(struct journal *journal, enum rule_name rule, struct position at,
-                     const char *what, const char *expected, const char *got)
+static struct failure *fail_end(struct journal *journal, enum rule_name rule, struct position at,
+                                const char *what, const char *expected, const char *got)
 {
+    const struct failure_origin origin = {
+        .to_ns = journal->end_ns,
+        .why = "the expectation is about the state of the cluster at the end"};
     const char *text = journal_text(journal, "%s at the end was not as expected", what);
-    rule_broken(journal, rule,
-                (struct breach){.at = at,
-                                .text = text,
-                                .expected = expected,
-                                .got = got,
-                                .why = failure_why(journal, journal->end_ns),
-                                .name = rule != RULE_EXPECT_MAY ? what : NULL});
+    return rule_broken(journal, rule,
+                       (struct breach){.at = at,
+                                       .text = text,
+                                       .expected = expected,
+                                       .got = got,
+                                       .why = failure_why(journal, journal->end_ns),
+                                       .name = rule != RULE_EXPECT_MAY ? what : NULL,
+                                       .origin = origin});
 }
 
 static void check_number(struct journal *journal, enum rule_name rule, const struct compare *c,
@@ -61,9 +67,14 @@ static void check_roles(struct journal *journal, const struct end_expect *e)
         if (strcmp(got, scenario_role_name(r->role)) == 0) {
             rule_held(journal, RULE_EXPECT_END);
         } else {
-            fail_end(journal, RULE_EXPECT_END, r->at,
-                     journal_text(journal, "role of %s", m->spec->name),
-                     scenario_role_name(r->role), got);
+            const struct role_change *last = role_at(journal, r->member, journal->end_ns);
+            struct failure *failure = fail_end(journal, RULE_EXPECT_END, r->at,
+                                               journal_text(journal, "role of %s", m->spec->name),
+                                               scenario_role_name(r->role), got);
+            failure->origin.from_ns =
+                last != NULL ? MAX(last->time_ns, journal->zero_ns) : journal->zero_ns;
+            failure->origin.culprit = m->spec->name;
+            failure->origin.why = "had another role than expected";
         }
     }
 }

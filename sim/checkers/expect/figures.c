@@ -50,6 +50,9 @@ static void check_value(struct figure_checking *j, const struct figure_expect *e
     struct buf why = {.mem = j->journal->mem};
     figures_explain_leaders(j->journal, &(struct figure){e->kind, group, value}, j->from_ns,
                             j->to_ns, &why);
+    const bool is_too_high = value > e->compare.value;
+    const struct failure_origin origin = figures_origin(
+        j->journal, &(struct figure){e->kind, group, value}, is_too_high, j->from_ns, j->to_ns);
     /* Otherwise `shrink` would turn a run with two leaders into one with none. */
     if (e->kind == FIGURE_MOST_LEADERS && value == 0) {
         subject =
@@ -61,7 +64,8 @@ static void check_value(struct figure_checking *j, const struct figure_expect *e
                                 .expected = e->text,
                                 .got = buf_cstr(&got),
                                 .why = buf_cstr(&why),
-                                .name = subject});
+                                .name = subject,
+                                .origin = origin});
 }
 
 static const char *why_missing(enum figure_kind kind)
@@ -98,7 +102,9 @@ static void check_missing(struct figure_checking *j, const struct figure_expect 
                     "not `open` sends nothing while it waits for an answer.");
     }
     rule_broken(j->journal, RULE_EXPECT_ATTEMPTS,
-                (struct breach){.at = e->compare.at, .text = buf_cstr(&text)});
+                (struct breach){.at = e->compare.at,
+                                .text = buf_cstr(&text),
+                                .origin = {.from_ns = j->from_ns, .to_ns = j->to_ns}});
 }
 
 static void check_one(struct figure_checking *j, const struct figure_expect *e)

@@ -158,7 +158,9 @@ static void check_interval(struct journal *journal, const struct interval_expect
             scenario_service_name(service), e->text, j.attempts, j.attempts == 1 ? "" : "s",
             ATTEMPTS_MIN);
         rule_broken(journal, RULE_EXPECT_ATTEMPTS,
-                    (struct breach){.at = e->demand_at[service], .text = text});
+                    (struct breach){.at = e->demand_at[service],
+                                    .text = text,
+                                    .origin = {.from_ns = j.from, .to_ns = j.to}});
     } else {
         rule_held(journal, RULE_EXPECT_ATTEMPTS);
         rule_held(journal, RULE_EXPECT_DURING);

@@ -52,6 +52,19 @@ static bool is_expected(const struct journal *journal, size_t epoch)
     return false;
 }
 
+static struct failure_origin origin_of_epoch(const struct journal *journal, size_t index)
+{
+    const struct epoch *epoch = index != SIZE_MAX ? &journal->epochs.items[index] : NULL;
+    if (epoch == NULL || epoch->member == SIZE_MAX) {
+        return (struct failure_origin){0};
+    }
+    return (struct failure_origin){.from_ns = epoch->time_ns,
+                                   .to_ns = epoch->served ? epoch->served_ns : epoch->time_ns,
+                                   .acted_ns = epoch->time_ns,
+                                   .culprit = journal->members[epoch->member].spec->name,
+                                   .why = "began the new cluster"};
+}
+
 static void fail(struct journal *journal, size_t epoch, struct position at, const char *expected)
 {
     const char *text = "the writes lost by a new cluster epoch were not as expected";
@@ -64,9 +77,12 @@ static void fail(struct journal *journal, size_t epoch, struct position at, cons
             text = "the new cluster had no leader that served clients, so its losses are unknown";
         }
     }
-    rule_broken(
-        journal, RULE_EPOCH_LOST,
-        (struct breach){.at = at, .text = text, .expected = expected, .got = buf_cstr(&got)});
+    rule_broken(journal, RULE_EPOCH_LOST,
+                (struct breach){.at = at,
+                                .text = text,
+                                .expected = expected,
+                                .got = buf_cstr(&got),
+                                .origin = origin_of_epoch(journal, epoch)});
 }
 
 static bool accepts_any(const struct compare *lost)
@@ -152,6 +168,8 @@ void check_split_brain(const struct facts *facts)
             rule_broken(journal, RULE_ONE_CLUSTER,
                         (struct breach){.what = text,
                                         .members = bit(epoch->member),
+                                        .origin = origin_of_epoch(
+                                            journal, (size_t)(epoch - journal->epochs.items)),
                                         .details = "if the scenario means this, give that start "
                                                    "`expect: {lost: ...}`"});
         }

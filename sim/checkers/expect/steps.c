@@ -1,5 +1,6 @@
 /* Checks the expectations of steps. */
 #include "impl.h"
+#include "journal/stalls.h"
 
 #include "base/assert.h"
 #include "base/duration.h"
@@ -13,6 +14,44 @@ static const char *on_one_line(struct journal *journal, const char *text)
         buf_add(&line, *text == '\n' ? "\\n" : text, *text == '\n' ? 2 : 1);
     }
     return buf_cstr(&line);
+}
+
+/* Returns the last call of the step's command; NULL: it has made none. */
+static const struct call *last_call(const struct journal *journal, const struct step_record *st)
+{
+    for (size_t i = journal->calls.calls.count; i-- > 0 && st->client != NULL;) {
+        if (journal->calls.calls.items[i].route->client == st->client) {
+            return &journal->calls.calls.items[i];
+        }
+    }
+    return NULL;
+}
+
+static struct failure_origin origin_of_step(const struct journal *journal,
+                                            const struct step_record *st)
+{
+    const struct call *call = last_call(journal, st);
+    struct failure_origin origin = {.from_ns = st->fired_ns, .members = st->victims};
+    if (st->fired_ns == NEVER_NS) {
+        origin.from_ns = st->watched_ns;
+        origin.why = "the step never fired";
+    } else if (call != NULL) {
+        origin.members = call_member_set(journal, call);
+        origin.acted_ns = call->sent_order != CALL_NONE ? call->sent_ns : 0;
+        /* These errors say that the member or its quorum was out of reach. */
+        bool is_outage = call->status == GRPC_UNAVAILABLE || call->status == GRPC_DEADLINE_EXCEEDED;
+        if (call->end != CALL_END_OK && call->first_message == CALL_NONE &&
+            (call->end != CALL_END_ERROR || is_outage)) {
+            origin.why = "the cluster did not serve the command";
+        } else if (origin.members != 0) {
+            origin.culprit = journal->members[__builtin_ctzll(origin.members)].spec->name;
+            origin.why = "responded to the command";
+        }
+    } else if (__builtin_popcountll(st->victims) == 1) {
+        origin.culprit = journal->members[__builtin_ctzll(st->victims)].spec->name;
+        origin.why = "did not do what the step expects of it";
+    }
+    return origin;
 }
 
 static void fail_step(struct journal *journal, size_t index, enum rule_name rule)
@@ -47,7 +86,8 @@ static void fail_step(struct journal *journal, size_t index, enum rule_name rule
                                 .expected = on_one_line(journal, buf_cstr(&expected)),
                                 .got = on_one_line(journal, st->got),
                                 .why = failure_why(journal, at),
-                                .name = action_failure_name(&step->action)});
+                                .name = action_failure_name(&step->action),
+                                .origin = origin_of_step(journal, st)});
 }
 
 static void got_ctl(struct journal *journal, struct step_record *st, int code)

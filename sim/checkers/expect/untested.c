@@ -44,11 +44,31 @@ static void check_command(struct journal *journal, const struct step *step,
     }
 }
 
+static const char *why_unfinished(struct journal *journal, const struct step *step,
+                                  const struct step_record *st)
+{
+    if (st->firings > 0) {
+        return "the step had not finished once when the run ended";
+    }
+    if (step->trigger.kind == TRIGGER_EVERY) {
+        return "the run ended before the step was due";
+    }
+    if (st->watched_ns > journal->zero_ns) {
+        return journal_text(journal,
+                            "the condition of the step was not true after it began to wait at %ss",
+                            failure_time(journal, st->watched_ns));
+    }
+    if (st->phase != STEP_WAITING) {
+        return "the condition of the step was never true";
+    }
+    return "the step never began to wait for its condition, because the step before it did not "
+           "fire";
+}
+
 static void check_recurring(struct journal *journal, const struct step *step,
                             const struct step_record *st)
 {
-    const char *why = st->firings == 0 ? "the condition of the step was never true"
-                                       : "the step had not finished once when the run ended";
+    const char *why = why_unfinished(journal, step, st);
     if (step->expect.present && st->checks == 0) {
         fail_untested(journal, step->at, why);
     } else if (st->firings == 0 && step->action.kind != ACTION_WAIT) {

@@ -346,6 +346,39 @@ static void tell_stuck(struct value_search *box, size_t answered)
     buf_fini(&text);
 }
 
+/* Returns the number of a write of this value that is said to have had no effect; NOBODY: none. */
+static size_t find_denied_write(const struct value_search *box, struct slice key,
+                                struct slice value)
+{
+    for (size_t i = 0; i < box->j.h->count; i++) {
+        const struct history_op *op = &box->j.h->ops[i];
+        bool is_denied = op->kind == HISTORY_PUT ? op->outcome == HISTORY_REFUSED : op->swap;
+        if (is_denied && slice_eq(op->key, key) && slice_eq(op->value, value)) {
+            return i;
+        }
+    }
+    return NOBODY;
+}
+
+static void tell_phantom(struct value_search *box, size_t reader, struct slice key,
+                         struct slice value)
+{
+    struct value_search_verdict *verdict = box->verdict;
+    const size_t denied = find_denied_write(box, key, value);
+    struct buf text = {.mem = box->mem};
+    buf_printf(&text, "a read shows a value of %.*s %s", (int)(key.len < 64 ? key.len : 64),
+               (const char *)key.ptr,
+               denied != NOBODY ? "whose put was reported as failed"
+                                : "that no request can have written");
+    if (denied != NOBODY) {
+        history_write_op(&text, &box->j.h->ops[denied]);
+        verdict->shown[verdict->shown_count++] = denied;
+        verdict->shows_denied_write = true;
+    }
+    write_requests(box, &text, reader, NOBODY);
+    buf_fini(&text);
+}
+
 /* Finds a read that shows a value which no write could have produced. */
 static bool find_phantom(struct value_search *box)
 {
@@ -356,13 +389,7 @@ static bool find_phantom(struct value_search *box)
             if (want == PAIR_ANY || box->make[want] > 0 || want == box->absent[k]) {
                 continue;
             }
-            struct buf text;
-            buf_init(&text, box->mem);
-            struct slice key = box->j.keys[k];
-            buf_printf(&text, "a read shows a value of %.*s that no request can have written",
-                       (int)(key.len < 64 ? key.len : 64), (const char *)key.ptr);
-            write_requests(box, &text, i, NOBODY);
-            buf_fini(&text);
+            tell_phantom(box, i, box->j.keys[k], box->values[want]);
             return true;
         }
     }

@@ -154,6 +154,7 @@ struct invariants {
     int64_t now_ns;
     uint64_t event;
     enum obs_kind kind;
+    size_t actor;   /* index of its place */
     uint64_t about; /* its place, and those for which place_name was called */
 };
 

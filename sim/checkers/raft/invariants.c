@@ -141,7 +141,8 @@ void invariants_event(struct invariants_place *place, int64_t now_ns, uint64_t e
     }
     c->now_ns = now_ns;
     c->event = event;
-    c->about = bit(place->index);
+    c->actor = place->index;
+    c->about = bit(c->actor);
     c->kind = obs->kind;
     switch (obs->kind) {
     case OBS_BOOT: boot(c, m, obs); break;

@@ -32,7 +32,8 @@ void logs_polled(struct invariants *c, struct sender *s, const struct obs_event 
     p->shown = obs->commit.index;
     /* The first poll may show a commit from the disk, and a leader need not send its own. */
     if (p->serves && !p->has_led) {
-        c->about = bit(s->place->index);
+        c->actor = s->place->index;
+        c->about = bit(c->actor);
         c->kind = OBS_COMMIT;
         c->tested[RULE_COMMIT_LEADER]++;
         if (p->shown > p->told) {

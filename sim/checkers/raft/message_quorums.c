@@ -112,6 +112,7 @@ void sender_count_votes(struct invariants *c, struct sender *s)
         return;
     }
     s->process.uncounted = NULL;
+    c->actor = s->place->index;
     if (with_leader == NULL) {
         violate(c, RULE_LEADER_VOTER, "%s leads in term %llu without being a voter", s->place->name,
                 (unsigned long long)e->term);
@@ -164,6 +165,7 @@ void sender_count_holders(struct invariants *c, struct sender *s, const struct e
             buf_printf(&names, "%s%s: %s", k == 0 ? "" : ", ", sender_name(c, set->ids[k]),
                        has_voter(&open->holders, set->ids[k]) ? "yes" : "no");
         }
+        c->actor = s->place->index;
         violate(c, RULE_COMMIT_QUORUM,
                 "%s has committed entry %llu before a quorum had acknowledged it (%s)",
                 s->place->name, (unsigned long long)open->index, buf_cstr(&names))

@@ -201,7 +201,8 @@ void invariants_message(struct invariants_place *place, int64_t now_ns, uint64_t
     struct sender *s = sender_at(place, sent ? m->from : m->to);
     c->now_ns = now_ns;
     c->event = event;
-    c->about = bit(place->index);
+    c->actor = place->index;
+    c->about = bit(c->actor);
     c->kind = OBS_ROLE;
     c->performed += sent;
     follow_log(&s->process, m, sent);
@@ -254,7 +255,8 @@ void invariants_report(struct invariants_place *place, int64_t now_ns, uint64_t 
     struct invariants *c = place->invariants;
     c->now_ns = now_ns;
     c->event = event;
-    c->about = bit(place->index);
+    c->actor = place->index;
+    c->about = bit(c->actor);
     c->kind = kind_of(rule);
     c->tested[rule]++;
     violate(c, rule, "%s %s", place->name, text);

@@ -74,6 +74,7 @@ struct invariants_violation *violate(struct invariants *c, enum rule_name rule, 
     v->time_ns = c->now_ns;
     v->event = c->event;
     v->members = c->about;
+    v->actor = c->actor;
     v->rule = rule_at(rule);
     v->place = c->kind != OBS_KIND_COUNT ? obs_kind_name(c->kind) : NULL;
     v->text = buf_cstr(&text);

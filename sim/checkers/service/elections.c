@@ -10,7 +10,8 @@ static void fail(struct journal *journal, const struct election *election)
     rule_broken(journal, RULE_ELECTION_ENDS,
                 (struct breach){.what = "no leader although a quorum MUST elect one",
                                 .details = text,
-                                .why = failure_why(journal, election->limit_ns)});
+                                .why = failure_why(journal, election->limit_ns),
+                                .origin = {.from_ns = election->from_ns}});
 }
 
 void elections_update(struct facts *facts)

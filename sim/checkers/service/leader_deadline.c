@@ -18,8 +18,10 @@ static void fail_write(struct service_checkers *checkers, const struct accepted 
                      failure_time(checkers->journal, a->call_ns), within,
                      checkers->journal->members[checkers->facts->leader.now.leader].spec->name);
     uint64_t members = bit(a->member) | bit(checkers->facts->leader.now.leader);
-    rule_broken(checkers->journal, RULE_WRITE_DEADLINE,
-                (struct breach){.what = first, .details = text, .members = members});
+    rule_broken(
+        checkers->journal, RULE_WRITE_DEADLINE,
+        (struct breach){
+            .what = first, .details = text, .members = members, .origin.from_ns = a->call_ns});
 }
 
 void deadline_check(struct service_checkers *checkers)

@@ -38,7 +38,9 @@ static void fail(struct journal *journal, enum rule_name rule, uint64_t members,
 {
     const char *text =
         journal_text(journal, "%s since %s", condition, failure_time(journal, since_ns));
-    rule_broken(journal, rule, (struct breach){.what = what, .details = text, .members = members});
+    rule_broken(journal, rule,
+                (struct breach){
+                    .what = what, .details = text, .members = members, .origin.from_ns = since_ns});
 }
 
 /* Catching up -----------------------------------------------------------------------------------*/

@@ -144,7 +144,11 @@ void check_promotions(const struct service_checkers *checkers)
                                         journal->members[promotion->member].spec->name,
                                         failure_time(journal, promotion->by.time_ns), mistake);
         uint64_t members = bit(promotion->by.leader) | bit(promotion->member);
-        rule_broken(journal, RULE_PROMOTION, (struct breach){.details = text, .members = members})
+        const struct failure_origin origin = {.culprit =
+                                                  journal->members[promotion->by.leader].spec->name,
+                                              .why = "promoted the learner"};
+        rule_broken(journal, RULE_PROMOTION,
+                    (struct breach){.details = text, .members = members, .origin = origin})
             ->calls.until_ns = promotion->by.time_ns;
     }
 }

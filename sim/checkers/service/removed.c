@@ -95,9 +95,13 @@ void removed_update(struct service_checkers *checkers)
         const char *text =
             journal_text(journal, "it has reached %s since %s", journal->members[leader].spec->name,
                          failure_time(journal, note->removed_ns));
-        rule_broken(
-            journal, RULE_REMOVED_ENDS,
-            (struct breach){.what = what, .details = text, .members = bit(m->index) | bit(leader)});
+        rule_broken(journal, RULE_REMOVED_ENDS,
+                    (struct breach){.what = what,
+                                    .details = text,
+                                    .members = bit(m->index) | bit(leader),
+                                    .origin = {.from_ns = note->removed_ns,
+                                               .culprit = m->spec->name,
+                                               .why = "did not exit"}});
         note->removed_ns = NOT_YET_NS;
     }
 }

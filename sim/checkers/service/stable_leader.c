@@ -16,7 +16,8 @@ static void fail(struct journal *journal, const struct member_view *m,
                 (struct breach){.what = first,
                                 .details = text,
                                 .place = place,
-                                .members = bit(m->index) | bit(time->leader)});
+                                .members = bit(m->index) | bit(time->leader),
+                                .origin = {.culprit = m->spec->name, .why = what}});
 }
 
 /* True if the prompt time had lasted for the longest election timeout at `until_ns`, and heartbeats

@@ -18,6 +18,23 @@ bool figure_has_first_wait(const struct measuring *m, int64_t held_ns)
     return m->from_ns > m->journal->zero_ns || held_ns >= m->to_ns;
 }
 
+void measure_group(struct measuring *m, size_t group)
+{
+    if (group == GROUP_CLUSTER) {
+        measure_write_outage(m, GROUP_CLUSTER);
+        measure_leadership(m);
+        measure_server(m);
+    } else if (scenario_group_app(m->journal->s, group) != NULL) {
+        measure_leaders(m, group);
+    } else {
+        measure_requests(m, group);
+        measure_write_outage(m, group);
+        measure_watch_delay(m, group);
+        measure_watch_staleness(m, group);
+        measure_holding(m, group);
+    }
+}
+
 struct figures figures_during(const struct journal *journal, int64_t from_ns, int64_t to_ns)
 {
     struct measuring m = {.journal = journal,
@@ -28,20 +45,10 @@ struct figures figures_during(const struct journal *journal, int64_t from_ns, in
         return m.figures;
     }
     if (journal->member_count > 0) {
-        measure_write_outage(&m, GROUP_CLUSTER);
-        measure_leadership(&m);
-        measure_server(&m);
+        measure_group(&m, GROUP_CLUSTER);
     }
     for (size_t group = 0; group < scenario_group_count(journal->s); group++) {
-        if (scenario_group_app(journal->s, group) != NULL) {
-            measure_leaders(&m, group);
-            continue;
-        }
-        measure_requests(&m, group);
-        measure_write_outage(&m, group);
-        measure_watch_delay(&m, group);
-        measure_watch_staleness(&m, group);
-        measure_holding(&m, group);
+        measure_group(&m, group);
     }
     return m.figures;
 }

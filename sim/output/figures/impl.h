@@ -15,6 +15,8 @@ struct measuring {
 
 /* figures.c */
 void figure_add(struct measuring *m, enum figure_kind kind, size_t group, int64_t value);
+/* Adds the figures of a group, or of GROUP_CLUSTER. */
+void measure_group(struct measuring *m, size_t group);
 /* Returns how much of the time from `from_ns` to `to_ns` lies within the interval. */
 int64_t figure_overlap_ns(const struct measuring *m, int64_t from_ns, int64_t to_ns);
 /* True if the wait for the first holder counts in any case: the interval leaves out the start of
@@ -98,6 +100,8 @@ void measure_holding(struct measuring *m, size_t group);
 
 /* leaders.c: the group has to be an application. */
 void measure_leaders(struct measuring *m, size_t group);
+/* Returns the time that figures_explain_leaders names, with its instances; zeros: there is none. */
+struct failure_origin leaders_origin(const struct measuring *m, const struct figure *figure);
 
 /* leadership.c */
 /* From `time_ns` on, this member leads a quorum; SIZE_MAX: none does. */

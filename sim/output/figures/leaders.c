@@ -124,32 +124,49 @@ static void write_lead(const struct journal *journal, const struct lead *lead, s
     buf_add_str(out, "s");
 }
 
+/* Returns the longest time that counts for the figure; zeros: there is none. */
+static struct lead worst_lead(const struct measuring *m, const struct figure *figure)
+{
+    const struct journal *journal = m->journal;
+    const struct app_spec *app = scenario_group_app(journal->s, figure->group);
+    bool of_gaps = figure->kind == FIGURE_WITHOUT_HOLDER || figure->kind == FIGURE_HOLDER_GAP ||
+                   (figure->kind == FIGURE_MOST_LEADERS && figure->value == 0);
+    struct lead worst = {0};
+    int64_t worst_ns = -1;
+    if (app == NULL || figure->kind == FIGURE_LEADER_CHANGES) {
+        return worst;
+    }
+    struct leads leads = leads_of(journal, app);
+    for (const struct lead *lead = leads.items; lead < leads.items + leads.count; lead++) {
+        int64_t length_ns = figure_overlap_ns(m, lead->from_ns, lead->to_ns);
+        int64_t least =
+            figure->kind == FIGURE_MOST_LEADERS && figure->value > 2 ? figure->value : 2;
+        bool fits = of_gaps ? lead->set == 0 && (lead > leads.items || was_hindered(m, lead))
+                            : leaders_in(journal, lead) >= least;
+        if (fits && is_measured(m, lead) && length_ns > worst_ns) {
+            worst = *lead;
+            worst_ns = length_ns;
+        }
+    }
+    mem_free(journal->mem, leads.items);
+    return worst;
+}
+
 void figures_explain_leaders(const struct journal *journal, const struct figure *figure,
                              int64_t from_ns, int64_t to_ns, struct buf *out)
 {
     const struct measuring m = {.journal = journal, .from_ns = from_ns, .to_ns = to_ns};
-    const struct app_spec *app = scenario_group_app(journal->s, figure->group);
-    bool of_gaps = figure->kind == FIGURE_WITHOUT_HOLDER || figure->kind == FIGURE_HOLDER_GAP ||
-                   (figure->kind == FIGURE_MOST_LEADERS && figure->value == 0);
-    const struct lead *worst = NULL;
-    int64_t worst_ns = 0;
-    if (app == NULL || figure->kind == FIGURE_LEADER_CHANGES) {
-        return;
+    const struct lead worst = worst_lead(&m, figure);
+    if (worst.to_ns != 0) {
+        write_lead(journal, &worst, out);
     }
-    struct leads leads = leads_of(journal, app);
-    for (const struct lead *lead = leads.items; lead < leads.items + leads.count; lead++) {
-        int64_t length_ns = figure_overlap_ns(&m, lead->from_ns, lead->to_ns);
-        int64_t least =
-            figure->kind == FIGURE_MOST_LEADERS && figure->value > 2 ? figure->value : 2;
-        bool fits = of_gaps ? lead->set == 0 && (lead > leads.items || was_hindered(&m, lead))
-                            : leaders_in(journal, lead) >= least;
-        if (fits && is_measured(&m, lead) && (worst == NULL || length_ns > worst_ns)) {
-            worst = lead;
-            worst_ns = length_ns;
-        }
-    }
-    if (worst != NULL) {
-        write_lead(journal, worst, out);
-    }
-    mem_free(journal->mem, leads.items);
+}
+
+struct failure_origin leaders_origin(const struct measuring *m, const struct figure *figure)
+{
+    const struct lead worst = worst_lead(m, figure);
+    return (struct failure_origin){.from_ns = worst.from_ns,
+                                   .to_ns = worst.to_ns,
+                                   .instances = worst.set,
+                                   .why = worst.set == 0 ? "no instance led" : NULL};
 }

@@ -310,9 +310,33 @@ static void read_violations(struct reading *g)
 {
     begin(g, "SELECT time_ns, checker, rule, place, text FROM violation WHERE run = ? ORDER BY n");
     while (next(g)) {
-        *ARRAY_PUSH(g->r->mem, g->r->violations) =
-            (struct violation_row){clock_of(g, 0), text(g, 1), text(g, 2), text(g, 3), text(g, 4)};
+        *ARRAY_PUSH(g->r->mem, g->r->violations) = (struct violation_row){
+            clock_of(g, 0), text(g, 1),     text(g, 2), text(g, 3), text(g, 4),
+            clock_of(g, 0), clock_of(g, 0), "",         NULL};
     }
+    if (!has_table(g, "origin")) {
+        return;
+    }
+    begin(g, "SELECT n, from_ns, to_ns, culprit, why FROM origin WHERE run = ?");
+    while (next(g)) {
+        if (number(g, 0) >= 1 && (uint64_t)number(g, 0) <= g->r->violations.count) {
+            struct violation_row *v = &g->r->violations.items[number(g, 0) - 1];
+            v->from_ns = clock_of(g, 1);
+            v->to_ns = clock_of(g, 2);
+            v->culprit = text(g, 3);
+            v->why = text(g, 4);
+        }
+    }
+}
+
+const struct violation_row *report_worst_violation(const struct report *r)
+{
+    for (size_t i = 0; i < r->violations.count; i++) {
+        if (strcmp(r->violations.items[i].text, r->sum.reason) == 0) {
+            return &r->violations.items[i];
+        }
+    }
+    return NULL;
 }
 
 static void read_changes(struct reading *g)
@@ -453,7 +477,7 @@ static void find_window(struct report *r)
         last = at > last ? at : last;
     }
     for (size_t i = 0; i < r->violations.count; i++) {
-        int64_t at = r->violations.items[i].time_ns;
+        int64_t at = r->violations.items[i].to_ns;
         r->from_ns = at < 0 && first < 0 ? first : r->from_ns;
         r->to_ns = at > r->to_ns ? at : r->to_ns;
     }

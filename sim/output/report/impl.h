@@ -179,6 +179,11 @@ struct violation_row {
     const char *rule;
     const char *place;
     const char *text;
+    /* From the table `origin`. Earlier releases have none, and `why` is then NULL. */
+    int64_t from_ns;
+    int64_t to_ns;
+    const char *culprit;
+    const char *why;
 };
 
 /* Changes of members' states: rows of the tables role and config, starts and pauses, in the order
@@ -419,6 +424,9 @@ struct outcome_sums outcomes_write_table(struct report_file *file, struct buf *o
 /* Writes these sums as a line, with the servers. */
 void outcomes_write_totals(struct report_file *file, const struct outcome_sums *sums,
                            struct buf *out);
+
+/* data.c: returns the violation whose text is the reason of the run; NULL: there is none. */
+const struct violation_row *report_worst_violation(const struct report *r);
 
 /* marks.c: a fault, command or violation on the figure, with its label, in a row where neither
  * covers another mark. */

@@ -205,7 +205,7 @@ void marks_violations(const struct report *r, struct marks *out)
     struct placing p = {.r = r, .out = out};
     for (size_t i = 0; i < r->violations.count; i++) {
         const struct violation_row *v = &r->violations.items[i];
-        struct mark m = {.from_ns = v->time_ns, .to_ns = v->time_ns, .style = "violation"};
+        struct mark m = {.from_ns = v->from_ns, .to_ns = v->to_ns, .style = "violation"};
         m.text = text_first_line(r->mem, *v->text != '\0' ? v->text : v->rule);
         /* Replaces the scenario's path in a text like "FILE:23:34: what" by "line", because the
          * page already shows the path. */
@@ -213,6 +213,7 @@ void marks_violations(const struct report *r, struct marks *out)
         if (path > 0 && strncmp(m.text, r->sum.path, path) == 0 && m.text[path] == ':') {
             m.text = join(r->mem, "line", " ", m.text + path + 1);
         }
+        m.text = *v->culprit != '\0' ? join(r->mem, v->culprit, ": ", m.text) : m.text;
         place(&p, m);
     }
 }

@@ -89,6 +89,31 @@ static void write_reason(struct page *p)
     xml_escape(p->out, model);
 }
 
+static void write_origin(struct page *p, const struct violation_row *v)
+{
+    if (v->why == NULL) {
+        return;
+    }
+    raw(p, v->from_ns < v->to_ns ? "from " : "at ");
+    seconds(p, v->from_ns);
+    if (v->from_ns < v->to_ns) {
+        raw(p, " s to ");
+        seconds(p, v->to_ns);
+    }
+    raw(p, " s; culprit: ");
+    say(p, v->why);
+}
+
+static void write_worst_origin(struct page *p)
+{
+    const struct violation_row *worst = report_worst_violation(p->r);
+    if (worst != NULL && worst->why != NULL) {
+        raw(p, "\n<strong>It happened ");
+        write_origin(p, worst);
+        raw(p, "</strong>");
+    }
+}
+
 static void write_wrong_answer(struct page *p)
 {
     for (size_t i = 0; i <= p->r->also.count && p->r->wrong.calls.count > 0; i++) {
@@ -134,6 +159,7 @@ static void write_head(struct page *p)
     if (*s->reason != '\0') {
         raw(p, "<div class=\"why\">");
         write_reason(p);
+        write_worst_origin(p);
         raw(p, "\n<span class=\"quiet\">fingerprint ");
         say(p, s->fingerprint);
         raw(p, "</span></div>\n");
@@ -182,7 +208,7 @@ static void write_violations(struct page *p)
         return;
     }
     raw(p, "<h2>Violations</h2>\n<div class=\"wide\"><table>\n<tr><th class=\"n\">at, s</th>"
-           "<th>checker</th><th>rule</th><th>place</th><th>what</th></tr>\n");
+           "<th>checker</th><th>rule</th><th>place</th><th>what</th><th>origin</th></tr>\n");
     for (size_t i = 0; i < r->violations.count; i++) {
         const struct violation_row *v = &r->violations.items[i];
         raw(p, "<tr><td class=\"n\">");
@@ -192,6 +218,9 @@ static void write_violations(struct page *p)
         cell(p, " class=\"w\"", v->rule);
         cell(p, "", v->place);
         cell(p, "", v->text);
+        raw(p, "<td>");
+        write_origin(p, v);
+        raw(p, "</td>");
         raw(p, "</tr>\n");
     }
     raw(p, "</table></div>\n");

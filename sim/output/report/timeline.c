@@ -207,6 +207,8 @@ static void write_data(struct writing *w, const char *path)
                                        "name LIKE 'left-out.%'",
                                        ""),
                            0));
+    const struct violation_row *worst = report_worst_violation(r);
+    json_key_cstr(j, "culprit", worst != NULL && worst->why != NULL ? worst->why : "");
     write_replay_command(w, path);
     json_key_array(j, "lanes");
     const struct report longer = until_last_event(w);

@@ -42,7 +42,11 @@ static void *begin_reading(struct simulated *sim, const struct native_connection
         t->observer != NULL && traffic_detect_tls(traffic, first, native_random_bytes(c->node));
     fmt(endpoint, sizeof(endpoint), "%s://%s:%d", is_secure ? "https" : "http", c->remote_address,
         c->remote_port);
-    traffic_observe(traffic, t->observer, endpoint);
+    if (t->observer != NULL) {
+        traffic_observe(traffic, t->observer, endpoint);
+    } else {
+        traffic_listen(traffic, t->listener, endpoint);
+    }
     return traffic;
 }
 

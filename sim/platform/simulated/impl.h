@@ -73,6 +73,7 @@ struct simulated_task {
     /* A client of such members. */
     struct observer relay;
     struct observer *observer;
+    struct observer *listener; /* of an application */
     struct polling_wait end;
 };
 

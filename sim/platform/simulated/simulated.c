@@ -113,6 +113,7 @@ static bool sim_start(struct task *task, const struct task_start *start)
                               .ended = on_ended,
                               .data = task};
     ((struct simulated_task *)task)->is_application = start->external;
+    ((struct simulated_task *)task)->listener = start->listener;
     if (start->external) {
         bool has_started = applications_start((struct simulated_task *)task, &node);
         if (has_started && start->keeps_input_open) {

@@ -59,9 +59,10 @@ static struct stream *stream_of(struct traffic *t, uint32_t id, bool opens)
     return s;
 }
 
-static void read_field(struct stream *s, struct slice name, struct slice value)
+static void read_field(const struct traffic *t, struct stream *s, struct slice name,
+                       struct slice value)
 {
-    observed_field(&s->observed, name, value);
+    observed_field(t, &s->observed, name, value);
     if (slice_eq_str(name, ":path")) {
         api_call_find(&s->call, value);
     } else if (s->status.len < 200 && value.len > 0 &&
@@ -90,7 +91,7 @@ static bool read_fields(struct traffic *t, bool answer, struct stream *s, struct
         }
         block = slice_from(block, (size_t)used);
         if ((flags & NGHTTP2_HD_INFLATE_EMIT) != 0 && s != NULL) {
-            read_field(s, slice_of(field.name, field.namelen),
+            read_field(t, s, slice_of(field.name, field.namelen),
                        slice_of(field.value, field.valuelen));
         }
         if ((flags & NGHTTP2_HD_INFLATE_FINAL) != 0) {

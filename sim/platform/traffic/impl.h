@@ -40,6 +40,7 @@ enum stream_end {
 
 struct traffic {
     struct observer *observer; /* NULL: none */
+    bool listens;              /* see traffic_listen */
     char endpoint[NAME_BYTES];
     struct mem *mem;
     struct engine *engine;
@@ -57,6 +58,8 @@ struct traffic {
     /* HTTP/1.1 */
     struct http_reader http[2];
     struct api_call call;
+    char status[4]; /* of the response that is being read */
+    struct observed_call observed;
     /* HTTP/2 */
     size_t preface_left;
     nghttp2_hd_inflater *inflaters[2];
@@ -71,7 +74,10 @@ bool frames_read(struct traffic *t, bool answer, struct slice bytes);
 void frames_free(struct traffic *t);
 
 /* observed.c */
-void observed_field(struct observed_call *call, struct slice name, struct slice value);
+/* Reports a body of the JSON API. `is_error`: it came with a status other than 200. */
+void observed_json(struct traffic *t, bool answer, bool is_error, struct slice body);
+void observed_field(const struct traffic *t, struct observed_call *call, struct slice name,
+                    struct slice value);
 void observed_message(struct traffic *t, struct observed_call *call, bool answer,
                       struct slice bytes);
 /* Reports the end of the call, and frees its buffers. */
@@ -80,6 +86,9 @@ void observed_end(struct traffic *t, struct observed_call *call, enum stream_end
 /* message_text.c */
 /* Takes a path of gRPC or of the JSON API. */
 void api_call_find(struct api_call *call, struct slice path);
+/* Appends the encoded message; returns false if the text is an error or malformed. */
+bool message_of_json(const ProtobufCMessageDescriptor *type, struct slice text, uint64_t values_max,
+                     struct buf *out);
 /* These append the fields of a message, such as `key="a" lease=7`. */
 void words_of_protobuf(const ProtobufCMessageDescriptor *type, struct slice bytes, struct buf *out);
 void words_of_json(const ProtobufCMessageDescriptor *type, struct slice text, struct buf *out);

@@ -148,20 +148,33 @@ void words_of_protobuf(const ProtobufCMessageDescriptor *type, struct slice byte
     pb_free(out->mem, message);
 }
 
-void words_of_json(const ProtobufCMessageDescriptor *type, struct slice text, struct buf *out)
+static struct slice unwrapped(struct slice text)
 {
     static const char wrapper[] = "{\"result\":"; /* around the messages of a stream */
-    struct buf bytes = {.mem = out->mem};
+    return slice_from(text, slice_starts_with(text, wrapper) ? strlen(wrapper) : 0);
+}
+
+bool message_of_json(const ProtobufCMessageDescriptor *type, struct slice text, uint64_t values_max,
+                     struct buf *out)
+{
     struct buf why = {.mem = out->mem};
     struct slice value;
-    text = slice_from(text, slice_starts_with(text, wrapper) ? strlen(wrapper) : 0);
-    if (!slice_starts_with(text, "{\"error\"") &&
-        pb_json_check(text, VALUES_MAX, &value, &why) == 0 &&
-        pb_json_read(value, type, &bytes, &why) == 0) {
+    text = unwrapped(text);
+    bool is_message = !slice_starts_with(text, "{\"error\"") &&
+                      pb_json_check(text, values_max, &value, &why) == 0 &&
+                      pb_json_read(value, type, out, &why) == 0;
+    buf_fini(&why);
+    return is_message;
+}
+
+void words_of_json(const ProtobufCMessageDescriptor *type, struct slice text, struct buf *out)
+{
+    struct buf bytes = {.mem = out->mem};
+    if (message_of_json(type, text, VALUES_MAX, &bytes)) {
         words_of_protobuf(type, buf_slice(&bytes), out);
     } else {
+        text = unwrapped(text);
         buf_add(out, text.ptr, text.len < WORDS_BYTES ? text.len : WORDS_BYTES);
     }
     buf_fini(&bytes);
-    buf_fini(&why);
 }

@@ -16,12 +16,43 @@ static const struct client_method *const methods[] = {
     &client_user_change_password, &client_user_grant_role, &client_user_revoke_role,
     &client_role_add, &client_role_get, &client_role_list, &client_role_delete,
     &client_role_grant_permission, &client_role_revoke_permission};
+static const struct client_method *const only_for_listeners[] = {
+    &client_member_add, &client_member_remove, &client_member_update, &client_member_promote,
+    &client_hash, &client_lock, &client_unlock, &client_campaign, &client_proclaim, &client_leader,
+    &client_observe, &client_resign};
 /* clang-format on */
+
+#define JSON_VALUES_MAX 100000
+
+/* Returns NULL if the trace does not show the messages of the call. */
+static const struct client_method *listened_method(const struct api_call *call)
+{
+    for (size_t i = 0; i < COUNT(methods) + COUNT(only_for_listeners); i++) {
+        const struct client_method *method =
+            i < COUNT(methods) ? methods[i] : only_for_listeners[i - COUNT(methods)];
+        if (method->request == call->types[0] && method->response == call->types[1]) {
+            return method;
+        }
+    }
+    return NULL;
+}
+
+static bool is_stream(const struct client_method *method)
+{
+    return method == &client_watch || method == &client_lease_keep_alive ||
+           method == &client_snapshot || method == &client_observe;
+}
 
 void traffic_observe(struct traffic *t, struct observer *observer, const char *endpoint)
 {
     t->observer = observer;
     fmt(t->endpoint, sizeof(t->endpoint), "%s", endpoint);
+}
+
+void traffic_listen(struct traffic *t, struct observer *observer, const char *endpoint)
+{
+    traffic_observe(t, observer, endpoint);
+    t->listens = true;
 }
 
 /* gRPC writes some bytes of an error as %XX. */
@@ -36,15 +67,20 @@ static void add_decoded(struct buf *out, struct slice text)
     }
 }
 
-void observed_field(struct observed_call *call, struct slice name, struct slice value)
+void observed_field(const struct traffic *t, struct observed_call *call, struct slice name,
+                    struct slice value)
 {
-    if (slice_eq_str(name, ":path")) {
+    if (slice_eq_str(name, ":path") && t->listens) {
+        struct api_call found;
+        api_call_find(&found, value);
+        call->method = listened_method(&found);
+    } else if (slice_eq_str(name, ":path")) {
         for (size_t i = 0; i < COUNT(methods); i++) {
             call->method = slice_eq_str(value, methods[i]->path) ? methods[i] : call->method;
         }
     } else if (slice_eq_str(name, "hasleader")) {
         call->needs_leader = true;
-    } else if (slice_eq_str(name, "token") && call->token.len == 0) {
+    } else if (slice_eq_str(name, "token") && call->token.len == 0 && !t->listens) {
         buf_add_slice(&call->token, value);
     } else if (slice_eq_str(name, "grpc-message")) {
         buf_clear(&call->error);
@@ -75,8 +111,7 @@ void observed_message(struct traffic *t, struct observed_call *call, bool answer
         report(t, call, (struct client_event){.kind = CLIENT_QUEUED, .bytes = bytes});
         const char *token = call->token.len > 0 ? buf_cstr(&call->token) : NULL;
         report(t, call, (struct client_event){.kind = CLIENT_SENT, .user = token});
-    } else if (call->method == &client_watch || call->method == &client_lease_keep_alive ||
-               call->method == &client_snapshot) {
+    } else if (is_stream(call->method)) {
         report(t, call,
                (struct client_event){.kind = answer ? CLIENT_MESSAGE_IN : CLIENT_MESSAGE_OUT,
                                      .bytes = bytes});
@@ -112,7 +147,31 @@ void observed_end(struct traffic *t, struct observed_call *call, enum stream_end
     if (t->observer != NULL && call->is_open) {
         report(t, call, end_event(call, end));
     }
+    struct mem *mem = t->mem;
     buf_fini(&call->token);
     buf_fini(&call->error);
     buf_fini(&call->response);
+    *call = (struct observed_call){.token.mem = mem, .error.mem = mem, .response.mem = mem};
+}
+
+void observed_json(struct traffic *t, bool answer, bool is_error, struct slice body)
+{
+    struct observed_call *call = &t->observed;
+    struct buf bytes = {.mem = t->mem};
+    call->method = t->listens ? listened_method(&t->call) : NULL;
+    if (t->observer == NULL || call->method == NULL) {
+        return;
+    }
+    bool is_message =
+        !is_error && message_of_json(t->call.types[answer], body, JSON_VALUES_MAX, &bytes);
+    if (is_message || !answer) {
+        observed_message(t, call, answer, is_message ? buf_slice(&bytes) : slice_str(""));
+    } else {
+        call->status = GRPC_UNKNOWN;
+        buf_add(&call->error, body.ptr, MIN(body.len, MESSAGE_BYTES_MAX));
+    }
+    if (answer && (!is_message || !is_stream(call->method))) {
+        observed_end(t, call, STREAM_FINISHED);
+    }
+    buf_fini(&bytes);
 }

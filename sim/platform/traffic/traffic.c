@@ -1,4 +1,5 @@
 /* Tells the protocols apart, and reads HTTP/1.1. */
+#include "base/fmt.h"
 #include "base/text.h"
 #include "engine/engine.h"
 #include "impl.h"
@@ -13,6 +14,7 @@ struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t nod
                           .member = member,
                           .preface_left = NGHTTP2_CLIENT_MAGIC_LEN};
     list_init(&t->streams);
+    t->observed.token.mem = t->observed.error.mem = t->observed.response.mem = mem;
     for (size_t i = 0; i < 2; i++) {
         buf_init(&t->held[i], mem);
         buf_init(&t->http[i].head, mem);
@@ -24,6 +26,7 @@ struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t nod
 void traffic_free(struct traffic *t)
 {
     frames_free(t);
+    observed_end(t, &t->observed, STREAM_BROKEN);
     if (t->tls != NULL) {
         tls_reader_fini(t->tls);
         mem_free(t->mem, t->tls);
@@ -52,11 +55,9 @@ void traffic_tell(struct traffic *t, bool answer, const struct api_call *call, s
 /* Tells of the body so far. */
 static void tell_body(struct traffic *t, bool answer)
 {
-    struct slice head = buf_slice(&t->http[answer].head);
+    struct slice status = slice_str(t->status);
     struct slice body = text_trim(buf_slice(&t->held[answer]));
     struct buf words = {.mem = t->mem};
-    (void)text_word(&head);
-    struct slice status = text_word(&head);
     if (answer && !slice_eq_str(status, "200")) {
         buf_printf(&words, "HTTP %.*s ", (int)status.len, (const char *)status.ptr);
         buf_add(&words, body.ptr, body.len < 200 ? body.len : 200);
@@ -66,29 +67,46 @@ static void tell_body(struct traffic *t, bool answer)
         words_of_json(t->call.types[answer], body, &words);
     }
     traffic_tell(t, answer, &t->call, buf_slice(&words));
+    observed_json(t, answer, answer && !slice_eq_str(status, "200"), body);
     buf_fini(&words);
     buf_clear(&t->held[answer]);
+}
+
+static void read_head(struct traffic *t, bool answer)
+{
+    struct slice head = buf_slice(&t->http[answer].head);
+    (void)text_word(&head);
+    struct slice word = text_word(&head);
+    if (answer) {
+        fmt(t->status, sizeof(t->status), "%.*s", (int)(word.len < 3 ? word.len : 3),
+            word.len > 0 ? (const char *)word.ptr : "");
+    } else {
+        api_call_find(&t->call, word);
+        observed_end(t, &t->observed, STREAM_BROKEN);
+    }
 }
 
 static bool read_http(struct traffic *t, bool answer, struct slice bytes)
 {
     struct http_reader *r = &t->http[answer];
     struct buf *held = &t->held[answer];
+    const size_t most = t->observer != NULL ? OBSERVED_BYTES_MAX : MESSAGE_BYTES_MAX;
     struct slice body;
     int part;
     while ((part = http_reader_next(r, &bytes, &body)) > 0) {
-        if (part == HTTP_HEAD && !answer) {
-            struct slice head = buf_slice(&r->head);
-            (void)text_word(&head);
-            api_call_find(&t->call, text_word(&head));
+        if (part == HTTP_HEAD) {
+            read_head(t, answer);
         } else if (part == HTTP_BODY) {
-            buf_add(held, body.ptr, held->len <= MESSAGE_BYTES_MAX ? body.len : 0);
+            buf_add(held, body.ptr, held->len <= most ? body.len : 0);
         }
         /* The answer to a stream has a line for each message, and may never end. */
         bool line = part == HTTP_BODY && answer && body.len > 0 && body.ptr[body.len - 1] == '\n';
         bool empty = part == HTTP_HEAD && r->state == HTTP_AT_END;
-        if (line || empty || (r->state == HTTP_AT_END && held->len > 0)) {
+        if (line || empty || (part == HTTP_END && held->len > 0)) {
             tell_body(t, answer);
+        }
+        if (part == HTTP_END && answer) {
+            observed_end(t, &t->observed, STREAM_FINISHED);
         }
     }
     return part == HTTP_NOTHING;

@@ -9,7 +9,8 @@ void run_write(const struct run *run, const char *build, struct buf *out)
 
 struct run_calls run_calls(const struct run *run)
 {
-    return (struct run_calls){&run->journal->calls, run->s, run->journal->zero_ns};
+    return (struct run_calls){&run->journal->calls, run->s, run->journal->zero_ns,
+                              &run->journal->instance_calls};
 }
 
 struct run_past run_past(const struct run *run, int64_t time_ns)

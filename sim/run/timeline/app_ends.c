@@ -91,7 +91,8 @@ void app_process_fail(struct app_process *process, enum rule_name rule, const ch
                     (struct breach){.text = buf_cstr(&text),
                                     .instance = process->view->name,
                                     .tail = strchr(tail, '\n') != NULL ? tail : NULL,
-                                    .place = buf_cstr(&name)});
+                                    .place = buf_cstr(&name),
+                                    .origin.why = "exited"});
     failure->cause = app_causes_name(process, name.len > plain_len);
     if (t->journal->phase == RUN_TIMELINE) {
         steps_limit_standstill(t);

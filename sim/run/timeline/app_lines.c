@@ -125,11 +125,13 @@ void app_checks_flush(struct timeline *t)
     const char *text =
         journal_text(t->journal, "%s printed a line that matches \"%s\" of `never`\n%s",
                      instance->spec->name, checks->forbidden.pattern, checks->forbidden.line);
-    rule_broken(t->journal, RULE_APPLICATION_NEVER,
-                (struct breach){.text = text,
-                                .instance = instance->spec->name,
-                                .tail = app_process_tail(&instance->process),
-                                .place = buf_cstr(&place)});
+    rule_broken(
+        t->journal, RULE_APPLICATION_NEVER,
+        (struct breach){.text = text,
+                        .instance = instance->spec->name,
+                        .tail = app_process_tail(&instance->process),
+                        .place = buf_cstr(&place),
+                        .origin = {.to_ns = checks->forbidden.time_ns, .why = "printed the line"}});
 }
 
 static void on_sequel_over(struct engine_event *event)
@@ -145,6 +147,7 @@ static void note_forbidden(struct instance *instance, const char *pattern, const
     app_checks_flush(t);
     checks->forbidden.instance = instance;
     checks->forbidden.pattern = pattern;
+    checks->forbidden.time_ns = journal_now(t->journal);
     checks->forbidden.line = app_shown(t, slice_str(line));
     checks->forbidden.due = (struct engine_event){.run = on_sequel_over, .kind = ENGINE_STEP};
     engine_set(t->engine, &checks->forbidden.due, journal_now(t->journal) + SEQUEL_NS);

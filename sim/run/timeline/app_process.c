@@ -233,6 +233,15 @@ const char *app_endpoints(struct timeline *t, const struct who_list *endpoints)
     return buf_cstr(&secure);
 }
 
+static struct observer *listener_of(const struct app_process *process)
+{
+    struct journal *journal = process->timeline->journal;
+    if (journal->record == NULL || process->observer != NULL) {
+        return NULL;
+    }
+    return &call_log_client(&journal->instance_calls, process->view->name, SOURCE_TOOL)->observer;
+}
+
 bool app_process_start(struct app_process *process, const char *const *args,
                        const struct who_list *endpoints, const struct env_var *vars,
                        size_t var_count)
@@ -268,6 +277,7 @@ bool app_process_start(struct app_process *process, const char *const *args,
                                .input = process->input,
                                .keeps_input_open = process->keeps_input_open,
                                .observer = process->observer,
+                               .listener = listener_of(process),
                                .printed = on_line,
                                .slowed = on_slowed,
                                .reported = on_reported,

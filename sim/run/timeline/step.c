@@ -34,7 +34,7 @@ static void watch(struct timeline *t, size_t index)
 {
     struct step_state *st = &t->steps[index];
     st->record->phase = STEP_WATCHED;
-    st->watched_ns = journal_now(t->journal);
+    st->watched_ns = st->record->watched_ns = journal_now(t->journal);
     t->watched++;
     t->changed = true;
     if (t->s->steps[index].trigger.within_ns > 0) {

@@ -12,6 +12,8 @@ target_compile_options(ticker_fixed PRIVATE -g2 -Og)
 target_link_options(ticker_fixed PRIVATE -no-pie)
 quorate_python_tests(inspection.py quick ARGS $<TARGET_FILE:ticker_pie> $<TARGET_FILE:ticker_fixed>)
 
+quorate_python_tests(origins.py quick)
+
 add_executable(sharer sharer.c)
 guest_programs(sharer)
 set_target_properties(sharer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

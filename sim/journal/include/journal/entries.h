@@ -215,6 +215,19 @@ struct failure_calls {
     const struct contradiction *proof;
 };
 
+/* When a failure happened and who caused it. A checker sets what the calls and members of its
+ * breach do not show, and output/origin.c derives the rest. Zeros: not known. */
+struct failure_origin {
+    int64_t from_ns;
+    int64_t to_ns;
+    int64_t acted_ns;    /* when the culprit did what `why` says */
+    const char *culprit; /* the name of a member or instance */
+    /* Continues "n2, which ". Without a culprit, it says why there is no single one. */
+    const char *why;
+    uint64_t members; /* that are involved */
+    uint64_t instances;
+};
+
 struct failure {
     const struct rule *row; /* in the table of rules */
     enum verdict verdict;
@@ -243,6 +256,9 @@ struct failure {
     const struct invariants_violation *violation;
     revision_t missed;
     struct failure_calls calls;
+    struct failure_origin origin;
+    /* The violations of Raft's rules that journal_join_failures has made a part of this one. */
+    ARRAY(const struct invariants_violation *) joined;
     struct bug_match match;
     /* The cluster when the rule failed; NULL if the run was over by then, or is not recorded. */
     const struct cluster_moment *moment;
@@ -260,7 +276,8 @@ enum run_phase {
 /* What has become of a step. */
 struct step_record {
     enum step_phase phase;
-    const char *title; /* the words of its latest row, with the members that it meant then */
+    const char *title;  /* the words of its latest row, with the members that it meant then */
+    int64_t watched_ns; /* when it began to wait for its condition; 0: it has not */
     int64_t fired_ns;
     int64_t finished_ns;
     uint64_t passes;   /* of a failpoint that was not reached */

@@ -155,6 +155,8 @@ struct journal {
     size_t bad_link_count;
     ARRAY(struct op) ops;
     struct call_log calls; /* every call of every client of the cluster */
+    /* What the applications of a recorded simulation have sent to members. No checker reads it. */
+    struct call_log instance_calls;
     ARRAY(struct row) rows;
     struct settle_record settle;
     struct audit_record audit;

@@ -32,6 +32,7 @@ struct breach {
      */
     const struct call *call;
     const struct call *earlier;
+    struct failure_origin origin;
 };
 
 /* True if the run has the preconditions of the rule. Otherwise it lists the rule as not checked. */

@@ -9,6 +9,9 @@ struct run_calls {
     const struct call_log *log;
     const struct scenario *s;
     int64_t zero_ns; /* the time of the log at which the timeline begins */
+    /* The calls of applications, which are numbered after the others; may be NULL. A trace has them
+     * as lines of their own. */
+    const struct call_log *of_instances;
 };
 
 /* A call is listed if it meets all conditions. NULL or 0: no condition. */
@@ -24,6 +27,7 @@ struct call_filter {
 
 /* Returns the first word of a list of methods that is no method; empty if there is none. */
 struct slice call_list_unknown_method(const char *methods);
+size_t call_list_count(const struct run_calls *calls);
 /* Appends the calls as text or as one JSON object, and returns their number. */
 size_t call_list_write(const struct run_calls *calls, const struct call_filter *filter, bool json,
                        struct buf *out);

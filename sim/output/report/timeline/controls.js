@@ -21,7 +21,7 @@ function showAround(from, to) {
 }
 
 function showFailure() {
-    showAround(Math.min(failure.from, ...evidence.filter(row => row.kind === 'proof').map(row => row.from)), failure.to);
+    showAround(failure.from, failure.to);
 }
 
 function zoom(factor, at = (view.from + view.to) / 2) {
@@ -54,7 +54,8 @@ function fillPage() {
     if (failure) {
         const when = failure.from < failure.to ? `from ${seconds(failure.from, 3)} s to` : 'at';
         element('failure').textContent =
-            `${when} ${seconds(failure.to, 3)} s${failure.who ? `, ${failure.who}` : ''}: ${failure.text}`;
+            `${when} ${seconds(failure.to, 3)} s${failure.who ? `, ${failure.who}` : ''}: ${failure.text}` +
+            (data.culprit ? `\nculprit: ${data.culprit}` : '');
     }
     element('notes').textContent = notes();
     element('show-failure').hidden = !failure;

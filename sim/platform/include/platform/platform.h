@@ -115,6 +115,10 @@ struct task_start {
     /* Makes a server a member: receives its events, and its errors are logged to stderr. In the
      * simulator, that of an external program receives the gRPC calls on its connections. */
     struct observer *observer;
+    /* In a traced simulation, receives the calls of an external program without an `observer`:
+     * those to members, by gRPC or the JSON API, without the Auth service and tokens. May be NULL.
+     */
+    struct observer *listener;
     /* Of a polled member: the number of its cluster epoch, which the caller keeps up to date.
      * Indexes of logs are compared only within an epoch. */
     const size_t *epoch;

@@ -27,6 +27,7 @@ void conclude(struct etcdctl_check *j, enum rule_name rule, const char *place,
                     (struct breach){.details = text,
                                     .place = place,
                                     .instance = c->client->name,
+                                    .origin.from_ns = c->started_ns,
                                     .tail = *tail != '\0' ? tail : NULL,
                                     .call = j->log == &j->journal->calls ? call : NULL});
         if (j->journal->failures.count > before) {

@@ -66,6 +66,9 @@ void auditing_check_silent_members(struct auditing *a)
         journal_text(journal, "%s runs without faults, and has served no read for %llds",
                      name_of(a, member), (long long)((journal_now(journal) - began_ns) / SEC_NS));
     rule_broken(journal, RULE_AUDIT_RESPONDS,
-                (struct breach){.what = what, .place = "silent-member", .members = silent});
+                (struct breach){.what = what,
+                                .place = "silent-member",
+                                .members = silent,
+                                .origin.from_ns = journal->audit.began_ns});
     a->stalled |= silent;
 }

@@ -8,7 +8,9 @@
 #include "facts/failure_details.h"
 #include "history/value_search.h"
 #include "journal/call_parts.h"
+#include "journal/past_roles.h"
 #include "journal/rule_results.h"
+#include "journal/stalls.h"
 #include "pb/rpc.pb-c.h"
 #include "systems/checker.h"
 
@@ -84,8 +86,8 @@ static const char *receiver_of(const struct journal *journal, const struct call 
     return member != SIZE_MAX ? journal->members[member].spec->name : call->route->endpoint;
 }
 
-static void fail(struct store_history *h, enum rule_name rule, const char *what,
-                 const char *details, size_t earlier, size_t wrong)
+static struct failure *fail(struct store_history *h, enum rule_name rule, const char *what,
+                            const char *details, size_t earlier, size_t wrong)
 {
     struct journal *journal = h->journal;
     ASSERT(wrong < h->calls.count);
@@ -101,6 +103,7 @@ static void fail(struct store_history *h, enum rule_name rule, const char *what,
                         .call = call,
                         .earlier = earlier != wrong ? h->calls.items[earlier] : NULL});
     failure_backdate(journal, failure, journal->zero_ns + history_op_end_ns(op));
+    return failure;
 }
 
 /* Lost writes -----------------------------------------------------------------------------------*/
@@ -156,6 +159,55 @@ static const struct history_op *write_missed_by(const struct writes *writes,
     return writer != NULL && latest_effect_ns(writer) < newest->call_ns ? newest : NULL;
 }
 
+static bool shows_value_of(const struct history_op *read, const struct history_op *write)
+{
+    return read->kind == HISTORY_RANGE && read->count > 0 && slice_eq(read->key, write->key) &&
+           slice_eq(read->kvs[0].value, write->value);
+}
+
+/* Returns when a member first went down after this time; INT64_MAX: none did. */
+static int64_t next_exit_ns(const struct journal *journal, int64_t time_ns)
+{
+    ARRAY_EACH (change, journal->roles) {
+        if (change->down && change->time_ns > time_ns) {
+            return change->time_ns;
+        }
+    }
+    return INT64_MAX;
+}
+
+/* A log loses its end, so the loss had happened when a later write was acknowledged that the final
+ * reads show. If exits have caused it, it came after the lost writes before the first of them. */
+static struct failure_origin origin_of_final_loss(const struct store_history *h,
+                                                  const struct writes *writes,
+                                                  const struct history_op *lost, size_t read)
+{
+    struct journal *journal = h->journal;
+    const struct history_op *ops = history_at(h->history, 0);
+    const struct call *write = h->calls.items[lost - ops];
+    const int64_t exit_ns = journal_time(journal, next_exit_ns(journal, write->end_ns));
+    int64_t last_lost_ns = lost->call_ns;
+    int64_t to_ns = ops[read].return_ns;
+    for (size_t i = 0; i < h->calls.count; i++) {
+        if (!is_final_read(h, i)) {
+            continue;
+        }
+        const struct history_op *newest = map_get(&writes->newest, hash_of(ops[i].key, 0));
+        if (write_missed_by(writes, &ops[i]) != NULL && newest->call_ns < exit_ns) {
+            last_lost_ns = MAX(last_lost_ns, newest->call_ns);
+        } else if (newest != NULL && newest->call_ns > lost->return_ns &&
+                   shows_value_of(&ops[i], newest)) {
+            to_ns = MIN(to_ns, newest->return_ns);
+        }
+    }
+    struct failure_origin origin =
+        origin_of_loss(journal, write, journal->zero_ns + to_ns, journal->mem);
+    if (origin.culprit == NULL) {
+        origin.from_ns = journal->zero_ns + last_lost_ns;
+    }
+    return origin;
+}
+
 /* Returns the number of keys that have lost a write. */
 static size_t check_final_reads(struct store_history *h)
 {
@@ -188,26 +240,88 @@ static size_t check_final_reads(struct store_history *h)
         history_write_op(&text, first);
         history_write_op(&text, history_at(h->history, first_read));
         fail(h, RULE_STORE_DURABLE, "an acknowledged write was lost", buf_cstr(&text),
-             (size_t)(first - history_at(h->history, 0)), first_read);
+             (size_t)(first - history_at(h->history, 0)), first_read)
+            ->origin = origin_of_final_loss(h, &writes, first, first_read);
     }
     return lost;
 }
 
 /* Linearizability -------------------------------------------------------------------------------*/
 
+static void reject_denied_write(struct store_history *h, const struct value_search_verdict *v)
+{
+    struct journal *journal = h->journal;
+    ASSERT(v->shown[0] < h->calls.count);
+    const struct call *write = h->calls.items[v->shown[0]];
+    struct buf error = {.mem = journal->mem};
+    const char *result =
+        write->end == CALL_END_OK
+            ? "\"swapped\": false"
+            : journal_text(journal, "\"%s\"",
+                           journal_copy(journal, call_bytes_read(write->answer, &error)));
+    const char *details = journal_text(
+        journal, "%s\nthe driver reported %s for it, which means that it can never take effect",
+        v->text, result);
+    fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", details, v->shown[0],
+         v->shown[1])
+        ->origin = (struct failure_origin){
+        .from_ns = write->sent_ns,
+        .acted_ns = write->sent_ns,
+        .members = call_member_set(journal, write),
+        .why = journal_text(
+            journal, "the driver or %s gave the wrong result; one in doubt must be \"unknown\"",
+            receiver_of(journal, write))};
+}
+
+/* Returns the origin of the write's loss if the cluster lacks it for good, so that the read is not
+ * merely stale; otherwise zeros. */
+static struct failure_origin origin_if_lost(const struct store_history *h, size_t write,
+                                            size_t read)
+{
+    const struct failure_origin none = {0};
+    struct journal *journal = h->journal;
+    const struct history_op *ops = history_at(h->history, 0);
+    ASSERT(write < h->calls.count && read < h->calls.count);
+    const struct call *put = h->calls.items[write];
+    const struct call *get = h->calls.items[read];
+    const int64_t polled_ns = get->end_ns + journal->platform.slack_ns;
+    if (ops[write].kind != HISTORY_PUT || ops[write].outcome != HISTORY_OK ||
+        ops[read].outcome != HISTORY_OK || write == read) {
+        return none;
+    }
+    for (size_t i = 0; i < h->calls.count; i++) {
+        if (ops[i].call_ns > ops[read].call_ns && shows_value_of(&ops[i], &ops[write])) {
+            return none;
+        }
+    }
+    const struct failure_origin loss = origin_of_loss(journal, put, get->end_ns, journal->mem);
+    const size_t leader = leader_at(journal, polled_ns);
+    const bool has_new_leader =
+        leader != SIZE_MAX && role_at(journal, leader, polled_ns)->time_ns > put->sent_ns;
+    return has_new_leader && (loss.culprit == NULL || call_member_set(journal, get) == bit(leader))
+               ? loss
+               : none;
+}
+
 static void reject(struct store_history *h, const struct value_search_verdict *v,
                    bool has_lost_writes)
 {
     ASSERT(v->shown_count > 0);
+    if (v->shows_denied_write) {
+        reject_denied_write(h, v);
+        return;
+    }
     size_t a = v->shown[0];
     size_t b = v->shown[v->shown_count - 1];
     bool b_is_later =
         history_op_end_ns(history_at(h->history, b)) > history_op_end_ns(history_at(h->history, a));
     size_t wrong = b_is_later ? b : a;
-    if (!has_lost_writes || !is_final_read(h, wrong)) {
-        fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", v->text,
-             b_is_later ? a : b, wrong);
+    size_t earlier = b_is_later ? a : b;
+    if (has_lost_writes && is_final_read(h, wrong)) {
+        return;
     }
+    fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", v->text, earlier, wrong)
+        ->origin = origin_if_lost(h, earlier, wrong);
 }
 
 void check_store_history(const struct facts *facts)

@@ -43,7 +43,11 @@ void check_store_leaders(const struct facts *facts)
                 journal, "%s at %ss, and %s at %ss", journal->members[first->member].spec->name,
                 failure_time(journal, first->time_ns), journal->members[change->member].spec->name,
                 failure_time(journal, change->time_ns)),
-            .members = bit(first->member) | bit(change->member)};
+            .members = bit(first->member) | bit(change->member),
+            .origin = {
+                .from_ns = first->time_ns,
+                .why =
+                    "both led the term, so a member voted twice or one of them counted wrongly"}};
         failure_backdate(journal, rule_broken(journal, RULE_STORE_ONE_LEADER, breach),
                          change->time_ns);
         return;
@@ -139,6 +143,8 @@ void check_store_quorum(const struct facts *facts)
                     (struct breach){.what = "a write was acknowledged without a quorum",
                                     .details = buf_cstr(&text),
                                     .members = bit(member),
+                                    .origin = {.culprit = journal->members[member].spec->name,
+                                               .why = "acknowledged the write"},
                                     .op = op_of_call(journal, call),
                                     .call = call});
         return;
@@ -220,7 +226,8 @@ static void check_recovery_of(struct journal *journal, enum service service, con
                             .details = journal_text(
                                 journal, "no %s has succeeded since %ss; the last error: %s", name,
                                 failure_time(journal, failing_since_ns), op->result),
-                            .op = op});
+                            .op = op,
+                            .origin.from_ns = failing_since_ns});
             return;
         }
     }

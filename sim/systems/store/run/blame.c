@@ -25,7 +25,8 @@ static void blame(struct journal *journal, const char *kind, const char *details
     rule_broken(journal, RULE_DRIVER,
                 (struct breach){.text = "the driver failed; this says nothing about the store",
                                 .details = details,
-                                .name = kind});
+                                .name = kind,
+                                .origin.why = "the driver failed"});
 }
 
 static const char *why_not_started(struct journal *journal, struct driver_record *record)

@@ -119,7 +119,8 @@ void store_read_keys(const struct phase_host *host)
                 all->keys.count - all->done, all->keys.count,
                 buf_cstr(&t->platform->driver_record->last_error));
             rule_broken(journal, RULE_STORE_RECOVERS,
-                        (struct breach){.text = text, .place = "reads"});
+                        (struct breach){
+                            .text = text, .place = "reads", .origin.from_ns = all->progress_ns});
             break;
         }
     }

@@ -39,7 +39,8 @@ struct value_search_verdict {
     char text[1024];
     size_t shown[2]; /* numbers of the requests that `text` names */
     size_t shown_count;
-    size_t parts; /* number of groups of keys that were searched separately */
+    bool shows_denied_write; /* the first of them had an effect, contrary to its result */
+    size_t parts;            /* number of groups of keys that were searched separately */
     uint64_t steps;
     size_t states;
 };

@@ -30,6 +30,7 @@ struct invariants_violation {
     const char *text;  /* what happened, with the members, terms and indexes */
     const char *state; /* a table of all members at that moment, one line each */
     uint64_t members;  /* that it is about: a bit for the index of each place */
+    size_t actor;      /* index of the place whose event or message broke the rule */
     int margin;        /* of a quorum in etcd's messages: the voters that agreed, less the others */
     /* Of different states after one entry: that of the reporting member, and the earlier one. */
     struct invariants_states {

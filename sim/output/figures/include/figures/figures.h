@@ -63,6 +63,7 @@
 #include "base/array.h"
 #include "scenario/figure.h"
 
+struct failure_origin;
 struct journal;
 struct json;
 
@@ -104,6 +105,11 @@ void figures_explain(const struct journal *journal, const struct figures *figure
  * it between these engine times. Otherwise appends nothing. */
 void figures_explain_leaders(const struct journal *journal, const struct figure *figure,
                              int64_t from_ns, int64_t to_ns, struct buf *out);
+
+/* origin.c */
+/* Returns when, between these engine times, the figure got a value that an expectation rejects. */
+struct failure_origin figures_origin(const struct journal *journal, const struct figure *figure,
+                                     bool is_too_high, int64_t from_ns, int64_t to_ns);
 
 /* text.c */
 /* Appends a value for people, with three or four digits: "1.20s", "84.3ms", "99.98%". A share is

@@ -20,6 +20,9 @@ struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t nod
 /* Also reports gRPC calls as events of a client (client/event.h), whose `user` is the token of the
  * call. The endpoint is copied. With a NULL observer, nothing more is reported. */
 void traffic_observe(struct traffic *traffic, struct observer *observer, const char *endpoint);
+/* Like traffic_observe, for the calls that the trace shows: with the JSON API and all services but
+ * Auth, and without tokens. */
+void traffic_listen(struct traffic *traffic, struct observer *observer, const char *endpoint);
 /* Returns true if these first bytes of a connection begin a handshake of TLS. It is then decrypted
  * with the random bytes of the client's process; see tls.h. */
 bool traffic_detect_tls(struct traffic *traffic, struct slice first, struct rng client_bytes);

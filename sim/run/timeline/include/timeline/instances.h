@@ -134,6 +134,7 @@ struct app_checks {
         struct instance *instance; /* NULL: none */
         const char *pattern;
         const char *line;
+        int64_t time_ns;
         struct engine_event due;
     } forbidden;
     bool awaits_finally;

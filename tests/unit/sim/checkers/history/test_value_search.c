@@ -199,7 +199,9 @@ static void test_a_refused_write_has_no_effect(void **state)
     expect(VALUE_SEARCH_ACCEPTS);
     get("x", "x=1", 40, 50);
     expect(VALUE_SEARCH_REJECTS);
-    assert_non_null(strstr(verdict.text, "no request can have written"));
+    assert_non_null(strstr(verdict.text, "whose put was reported as failed"));
+    assert_int_equal(verdict.shown_count, 2);
+    assert_int_equal(verdict.shown[0], 0);
 }
 
 static void test_an_unknown_delete_explains_a_missing_key(void **state)

@@ -1,0 +1,103 @@
+#include "journal/past_roles.h"
+
+#include "base/each.h"
+#include "journal/stalls.h"
+
+const struct role_change *role_at(const struct journal *journal, size_t member, int64_t time_ns)
+{
+    const struct role_change *last = NULL;
+    ARRAY_EACH (change, journal->roles) {
+        last = change->member == member && change->time_ns <= time_ns ? change : last;
+    }
+    return last;
+}
+
+size_t leader_at(const struct journal *journal, int64_t time_ns)
+{
+    const struct role_change *newest = NULL;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct role_change *role = role_at(journal, i, time_ns);
+        if (role != NULL && !role->down && role->role == OBS_LEADER &&
+            (newest == NULL || role->term > newest->term)) {
+            newest = role;
+        }
+    }
+    return newest != NULL ? newest->member : SIZE_MAX;
+}
+
+static size_t leader_in(const struct journal *journal, const struct role_change *role)
+{
+    if (role == NULL || role->down) {
+        return SIZE_MAX;
+    }
+    if (role->role == OBS_LEADER) {
+        return role->member;
+    }
+    return role->leader != 0 ? journal_find_ever(journal, role->leader) : SIZE_MAX;
+}
+
+size_t leader_known_to(const struct journal *journal, size_t member, int64_t time_ns)
+{
+    size_t leader = leader_in(journal, role_at(journal, member, time_ns));
+    return leader != SIZE_MAX
+               ? leader
+               : leader_in(journal, role_at(journal, member, time_ns + journal->platform.slack_ns));
+}
+
+int64_t last_exit_ns(const struct journal *journal, size_t member, int64_t time_ns)
+{
+    int64_t last_ns = NEVER_NS;
+    ARRAY_EACH (change, journal->roles) {
+        if (change->member == member && change->down && change->time_ns < time_ns) {
+            last_ns = change->time_ns;
+        }
+    }
+    return last_ns;
+}
+
+static void write_names(const struct journal *journal, uint64_t members, struct buf *out)
+{
+    const char *joint = "";
+    for (uint64_t rest = members; rest != 0;) {
+        buf_printf(out, "%s%s", joint, journal->members[__builtin_ctzll(rest)].spec->name);
+        rest &= rest - 1;
+        joint = (rest & (rest - 1)) == 0 ? " and " : ", ";
+    }
+}
+
+/* A write is lost if its leader acknowledged it too early, or if the members that had it did not
+ * keep it through a restart. The second needs more than one exit. */
+struct failure_origin origin_of_loss(const struct journal *journal, const struct call *write,
+                                     int64_t to_ns, struct mem *mem)
+{
+    struct failure_origin origin = {.from_ns = write->sent_ns,
+                                    .to_ns = to_ns,
+                                    .acted_ns = write->sent_ns,
+                                    .members = call_member_set(journal, write)};
+    struct buf why = {.mem = mem};
+    uint64_t exited = 0;
+    if (origin.members == 0) {
+        return origin;
+    }
+    const size_t receiver = (size_t)__builtin_ctzll(origin.members);
+    size_t leader = leader_known_to(journal, receiver, write->end_ns);
+    leader = leader != SIZE_MAX ? leader : leader_at(journal, write->end_ns);
+    const bool has_leader = leader != SIZE_MAX;
+    const size_t acknowledger = has_leader ? leader : receiver;
+    const char *name = journal->members[acknowledger].spec->name;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        exited |= last_exit_ns(journal, i, to_ns) >= write->sent_ns ? bit(i) : 0;
+    }
+    origin.members = bit(acknowledger) | exited;
+    if (__builtin_popcountll(exited) > 1) {
+        write_names(journal, exited, &why);
+        buf_printf(&why, " went down after %s had acknowledged the write", name);
+    } else {
+        origin.culprit = name;
+        buf_printf(&why, "acknowledged the lost write%s at ", has_leader ? " as the leader" : "");
+        format_time(journal, write->end_ns, &why);
+        buf_add_str(&why, exited == origin.members ? "s, and then went down" : "s");
+    }
+    origin.why = buf_cstr(&why);
+    return origin;
+}

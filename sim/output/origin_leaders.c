@@ -1,0 +1,117 @@
+/* The origin of several leaders among the instances of an application: either the earlier one has
+ * led for too long, or the later one has begun too early. */
+#include "journal/call_parts.h"
+#include "origin.h"
+#include "pb/rpc.pb-c.h"
+
+/* Returns when the instance last began to lead, up to the beginning of the overlap. */
+static int64_t leads_since_ns(const struct inquiry *q, size_t instance)
+{
+    int64_t since_ns = NEVER_NS;
+    bool leads = false;
+    ARRAY_EACH (e, q->journal->instance_events) {
+        if (e->instance == instance && e->time_ns <= q->origin.from_ns) {
+            since_ns = e->state == INSTANCE_LEADING && !leads ? e->time_ns : since_ns;
+            leads = e->state == INSTANCE_LEADING;
+        }
+    }
+    return since_ns;
+}
+
+/* Returns the last fault that names the instance, and has lasted into these times; NULL: none. */
+static const struct fault *fault_of(const struct inquiry *q, const char *name, int64_t from_ns)
+{
+    const struct fault *last = NULL;
+    ARRAY_EACH (fault, q->journal->faults) {
+        const int64_t to_ns = fault->to_ns != NEVER_NS ? fault->to_ns : INT64_MAX;
+        const char *at = strstr(fault->target, name);
+        while (at != NULL && ((at > fault->target && strchr(" ,|", at[-1]) == NULL) ||
+                              strchr(" ,|", at[strlen(name)]) == NULL)) {
+            at = strstr(at + 1, name);
+        }
+        if (at != NULL && fault_harms(fault) && fault->from_ns <= q->origin.from_ns &&
+            (fault->once || (fault->effects & ENDS_PROCESS) != 0 ? fault->from_ns : to_ns) >=
+                from_ns) {
+            last = fault;
+        }
+    }
+    return last;
+}
+
+/* Returns until when the instance was last told that a lease lives, by its grant or a renewal
+ * before the overlap; NEVER_NS: it has had none. */
+static int64_t lease_end_ns(const struct inquiry *q, const char *name, int64_t since_ns)
+{
+    const struct call_log *log = &q->journal->instance_calls;
+    int64_t end_ns = NEVER_NS;
+    ARRAY_EACH (call, log->calls) {
+        const Etcdserverpb__LeaseGrantResponse *grant =
+            call->method == METHOD_LEASE_GRANT && call->end_ns <= since_ns &&
+                    strcmp(call->route->client->name, name) == 0
+                ? call_response(call, q->scene->mem)
+                : NULL;
+        end_ns = grant != NULL ? call->end_ns + MIN(grant->ttl, INT32_MAX) * SEC_NS : end_ns;
+    }
+    ARRAY_EACH (message, log->messages) {
+        const struct call *call = &log->calls.items[message->call];
+        const Etcdserverpb__LeaseKeepAliveResponse *renewal =
+            call->method == METHOD_LEASE_KEEP_ALIVE && message->received &&
+                    message->at_ns <= q->origin.from_ns &&
+                    strcmp(call->route->client->name, name) == 0
+                ? call_message_unpack(log, message, q->scene->mem)
+                : NULL;
+        if (renewal != NULL && renewal->ttl > 0) {
+            end_ns = MAX(end_ns, message->at_ns + MIN(renewal->ttl, INT32_MAX) * SEC_NS);
+        }
+    }
+    return end_ns;
+}
+
+static bool had_faults(const struct inquiry *q)
+{
+    ARRAY_EACH (fault, q->journal->faults) {
+        if (fault_harms(fault) && fault->from_ns <= q->origin.from_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void inquire_leaders(struct inquiry *q)
+{
+    struct failure_origin *o = &q->origin;
+    size_t old = (size_t)__builtin_ctzll(o->instances);
+    size_t new = old;
+    for (uint64_t rest = o->instances; rest != 0; rest &= rest - 1) {
+        const size_t i = (size_t)__builtin_ctzll(rest);
+        old = leads_since_ns(q, i) < leads_since_ns(q, old) ? i : old;
+        new = leads_since_ns(q, i) >= leads_since_ns(q, new) ? i : new;
+    }
+    const char *old_name = q->journal->instances[old].name;
+    const char *new_name = q->journal->instances[new].name;
+    const int64_t since_ns = leads_since_ns(q, old);
+    const int64_t lease_ns = lease_end_ns(q, old_name, since_ns);
+    const struct fault *old_fault = fault_of(q, old_name, since_ns);
+    const struct fault *new_fault = fault_of(q, new_name, since_ns);
+    o->acted_ns = o->from_ns;
+    if (lease_ns != NEVER_NS &&
+        lease_ns <= o->from_ns + q->journal->oracle.timeouts.election_ns / 10) {
+        o->culprit = old_name;
+        o->why =
+            inquiry_text(q, "kept leading after its lease had expired at about %s; %s took over",
+                         inquiry_time(q, lease_ns), new_name);
+    } else if (old_fault != NULL && new_fault == NULL) {
+        o->culprit = old_name;
+        o->why = inquiry_text(q, "kept leading after its %s at %s; %s took over", old_fault->kind,
+                              inquiry_time(q, old_fault->from_ns), new_name);
+    } else if (old_fault == NULL && (new_fault != NULL || lease_ns != NEVER_NS || !had_faults(q))) {
+        o->culprit = new_name;
+        o->why = inquiry_text(q, "began to lead while %s led, which had %s", old_name,
+                              lease_ns != NEVER_NS ? "a valid lease" : "had no fault");
+    } else {
+        o->why = inquiry_text(q,
+                              "%s began to lead while %s led, and the run does not show which of "
+                              "them had the right to",
+                              new_name, old_name);
+    }
+}

@@ -1,0 +1,164 @@
+"""The interval and the culprit of failures, and the calls of applications in a replay: origins.py QUORATE [TEST]."""
+import json
+import os
+import re
+import sqlite3
+import unittest
+
+import replay_case
+from replay_case import ETCD
+
+os.environ["PATH"] = f"{os.path.dirname(replay_case.QUORATE)}:{os.environ['PATH']}"
+
+THREE = "members: [n1, n2, n3]\nleader: n1"
+LEADERS = f"{THREE}\napps: {{w: {{instances: 2, leads: ^leading, yields: ^following}}}}\nuntil: 20s\n" \
+          "expect: [{at: end, most-leaders: {w: 1}}]"
+OVERLAP = 'w=if [ "$QUORATE_INSTANCE" = 1 ]; then echo leading; else sleep 1; echo leading; sleep 1; echo following; fi; sleep 99'
+
+# A store whose first member has all data. BUG chooses its defect.
+DRIVER = """#!/usr/bin/python3 -S
+import json, os, socket, sys
+E = os.environ
+PEERS = E.get("QUORATE_PEERS", "").split(",")
+def ask(host, request):
+    with socket.create_connection((host, 7000), timeout=1) as s:
+        s.sendall(json.dumps(request).encode() + b"\\n")
+        return json.loads(s.makefile().readline())
+def handle(r):
+    if r["op"] == "status":
+        return {"role": "leader" if E["QUORATE_HOST"] == PEERS[0] else "follower", "voters": PEERS}
+    if r["op"] == "get":
+        return {"value": data.get(r["key"])}
+    data[r["key"]] = r["value"]
+    return {}
+def client(r):
+    try:
+        response = ask(sys.argv[2] if r["op"] == "status" else PEERS[0], r)
+    except (OSError, ValueError):
+        return {"result": "unknown"}
+    if E.get("BUG") == "failed" and r["op"] == "put" and r["key"].startswith("load-"):
+        return {"result": "failed", "error": "mistaken timeout"}
+    return response
+if sys.argv[1] == "describe":
+    print(json.dumps({"protocol": 1, "name": "toy", "operations": ["put", "get", "status"], "recovery_seconds": 20}))
+elif sys.argv[1] == "serve":
+    data, listener = {}, socket.create_server(("", 7000))
+    while True:
+        with listener.accept()[0] as c:
+            if line := c.makefile().readline():
+                c.sendall(json.dumps({"result": "ok", **handle(json.loads(line))}).encode() + b"\\n")
+else:
+    for line in sys.stdin:
+        print(json.dumps(client(json.loads(line))), flush=True)
+"""
+
+
+class Case(replay_case.Case):
+    def assert_origin(self, words, code, culprit, begins, ends):
+        """Checks the origin in the JSON, on the page and in the results file. Times are ranges of seconds."""
+        origin = json.loads(self.quorate("run", *words, "--json", "--db", "json.db", code=code))["origin"]
+        self.assertEqual(origin["culprit"], culprit, origin)
+        self.assertTrue(begins[0] <= origin["from_ns"] / 1e9 <= begins[1], origin)
+        self.assertTrue(ends[0] <= origin["to_ns"] / 1e9 <= ends[1], origin)
+        page = self.quorate("run", *words, "--verbose", "--db", "page.db", code=code)
+        self.assertRegex(page, rf"\nwhen: .*\nculprit: {culprit or 'no single'}")
+        with sqlite3.connect(self.dir / "page.db") as db:
+            stored = db.execute("SELECT from_ns, to_ns, who FROM evidence WHERE kind = 'failure'").fetchone()
+            self.assertEqual(stored, (origin["from_ns"], origin["to_ns"], culprit or ""))
+            self.assertIn(stored, db.execute("SELECT from_ns, to_ns, culprit FROM origin").fetchall())
+        return page
+
+    def stop_of(self, page, label):
+        return float(re.search(rf"\n{label}: .*--until ([\d.]+)s", page)[1])
+
+
+class Expectations(Case):
+    def test_two_leaders_are_shown_at_their_overlap(self):
+        words = self.scenario(LEADERS, "at: 15s, partition: {isolate: n3}"), "--app", OVERLAP
+        page = self.assert_origin(words, 7, "w.2", (1, 1.1), (2, 2.1))
+        self.assertTrue(1 < self.stop_of(page, "ask") < 2)
+        self.assertRegex(page, r"\ndebug: .* --debug w\.2")
+        self.assertNotIn("n3", page[page.index("\nwhen:"):])
+        self.quorate("report", "--db", "page.db", "-o", "report")
+        self.assertIn("culprit: w.2, which began to lead", (self.dir / "report/index.html").read_text())
+
+    def test_a_leader_that_was_cut_off_is_blamed_for_the_overlap(self):
+        words = self.scenario(LEADERS, "at: 500ms, partition: {isolate: w.1}"), "--app", OVERLAP
+        self.assert_origin(words, 7, "w.1", (1, 1.1), (2, 2.1))
+
+    def test_an_outage_has_its_own_interval_and_no_culprit(self):
+        head = f"{THREE}\nprobe: {{put: 100ms}}\nuntil: 30s\nexpect: [{{at: end, longest-write-outage: '< 3s'}}]"
+        file = self.scenario(head, "at: 5s, pause: all, for: 4s", "at: 20s, pause: all, for: 500ms")
+        self.assert_origin([file], 7, None, (4.9, 5.2), (9, 12))
+
+    def test_a_step_names_the_member_that_responded(self):
+        file = self.scenario(f"{THREE}\nuntil: 9s", "at: 2s, ctl: get a, via: n2, expect: {contains: b}")
+        self.assert_origin([file], 7, "n2", (2, 2), (2, 2.1))
+
+    def test_a_step_without_a_quorum_has_no_culprit(self):
+        file = self.scenario(THREE, "at: 1s, crash: [n1, n3]", "at: 2s, ctl: put a b, via: n2, expect: ok")
+        self.assert_origin([file], 7, None, (2, 2), (3, 10))
+
+    def test_a_forbidden_line_has_the_time_at_which_it_was_printed(self):
+        file = self.scenario(f"{THREE}\napps: {{w: {{instances: 2, never: ^bad}}}}\nuntil: 9s")
+        app = 'w=sleep 1; [ "$QUORATE_INSTANCE" = 1 ] || echo bad; sleep 99'
+        self.assert_origin([file, "--app", app], 7, "w.2", (1, 1.015), (1, 1.015))
+
+    def test_a_step_that_never_waited_is_not_called_never_true(self):
+        steps = "when: 'printed(w, \"^one\")', each: true, pause: n1, for: 100ms", \
+                "when: 'printed(w, \"^two\")', each: true, crash: n2, for: 100ms"
+        head, app = f"{THREE}\napps: {{w: {{}}}}\nprobe: {{put: 1s}}\nuntil: 3s", "w=while :; do echo two; sleep 1; done"
+        said = self.quorate("run", self.scenario(head, *steps), "--verbose", "--app", app)
+        self.assertEqual(said.count("never true"), 1)
+        self.assertIn("line 10: the step never began to wait", said)
+
+
+class Stores(Case):
+    def words(self, head, *steps):
+        (self.dir / "driver").write_text(DRIVER)
+        (self.dir / "driver").chmod(0o755)
+        return self.scenario(f"members: [n1, n2, n3]\n{head}", *steps), "--on", "sim:store=./driver"
+
+    def test_a_put_that_the_driver_called_failed_is_named(self):
+        words = self.words("load: {clients: 2, mix: {put: 1, get: 1}, rate: 10/s, keys: {count: 1}}\nuntil: 2s")
+        page = self.assert_origin([*words, "--env", "BUG=failed"], 1, None, (0, 1), (0, 1.5))
+        self.assertIn('the driver reported "failed: mistaken timeout"', page)
+
+    def test_a_lost_write_is_dated_by_the_writes_that_were_kept(self):
+        words = self.words("load: {mix: {put: 1}, rate: 5/s, keys: {count: 100000}}\nuntil: 8s", "at: 2s, crash: n1, for: 200ms")
+        self.assert_origin(words, 1, "n1", (0, 2), (2.2, 4))
+
+
+class Etcd(Case):
+    def test_the_member_that_refused_a_transaction_is_blamed_for_the_divergence(self):
+        txn = "{Txn: {success: [{request_put: {key: b}}, {request_range: {key: a, revision: 2}}]}}"
+        file = self.scenario(f"{THREE}\nuntil: 4s", "at: 0s, calls: [{Put: {key: a}, times: 3}, {Compact: {revision: 4}}]",
+                             f"at: 1s, via: n3, calls: [{txn}]", "at: 3s, via: n1, calls: [{Put: {key: c}}]",
+                             "at: 3100ms, via: n3, calls: [{Put: {key: d}}]")
+        page = self.assert_origin([file, *ETCD], 1, "n3", (1, 1.01), (1, 1.1))
+        self.assertRegex(page, r"\ndebug: .*--until 1\.00\ds --debug n3")
+
+
+class CallsOfApplications(Case):
+    def test_they_are_listed_and_filtered(self):
+        post = "import http.client, os; c = http.client.HTTPConnection(os.environ['ETCDCTL_ENDPOINTS'].split(',')[0][7:])\n" \
+               "for body in '{\"key\": \"d2Vi\"}', '{}':\n" \
+               "    c.request('POST', '/v3/kv/range', body); c.getresponse().read()"
+        (self.dir / "post.py").write_text(post)
+        app = "--app", "w=quoratectl put job 1; quoratectl user add u:secret; python3 post.py; quoratectl lock m true; sleep 99"
+        self.quorate("run", self.scenario(f"{THREE}\napps: {{w: {{}}}}\nprobe: {{put: 1s}}\nuntil: 3s"), "--db", "r.db", *app)
+        replay = "replay", "--db", "r.db", *app
+        put, = json.loads(self.quorate(*replay, "--key", "job", "--method", "Put", "--json"))["calls"]
+        self.assertEqual((put["client"], put["method"], put["end"]), ("w.1", "Put", "ok"))
+        self.assertIn('Put {key: "job", value: "1"}', self.quorate(*replay, "--call", str(put["call"])))
+        self.assertRegex(self.quorate(*replay, "--method", "Range", "--only", "w.1"),
+                         r'(?s)Range {key: "web"}\n.*-> revision .*Range {}\n.*-> error: .*key is not provided')
+        everything = self.quorate(*replay, "--calls")
+        self.assertRegex(everything, r"(?s)probe-put to .*w\.1 to n\d: LeaseGrant.*probe-put to ")
+        self.assertNotIn("secret", everything)
+        with sqlite3.connect(self.dir / "r.db") as db:
+            self.assertEqual(db.execute("SELECT client FROM call WHERE n = ?", [put["call"]]).fetchall(), [("w.1",)])
+
+
+if __name__ == "__main__":
+    unittest.main()

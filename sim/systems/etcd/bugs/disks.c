@@ -115,16 +115,31 @@ static const struct incident *tail_elected_leader(const struct journal *journal,
     return NULL;
 }
 
-/* True if a member that the failure concerns has a committed entry that its leader lacks. It then
- * panics, or takes none of the leader's entries. */
-static bool is_stall_by_conflict(const struct journal *journal, const struct failure *f)
+/* Returns when the member had applied more than any member before this time; INT64_MAX: never. */
+static int64_t caught_up_ns(const struct journal *journal, size_t member, int64_t since_ns)
 {
-    bool has_panicked = false;
-    ARRAY_EACH (exit, journal->failures) {
-        has_panicked |= is_panic_about_log(exit) && exit->time_ns <= f->time_ns &&
-                        (f->members == 0 || (f->members & exit->members) != 0);
+    index_t before = 0;
+    ARRAY_EACH (poll, journal->polls) {
+        if (poll->time_ns <= since_ns + POLL_LAG_NS) {
+            before = MAX(before, poll->index);
+        } else if (poll->member == member && poll->index > before) {
+            return poll->time_ns;
+        }
     }
-    return has_panicked && f->verdict == VERDICT_STALLED;
+    return INT64_MAX;
+}
+
+/* A member that has committed more than its leader's log takes none of the leader's entries. True
+ * if a member that the stall concerns has not got past the entries from before the vote. */
+static bool is_stall_by_conflict(const struct journal *journal, const struct failure *f,
+                                 const struct incident *vote)
+{
+    bool is_stuck = false;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        is_stuck |= (f->members == 0 ? journal->members[i].running : (f->members & bit(i)) != 0) &&
+                    caught_up_ns(journal, i, vote->from_ns) > f->time_ns;
+    }
+    return is_stuck && f->verdict == VERDICT_STALLED;
 }
 
 static struct bug_match overwritten_tail(const struct bug *bug, struct journal *journal,
@@ -132,28 +147,15 @@ static struct bug_match overwritten_tail(const struct bug *bug, struct journal *
 {
     const struct failure *f = s->failure;
     const struct incident *it = tail_at(journal, f);
-    if (it == NULL &&
-        (shows_two_histories(f) || is_panic_about_log(f) || is_stall_by_conflict(journal, f))) {
-        it = tail_elected_leader(journal, f->time_ns);
+    const struct incident *vote = it == NULL ? tail_elected_leader(journal, f->time_ns) : NULL;
+    if (vote != NULL && (shows_two_histories(f) || is_panic_about_log(f) ||
+                         is_stall_by_conflict(journal, f, vote))) {
+        it = vote;
     }
     return it == NULL ? NO_MATCH
                       : etcd_match(journal, bug, it->member, it->from_ns,
                                    journal_text(journal, "on %s, at %s: %s", it->name,
                                                 etcd_seconds(journal, it->from_ns), bug->evidence));
-}
-
-/* Returns when the member had applied more than any member before its loss; INT64_MAX: never. */
-static int64_t caught_up_ns(const struct journal *journal, const struct incident *loss)
-{
-    index_t before = 0;
-    ARRAY_EACH (poll, journal->polls) {
-        if (poll->time_ns <= loss->from_ns + POLL_LAG_NS) {
-            before = MAX(before, poll->index);
-        } else if (poll->member == loss->member && poll->index > before) {
-            return poll->time_ns;
-        }
-    }
-    return INT64_MAX;
 }
 
 /* True if an election was decided between the times. */
@@ -173,7 +175,7 @@ static bool leader_was_elected(const struct journal *journal, int64_t from_ns, i
 static bool follows_from_loss(const struct journal *journal, const struct incident *loss,
                               const struct failure *f)
 {
-    int64_t repaired_ns = caught_up_ns(journal, loss);
+    int64_t repaired_ns = caught_up_ns(journal, loss->member, loss->from_ns);
     bool is_own = (f->members & bit(loss->member)) != 0;
     bool is_forgetful = f->row == rule_at(RULE_ONE_VOTE) || f->row == rule_at(RULE_MONOTONIC) ||
                         f->row == rule_at(RULE_VOTE_UP_TO_DATE) ||
@@ -223,7 +225,8 @@ static const struct bug rows[] = {
      .needs_votes = true,
      .evidence = "the log in the member's WAL ends at its snapshot, an overwritten entry has a "
                  "higher index, and the member campaigns or votes before it saves another entry; "
-                 "a later failure shows two histories after that election",
+                 "a later failure shows two histories after that election, or a member that is "
+                 "stuck since then",
      .impact = IMPACT_LOSES_DATA,
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = overwritten_tail})},

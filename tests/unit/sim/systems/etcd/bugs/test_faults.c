@@ -49,12 +49,31 @@ static void keep_last_failure(void)
     journal->failures.count = 1;
 }
 
-KNOWN(wrong_vote_explains_a_lost_write_but_no_later_stall, "overwritten-entries-return", "3.5.30")
+static void elects_by_a_wrong_vote(bool do_members_catch_up)
 {
+    shows(2, 13, 5);
     model_sees(INCIDENT_OVERWRITTEN_TAIL, 0);
     fails_with(RULE_LEADER_COMPLETE, (struct breach){.text = "", .members = bit(1)});
+    at(S(1));
+    for (size_t i = 0; i < 3; i++) {
+        shows(i, do_members_catch_up ? 20 : 13, 5);
+    }
     at(S(9));
-    fails(wrong ? RULE_LEASE_LATE : RULE_LOST_WRITE, "");
+}
+
+KNOWN(wrong_vote_explains_a_lost_write_but_no_wrong_permission, "overwritten-entries-return",
+      "3.5.30")
+{
+    elects_by_a_wrong_vote(true);
+    fails(wrong ? RULE_AUTH_PERMITTED : RULE_LOST_WRITE, "");
+    keep_last_failure();
+}
+
+KNOWN(wrong_vote_explains_a_stall_until_the_members_catch_up, "overwritten-entries-return",
+      "3.5.30")
+{
+    elects_by_a_wrong_vote(wrong);
+    fails(RULE_LEASE_LATE, "");
     keep_last_failure();
 }
 
@@ -753,7 +772,8 @@ int main(void)
         cmocka_unit_test(test_only_a_wrong_notification_explains_a_gap_of_the_client_library),
         cmocka_unit_test(test_last_voter_is_removed),
         cmocka_unit_test(test_member_campaigns_with_overwritten_entries),
-        cmocka_unit_test(test_wrong_vote_explains_a_lost_write_but_no_later_stall),
+        cmocka_unit_test(test_wrong_vote_explains_a_lost_write_but_no_wrong_permission),
+        cmocka_unit_test(test_wrong_vote_explains_a_stall_until_the_members_catch_up),
         cmocka_unit_test(test_lost_pages_explain_a_stall_until_the_member_catches_up),
         cmocka_unit_test(test_lost_pages_explain_a_lost_write_only_after_an_election),
         cmocka_unit_test(test_repeated_round_confirms_another_read),

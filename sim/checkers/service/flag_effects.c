@@ -77,8 +77,9 @@ static void check_campaign(struct service_checkers *checkers, const struct membe
     if (flag_is(journal, "pre-vote", "false")) {
         demand(journal, m->role == OBS_CANDIDATE, m->index, "pre-vote", "it asks for pre-votes");
     } else if (m->role == OBS_CANDIDATE && flag_is(journal, "pre-vote", "true")) {
-        demand(journal, note->is_pre_candidate, m->index, "pre-vote",
-               "it raises its term without pre-votes");
+        bool has_asked =
+            note->is_pre_candidate || (note->may_have_won && m->term == note->asked_term);
+        demand(journal, has_asked, m->index, "pre-vote", "it raises its term without pre-votes");
     }
     static const char advance[] = "initial-election-tick-advance";
     if (!note->has_campaigned && flag_is(journal, advance, "false") &&
@@ -125,9 +126,9 @@ void flags_observed(struct service_checkers *checkers, const struct member_view 
     }
     /* A new candidate may reject a rival's pre-vote before its own requests for votes have left. By
      * its messages it is then a follower without a leader, in the term for which it has asked. */
-    bool may_have_won = is_polled && note->is_pre_candidate && m->role == OBS_FOLLOWER &&
-                        m->leader == 0 && m->term == note->asked_term;
-    note->is_pre_candidate = m->role == OBS_PRE_CANDIDATE || may_have_won;
+    note->may_have_won = is_polled && (note->is_pre_candidate || note->may_have_won) &&
+                         m->role == OBS_FOLLOWER && m->leader == 0 && m->term == note->asked_term;
+    note->is_pre_candidate = m->role == OBS_PRE_CANDIDATE;
     note->asked_term = m->role == OBS_PRE_CANDIDATE ? m->term + 1 : note->asked_term;
 }
 

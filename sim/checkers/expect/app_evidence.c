@@ -100,6 +100,7 @@ static void check_workload(struct journal *journal, const char *name,
 struct activity {
     bool reached_member;
     bool reached_instance;
+    bool met_fault;
     bool wrote_calls;
     bool runs; /* at the end of the timeline */
     size_t leaders;
@@ -112,6 +113,7 @@ static struct activity activity_of(const struct instance_view *views, size_t cou
     for (const struct instance_view *v = views; v < views + count; v++) {
         all.reached_member |= v->traffic_ns != 0;
         all.reached_instance |= v->reached_instance;
+        all.met_fault |= v->met_fault;
         all.wrote_calls |= v->calls > 0;
         all.runs |= v->state != INSTANCE_DOWN;
         all.leaders += v->ever_led;
@@ -199,6 +201,18 @@ static void check_return(struct journal *journal, const char *name, const struct
     }
 }
 
+/* True if the instances have talked to members after the first fault, but never near a fault. */
+static bool slept_through_faults(const struct journal *journal, const struct activity *all)
+{
+    return !all->met_fault && all->traffic_ns >= journal_first_fault_ns(journal);
+}
+
+static void check_overlap(struct journal *journal, const char *name, const struct activity *all)
+{
+    add_evidence(journal, journal_text(journal, "a request of %s during a fault", name),
+                 all->met_fault, slept_through_faults(journal, all) ? EVIDENCE_CHANCES / 2 : 0);
+}
+
 /* Leaders ---------------------------------------------------------------------------------------*/
 
 static bool fault_begins_between(const struct journal *journal, int64_t from_ns, int64_t to_ns)
@@ -274,6 +288,7 @@ static void check_apps(struct journal *journal)
         check_workload(journal, name, journal->instances, s->instance_count,
                        !faults_hit_only_instances(journal));
         check_return(journal, name, &all);
+        check_overlap(journal, name, &all);
     }
     for (size_t i = 0; i < s->app_count && journal_first_fault_ns(journal) != INT64_MAX; i++) {
         if (s->apps[i].tool == APP_NO_TOOL && journal_can(journal, HAS_VIRTUAL_TIME)) {
@@ -282,6 +297,17 @@ static void check_apps(struct journal *journal)
         }
         check_leaders(journal, &s->apps[i]);
     }
+}
+
+/* True if a command could check after the faults what steps have written. */
+static bool has_commands(const struct scenario *s)
+{
+    for (size_t i = 0; i < s->step_count; i++) {
+        if (s->steps[i].action.kind == ACTION_CTL && !s->steps[i].drawn) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Beside `apps`, the command may be their client. */
@@ -294,6 +320,18 @@ static void check_command(struct journal *journal)
         !all.reached_member && !all.reached_instance) {
         fail_unmet(journal, "the application never exchanged a byte with another host",
                    "no seed would have tested it; does it use ETCDCTL_ENDPOINTS?");
+    }
+    if (journal->s->app_count > 0 || has_commands(journal->s)) {
+        return;
+    }
+    bool is_after_timeline = all.traffic_ns > journal->end_ns + INSTANCE_RETRY_NS;
+    if (slept_through_faults(journal, &all) && (!faults_are_drawn(journal) || is_after_timeline)) {
+        fail_unmet(journal,
+                   "the application sent no request during a fault, or within 5s after one",
+                   "it was tested without faults; the faults of the scenario test-suite follow the "
+                   "application's requests");
+    } else {
+        check_overlap(journal, "the application", &all);
     }
 }
 

@@ -1,4 +1,5 @@
 /* Starts a process of one of the user's programs, and writes its lines into the journal. */
+#include "base/each.h"
 #include "base/text.h"
 #include "base/url.h"
 #include "impl.h"
@@ -180,6 +181,21 @@ static void aim_at_request(struct timeline *t, struct slice address)
     }
 }
 
+/* True if a fault is in force, or was so lately that a client may still be retrying. */
+static bool fault_is_recent(const struct journal *journal)
+{
+    int64_t now_ns = journal_now(journal);
+    int64_t healed_ns = journal->phase == RUN_TIMELINE ? now_ns : journal->end_ns;
+    ARRAY_EACH (fault, journal->faults) {
+        int64_t open_ns = fault->once ? fault->from_ns : healed_ns;
+        int64_t to_ns = fault->to_ns != NEVER_NS ? fault->to_ns : open_ns;
+        if (fault_harms(fault) && now_ns <= to_ns + INSTANCE_RETRY_NS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void on_reported(struct task *task, const struct task_report *report, void *data)
 {
     struct app_process *process = data;
@@ -189,6 +205,7 @@ static void on_reported(struct task *task, const struct task_report *report, voi
         return;
     }
     if (report->kind == REPORT_REQUEST) {
+        process->view->met_fault = process->view->met_fault || fault_is_recent(journal);
         aim_at_request(process->timeline, report->text);
         return;
     }

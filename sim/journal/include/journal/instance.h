@@ -25,10 +25,13 @@ struct instance_view {
     int64_t ended_ns;      /* when it ended by itself, if it has not run since; else NEVER_NS */
     int64_t traffic_ns;    /* when it last exchanged bytes with a simulated member; 0: never */
     bool reached_instance; /* it has exchanged bytes with another simulated instance */
-    uint64_t lines;        /* how many it has printed */
-    uint64_t lines_shown;  /* how many of them are rows of the kind ROW_PLAIN */
-    bool clock_changed;    /* by a step */
-    uint64_t calls;        /* how many lines of a history it has written */
+    /* It has written to a simulated member during a fault, or within INSTANCE_RETRY_NS after one.
+     */
+    bool met_fault;
+    uint64_t lines;       /* how many it has printed */
+    uint64_t lines_shown; /* how many of them are rows of the kind ROW_PLAIN */
+    bool clock_changed;   /* by a step */
+    uint64_t calls;       /* how many lines of a history it has written */
     uint64_t starts;
     uint64_t failed_starts; /* that ended at once, with an error that the scenario does not name */
     bool ever_stayed_up;    /* or has exited in another way */
@@ -42,6 +45,8 @@ struct instance_view {
     const char *links;
     const char *tail; /* the last lines of its newest process */
 };
+
+#define INSTANCE_RETRY_NS INT64_C(5000000000)
 
 /* So many lines of each instance are kept. Later ones are still checked. */
 #define INSTANCE_LINES_KEPT 10000

@@ -26,6 +26,8 @@ static void test_an_application_has_to_be_at_work_when_the_first_fault_begins(vo
     assert_int_equal(run("run t.yaml -- sleep 5"), 6);
     assert_says("had not connected to a member");
     assert_int_equal(run("run t.yaml -- sh -c 'sleep 2; " GET "'"), 0);
+    assert_int_equal(run("run t.yaml -- sh -c '" GET "; sleep 9; " GET "'"), 6);
+    assert_says("sent no request during a fault");
     write_file("t.yaml",
                HEAD "apps: {w: {exit: 0}}\ntimeline: [{at: 2s, crash: leader, for: 1s}]\n");
     assert_int_equal(run("run t.yaml --app w='" GET "'"), 6);
@@ -158,7 +160,9 @@ static void test_a_campaign_needs_an_application_that_outlasts_a_fault(void **st
                          "timeline: [{at: 1s, crash: n1, for: 1s}]\n");
     assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sleep 1.5; " GET "; sleep 99'"), 6);
     assert_says("w still at work after a fault has ended");
-    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sleep 9; " GET "; sleep 99'"), 0);
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sleep 5; " GET "; sleep 99'"), 0);
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sleep 9; " GET "; sleep 99'"), 6);
+    assert_says("a request of w during a fault");
 }
 
 static void test_a_thread_that_dies_of_an_exception_is_named(void **state)

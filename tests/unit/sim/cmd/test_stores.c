@@ -38,6 +38,7 @@ static const char driver[] =
     "  lonely+joined-*-status-) ok ',\"role\":\"candidate\"' ;;\n"
     "  fresh-*-n1-put-load*) [ \"$old\" ] && echo '{\"result\":\"unknown\"}' && continue\n"
     "     echo $value >$file; ok ;;\n"
+    "  deaf-2-n2-get-*) echo '{\"result\":\"unknown\"}' ;;\n"
     "  needy-*-put-bare*) echo '{\"result\":\"failed\"}' ;;\n"
     "  modest-2-n1-status-) ok ',\"role\":\"follower\",\"term\":1' ;;\n"
     "  endless-*-probe) yes | tr -d '\\n' ;;\n"
@@ -175,9 +176,10 @@ static void test_each_voter_has_to_serve_in_a_bare_quorum_after_the_faults(void 
 {
     (void)state;
     prepare(USUAL, HEAD "until: 1s\ntimeline: [{crash: n2, for: 100ms}]\n");
-    assert_run("none --story", 0, "isolates n3 for one write");
-    assert_says("isolates n2 for one write");
-    assert_run("needy", 3, "the quorum n1, n2 served no write within 2s while n3 was cut off");
+    assert_run("none --story", 0, "isolates n3 for a write");
+    assert_says("isolates n2 for a write");
+    assert_run("needy", 3, "with n3 cut off, the quorum n1, n2 served no write within 2s");
+    assert_run("deaf", 3, "n2 served no read within 2s");
 }
 
 static void test_the_adapter_causes_no_error_or_outage_of_its_own(void **state)

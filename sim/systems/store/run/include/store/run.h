@@ -26,8 +26,8 @@ void store_read_keys(const struct phase_host *host);
 /* control.c */
 void store_repeat_without_faults(const struct phase_host *host);
 
-/* bare_quorums.c */
-void store_write_with_bare_quorums(const struct phase_host *host);
+/* voters.c */
+void store_test_voters(const struct phase_host *host);
 
 /* blame.c */
 void store_blame_driver(struct journal *journal, const struct platform *platform);

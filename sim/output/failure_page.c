@@ -7,7 +7,7 @@
 #include "shipped/shipped.h"
 
 /* So many last lines of a failed run's output say what failed and why. */
-#define LAST_LINES    22
+#define LAST_LINES    20
 #define VERDICT_LINES 4 /* that follow the page */
 #define SUMMARY_LEAST 5
 

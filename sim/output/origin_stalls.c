@@ -17,7 +17,11 @@ struct flow {
     size_t acknowledgements;
     size_t heartbeats;
     size_t heartbeat_responses;
-    index_t commit; /* in the last heartbeat */
+    size_t proposals;
+    size_t read_requests;
+    size_t read_responses;
+    index_t commit;       /* in the last heartbeat */
+    index_t acknowledged; /* in the first acknowledgement */
     int64_t last_request_ns;
 };
 
@@ -57,14 +61,19 @@ static void count_message(struct flow *flow, const struct logged_message *m, boo
         break;
     case ETCD_APPEND_RESULT:
         flow->append_responses++;
-        flow->acknowledgements += !m->message.rejected;
+        if (!m->message.rejected && flow->acknowledgements++ == 0 && was_read) {
+            flow->acknowledged = m->message.index;
+        }
         break;
     case ETCD_HEARTBEAT:
         flow->heartbeats += was_read;
         flow->commit = m->message.commit;
         break;
     case ETCD_HEARTBEAT_RESULT: flow->heartbeat_responses += was_read; break;
-    default: break;
+    case ETCD_PROPOSAL: flow->proposals += was_read; break;
+    case ETCD_READ_INDEX: flow->read_requests += was_read; break;
+    case ETCD_READ_INDEX_RESULT: flow->read_responses++; break;
+    case ETCD_TIMEOUT_NOW: break;
     }
 }
 
@@ -127,6 +136,13 @@ static bool inquire_pair(struct inquiry *q, const struct flows *flows, size_t a,
         inquiry_blame(q, b,
                       inquiry_text(q, "read %zu requests of %s for its vote, and responded to none",
                                    out->vote_requests, name));
+    } else if (!flows->has_leader && out->vote_requests >= REPEATED && back->grants == 0 &&
+               back->vote_requests == 0) {
+        q->origin.acted_ns = out->last_request_ns;
+        inquiry_blame(q, b,
+                      inquiry_text(q,
+                                   "refused its vote to %s %zu times, and did not campaign itself",
+                                   name, back->vote_responses));
     } else if (out->appends >= REPEATED && back->append_responses == 0) {
         q->origin.acted_ns = out->last_request_ns;
         inquiry_blame(q, b,
@@ -150,6 +166,43 @@ static bool inquire_pair(struct inquiry *q, const struct flows *flows, size_t a,
     return true;
 }
 
+/* Returns true if a leader that a quorum responds to leaves its work undone. */
+static bool inquire_leader(struct inquiry *q, const struct flows *flows, size_t leader)
+{
+    const struct oracle_sample *sample = journal_sample_at(q->journal, q->origin.to_ns);
+    const index_t commit = highest_commit(q, flows, leader);
+    struct flow all = {0};
+    size_t responders = 1;
+    size_t holders = 1;
+    for (size_t i = 0; i < q->journal->member_count && sample != NULL; i++) {
+        const struct flow *in = &flows->of[i][leader];
+        const bool votes = config_votes(&sample->newest, sample->ids[i]);
+        responders += votes && in->heartbeat_responses >= REPEATED;
+        holders += votes && in->heartbeat_responses >= REPEATED && in->acknowledged > commit;
+        all.proposals += in->proposals;
+        all.read_requests += in->read_requests;
+        all.read_responses += flows->of[leader][i].read_responses;
+        all.appends_sent += flows->of[leader][i].appends_sent;
+    }
+    const size_t quorum = sample != NULL ? MAX(oracle_quorum(sample->newest.voter_count), 2) : 2;
+    const char *why = NULL;
+    if (holders >= quorum) {
+        why = inquiry_text(
+            q, "leads, and does not commit the entries after %llu that a quorum has acknowledged",
+            (unsigned long long)commit);
+    } else if (all.proposals >= REPEATED && all.appends_sent == 0) {
+        why = inquiry_text(q, "leads, and read %zu proposals without sending an entry",
+                           all.proposals);
+    } else if (all.read_requests >= REPEATED && all.read_responses == 0) {
+        why = inquiry_text(q, "leads, and read %zu requests for a read index without a response",
+                           all.read_requests);
+    }
+    if (why != NULL && responders >= quorum) {
+        inquiry_blame(q, leader, why);
+    }
+    return q->origin.culprit != NULL;
+}
+
 static bool inquire_messages(struct inquiry *q)
 {
     const int64_t to_ns = q->origin.to_ns;
@@ -161,7 +214,8 @@ static bool inquire_messages(struct inquiry *q)
             }
         }
     }
-    return false;
+    const size_t leader = leader_at(q->journal, to_ns);
+    return leader != SIZE_MAX && inquire_leader(q, &flows, leader);
 }
 
 /* Returns the call of the first write that was not served after the last one that was; INT64_MAX:
@@ -198,13 +252,17 @@ static bool others_served(const struct inquiry *q, const struct call *stuck)
     return false;
 }
 
+static const struct journal *journal_at_failure(const struct inquiry *q)
+{
+    return q->f->moment != NULL ? journal_at_moment(q->journal, q->f->moment, q->scene->mem)
+                                : q->journal;
+}
+
 /* Returns the only running member of the configuration that had not applied what another had, when
  * the rule failed; otherwise SIZE_MAX. */
 static size_t only_laggard(const struct inquiry *q)
 {
-    const struct journal *then = q->f->moment != NULL
-                                     ? journal_at_moment(q->journal, q->f->moment, q->scene->mem)
-                                     : q->journal;
+    const struct journal *then = journal_at_failure(q);
     const uint64_t healed = q->f->row == rule_at(RULE_SETTLE) && then->settle.healed != 0
                                 ? then->settle.healed
                                 : UINT64_MAX;
@@ -217,6 +275,25 @@ static size_t only_laggard(const struct inquiry *q)
         }
     }
     return __builtin_popcountll(behind) == 1 ? (size_t)__builtin_ctzll(behind) : SIZE_MAX;
+}
+
+static void inquire_election(struct inquiry *q)
+{
+    const struct journal *then = journal_at_failure(q);
+    bool has_had_leader = q->f->row == rule_at(RULE_FORMED);
+    ARRAY_EACH (change, then->roles) {
+        has_had_leader |= !change->down && change->role == OBS_LEADER;
+    }
+    /* The driver of a store need not report roles. */
+    q->origin.why = has_had_leader ? "there was no leader" : NULL;
+    for (size_t i = 0; i < then->member_count && journal_can(then, SEES_EVENTS); i++) {
+        const struct member_view *m = &then->members[i];
+        if (m->running && !m->paused && m->open_to != 0 && config_votes(&then->newest, m->id) &&
+            config_has(&m->config, m->id) && !config_votes(&m->config, m->id)) {
+            inquiry_blame(q, i,
+                          "is a voter but takes itself for a learner, and no leader was elected");
+        }
+    }
 }
 
 static void inquire_members(struct inquiry *q)
@@ -245,7 +322,7 @@ static void inquire_members(struct inquiry *q)
                       inquiry_text(q, "is the only member that stays behind the leader %s",
                                    inquiry_name(q, leader)));
     } else if (leader == SIZE_MAX) {
-        q->origin.why = "no leader was elected";
+        inquire_election(q);
     } else {
         q->origin.members |= bit(leader);
         q->origin.why =

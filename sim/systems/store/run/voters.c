@@ -84,6 +84,13 @@ static void require(const struct phase_host *host, struct request *request, uint
     if (!store_has_settled(t)) {
         return;
     }
+    struct failure_origin origin = {
+        .from_ns = journal_now(journal),
+        .why = "any member of this quorum may be the one that does not take part"};
+    if (__builtin_popcountll(via) == 1) {
+        origin.culprit = journal->members[__builtin_ctzll(via)].spec->name;
+        origin.why = "serves no client, although the cluster has recovered";
+    }
     request->via = via;
     engine_set(t->engine, &request->due, journal_now(journal));
     journal->stopping = false;
@@ -97,8 +104,9 @@ static void require(const struct phase_host *host, struct request *request, uint
             "never recovered?%s",
             who, request->is_put ? "write" : "read", (long long)(journal->oracle.bound_ns / SEC_NS),
             buf_cstr(&t->platform->driver_record->last_error));
-        rule_broken(journal, RULE_STORE_RECOVERS,
-                    (struct breach){.text = text, .place = place, .members = via});
+        rule_broken(
+            journal, RULE_STORE_RECOVERS,
+            (struct breach){.text = text, .place = place, .members = via, .origin = origin});
     }
     request->via = 0;
 }

@@ -1,0 +1,130 @@
+/* Whom the Raft messages of a stall blame. Each test gives a finished run a stall and messages. */
+#include "support/told.h"
+
+#include "journal/rule_results.h"
+#include "rafthttp/message_log.h"
+
+struct stall {
+    struct fixture f;
+    struct message_log log;
+};
+
+static int begin(void **state)
+{
+    static struct stall s;
+    s = (struct stall){0};
+    setup(
+        &s.f,
+        "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nprobe: {put: 1s}\nuntil: 4s\n",
+        true);
+    run_go(s.f.run);
+    s.f.run->journal->platform.messages = &s.log;
+    *state = &s;
+    return 0;
+}
+
+static int end(void **state)
+{
+    teardown(&((struct stall *)*state)->f);
+    return 0;
+}
+
+/* Adds four such messages, in the last second of the run. */
+static void repeat(struct stall *s, const char *from, const char *to, struct etcd_message message,
+                   bool arrives)
+{
+    struct journal *journal = s->f.run->journal;
+    for (int i = 4; i > 0; i--) {
+        const int64_t sent_ns = journal_now(journal) - i * (200 * MS_NS);
+        *PUSH(journal, s->log.messages) = (struct logged_message){
+            message, from, to, sent_ns, arrives ? sent_ns + MS_NS : INT64_MAX};
+    }
+}
+
+static void exchange_heartbeats(struct stall *s, const char *follower, index_t commit)
+{
+    repeat(s, "n1", follower, (struct etcd_message){.type = ETCD_HEARTBEAT, .commit = commit},
+           true);
+    repeat(s, follower, "n1", (struct etcd_message){.type = ETCD_HEARTBEAT_RESULT}, true);
+}
+
+static void assert_culprit(struct stall *s, const char *words)
+{
+    struct journal *journal = s->f.run->journal;
+    rule_broken(
+        journal, RULE_SERVED,
+        (struct breach){.text = "stalled", .place = "writes", .origin.from_ns = journal->zero_ns});
+    run_tell(s->f.run, "test", false, &s->f.told);
+    assert_told(&s->f, journal_text(journal, "\nculprit: %s", words));
+}
+
+static void test_a_voter_that_ignores_a_candidate_is_blamed(void **state)
+{
+    repeat(*state, "n2", "n3", (struct etcd_message){.type = ETCD_VOTE}, true);
+    assert_culprit(*state, "n3, which read 4 requests of n2 for its vote");
+}
+
+static void test_a_voter_that_no_request_reaches_is_not_blamed(void **state)
+{
+    repeat(*state, "n2", "n3", (struct etcd_message){.type = ETCD_VOTE}, false);
+    assert_culprit(*state, "no single member");
+}
+
+static void test_a_voter_that_refuses_without_campaigning_is_blamed(void **state)
+{
+    repeat(*state, "n2", "n3", (struct etcd_message){.type = ETCD_VOTE}, true);
+    repeat(*state, "n3", "n2", (struct etcd_message){.type = ETCD_VOTE_RESULT, .rejected = true},
+           true);
+    assert_culprit(*state, "n3, which refused its vote to n2");
+}
+
+static void test_a_follower_that_ignores_appends_is_blamed(void **state)
+{
+    repeat(*state, "n1", "n2", (struct etcd_message){.type = ETCD_APPEND}, true);
+    assert_culprit(*state, "n2, which read 4 appends");
+}
+
+static void test_a_leader_that_leaves_a_follower_behind_is_blamed(void **state)
+{
+    exchange_heartbeats(*state, "n2", 9);
+    exchange_heartbeats(*state, "n3", 5);
+    assert_culprit(*state, "n1, which leads, and has sent neither entries nor a snapshot to n3");
+}
+
+static void test_a_leader_that_does_not_commit_is_blamed(void **state)
+{
+    exchange_heartbeats(*state, "n2", 9);
+    repeat(*state, "n2", "n1", (struct etcd_message){.type = ETCD_APPEND_RESULT, .index = 10},
+           true);
+    assert_culprit(*state, "n1, which leads, and does not commit the entries after 9");
+}
+
+static void test_a_leader_that_ignores_reads_is_blamed(void **state)
+{
+    exchange_heartbeats(*state, "n2", 9);
+    repeat(*state, "n2", "n1", (struct etcd_message){.type = ETCD_READ_INDEX}, true);
+    assert_culprit(*state, "n1, which leads, and read 4 requests for a read index");
+}
+
+static void test_a_leader_without_a_quorum_is_not_blamed_for_reads(void **state)
+{
+    repeat(*state, "n2", "n1", (struct etcd_message){.type = ETCD_READ_INDEX}, true);
+    assert_culprit(*state, "no single member");
+}
+
+#define STALL_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STALL_TEST(test_a_voter_that_ignores_a_candidate_is_blamed),
+        STALL_TEST(test_a_voter_that_no_request_reaches_is_not_blamed),
+        STALL_TEST(test_a_voter_that_refuses_without_campaigning_is_blamed),
+        STALL_TEST(test_a_follower_that_ignores_appends_is_blamed),
+        STALL_TEST(test_a_leader_that_leaves_a_follower_behind_is_blamed),
+        STALL_TEST(test_a_leader_that_does_not_commit_is_blamed),
+        STALL_TEST(test_a_leader_that_ignores_reads_is_blamed),
+        STALL_TEST(test_a_leader_without_a_quorum_is_not_blamed_for_reads),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

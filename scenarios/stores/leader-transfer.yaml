@@ -8,11 +8,11 @@ members: [n1, n2, n3]
 load: {clients: 4, mix: {put: 1, get: 2}, rate: 12/s, keys: {count: 1}, timeout: 1s}
 probe: {put: 500ms}
 timeline:
-  - {at: 1s, ctl: "move-leader ${n1.id}"}
-  - {after: 2s, ctl: "move-leader ${n2.id}"}
-  - {after: 2s, ctl: "move-leader ${n3.id}"}
+  - {at: 1s, transfer: n1}
+  - {after: 2s, transfer: n2}
+  - {after: 2s, transfer: n3}
   - {after: 2s, partition: {isolate: n1}, for: 4s, until-recovered: true, as: cut}
-  - {ctl: "move-leader ${n1.id}"}
+  - {transfer: n1}
   - {after: cut.end + 2s}
 expect:
   - {during: 0s .. cut, elections: ">= 1"}   # otherwise no transfer has taken effect

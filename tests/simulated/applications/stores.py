@@ -37,6 +37,9 @@ class Hashicorp(Case):
         self.assertIn("store/linearizable", find(self, "leader-paused", "--env", "READS=local"))
         self.assertIn("store/lost-write", find(self, "crashes", "--env", "FSYNC=off"))
 
+    def test_it_keeps_a_configuration_that_it_has_failed_to_store(self):
+        self.assertIn("settle/no-progress", self.quorate("run", "unstored-change.yaml", *ON, code=3))
+
     def test_an_unstarted_member_stalls_it(self):
         said = self.quorate("run", "stores/unstarted-member", *ON)
         self.assertIn("has never started", said)
@@ -69,6 +72,7 @@ class ZooKeeper(Case):
         self.assertIn("store/lost-write", self.quorate("run", "rewritten-snapshot.yaml", *ON, code=1))
         said = self.quorate("run", "unsynced-snapshot.yaml", *ON, "--env", "FLUSH=no", code=5)
         self.assertIn("No snapshot found", said)
+        self.assertIn("The current epoch, 0,", self.quorate("run", "temporary-snapshot.yaml", *ON, code=5))
 
 
 class Etcd(Case):

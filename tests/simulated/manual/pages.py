@@ -60,8 +60,8 @@ def mistakes():
     for page in docs:
         if page != index and f"]({page.relative_to(DOCS)})" not in index.read_text():
             yield f"{index} has no link to {page}"
-    yield from unlisted_reports(ROOT / "reports/etcd")
-    yield from unlisted_reports(ROOT / "reports/zookeeper")
+    for system in "etcd", "zookeeper", "hashicorp-raft":
+        yield from unlisted_reports(ROOT / "reports" / system)
 
 
 if __name__ == "__main__":

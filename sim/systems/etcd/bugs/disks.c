@@ -30,6 +30,37 @@ static struct bug_match damaged_page(const struct bug *bug, struct journal *jour
                : NO_MATCH;
 }
 
+/* True if a process of the member has logged by this time that its database is open. */
+static bool has_opened_database(const struct journal *journal, size_t member, int64_t time_ns)
+{
+    static const enum incident_kind proofs[] = {INCIDENT_OPENING, INCIDENT_NEW_MEMBER,
+                                                INCIDENT_RETURNING, INCIDENT_FORCING};
+    for (size_t i = 0; i < COUNT(proofs); i++) {
+        if (incident_during(journal->incidents, proofs[i], member, INT64_MIN, time_ns) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct bug_match torn_first_pages(const struct bug *bug, struct journal *journal,
+                                         const struct symptom *s)
+{
+    const char *words = s->failure->details;
+    const struct member_view *m = s->failure->exited;
+    bool is_in_database = mentions(words, LAST_WORDS_FRAME "bbolt.") ||
+                          mentions(words, "fatal error: fault") ||
+                          mentions(words, "failed to open database");
+    const struct incident *outage = incident_during(journal->incidents, INCIDENT_POWER_OFF,
+                                                    m->index, INT64_MIN, s->process->from_ns);
+    bool fits = is_in_database && outage != NULL && !m->db_is_damaged && !m->disk_has_failed &&
+                !m->copied && !has_opened_database(journal, m->index, outage->from_ns);
+    return fits ? match_exit(bug, journal, s,
+                             "cannot read its database, and lost its power before it had first "
+                             "opened that")
+                : NO_MATCH;
+}
+
 static struct bug_match failed_read(const struct bug *bug, struct journal *journal,
                                     const struct symptom *s)
 {
@@ -243,6 +274,13 @@ static const struct bug rows[] = {
      .evidence = "the member crashes within bbolt or on mapped memory, and its disk has damaged "
                  "the database file",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = damaged_page, .rank = 4})},
+    {.name = "new-database-torn",
+     .issue = 16596,
+     .what = "a member that loses its power while it creates its database never starts again",
+     .scenario = "etcd-new-database-torn",
+     .evidence = "the member exits within bbolt or cannot open its database, and has lost its "
+                 "power before it first opened that",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = torn_first_pages, .rank = 5})},
     {.name = "read-error-called-invalid-database",
      .what = "if a read of the database fails at startup, the member panics with \"invalid "
              "database\" although the file is intact",

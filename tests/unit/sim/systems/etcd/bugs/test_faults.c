@@ -634,6 +634,17 @@ KNOWN(read_error_is_called_an_invalid_database, "read-error-called-invalid-datab
     }
 }
 
+KNOWN(new_database_is_torn, "new-database-torn", "3.5.30")
+{
+    if (wrong) {
+        logs(0, "opened backend db", "");
+    }
+    at(now + MS_NS);
+    suffers(0, SILENCES_HOST, now + MS_NS);
+    restarts(0);
+    exits("panic: failed to open database (error: invalid database)");
+}
+
 static void updates_learner(void)
 {
     static const bool reads_messages = true;
@@ -766,6 +777,7 @@ int main(void)
         cmocka_unit_test(test_defragmentation_fails),
         cmocka_unit_test(test_log_is_lost),
         cmocka_unit_test(test_read_error_is_called_an_invalid_database),
+        cmocka_unit_test(test_new_database_is_torn),
         cmocka_unit_test(test_database_is_damaged),
         cmocka_unit_test(test_second_voter_starts_late),
         cmocka_unit_test(test_a_second_voter_that_is_stuck_elsewhere_is_no_known_bug),

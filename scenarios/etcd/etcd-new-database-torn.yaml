@@ -1,0 +1,12 @@
+version: 1
+scenario: etcd-new-database-torn
+about: |
+  bbolt creates a database under its final name, with one write of four pages. A power failure before the fsync keeps
+  only some of them. The member has no data yet, but panics on that file at every later start.
+members: [n1, n2, n3]
+boot: cold
+timeline:
+  - {at: 0s, disk: {member: n3, tear: 100%}}
+  - {at: 0s, power-off: {member: n3, op: sync, file: db}, for: 100ms}
+  - {at: 100ms, start: all}
+  - {at: 4s, ctl: put color blue, via: n1, expect: ok}

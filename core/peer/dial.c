@@ -2,6 +2,7 @@
  * link. */
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/macros.h"
 #include "base/probe.h"
 #include "link.h"
 #include "wire.h"
@@ -9,8 +10,6 @@
 /* Pause before the next attempt to connect, as in etcd (rafthttp: 100 ms, apart from
  * connReadTimeout). */
 #define DIAL_AGAIN_NS (100 * MS_NS)
-/* Time limit for connecting, as in etcd: one second and an election timeout. */
-#define DIAL_TIMEOUT_NS(peers) (SEC_NS + (peers)->election_ns)
 /* Interval between pings: a third of the election timeout, so that the link stays up if one record
  * is lost. */
 #define PING_NS(peers) ((peers)->election_ns / 3)
@@ -252,6 +251,16 @@ static const struct env_link_events link_events = {
     .closed = on_closed,
 };
 
+/* As in etcd, connecting may take a second and an election timeout. With short election timeouts,
+ * a new attempt reaches a machine that has regained power sooner than TCP's retransmission after a
+ * second. So an address that needs no lookup gets at most three election timeouts. */
+static int64_t dial_timeout_ns(const struct peers *peers, const char *host)
+{
+    int64_t timeout_ns = SEC_NS + peers->election_ns;
+    bool is_numeric = host[strspn(host, "0123456789.")] == 0 || strchr(host, ':') != NULL;
+    return is_numeric ? MIN(timeout_ns, 3 * peers->election_ns) : timeout_ns;
+}
+
 static void connect_next(struct peer *peer)
 {
     struct peers *peers = peer->peers;
@@ -261,7 +270,7 @@ static void connect_next(struct peer *peer)
     peer->env_link = (struct env_link){.events = &link_events, .data = peer, .tls = to->tls};
     peer->heard_ns = env_now_ns(peers->env);
     peers->links++;
-    env_timer_set(peers->env, &peer->timer, peer->heard_ns + DIAL_TIMEOUT_NS(peers));
+    env_timer_set(peers->env, &peer->timer, peer->heard_ns + dial_timeout_ns(peers, to->host));
     env_link_connect(peers->env, &peer->env_link, to->host, to->port);
 }
 

@@ -12,18 +12,24 @@ static bool votes(const struct oracle_config *config, member_id_t id)
     return false;
 }
 
+/* Messages can show that a restarted member leads before a poll shows its configuration. */
+static const struct oracle_config *config_of(const struct oracle_view *v, size_t leader)
+{
+    const struct oracle_config *own = &v->members[leader].config;
+    return own->voter_count > 0 ? own : &v->newest;
+}
+
 /* Returns the voters whose answers reach the leader; *firm is set to those of them that must answer
  * at once. */
 static uint64_t supporters(const struct oracle_view *v, size_t leader, uint64_t *firm)
 {
-    const struct oracle_member *l = &v->members[leader];
     uint64_t set = 0;
     *firm = 0;
     for (size_t i = 0; i < v->count; i++) {
         const struct oracle_member *m = &v->members[i];
         bool linked =
             i == leader || ((v->open[leader] & bit(i)) != 0 && (v->open[i] & bit(leader)) != 0);
-        if (m->running && m->disk_works && linked && votes(&l->config, m->id)) {
+        if (m->running && m->disk_works && linked && votes(config_of(v, leader), m->id)) {
             set |= bit(i);
             *firm |= m->prompt && m->leader == leader ? bit(i) : 0;
         }
@@ -36,7 +42,7 @@ struct oracle_present oracle_present(const struct oracle_view *v)
     struct oracle_present present = {ORACLE_NEVER, ORACLE_NOBODY, 0};
     for (size_t i = 0; i < v->count; i++) {
         const struct oracle_member *m = &v->members[i];
-        size_t quorum = oracle_quorum(m->config.voter_count);
+        size_t quorum = oracle_quorum(config_of(v, i)->voter_count);
         uint64_t firm;
         if (!m->running || !m->leads ||
             (size_t)__builtin_popcountll(supporters(v, i, &firm)) < quorum) {

@@ -360,6 +360,9 @@ static void lead(struct model *m, struct rng *rng)
         assert_int_equal(oracle_present(&view).writes, must      ? ORACLE_SOUND
                                                        : commits ? ORACLE_UNSURE
                                                                  : ORACLE_NEVER);
+        /* A leader whose configuration no poll has shown yet counts by the newest one. */
+        view.members[leader].config = (struct oracle_config){0};
+        assert_int_equal(oracle_present(&view).writes == ORACLE_NEVER, !commits);
     }
 }
 

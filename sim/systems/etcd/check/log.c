@@ -62,6 +62,7 @@ static const struct {
     {"starting local member\"", INCIDENT_NEW_MEMBER, BEGINS, "\"local-member-id\":\""},
     {"restarting local member\"", INCIDENT_OPENING, ENDS, NULL},
     {"forcing restart member\"", INCIDENT_OPENING, ENDS, NULL},
+    {"applied snapshot\"", INCIDENT_OPENING, ENDS, NULL}, /* it has opened the new database */
     {"discarding uncommitted WAL entries\"", INCIDENT_DISCARDS, MOMENT, NULL},
     {"forcing restart member\"", INCIDENT_FORCING, BEGINS, NULL},
     {"newRaft ", INCIDENT_FORCING, ENDS, NULL},

@@ -239,6 +239,24 @@ KNOWN(added_members_wait_for_each_other, "join-waits-for-version", "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
+static void added_members_install_snapshots(void)
+{
+    for (size_t i = 1; i <= 2; i++) {
+        journal->members[i].added = true;
+        logs(i, "opened backend db", "");
+        logs(i, "applied snapshot", "");
+    }
+    at(S(20));
+    fails(RULE_SETTLE, "");
+}
+
+static void test_members_that_have_installed_a_snapshot_do_not_count_as_starting(void **state)
+{
+    (void)state;
+    const struct bug_match match = match_of(added_members_install_snapshots, "etcd 3.5.30");
+    assert_true(match.bug == NULL && match.resembles == NULL);
+}
+
 static void test_a_failed_health_check_needs_a_denied_read_and_a_change_of_users(void **state)
 {
     (void)state;
@@ -809,6 +827,7 @@ int main(void)
         cmocka_unit_test(test_member_restarts_from_an_older_snapshot),
         cmocka_unit_test(test_rejected_update_is_applied_at_a_restart),
         cmocka_unit_test(test_added_voter_asks_a_member_with_an_old_list),
+        cmocka_unit_test(test_members_that_have_installed_a_snapshot_do_not_count_as_starting),
         cmocka_unit_test(test_leader_waits_for_a_paused_member),
         cmocka_unit_test(test_hashes_differ_only_during_a_compaction),
         cmocka_unit_test(test_refused_transaction_is_applied),

@@ -119,10 +119,16 @@ static bool next_difference(const struct campaign *c, size_t *at, struct differe
     return false;
 }
 
+/* An inherited failure may have used up --max-failures before the runs that show a regression. */
+static bool has_stopped_early(const struct campaign *c)
+{
+    return c->by_failures && c->done < c->total;
+}
+
 int baseline_exit(const struct campaign *c)
 {
     bool untested = campaign_unfinished(c) || c->parts.count != c->baseline->parts.count ||
-                    goals_fail(c) || probes_fail(c);
+                    has_stopped_early(c) || goals_fail(c) || probes_fail(c);
     if (campaign_unfinished(c->baseline) || c->by_signal) {
         return BASELINE_MISTAKE;
     }
@@ -235,6 +241,9 @@ static const char *exit_words(const struct campaign *c, int code)
                              : "no failure that the baseline lacks";
     case BASELINE_WORSE: return "a failure is more frequent than on the baseline";
     case BASELINE_UNTESTED:
+        if (has_inherited && !has_undecided && has_stopped_early(c)) {
+            return "an inherited failure has stopped the campaign; run it without --max-failures";
+        }
         return has_undecided ? "undecided whether a failure is more frequent than on the baseline"
                              : "the runs have tested too little";
     default: return "the comparison did not finish";

@@ -99,6 +99,16 @@ static void test_an_equally_frequent_failure_is_inherited(void **state)
     assert_says("responses: 0 kinds of differences in ");
 }
 
+static void test_a_campaign_that_stops_at_an_inherited_failure_is_not_green(void **state)
+{
+    (void)state;
+    assert_int_equal(
+        campaign("always", "--seeds 1..9 --max-failures 1 --baseline sim:store=always"), 125);
+    assert_says("an inherited failure has stopped the campaign");
+    assert_int_equal(
+        campaign("always", "--seeds 1..1 --max-failures 1 --baseline sim:store=always"), 0);
+}
+
 static void test_a_failure_that_is_too_rare_to_decide_is_reported(void **state)
 {
     (void)state;
@@ -178,6 +188,7 @@ int main(void)
         cmocka_unit_test(test_a_more_frequent_failure_is_a_regression),
         cmocka_unit_test(test_the_recording_of_a_random_run_is_saved_and_fails_again),
         cmocka_unit_test(test_an_equally_frequent_failure_is_inherited),
+        cmocka_unit_test(test_a_campaign_that_stops_at_an_inherited_failure_is_not_green),
         cmocka_unit_test(test_a_failure_that_is_too_rare_to_decide_is_reported),
         cmocka_unit_test(test_open_failures_run_first_until_they_are_fixed_or_accepted),
         cmocka_unit_test(test_the_report_follows_the_files_of_an_application),

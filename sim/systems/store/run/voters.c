@@ -54,12 +54,11 @@ static void attempt(struct engine_event *event)
 static void isolate(struct timeline *t, uint64_t set)
 {
     const struct net_fault blocked = {.blocked = true};
-    for (size_t i = 0; i < t->member_count * t->member_count; i++) {
-        size_t from = i / t->member_count;
-        size_t to = i % t->member_count;
-        if (from != to && (set & (bit(from) | bit(to))) != 0 && t->members[from].host != NULL &&
-            t->members[to].host != NULL) {
-            machine_link_fault(t->members[from].host, t->members[to].host, LABEL, &blocked);
+    for (size_t from = 0; from < t->member_count; from++) {
+        for (size_t to = 0; to < t->member_count && t->members[from].host != NULL; to++) {
+            if (from != to && (set & (bit(from) | bit(to))) != 0 && t->members[to].host != NULL) {
+                machine_link_fault(t->members[from].host, t->members[to].host, LABEL, &blocked);
+            }
         }
     }
 }

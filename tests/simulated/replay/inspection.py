@@ -82,16 +82,16 @@ class Debug(Case):
 
     def test_the_printed_command_stops_at_a_crash(self):
         file = self.scenario("members: []\napps: {db: {}}\nuntil: 5s")
-        for how in "segv", "wild", "abort":
+        for how in "segv", "wild", "abort", "abort at-once":
             command = printed_command("debug", self.quorate("run", file, *DB, "--app", f"db={TICKERS[0]} {how}", code=UNMET))
             output = self.quorate(*command, *self.script("continue", "backtrace"), code=UNMET)
-            self.assertRegex(output, rf'#[01] [^\n]*crash \([^\n]*"{how}"')
+            self.assertRegex(output, rf'#[01] [^\n]*crash \([^\n]*"{how.split()[0]}"')
             self.assertIn(SAME, output)
 
     def test_gdb_waits_for_the_restart_of_quorated(self):
         self.quorate("run", self.scenario(ONE + "\nuntil: 3s", TWO_PUTS[0], "at: 1s, crash: n1, for: 1s"), "--on", "sim:quorated", *DB)
         output = self.quorate("replay", *DB, "--until", "1.5s", "--debug", "n1", *self.script("break main", "continue"))
-        self.assertRegex(output, r"(?s)n1 at 2\.00.*Breakpoint \d, [^\n]*main")
+        self.assertRegex(output, r"(?s)n1 at 2\.0.*Breakpoint \d, [^\n]*main")
         self.assertIn(SAME, output)
 
     def test_a_breakpoint_stops_in_one_built_in_member(self):

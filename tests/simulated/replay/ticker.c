@@ -1,6 +1,6 @@
 /* Prints a number each second, and exits with an error after the third. Before that it spins until
  * another thread sets a flag, so that the stub has to single-step it. With the argument
- * "segv", "wild" or "abort", it crashes instead. */
+ * "segv", "wild" or "abort", it crashes instead; with a second argument at once. */
 #define _DEFAULT_SOURCE
 #include <pthread.h>
 #include <stdio.h>
@@ -37,7 +37,7 @@ __attribute__((noinline)) static void crash(const char *how)
 int main(int count, char **words)
 {
     pthread_t thread;
-    for (int second = 1; second <= 3; second++) {
+    for (int second = 1; second <= 3 && count < 3; second++) {
         sleep(1);
         tick(second);
     }

@@ -210,7 +210,10 @@ int debugger_attach(struct debugger *debugger, const int *pids, size_t count, co
     debugger->has_searched = true;
     for (size_t i = 0; i < count && err == ERR_NOT_FOUND; i++) {
         const struct loaded_files files = loaded_files_of(pids[i], mem_pool_mem(pool));
-        if (files.list.count > 0 && is_wanted(debugger, files.list.items[0].path)) {
+        /* gdb learns of no later library, and `abort` is in this one. */
+        bool awaits_libc = has_file(&files, "ld-linux") && !has_file(&files, "libc.so") &&
+                           !has_file(&files, "libc-");
+        if (files.list.count > 0 && !awaits_libc && is_wanted(debugger, files.list.items[0].path)) {
             err = attach_to(debugger, pids[i], &files, title, why);
         }
     }

@@ -114,15 +114,19 @@ static void note_steps(struct shrinking *sh, const struct run *run)
     }
 }
 
-static int64_t failure_time_of(const struct shrinking *sh, const struct run *run)
+static void note_failure(struct shrinking *sh, const struct run *run)
 {
     const struct journal *journal = run_journal(run);
+    struct best *best = &sh->best;
     ARRAY_EACH (f, journal->failures) {
         if (run_fails_alike(sh->shrink->fails, f->checker)) {
-            return journal_time(journal, f->time_ns);
+            int64_t caused_ns =
+                f->origin.to_ns != 0 ? MIN(f->origin.to_ns, f->time_ns) : f->time_ns;
+            best->failure_ns = journal_time(journal, f->time_ns);
+            best->caused_ns = journal_time(journal, caused_ns);
+            return;
         }
     }
-    return 0;
 }
 
 void attempt_take(struct shrinking *sh, const struct run *run)
@@ -151,7 +155,7 @@ void attempt_take(struct shrinking *sh, const struct run *run)
     calls_note(sh, run);
     struct run_summary sum = run_summary(run);
     sh->best.events = sum.events;
-    sh->best.failure_ns = failure_time_of(sh, run);
+    note_failure(sh, run);
     sh->best.run_ns = shrink->counts_wall_time ? sum.wall_ns : sum.cpu_ns;
     shrink->seed = s->from.seed;
     shrink->trace_hash = sum.trace_hash;

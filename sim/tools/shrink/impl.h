@@ -29,6 +29,8 @@ struct best {
     int64_t *fired_ns; /* when each step fired, as a time of the timeline */
     bool *is_futile;   /* for each step: its command was refused, or its fault hit nothing */
     int64_t failure_ns;
+    /* When its cause was over, which is earlier for a failure that the end of a run detects. */
+    int64_t caused_ns;
     uint64_t events;
     int64_t run_ns;         /* how long the run has taken, by workers_clock_ns */
     struct run_past *pasts; /* the cluster when each step fired */

@@ -440,7 +440,7 @@ static int check_file(struct shrinking *sh, struct buf *why)
     if (shrink->unmodified && target_can(shrink->target, HAS_VIRTUAL_TIME)) {
         /* Each trial that fails checks the file, too. */
         sh->ends_at_failure = sh->is_seen_at_once && is_short_of_time(sh);
-        if (sh->ends_at_failure || end_after_failure(sh)) {
+        if (sh->ends_at_failure || end_after_failure(sh) || is_short_of_time(sh)) {
             return 0;
         }
     }

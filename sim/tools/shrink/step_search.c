@@ -82,14 +82,20 @@ static uint64_t name_of(const struct shrinking *sh, size_t step)
     return hash;
 }
 
+/* True if the steps shortly before best.caused_ns are the likely causes. */
+static bool knows_time(const struct shrinking *sh)
+{
+    return !sh->recurs && (sh->ends_at_failure || sh->best.caused_ns < sh->best.failure_ns);
+}
+
 static double weight_of(const struct shrinking *sh, size_t step)
 {
     const struct best *best = &sh->best;
     size_t later = 0;
-    for (size_t i = 0; i < best->s->step_count && sh->ends_at_failure; i++) {
-        later += best->fired_ns[i] > best->fired_ns[step] && best->fired_ns[i] <= best->failure_ns;
+    for (size_t i = 0; i < best->s->step_count && knows_time(sh); i++) {
+        later += best->fired_ns[i] > best->fired_ns[step] && best->fired_ns[i] <= best->caused_ns;
     }
-    bool is_late = sh->ends_at_failure && best->fired_ns[step] > best->failure_ns;
+    bool is_late = knows_time(sh) && best->fired_ns[step] > best->caused_ns;
     return (best->is_futile[step] || is_late ? FUTILE_WEIGHT : 1) / (1 + (double)later / 3);
 }
 
@@ -231,7 +237,7 @@ static bool is_weak(const struct best *best, const struct draft *d, size_t step)
            (a->kind == ACTION_LINK && a->link.reset_now && a->link.fault.loss_ppm == 0);
 }
 
-/* Returns in how many of 100 trials a step is kept, if there is room. */
+/* Returns in how many of 100 trials a step is kept, if there is room beside those in the draft. */
 static uint64_t chance_of(const struct best *best, const struct draft *d, size_t step, enum way way)
 {
     const struct action *a = &d->s.steps[step].action;
@@ -242,7 +248,7 @@ static uint64_t chance_of(const struct best *best, const struct draft *d, size_t
     if (a->kind == ACTION_START || a->kind == ACTION_HEAL || a->kind == ACTION_WAIT) {
         return 0;
     }
-    for (size_t i = step + 1; i < d->s.step_count; i++) {
+    for (size_t i = 0; i < d->s.step_count; i++) {
         if (d->fired_ns[i] != REMOVED && is_alike(a, &d->s.steps[i].action)) {
             return weak ? 0 : 15;
         }
@@ -250,36 +256,42 @@ static uint64_t chance_of(const struct best *best, const struct draft *d, size_t
     return weak ? 15 : 70;
 }
 
-/* Keeps at most so many steps, mostly from shortly before the failure. */
-static void keep_few(const struct shrinking *sh, struct draft *d, size_t most, enum way way,
-                     struct rng *rng)
+/* Removes the latest of these steps that has fired by this time, and returns it; SIZE_MAX: none. */
+static size_t take_latest(int64_t *fired_ns, size_t count, int64_t until_ns)
 {
-    size_t end = d->s.step_count;
-    /* The cause of a failure can be long before it. */
-    if (way == WAY_SLICE && (!sh->ends_at_failure || rng_below(rng, 4) == 0)) {
-        end = 1 + rng_below(rng, end + most);
+    size_t latest = SIZE_MAX;
+    for (size_t i = 0; i < count; i++) {
+        if (fired_ns[i] != REMOVED && fired_ns[i] <= until_ns &&
+            (latest == SIZE_MAX || fired_ns[i] >= fired_ns[latest])) {
+            latest = i;
+        }
     }
-    for (size_t i = d->s.step_count; i-- > 0;) {
-        bool is_early = !sh->ends_at_failure || d->fired_ns[i] <= sh->best.failure_ns;
-        bool fits = i < end && most > 0 && is_early && d->fired_ns[i] != REMOVED;
-        if (fits && rng_below(rng, 100) < chance_of(&sh->best, d, i, way)) {
+    if (latest != SIZE_MAX) {
+        fired_ns[latest] = REMOVED;
+    }
+    return latest;
+}
+
+/* Keeps at most so many steps from shortly before a time. Without `rng` they are the last ones that
+ * are not weak. */
+static void keep_few(const struct best *best, struct draft *d, size_t most, int64_t until_ns,
+                     enum way way, struct rng *rng)
+{
+    size_t count = d->s.step_count;
+    int64_t *left = draft_dup(d, d->fired_ns, count, sizeof(left[0]));
+    draft_remove_steps(d, 0, count);
+    for (size_t i; most > 0 && (i = take_latest(left, count, until_ns)) != SIZE_MAX;) {
+        if (rng != NULL ? rng_below(rng, 100) < chance_of(best, d, i, way) : !is_weak(best, d, i)) {
+            d->fired_ns[i] = best->fired_ns[i];
             most--;
-        } else {
-            d->fired_ns[i] = REMOVED;
         }
     }
 }
 
-static void keep_last(const struct best *best, struct draft *d, size_t count)
+/* Returns the time after which no step is likely to matter. */
+static int64_t last_cause_ns(const struct shrinking *sh)
 {
-    for (size_t i = d->s.step_count; i-- > 0;) {
-        if (count > 0 && d->fired_ns[i] != REMOVED && d->fired_ns[i] <= best->failure_ns &&
-            !is_weak(best, d, i)) {
-            count--;
-        } else {
-            d->fired_ns[i] = REMOVED;
-        }
-    }
+    return knows_time(sh) ? sh->best.caused_ns : INT64_MAX - 1;
 }
 
 /* Ends the timeline some elections after its last fault. */
@@ -299,11 +311,16 @@ static void end_after_steps(struct draft *d)
 static void draw_slice(const struct shrinking *sh, struct plan *plan, struct draft *d,
                        struct rng *rng)
 {
-    if (++plan->slices <= SHORT_SLICES && sh->ends_at_failure) {
-        keep_last(&sh->best, d, plan->slices);
+    const struct best *best = &sh->best;
+    if (++plan->slices <= SHORT_SLICES && knows_time(sh)) {
+        keep_few(best, d, plan->slices, last_cause_ns(sh), WAY_SLICE, NULL);
     } else {
         size_t most = (size_t)ONE_OF(rng, 2, 3, 5, 5, 5, 8);
-        keep_few(sh, d, MIN(most, d->s.step_count - 1), WAY_SLICE, rng);
+        /* The cause of a failure can be long before it. */
+        bool is_anywhere = !knows_time(sh) || rng_below(rng, 4) == 0;
+        int64_t until_ns =
+            is_anywhere ? best->fired_ns[rng_below(rng, plan->count)] : last_cause_ns(sh);
+        keep_few(best, d, MIN(most, plan->count - 1), until_ns, WAY_SLICE, rng);
     }
     if (!sh->ends_at_failure) {
         end_after_steps(d);
@@ -332,8 +349,8 @@ static void draw_recurrence(const struct search *search, struct draft *d, struct
     for (bool shrinks = rng_below(rng, 3) > 0; shrinks && d->s.listed_count > 3;) {
         draft_remove_member(d, rng_below(rng, d->s.listed_count));
     }
-    keep_few(search->sh, d, (size_t)ONE_OF(rng, 3, 4, SMALL_STEPS, SMALL_STEPS), WAY_RECURRENCE,
-             rng);
+    size_t most = (size_t)ONE_OF(rng, 3, 4, SMALL_STEPS, SMALL_STEPS);
+    keep_few(&search->sh->best, d, most, last_cause_ns(search->sh), WAY_RECURRENCE, rng);
     recur_all_requests(d, (uint64_t)ONE_OF(rng, 1, 2));
     d->s.until_ns = search->length_ns;
     d->s.until_given = true;

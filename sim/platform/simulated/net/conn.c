@@ -196,7 +196,7 @@ void net_vanish(struct net_end *end)
     ASSERT(!end->closed);
     struct conn *conn = conn_hold(end->conn);
     forget_end(end);
-    pipe_clear(&end->out, true);
+    pipe_lose_power(&end->out);
     conn_drop(conn);
 }
 

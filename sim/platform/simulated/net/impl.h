@@ -78,6 +78,7 @@ struct segment {
     bool sent;
     bool fin;
     bool was_split;
+    bool outlives_sender; /* see pipe_lose_power */
     bool reset;      /* true if the connection breaks at the time when the segment would arrive */
     bool then_reset; /* true if the connection breaks right after the segment has arrived */
     uint8_t bytes[];
@@ -274,6 +275,9 @@ void pipe_init(struct pipe *pipe, struct net_end *from, struct net_end *to);
 /* Drops all bytes of a stream that wait for the window; with `sent_too` also those that were sent
  * and have not arrived. */
 void pipe_clear(struct pipe *pipe, bool sent_too);
+/* Drops all that the sender has written, except the rest of a packet whose first bytes the reader
+ * already has. A split may cut a packet, but a power failure cannot. */
+void pipe_lose_power(struct pipe *pipe);
 /* Ends the stream after all bytes that were sent; with `cut` by a reset, not by an orderly end. */
 void pipe_finish(struct pipe *pipe, bool cut);
 void pipe_resume_reading(struct pipe *pipe);

@@ -349,7 +349,7 @@ void net_machine_up(struct net *net, uint32_t machine, bool up)
         struct conn *conn = container_of(it, struct conn, link);
         for (int i = 0; i < 2; i++) {
             if (conn->end[i].machine == machine && conn->end[i].closed) {
-                pipe_clear(&conn->end[i].out, true);
+                pipe_lose_power(&conn->end[i].out);
             }
         }
     }

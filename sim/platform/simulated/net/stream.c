@@ -11,6 +11,8 @@
 #include "env/env.h"
 #include "impl.h"
 
+#define PACKET_BYTES 1448 /* of payload, with an MTU of 1,500 and TCP timestamps */
+
 static void arrival_event(struct engine_event *event);
 static void pipe_kick(struct waiter *waiter);
 static void back_kick(struct waiter *waiter);
@@ -99,6 +101,23 @@ static void schedule(struct pipe *pipe)
     }
     pipe->arrival.kind = first->fin ? ENGINE_EOF : ENGINE_DATA;
     engine_set(net_of(pipe)->engine, &pipe->arrival, first->arrive_ns);
+}
+
+void pipe_lose_power(struct pipe *pipe)
+{
+    struct segment *first = first_of(pipe);
+    if (first == NULL || first->at % PACKET_BYTES == 0) {
+        pipe_clear(pipe, true);
+        return;
+    }
+    list_remove(&first->link);
+    pipe_clear(pipe, true);
+    uint32_t packet_end = (first->at / PACKET_BYTES + 1) * PACKET_BYTES;
+    first->len = first->len < packet_end ? first->len : packet_end;
+    first->outlives_sender = true;
+    first->then_reset = false;
+    list_push_back(&pipe->segments, &first->link);
+    schedule(pipe);
 }
 
 static void send_segment(struct pipe *pipe, struct segment *segment)
@@ -393,6 +412,7 @@ static void deliver(struct pipe *pipe, struct segment *segment)
     size_t len = arriving(pipe, segment);
     bool rest = segment->at + len < segment->len;
     bool then_reset = segment->then_reset && !rest;
+    bool has_sender = !segment->outlives_sender;
     struct slice bytes = slice_of(segment->bytes + segment->at, len);
     list_remove(&segment->link);
     segment->at += (uint32_t)len;
@@ -414,7 +434,7 @@ static void deliver(struct pipe *pipe, struct segment *segment)
     } else {
         mem_free(net->mem, segment);
     }
-    if (alive) {
+    if (alive && has_sender) {
         give_credit(pipe, len);
     }
     if (alive && then_reset) {
@@ -430,7 +450,7 @@ static void arrival_event(struct engine_event *event)
     struct segment *segment = first_of(pipe);
     struct net_end *to = pipe->to;
     ASSERT(segment != NULL && segment->sent);
-    if (!link_is_open(pipe->link)) {
+    if (!link_is_open(pipe->link) && !segment->outlives_sender) {
         stall(pipe);
     } else if (to->closed || (to->broken && to->err == ERR_TIMEOUT)) {
         pipe_clear(pipe, true);

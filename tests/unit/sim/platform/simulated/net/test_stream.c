@@ -313,6 +313,27 @@ static void test_peer_notices_power_failure_only_when_the_machine_is_back(void *
     assert_int_equal(f->client.failed, ERR_CONN_RESET);
 }
 
+static void test_power_failure_does_not_cut_a_packet(void **state)
+{
+    struct net_options options = net_options_default;
+    options.split_ppm = 1000000;
+    struct fixture *f = fixture_new(&options);
+    (void)state;
+    net_pair(f, false);
+    net_say(f, &f->server, "one packet");
+    while (net_counts(f->net)->bytes_delivered == 0) {
+        net_run_for(f, 100);
+    }
+    assert_in_range(net_counts(f->net)->bytes_delivered, 1, strlen("one packet") - 1);
+    net_say(f, &f->server, ", and another");
+    net_vanish(f->server.end);
+    net_listener_close(f->listener);
+    net_machine_up(f->net, f->machine[1], false);
+    net_run_for(f, SEC_NS);
+    net_expect_text(&f->client, "one packet");
+    fixture_free(f);
+}
+
 static void test_keep_alive_tells_a_reader_of_a_power_failure(void **state)
 {
     struct fixture *f = *state;
@@ -359,6 +380,7 @@ int main(void)
         NET_CASE(test_bytes_arrive_in_order_after_the_latency),
         NET_CASE(test_writes_of_one_turn_are_one_chunk),
         cmocka_unit_test(test_chunks_are_split_by_chance),
+        cmocka_unit_test(test_power_failure_does_not_cut_a_packet),
         NET_CASE(test_reader_that_stops_fills_window_then_queue),
         cmocka_unit_test(test_window_follows_the_round_trip),
         NET_CASE(test_side_that_has_ended_still_receives),

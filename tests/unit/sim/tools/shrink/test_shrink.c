@@ -258,13 +258,14 @@ static void test_a_run_that_passes_is_refused(void **state)
     teardown(&f);
 }
 
+/* The CPU clock can be too coarse to see a short run, so the limit is zero. */
 static void test_a_limit_that_passes_in_the_first_run_still_gives_a_file(void **state)
 {
     struct fixture f;
     (void)state;
     setup(&f, "version: 1\nscenario: t\nmembers: [n1]\nuntil: 1s\n"
               "expect: [{at: end, voters: 2}]\n");
-    struct shrink shrink = {.mem = f.mem, .build = "test", .seeds = 1, .limit_ns = 1};
+    struct shrink shrink = {.mem = f.mem, .build = "test", .seeds = 1, .limit_ns = 0};
     assert_int_equal(shrink_run(&shrink, f.s, &f.options, &f.why), 0);
     assert_false(shrink.complete);
     assert_true(shrink.text.len > 0);
@@ -277,7 +278,7 @@ static void test_blame_starts_no_run_after_its_limit(void **state)
     struct fixture f;
     (void)state;
     setup(&f, text);
-    struct blame blame = {.mem = f.mem, .build = "test", .seeds = 20, .limit_ns = 1};
+    struct blame blame = {.mem = f.mem, .build = "test", .seeds = 20, .limit_ns = 0};
     assert_int_equal(blame_run(&blame, f.s, &f.options, &f.why), 0);
     assert_int_equal(blame.whole.runs + blame.rows.count + blame.moments.count, 0);
     assert_int_equal(blame.steps, 5);

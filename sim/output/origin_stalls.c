@@ -316,6 +316,10 @@ static void inquire_members(struct inquiry *q)
     } else if (q->f->row == rule_at(RULE_AUDIT_RESPONDS) &&
                __builtin_popcountll(q->f->members) == 1) {
         inquiry_blame(q, (size_t)__builtin_ctzll(q->f->members), "did not respond to the audit");
+    } else if (q->journal->member_count == 1 && q->f->verdict == VERDICT_STALLED) {
+        inquiry_blame(q, 0, "is the only member, and does not serve");
+    } else if (laggard != SIZE_MAX && laggard == leader) {
+        inquiry_blame(q, leader, "leads, and has not applied all committed entries");
     } else if (laggard != SIZE_MAX) {
         q->origin.members |= bit(leader);
         inquiry_blame(q, laggard,

@@ -353,7 +353,9 @@ void print_failure_page(const struct journal *journal, enum page_length length, 
     struct buf origin = {.mem = scene.mem};
     scene_set_origin(&scene);
     page_origin(&scene, &origin);
-    taken += page_count_lines(buf_slice(&origin));
+    /* The line `seen` of a known bug has the member and the time, so its evidence comes first. */
+    const size_t origin_lines = page_count_lines(buf_slice(&origin));
+    taken += f->match.bug == NULL ? origin_lines : 0;
     scene.summary_room = taken + SUMMARY_LEAST < LAST_LINES ? LAST_LINES - taken : SUMMARY_LEAST;
     if (!has_diverged) {
         begin_summary(&scene);
@@ -380,7 +382,10 @@ void print_failure_page(const struct journal *journal, enum page_length length, 
         out->len = brief ? start - 1 : out->len;
         buf_printf(out, "\nin short: %.*s\n", (int)strcspn(scene.text, "\n"), scene.text);
         add_first_lines(buf_slice(&scene.summary), scene.summary_room, out);
-        buf_add_slice(out, buf_slice(&origin));
+        if (f->match.bug == NULL ||
+            page_count_lines(buf_slice(&scene.summary)) + origin_lines <= scene.summary_room) {
+            buf_add_slice(out, buf_slice(&origin));
+        }
     }
     buf_add_slice(out, buf_slice(&commands));
     mem_pool_free(pool);

@@ -111,7 +111,9 @@ class Expectations(Case):
         said = self.quorate("run", self.scenario(head, *steps), "--verbose", "--app", app)
         self.assertEqual(said.count("never true"), 1)
         self.assertIn("line 10: the step never began to wait", said)
-        said = self.quorate("run", self.scenario(head, "at: 1s, pause: n1, for: 10ms", steps[1]), "--verbose", "--app", "w=echo two; sleep 99")
+        file = self.scenario(f"{THREE}\nprobe: {{put: 1s}}\nuntil: 3s", "at: 1s, pause: n3, for: 10ms",
+                             "when: leader == n2, each: true, crash: n2, for: 100ms")
+        said = self.quorate("run", file, "--verbose")
         self.assertIn("was not true after it began to wait at 1.000s", said)
 
 

@@ -90,11 +90,36 @@ int baseline_compare(struct campaign *tested, const struct campaign *baseline, s
     return err;
 }
 
-/* True if an earlier kind of the same campaign stands for this one. */
-static bool is_listed(const struct campaign *c, const struct kind *k)
+/* The name of a known bug is only shown. */
+static const char *name_of(const struct kind *k)
+{
+    const struct bug *bug = k->match.bug != NULL ? k->match.bug : k->match.resembles;
+    return bug != NULL ? bug->name : k->fingerprint;
+}
+
+/* Known bugs that share an identifier get a row each, although they have one trial. */
+static bool share_row(const struct campaign *c, const struct kind *k, const struct campaign *other,
+                      const struct kind *of_other)
+{
+    return kinds_are_alike(c, k, other, of_other) && strcmp(name_of(k), name_of(of_other)) == 0;
+}
+
+static size_t runs_in_row(const struct campaign *c, const struct campaign *owner,
+                          const struct kind *k)
+{
+    size_t runs = 0;
+    ARRAY_EACH (one, c->kinds) {
+        runs += share_row(c, one, owner, k) ? one->runs.count : 0;
+    }
+    return runs;
+}
+
+/* True if an earlier kind of the same campaign stands for this one, in a row or in its trial. */
+static bool is_listed(const struct campaign *c, const struct kind *k, bool in_row)
 {
     for (const struct kind *earlier = c->kinds.items; earlier < k; earlier++) {
-        if (earlier->known == k->known && kinds_are_alike(c, earlier, c, k)) {
+        if (earlier->known == k->known &&
+            (in_row ? share_row : kinds_are_alike)(c, earlier, c, k)) {
             return true;
         }
     }
@@ -109,10 +134,10 @@ static bool next_difference(const struct campaign *c, size_t *at, struct differe
         size_t index = (*at)++ - (is_own ? 0 : c->kinds.count);
         d->owner = is_own ? c : c->baseline;
         d->kind = &d->owner->kinds.items[index];
-        d->runs = runs_with_kind(c, d->owner, d->kind);
-        d->baseline_runs = runs_with_kind(c->baseline, d->owner, d->kind);
+        d->runs = runs_in_row(c, d->owner, d->kind);
+        d->baseline_runs = runs_in_row(c->baseline, d->owner, d->kind);
         d->trial = is_own && !d->kind->known ? trial_of(c, d->kind) : NULL;
-        if (!is_listed(d->owner, d->kind) && (is_own || d->runs == 0)) {
+        if (!is_listed(d->owner, d->kind, true) && (is_own || d->runs == 0)) {
             return true;
         }
     }
@@ -144,13 +169,6 @@ int baseline_exit(const struct campaign *c)
 static const char *side_of(const struct difference *d)
 {
     return d->runs == 0 ? "baseline" : d->baseline_runs == 0 ? "tested" : "both";
-}
-
-/* The name of a known bug is only shown. */
-static const char *name_of(const struct kind *k)
-{
-    const struct bug *bug = k->match.bug != NULL ? k->match.bug : k->match.resembles;
-    return bug != NULL ? bug->name : k->fingerprint;
 }
 
 static void tell_side(const struct campaign *c, const char *side, struct buf *out)
@@ -198,7 +216,7 @@ static void tell_trial(const struct campaign *c, const struct difference *d, str
     }
     if (r != NULL && trial->result != TEST_INHERITED) {
         if (trial->result == TEST_UNDECIDED &&
-            d->baseline_runs + trial->test.baseline_failures == 0) {
+            runs_with_kind(c->baseline, c, d->kind) + trial->test.baseline_failures == 0) {
             buf_add_str(out,
                         "  it was seen only on the tested build; a longer --time may decide\n");
         }
@@ -263,7 +281,7 @@ void baseline_tell(const struct campaign *c, struct buf *out)
     tell_counts(c, out);
     differences_tell(c, out);
     for (size_t at = 0; next_difference(c, &at, &d) && at <= c->kinds.count;) {
-        if (!d.kind->known) {
+        if (!d.kind->known && !is_listed(c, d.kind, false)) {
             tell_trial(c, &d, out);
         }
     }

@@ -169,6 +169,12 @@ class Races(Case):
         self.assertEqual((said["runs"], said["caveats"]), (2, []))
         self.assertIn("crashes before sync of", self.quorate("run", "sweep.yaml", *ON, "--case", "2"))
 
+    def test_known_bugs_with_one_identifier_are_compared_by_their_names(self):
+        bugs = "calls-need-no-user", "watch-from-key-skips-permissions"
+        said = self.quorate("campaign", *(f"etcd-{bug}" for bug in bugs), "--seeds", "1", *ON, "--baseline", "sim:etcd", "--json")
+        self.assertLessEqual({(bug, "auth/permitted") for bug in bugs},
+                             {(row["failure"], row["identifier"]) for row in said["baseline"]["failures"]})
+
     def test_the_exit_code_beside_a_baseline_suits_a_bisection(self):
         words = "campaign", "etcd-role-has-permission-twice", "--seeds", "1"
         for on, baseline, code, side in [("sim:etcd", "sim", 1, "tested"), ("sim", "sim:etcd", 0, "baseline"),

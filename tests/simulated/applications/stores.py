@@ -37,8 +37,11 @@ class Hashicorp(Case):
         self.assertIn("store/linearizable", find(self, "leader-paused", "--env", "READS=local"))
         self.assertIn("store/lost-write", find(self, "crashes", "--env", "FSYNC=off"))
 
-    def test_it_keeps_a_configuration_that_it_has_failed_to_store(self):
+    def test_it_shows_its_reported_bugs(self):
         self.assertIn("settle/no-progress", self.quorate("run", "unstored-change.yaml", *ON, code=3))
+        said = self.quorate("campaign", "endless-transfer.yaml", *ON, "--seeds", "1..10", "--max-failures", "1",
+                            "--jobs", "1", code=3)
+        self.assertIn("settle/no-progress", said)
 
     def test_an_unstarted_member_stalls_it(self):
         said = self.quorate("run", "stores/unstarted-member", *ON)

@@ -4,6 +4,7 @@
 
 #define RIVAL_NS          (100 * MS_NS) /* a shorter time with two leaders is usual */
 #define COMPACTIONS_SHOWN 2             /* beside the calls that ask for them */
+#define DAMAGES_AT_ONCE   2
 #define WARNINGS_SHOWN    3
 #define VOTES_SHOWN       5 /* without a leader, if the topic has no votes */
 
@@ -359,6 +360,18 @@ static void add_without_caller(struct slice line, struct buf *out)
     buf_add_slice(out, slice_from(rest, 1));
 }
 
+/* Returns how many lines of damage of the same machine and moment precede this one. A power failure
+ * reports lost data first, and then the changes of directories, of which there may be many. */
+static size_t damage_rank(const struct record *record, const struct record_line *line)
+{
+    size_t rank = 0;
+    for (const struct record_line *before = line;
+         before-- > record->lines.items && before->time_ns == line->time_ns;) {
+        rank += is_line(before, line->node, "damage");
+    }
+    return rank;
+}
+
 static void add_lines(struct history *h)
 {
     const struct record *record = h->journal->record;
@@ -371,10 +384,14 @@ static void add_lines(struct history *h)
             continue;
         }
         enum clue clue = clue_of_line(line, (h->scene->members & bit(member)) != 0);
-        if (history_wants(h, clue, line->time_ns)) {
+        if (!history_wants(h, clue, line->time_ns)) {
+            continue;
+        }
+        const size_t rank = strcmp(line->kind, "damage") == 0 ? damage_rank(record, line) : 0;
+        if (rank < DAMAGES_AT_ONCE) {
             buf_printf(&h->text, "%s %s: ", h->journal->members[member].spec->name, line->kind);
             add_without_caller(slice_str(line->text), &h->text);
-            history_note(h, clue, line->time_ns);
+            history_note(h, clue, line->time_ns)->routine = rank > 0;
         }
     }
 }

@@ -43,6 +43,7 @@ struct pool {
     void (*at_exit)(void *ctx); /* may be NULL */
     void *ctx;
     int signals;
+    bool has_reported_signal;
     sigset_t mask_before;
     size_t busy_max;
     /* Twice busy_max. The second half is for jobs that run alone, so that these do not end an
@@ -253,6 +254,11 @@ void pool_free(struct pool *pool)
         stop(&pool->workers[i], pool->workers[i].busy);
         buf_fini(&pool->workers[i].in);
     }
+    /* timeout(1) signals the process and then its group. The second signal must not take the
+     * summary that the first has asked for. */
+    struct signalfd_siginfo info;
+    while (pool->has_reported_signal && read(pool->signals, &info, sizeof(info)) > 0) {
+    }
     if (pool->signals >= 0) {
         close(pool->signals);
     }
@@ -351,6 +357,7 @@ enum pool_event pool_wait(struct pool *pool, int timeout_ms, struct pool_result 
     if ((pool->polls[0].revents & POLLIN) != 0) {
         struct signalfd_siginfo info;
         if (read(pool->signals, &info, sizeof(info)) == (ssize_t)sizeof(info)) {
+            pool->has_reported_signal = true;
             return POOL_SIGNAL;
         }
     }

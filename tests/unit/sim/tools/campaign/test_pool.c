@@ -194,6 +194,7 @@ static void test_signal_is_reported_and_ends_no_worker(void **state)
     give(pool, 2, ECHO, false);
     result = wait_for(pool);
     (void)pid_of(&result);
+    raise(SIGTERM); /* a repeated signal must not end this process when the pool unblocks it */
     pool_free(pool);
 }
 

@@ -180,6 +180,13 @@ void origin_write_interval(const struct scene *scene, struct buf *out);
 void origin_write_involved(const struct scene *scene, struct buf *out);
 void origin_write_culprit(const struct scene *scene, struct buf *out);
 
+/* failure_history_instances.c */
+/* Returns the keys of the last requests that an instance has sent up to this time. */
+struct subjects instance_last_keys(const struct scene *scene, const char *name, int64_t time_ns);
+/* True if this call of an instance may have put or deleted one of the keys. */
+bool instance_call_writes(const struct scene *scene, const struct call *call,
+                          const struct subjects *keys);
+
 /* failure_inspection.c */
 /* Appends the files that were damaged before the failure, its origin, and the commands that stop a
  * replay there. */

@@ -123,13 +123,33 @@ static bool is_leak(const struct failure *f)
            f->row == rule_at(RULE_AUDIT_FILES);
 }
 
+/* An instance that reports wrong data is to blame only if no other one has written that data. */
+static void inquire_instance(struct inquiry *q)
+{
+    const struct failure *f = q->f;
+    const bool reports =
+        f->row == rule_at(RULE_APPLICATION_NEVER) || f->row == rule_at(RULE_APPLICATION_ASSERTION);
+    const struct subjects keys = instance_last_keys(q->scene, f->instance, f->time_ns);
+    q->origin.culprit = f->instance;
+    ARRAY_EACH (call, q->journal->instance_calls.calls) {
+        if (reports && q->origin.culprit != NULL && call->sent_ns <= f->time_ns &&
+            strcmp(call->route->client->name, f->instance) != 0 &&
+            instance_call_writes(q->scene, call, &keys)) {
+            q->origin.culprit = NULL;
+            q->origin.why = inquiry_text(
+                q, "%s reported it, but other instances also wrote the keys that it used",
+                f->instance);
+        }
+    }
+}
+
 static void inquire(struct inquiry *q)
 {
     const struct failure *f = q->f;
     const size_t only =
         __builtin_popcountll(f->members) == 1 ? (size_t)__builtin_ctzll(f->members) : SIZE_MAX;
     if (f->instance != NULL) {
-        q->origin.culprit = f->instance;
+        inquire_instance(q);
     } else if (is_about_run(f)) {
         inquire_run(q);
     } else if (inquire_raft(q)) {
@@ -173,7 +193,8 @@ static void complete(struct inquiry *q)
 {
     const struct scene *scene = q->scene;
     struct failure_origin *o = &q->origin;
-    const size_t instance = find_instance(q->journal, o->culprit);
+    const size_t instance =
+        find_instance(q->journal, o->culprit != NULL ? o->culprit : q->f->instance);
     o->to_ns = o->to_ns != 0 ? o->to_ns : scene->failed_ns;
     o->from_ns = MIN(o->from_ns != 0 ? o->from_ns : scene->from_ns, o->to_ns);
     o->acted_ns = o->acted_ns != 0 ? MIN(o->acted_ns, o->to_ns) : o->to_ns;

@@ -77,6 +77,28 @@ static bool had_faults(const struct inquiry *q)
     return false;
 }
 
+/* Returns the last call by which another instance deleted a key with which this one began to lead;
+ * NULL: there is none. */
+static const struct call *foreign_deletion(const struct inquiry *q, const char *name,
+                                           int64_t since_ns)
+{
+    const struct subjects keys = instance_last_keys(q->scene, name, since_ns);
+    const struct call *last = NULL;
+    ARRAY_EACH (call, q->journal->instance_calls.calls) {
+        const Etcdserverpb__DeleteRangeResponse *response =
+            call->method == METHOD_DELETE_RANGE && call->end_ns > since_ns &&
+                    call->end_ns <= q->origin.from_ns &&
+                    strcmp(call->route->client->name, name) != 0
+                ? call_response(call, q->scene->mem)
+                : NULL;
+        if (response != NULL && response->deleted > 0 &&
+            instance_call_writes(q->scene, call, &keys)) {
+            last = call;
+        }
+    }
+    return last;
+}
+
 void inquire_leaders(struct inquiry *q)
 {
     struct failure_origin *o = &q->origin;
@@ -93,9 +115,15 @@ void inquire_leaders(struct inquiry *q)
     const int64_t lease_ns = lease_end_ns(q, old_name, since_ns);
     const struct fault *old_fault = fault_of(q, old_name, since_ns);
     const struct fault *new_fault = fault_of(q, new_name, since_ns);
+    const struct call *deletion = foreign_deletion(q, old_name, since_ns);
     o->acted_ns = o->from_ns;
-    if (lease_ns != NEVER_NS &&
-        lease_ns <= o->from_ns + q->journal->oracle.timeouts.election_ns / 10) {
+    if (deletion != NULL && (lease_ns == NEVER_NS || lease_ns > deletion->end_ns)) {
+        o->culprit = deletion->route->client->name;
+        o->from_ns = deletion->sent_ns;
+        o->why = inquiry_text(q, "deleted the key of the leader %s at %s; %s took over", old_name,
+                              inquiry_time(q, deletion->end_ns), new_name);
+    } else if (lease_ns != NEVER_NS &&
+               lease_ns <= o->from_ns + q->journal->oracle.timeouts.election_ns / 10) {
         o->culprit = old_name;
         o->why =
             inquiry_text(q, "kept leading after its lease had expired at about %s; %s took over",

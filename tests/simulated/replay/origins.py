@@ -86,6 +86,19 @@ class Expectations(Case):
         words = self.scenario(LEADERS, "at: 500ms, partition: {isolate: w.1}"), "--app", OVERLAP
         self.assert_origin(words, 7, "w.1", (1, 1.1), (2, 2.1))
 
+    def test_the_instance_that_deleted_the_key_of_the_leader_is_blamed(self):
+        app = """w=case $QUORATE_INSTANCE in 1) quoratectl put owner 1; echo leading;; 2) sleep 2; echo leading;;
+                 3) sleep 1; quoratectl del owner;; esac; sleep 99"""
+        file = self.scenario(LEADERS.replace("instances: 2", "instances: 3").replace("20s", "4s"))
+        page = self.assert_origin([file, "--app", app], 7, "w.3", (1, 1.1), (4, 4))
+        self.assertRegex(page, r'w\.3 to n\d: DeleteRange {key: "owner"}')
+
+    def test_an_instance_that_reports_the_write_of_another_is_not_blamed(self):
+        app = 'w=if [ $QUORATE_INSTANCE = 1 ]; then quoratectl put a bad; else sleep 1; quoratectl get a; fi; sleep 99'
+        file = self.scenario(f"{THREE}\napps: {{w: {{instances: 2, never: ^bad}}}}\nuntil: 3s")
+        page = self.assert_origin([file, "--app", app], 7, None, (1, 1.1), (1, 1.1))
+        self.assertRegex(page, r'w\.1 to n\d: Put {key: "a", value: "bad"}')
+
     def test_an_outage_has_its_own_interval_and_no_culprit(self):
         head = f"{THREE}\nprobe: {{put: 100ms}}\nuntil: 30s\nexpect: [{{at: end, longest-write-outage: '< 3s'}}]"
         file = self.scenario(head, "at: 5s, pause: all, for: 4s", "at: 20s, pause: all, for: 500ms")

@@ -188,6 +188,12 @@ static size_t find_instance(const struct journal *journal, const char *name)
     return SIZE_MAX;
 }
 
+static bool never_began(const struct journal *journal)
+{
+    return journal->halted && journal->end_ns <= journal->zero_ns &&
+           journal_summary(journal).steps_fired == 0;
+}
+
 /* Fills in what neither the checker nor the inquiry has set. */
 static void complete(struct inquiry *q)
 {
@@ -205,6 +211,10 @@ static void complete(struct inquiry *q)
     } else if (o->why == NULL) {
         o->why = __builtin_popcountll(o->members) > 1 ? "the run does not show which one is wrong"
                                                       : "the run does not show who caused it";
+    }
+    if (never_began(q->journal) && !journal_can(q->journal, SEES_EVENTS)) {
+        o->why = inquiry_text(
+            q, "%s; the run ended in its warm-up, and its times count back from there", o->why);
     }
 }
 
@@ -239,11 +249,8 @@ void origin_write_interval(const struct scene *scene, struct buf *out)
     } else {
         buf_printf(out, "from %ss to %ss", buf_cstr(&from), buf_cstr(&to));
     }
-    /* The times of a run that ends in its warm-up count from that end. */
-    const struct journal *journal = scene->journal;
-    const bool never_began = journal->halted && journal->end_ns <= journal->zero_ns &&
-                             journal_summary(journal).steps_fired == 0;
-    buf_add_str(out, o->to_ns < journal->zero_ns || never_began ? ", in the warm-up" : "");
+    const bool is_early = o->to_ns < scene->journal->zero_ns || never_began(scene->journal);
+    buf_add_str(out, is_early ? ", in the warm-up" : "");
 }
 
 void origin_write_involved(const struct scene *scene, struct buf *out)

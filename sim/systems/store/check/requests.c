@@ -303,6 +303,23 @@ static struct failure_origin origin_if_lost(const struct store_history *h, size_
                : none;
 }
 
+/* Returns the verdict's text, with the write whose value the wrong read shows. */
+static const char *with_source(const struct store_history *h, const char *text, size_t earlier,
+                               size_t wrong)
+{
+    const struct history_op *ops = history_at(h->history, 0);
+    struct buf out = {.mem = h->journal->mem};
+    buf_add_str(&out, text);
+    for (size_t i = 0; i < h->calls.count; i++) {
+        if (i != earlier && ops[i].kind == HISTORY_PUT && shows_value_of(&ops[wrong], &ops[i])) {
+            buf_add_str(&out, "\nthe read shows the value of");
+            history_write_op(&out, &ops[i]);
+            break;
+        }
+    }
+    return buf_cstr(&out);
+}
+
 static void reject(struct store_history *h, const struct value_search_verdict *v,
                    bool has_lost_writes)
 {
@@ -320,7 +337,8 @@ static void reject(struct store_history *h, const struct value_search_verdict *v
     if (has_lost_writes && is_final_read(h, wrong)) {
         return;
     }
-    fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", v->text, earlier, wrong)
+    fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable",
+         with_source(h, v->text, earlier, wrong), earlier, wrong)
         ->origin = origin_if_lost(h, earlier, wrong);
 }
 

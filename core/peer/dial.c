@@ -251,14 +251,22 @@ static const struct env_link_events link_events = {
     .closed = on_closed,
 };
 
+static bool is_ip_address(const char *host)
+{
+    const char *end = host;
+    while (*end == '.' || (*end >= '0' && *end <= '9')) {
+        end++;
+    }
+    return *end == 0 || strchr(host, ':') != NULL;
+}
+
 /* As in etcd, connecting may take a second and an election timeout. With short election timeouts,
  * a new attempt reaches a machine that has regained power sooner than TCP's retransmission after a
  * second. So an address that needs no lookup gets at most three election timeouts. */
 static int64_t dial_timeout_ns(const struct peers *peers, const char *host)
 {
     int64_t timeout_ns = SEC_NS + peers->election_ns;
-    bool is_numeric = host[strspn(host, "0123456789.")] == 0 || strchr(host, ':') != NULL;
-    return is_numeric ? MIN(timeout_ns, 3 * peers->election_ns) : timeout_ns;
+    return is_ip_address(host) ? MIN(timeout_ns, 3 * peers->election_ns) : timeout_ns;
 }
 
 static void connect_next(struct peer *peer)

@@ -45,7 +45,9 @@ static void map_segment(long fd, const Elf64_Phdr *segment, uint64_t base)
         long result = REAL(mmap, at - skew, segment->p_filesz + skew, prot, MAP_PRIVATE | MAP_FIXED,
                            fd, segment->p_offset - skew);
         if (result < 0) {
-            stub_fail("the program cannot be mapped", result);
+            stub_fail(result == -ENOMEM ? "the real machine refuses memory to the program"
+                                        : "the program cannot be mapped",
+                      result);
         }
         mapped_end = page_up(file_end);
         if (writable && end > file_end) {

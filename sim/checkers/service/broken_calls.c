@@ -44,6 +44,21 @@ static bool has_cause(const struct facts *facts, const struct call *call, size_t
            periods_meet(&facts->members[member].bad_disk, call->sent_ns, call->end_ns);
 }
 
+/* True if etcd passes on that its leader accepts no proposal during a transfer (thesis 3.10). */
+static bool is_dropped_in_transfer(const struct facts *facts, const struct call *call,
+                                   struct slice error)
+{
+    bool is_dropped =
+        facts->journal->system->has_internal_errors && slice_eq_str(error, "raft proposal dropped");
+    struct period transfer;
+    for (size_t i = 0; is_dropped && facts_next_transfer(facts, &i, &transfer);) {
+        if (transfer.from_ns <= call->end_ns && call->sent_ns <= transfer.to_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* These return false if the call fails the run. */
 
 static bool fail(struct journal *journal, const struct call *call, enum rule_name rule,
@@ -68,6 +83,7 @@ static bool check_error(const struct facts *facts, const struct call *call, size
         return fail(journal, call, RULE_GRPC, error);
     }
     if (is_defined(error) || is_refused_watch(call, error) ||
+        is_dropped_in_transfer(facts, call, error) ||
         responses_rejects_password(call, error, journal->mem) || has_cause(facts, call, member)) {
         rule_held(journal, RULE_API_ERROR);
     } else if (call->route->client->source == SOURCE_COMMAND &&

@@ -140,9 +140,9 @@ class Known(Case):
         self.assert_shown_if_affected("client-gives-up-at-learner,etcdctl-cuts-single-quotes,etcdctl-panics-on-comparison,"
                                       "etcdctl-fields-need-header,proxy-caches-range-of-txn")
 
-    def test_the_bugs_of_restarts_and_joins_are_named_in_exactly_the_affected_versions(self):
+    def test_the_bugs_of_restarts_joins_and_transfers_are_named_in_exactly_the_affected_versions(self):
         self.assert_shown_if_affected("old-database-returns,older-snapshot-saved-last,rejected-update-applied,"
-                                      "join-asks-stale-member")
+                                      "join-asks-stale-member,transfers-delay-step-down")
 
     def assert_shown_if_affected(self, names):
         output = subprocess.check_output([QUORATE, "bugs", ETCD, "--only", names, "--json", "--jobs=1"])

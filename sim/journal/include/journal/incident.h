@@ -37,6 +37,7 @@
     X(URL_REJECTED, "url-rejected", "rejects a committed change, because its URL is in use")  \
     X(REPLAYED_UPDATE, "replayed-update", "has applied a member's update again at its start") \
     X(JOIN_REFUSED, "join-refused", "gives up joining, because a peer lists other members")   \
+    X(TRANSFER, "transfer", "begins a leadership transfer")                                   \
     X(SENDING, "sending", "sends a snapshot, or waits for the answer")                        \
     X(DEFRAGMENTING, "defragmenting", "defragments its database")                             \
     X(RETURNING, "returning", "has restarted Raft, and does not serve clients yet")           \

@@ -308,6 +308,26 @@ static struct bug_match removed_all_voters(const struct bug *bug, struct journal
                 : NO_MATCH;
 }
 
+/* A leader steps down at its second check after the last request for a transfer. */
+static struct bug_match delayed_step_down(const struct bug *bug, struct journal *journal,
+                                          const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    if (f->row != rule_at(RULE_CHECK_QUORUM)) {
+        return NO_MATCH;
+    }
+    size_t leader = (size_t)__builtin_ctzll(f->members);
+    int64_t from_ns = f->time_ns - 3 * journal->oracle.timeouts.election_ns;
+    const struct incident *transfer =
+        incident_during(journal->incidents, INCIDENT_TRANSFER, leader, from_ns, f->time_ns);
+    if (transfer == NULL) {
+        return NO_MATCH;
+    }
+    return etcd_match(journal, bug, leader, transfer->from_ns,
+                      journal_text(journal, "%s began a leadership transfer at %s without a quorum",
+                                   transfer->name, etcd_seconds(journal, transfer->from_ns)));
+}
+
 #define REPLAYED_REJECTED_UPDATE                                    \
     .during = {INCIDENT_REPLAYED_UPDATE, 0}, .of_any_member = true, \
     .beside = {INCIDENT_URL_REJECTED, INT64_MAX / 2}
@@ -326,6 +346,15 @@ static const struct bug rows[] = {
      .avoided_by = AVOIDING(NO_PRE_VOTE),
      .claims = CLAIMS(
          {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_no_leader, .rank = 9})},
+    {.name = "transfers-delay-step-down",
+     .hazard = true,
+     .what = "each leadership transfer restarts the timer of the quorum check, so a leader without "
+             "a quorum stays while transfers are requested",
+     .scenario = "etcd-transfers-delay-step-down",
+     .evidence = "the leader has begun a transfer within three election timeouts before it steps "
+                 "down",
+     .needs = WITH_SEVERAL_MEMBERS,
+     .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = delayed_step_down})},
     {.name = "rejected-update-applied",
      .since = {"3.7.0"},
      .what = "a restarted member applies a `member update` that it had rejected, and then has a "

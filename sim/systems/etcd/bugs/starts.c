@@ -196,6 +196,18 @@ static struct bug_match match_join(const struct bug *bug, struct journal *journa
     return NO_MATCH;
 }
 
+/* The others can be a quorum without them, so that only the audit misses the two. */
+static struct bug_match match_silent_joiner(const struct bug *bug, struct journal *journal,
+                                            const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    const struct symptom stall = {.from_ns = f->time_ns - STALL_NS, .to_ns = f->time_ns};
+    bool is_opening =
+        f->members != 0 && stuck_in(journal, INCIDENT_OPENING, (size_t)__builtin_ctzll(f->members),
+                                    stall.from_ns, stall.to_ns) != NULL;
+    return is_opening ? match_join(bug, journal, &stall) : NO_MATCH;
+}
+
 /* Two added members that wait for a quorum look like two that wait for each other. */
 static struct bug_match match_added(const struct bug *bug, struct journal *journal,
                                     const struct symptom *s)
@@ -398,7 +410,10 @@ static const struct bug rows[] = {
      .evidence = "two added members without faults have opened their databases, and for 4 s "
                  "neither has started Raft",
      .claims =
-         CLAIMS({.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_added, .rank = 6})},
+         CLAIMS({.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_added, .rank = 6},
+                {.symptoms = SYMPTOM_FAILURE,
+                 .place = "silent-member",
+                 .recognise = match_silent_joiner})},
     {.name = "join-asks-stale-member",
      .what = "an added voter exits if the first peer that responds has an outdated member list, "
              "which lasts for good if the quorum needs that voter",

@@ -104,6 +104,7 @@ static const struct {
     {"Validation on configuration change failed\"", INCIDENT_URL_REJECTED, MOMENT, NULL},
     {"ignored already updated member\"", INCIDENT_REPLAYED_UPDATE, BEGINS, NULL},
     {"discovery failed\"", INCIDENT_JOIN_REFUSED, MOMENT, NULL},
+    {"leadership transfer starting\"", INCIDENT_TRANSFER, MOMENT, NULL},
     {"sending database snapshot\"", INCIDENT_SENDING, BEGINS, PEER},
     {"sent database snapshot\"", INCIDENT_SENDING, ENDS, PEER},
     {"failed to send database snapshot\"", INCIDENT_SENDING, ENDS, PEER},

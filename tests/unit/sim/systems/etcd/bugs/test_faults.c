@@ -239,6 +239,27 @@ KNOWN(added_members_wait_for_each_other, "join-waits-for-version", "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
+KNOWN(audit_misses_added_members_that_wait, "join-waits-for-version", "3.5.30")
+{
+    for (size_t i = 1; i <= 2; i++) {
+        journal->members[i].added = true;
+        logs(i, "opened backend db", "");
+    }
+    at(S(45));
+    fails_with(
+        RULE_AUDIT_RESPONDS,
+        (struct breach){.text = "", .place = "silent-member", .members = bit(wrong ? 0 : 1)});
+}
+
+KNOWN(leader_without_a_quorum_begins_transfers, "transfers-delay-step-down", "3.5.30")
+{
+    journal->oracle.timeouts.election_ns = S(1);
+    model_sees(INCIDENT_TRANSFER, 0);
+    at(wrong ? S(4) : S(2));
+    fails_with(RULE_CHECK_QUORUM, (struct breach){.text = "", .members = bit(0)});
+    journal_add_deferred(journal);
+}
+
 static void added_members_install_snapshots(void)
 {
     for (size_t i = 1; i <= 2; i++) {
@@ -828,6 +849,8 @@ int main(void)
         cmocka_unit_test(test_rejected_update_is_applied_at_a_restart),
         cmocka_unit_test(test_added_voter_asks_a_member_with_an_old_list),
         cmocka_unit_test(test_members_that_have_installed_a_snapshot_do_not_count_as_starting),
+        cmocka_unit_test(test_audit_misses_added_members_that_wait),
+        cmocka_unit_test(test_leader_without_a_quorum_begins_transfers),
         cmocka_unit_test(test_leader_waits_for_a_paused_member),
         cmocka_unit_test(test_hashes_differ_only_during_a_compaction),
         cmocka_unit_test(test_refused_transaction_is_applied),

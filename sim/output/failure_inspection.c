@@ -14,7 +14,7 @@
 #define LEAD_NS       SEC_NS /* by which gdb is attached before a failure that has no call */
 #define LABEL_COLUMNS 9
 
-/* Returns the culprit, or else someone who is involved; NULL: nobody is. */
+/* Returns the culprit, or else an involved member or instance; NULL: there is none. */
 static const char *process_to_debug(const struct scene *scene)
 {
     const struct journal *journal = scene->journal;

@@ -1,6 +1,7 @@
 #include "journal/stalls.h"
 
 #include "base/each.h"
+#include "rules/table.h"
 
 /* A sample from further away says nothing about a failure. */
 #define NEAR_NS (10 * SEC_NS)
@@ -68,13 +69,19 @@ static void add_stacks(const struct journal *journal, uint64_t members, int64_t 
     }
 }
 
-/* Returns the most suspicious function of any member; between equals, one of `members`. */
-static const char *stuck_function(const struct journal *journal, uint64_t members, int64_t time_ns)
+/* Returns the most suspicious function of any member; between equals, one of `members`. Without a
+ * leader every request waits, so that does not tell why an election has failed. */
+static const char *stuck_function(const struct journal *journal, const struct failure *f,
+                                  uint64_t members, int64_t time_ns)
 {
+    const bool is_election =
+        f->row == rule_at(RULE_ELECTION_ENDS) || f->row == rule_at(RULE_STABLE_LEADER) ||
+        f->row == rule_at(RULE_CHECK_QUORUM) || f->row == rule_at(RULE_TRANSFER);
     const struct stack_sample *best = NULL;
     for (size_t i = 0; i < journal->member_count; i++) {
         const struct stack_sample *sample = sample_near(journal, i, time_ns);
         if (sample != NULL && sample->stuck_function != NULL &&
+            !(is_election && sample->rank == STALL_RANK_WAITS_FOR_RAFT) &&
             (best == NULL || sample->rank < best->rank ||
              (sample->rank == best->rank && (members & bit(i)) != 0))) {
             best = sample;
@@ -102,7 +109,7 @@ static void explain(struct journal *journal, struct failure *f)
     add_stacks(journal, members, time_ns, &text);
     add_stacks(journal, ~members, time_ns, &text); /* the cause may be at the leader */
     if (journal->audit.stacks.count > 0) {
-        f->cause = failure_cause_named(slice_str(stuck_function(journal, members, time_ns)));
+        f->cause = failure_cause_named(slice_str(stuck_function(journal, f, members, time_ns)));
     }
     f->text = journal_text(journal, "%s%s", f->text, buf_cstr(&text));
     buf_fini(&text);

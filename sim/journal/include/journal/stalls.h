@@ -8,6 +8,8 @@
 
 /* A call that has waited so long gets its member sampled, at most once in that time. */
 #define SLOW_CALL_NS SEC_NS
+/* The last rank of a stack sample: its goroutine waits for a leader or a quorum. */
+#define STALL_RANK_WAITS_FOR_RAFT 100
 
 /* Returns the member to which the call was sent, as a set; 0 if its endpoint is no member. */
 uint64_t call_member_set(const struct journal *journal, const struct call *call);

@@ -7,6 +7,7 @@
 #include "base/sort.h"
 #include "base/text.h"
 #include "journal/exit_output.h"
+#include "journal/stalls.h"
 
 #define FRAMES_SHOWN 3
 #define STACKS_SHOWN 4
@@ -84,6 +85,17 @@ static const char *const idle_places[] = {").run",
 static const char *const request_helpers[] = {
     "v3rpc.(*watchServer).", "v3rpc.(*serverWatchStream).", "v3rpc.(*LeaseServer).",
     "v3rpc.(*maintenanceServer).", "concurrency.(*"};
+
+/* Parts of the names of the functions that wait for a leader or a quorum. */
+static const char *const raft_waits[] = {").processInternalRaftRequestOnce",
+                                         ").linearizableReadNotify",
+                                         ").LinearizableReadNotify",
+                                         ").requestCurrentIndex",
+                                         ").stepWithWaitOption",
+                                         "(*EtcdServer).publish",
+                                         "(*EtcdServer).configure",
+                                         "(*EtcdServer).waitLeader",
+                                         "(*EtcdServer).MoveLeader"};
 
 static bool has_any(struct slice text, const char *const *parts, size_t count)
 {
@@ -218,7 +230,29 @@ void goroutines_describe(struct slice stacks, struct buf *out)
 /* Requests that wait for the stuck one do so on channels, so any other wait ranks before them. */
 static unsigned rank_of(const struct stack *s)
 {
+    if (s->wait->is_for_work && has_any(s->frames[0], raft_waits, COUNT(raft_waits))) {
+        return STALL_RANK_WAITS_FOR_RAFT;
+    }
     return 2 * (unsigned)s->suspicion + (s->wait->is_for_work ? 1 : 0);
+}
+
+static bool is_in_system_call(const struct stack *s)
+{
+    return strcmp(s->wait->name, "system-call") == 0;
+}
+
+/* A sample often catches a healthy member in an fsync. Meanwhile its background goroutines wait for
+ * that on channels, and a commit of the database also holds locks. */
+static bool waits_for_disk(const struct stacks *all, const struct stack *s)
+{
+    for (const struct stack *io = all->items; io < all->items + all->count; io++) {
+        if (io->suspicion != IDLE && is_in_system_call(io) &&
+            (io == s || (s->suspicion == BACKGROUND_STUCK && s->wait->is_for_work) ||
+             (s->wait->is_for_lock && text_find(io->line, "/bbolt.") >= 0))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 unsigned goroutines_find_stuck(struct slice stacks, struct buf *function)
@@ -226,7 +260,8 @@ unsigned goroutines_find_stuck(struct slice stacks, struct buf *function)
     const struct stacks all = parse(stacks, function->mem);
     const struct stack *stuck = NULL;
     for (size_t i = 0; i < all.count && all.items[i].suspicion < SERVES_IDLE_STREAM; i++) {
-        if (stuck == NULL || rank_of(&all.items[i]) < rank_of(stuck)) {
+        if (!waits_for_disk(&all, &all.items[i]) &&
+            (stuck == NULL || rank_of(&all.items[i]) < rank_of(stuck))) {
             stuck = &all.items[i];
         }
     }

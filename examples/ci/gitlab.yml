@@ -3,8 +3,8 @@
 # It runs your directory `scenarios`, and the shipped random faults against the last green build.
 # Change the image to one with Quorate and etcd (../Containerfile), and use an x86-64 runner.
 # A failure is annotated at its line in the scenario, and a scenario that could not be run gets a warning.
-# To accept a failure, add a line "SCENARIO FINGERPRINT" to the file known-failures. The line "etcd-bugs" accepts
-# all known bugs of your etcd version.
+# To accept a failure, add a line "SCENARIO IDENTIFIER" to the file known-failures, with the whole identifier that the
+# summary shows. The line "etcd-bugs" accepts all known bugs of your etcd version.
 campaign:
   image: registry.example/quorate:latest
   timeout: 2h
@@ -34,7 +34,10 @@ campaign:
       # Random faults also find etcd's own rare bugs, so the last green build decides what is red.
       # Exit code 1 is a regression, and 125 a failure that could not be decided.
       keep_build() { mkdir -p baseline && cp "$(dirname "$(command -v etcd)")"/etcd* baseline/; }
-      [ -x baseline/etcd ] || keep_build
+      if [ ! -x baseline/etcd ]; then
+          echo "warning: the cache has no green build, so this one becomes the baseline and inherits all failures"
+          keep_build
+      fi
       quorate campaign nightly --on sim:etcd --baseline sim:etcd=baseline/etcd --seeds "$seeds" --time 25m \
           --known known-failures --db night.db --junit random.xml || status=$?
       [ "$status" != 0 ] || keep_build

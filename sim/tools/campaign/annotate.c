@@ -47,6 +47,7 @@ static void add_note(const struct campaign *c, const struct kind *k, size_t part
         buf_printf(&title, " (%s)", kind_status(c, k));
     }
     buf_printf(&text, "%s\nfingerprint: %s\n", first->reason, k->identifier);
+    tell_origin(first, 0, &text);
     tell_flags(first, 0, &text);
     bug_match_write(first->match, 0, &text);
     buf_add_str(&text, "again: ");

@@ -1,5 +1,6 @@
 #include "campaign/baseline.h"
 
+#include "base/duration.h"
 #include "base/each.h"
 #include "base/text.h"
 #include "impl.h"
@@ -195,28 +196,49 @@ static void add_reproducer(const struct campaign *c, const struct trial *trial, 
     app_commands_add_options(&c->options.apps, r->recording, out);
 }
 
-static void tell_trial(const struct campaign *c, const struct difference *d, struct buf *out)
+/* The rates are sums over all reproducers. */
+static void tell_rates(const struct campaign *c, const struct trial *trial, struct buf *out)
 {
-    const struct trial *trial = d->trial;
+    const struct reproducer *r = trial_best(trial);
+    const struct sequential_test *test = &trial->test;
+    size_t others = trial->reproducers.count - 1;
+    buf_printf(out, "  %s%s", r->recording != NULL ? "the recording of " : "",
+               c->parts.items[r->from.part].s->name);
+    if (others > 0) {
+        buf_printf(out, ", in turn with %zu other failed run%s,\n ", others,
+                   others == 1 ? "" : "s");
+    }
+    if (trial->is_baseline_only) {
+        buf_printf(out, " fails with all of %llu fresh seeds on the baseline\n",
+                   (unsigned long long)test->rounds);
+    } else {
+        buf_printf(out,
+                   " fails with %llu of %llu fresh seeds on the tested build, and %llu on the "
+                   "baseline\n",
+                   (unsigned long long)test->tested_failures, (unsigned long long)test->rounds,
+                   (unsigned long long)test->baseline_failures);
+    }
+    if (r->cut_ns != INT64_MAX) {
+        buf_printf(out, "  its runs ended after %llds of the timeline\n",
+                   (long long)(r->cut_ns / SEC_NS));
+    }
+}
+
+void baseline_tell_failure(const struct campaign *c, const struct kind *k, struct buf *out)
+{
+    const struct trial *trial = trial_of(c, k);
     const struct reproducer *r = trial != NULL ? trial_best(trial) : NULL;
-    buf_printf(out, "\n%s: %s\n", kind_status(c, d->kind), d->kind->identifier);
+    buf_printf(out, "%s: %s\n", kind_status(c, k), k->identifier);
     if (trial == NULL) {
-        buf_printf(out, "  a run with the verdict %s is not compared\n",
-                   verdict_name(d->kind->verdict));
+        buf_printf(out, "  a run with the verdict %s is not compared\n", verdict_name(k->verdict));
     } else if (r == NULL && c->baseline != c) {
         buf_add_str(out, "  the baseline cannot run its scenario\n");
     } else if (r != NULL) {
-        buf_printf(
-            out,
-            "  %s%s fails with %llu of %llu fresh seeds on the tested build, and %llu on the "
-            "baseline\n",
-            r->recording != NULL ? "the recording of " : "", c->parts.items[r->from.part].s->name,
-            (unsigned long long)trial->test.tested_failures, (unsigned long long)trial->test.rounds,
-            (unsigned long long)trial->test.baseline_failures);
+        tell_rates(c, trial, out);
     }
     if (r != NULL && trial->result != TEST_INHERITED) {
         if (trial->result == TEST_UNDECIDED &&
-            runs_with_kind(c->baseline, c, d->kind) + trial->test.baseline_failures == 0) {
+            runs_with_kind(c->baseline, c, k) + trial->test.baseline_failures == 0) {
             buf_add_str(out,
                         "  it was seen only on the tested build; a longer --time may decide\n");
         }
@@ -282,7 +304,8 @@ void baseline_tell(const struct campaign *c, struct buf *out)
     differences_tell(c, out);
     for (size_t at = 0; next_difference(c, &at, &d) && at <= c->kinds.count;) {
         if (!d.kind->known && !is_listed(c, d.kind, false)) {
-            tell_trial(c, &d, out);
+            buf_add_str(out, "\n");
+            baseline_tell_failure(c, d.kind, out);
         }
     }
     buf_printf(out, "\nexit %d (%s)\n", baseline_exit(c), exit_words(c, baseline_exit(c)));
@@ -294,8 +317,11 @@ static void json_trial(const struct campaign *c, const struct trial *trial, stru
     add_reproducer(c, trial, &command);
     json_key_object(j, "trial");
     json_key_cstr(j, "scenario", c->parts.items[trial_best(trial)->from.part].s->name);
+    json_key_u64(j, "reproducers", trial->reproducers.count);
     json_key_u64(j, "seeds", trial->test.rounds);
-    json_key_u64(j, "failed", trial->test.tested_failures);
+    if (!trial->is_baseline_only) {
+        json_key_u64(j, "failed", trial->test.tested_failures);
+    }
     json_key_u64(j, "baseline_failed", trial->test.baseline_failures);
     if (trial->saved != NULL) {
         json_key_cstr(j, "recording", trial->saved);

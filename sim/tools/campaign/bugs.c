@@ -37,7 +37,9 @@ static struct kind joined(const struct campaign *c, const struct bug *bug, bool 
     }
     sort_stable(all.runs.items, all.runs.count, sizeof(*all.runs.items), by_number, NULL, c->mem);
     for (size_t i = 0; i < all.runs.count; i++) {
-        all.shortest = all.runs.items[i].number == best->number ? i : all.shortest;
+        const struct failed_run *run = &all.runs.items[i];
+        bool is_best = run->number == best->number && run->origin.lines == best->origin.lines;
+        all.shortest = is_best ? i : all.shortest;
     }
     all.fingerprint = mem_strdup(c->mem, buf_cstr(&fingerprints), fingerprints.len);
     buf_fini(&fingerprints);

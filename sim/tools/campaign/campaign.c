@@ -51,6 +51,7 @@ void campaign_free(struct campaign *c)
             struct failed_run *run = &c->kinds.items[i].runs.items[k];
             mem_free(c->mem, run->reason);
             mem_free(c->mem, run->match);
+            origin_texts_fini(c->mem, &run->origin);
             mem_free(c->mem, run->flags);
             mem_free(c->mem, run->stored_id);
         }

@@ -39,6 +39,12 @@
 #include "runner/runner.h"
 #include "sequential_test.h"
 
+/* When a failure happened and who caused it; see output_listed_origin. NULL: not known. */
+struct origin_texts {
+    char *lines;
+    char *json;
+};
+
 /* The result of one run. Free it with result_drop. */
 struct run_result {
     bool is_forked; /* from a checkpoint */
@@ -46,7 +52,8 @@ struct run_result {
         sum; /* its texts are `fingerprint` and `reason`; it owns those of `further` */
     char *fingerprint;
     char *reason;
-    char *drawn; /* the texts of sum.drawn */
+    ARRAY(struct origin_texts) origins; /* of the worst failure, and then of sum.further */
+    char *drawn;                        /* the texts of sum.drawn */
     char *drawn_flags;
     char *not_done;
     char *functions; /* see run_functions */
@@ -137,9 +144,10 @@ struct failed_run {
     /* reason of the failure; only set for the first run of each scenario that failed with this
      * verdict and fingerprint, otherwise NULL */
     char *reason;
-    struct bug_match *match; /* set together with `reason` */
-    struct position at;      /* of the step or expectation that failed; line 0: none */
-    char *flags;             /* those that its seed drew for the members; NULL: none */
+    struct bug_match *match;    /* set together with `reason` */
+    struct origin_texts origin; /* only kept with `reason`, and for the shortest run so far */
+    struct position at;         /* of the step or expectation that failed; line 0: none */
+    char *flags;                /* those that its seed drew for the members; NULL: none */
 };
 
 struct run_key {
@@ -154,6 +162,9 @@ struct reproducer {
     char *identifier;  /* of the failure in it; a recording has other names for its steps */
     uint64_t failures; /* rounds in which only the tested build has failed */
     uint64_t failing_seed;
+    int64_t cut_ns; /* its runs end at this time of the timeline; INT64_MAX: they are whole */
+    uint64_t rounds;
+    bool is_shared; /* the baseline has had the failure with it, or in the run that it records */
 };
 
 /* The comparison of one failure between the tested build and the baseline. */
@@ -162,6 +173,8 @@ struct trial {
     ARRAY(struct reproducer) reproducers;
     struct sequential_test test;
     enum test_result result;
+    /* The baseline has failed in all of the first rounds, so the tested build has not run them. */
+    bool is_baseline_only;
     char *saved; /* path of the recording that has failed most often; NULL: none was written */
 };
 
@@ -349,6 +362,7 @@ void job_crashed(struct mem *mem, const struct scenario *s, const struct pool_re
                  struct run_result *out);
 void job_differs(struct mem *mem, struct run_result *out, const struct run_result *again);
 void result_drop(struct mem *mem, struct run_result *o);
+void origin_texts_fini(struct mem *mem, struct origin_texts *origin);
 /* Appends the path of the database in which this failed run is stored with all events. */
 void job_whole_path(const struct campaign *c, uint64_t number, struct buf *out);
 
@@ -365,12 +379,14 @@ bool run_is_shorter(const struct failed_run *a, const struct failed_run *b);
 /* Appends the command that repeats a run, for a shell. */
 void tell_command(const struct campaign *c, const struct failed_run *run, const char *option,
                   struct buf *out);
-/* These append the seeds of the runs by scenario, and the flags and commands of the shortest run.
- */
+/* These append the seeds of the runs by scenario, and the origin, flags and commands of the
+ * shortest run. */
 void tell_runs(const struct campaign *c, const struct kind *k, bool verbose, struct buf *out);
 void tell_commands(const struct campaign *c, const struct kind *k, struct buf *out);
 /* Appends the flags that the seed of the run drew, if there are any. */
 void tell_flags(const struct failed_run *run, size_t indent, struct buf *out);
+/* Appends the lines `when:` and `culprit:` of the run, if it has them. */
+void tell_origin(const struct failed_run *run, size_t indent, struct buf *out);
 /* Appends a line that says what has ended the campaign early, and how many runs were not done. */
 void tell_stopped(const struct campaign *c, struct buf *out);
 
@@ -414,6 +430,8 @@ const struct trial *trial_of(const struct campaign *c, const struct kind *k);
 /* baseline.c: these need c->baseline. */
 int baseline_exit(const struct campaign *c);
 void baseline_tell(const struct campaign *c, struct buf *out);
+/* Appends the result of the comparison for a failure that --known does not accept. */
+void baseline_tell_failure(const struct campaign *c, const struct kind *k, struct buf *out);
 void baseline_json(const struct campaign *c, struct json *j);
 
 /* bugs.c */

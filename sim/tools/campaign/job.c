@@ -13,6 +13,7 @@
 #include "base/probe.h"
 #include "impl.h"
 #include "journal/journal.h"
+#include "output/listed_origin.h"
 #include "rules/table.h"
 #include "runner/failpoints.h"
 #include "runner/moments.h"
@@ -95,6 +96,23 @@ static void add_figures(struct buf *out, struct figures figures)
     buf_add(out, figures.list.items, figures.list.count * sizeof(struct figure));
 }
 
+static void add_origins(const struct run *run, const struct run_summary *sum, struct buf *out)
+{
+    size_t count = sum->rule != NULL ? 1 + sum->further_count + sum->secondary_count : 0;
+    const struct run_failure worst = run_worst_failure(sum);
+    buf_add_u32(out, (uint32_t)count);
+    for (size_t i = 0; i < count; i++) {
+        struct buf lines = {.mem = out->mem};
+        struct buf json = {.mem = out->mem};
+        output_listed_origin(run_journal(run), i == 0 ? &worst : &sum->further[i - 1], &lines,
+                             &json);
+        add_text(out, buf_cstr(&lines));
+        add_text(out, buf_cstr(&json));
+        buf_fini(&lines);
+        buf_fini(&json);
+    }
+}
+
 /* Counts a failure of this worker. Returns true for the first ones with its fingerprint and bug.
  * A new failure beside a known bug counts instead of that. */
 static bool is_among_first(struct campaign *c, const struct run_summary *sum)
@@ -145,6 +163,7 @@ void job_report(struct campaign *c, const struct pool_job *job, struct run *run,
         add_text(out, sum.further[i].fingerprint);
         add_text(out, sum.further[i].reason);
     }
+    add_origins(run, &sum, out);
     buf_clear(&reason);
     run_functions(run, &reason);
     add_text(out, buf_cstr(&reason));
@@ -234,6 +253,22 @@ static void take_further(struct mem *mem, struct reader *r, struct run_summary *
     }
 }
 
+static void take_origins(struct mem *mem, struct reader *r, struct run_result *o)
+{
+    for (uint32_t count = read_u32(r); count > 0 && !r->failed; count--) {
+        struct origin_texts *origin = ARRAY_PUSH(mem, o->origins);
+        origin->lines = take_text(mem, r);
+        origin->json = take_text(mem, r);
+    }
+}
+
+void origin_texts_fini(struct mem *mem, struct origin_texts *origin)
+{
+    mem_free(mem, origin->lines);
+    mem_free(mem, origin->json);
+    *origin = (struct origin_texts){0};
+}
+
 int job_read(struct mem *mem, struct slice answer, struct run_result *out)
 {
     struct reader r = reader_of(answer);
@@ -257,6 +292,7 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
         out->sum.drawn.flags = out->drawn_flags = take_text(mem, &r);
     }
     take_further(mem, &r, &out->sum);
+    take_origins(mem, &r, out);
     out->functions = take_text(mem, &r);
     set_texts(out);
     out->goals = take_text(mem, &r);
@@ -346,6 +382,9 @@ void job_differs(struct mem *mem, struct run_result *out, const struct run_resul
         mem_strdup(mem, rule_at(RULE_SAME_TWICE)->id, strlen(rule_at(RULE_SAME_TWICE)->id));
     out->reason = mem_strdup(mem, buf_cstr(&text), text.len);
     out->sum.layout = (struct reason_layout){0};
+    if (out->origins.count > 0) {
+        origin_texts_fini(mem, &out->origins.items[0]);
+    }
     set_broken(out, RULE_SAME_TWICE);
     set_texts(out);
     buf_fini(&text);
@@ -364,6 +403,10 @@ void result_drop(struct mem *mem, struct run_result *o)
         mem_free(mem, (char *)(uintptr_t)o->sum.further[i].reason);
     }
     mem_free(mem, o->sum.further);
+    for (size_t i = 0; i < o->origins.count; i++) {
+        origin_texts_fini(mem, &o->origins.items[i]);
+    }
+    mem_free(mem, o->origins.items);
     mem_free(mem, o->hits);
     mem_free(mem, o->goals);
     mem_free(mem, o->responses.ptr);

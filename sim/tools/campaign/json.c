@@ -45,6 +45,9 @@ static void add_kind(const struct campaign *c, const struct kind *k, struct json
     bug_match_json(&k->match, j);
     json_key_cstr(j, "reason", k->reason);
     json_key_cstr(j, "command", buf_cstr(&command));
+    if (k->runs.items[k->shortest].origin.json != NULL) {
+        buf_printf(j->out, ",%s", k->runs.items[k->shortest].origin.json);
+    }
     json_key_array(j, "runs");
     for (size_t i = 0; i < k->runs.count; i++) {
         json_object(j);

@@ -88,8 +88,12 @@ static void add_failure(const struct campaign *c, size_t part, struct buf *out)
     buf_add_str(out, "\">\n");
     tell_command(c, first, "", &text);
     buf_printf(&text, "   # build %s\n", c->options.build);
+    tell_origin(first, 0, &text);
     tell_flags(first, 0, &text);
     bug_match_write(first->match, 0, &text);
+    if (c->baseline != NULL) {
+        baseline_tell_failure(c, k, &text);
+    }
     add_text(out, buf_cstr(&text));
     buf_fini(&text);
     add_text(out, first->reason);

@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/macros.h"
 #include "base/sort.h"
 #include "base/text.h"
 #include "impl.h"
@@ -242,6 +243,10 @@ static void tell_seeds(const struct campaign *c, const struct kind *k, size_t pa
     }
     buf_add_str(out, "     ");
     shipped_add_argument(out, c->parts.items[part].s->path);
+    if (c->parts.items[part].s->case_name != NULL) {
+        buf_add_str(out, " --case ");
+        text_shell_word(out, c->parts.items[part].s->case_name);
+    }
     buf_add_str(out, count == 1 ? " seed" : " seeds");
     uint64_t told = 0;
     for (size_t i = 0; i < k->runs.count; i++) {
@@ -304,10 +309,26 @@ void tell_flags(const struct failed_run *run, size_t indent, struct buf *out)
     }
 }
 
+void tell_origin(const struct failed_run *run, size_t indent, struct buf *out)
+{
+    const size_t label = strlen("culprit: ");
+    struct buf text = {.mem = out->mem};
+    for (struct slice rest = slice_str(run->origin.lines != NULL ? run->origin.lines : "");
+         rest.len > 0;) {
+        struct slice line = slice_cut(&rest, '\n');
+        buf_printf(out, "%*s%.*s", (int)indent, "", (int)label, (const char *)line.ptr);
+        buf_clear(&text);
+        buf_add_slice(&text, slice_from(line, MIN(label, line.len)));
+        text_wrap(out, buf_cstr(&text), indent + label, 100 - indent - label);
+    }
+    buf_fini(&text);
+}
+
 void tell_commands(const struct campaign *c, const struct kind *k, struct buf *out)
 {
     const struct failed_run *best = &k->runs.items[k->shortest];
     const struct failed_run *whole = NULL;
+    tell_origin(best, 5, out);
     tell_flags(best, 5, out);
     buf_add_str(out, "     ");
     tell_command(c, best, k->verdict == VERDICT_NONDETERMINISTIC ? " --twice" : " --story", out);

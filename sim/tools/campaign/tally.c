@@ -60,10 +60,24 @@ bool kind_has_part(const struct kind *k, size_t part)
     return false;
 }
 
-/* Lists the run under one of its failures. Returns true if that is not a known one. */
-static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_result *o,
-                        enum verdict verdict, const struct run_failure *failure, bool crashed)
+static struct origin_texts copy_origin(struct mem *mem, const struct run_result *o, size_t index)
 {
+    if (index >= o->origins.count || o->origins.items[index].lines == NULL) {
+        return (struct origin_texts){0};
+    }
+    const struct origin_texts *origin = &o->origins.items[index];
+    return (struct origin_texts){mem_strdup(mem, origin->lines, strlen(origin->lines)),
+                                 mem_strdup(mem, origin->json, strlen(origin->json))};
+}
+
+/* Lists the run under one of its failures: 0 is the worst one, and sum.further follows. Returns
+ * true if that is not a known one. */
+static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_result *o,
+                        size_t index, bool crashed)
+{
+    const struct run_failure worst = run_worst_failure(&o->sum);
+    const struct run_failure *failure = index == 0 ? &worst : &o->sum.further[index - 1];
+    const enum verdict verdict = index == 0 ? o->sum.verdict : failure->rule->verdict;
     size_t part = number_part(c, number);
     struct kind *k = kind_of(c, part, verdict, failure);
     bool first = !kind_has_part(k, part);
@@ -91,6 +105,9 @@ static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_re
         mem_free(c->mem, k->reason);
         k->reason = mem_strdup(c->mem, failure->reason, strlen(failure->reason));
     }
+    if (first || run == &k->runs.items[k->shortest]) {
+        run->origin = copy_origin(c->mem, o, index);
+    }
     if (result_is_stored(o)) {
         run->stored_id = mem_strdup(c->mem, o->stored_id, strlen(o->stored_id));
     }
@@ -110,16 +127,13 @@ static bool has_known_bug(const struct run_summary *sum)
 static void add_failure(struct campaign *c, uint64_t number, const struct run_result *o,
                         bool crashed)
 {
-    const struct run_failure worst = run_worst_failure(&o->sum);
-    bool counts = add_to_kind(c, number, o, o->sum.verdict, &worst, crashed);
-    for (size_t i = 0; i < o->sum.further_count; i++) {
-        const struct run_failure *further = &o->sum.further[i];
-        counts |= add_to_kind(c, number, o, further->rule->verdict, further, crashed);
+    bool counts = false;
+    for (size_t i = 0; i <= o->sum.further_count; i++) {
+        counts |= add_to_kind(c, number, o, i, crashed);
     }
     /* A probable consequence is listed only if --known accepts every failure before it. */
     for (size_t i = 0; i < o->sum.secondary_count && !counts; i++) {
-        const struct run_failure *secondary = &o->sum.further[o->sum.further_count + i];
-        counts = add_to_kind(c, number, o, secondary->rule->verdict, secondary, crashed);
+        counts = add_to_kind(c, number, o, 1 + o->sum.further_count + i, crashed);
     }
     c->with_known_bugs += has_known_bug(&o->sum);
     c->whole += result_is_stored(o);

@@ -4,12 +4,14 @@
  * A recording has the faults and requests of a failed run, so it fails far more often than the
  * scenario that drew them. The runs of the campaign do not count in the test, because they have
  * selected the failure. Rounds are planned in batches and counted in their order, so the result
- * does not depend on the number of workers. */
+ * does not depend on the number of workers. Failures of one run share the runs of its
+ * recording. */
 #define _DEFAULT_SOURCE
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
 #include "impl.h"
@@ -20,6 +22,10 @@
 
 #define RECORDINGS_MAX 4
 #define BATCH_MIN      4 /* rounds; a batch also has a quarter of the rounds before it */
+/* Rounds of a reproducer with which only the tested build has failed, before others can make the
+ * failure inherited. A rate of a third shows in them with a probability above 99 %. */
+#define SUSPECT_ROUNDS 12
+#define CUT_MARGIN_NS  (2 * SEC_NS)
 #define WAIT_MS        100
 
 enum run_end {
@@ -35,6 +41,8 @@ struct trial_job {
     uint64_t round;
     enum side side;
     enum run_end end;
+    bool is_twin;     /* an earlier job of the batch is the same run, and responds for both */
+    size_t next_twin; /* index; 0: none */
 };
 
 struct trial_runner {
@@ -74,56 +82,97 @@ static uint64_t trial_seed(const struct campaign *c, const struct reproducer *r,
     return c->options.seed_last + (round + 1) * MAX(scenario_of(c, r)->checkpoint.seeds, 1);
 }
 
+static struct reproducer *reproducer_of(const struct trial_job *job)
+{
+    return &job->trial->reproducers.items[job->reproducer];
+}
+
+static bool is_at_step(const struct kind *k)
+{
+    return strstr(k->fingerprint, SCENARIO_PLACE_MARK) != NULL;
+}
+
 /* In a worker -----------------------------------------------------------------------------------*/
 
 static struct run *finished_run(const struct trial_runner *runner, const struct scenario *s,
-                                uint64_t seed, enum side side)
+                                uint64_t seed, enum side side, int64_t cut_ns)
 {
     struct run_options options = job_options(runner->c, seed);
     options.target = runner->targets[side];
     struct run *run = run_new(s, &options);
+    if (cut_ns != INT64_MAX) {
+        run_cut_at(run, cut_ns);
+    }
     run_go(run);
     return run;
 }
 
+/* Responds with a byte that tells whether the run ended early, and a line for the identifier of
+ * each failure. */
 static void work_round(void *ctx, const struct pool_job *given, struct buf *out)
 {
     const struct trial_runner *runner = ctx;
     const struct trial_job *job = &runner->jobs.items[given->tag];
-    const struct reproducer *r = &job->trial->reproducers.items[job->reproducer];
+    const struct reproducer *r = reproducer_of(job);
     struct run *run = finished_run(runner, scenario_of(runner->c, r),
-                                   trial_seed(runner->c, r, job->round), job->side);
+                                   trial_seed(runner->c, r, job->round), job->side, r->cut_ns);
     const struct journal *journal = run_journal(run);
-    struct buf identifier = {.mem = out->mem};
-    bool has_failure = false;
     bool is_early = journal->halted;
     ARRAY_EACH (f, journal->failures) {
-        buf_clear(&identifier);
-        run_identifier(f->checker, &f->cause, &identifier);
-        has_failure |= strcmp(buf_cstr(&identifier), r->identifier) == 0;
         is_early |= f->row == rule_at(RULE_MACHINE_WORKS) ||
                     f->row == rule_at(RULE_SIMULATOR_ABLE) || f->row == rule_at(RULE_DRIVER);
     }
-    buf_add_u8(out, (uint8_t)(has_failure ? END_WITH : is_early ? END_EARLY : END_WITHOUT));
-    buf_fini(&identifier);
+    buf_add_u8(out, is_early);
+    ARRAY_EACH (f, journal->failures) {
+        run_identifier(f->checker, &f->cause, out);
+        buf_add_u8(out, '\n');
+    }
     run_free(run);
 }
 
-/* Appends the identifier that a failure at a step has in the recording. */
-static void find_identifier(const struct trial_runner *runner, const struct kind *k,
-                            struct slice text, struct run_key from, struct buf *out)
+/* Returns the first failure of this kind, or NULL. In a recording, a step has another name. */
+static const struct failure *find_failure(const struct run *run, const struct kind *k)
+{
+    struct buf identifier = {.mem = run_journal(run)->mem};
+    const struct failure *found = NULL;
+    ARRAY_EACH (f, run_journal(run)->failures) {
+        buf_clear(&identifier);
+        run_identifier(f->checker, &f->cause, &identifier);
+        bool is_alike = is_at_step(k) ? run_fails_alike(k->fingerprint, f->checker)
+                                      : strcmp(buf_cstr(&identifier), k->identifier) == 0;
+        found = found == NULL && is_alike ? f : found;
+    }
+    buf_fini(&identifier);
+    return found;
+}
+
+/* Returns a time well after the failure, in whole seconds; INT64_MAX: the timeline is over by then.
+ */
+static int64_t propose_cut(const struct run *run, const struct kind *k)
+{
+    const struct journal *journal = run_journal(run);
+    const struct failure *f = find_failure(run, k);
+    if (f == NULL || is_at_step(k)) {
+        return INT64_MAX;
+    }
+    int64_t failed_ns = MAX(journal_time(journal, f->time_ns), 0);
+    int64_t cut_ns = ((failed_ns + failed_ns / 2 + CUT_MARGIN_NS) / SEC_NS + 1) * SEC_NS;
+    return cut_ns < journal_time(journal, journal->end_ns) ? cut_ns : INT64_MAX;
+}
+
+/* Runs the recording with its own seed, and appends the identifier if it has the failure. */
+static void try_recording(const struct trial_runner *runner, const struct kind *k,
+                          struct slice text, struct run_key from, int64_t cut_ns, struct buf *out)
 {
     struct scenario *s = NULL;
     struct buf mistakes = {.mem = out->mem};
     size_t count = 0;
     if (scenario_parse(text, runner->c->parts.items[from.part].s->path, &s, &mistakes, &count) ==
         0) {
-        struct run *run = finished_run(runner, s, from.seed, TESTED);
-        ARRAY_EACH (f, run_journal(run)->failures) {
-            if (run_fails_alike(k->fingerprint, f->checker)) {
-                run_identifier(f->checker, &f->cause, out);
-                break;
-            }
+        struct run *run = finished_run(runner, s, from.seed, TESTED, cut_ns);
+        const struct failure *f = find_failure(run, k);
+        if (f != NULL) {
+            run_identifier(f->checker, &f->cause, out);
         }
         run_free(run);
         scenario_free(s);
@@ -131,25 +180,28 @@ static void find_identifier(const struct trial_runner *runner, const struct kind
     buf_fini(&mistakes);
 }
 
-/* Responds with a line that has the identifier, and the recording. */
+/* Responds with cut_ns, a line that has the identifier, and the recording. */
 static void work_record(void *ctx, const struct pool_job *given, struct buf *out)
 {
     const struct trial_runner *runner = ctx;
     const struct campaign *c = runner->c;
     const struct trial_job *job = &runner->jobs.items[given->tag];
     const struct kind *k = &c->kinds.items[job->trial->kind];
-    const struct run_key from = job->trial->reproducers.items[job->reproducer].from;
+    const struct run_key from = reproducer_of(job)->from;
     struct buf text = {.mem = out->mem};
-    struct run *run = finished_run(runner, c->parts.items[from.part].s, from.seed, TESTED);
+    struct buf identifier = {.mem = out->mem};
+    struct run *run =
+        finished_run(runner, c->parts.items[from.part].s, from.seed, TESTED, INT64_MAX);
+    int64_t cut_ns = propose_cut(run, k);
     run_write(run, c->options.build, &text);
     run_free(run);
-    if (strstr(k->fingerprint, SCENARIO_PLACE_MARK) != NULL) {
-        find_identifier(runner, k, buf_slice(&text), from, out);
-    } else {
-        buf_add_str(out, k->identifier);
+    if (is_at_step(k) || cut_ns != INT64_MAX) {
+        try_recording(runner, k, buf_slice(&text), from, cut_ns, &identifier);
     }
-    buf_add_u8(out, '\n');
+    buf_add_u64(out, (uint64_t)(identifier.len > 0 ? cut_ns : INT64_MAX));
+    buf_printf(out, "%s\n", is_at_step(k) ? buf_cstr(&identifier) : k->identifier);
     buf_add_slice(out, buf_slice(&text));
+    buf_fini(&identifier);
     buf_fini(&text);
 }
 
@@ -164,7 +216,20 @@ static bool is_time_over(const struct trial_runner *runner)
     return limit_ns > 0 && campaign_clock_ns() - runner->started_ns >= limit_ns;
 }
 
-static int run_batch(struct trial_runner *runner, pool_work *work, take_fn *take)
+/* True if the job has not run yet, and its trial or that of a twin needs it. */
+static bool is_due(const struct trial_runner *runner, const struct trial_job *job)
+{
+    if (job->is_twin || job->end != END_MISSING) {
+        return false;
+    }
+    while (job->trial->result != TEST_UNDECIDED && job->next_twin != 0) {
+        job = &runner->jobs.items[job->next_twin];
+    }
+    return job->trial->result == TEST_UNDECIDED;
+}
+
+static int run_batch(struct trial_runner *runner, bool is_baseline_only, pool_work *work,
+                     take_fn *take)
 {
     struct campaign_sink *sink = runner->c->options.sink;
     struct pool *pool = NULL;
@@ -174,7 +239,11 @@ static int run_batch(struct trial_runner *runner, pool_work *work, take_fn *take
         struct pool_result result;
         while (err == 0 && next < runner->jobs.count && pool_has_room(pool) &&
                !is_time_over(runner)) {
-            err = pool_give(pool, &(struct pool_job){.tag = next++});
+            const struct trial_job *job = &runner->jobs.items[next];
+            if (is_due(runner, job) && (job->side == BASELINE || !is_baseline_only)) {
+                err = pool_give(pool, &(struct pool_job){.tag = next});
+            }
+            next++;
         }
         if (err != 0 || pool_busy(pool) == 0) {
             break;
@@ -182,8 +251,12 @@ static int run_batch(struct trial_runner *runner, pool_work *work, take_fn *take
         enum pool_event event = pool_wait(pool, WAIT_MS, &result);
         err = event == POOL_SIGNAL ? ERR_CANCELED : 0;
         if (event == POOL_RESULT) {
-            take(runner, &runner->jobs.items[result.job.tag], &result);
-            runner->progress.done++;
+            size_t index = result.job.tag;
+            do {
+                take(runner, &runner->jobs.items[index], &result);
+                runner->progress.done++;
+                index = runner->jobs.items[index].next_twin;
+            } while (index != 0);
         }
         runner->progress.wall_ns = campaign_clock_ns() - runner->started_ns;
         if (sink != NULL) {
@@ -210,8 +283,10 @@ static void take_recording(struct trial_runner *runner, struct trial_job *job,
                            const struct pool_result *result)
 {
     struct campaign *c = runner->c;
-    struct reproducer *r = &job->trial->reproducers.items[job->reproducer];
-    struct slice text = result->crashed ? slice_str("") : result->answer;
+    struct reproducer *r = reproducer_of(job);
+    struct reader answer = reader_of(result->crashed ? slice_str("") : result->answer);
+    int64_t cut_ns = (int64_t)read_u64(&answer);
+    struct slice text = read_bytes(&answer, answer.len);
     struct slice identifier = slice_cut(&text, '\n');
     struct buf mistakes = {.mem = c->mem};
     struct scenario *s = NULL;
@@ -220,6 +295,7 @@ static void take_recording(struct trial_runner *runner, struct trial_job *job,
         scenario_parse(text, scenario_of(c, r)->path, &s, &mistakes, &count) == 0 &&
         baseline_accepts(runner, s)) {
         r->recording = s;
+        r->cut_ns = cut_ns;
         mem_free(c->mem, r->identifier);
         r->identifier = mem_strdup(c->mem, (const char *)identifier.ptr, identifier.len);
     } else {
@@ -228,19 +304,61 @@ static void take_recording(struct trial_runner *runner, struct trial_job *job,
     buf_fini(&mistakes);
 }
 
+/* True if the baseline has had the same failure with the same scenario and seed. */
+static bool is_shared_run(const struct campaign *c, const struct kind *k,
+                          const struct failed_run *run)
+{
+    const struct campaign *baseline = c->baseline;
+    ARRAY_EACH (other, baseline->kinds) {
+        for (size_t i = 0; i < other->runs.count && kinds_are_alike(c, k, baseline, other); i++) {
+            const struct failed_run *there = &other->runs.items[i];
+            if (there->seed == run->seed && strcmp(baseline->parts.items[there->part].s->name,
+                                                   c->parts.items[run->part].s->name) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void add_reproducer(struct trial_runner *runner, struct trial *trial,
-                           const struct failed_run *run, bool is_recorded)
+                           const struct failed_run *run, bool is_shared)
 {
     struct campaign *c = runner->c;
+    const struct scenario *s = c->parts.items[run->part].s;
     const char *identifier = c->kinds.items[trial->kind].identifier;
-    if (is_recorded) {
+    if (trial->reproducers.count < RECORDINGS_MAX && !run->crashed &&
+        (scenario_draws_faults(s) || s->load_count > 0) &&
+        target_can(c->options.target, HAS_VIRTUAL_TIME)) {
         *ARRAY_PUSH(c->mem, runner->jobs) =
             (struct trial_job){.trial = trial, .reproducer = trial->reproducers.count};
     }
     *ARRAY_PUSH(c->mem, trial->reproducers) =
         (struct reproducer){.from = {run->part, run->seed},
                             .failing_seed = run->seed,
+                            .cut_ns = INT64_MAX,
+                            .is_shared = is_shared,
                             .identifier = mem_strdup(c->mem, identifier, strlen(identifier))};
+}
+
+/* The order in which failed runs become reproducers. */
+static const struct choice {
+    bool is_shared;
+    bool needs_new_scenario;
+} choices[] = {{false, true}, {false, false}, {true, true}, {true, false}};
+
+static bool is_chosen(const struct trial_runner *runner, const struct trial *trial,
+                      const struct failed_run *run, struct choice choice)
+{
+    const struct campaign *c = runner->c;
+    ARRAY_EACH (r, trial->reproducers) {
+        if (r->from.part == run->part && (choice.needs_new_scenario || r->from.seed == run->seed)) {
+            return false;
+        }
+    }
+    return trial->reproducers.count <= RECORDINGS_MAX &&
+           is_shared_run(c, &c->kinds.items[trial->kind], run) == choice.is_shared &&
+           baseline_accepts(runner, c->parts.items[run->part].s);
 }
 
 /* Several recordings take turns, because one of them may have a cause that both builds share. For
@@ -249,15 +367,13 @@ static void choose_reproducers(struct trial_runner *runner, struct trial *trial)
 {
     struct campaign *c = runner->c;
     const struct kind *first = &c->kinds.items[trial->kind];
-    ARRAY_EACH (k, c->kinds) {
-        for (size_t i = 0; i < k->runs.count && !k->known && kinds_are_alike(c, k, c, first); i++) {
-            const struct failed_run *run = &k->runs.items[i];
-            const struct scenario *s = c->parts.items[run->part].s;
-            if (trial->reproducers.count <= RECORDINGS_MAX && baseline_accepts(runner, s)) {
-                add_reproducer(runner, trial, run,
-                               trial->reproducers.count < RECORDINGS_MAX && !run->crashed &&
-                                   (scenario_draws_faults(s) || s->load_count > 0) &&
-                                   target_can(c->options.target, HAS_VIRTUAL_TIME));
+    for (const struct choice *choice = choices; choice < choices + COUNT(choices); choice++) {
+        ARRAY_EACH (k, c->kinds) {
+            for (size_t i = 0; i < k->runs.count && !k->known && kinds_are_alike(c, k, c, first);
+                 i++) {
+                if (is_chosen(runner, trial, &k->runs.items[i], *choice)) {
+                    add_reproducer(runner, trial, &k->runs.items[i], choice->is_shared);
+                }
             }
         }
     }
@@ -292,47 +408,98 @@ static void save_recording(struct campaign *c, struct trial *trial)
     buf_fini(&path);
 }
 
+/* Gives the recordings of one run that are cut the same end, so that they can share their runs. */
+static void align_cuts(struct trial_runner *runner)
+{
+    ARRAY_EACH (job, runner->jobs) {
+        struct reproducer *r = reproducer_of(job);
+        ARRAY_EACH (other_job, runner->jobs) {
+            const struct reproducer *other = reproducer_of(other_job);
+            if (other->from.part == r->from.part && other->from.seed == r->from.seed &&
+                other->cut_ns != INT64_MAX) {
+                r->cut_ns = MAX(r->cut_ns, other->cut_ns);
+            }
+        }
+    }
+}
+
 /* Rounds ----------------------------------------------------------------------------------------*/
 
 static void take_end(struct trial_runner *runner, struct trial_job *job,
                      const struct pool_result *result)
 {
     const struct kind *k = &runner->c->kinds.items[job->trial->kind];
-    if (result->crashed || result->answer.len != 1) {
+    if (result->crashed || result->answer.len == 0) {
         job->end = k->rule == rule_at(RULE_WORKER_SURVIVES) ? END_WITH : END_EARLY;
-    } else {
-        job->end = (enum run_end)result->answer.ptr[0];
+        return;
+    }
+    job->end = result->answer.ptr[0] != 0 ? END_EARLY : END_WITHOUT;
+    for (struct slice rest = slice_from(result->answer, 1); rest.len > 0;) {
+        if (slice_eq_str(slice_cut(&rest, '\n'), reproducer_of(job)->identifier)) {
+            job->end = END_WITH;
+        }
     }
 }
 
-/* A failure may be too rare for the test. After each TEST_ROUNDS rounds it is inherited if the
- * baseline has had it at least as often, not counting the run that revealed it. */
-static bool is_as_frequent(const struct campaign *c, const struct trial *trial)
+/* True if a reproducer may still turn out to have a cause that the baseline lacks. */
+static bool has_suspect(const struct trial *trial)
 {
-    const struct kind *k = &c->kinds.items[trial->kind];
-    uint64_t on_baseline = trial->test.baseline_failures + runs_with_kind(c->baseline, c, k);
-    uint64_t on_tested = trial->test.tested_failures + runs_with_kind(c, c, k) - 1;
-    return trial->test.rounds % TEST_ROUNDS == 0 && on_baseline > 0 && on_baseline >= on_tested;
+    ARRAY_EACH (r, trial->reproducers) {
+        if (!r->is_shared && r->rounds < SUSPECT_ROUNDS) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void count_round(const struct campaign *c, const struct trial_job jobs[SIDES])
 {
     struct trial *trial = jobs->trial;
+    const struct kind *k = &c->kinds.items[trial->kind];
     for (enum side side = TESTED; side < SIDES; side++) {
         if (trial->result != TEST_UNDECIDED ||
             (jobs[side].end != END_WITH && jobs[side].end != END_WITHOUT)) {
             return;
         }
     }
-    struct reproducer *r = &trial->reproducers.items[jobs->reproducer];
+    struct reproducer *r = reproducer_of(jobs);
+    r->rounds++;
+    r->is_shared |= jobs[BASELINE].end == END_WITH;
     if (jobs[TESTED].end == END_WITH && jobs[BASELINE].end == END_WITHOUT) {
         r->failures++;
         r->failing_seed = trial_seed(c, r, jobs->round);
     }
     trial->result = sequential_test_add(&trial->test, jobs[TESTED].end == END_WITH,
                                         jobs[BASELINE].end == END_WITH);
-    if (trial->result == TEST_UNDECIDED && is_as_frequent(c, trial)) {
+    /* The run that has revealed the failure does not count. */
+    if (trial->result == TEST_UNDECIDED &&
+        sequential_test_is_as_frequent(&trial->test, runs_with_kind(c, c, k) - 1,
+                                       runs_with_kind(c->baseline, c, k))) {
         trial->result = TEST_INHERITED;
+    }
+    if (trial->result == TEST_INHERITED && has_suspect(trial)) {
+        trial->result = TEST_UNDECIDED;
+    }
+}
+
+static bool is_same_run(const struct trial_job *a, const struct trial_job *b)
+{
+    const struct reproducer *one = reproducer_of(a);
+    const struct reproducer *two = reproducer_of(b);
+    return a->side == b->side && one->from.part == two->from.part &&
+           one->from.seed == two->from.seed && one->cut_ns == two->cut_ns &&
+           (one->recording == NULL) == (two->recording == NULL);
+}
+
+/* Makes the job a twin of the last one since index `first` that is the same run. */
+static void join_twin(struct trial_runner *runner, size_t first, size_t index)
+{
+    struct trial_job *jobs = runner->jobs.items;
+    for (size_t i = index; i-- > first && !jobs[index].is_twin;) {
+        if (is_same_run(&jobs[i], &jobs[index])) {
+            jobs[i].next_twin = index;
+            jobs[index].is_twin = true;
+        }
     }
 }
 
@@ -342,19 +509,43 @@ static void plan_batch(struct trial_runner *runner, uint64_t first, uint64_t end
     struct campaign *c = runner->c;
     runner->jobs.count = 0;
     for (uint64_t round = first; round < end; round++) {
+        size_t round_start = runner->jobs.count;
         for (struct trial *trial = c->trials.items; trial < c->trials.items + c->trials.count;
              trial++) {
             for (enum side side = TESTED;
                  side < SIDES && trial->result == TEST_UNDECIDED && trial->reproducers.count > 0;
                  side++) {
-                *ARRAY_PUSH(c->mem, runner->jobs) = (struct trial_job){
-                    trial, round % trial->reproducers.count, round, side, END_MISSING};
+                *ARRAY_PUSH(c->mem, runner->jobs) =
+                    (struct trial_job){.trial = trial,
+                                       .reproducer = round % trial->reproducers.count,
+                                       .round = round,
+                                       .side = side};
+                join_twin(runner, round_start, runner->jobs.count - 1);
             }
         }
     }
     runner->progress.kinds = runner->jobs.count / SIDES / (end - first);
     runner->progress.total =
         runner->progress.done + runner->progress.kinds * SIDES * (MAX(end, TEST_ROUNDS) - first);
+}
+
+/* If the baseline fails in each of the first rounds, the test says "inherited" whatever the tested
+ * build does in them. */
+static void inherit_constant_failures(struct trial_runner *runner)
+{
+    struct campaign *c = runner->c;
+    for (struct trial *trial = c->trials.items; trial < c->trials.items + c->trials.count;
+         trial++) {
+        uint64_t failures = 0;
+        ARRAY_EACH (job, runner->jobs) {
+            failures += job->trial == trial && job->side == BASELINE && job->end == END_WITH;
+        }
+        if (failures == TEST_ROUNDS_MIN) {
+            trial->test.rounds = trial->test.baseline_failures = failures;
+            trial->is_baseline_only = true;
+            trial->result = TEST_INHERITED;
+        }
+    }
 }
 
 /* The first regression decides the exit code, so the other trials get only as many rounds again. */
@@ -365,12 +556,16 @@ static int run_rounds(struct trial_runner *runner)
     int err = 0;
     for (uint64_t first = 0, end = 0; first < limit && err == 0 && !is_time_over(runner);
          first = end) {
-        end = MIN(first + MAX(BATCH_MIN, first / 4), limit);
+        end = first == 0 ? TEST_ROUNDS_MIN : MIN(first + MAX(BATCH_MIN, first / 4), limit);
         plan_batch(runner, first, end);
         if (runner->jobs.count == 0) {
             break;
         }
-        err = run_batch(runner, work_round, take_end);
+        if (first == 0) {
+            err = run_batch(runner, true, work_round, take_end);
+            inherit_constant_failures(runner);
+        }
+        err = err == 0 ? run_batch(runner, false, work_round, take_end) : err;
         for (size_t i = 0; i < runner->jobs.count; i += SIDES) {
             count_round(c, &runner->jobs.items[i]);
         }
@@ -411,7 +606,8 @@ static int decide(struct campaign *c, const struct target *baseline)
         c->trials.items[i].test = sequential_test_new(c->trials.count * c->options.shards);
         choose_reproducers(&runner, &c->trials.items[i]);
     }
-    int err = run_batch(&runner, work_record, take_recording);
+    int err = run_batch(&runner, false, work_record, take_recording);
+    align_cuts(&runner);
     err = err == 0 ? run_rounds(&runner) : err;
     mem_free(c->mem, runner.jobs.items);
     return err;

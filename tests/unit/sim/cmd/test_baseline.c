@@ -42,6 +42,8 @@ static int prepare(void **state)
     write_build("never", 0);
     write_build("rarely", 1);
     write_build("seldom", 8);
+    write_build("mostly", 48);
+    write_build("mostly-too", 49);
     write_build("always", 64);
     write_build("always-too", 65);
     write_file("t.yaml", SCENARIO);
@@ -56,9 +58,11 @@ static int campaign(const char *build, const char *words)
 static void test_a_more_frequent_failure_is_a_regression(void **state)
 {
     (void)state;
-    assert_int_equal(campaign("always", "--seeds 1..2 --baseline sim:store=never"), 1);
+    assert_int_equal(campaign("always", "--seeds 1..1 --baseline sim:store=never --junit r.xml"),
+                     1);
     assert_says("regression: step/ctl/@write\n  t fails with 8 of 8 fresh seeds on the tested "
                 "build, and 0 on");
+    assert_int_equal(shell("grep -q 't fails with 8 of 8 fresh seeds' r.xml"), 0);
     assert_int_equal(campaign("always", "--seeds 1..2 --baseline sim:store=seldom --json"), 1);
     assert_says("\"status\":\"regression\",\"trial\":{\"scenario\":\"t\"");
     assert_int_equal(
@@ -84,7 +88,7 @@ static void test_an_equally_frequent_failure_is_inherited(void **state)
     assert_int_equal(
         campaign("always", "--seeds 1..1 --baseline sim:store=always-too --junit j.xml --db i.db"),
         0);
-    assert_says("inherited: step/ctl/@write\n  t fails with 11 of 11 fresh seeds");
+    assert_says("inherited: step/ctl/@write\n  t fails with all of 7 fresh seeds on the baseline");
     assert_int_equal(shell("grep -q 'failures=\"0\"' j.xml && grep -q 'inherited from' j.xml"), 0);
     assert_int_equal(quorate("merge -o merged.db i.db --verdict"), 0);
     assert_int_equal(
@@ -97,6 +101,45 @@ static void test_an_equally_frequent_failure_is_inherited(void **state)
     assert_says("both           1         1  step/ctl/@write\n\ninherited: step/ctl/@write");
     assert_int_equal(quorate("campaign hunt-requests --seeds 1..1 --baseline sim"), 0);
     assert_says("responses: 0 kinds of differences in ");
+}
+
+static void test_a_failure_of_some_seeds_runs_on_both_builds(void **state)
+{
+    (void)state;
+    assert_int_equal(campaign("mostly", "--seeds 1..3 --baseline sim:store=mostly-too"), 0);
+    assert_says("inherited: step/ctl/@write\n");
+    assert_says(" fresh seeds on the tested build, and ");
+}
+
+/* Five cases fail on both builds, and then one with the same identifier only on the tested build.
+ */
+static void test_an_inherited_cause_does_not_hide_a_new_one(void **state)
+{
+    (void)state;
+    assert_int_equal(shell("sed 's/$key = a/& -o $key = c/' always >worse && chmod +x worse"), 0);
+    write_file("v.yaml", "version: 1\nscenario: v\nmembers: 1\nsettle: none\nuntil: 300ms\n"
+                         "vary: {words: {a1: {k: a}, a2: {k: a}, a3: {k: a}, a4: {k: a}, "
+                         "a5: {k: a}, new: {k: c}}}\ntimeline:\n  - {ctl: put b 1}\n"
+                         "  - {ctl: \"put ${k} 1\", expect: ok, as: write}\n");
+    assert_int_equal(
+        quorate("campaign v.yaml --seeds 1..1 --on sim:store=worse --baseline sim:store=always"),
+        1);
+    assert_says(
+        "regression: step/ctl/@write\n  v.new, in turn with 4 other failed runs,\n  fails with ");
+}
+
+static void test_the_runs_of_a_recording_end_soon_after_its_failure(void **state)
+{
+    (void)state;
+    assert_int_equal(
+        shell("sed 's/-f $file/& -a ${key#load} = $key/' never >forgets && chmod +x forgets"), 0);
+    write_file("l.yaml", "version: 1\nscenario: l\nmembers: 1\nsettle: none\nuntil: 9s\n"
+                         "load: {clients: 1, mix: {put: 1, get: 1}, keys: 1, rate: 10/s}\n");
+    assert_int_equal(
+        quorate("campaign l.yaml --seeds 1..1 --on sim:store=forgets --baseline sim:store=never"),
+        1);
+    assert_says("8 of 8 fresh seeds on the tested build, and 0 on the baseline\n"
+                "  its runs ended after 3s of the timeline\n");
 }
 
 static void test_a_campaign_that_stops_at_an_inherited_failure_is_not_green(void **state)
@@ -188,6 +231,9 @@ int main(void)
         cmocka_unit_test(test_a_more_frequent_failure_is_a_regression),
         cmocka_unit_test(test_the_recording_of_a_random_run_is_saved_and_fails_again),
         cmocka_unit_test(test_an_equally_frequent_failure_is_inherited),
+        cmocka_unit_test(test_a_failure_of_some_seeds_runs_on_both_builds),
+        cmocka_unit_test(test_an_inherited_cause_does_not_hide_a_new_one),
+        cmocka_unit_test(test_the_runs_of_a_recording_end_soon_after_its_failure),
         cmocka_unit_test(test_a_campaign_that_stops_at_an_inherited_failure_is_not_green),
         cmocka_unit_test(test_a_failure_that_is_too_rare_to_decide_is_reported),
         cmocka_unit_test(test_open_failures_run_first_until_they_are_fixed_or_accepted),

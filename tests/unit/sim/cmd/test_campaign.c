@@ -137,6 +137,38 @@ static void test_five_failures_of_a_kind_are_stored_with_all_events(void **state
     assert_string_equal(rows("kept.db", "SELECT count(*) FROM run"), "16|\n");
 }
 
+/* Returns the output from `first` to before `end`. It is valid until the next call. */
+static const char *said_between(const char *first, const char *end)
+{
+    assert_says(first);
+    const char *from = strstr(output, first);
+    assert_non_null(strstr(from, end));
+    snprintf(other, sizeof(other), "%.*s", (int)(strstr(from, end) - from), from);
+    return other;
+}
+
+static void test_a_failure_has_its_case_and_the_origin_of_its_example_run(void **state)
+{
+    (void)state;
+    write_file("cases.yaml", HEAD "scenario: cases\nvary: {key: [one, two]}\ntimeline:\n"
+                                  "  - {at: 1s, ctl: put one x}\n"
+                                  "  - {at: 2s, ctl: \"get ${key}\", expect: {contains: x}}\n");
+    assert_exit(7, "campaign cases.yaml --seeds 3..3 --junit cases.xml");
+    assert_says("cases.yaml --case two seed 3   shortest");
+    assert_says("\n     culprit: ");
+    char command[256];
+    snprintf(command, sizeof(command), "%s", said_between("run cases.yaml --seed", "\n"));
+    const char *when = said_between("when:    ", "\n");
+    assert_exit(7, command);
+    assert_says(when);
+    read_file("cases.xml");
+    assert_says(when);
+    assert_exit(7, "run cases.yaml --case two --seed 3 --json");
+    const char *origin = said_between(",\"origin\":{\"from_ns\":", "}");
+    assert_exit(7, "campaign cases.yaml --seeds 3..3 --json");
+    assert_says(origin);
+}
+
 static void test_failure_is_stored_without_db_option(void **state)
 {
     (void)state;
@@ -484,6 +516,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rows_do_not_depend_on_the_number_of_workers),
         cmocka_unit_test(test_five_failures_of_a_kind_are_stored_with_all_events),
+        cmocka_unit_test(test_a_failure_has_its_case_and_the_origin_of_its_example_run),
         cmocka_unit_test(test_failure_is_stored_without_db_option),
         cmocka_unit_test(test_shards_partition_the_campaign),
         cmocka_unit_test(test_later_runs_leave_a_stored_failure_whole),

@@ -6,24 +6,31 @@
 
 #include <cmocka.h>
 
-#include "base/hash.h"
+#include "base/rng.h"
 #include "sequential_test.h"
 
-#define TRIES 4000
+#define TRIES 16000
+
+static bool is_correlated; /* the build with the lower rate fails only if the other one does */
+static bool tries_rare_rule;
 
 /* Returns how many of TRIES tests end with this result. The rates are in per cent. */
 static int count_results(uint64_t tested, uint64_t baseline, uint64_t tests, int rounds,
                          enum test_result wanted)
 {
-    uint64_t draws = 0;
+    struct rng rng = rng_stream(1, "rounds", 0);
     int count = 0;
     for (int i = 0; i < TRIES; i++) {
         struct sequential_test test = sequential_test_new(tests);
         enum test_result result = TEST_UNDECIDED;
         for (int round = 0; round < rounds && result == TEST_UNDECIDED; round++) {
-            draws++;
-            result = sequential_test_add(&test, hash64(&draws, sizeof(draws), 1) % 100 < tested,
-                                         hash64(&draws, sizeof(draws), 2) % 100 < baseline);
+            uint64_t first = rng_below(&rng, 100);
+            uint64_t second = is_correlated ? first : rng_below(&rng, 100);
+            result = sequential_test_add(&test, first < tested, second < baseline);
+            if (result == TEST_UNDECIDED && tries_rare_rule &&
+                sequential_test_is_as_frequent(&test, 0, 0)) {
+                result = TEST_INHERITED;
+            }
         }
         count += result == wanted;
     }
@@ -35,7 +42,8 @@ static void test_equal_rates_stay_within_the_error_budget(void **state)
     (void)state;
     for (uint64_t rate = 2; rate < 100; rate += 24) {
         assert_in_range(count_results(rate, rate, 1, 1000, TEST_REGRESSION), 0, TRIES / 100);
-        assert_in_range(count_results(rate, rate, 10, 1000, TEST_REGRESSION), 0, TRIES / 1000);
+        /* A tenth of the budget is 16 of the tries, and their count has a standard error of 4. */
+        assert_in_range(count_results(rate, rate, 10, 1000, TEST_REGRESSION), 0, TRIES / 1000 + 8);
     }
 }
 
@@ -44,8 +52,39 @@ static void test_a_fourfold_rate_is_seldom_inherited(void **state)
     (void)state;
     for (uint64_t rate = 1; rate <= 25; rate += 6) {
         assert_in_range(count_results(4 * rate, rate, 1, 1000, TEST_INHERITED), 0, TRIES / 100);
+        is_correlated = true;
+        assert_in_range(count_results(4 * rate, rate, 1, 1000, TEST_INHERITED), 0, TRIES / 100);
+        is_correlated = false;
     }
     assert_int_equal(count_results(5, 0, 1, 1000, TEST_INHERITED), 0);
+}
+
+static void test_a_constant_failure_is_seldom_inherited_from_half_of_the_runs(void **state)
+{
+    (void)state;
+    assert_in_range(count_results(100, 50, 1, 1000, TEST_INHERITED), 0, TRIES * 3 / 200);
+}
+
+/* The trials rely on this when they leave out the runs of the tested build. */
+static void test_a_baseline_that_always_fails_decides_alone(void **state)
+{
+    (void)state;
+    for (uint64_t tested = 0; tested <= 100; tested += 50) {
+        assert_int_equal(count_results(tested, 100, 1, TEST_ROUNDS_MIN, TEST_INHERITED), TRIES);
+    }
+}
+
+static void test_the_rule_for_rare_failures_misses_at_most_one_in_eight(void **state)
+{
+    (void)state;
+    tries_rare_rule = true;
+    for (uint64_t rate = 1; rate <= 4; rate++) {
+        assert_in_range(count_results(4 * rate, rate, 1, TEST_ROUNDS, TEST_INHERITED), 0,
+                        TRIES / 8);
+    }
+    assert_int_equal(count_results(1, 0, 1, 1000, TEST_INHERITED), 0);
+    assert_in_range(count_results(3, 3, 1, TEST_ROUNDS, TEST_INHERITED), TRIES / 2, TRIES);
+    tries_rare_rule = false;
 }
 
 static void test_frequent_failures_are_decided_within_the_default_rounds(void **state)
@@ -62,6 +101,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_equal_rates_stay_within_the_error_budget),
         cmocka_unit_test(test_a_fourfold_rate_is_seldom_inherited),
+        cmocka_unit_test(test_a_constant_failure_is_seldom_inherited_from_half_of_the_runs),
+        cmocka_unit_test(test_a_baseline_that_always_fails_decides_alone),
+        cmocka_unit_test(test_the_rule_for_rare_failures_misses_at_most_one_in_eight),
         cmocka_unit_test(test_frequent_failures_are_decided_within_the_default_rounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

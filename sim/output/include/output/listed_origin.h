@@ -1,0 +1,14 @@
+/* When a failure of a finished run happened and who caused it, for summaries of many runs. */
+#ifndef OUTPUT_LISTED_ORIGIN_H
+#define OUTPUT_LISTED_ORIGIN_H
+
+#include "journal/summary.h"
+
+struct journal;
+
+/* For a failure that the journal's summary lists, appends the lines `when:` and `culprit:` without
+ * wrapping them, and the JSON member "origin" with its key. */
+void output_listed_origin(const struct journal *journal, const struct run_failure *listed,
+                          struct buf *lines, struct buf *json);
+
+#endif

@@ -4,7 +4,8 @@
 #include "base/macros.h"
 #include "impl.h"
 
-#define BRIEF_SHARE 20 /* leaders that lead for less than one in so many seconds are brief */
+#define BRIEF_SHARE   20 /* leaders that lead for less than one in so many seconds are brief */
+#define BRIEF_TERM_NS (100 * MS_NS) /* two shorter terms would hardly ever overlap */
 
 bool faults_are_drawn(const struct journal *journal)
 {
@@ -16,7 +17,7 @@ bool faults_are_drawn(const struct journal *journal)
     return is_drawn;
 }
 
-static void fail_unmet(struct journal *journal, const char *text, const char *why)
+void fail_unmet(struct journal *journal, const char *text, const char *why)
 {
     if (journal->failures.count == 0) {
         rule_broken(journal, RULE_FAULT_MET, (struct breach){.text = text, .why = why});
@@ -48,19 +49,33 @@ static bool awaits_exit(const struct scenario *s)
     return false;
 }
 
+/* Returns when the instance last exchanged bytes with a member, or waited for one; 0: never. */
+static int64_t last_contact_ns(const struct instance_view *view)
+{
+    return MAX(view->traffic_ns, view->usage.waited_ns);
+}
+
 /* Returns why the work of these instances was over before this time; NULL: it was not. */
 static const char *why_over(struct journal *journal, const struct instance_view *views,
                             size_t count, bool needs_traffic, int64_t time_ns)
 {
     int64_t ended_ns = NEVER_NS;
     int64_t traffic_ns = 0;
+    int64_t work_ns = 0;
+    int64_t cleanup_ns = 0;
     for (const struct instance_view *v = views; v < views + count; v++) {
         ended_ns = MAX(ended_ns, v->ended_ns != NEVER_NS && v->state == INSTANCE_DOWN ? v->ended_ns
                                                                                       : INT64_MAX);
-        traffic_ns = MAX(traffic_ns, v->traffic_ns);
+        traffic_ns = MAX(traffic_ns, last_contact_ns(v));
+        work_ns = MAX(work_ns, MAX(v->usage.work_ns, v->usage.waited_ns));
+        cleanup_ns = MAX(cleanup_ns, v->usage.cleanup_ns);
     }
     if (ended_ns < time_ns) {
         return journal_text(journal, "ended at %ss", failure_time(journal, ended_ns));
+    }
+    if (needs_traffic && work_ns != 0 && work_ns < time_ns && cleanup_ns >= time_ns) {
+        return journal_text(journal, "sent its last request, other than deletions, at %ss",
+                            failure_time(journal, work_ns));
     }
     if (!needs_traffic || traffic_ns >= time_ns || time_ns == INT64_MAX) {
         return NULL;
@@ -104,7 +119,9 @@ struct activity {
     bool wrote_calls;
     bool runs; /* at the end of the timeline */
     size_t leaders;
-    int64_t traffic_ns; /* the last time at which one exchanged bytes with a member */
+    int64_t traffic_ns;     /* see last_contact_ns */
+    int64_t longest_gap_ns; /* between two requests */
+    int64_t leader_wrote_ns;
 };
 
 static struct activity activity_of(const struct instance_view *views, size_t count)
@@ -117,7 +134,9 @@ static struct activity activity_of(const struct instance_view *views, size_t cou
         all.wrote_calls |= v->calls > 0;
         all.runs |= v->state != INSTANCE_DOWN;
         all.leaders += v->ever_led;
-        all.traffic_ns = MAX(all.traffic_ns, v->traffic_ns);
+        all.traffic_ns = MAX(all.traffic_ns, last_contact_ns(v));
+        all.longest_gap_ns = MAX(all.longest_gap_ns, v->usage.longest_gap_ns);
+        all.leader_wrote_ns = MAX(all.leader_wrote_ns, v->usage.leader_wrote_ns);
     }
     return all;
 }
@@ -136,8 +155,7 @@ static bool faults_need_network(const struct journal *journal)
     return journal_first_fault_ns(journal) != INT64_MAX;
 }
 
-/* True if the run's own clients explain every revision of the cluster. */
-static bool cluster_is_untouched(const struct journal *journal)
+bool cluster_is_untouched(const struct journal *journal)
 {
     revision_t newest = 0;
     revision_t explained = 1;
@@ -174,17 +192,6 @@ static void check_contact(struct journal *journal, const struct app_spec *app)
     }
 }
 
-/* On an empty cluster an application has no change to lose or miss. */
-static void check_data(struct journal *journal, const struct app_spec *app)
-{
-    const struct activity all = activity_of(&journal->instances[app->first], app->count);
-    bool has_checks = app->checks[APP_FINALLY].count + app->checks[APP_NEVER].count > 0;
-    if (has_checks && all.reached_member && !all.reached_instance) {
-        add_evidence(journal, journal_text(journal, "a written key that %s could read", app->name),
-                     !cluster_is_untouched(journal), EVIDENCE_CHANCES / 2);
-    }
-}
-
 /* An application that hangs after its first error would meet only one fault. */
 static void check_return(struct journal *journal, const char *name, const struct activity *all)
 {
@@ -194,23 +201,40 @@ static void check_return(struct journal *journal, const char *name, const struct
             healed_ns = MIN(healed_ns, fault->to_ns + SEC_NS);
         }
     }
-    if (all->runs && all->reached_member && healed_ns < journal->end_ns - 10 * SEC_NS) {
+    if (all->runs && all->reached_member &&
+        healed_ns < journal->end_ns - MAX(10 * SEC_NS, all->longest_gap_ns)) {
         add_evidence(journal,
                      journal_text(journal, "%s still at work after a fault has ended", name),
                      all->traffic_ns > healed_ns, EVIDENCE_CHANCES / 2);
     }
 }
 
-/* True if the instances have talked to members after the first fault, but never near a fault. */
-static bool slept_through_faults(const struct journal *journal, const struct activity *all)
+/* True if some kind of random fault waits for a request of an application. */
+static bool faults_follow_requests(const struct journal *journal)
 {
-    return !all->met_fault && all->traffic_ns >= journal_first_fault_ns(journal);
+    bool follow = false;
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        follow |= journal->given->nemesis[i].aims == 1U << AIM_APPLICATION;
+    }
+    return follow;
 }
 
-static void check_overlap(struct journal *journal, const char *name, const struct activity *all)
+/* A health check or a periodic job may have the purpose of seeing what the faults have left. So it
+ * only has to meet them if `is_required`. */
+static void check_overlap(struct journal *journal, const char *name, const struct activity *all,
+                          bool is_required)
 {
-    add_evidence(journal, journal_text(journal, "a request of %s during a fault", name),
-                 all->met_fault, slept_through_faults(journal, all) ? EVIDENCE_CHANCES / 2 : 0);
+    bool has_slept = !all->met_fault && all->traffic_ns >= journal_first_fault_ns(journal);
+    if (has_slept) {
+        note_partly_tested(journal,
+                           journal_text(journal,
+                                        "%s sent no request during a fault, or within 5s after one",
+                                        name));
+    }
+    if (is_required) {
+        add_evidence(journal, journal_text(journal, "a request of %s during a fault", name),
+                     all->met_fault, has_slept ? EVIDENCE_CHANCES / 2 : 0);
+    }
 }
 
 /* Leaders ---------------------------------------------------------------------------------------*/
@@ -225,9 +249,14 @@ static bool fault_begins_between(const struct journal *journal, int64_t from_ns,
     return false;
 }
 
-/* True if the instances have led for a fair part of the timeline, or when a fault began. */
+/* True if the instances have led for a fair part of the timeline, or when a fault began. The short
+ * terms of a lock also count, if one after the first fault has had time for some work. */
 static bool leaders_were_exposed(const struct journal *journal, const struct app_spec *app)
 {
+    int64_t fault_ns = journal_first_fault_ns(journal);
+    if (activity_of(&journal->instances[app->first], app->count).leader_wrote_ns >= fault_ns) {
+        return true;
+    }
     uint64_t leading = 0;
     int64_t since_ns = 0;
     int64_t led_ns = 0;
@@ -241,7 +270,9 @@ static bool leaders_were_exposed(const struct journal *journal, const struct app
         leading |= e->state == INSTANCE_LEADING ? bit(e->instance) : 0;
         if (before == 0) {
             since_ns = e->time_ns;
-        } else if (leading == 0 && fault_begins_between(journal, since_ns, e->time_ns)) {
+        } else if (leading == 0 &&
+                   (fault_begins_between(journal, since_ns, e->time_ns) ||
+                    (since_ns >= fault_ns && e->time_ns - since_ns >= BRIEF_TERM_NS))) {
             return true;
         } else if (leading == 0) {
             led_ns += e->time_ns - since_ns;
@@ -288,26 +319,19 @@ static void check_apps(struct journal *journal)
         check_workload(journal, name, journal->instances, s->instance_count,
                        !faults_hit_only_instances(journal));
         check_return(journal, name, &all);
-        check_overlap(journal, name, &all);
+        check_overlap(journal, name, &all, faults_are_drawn(journal));
     }
     for (size_t i = 0; i < s->app_count && journal_first_fault_ns(journal) != INT64_MAX; i++) {
         if (s->apps[i].tool == APP_NO_TOOL && journal_can(journal, HAS_VIRTUAL_TIME)) {
             check_contact(journal, &s->apps[i]);
-            check_data(journal, &s->apps[i]);
         }
         check_leaders(journal, &s->apps[i]);
     }
-}
-
-/* True if a command could check after the faults what steps have written. */
-static bool has_commands(const struct scenario *s)
-{
-    for (size_t i = 0; i < s->step_count; i++) {
-        if (s->steps[i].action.kind == ACTION_CTL && !s->steps[i].drawn) {
-            return true;
+    for (size_t i = 0; i < s->app_count && journal_can(journal, HAS_VIRTUAL_TIME); i++) {
+        if (s->apps[i].tool == APP_NO_TOOL) {
+            check_application_requests(journal, &s->apps[i]);
         }
     }
-    return false;
 }
 
 /* Beside `apps`, the command may be their client. */
@@ -321,17 +345,11 @@ static void check_command(struct journal *journal)
         fail_unmet(journal, "the application never exchanged a byte with another host",
                    "no seed would have tested it; does it use ETCDCTL_ENDPOINTS?");
     }
-    if (journal->s->app_count > 0 || has_commands(journal->s)) {
-        return;
+    if (journal->s->app_count == 0) {
+        check_overlap(journal, "the application", &all, faults_follow_requests(journal));
     }
-    bool is_after_timeline = all.traffic_ns > journal->end_ns + INSTANCE_RETRY_NS;
-    if (slept_through_faults(journal, &all) && (!faults_are_drawn(journal) || is_after_timeline)) {
-        fail_unmet(journal,
-                   "the application sent no request during a fault, or within 5s after one",
-                   "it was tested without faults; the faults of the scenario test-suite follow the "
-                   "application's requests");
-    } else {
-        check_overlap(journal, "the application", &all);
+    if (journal_can(journal, HAS_VIRTUAL_TIME)) {
+        check_application_requests(journal, NULL);
     }
 }
 

@@ -33,6 +33,29 @@ static bool shows_write(const struct history_op *op)
     return op->count > 0 || op->revision != 0 || (op->swap && op->expected.len > 0);
 }
 
+/* After its first fault, a store that accepts no write has none to lose. */
+static void check_later_writes(struct journal *journal, const struct history *history,
+                               int64_t fault_ns)
+{
+    size_t attempts = 0;
+    bool has_written = false;
+    for (size_t i = 0; i < history_count(history); i++) {
+        const struct history_op *op = history_at(history, i);
+        if (op->kind == HISTORY_PUT && op->call_ns >= fault_ns) {
+            attempts++;
+            has_written |= op->outcome == HISTORY_OK;
+        }
+    }
+    /* If the faults last to the end, the scenario may want them all to fail. */
+    bool has_healed = false;
+    ARRAY_EACH (fault, journal->faults) {
+        has_healed |= fault_harms(fault) && fault->to_ns != NEVER_NS &&
+                      fault->to_ns < journal->end_ns - INSTANCE_RETRY_NS;
+    }
+    add_evidence(journal, "a write in the history that is acknowledged after the first fault",
+                 has_written, has_healed && attempts >= REQUEST_CHANCES ? EVIDENCE_CHANCES / 2 : 0);
+}
+
 /* A store that never accepts a write has a linearizable history, and so has one whose writes are
  * never read. `fault_ns` is the first fault by the history's clock; NEVER_NS: not known. */
 static void accept_if_tested(struct journal *journal, const struct history *history,
@@ -51,6 +74,9 @@ static void accept_if_tested(struct journal *journal, const struct history *hist
             has_read_back |= shows_write(op);
             has_read_after_fault |= shows_write(op) && op->return_ns >= fault_ns;
         }
+    }
+    if (has_faults) {
+        check_later_writes(journal, history, fault_ns);
     }
     if (has_faults && faults_are_drawn(journal)) {
         add_evidence(journal, "a read in the history that finds a value after the first fault",

@@ -36,7 +36,7 @@ static struct together together_of(const struct instance_view *views, size_t cou
     return all;
 }
 
-static void exemption(struct journal *journal, const char *text)
+void note_partly_tested(struct journal *journal, const char *text)
 {
     rule_exempted_as(journal, RULE_APPLICATION_TESTED, EXEMPTION_APPLICATION_PARTLY, text, 1);
 }
@@ -44,7 +44,8 @@ static void exemption(struct journal *journal, const char *text)
 static void note_dead_thread(struct journal *journal, const struct instance_view *v)
 {
     if (v->thread_exception != NULL) {
-        exemption(journal, journal_text(journal, "a thread of %s died of an uncaught exception: %s",
+        note_partly_tested(journal,
+                           journal_text(journal, "a thread of %s died of an uncaught exception: %s",
                                         v->name, v->thread_exception));
     }
 }
@@ -63,10 +64,11 @@ static bool missed_faults(struct journal *journal, const char *name, int64_t end
         return false;
     }
     const char *at = failure_time(journal, ended_ns);
-    exemption(journal, journal_text(journal, "%s ended at %ss, before %s", name, at,
-                                    later == all ? "the first fault"
-                                                 : journal_text(journal, "%zu of the %zu faults",
-                                                                later, all)));
+    note_partly_tested(
+        journal,
+        journal_text(journal, "%s ended at %ss, before %s", name, at,
+                     later == all ? "the first fault"
+                                  : journal_text(journal, "%zu of the %zu faults", later, all)));
     return true;
 }
 
@@ -78,7 +80,7 @@ static void check_use(struct journal *journal, const char *name, const struct to
     if (all->connected || journal->member_count == 0) {
         rule_held(journal, RULE_APPLICATION_TESTED);
     } else {
-        exemption(journal, journal_text(journal, "%s never connected to a member", name));
+        note_partly_tested(journal, journal_text(journal, "%s never connected to a member", name));
     }
 }
 
@@ -140,14 +142,14 @@ static void check_app(struct journal *journal, const struct app_spec *app)
     }
     for (const struct instance_view *v = views; v < views + app->count; v++) {
         if (v->background_error != 0) {
-            exemption(journal,
-                      journal_text(journal, "a background process of %s exited with code %d",
-                                   v->name, v->background_error));
+            note_partly_tested(
+                journal, journal_text(journal, "a background process of %s exited with code %d",
+                                      v->name, v->background_error));
         }
         note_dead_thread(journal, v);
         if (!v->ever_ready) {
-            exemption(journal, journal_text(journal, "%s was never %s", v->name,
-                                            v->ever_started ? "ready" : "started"));
+            note_partly_tested(journal, journal_text(journal, "%s was never %s", v->name,
+                                                     v->ever_started ? "ready" : "started"));
         }
     }
     check_use(journal, app->name, &all);

@@ -7,8 +7,8 @@
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
 
-#define REQUEST_CHANCES 5 /* in one run */
-#define CHANGE_WEIGHT   4 /* of a random membership change, in the chances of a request */
+#define LONG_RECOVERY_NS (60 * SEC_NS)
+#define CHANGE_WEIGHT    4 /* of a random membership change, in the chances of a request */
 
 void add_evidence(struct journal *journal, const char *what, bool is_seen, size_t chances)
 {
@@ -61,8 +61,8 @@ static int64_t served_at_first_ns(const struct journal *journal)
     return journal->s->cold ? NEVER_NS : journal->zero_ns;
 }
 
-static void fail_unserved(struct journal *journal, const char *kind, struct position at,
-                          const char *what, const struct op *last)
+void fail_unserved(struct journal *journal, const char *kind, struct position at, const char *what,
+                   const char *error)
 {
     if (journal->failures.count == 0 ||
         (rule_has_failed(journal, RULE_KIND_SERVED) &&
@@ -73,9 +73,7 @@ static void fail_unserved(struct journal *journal, const char *kind, struct posi
                 .at = at,
                 .text = what,
                 .place = kind,
-                .got = last->outcome != LOAD_OK
-                           ? last->result
-                           : "ok, but `status` never showed it in `voters` or `learners`",
+                .got = error,
                 .why = "the run has not tested this; if that is right, expect the failure"});
     }
 }
@@ -89,6 +87,7 @@ struct attempts {
     size_t chances;
     size_t chances_after_fault;
     size_t failed_after_fault; /* with or without a chance */
+    size_t failed_with_quorum; /* of those */
     const struct op *last;     /* that had a chance */
 };
 
@@ -110,9 +109,27 @@ static void count_attempts(const struct journal *journal, struct attempts *all)
         }
         if (a != NULL && op->outcome != LOAD_OK && op->call_ns > fault_ns) {
             a->failed_after_fault++;
+            a->failed_with_quorum += has_quorum(journal, op->call_ns);
         }
         served_ns = shows_service(op) ? op->call_ns : served_ns;
     }
+}
+
+/* A store's recovery time may outlast the timeline, so that no request has a chance. Returns what
+ * its failed requests count for then. With a very long one, bad luck is no explanation. */
+static size_t excused_chances(const struct journal *journal, const struct attempts *a)
+{
+    int64_t timeline_ns = journal->end_ns - journal->zero_ns;
+    if (!journal->system->declares_recovery_time) {
+        return 0;
+    }
+    if (journal->oracle.bound_ns > MAX(LONG_RECOVERY_NS, timeline_ns) &&
+        a->failed_with_quorum >= EVIDENCE_CHANCES) {
+        return EVIDENCE_CHANCES;
+    }
+    return faults_are_drawn(journal) && a->failed_after_fault >= EVIDENCE_CHANCES
+               ? EVIDENCE_CHANCES / 2
+               : 0;
 }
 
 static void check_attempts(struct journal *journal, size_t group, enum load_op kind,
@@ -133,22 +150,17 @@ static void check_attempts(struct journal *journal, size_t group, enum load_op k
             journal_text(journal,
                          "no `%s`%s succeeded, although the cluster could have served %zu of them",
                          name, whose, a->chances),
-            a->last);
+            a->last->result);
         return;
     }
     add_evidence(journal, journal_text(journal, "a `%s`%s that succeeds", name, whose),
                  a->is_served, a->chances);
-    /* A store's recovery time may outlast the timeline, so that no request has a chance. */
-    bool is_excused_for_long = journal->system->declares_recovery_time &&
-                               faults_are_drawn(journal) &&
-                               a->failed_after_fault >= EVIDENCE_CHANCES;
     /* A group with its own endpoints may have lost them for good. */
     if (a->is_served && (load == NULL || load->endpoints.count == 0)) {
         add_evidence(
             journal,
             journal_text(journal, "a `%s`%s that succeeds after the first fault", name, whose),
-            a->is_served_after_fault,
-            a->chances_after_fault + (is_excused_for_long ? EVIDENCE_CHANCES / 2 : 0));
+            a->is_served_after_fault, a->chances_after_fault + excused_chances(journal, a));
     }
 }
 
@@ -265,12 +277,14 @@ static void check_changes(struct journal *journal, enum call_method method, cons
     if (is_served) {
         rule_held(journal, RULE_KIND_SERVED);
     } else if (written != SIZE_MAX) {
+        const struct op *op = &journal->ops.items[journal->steps[written].op];
         fail_unserved(
             journal, name, journal->s->steps[written].at,
             journal_text(journal,
                          "no `member %s` took effect, although the cluster could have served it",
                          name),
-            &journal->ops.items[journal->steps[written].op]);
+            op->outcome != LOAD_OK ? op->result
+                                   : "ok, but `status` never showed it in `voters` or `learners`");
     }
     add_evidence(journal, journal_text(journal, "a `member %s` that takes effect", name), is_served,
                  drawn_chances);

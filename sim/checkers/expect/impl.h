@@ -8,7 +8,8 @@
 #include "facts/requests.h"
 #include "journal/rule_results.h"
 
-#define ATTEMPTS_MIN 3
+#define ATTEMPTS_MIN    3
+#define REQUEST_CHANCES 5 /* in one run */
 
 struct rewording {
     const char *before;
@@ -18,8 +19,23 @@ struct rewording {
 /* evidence.c */
 /* Leaves it to the campaign to require that some run has seen `what`. */
 void add_evidence(struct journal *journal, const char *what, bool is_seen, size_t chances);
+/* Makes the run undecided, because no request of this kind has succeeded. */
+void fail_unserved(struct journal *journal, const char *kind, struct position at, const char *what,
+                   const char *error);
+
+/* applications.c */
+/* Adds a caveat about an application. */
+void note_partly_tested(struct journal *journal, const char *text);
+
+/* app_requests.c */
+/* NULL stands for the command after `--`. */
+void check_application_requests(struct journal *journal, const struct app_spec *app);
 
 /* app_evidence.c */
+/* Makes a run without other failures undecided, because its faults cannot have had an effect. */
+void fail_unmet(struct journal *journal, const char *text, const char *why);
+/* True if the run's own clients explain every revision of the cluster. */
+bool cluster_is_untouched(const struct journal *journal);
 void check_application_evidence(struct journal *journal);
 /* True if the seed has chosen faults, so that only a campaign can require them to meet something.
  */

@@ -1,4 +1,5 @@
-/* Follows the connections that applications open to members, so that the trace has their requests.
+/* Follows the connections that applications open to members, so that the trace and the
+ * checkers have their requests.
  */
 #include "base/fmt.h"
 #include "impl.h"
@@ -33,7 +34,8 @@ static void *begin_reading(struct simulated *sim, const struct native_connection
         t->observer != NULL ? machine_find(platform, c->remote_address) : member_of(sim, c);
     char endpoint[64];
     t->task.connections += server != NULL;
-    if (server == NULL || (t->observer == NULL && !engine_traced(platform->engine))) {
+    if (server == NULL ||
+        (t->observer == NULL && t->listener == NULL && !engine_traced(platform->engine))) {
         return &unread;
     }
     struct traffic *traffic =

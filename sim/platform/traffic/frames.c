@@ -1,5 +1,6 @@
 /* Reads the frames of HTTP/2 (RFC 9113), and the messages of gRPC in them. */
 #include "base/text.h"
+#include "engine/engine.h"
 #include "impl.h"
 
 #define FRAME_HEAD_BYTES   9
@@ -120,9 +121,12 @@ static void read_messages(struct traffic *t, bool answer, struct stream *s, stru
             observed_message(t, &s->observed, answer,
                              slice_of(held->ptr + MESSAGE_HEAD_BYTES, len));
         }
+        if (answer && s->observed.method == NULL) {
+            observed_other(t, s->call.name);
+        }
         if (len > MESSAGE_BYTES_MAX || held->ptr[0] != 0) { /* or it is compressed */
             buf_printf(&words, "(%zu bytes)", len);
-        } else if (s->call.types[answer] != NULL) {
+        } else if (s->call.types[answer] != NULL && engine_traced(t->engine)) {
             words_of_protobuf(s->call.types[answer], slice_of(held->ptr + MESSAGE_HEAD_BYTES, len),
                               &words);
         }

@@ -53,8 +53,9 @@ struct traffic {
         TRAFFIC_UNREADABLE
     } kind;
     struct tls_reader *tls; /* NULL: the bytes are not decrypted */
-    bool began;             /* with a "P", which does not yet tell the kind */
-    struct buf held[2];     /* an incomplete frame of HTTP/2, or body of HTTP/1.1 */
+    bool has_response;
+    bool began;         /* with a "P", which does not yet tell the kind */
+    struct buf held[2]; /* an incomplete frame of HTTP/2, or body of HTTP/1.1 */
     /* HTTP/1.1 */
     struct http_reader http[2];
     struct api_call call;
@@ -76,6 +77,8 @@ void frames_free(struct traffic *t);
 /* observed.c */
 /* Reports a body of the JSON API. `is_error`: it came with a status other than 200. */
 void observed_json(struct traffic *t, bool answer, bool is_error, struct slice body);
+/* Reports a successful response that is no call for the observer; see traffic_listen. */
+void observed_other(struct traffic *t, const char *path);
 void observed_field(const struct traffic *t, struct observed_call *call, struct slice name,
                     struct slice value);
 void observed_message(struct traffic *t, struct observed_call *call, bool answer,

@@ -100,6 +100,14 @@ static void report(struct traffic *t, const struct observed_call *call, struct c
     t->observer->call(t->observer, &event);
 }
 
+void observed_other(struct traffic *t, const char *path)
+{
+    if (t->observer != NULL && t->listens) {
+        const struct client_event note = {.kind = CLIENT_NOTE, .bytes = slice_str(path)};
+        t->observer->call(t->observer, &note);
+    }
+}
+
 void observed_message(struct traffic *t, struct observed_call *call, bool answer,
                       struct slice bytes)
 {
@@ -159,6 +167,9 @@ void observed_json(struct traffic *t, bool answer, bool is_error, struct slice b
     struct observed_call *call = &t->observed;
     struct buf bytes = {.mem = t->mem};
     call->method = t->listens ? listened_method(&t->call) : NULL;
+    if (call->method == NULL && answer && t->status[0] == '2') {
+        observed_other(t, t->call.name);
+    }
     if (t->observer == NULL || call->method == NULL) {
         return;
     }

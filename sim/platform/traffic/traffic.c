@@ -63,7 +63,7 @@ static void tell_body(struct traffic *t, bool answer)
         buf_add(&words, body.ptr, body.len < 200 ? body.len : 200);
     } else if (t->held[answer].len > MESSAGE_BYTES_MAX) {
         buf_add_str(&words, "(a long message)");
-    } else if (t->call.types[answer] != NULL) {
+    } else if (t->call.types[answer] != NULL && engine_traced(t->engine)) {
         words_of_json(t->call.types[answer], body, &words);
     }
     traffic_tell(t, answer, &t->call, buf_slice(&words));
@@ -152,6 +152,12 @@ bool traffic_detect_tls(struct traffic *t, struct slice first, struct rng client
 
 void traffic_read(struct traffic *t, bool answer, struct slice bytes)
 {
+    if (answer && !t->has_response && bytes.len > 0) {
+        t->has_response = true;
+        if (bytes.ptr[0] == TLS_HANDSHAKE) {
+            observed_other(t, "");
+        }
+    }
     if (t->kind != TRAFFIC_UNREADABLE &&
         !(t->tls != NULL ? read_encrypted : read_plain)(t, answer, bytes)) {
         t->kind = TRAFFIC_UNREADABLE;

@@ -165,6 +165,7 @@ static void on_ended(struct task *task, void *data)
     struct app_process *process = data;
     (void)task;
     if (process->timeline->journal->phase != RUN_OVER) {
+        app_usage_end(process);
         app_reports_end(process);
         app_checks_flush(process->timeline);
         app_crashes_check(process);
@@ -181,21 +182,6 @@ static void aim_at_request(struct timeline *t, struct slice address)
     }
 }
 
-/* True if a fault is in force, or was so lately that a client may still be retrying. */
-static bool fault_is_recent(const struct journal *journal)
-{
-    int64_t now_ns = journal_now(journal);
-    int64_t healed_ns = journal->phase == RUN_TIMELINE ? now_ns : journal->end_ns;
-    ARRAY_EACH (fault, journal->faults) {
-        int64_t open_ns = fault->once ? fault->from_ns : healed_ns;
-        int64_t to_ns = fault->to_ns != NEVER_NS ? fault->to_ns : open_ns;
-        if (fault_harms(fault) && now_ns <= to_ns + INSTANCE_RETRY_NS) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void on_reported(struct task *task, const struct task_report *report, void *data)
 {
     struct app_process *process = data;
@@ -205,7 +191,7 @@ static void on_reported(struct task *task, const struct task_report *report, voi
         return;
     }
     if (report->kind == REPORT_REQUEST) {
-        process->view->met_fault = process->view->met_fault || fault_is_recent(journal);
+        app_usage_note_bytes(process);
         aim_at_request(process->timeline, report->text);
         return;
     }
@@ -250,15 +236,6 @@ const char *app_endpoints(struct timeline *t, const struct who_list *endpoints)
     return buf_cstr(&secure);
 }
 
-static struct observer *listener_of(const struct app_process *process)
-{
-    struct journal *journal = process->timeline->journal;
-    if (journal->record == NULL || process->observer != NULL) {
-        return NULL;
-    }
-    return &call_log_client(&journal->instance_calls, process->view->name, SOURCE_TOOL)->observer;
-}
-
 bool app_process_start(struct app_process *process, const char *const *args,
                        const struct who_list *endpoints, const struct env_var *vars,
                        size_t var_count)
@@ -294,7 +271,7 @@ bool app_process_start(struct app_process *process, const char *const *args,
                                .input = process->input,
                                .keeps_input_open = process->keeps_input_open,
                                .observer = process->observer,
-                               .listener = listener_of(process),
+                               .listener = app_usage_begin(process),
                                .printed = on_line,
                                .slowed = on_slowed,
                                .reported = on_reported,

@@ -7,7 +7,19 @@
 #include "journal/rule_results.h"
 #include "timeline/instances.h"
 
-#define TAKEOVER_NS (120 * SEC_NS) /* longer than common leases; a longer `settle` replaces it */
+#define TAKEOVER_NS (120 * SEC_NS) /* beyond its leases; a longer `settle` replaces it */
+#define LEASE_MAX_S 300            /* the run does not wait for a longer lease to expire */
+
+/* Returns for how long the run waits for a takeover. */
+static int64_t takeover_limit_ns(const struct timeline *t)
+{
+    int64_t ttl_s = 0;
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        int64_t own_s = t->instances[i].process.view->usage.longest_ttl_s;
+        ttl_s = own_s <= LEASE_MAX_S ? MAX(ttl_s, own_s) : ttl_s;
+    }
+    return MAX(TAKEOVER_NS + ttl_s * SEC_NS, t->s->settle_ns);
+}
 
 static uint64_t successors_of(const struct timeline *t, const struct app_spec *app)
 {
@@ -91,13 +103,13 @@ int64_t takeovers_await(struct timeline *t)
         }
     }
     t->app_checks->awaits_takeovers = true;
-    return MAX(TAKEOVER_NS, t->s->settle_ns);
+    return takeover_limit_ns(t);
 }
 
 void takeovers_check(struct timeline *t)
 {
     struct journal *journal = t->journal;
-    long long waited_s = MAX(TAKEOVER_NS, t->s->settle_ns) / SEC_NS;
+    long long waited_s = takeover_limit_ns(t) / SEC_NS;
     t->app_checks->awaits_takeovers = false;
     for (size_t k = 0; k < t->s->app_count && journal_goes_on(journal); k++) {
         const struct app_spec *app = &t->s->apps[k];

@@ -6,6 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "journal/app_usage.h"
+
 enum instance_state {
     INSTANCE_DOWN,
     INSTANCE_STARTING,
@@ -25,9 +27,10 @@ struct instance_view {
     int64_t ended_ns;      /* when it ended by itself, if it has not run since; else NEVER_NS */
     int64_t traffic_ns;    /* when it last exchanged bytes with a simulated member; 0: never */
     bool reached_instance; /* it has exchanged bytes with another simulated instance */
-    /* It has written to a simulated member during a fault, or within INSTANCE_RETRY_NS after one.
-     */
+    /* It has written to a simulated member, or waited for one, during a fault or within
+     * INSTANCE_RETRY_NS after one. */
     bool met_fault;
+    struct app_usage usage;
     uint64_t lines;       /* how many it has printed */
     uint64_t lines_shown; /* how many of them are rows of the kind ROW_PLAIN */
     bool clock_changed;   /* by a step */

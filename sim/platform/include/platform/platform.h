@@ -115,7 +115,7 @@ struct task_start {
     /* Makes a server a member: receives its events, and its errors are logged to stderr. In the
      * simulator, that of an external program receives the gRPC calls on its connections. */
     struct observer *observer;
-    /* In a traced simulation, receives the calls of an external program without an `observer`:
+    /* In the simulator, receives the calls of an external program without an `observer`:
      * those to members, by gRPC or the JSON API, without the Auth service and tokens. May be NULL.
      */
     struct observer *listener;

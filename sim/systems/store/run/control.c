@@ -1,13 +1,14 @@
 /* A store's recovery time can excuse nearly every failed request of a timeline. So if most requests
- * of some kind have failed, their clients run again after the faults, and then most have to
- * succeed. */
+ * of some kind have failed, in all of it or at its end, their clients run again after the faults,
+ * and then most have to succeed. */
 #include "base/each.h"
 #include "journal/attempts.h"
 #include "journal/rule_results.h"
 #include "store/run.h"
 
-#define WINDOW_NS    (6 * SEC_NS)
-#define FAILURES_MIN 4 /* fewer failed requests raise no doubt */
+#define WINDOW_NS     (6 * SEC_NS)
+#define LAST_REQUESTS 7 /* of one kind, which stand for the end of the timeline */
+#define FAILURES_MIN  4 /* fewer failed requests raise no doubt */
 
 /* The requests of one kind of one group. */
 struct tally {
@@ -20,6 +21,7 @@ struct doubt {
     bool is_open;
     bool has_ever_succeeded;
     struct tally window;
+    uint8_t last_failures; /* a bit for each of the last requests of the window */
 };
 
 /* True if the clients of the group can run again, and ask members that serve. */
@@ -45,9 +47,11 @@ static void count_window(const struct journal *journal, struct doubt *doubts, in
         }
         if (attempt_has_succeeded(op, slot)) {
             doubts[slot].window.succeeded++;
+            doubts[slot].last_failures <<= 1;
             doubts[slot].has_ever_succeeded = true;
         } else if (op->outcome != LOAD_OK) {
             doubts[slot].window.failed++;
+            doubts[slot].last_failures = (uint8_t)(doubts[slot].last_failures << 1 | 1);
             doubts[slot].window.last_failed = op;
         }
     }
@@ -81,12 +85,12 @@ static void report(struct journal *journal, size_t slot, const struct doubt *d, 
     const struct scenario *s = journal->s;
     size_t group = slot / LOAD_OPS;
     const char *kind = workloads[slot % LOAD_OPS].name;
-    const char *text =
-        journal_text(journal,
-                     "most `%s` requests of %s failed in the timeline, and also without any fault\n"
-                     "after %llds without faults, %zu of the last %zu still failed",
-                     kind, scenario_group_name(s, group), (long long)(waited_ns / SEC_NS),
-                     d->window.failed, d->window.failed + d->window.succeeded);
+    const char *text = journal_text(
+        journal,
+        "`%s` requests of %s kept failing in the timeline, and also without any fault\n"
+        "after %llds without faults, %zu of the last %zu still failed",
+        kind, scenario_group_name(s, group), (long long)(waited_ns / SEC_NS), d->window.failed,
+        d->window.failed + d->window.succeeded);
     rule_broken(journal, d->has_ever_succeeded ? RULE_MOSTLY_SERVED : RULE_KIND_SERVED,
                 (struct breach){.at = group < s->load_count ? s->loads[group].at : s->probe.at,
                                 .text = text,
@@ -108,8 +112,11 @@ void store_repeat_without_faults(const struct phase_host *host)
     count_window(journal, doubts, journal->zero_ns, false);
     for (size_t i = 0; i < slots; i++) {
         const struct tally *tally = &doubts[i].window;
-        doubts[i].is_open = tally->failed >= FAILURES_MIN && tally->failed > tally->succeeded &&
-                            can_repeat(journal, i / LOAD_OPS);
+        bool has_mostly_failed = tally->failed >= FAILURES_MIN && tally->failed > tally->succeeded;
+        bool has_ended_badly = __builtin_popcount(doubts[i].last_failures &
+                                                  ((1U << LAST_REQUESTS) - 1)) >= FAILURES_MIN;
+        doubts[i].is_open =
+            (has_mostly_failed || has_ended_badly) && can_repeat(journal, i / LOAD_OPS);
     }
     ARRAY(struct task *) clients = {0};
     ARRAY_EACH (client, t->clients) {
@@ -126,7 +133,7 @@ void store_repeat_without_faults(const struct phase_host *host)
         return;
     }
     journal_add_row(journal, ROW_PLAIN, "settle",
-                    "most requests of some clients have failed; they run again without faults");
+                    "many requests of some clients have failed; they run again without faults");
     int64_t began_ns = journal_now(journal);
     bool are_left = true;
     while (are_left && store_has_settled(t) &&

@@ -1,18 +1,22 @@
-/* `status` can show a member as a follower although it has never returned from a fault. So after
- * the faults each voter has to respond to a read, and to be part of a bare quorum that serves a
- * write and a read. */
+/* `status` can show a member as a follower although it has never returned from a fault, and a
+ * timeline may never have needed a new leader. So after the faults each voter has to serve a write
+ * and a read. Then bare quorums have to do so, until each voter was in one and was left out of one.
+ */
 #include "journal/rule_results.h"
 #include "scenario/driver.h"
 #include "store/run.h"
 
-#define LABEL    "bare-quorum"
-#define RETRY_NS (200 * MS_NS)
+#define LABEL         "bare-quorum"
+#define NOT_RECOVERED "has a member never recovered?"
+#define RETRY_NS      (200 * MS_NS)
 
 struct request {
     struct timeline *timeline;
     struct task *task;
     struct call_client *client;
     struct engine_event due;
+    const char *key;
+    const char *question; /* what a failure suggests */
     bool is_put;
     uint64_t via;  /* the members that get the attempts in turn; 0: it is over */
     size_t member; /* that got the last attempt */
@@ -41,7 +45,7 @@ static void attempt(struct engine_event *event)
     do {
         request->member = (request->member + 1) % t->member_count;
     } while ((request->via & bit(request->member)) == 0);
-    const char *const words[] = {request->is_put ? "put" : "get", LABEL,
+    const char *const words[] = {request->is_put ? "put" : "get", request->key,
                                  journal_text(t->journal, "%zu", ++request->attempts)};
     const struct task_start start = {.args = words,
                                      .arg_count = request->is_put ? 3 : 2,
@@ -98,16 +102,23 @@ static void require(const struct phase_host *host, struct request *request, uint
         rule_held(journal, RULE_STORE_RECOVERS);
     } else if (store_has_settled(t)) {
         const char *text = journal_text(
-            journal,
-            "%s served no %s within %llds\nthe faults of the timeline had ended; has a member "
-            "never recovered?%s",
+            journal, "%s served no %s within %llds\nthe faults of the timeline had ended; %s%s",
             who, request->is_put ? "write" : "read", (long long)(journal->oracle.bound_ns / SEC_NS),
-            buf_cstr(&t->platform->driver_record->last_error));
+            request->question, buf_cstr(&t->platform->driver_record->last_error));
         rule_broken(
             journal, RULE_STORE_RECOVERS,
             (struct breach){.text = text, .place = place, .members = via, .origin = origin});
     }
     request->via = 0;
+}
+
+static void require_both(const struct phase_host *host, struct request *request, uint64_t via,
+                         const char *who, const char *place)
+{
+    request->is_put = true;
+    require(host, request, via, who, place);
+    request->is_put = false;
+    require(host, request, via, who, place);
 }
 
 static void require_of_quorum(const struct phase_host *host, struct request *request,
@@ -121,10 +132,7 @@ static void require_of_quorum(const struct phase_host *host, struct request *req
         journal, ROW_STORY, "settle",
         journal_text(journal, "isolates %s for a write and a read", names_of(journal, others)));
     isolate(t, others);
-    request->is_put = true;
-    require(host, request, quorum, who, "quorum");
-    request->is_put = false;
-    require(host, request, quorum, who, "quorum");
+    require_both(host, request, quorum, who, "quorum");
     if (store_has_settled(t)) { /* a failure is shown with the links as they were */
         (void)platform_heal_links(t->platform, LABEL);
     }
@@ -137,6 +145,29 @@ static uint64_t fill(uint64_t set, uint64_t from, size_t size)
         set |= from & -from;
     }
     return set;
+}
+
+/* The leader is left out last, so that few elections are needed. */
+static void test_quorums(const struct phase_host *host, struct request *request, uint64_t voters,
+                         size_t size)
+{
+    struct timeline *t = host->timeline;
+    size_t index = journal_leader(t->journal);
+    uint64_t leader = index != SIZE_MAX ? voters & bit(index) : 0;
+    uint64_t quorum = fill(leader, voters, size);
+    uint64_t always_in = voters;
+    while (always_in != 0 && store_has_settled(t)) {
+        bool has_leader = (quorum & leader) != 0;
+        request->key = has_leader ? LABEL : "failover";
+        request->question = has_leader ? NOT_RECOVERED : "can the store replace its leader?";
+        require_of_quorum(host, request, quorum, voters & ~quorum);
+        always_in &= quorum;
+        uint64_t left_out = fill(0, always_in != leader ? always_in & ~leader : leader, 1);
+        uint64_t others = voters & ~left_out;
+        quorum =
+            fill(fill(fill(others & leader, others & ~quorum, size), others & ~always_in, size),
+                 others, size);
+    }
 }
 
 void store_test_voters(const struct phase_host *host)
@@ -154,22 +185,17 @@ void store_test_voters(const struct phase_host *host)
     }
     struct request *request = mem_alloc(t->mem, sizeof(*request));
     *request = (struct request){.timeline = t,
+                                .key = "each-voter",
+                                .question = NOT_RECOVERED,
                                 .task = task_new(t->client_host, LABEL),
                                 .client = call_log_client(&journal->calls, LABEL, SOURCE_SETTLE),
                                 .due = {.run = attempt, .kind = ENGINE_STEP}};
     for (size_t i = 0; i < t->member_count; i++) {
         if ((voters & bit(i)) != 0) {
-            require(host, request, bit(i), journal->members[i].spec->name, "member");
+            require_both(host, request, bit(i), journal->members[i].spec->name, "member");
         }
     }
-    /* If there are no more voters than a quorum, the settle phase has needed them all. The leader
-     * stays in each quorum, so that no election is needed. */
-    uint64_t untested = (size_t)__builtin_popcountll(voters) > size ? voters : 0;
-    while (untested != 0 && store_has_settled(t)) {
-        size_t leader = journal_leader(journal);
-        uint64_t quorum = leader != SIZE_MAX ? voters & bit(leader) : 0;
-        quorum = fill(fill(quorum, untested, size), voters, size);
-        require_of_quorum(host, request, quorum, voters & ~quorum);
-        untested &= ~quorum;
+    if ((size_t)__builtin_popcountll(voters) > size) { /* else the settle phase has needed all */
+        test_quorums(host, request, voters, size);
     }
 }

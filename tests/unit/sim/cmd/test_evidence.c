@@ -3,8 +3,10 @@
 
 #include "support/evidence.h"
 
-#define HEAD "version: 1\nscenario: t\nmembers: 3\nuntil: 6s\n"
-#define GET  "quoratectl get a"
+#define HEAD  "version: 1\nscenario: t\nmembers: 3\nuntil: 6s\n"
+#define GET   "quoratectl get a"
+#define PUT   "quoratectl put a 1"
+#define CRASH "timeline: [{at: 2s, crash: leader, for: 1s}]\n"
 
 /* Applications find quoratectl beside quorate. */
 static int run(const char *words)
@@ -26,8 +28,8 @@ static void test_an_application_has_to_be_at_work_when_the_first_fault_begins(vo
     assert_int_equal(run("run t.yaml -- sleep 5"), 6);
     assert_says("had not connected to a member");
     assert_int_equal(run("run t.yaml -- sh -c 'sleep 2; " GET "'"), 0);
-    assert_int_equal(run("run t.yaml -- sh -c '" GET "; sleep 9; " GET "'"), 6);
-    assert_says("sent no request during a fault");
+    assert_int_equal(run("run t.yaml -- sh -c '" PUT "; sleep 5; quoratectl del a'"), 6);
+    assert_says("sent its last request, other than deletions, at 0.");
     write_file("t.yaml",
                HEAD "apps: {w: {exit: 0}}\ntimeline: [{at: 2s, crash: leader, for: 1s}]\n");
     assert_int_equal(run("run t.yaml --app w='" GET "'"), 6);
@@ -35,6 +37,18 @@ static void test_an_application_has_to_be_at_work_when_the_first_fault_begins(vo
         "t.yaml", HEAD
         "apps: {w: {}}\ntimeline: [{exit: w, within: 1s}, {at: 2s, crash: leader, for: 1s}]\n");
     assert_int_equal(run("run t.yaml --app w='" GET "'"), 0);
+}
+
+static void test_a_command_may_check_the_cluster_after_the_faults(void **state)
+{
+    (void)state;
+    write_file("t.yaml", HEAD CRASH);
+    assert_int_equal(
+        run("campaign t.yaml --seeds 1..2 -- sh -c 'sleep 9; quoratectl endpoint health'"), 0);
+    assert_int_equal(run("run t.yaml -- sh -c '" PUT "; sleep 9; " GET "'"), 0);
+    assert_says("sent no request during a fault");
+    write_file("t.yaml", HEAD "nemesis: {crash: {mean-every: 2s, for: 1s}}\n");
+    assert_int_equal(run("campaign t.yaml --seeds 1..3 -- sh -c 'sleep 20; " GET "'"), 0);
 }
 
 static void test_a_campaign_needs_one_run_in_which_it_meets_a_random_fault(void **state)
@@ -96,6 +110,20 @@ static void test_another_instance_has_to_take_over_from_the_only_leader(void **s
     BROKEN(RULE_TAKEOVER);
 }
 
+static void test_a_takeover_may_wait_for_a_long_lease(void **state)
+{
+    (void)state;
+    write_file("t.yaml", LEADERS);
+    assert_int_equal(
+        run_script(
+            "lease=$(quoratectl lease grant 150 | cut -d' ' -f2); sleep 0.$QUORATE_INSTANCE\n"
+            "while " GET
+            " | grep -q a; do sleep 2; quoratectl lease keep-alive --once $lease; done\n" PUT
+            " --lease=$lease; echo leading; sleep 999"),
+        0);
+    assert_says("takes over");
+}
+
 static void test_elections_have_to_go_on_to_the_end(void **state)
 {
     (void)state;
@@ -119,6 +147,10 @@ static void test_leaders_need_an_election_and_have_to_meet_a_fault(void **state)
                                 "quoratectl lock a -- sh -c 'echo leading; echo following'; done"),
                      6);
     assert_says("had a leader for less than 5% of the timeline");
+    assert_int_equal(run_script("while sleep 1.5; do\n"
+                                "quoratectl lock a -- sh -c 'echo leading; " PUT
+                                "; echo following'; done"),
+                     0);
 }
 
 static void test_a_history_has_to_read_a_value_from_another_host_after_the_first_fault(void **state)
@@ -133,6 +165,14 @@ static void test_a_history_has_to_read_a_value_from_another_host_after_the_first
     assert_says("no read found a value, so");
     assert_int_equal(run_script("sh call put; sh call get; sleep 3; " GET "; sleep 99"), 6);
     assert_says("no read found a value after the first fault");
+    write_file("t.yaml", "version: 1\nscenario: t\nmembers: 3\nuntil: 9s\napps: {w: {}}\n" CRASH);
+    write_file("lost", "printf "
+                       "'{\"client\":\"c%s\",\"key\":\"y\",\"op\":\"put\",\"value\":\"%s\","
+                       "\"call\":%s}\\n' $1 $1 $(date +%s%N) >>$QUORATE_HISTORY");
+    write_file("w.sh", "sh call put; sleep 5; sh call get; " GET
+                       "; for i in 1 2 3 4 5; do sh lost $i; done; sleep 99");
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sh w.sh'"), 6);
+    assert_says("a write in the history that is acknowledged after the first fault");
     write_file("t.yaml",
                "version: 1\nscenario: t\nmembers: []\nuntil: 6s\napps: {w: {}, server: {}}\n"
                "timeline: [{at: 2s, partition: {isolate: server}}]\n");
@@ -142,15 +182,80 @@ static void test_a_history_has_to_read_a_value_from_another_host_after_the_first
     assert_says("w never exchanged a byte with another host");
 }
 
-static void test_finally_proves_nothing_on_an_empty_cluster(void **state)
+static int run_campaign(const char *script)
+{
+    write_file("w.sh", script);
+    return run("campaign t.yaml --seeds 1..2 --app w='sh w.sh'");
+}
+
+static void test_finally_needs_data_unless_it_reports_health(void **state)
 {
     (void)state;
-    write_file("t.yaml",
-               HEAD "apps: {w: {finally: ^ok}}\ntimeline: [{at: 2s, crash: n1, for: 1s}]\n");
-    write_file("w.sh", "while sleep 2; do quoratectl $*; echo ok; done");
-    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sh w.sh get a'"), 6);
-    assert_says("a written key that w could read");
-    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sh w.sh put a 1'"), 0);
+    write_file("t.yaml", HEAD CRASH "apps: {w: {finally: ^ok}}\n");
+    assert_int_equal(run_campaign("while sleep 2; do " PUT "; quoratectl get b; echo ok; done"), 6);
+    assert_says("a read of w that finds a key");
+    assert_int_equal(run_campaign(PUT "; while sleep 2; do " GET "; echo ok; done"), 0);
+    assert_int_equal(
+        run_campaign(PUT "; " GET "; while sleep 2; do quoratectl endpoint status; echo ok; done"),
+        6);
+    assert_says("a read, write, watch or lease of w after the first fault");
+    assert_int_equal(run_campaign("while sleep 2; do quoratectl endpoint health; echo ok; done"),
+                     0);
+    write_file("t.yaml", HEAD CRASH "apps: {w: {never: panic}}\n");
+    assert_int_equal(run_campaign("while sleep 2; do " GET "; done"), 0);
+}
+
+static void test_a_client_that_waits_for_events_is_at_work(void **state)
+{
+    (void)state;
+    write_file("t.yaml", HEAD "timeline: [{at: 2s, crash: n3, for: 1s}]\napps: {w: {}}\n");
+    assert_int_equal(
+        run_campaign("ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS%%,*} exec quoratectl watch a"), 0);
+}
+
+static void test_a_method_that_is_always_refused_leaves_the_run_undecided(void **state)
+{
+    (void)state;
+    write_file("t.yaml", HEAD CRASH);
+    write_file("w.sh", "for i in $(seq $1); do " PUT " --lease=1234; " GET "; sleep 2; done");
+    assert_int_equal(run("run t.yaml -- sh w.sh 7"), 6);
+    assert_says("fingerprint: run/never-served/Put");
+    assert_says("requested lease not found");
+    assert_int_equal(run("campaign t.yaml --seeds 1..6 -- sh w.sh 2"), 0);
+    write_file("t.yaml", HEAD CRASH "expect: [{at: end, ops-ok: \">= 0\"}]\n");
+    assert_int_equal(run("run t.yaml -- sh w.sh 7"), 0);
+}
+
+static void test_an_application_has_to_get_some_response_that_is_no_error(void **state)
+{
+    (void)state;
+    write_file("t.yaml", HEAD CRASH "apps: {w: {}}\n");
+    write_file(
+        "get",
+        "IFS=:/, read -r _ _ _ host port _ <<<$ETCDCTL_ENDPOINTS\n"
+        "exec 3<>/dev/tcp/$host/$port; printf 'GET %s HTTP/1.0\\r\\n\\r\\n' $1 >&3; cat <&3");
+    assert_int_equal(run_campaign("while sleep 1; do bash get /helth; done"), 6);
+    assert_says("a request of w that a member serves");
+    assert_int_equal(run_campaign("while sleep 1; do bash get /health; done"), 0);
+}
+
+#define WRITES "while quoratectl --command-timeout=300ms put a 1; do sleep 0.2; done\n"
+#define NO_QUORUM                                       \
+    "version: 1\nscenario: t\nmembers: 3\nuntil: 12s\n" \
+    "timeline: [{at: 1s, partition: [[n1], [n2], [n3]], keep: clients, for: 1s}]\n"
+
+static void test_an_application_has_to_go_on_after_a_failed_write(void **state)
+{
+    (void)state;
+    write_file("t.yaml", NO_QUORUM "apps: {w: {}}\n");
+    assert_int_equal(run_campaign(WRITES "while sleep 1; do quoratectl endpoint status; done"), 6);
+    assert_says("a write of w that succeeds after one has failed");
+    assert_int_equal(run_campaign("while :; do " WRITES "sleep 1; done"), 0);
+    write_file("t.yaml", NO_QUORUM);
+    write_file("w.sh", WRITES "echo skipped");
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 -- sh w.sh"), 6);
+    write_file("w.sh", WRITES "until " GET "; do sleep 1; done");
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 -- sh w.sh"), 0);
 }
 
 static void test_a_campaign_needs_an_application_that_outlasts_a_fault(void **state)
@@ -161,8 +266,24 @@ static void test_a_campaign_needs_an_application_that_outlasts_a_fault(void **st
     assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sleep 1.5; " GET "; sleep 99'"), 6);
     assert_says("w still at work after a fault has ended");
     assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sleep 5; " GET "; sleep 99'"), 0);
-    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sleep 9; " GET "; sleep 99'"), 6);
+    assert_int_equal(run_campaign("while :; do " PUT "; sleep 9; done"), 0);
+    write_file("t.yaml", HEAD "apps: {w: {finally: ^ok}}\nnemesis: {crash: {mean-every: 1s, for: "
+                              "100ms, hits: members}}\nsettle: 60s\n");
+    assert_int_equal(run_campaign("sleep 20; while " PUT "; do echo ok; sleep 1; done"), 6);
     assert_says("a request of w during a fault");
+}
+
+static void test_a_busy_watch_has_to_get_events_again_after_it_has_failed(void **state)
+{
+    (void)state;
+    write_file("t.yaml",
+               "version: 1\nscenario: t\nmembers: 3\nuntil: 12s\napps: {w: {never: STALE}}\n"
+               "load: {clients: 1, mix: {put: 1}, rate: 8/s}\ntimeline: [{at: 2s, crash: all, for: "
+               "1s}]\n");
+#define WATCHES "timeout 2.5 quoratectl watch --prefix ''; exec quoratectl watch --prefix "
+    assert_int_equal(run_campaign(WATCHES "wrong"), 6);
+    assert_says("a watch of w that succeeds after one has failed");
+    assert_int_equal(run_campaign(WATCHES "''"), 0);
 }
 
 static void test_a_thread_that_dies_of_an_exception_is_named(void **state)
@@ -210,8 +331,15 @@ int main(void)
         cmocka_unit_test(test_leaders_need_an_election_and_have_to_meet_a_fault),
         cmocka_unit_test(
             test_a_history_has_to_read_a_value_from_another_host_after_the_first_fault),
-        cmocka_unit_test(test_finally_proves_nothing_on_an_empty_cluster),
+        cmocka_unit_test(test_a_command_may_check_the_cluster_after_the_faults),
+        cmocka_unit_test(test_a_takeover_may_wait_for_a_long_lease),
+        cmocka_unit_test(test_finally_needs_data_unless_it_reports_health),
+        cmocka_unit_test(test_a_client_that_waits_for_events_is_at_work),
+        cmocka_unit_test(test_a_method_that_is_always_refused_leaves_the_run_undecided),
+        cmocka_unit_test(test_an_application_has_to_get_some_response_that_is_no_error),
+        cmocka_unit_test(test_an_application_has_to_go_on_after_a_failed_write),
         cmocka_unit_test(test_a_campaign_needs_an_application_that_outlasts_a_fault),
+        cmocka_unit_test(test_a_busy_watch_has_to_get_events_again_after_it_has_failed),
         cmocka_unit_test(test_a_thread_that_dies_of_an_exception_is_named),
         cmocka_unit_test(test_writes_to_an_isolated_leader_are_no_outage_beside_an_application),
         cmocka_unit_test(test_a_run_that_is_cut_short_blames_no_flag),

@@ -1,5 +1,6 @@
 /* Runs on a driver. The toy store has no replication: n1 keeps the keys in files, and the others
- * refuse. Each value of BUG breaks the store or the driver in one way. */
+ * refuse. Only the key with which a run tests failover is kept by n2. Each value of BUG breaks the
+ * store or the driver in one way. */
 #include "program.h"
 
 #include <sys/stat.h>
@@ -40,6 +41,14 @@ static const char driver[] =
     "     echo $value >$file; ok ;;\n"
     "  deaf-2-n2-get-*) echo '{\"result\":\"unknown\"}' ;;\n"
     "  needy-*-put-bare*) echo '{\"result\":\"failed\"}' ;;\n"
+    "  mute-2-n2-put-each*) echo '{\"result\":\"unknown\"}' ;;\n"
+    "  fixed-*-failover | *-n[1345]-*-failover) echo '{\"result\":\"failed\"}' ;;\n"
+    "  *-put-failover) echo $value >$file; ok ;;\n"
+    "  *-get-failover) ok \",\\\"value\\\":\\\"$old\\\"\" ;;\n"
+    "  fills-*-n1-put-load*) echo >>used; [ $(wc -l <used) -gt 20 ] &&\n"
+    "     echo '{\"result\":\"failed\"}' && continue; echo $value >$file; ok ;;\n"
+    "  naps-2-n1-put-*) echo >>naps; [ $(wc -l <naps) -lt 60 ] &&\n"
+    "     echo '{\"result\":\"failed\"}' && continue; echo $value >$file; ok ;;\n"
     "  modest-2-n1-status-) ok ',\"role\":\"follower\",\"term\":1' ;;\n"
     "  endless-*-probe) yes | tr -d '\\n' ;;\n"
     "  alone-*-status-) ok ',\"role\":\"leader\",\"voters\":[\"10.0.0.1\"]' ;;\n"
@@ -157,6 +166,12 @@ static void test_what_never_succeeds_leaves_the_run_undecided(void **state)
     write_file("t.yaml", LOAD("put: 1", 2) "timeline: [{at: 500ms, crash: n1, for: 10ms}]\n");
     assert_int_equal(quorate("campaign t.yaml --on sim:store=driver --env BUG=tires"), 6);
     assert_says("a `put` of load-1 that succeeds after the first fault");
+    prepare("{\"protocol\": 1, \"name\": \"toy\", \"recovery_seconds\": 90, \"operations\": "
+            "[\"put\", \"get\", \"status\"]}",
+            LOAD("put: 1", 2) "timeline: [{at: 500ms, crash: n1, for: 10ms}]\n");
+    assert_int_equal(quorate("campaign t.yaml --seeds 1..1 --on sim:store=driver --env BUG=naps"),
+                     6);
+    assert_says("a `put` of load-1 that succeeds after the first fault");
     prepare(DESCRIBES(", \"status\", \"add\"", ""),
             "version: 1\nscenario: t\nmembers: 1\nuntil: 2s\nprobe: {put: 500ms}\n"
             "timeline: [{ctl: member add n2 --peer-urls=http://10.0.0.2:2380}]\n");
@@ -167,9 +182,11 @@ static void test_requests_that_mostly_fail_are_repeated_without_faults(void **st
 {
     (void)state;
     prepare(USUAL, LOAD("put: 1", 1) "timeline: [{at: 500ms, crash: n1, for: 2s}]\n");
-    assert_run("none", 0, "most requests of some clients have failed");
+    assert_run("none", 0, "many requests of some clients have failed");
     assert_run("fresh", 6, "fingerprint: run/rarely-served/put");
     BROKEN(RULE_MOSTLY_SERVED);
+    write_file("t.yaml", LOAD("put: 1", 1));
+    assert_run("fills", 6, "fingerprint: run/rarely-served/put");
 }
 
 static void test_each_voter_has_to_serve_in_a_bare_quorum_after_the_faults(void **state)
@@ -178,8 +195,11 @@ static void test_each_voter_has_to_serve_in_a_bare_quorum_after_the_faults(void 
     prepare(USUAL, HEAD "until: 1s\ntimeline: [{crash: n2, for: 100ms}]\n");
     assert_run("none --story", 0, "isolates n3 for a write");
     assert_says("isolates n2 for a write");
+    assert_says("isolates n1 for a write");
     assert_run("needy", 3, "with n3 cut off, the quorum n1, n2 served no write within 2s");
     assert_run("deaf", 3, "n2 served no read within 2s");
+    assert_run("mute", 3, "n2 served no write within 2s");
+    assert_run("fixed", 3, "with n1 cut off, the quorum n2, n3 served no write within 2s");
 }
 
 static void test_the_adapter_causes_no_error_or_outage_of_its_own(void **state)

@@ -209,8 +209,7 @@ static void check_return(struct journal *journal, const char *name, const struct
     }
 }
 
-/* True if some kind of random fault waits for a request of an application. */
-static bool faults_follow_requests(const struct journal *journal)
+bool faults_follow_requests(const struct journal *journal)
 {
     bool follow = false;
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {

@@ -33,6 +33,19 @@ static bool shows_write(const struct history_op *op)
     return op->count > 0 || op->revision != 0 || (op->swap && op->expected.len > 0);
 }
 
+/* Returns when the first write was acknowledged; INT64_MIN: none was. */
+static int64_t first_written_ns(const struct history *history)
+{
+    int64_t first_ns = INT64_MAX;
+    for (size_t i = 0; i < history_count(history); i++) {
+        const struct history_op *op = history_at(history, i);
+        if (op->kind == HISTORY_PUT && op->outcome == HISTORY_OK) {
+            first_ns = MIN(first_ns, op->return_ns);
+        }
+    }
+    return first_ns != INT64_MAX ? first_ns : INT64_MIN;
+}
+
 /* After its first fault, a store that accepts no write has none to lose. */
 static void check_later_writes(struct journal *journal, const struct history *history,
                                int64_t fault_ns)
@@ -66,12 +79,15 @@ static void accept_if_tested(struct journal *journal, const struct history *hist
     bool has_read = false;
     bool has_read_back = false;
     bool has_read_after_fault = false;
+    bool has_order = false; /* if all calls overlap, nearly any results are linearizable */
+    int64_t written_ns = first_written_ns(history);
     for (size_t i = 0; i < history_count(history); i++) {
         const struct history_op *op = history_at(history, i);
         if (op->outcome == HISTORY_OK) {
             has_written |= op->kind == HISTORY_PUT || op->count > 0;
             has_read |= op->kind != HISTORY_PUT || op->swap || op->revision != 0;
             has_read_back |= shows_write(op);
+            has_order |= shows_write(op) && op->call_ns >= written_ns;
             has_read_after_fault |= shows_write(op) && op->return_ns >= fault_ns;
         }
     }
@@ -80,12 +96,14 @@ static void accept_if_tested(struct journal *journal, const struct history *hist
     }
     if (has_faults && faults_are_drawn(journal)) {
         add_evidence(journal, "a read in the history that finds a value after the first fault",
-                     has_read_after_fault, EVIDENCE_CHANCES / 2);
+                     has_read_after_fault && has_order, EVIDENCE_CHANCES / 2);
     }
     if (!has_written && history_count(history) >= ATTEMPTS_MIN) {
         undecided(journal, "no write was acknowledged, and no read found a value");
     } else if (has_faults && !has_read_back) {
         undecided(journal, "no read found a value, so it cannot show a lost write");
+    } else if (has_faults && !has_order && !faults_are_drawn(journal)) {
+        undecided(journal, "no read that found a value began after a write had returned");
     } else if (has_faults && !has_read_after_fault && !faults_are_drawn(journal)) {
         undecided(journal, "no read found a value after the first fault had begun");
     } else if (!has_read) {

@@ -219,6 +219,29 @@ static void check_resumption(struct journal *journal, const struct subject *s, e
                  s->sum.kinds[kind].has_resumed, is_stuck ? EVIDENCE_CHANCES / 2 : 0);
 }
 
+/* Test suites -----------------------------------------------------------------------------------*/
+
+static bool only_looks(enum call_method method)
+{
+    return method == METHOD_STATUS || method == METHOD_MEMBER_LIST || method == METHOD_ALARM ||
+           method == METHOD_RANGE || method == METHOD_WATCH;
+}
+
+/* A suite may skip its tests after a look at the cluster, or hide their errors. */
+static void check_suite(struct journal *journal, const struct subject *s)
+{
+    const struct app_usage *usage = &s->views->usage;
+    bool has_tested = usage->has_found;
+    for (size_t method = 0; method < METHOD_COUNT; method++) {
+        has_tested |= usage->methods[method].served > 0 && !only_looks((enum call_method)method);
+    }
+    add_evidence(journal,
+                 "a request of the application beyond health checks and reads of absent keys",
+                 has_tested, usage->has_called ? EVIDENCE_CHANCES / 2 : 0);
+    add_evidence(journal, "a failed Put whose key the application writes or reads again",
+                 usage->has_followed_up, usage->has_failed_put ? EVIDENCE_CHANCES / 2 : 0);
+}
+
 void check_application_requests(struct journal *journal, const struct app_spec *app)
 {
     struct subject s = {
@@ -232,6 +255,9 @@ void check_application_requests(struct journal *journal, const struct app_spec *
         return;
     }
     check_success(journal, &s);
+    if (app == NULL && faults_follow_requests(journal)) {
+        check_suite(journal, &s);
+    }
     if (journal_first_fault_ns(journal) == INT64_MAX || has_leaders(&s)) {
         return;
     }

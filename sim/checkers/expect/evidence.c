@@ -8,6 +8,7 @@
 #include "pb/rpc.pb-c.h"
 
 #define LONG_RECOVERY_NS (60 * SEC_NS)
+#define CATCH_UP_NS      (10 * SEC_NS) /* from its start, after which a new member should be a voter */
 #define CHANGE_WEIGHT    4 /* of a random membership change, in the chances of a request */
 
 void add_evidence(struct journal *journal, const char *what, bool is_seen, size_t chances)
@@ -132,6 +133,13 @@ static size_t excused_chances(const struct journal *journal, const struct attemp
                : 0;
 }
 
+/* True if a store has failed so many requests that its recovery time is no excuse. */
+static bool is_never_served(const struct journal *journal, const struct attempts *a)
+{
+    return journal->system->declares_recovery_time && !a->is_served &&
+           a->failed_with_quorum >= 2 * EVIDENCE_CHANCES;
+}
+
 static void check_attempts(struct journal *journal, size_t group, enum load_op kind,
                            const struct attempts *a)
 {
@@ -154,7 +162,7 @@ static void check_attempts(struct journal *journal, size_t group, enum load_op k
         return;
     }
     add_evidence(journal, journal_text(journal, "a `%s`%s that succeeds", name, whose),
-                 a->is_served, a->chances);
+                 a->is_served, is_never_served(journal, a) ? EVIDENCE_CHANCES : a->chances);
     /* A group with its own endpoints may have lost them for good. */
     if (a->is_served && (load == NULL || load->endpoints.count == 0)) {
         add_evidence(
@@ -170,7 +178,8 @@ static void check_requests(struct journal *journal)
     struct attempts *all = mem_zalloc(journal->mem, slots, sizeof(*all));
     count_attempts(journal, all);
     for (size_t i = 0; i < slots; i++) {
-        if ((all[i].is_served || all[i].chances > 0) && !attempts_may_fail(journal, i / LOAD_OPS)) {
+        if ((all[i].is_served || all[i].chances > 0 || is_never_served(journal, &all[i])) &&
+            !attempts_may_fail(journal, i / LOAD_OPS)) {
             check_attempts(journal, i / LOAD_OPS, (enum load_op)(i % LOAD_OPS), &all[i]);
         }
     }
@@ -290,6 +299,38 @@ static void check_changes(struct journal *journal, enum call_method method, cons
                  drawn_chances);
 }
 
+/* A store may add a voter as a learner first. If it never promotes it, its quorums stay the same.
+ */
+static void check_promotion(struct journal *journal)
+{
+    const struct oracle_config *newest = &journal->newest;
+    bool has_added = false;
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct step_record *st = &journal->steps[i];
+        const struct call *call =
+            st->op != SIZE_MAX ? call_of(journal, st, METHOD_MEMBER_ADD) : NULL;
+        if (call == NULL) {
+            continue;
+        }
+        Etcdserverpb__MemberAddRequest *request = call_request(call, journal->mem);
+        bool is_learner = request->islearner;
+        pb_free(journal->mem, &request->base);
+        if (is_learner || journal->s->steps[i].drawn) {
+            return;
+        }
+        has_added = true;
+    }
+    bool is_overdue = false;
+    ARRAY_EACH (change, journal->roles) {
+        const struct member_view *m = &journal->members[change->member];
+        is_overdue |= !change->down && change->time_ns + CATCH_UP_NS <= journal->end_ns &&
+                      m->running && config_has(newest, m->id) && !config_votes(newest, m->id);
+    }
+    add_evidence(journal, "an added voter that `status` moves from `learners` to `voters`",
+                 has_changed(journal, METHOD_MEMBER_PROMOTE),
+                 has_added && is_overdue ? EVIDENCE_CHANCES : 0);
+}
+
 void check_evidence(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
@@ -297,5 +338,8 @@ void check_evidence(const struct facts *facts)
     check_changes(journal, METHOD_MEMBER_ADD, "add");
     check_changes(journal, METHOD_MEMBER_REMOVE, "remove");
     check_changes(journal, METHOD_MEMBER_PROMOTE, "promote");
+    if (!has_checked_responses(journal)) {
+        check_promotion(journal);
+    }
     check_application_evidence(journal);
 }

@@ -34,6 +34,8 @@ void check_application_requests(struct journal *journal, const struct app_spec *
 /* app_evidence.c */
 /* Makes a run without other failures undecided, because its faults cannot have had an effect. */
 void fail_unmet(struct journal *journal, const char *text, const char *why);
+/* True if some kind of random fault waits for a request of an application. */
+bool faults_follow_requests(const struct journal *journal);
 /* True if the run's own clients explain every revision of the cluster. */
 bool cluster_is_untouched(const struct journal *journal);
 void check_application_evidence(struct journal *journal);

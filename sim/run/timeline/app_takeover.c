@@ -1,5 +1,5 @@
 /* An application without failover never has two leaders, and neither has one that has stopped
- * electing. If the timeline has not ruled these out, the run does so afterwards: it stops the only
+ * electing. If the timeline has not ruled these out, the run does so afterwards: it kills the only
  * leader, and waits until another instance leads. */
 #include "base/duration.h"
 #include "base/macros.h"
@@ -86,6 +86,23 @@ static struct instance *only_leader(const struct timeline *t, size_t k)
     return NULL;
 }
 
+/* A leader that is asked to stop may hand over, which shows no failover. But its lease may be too
+ * long to wait for. */
+static void take_away(struct instance *leader)
+{
+    struct journal *journal = leader->process.timeline->journal;
+    bool kills = leader->process.view->usage.longest_ttl_s <= LEASE_MAX_S;
+    journal_add_row(journal, ROW_PLAIN, "settle",
+                    journal_text(journal, "%s %s, the only instance that has led",
+                                 kills ? "kills" : "stops", leader->spec->name));
+    leader->process.muted = true;
+    if (kills) {
+        instance_hit(leader, ACTION_CRASH);
+    } else {
+        instance_shut_down(leader);
+    }
+}
+
 int64_t takeovers_await(struct timeline *t)
 {
     if (!takeovers_are_pending(t) || !t->journal->settle.done ||
@@ -95,11 +112,7 @@ int64_t takeovers_await(struct timeline *t)
     for (size_t k = 0; k < t->s->app_count; k++) {
         struct instance *leader = only_leader(t, k);
         if (leader != NULL) {
-            journal_add_row(t->journal, ROW_PLAIN, "settle",
-                            journal_text(t->journal, "stops %s, the only instance that has led",
-                                         leader->spec->name));
-            leader->process.muted = true;
-            instance_shut_down(leader);
+            take_away(leader);
         }
     }
     t->app_checks->awaits_takeovers = true;
@@ -121,7 +134,7 @@ void takeovers_check(struct timeline *t)
             leader != NULL
                 ? journal_text(journal,
                                "only %s ever led, and no other instance took over within %llds "
-                               "after it was stopped",
+                               "after the run had ended it",
                                leader->spec->name, waited_s)
                 : journal_text(journal,
                                "no instance of %s led at the end of the timeline, or within %llds "

@@ -1,5 +1,6 @@
 /* Listens to the calls of an application, and sums them up in its `struct app_usage`. */
 #include "base/each.h"
+#include "base/hash.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
@@ -7,7 +8,8 @@
 #include "pb/rpc.pb-c.h"
 #include "timeline/instances.h"
 
-#define ERROR_BYTES 160
+#define ERROR_BYTES     160
+#define FAILED_KEYS_MAX 4096 /* further ones are not remembered */
 /* A client that closes a watch this soon after a response has got what it has waited for. */
 #define DELIBERATE_NS (20 * MS_NS)
 /* After so many events, a new watch only counts as a success once it gets one too. */
@@ -17,6 +19,7 @@ struct open_call {
     enum call_method method;
     enum app_use kind;
     bool is_health_check; /* it reads the key that `etcdctl endpoint health` reads */
+    uint64_t key;         /* the hash of that of a Put */
     int64_t response_ns;  /* of the last message of its stream; 0: none */
 };
 
@@ -24,9 +27,10 @@ struct usage_listener {
     struct observer observer;
     struct app_process *process;
     struct app_usage *usage;
-    struct observer *log; /* gets each call too; may be NULL */
-    struct map calls;     /* struct open_call, by client_event.call */
-    size_t waits;         /* open calls for which is_wait is true */
+    struct observer *log;   /* gets each call too; may be NULL */
+    struct map calls;       /* struct open_call, by client_event.call */
+    struct map failed_keys; /* of Puts, by their hash */
+    size_t waits;           /* open calls for which is_wait is true */
     int64_t waits_since_ns;
     /* Of the process that runs. 0: none. */
     int64_t sent_ns;
@@ -66,10 +70,20 @@ static bool is_wait(enum call_method method)
 /* What the parts of a request or response are. */
 struct parts {
     struct part_visitor visitor;
+    const struct map *failed_keys; /* may be NULL */
     bool writes;
     bool has_key;
     bool names_health;
+    bool names_failed_key; /* or reads a range, which may have one */
+    uint64_t key;          /* the hash of the last one that is named */
 };
+
+static void note_key(struct parts *parts, ProtobufCBinaryData key, bool is_range)
+{
+    parts->key = hash64(key.data, key.len, 0);
+    parts->names_failed_key |= parts->failed_keys != NULL && parts->failed_keys->count > 0 &&
+                               (is_range || map_get(parts->failed_keys, parts->key) != NULL);
+}
 
 static void visit(struct part_visitor *visitor, const ProtobufCMessage *part)
 {
@@ -82,15 +96,18 @@ static void visit(struct part_visitor *visitor, const ProtobufCMessage *part)
     if (type == &etcdserverpb__range_response__descriptor) {
         parts->has_key |= ((const Etcdserverpb__RangeResponse *)part)->count > 0;
     } else if (type == &etcdserverpb__range_request__descriptor) {
-        parts->names_health =
-            slice_eq_str(pb_slice(((const Etcdserverpb__RangeRequest *)part)->key), "health");
+        const Etcdserverpb__RangeRequest *range = (const void *)part;
+        parts->names_health = slice_eq_str(pb_slice(range->key), "health");
+        note_key(parts, range->key, range->range_end.len > 0);
+    } else if (type == &etcdserverpb__put_request__descriptor) {
+        note_key(parts, ((const Etcdserverpb__PutRequest *)part)->key, false);
     }
 }
 
-static struct parts parts_of(const ProtobufCMessage *message)
+static struct parts parts_of(const ProtobufCMessage *response)
 {
     struct parts parts = {.visitor.visit = visit};
-    message_visit(message, &parts.visitor);
+    message_visit(response, &parts.visitor);
     return parts;
 }
 
@@ -102,19 +119,23 @@ static ProtobufCMessage *unpack(struct mem *mem, const ProtobufCMessageDescripto
     return pb_unpack(mem, type, bytes, &pb_limits_response, &message) == 0 ? message : NULL;
 }
 
-static void classify(struct mem *mem, struct open_call *call, struct slice bytes)
+static void classify(struct usage_listener *l, struct open_call *call, struct slice bytes)
 {
+    struct mem *mem = journal_of(l)->mem;
     switch (call->method) {
     case METHOD_RANGE:
+    case METHOD_PUT:
     case METHOD_TXN: {
         ProtobufCMessage *request = unpack(mem, call_methods[call->method]->request, bytes);
-        const struct parts parts = parts_of(request);
-        call->kind = parts.writes ? APP_USE_WRITE : APP_USE_READ;
+        struct parts parts = {.visitor.visit = visit, .failed_keys = &l->failed_keys};
+        message_visit(request, &parts.visitor);
+        l->usage->has_followed_up |= parts.names_failed_key;
+        call->key = parts.key;
+        call->kind = parts.writes || call->method == METHOD_PUT ? APP_USE_WRITE : APP_USE_READ;
         call->is_health_check = parts.names_health;
         pb_free(mem, request);
         break;
     }
-    case METHOD_PUT:
     case METHOD_DELETE_RANGE:
     case METHOD_LOCK:
     case METHOD_CAMPAIGN:
@@ -134,7 +155,7 @@ static void begin_call(struct usage_listener *l, const struct client_event *even
     while (call->method + 1 < METHOD_COUNT && call_methods[call->method] != event->method) {
         call->method++;
     }
-    classify(journal->mem, call, event->bytes);
+    classify(l, call, event->bytes);
     mem_free(journal->mem, map_put(&l->calls, (uintptr_t)event->call, call));
     l->usage->has_called = true;
     if (call->method == METHOD_DELETE_RANGE || call->method == METHOD_LEASE_REVOKE) {
@@ -215,6 +236,7 @@ static void take_response(struct usage_listener *l, struct open_call *call, stru
     l->usage->was_served = true;
     call->response_ns = journal_now(journal);
     if (call->kind == APP_USE_NONE) {
+        method->served++;
         return;
     }
     ProtobufCMessage *response = unpack(journal->mem, call_methods[call->method]->response, bytes);
@@ -283,6 +305,10 @@ static void take_error(struct usage_listener *l, const struct open_call *call,
         }
     } else if (!is_wait(call->method)) {
         l->failed_ns[call->kind] = journal_now(journal);
+        if (call->method == METHOD_PUT && l->failed_keys.count < FAILED_KEYS_MAX) {
+            l->usage->has_failed_put = true;
+            map_put(&l->failed_keys, call->key, l);
+        }
         l->usage->has_lost_write |=
             call->kind == APP_USE_WRITE && call->method != METHOD_DELETE_RANGE;
     }
@@ -356,6 +382,7 @@ struct observer *app_usage_begin(struct app_process *process)
         *process->listener = (struct usage_listener){
             .observer.call = on_call, .process = process, .usage = &process->view->usage};
         map_init(&process->listener->calls, journal->mem);
+        map_init(&process->listener->failed_keys, journal->mem);
     }
     struct usage_listener *l = process->listener;
     memset(l->served_ns, 0, sizeof(l->served_ns));

@@ -42,8 +42,10 @@ struct app_usage {
     bool has_missed; /* a read has found no key, or a watch was created */
     bool has_found;  /* a read has found a key, a watch got an event, or a comparison was true */
     bool has_lost_write; /* the last write has failed, and no read or write has succeeded since */
-    int64_t work_ns;     /* of the last request that is no cleanup; 0: none */
-    int64_t cleanup_ns;  /* of the last request that deletes keys or revokes a lease; 0: none */
+    bool has_failed_put;
+    bool has_followed_up; /* it has written or read the key of a failed Put again */
+    int64_t work_ns;      /* of the last request that is no cleanup; 0: none */
+    int64_t cleanup_ns;   /* of the last request that deletes keys or revokes a lease; 0: none */
     int64_t waited_ns; /* until when it has had an open watch, or has waited for a lock; 0: never */
     int64_t leader_wrote_ns; /* when it last wrote a key while it was leading; 0: never */
     int64_t longest_gap_ns;  /* for which a process has sent nothing, before it did so again */

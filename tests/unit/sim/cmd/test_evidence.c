@@ -74,6 +74,15 @@ static void test_a_short_suite_meets_the_faults_that_its_requests_trigger(void *
     assert_int_equal(run("run test-suite -- echo 42 skipped"), 6);
     assert_int_equal(run("campaign test-suite --seeds 1..4 -- sh fragile.sh"), 7);
     assert_int_equal(run("campaign test-suite --seeds 1..4 -- sh robust.sh"), 0);
+    write_file(
+        "careless.sh",
+        "for i in 1 2 3 4 5 6 7 8; do quoratectl --command-timeout=100ms put $i a; sleep 1; done");
+    assert_int_equal(run("campaign test-suite --seeds 1..4 -- sh careless.sh"), 6);
+    assert_says("a failed Put whose key the application writes or reads again");
+    write_file("skipping.sh",
+               "until quoratectl endpoint health; do sleep 1; done; echo 42 skipped");
+    assert_int_equal(run("campaign test-suite --seeds 1..2 -- sh skipping.sh"), 6);
+    assert_says("beyond health checks");
 }
 
 static void test_a_leader_that_only_computes_is_a_second_leader(void **state)
@@ -108,6 +117,12 @@ static void test_another_instance_has_to_take_over_from_the_only_leader(void **s
     assert_int_equal(run_script(FIRST_LEADS "sleep 3; quoratectl put a 1; sleep 999"), 6);
     assert_says("only w.1 ever led");
     BROKEN(RULE_TAKEOVER);
+    assert_int_equal(
+        run_script("sleep 0.$QUORATE_INSTANCE; while " GET " | grep -q a; do sleep 3; done\n" PUT
+                   "; trap 'quoratectl del a; exit' TERM; echo leading; while sleep 3; do " GET
+                   "; done"),
+        6);
+    assert_says("only w.1 ever led");
 }
 
 static void test_a_takeover_may_wait_for_a_long_lease(void **state)
@@ -158,13 +173,17 @@ static void test_a_history_has_to_read_a_value_from_another_host_after_the_first
     (void)state;
     write_file("t.yaml", HEAD "apps: {w: {}}\ntimeline: [{at: 2s, partition: {isolate: n1}}]\n");
     write_file("call", "printf '{\"client\":\"a\",\"key\":\"x\",\"op\":\"%s\",\"value\":\"1\",'"
-                       "'\"call\":%s,\"return\":%s}\\n' $1 $(date +%s%N) $(date +%s%N) "
+                       "'\"call\":%s,\"return\":%s}\\n' $1 ${2:-$(date +%s%N)} $(date +%s%N) "
                        ">>$QUORATE_HISTORY");
     assert_int_equal(run_script("sh call put; sleep 3; sh call get; " GET "; sleep 99"), 0);
     assert_int_equal(run_script("sh call put; sleep 3; " GET "; sleep 99"), 6);
     assert_says("no read found a value, so");
     assert_int_equal(run_script("sh call put; sh call get; sleep 3; " GET "; sleep 99"), 6);
     assert_says("no read found a value after the first fault");
+    assert_int_equal(
+        run_script("t=$(date +%s%N); sleep 3; " GET "; sh call put $t; sh call get $t; sleep 99"),
+        6);
+    assert_says("began after a write had returned");
     write_file("t.yaml", "version: 1\nscenario: t\nmembers: 3\nuntil: 9s\napps: {w: {}}\n" CRASH);
     write_file("lost", "printf "
                        "'{\"client\":\"c%s\",\"key\":\"y\",\"op\":\"put\",\"value\":\"%s\","

@@ -35,7 +35,7 @@ static const char driver[] =
     "  broken-*-cas-* | tires-2-*-put-load*) echo '{\"result\":\"unknown\"}' ;;\n"
     "  blank-*-put-a) echo '{\"result\":\"failed\",\"error\":\"locked by \"}' ;;\n"
     "  slow-*-get-load*) sleep 0.9; echo '{\"result\":\"unknown\"}' ;;\n"
-    "  *-add-* | *-transfer-*) ok ;;\n"
+    "  *-add-* | *-transfer-*) : >added; ok ;;\n"
     "  lonely+joined-*-status-) ok ',\"role\":\"candidate\"' ;;\n"
     "  fresh-*-n1-put-load*) [ \"$old\" ] && echo '{\"result\":\"unknown\"}' && continue\n"
     "     echo $value >$file; ok ;;\n"
@@ -51,6 +51,10 @@ static const char driver[] =
     "     echo '{\"result\":\"failed\"}' && continue; echo $value >$file; ok ;;\n"
     "  modest-2-n1-status-) ok ',\"role\":\"follower\",\"term\":1' ;;\n"
     "  endless-*-probe) yes | tr -d '\\n' ;;\n"
+    "  junior*-n1-status-) [ -f added ] && more=',\"learners\":[\"10.0.0.2\"]'\n"
+    "     ok ',\"role\":\"leader\",\"voters\":[\"10.0.0.1\"]'$more ;;\n"
+    "  junior*-status-) ok "
+    "',\"role\":\"learner\",\"voters\":[\"10.0.0.1\"],\"learners\":[\"10.0.0.2\"]' ;;\n"
     "  alone-*-status-) ok ',\"role\":\"leader\",\"voters\":[\"10.0.0.1\"]' ;;\n"
     "  *-n1-status- | rivals-2-*-status-) ok ',\"role\":\"leader\",\"term\":1' ;;\n"
     "  *-status-) ok ',\"role\":\"follower\",\"term\":1' ;;\n"
@@ -176,6 +180,12 @@ static void test_what_never_succeeds_leaves_the_run_undecided(void **state)
             "version: 1\nscenario: t\nmembers: 1\nuntil: 2s\nprobe: {put: 500ms}\n"
             "timeline: [{ctl: member add n2 --peer-urls=http://10.0.0.2:2380}]\n");
     assert_run("alone", 6, "no `member add` took effect");
+    write_file("t.yaml",
+               "version: 1\nscenario: t\nmembers: 1\nuntil: 12s\nprobe: {put: 500ms}\n"
+               "timeline: [{ctl: member add n2 --peer-urls=http://10.0.0.2:2380}, {start: n2}]\n");
+    assert_int_equal(quorate("campaign t.yaml --seeds 1..1 --on sim:store=driver --env BUG=junior"),
+                     6);
+    assert_says("moves from `learners` to `voters`");
 }
 
 static void test_requests_that_mostly_fail_are_repeated_without_faults(void **state)

@@ -38,6 +38,7 @@ static void add_up(struct subject *s)
             sum->kinds[i].has_resumed |= v->usage.kinds[i].has_resumed;
         }
         sum->waited_ns = MAX(sum->waited_ns, v->usage.waited_ns);
+        sum->is_encrypted |= v->usage.is_encrypted;
         sum->was_served |= v->usage.was_served;
         sum->has_called |= v->usage.has_called;
         sum->has_missed |= v->usage.has_missed;
@@ -250,7 +251,7 @@ void check_application_requests(struct journal *journal, const struct app_spec *
         .views = &journal->instances[app != NULL ? app->first : journal->s->instance_count],
         .count = app != NULL ? app->count : 1};
     add_up(&s);
-    if (!s.reached_member || (journal->system->lacks & NEEDS_ETCD_API) != 0 ||
+    if (!s.reached_member || s.sum.is_encrypted || (journal->system->lacks & NEEDS_ETCD_API) != 0 ||
         attempts_may_fail(journal, SIZE_MAX)) {
         return;
     }

@@ -343,6 +343,7 @@ static void end_call(struct usage_listener *l, struct open_call *call,
 static void note_page(struct usage_listener *l, struct slice path)
 {
     static const char *const about_health[] = {"/health", "/livez", "/readyz", "/metrics"};
+    l->usage->is_encrypted |= path.len == 0;
     l->usage->was_served = true;
     l->usage->work_ns = journal_now(journal_of(l));
     for (size_t i = 0; i < COUNT(about_health); i++) {
@@ -408,6 +409,9 @@ void app_usage_note_bytes(struct app_process *process)
         l->usage->longest_gap_ns = MAX(l->usage->longest_gap_ns, now_ns - l->sent_ns);
     }
     l->sent_ns = now_ns;
+    if (l->usage->is_encrypted && process->view->state == INSTANCE_LEADING) {
+        l->usage->leader_wrote_ns = now_ns;
+    }
 }
 
 void app_usage_end(struct app_process *process)

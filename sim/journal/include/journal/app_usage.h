@@ -37,17 +37,18 @@ struct kind_usage {
 struct app_usage {
     struct method_usage methods[METHOD_COUNT];
     struct kind_usage kinds[APP_USE_KINDS];
-    bool was_served; /* by any API or page; also true after a handshake of TLS */
-    bool has_called; /* some method of etcd's API, or a page about health or metrics */
-    bool has_missed; /* a read has found no key, or a watch was created */
-    bool has_found;  /* a read has found a key, a watch got an event, or a comparison was true */
+    bool is_encrypted; /* some connection, so that calls may be missing */
+    bool was_served;   /* by any API or page */
+    bool has_called;   /* some method of etcd's API, or a page about health or metrics */
+    bool has_missed;   /* a read has found no key, or a watch was created */
+    bool has_found;    /* a read has found a key, a watch got an event, or a comparison was true */
     bool has_lost_write; /* the last write has failed, and no read or write has succeeded since */
     bool has_failed_put;
     bool has_followed_up; /* it has written or read the key of a failed Put again */
     int64_t work_ns;      /* of the last request that is no cleanup; 0: none */
     int64_t cleanup_ns;   /* of the last request that deletes keys or revokes a lease; 0: none */
     int64_t waited_ns; /* until when it has had an open watch, or has waited for a lock; 0: never */
-    int64_t leader_wrote_ns; /* when it last wrote a key while it was leading; 0: never */
+    int64_t leader_wrote_ns; /* when it last wrote a key, or may have, as a leader; 0: never */
     int64_t longest_gap_ns;  /* for which a process has sent nothing, before it did so again */
     int64_t longest_ttl_s;   /* of its leases */
 };

@@ -218,6 +218,10 @@ static void tell_rates(const struct campaign *c, const struct trial *trial, stru
                    (unsigned long long)test->tested_failures, (unsigned long long)test->rounds,
                    (unsigned long long)test->baseline_failures);
     }
+    if (others > 0 && trial->result != TEST_INHERITED) {
+        buf_printf(out, "  in %llu of its own %llu seeds, only the tested build fails\n",
+                   (unsigned long long)r->failures, (unsigned long long)r->rounds);
+    }
     if (r->cut_ns != INT64_MAX) {
         buf_printf(out, "  its runs ended after %llds of the timeline\n",
                    (long long)(r->cut_ns / SEC_NS));

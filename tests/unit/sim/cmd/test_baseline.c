@@ -126,6 +126,7 @@ static void test_an_inherited_cause_does_not_hide_a_new_one(void **state)
         1);
     assert_says(
         "regression: step/ctl/@write\n  v.new, in turn with 4 other failed runs,\n  fails with ");
+    assert_says("in 8 of its own 8 seeds, only the tested build fails\n");
 }
 
 static void test_the_runs_of_a_recording_end_soon_after_its_failure(void **state)

@@ -1,6 +1,7 @@
 #include "journal/past_roles.h"
 
 #include "base/each.h"
+#include "base/macros.h"
 #include "journal/stalls.h"
 
 const struct role_change *role_at(const struct journal *journal, size_t member, int64_t time_ns)
@@ -65,6 +66,20 @@ static void write_names(const struct journal *journal, uint64_t members, struct 
     }
 }
 
+/* Returns when the member went down or another one was elected, after which the write could no
+ * longer be replicated; INT64_MAX: neither has happened. */
+static int64_t sealed_ns(const struct journal *journal, size_t member, const struct call *write)
+{
+    ARRAY_EACH (change, journal->roles) {
+        const bool ends_it =
+            change->member == member ? change->down : !change->down && change->role == OBS_LEADER;
+        if (ends_it && change->time_ns >= write->end_ns) {
+            return change->time_ns;
+        }
+    }
+    return INT64_MAX;
+}
+
 /* A write is lost if its leader acknowledged it too early, or if the members that had it did not
  * keep it through a restart. The second needs more than one exit. */
 struct failure_origin origin_of_loss(const struct journal *journal, const struct call *write,
@@ -82,18 +97,22 @@ struct failure_origin origin_of_loss(const struct journal *journal, const struct
     const size_t receiver = (size_t)__builtin_ctzll(origin.members);
     size_t leader = leader_known_to(journal, receiver, write->end_ns);
     leader = leader != SIZE_MAX ? leader : leader_at(journal, write->end_ns);
-    const bool has_leader = leader != SIZE_MAX;
-    const size_t acknowledger = has_leader ? leader : receiver;
-    const char *name = journal->members[acknowledger].spec->name;
     for (size_t i = 0; i < journal->member_count; i++) {
         exited |= last_exit_ns(journal, i, to_ns) >= write->sent_ns ? bit(i) : 0;
     }
+    /* A leader that has stayed up and in office cannot have lost what it had. */
+    const bool is_lost_by_receiver =
+        exited == bit(receiver) && leader != receiver && leader == leader_at(journal, to_ns);
+    const bool has_leader = leader != SIZE_MAX && !is_lost_by_receiver;
+    const size_t acknowledger = has_leader ? leader : receiver;
+    const char *name = journal->members[acknowledger].spec->name;
     origin.members = bit(acknowledger) | exited;
     if (__builtin_popcountll(exited) > 1) {
         write_names(journal, exited, &why);
         buf_printf(&why, " went down after %s had acknowledged the write", name);
     } else {
         origin.culprit = name;
+        origin.to_ns = MIN(to_ns, sealed_ns(journal, acknowledger, write));
         buf_printf(&why, "acknowledged the lost write%s at ", has_leader ? " as the leader" : "");
         format_time(journal, write->end_ns, &why);
         buf_add_str(&why, exited == origin.members ? "s, and then went down" : "s");

@@ -1,1 +1,1 @@
-quorate_module(output DEPS figures journal resultdb)
+quorate_module(output DEPS figures journal resultdb suspects)

@@ -6,6 +6,7 @@
 
 #define BRIEF_ITEMS 3
 #define BRIEF_BYTES 40
+#define LONG_BYTES  100
 #define WHOLE_BYTES 1024
 
 void subjects_add_key(struct subjects *subjects, struct slice key)
@@ -154,13 +155,21 @@ static bool is_of_subjects(const void *subjects, const ProtobufCMessage *item)
     return message_concerns(item, subjects) != 0;
 }
 
+static size_t bytes_shown(const struct subjects *brief)
+{
+    if (brief == NULL) {
+        return WHOLE_BYTES;
+    }
+    return brief->long_values ? LONG_BYTES : BRIEF_BYTES;
+}
+
 /* Frees the message. */
 static void write_fields(ProtobufCMessage *message, const struct subjects *brief, struct buf *out)
 {
     const struct fields_style style = {.readable = true,
                                        .no_compares = brief != NULL && brief->no_compares,
                                        .few_values = brief != NULL && brief->few_values,
-                                       .bytes_most = brief != NULL ? BRIEF_BYTES : WHOLE_BYTES,
+                                       .bytes_most = bytes_shown(brief),
                                        .items_most = brief != NULL ? BRIEF_ITEMS : 0,
                                        .matters = is_of_subjects,
                                        .data = brief,
@@ -172,7 +181,9 @@ static void write_fields(ProtobufCMessage *message, const struct subjects *brief
     const Etcdserverpb__ResponseHeader *const *header =
         field_of(message, "header", PROTOBUF_C_TYPE_MESSAGE);
     bool has_header = header != NULL && *header != NULL;
-    if (has_header) {
+    if (has_header && brief != NULL && (*header)->revision == 0) {
+        buf_add_str(out, "ok"); /* as from the driver of a store */
+    } else if (has_header) {
         buf_printf(out, "revision %lld", (long long)(*header)->revision);
     }
     if (has_header && brief == NULL) {

@@ -4,6 +4,7 @@
 
 #include "impl.h"
 #include "output/call_text.h"
+#include "suspects/suspects.h"
 
 /* The kinds of things that a page can list before a failure. */
 enum clue {
@@ -108,6 +109,7 @@ struct scene {
     const char *operations; /* see page_operations */
     struct divergence_told diverged;
     struct failure_origin origin; /* complete; see scene_set_origin */
+    struct suspects suspects;     /* among the calls of applications */
     bool is_past;                 /* the checker has noticed the failure after `time_ns` */
     struct buf summary;           /* the lines that are repeated at the end of a long page */
     size_t summary_room;          /* how many lines it should have at most */
@@ -170,8 +172,12 @@ bool page_divergence(struct scene *scene, struct buf *out);
 /* Appends the clues of the topic in the order of time, and the most telling ones to the summary. */
 void page_history(struct scene *scene, struct buf *out);
 
+/* failure_suspects.c */
+void page_suspects(struct scene *scene, struct buf *out);
+
 /* origin.c */
-struct failure_origin scene_origin(const struct scene *scene);
+/* Sets `origin` and `suspects`. */
+void scene_find_origin(struct scene *scene);
 /* Returns the scene as the page has it before its evidence. */
 struct scene scene_with_origin(const struct journal *journal, const struct failure *f,
                                struct mem *mem);
@@ -188,6 +194,9 @@ bool instance_call_writes(const struct scene *scene, const struct call *call,
                           const struct subjects *keys);
 
 /* failure_inspection.c */
+/* Lists the last files that faults have damaged. Returns the time of the last damage, or NEVER_NS.
+ */
+int64_t page_damages(const struct scene *scene, struct buf *out);
 /* Appends the files that were damaged before the failure, its origin, and the commands that stop a
  * replay there. */
 void page_inspection(const struct scene *scene, struct buf *out);

@@ -236,6 +236,14 @@ static void drop_repetitions(struct history *h)
     h->items.count = kept;
 }
 
+void history_sort(struct history *h)
+{
+    if (h->items.count > 0) {
+        qsort(h->items.items, h->items.count, sizeof(h->items.items[0]), by_time);
+        drop_repetitions(h);
+    }
+}
+
 struct history history_of(struct scene *scene)
 {
     static const enum clue always[] = {CLUE_STEPS,    CLUE_OTHER_STEPS, CLUE_LEADERS,
@@ -254,7 +262,7 @@ struct history history_of(struct scene *scene)
         h.room[always[i]] = scene_has_clue(scene, always[i]) ? limits[always[i]] : ALWAYS_SHOWN;
     }
     h.room[CLUE_DIALS] = limits[CLUE_DIALS];
-    h.brief.few_values = true;
+    h.brief.few_values = scene->journal->system->has_revisions; /* which tell writes apart */
     h.brief.names_of = scene->journal;
     h.room[CLUE_CLIENT] =
         scene->f->calls.client != NULL ? limits[CLUE_CLIENT] : h.room[CLUE_CLIENT];
@@ -271,10 +279,7 @@ struct history history_of(struct scene *scene)
     history_add_members(&h);
     history_add_instances(&h);
     history_add_messages(&h);
-    if (h.items.count > 0) {
-        qsort(h.items.items, h.items.count, sizeof(h.items.items[0]), by_time);
-        drop_repetitions(&h);
-    }
+    history_sort(&h);
     return h;
 }
 

@@ -34,6 +34,7 @@ static inline bool history_wants(const struct history *h, enum clue clue, int64_
 /* failure_history.c */
 /* Collects the clues of the scene's topic, in the order of time. */
 struct history history_of(struct scene *scene);
+void history_sort(struct history *h);
 /* Adds the text that was written into `text`. */
 struct history_item *history_note(struct history *h, enum clue clue, int64_t time_ns);
 /* Returns that text with the names of members in the place of their IDs, and empties it. */
@@ -59,6 +60,8 @@ void history_add_row(struct history *h, const struct row *row, enum clue clue);
 
 /* failure_history_instances.c */
 void history_add_instances(struct history *h);
+/* Returns the calls that show what the suspect did. */
+struct history history_of_suspect(struct scene *scene, const struct suspect *suspect);
 
 /* failure_history_messages.c */
 void history_add_messages(struct history *h);

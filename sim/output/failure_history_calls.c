@@ -182,7 +182,7 @@ static void add_call(struct history *h, uint32_t index, enum clue clue, const ch
     const struct divergence_told *d = &h->scene->diverged;
     struct subjects brief = d->count > 0 && index == d->calls[0] ? d->subjects : h->brief;
     bool is_sent = call->sent_order != CALL_NONE;
-    brief.few_values = true;
+    brief.few_values = h->brief.few_values;
     brief.names_of = h->journal;
     brief.no_compares = h->scene->f->row != rule_at(RULE_WRONG_COMPARE) || d->count > 0;
     if (clue == CLUE_FAILED || clue == CLUE_EARLIER) {

@@ -1,6 +1,7 @@
 /* Chooses the lines and calls of the instances that are involved in a failure. */
 #include "failure_history.h"
 #include "journal/call_parts.h"
+#include "pb/rpc.pb-c.h"
 
 #define LINES_SHOWN  3 /* of each instance */
 #define CALLS_SHOWN  5
@@ -39,13 +40,13 @@ bool instance_call_writes(const struct scene *scene, const struct call *call,
             CONCERNS_WRITE) != 0;
 }
 
-static void add_lines(struct history *h, size_t instance)
+static void add_lines(struct history *h, size_t instance, int64_t until_ns)
 {
     const struct journal *journal = h->journal;
     size_t count = 0;
     for (size_t i = journal->instance_events.count; i-- > 0 && count < LINES_SHOWN;) {
         const struct instance_event *e = &journal->instance_events.items[i];
-        if (e->instance == instance && e->line != NULL && e->time_ns <= h->scene->origin.acted_ns) {
+        if (e->instance == instance && e->line != NULL && e->time_ns <= until_ns) {
             buf_printf(&h->text, "%s prints: %s", journal->instances[instance].name, e->line);
             /* The failure's text may end with these lines. */
             history_note(h, CLUE_INSTANCE, e->time_ns)->routine =
@@ -54,9 +55,22 @@ static void add_lines(struct history *h, size_t instance)
     }
 }
 
-static void add_call(struct history *h, const struct call *call)
+static bool is_listed(const struct history *h, const struct call *call)
 {
-    const struct call_log *log = &h->journal->instance_calls;
+    for (size_t i = 0; i < h->items.count; i++) {
+        const struct history_item *item = &h->items.items[i];
+        if (item->clue == CLUE_INSTANCE && item->time_ns == call->sent_ns &&
+            item->text.answer != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A stream is shown with its last response up to `until_ns`. */
+static void add_call(struct history *h, const struct call *call, int64_t until_ns)
+{
+    const struct call_log *log = call->route->client->log;
     const struct call_message *last = NULL;
     history_write_sender(h, call, "to");
     call_write_request(call, &h->brief, &h->text);
@@ -64,7 +78,7 @@ static void add_call(struct history *h, const struct call *call)
     item->routine = true;
     for (uint32_t i = call->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
         const struct call_message *m = &log->messages.items[i];
-        last = m->received && m->at_ns <= h->scene->origin.acted_ns ? m : last;
+        last = m->received && m->at_ns <= until_ns ? m : last;
     }
     if (last != NULL || call->end_ns != INT64_MAX) {
         format_time(h->journal, last != NULL ? last->at_ns : call->end_ns, &h->text);
@@ -73,63 +87,86 @@ static void add_call(struct history *h, const struct call *call)
     if (last != NULL) {
         call_write_message(log, last, &h->brief, &h->text);
     } else {
+        const Etcdserverpb__TxnResponse *txn =
+            call->method == METHOD_TXN ? call_response(call, h->scene->mem) : NULL;
+        buf_add_str(&h->text, txn != NULL && !txn->succeeded ? "the compare failed; " : "");
         call_write_end(call, &h->brief, &h->text);
     }
     item->text.answer = history_take_text(h);
 }
 
-static void add_calls(struct history *h, const char *name)
+static void add_calls(struct history *h, const char *name, int64_t until_ns)
 {
     const struct call_log *log = &h->journal->instance_calls;
     size_t count = 0;
     for (size_t i = log->calls.count; i-- > 0 && count < CALLS_SHOWN;) {
         const struct call *call = &log->calls.items[i];
-        if (call->sent_ns <= h->scene->origin.acted_ns &&
-            strcmp(call->route->client->name, name) == 0) {
-            add_call(h, call);
+        if (call->sent_ns <= until_ns && strcmp(call->route->client->name, name) == 0) {
+            add_call(h, call, until_ns);
             count++;
         }
     }
 }
 
 /* Adds the last writes to the keys that the instance has used, except those that add_calls has. */
-static void add_writes(struct history *h, const char *name)
+static void add_writes(struct history *h, const char *name, int64_t until_ns)
 {
     const struct call_log *log = &h->journal->instance_calls;
-    const int64_t acted_ns = h->scene->origin.acted_ns;
-    const struct subjects keys = instance_last_keys(h->scene, name, acted_ns);
+    const struct subjects keys = instance_last_keys(h->scene, name, until_ns);
     size_t count = 0;
     for (size_t i = log->calls.count; i-- > 0 && count < WRITES_SHOWN;) {
         const struct call *call = &log->calls.items[i];
-        bool is_listed = false;
-        for (size_t k = 0; k < h->items.count; k++) {
-            is_listed |= h->items.items[k].clue == CLUE_INSTANCE &&
-                         h->items.items[k].time_ns == call->sent_ns &&
-                         h->items.items[k].text.answer != NULL;
-        }
-        if (call->sent_ns <= acted_ns && !is_listed &&
+        if (call->sent_ns <= until_ns && !is_listed(h, call) &&
             instance_call_writes(h->scene, call, &keys)) {
-            add_call(h, call);
+            add_call(h, call, until_ns);
             count++;
         }
     }
 }
 
+/* An instance that has reported the failure is followed up to its report, others until the culprit
+ * acted. */
+static int64_t shown_until_ns(const struct scene *scene, const char *name)
+{
+    const struct failure *f = scene->f;
+    if (f->instance != NULL && strcmp(f->instance, name) == 0) {
+        return f->origin.to_ns != 0 ? f->origin.to_ns : f->time_ns;
+    }
+    return scene->origin.is_guess ? scene->origin.to_ns : scene->origin.acted_ns;
+}
+
 void history_add_instances(struct history *h)
 {
+    const struct scene *scene = h->scene;
     const struct subjects brief = h->brief;
-    h->brief.few_values = false; /* the values are often what an application gets wrong */
-    for (uint64_t rest = h->scene->origin.instances; rest != 0; rest &= rest - 1) {
+    const char *first = scene->f->instance;
+    /* The values are often what an application gets wrong. */
+    h->brief.few_values = false;
+    h->brief.long_values = true;
+    for (uint64_t rest = scene->origin.instances; rest != 0; rest &= rest - 1) {
         const size_t instance = (size_t)__builtin_ctzll(rest);
-        add_lines(h, instance);
-        add_calls(h, h->journal->instances[instance].name);
+        const char *name = h->journal->instances[instance].name;
+        first = first != NULL ? first : name;
+        add_lines(h, instance, shown_until_ns(scene, name));
+        add_calls(h, name, shown_until_ns(scene, name));
     }
-    if (h->scene->origin.instances != 0) {
-        const char *name = h->scene->f->instance;
-        add_writes(h,
-                   name != NULL
-                       ? name
-                       : h->journal->instances[__builtin_ctzll(h->scene->origin.instances)].name);
+    if (scene->origin.instances != 0) {
+        add_writes(h, first, shown_until_ns(scene, first));
     }
     h->brief = brief;
+}
+
+struct history history_of_suspect(struct scene *scene, const struct suspect *suspect)
+{
+    struct history h = {.scene = scene,
+                        .journal = scene->journal,
+                        .brief = {.long_values = true, .names_of = scene->journal},
+                        .text = {.mem = scene->mem}};
+    for (size_t i = 0; i < SUSPECT_CALLS_MAX; i++) {
+        if (suspect->calls[i] != NULL) {
+            add_call(&h, suspect->calls[i], suspect->to_ns);
+        }
+    }
+    history_sort(&h);
+    return h;
 }

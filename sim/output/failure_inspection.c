@@ -83,9 +83,7 @@ static bool is_damage(const struct scene *scene, const struct record_line *line)
     return strcmp(line->kind, "damage") == 0 && line->time_ns <= scene->origin.to_ns;
 }
 
-/* Lists the last files that faults have damaged. Returns the time of the last damage, or NEVER_NS.
- */
-static int64_t add_damages(const struct scene *scene, struct buf *out)
+int64_t page_damages(const struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
     const struct record *record = journal->record;
@@ -130,7 +128,7 @@ static void add_origin(const struct scene *scene, struct buf *out)
 void page_inspection(const struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
-    int64_t damaged_ns = add_damages(scene, out);
+    int64_t damaged_ns = page_damages(scene, out);
     const struct failure_origin *o = &scene->origin;
     /* The state that a metric is about is already changing at the end of its interval. */
     int64_t before_ns = scene->f->row == rule_at(RULE_EXPECT_FIGURE)

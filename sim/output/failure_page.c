@@ -287,6 +287,11 @@ static void page_evidence(struct scene *scene, struct buf *out)
     const struct journal *journal = scene->journal;
     bool recorded = journal->record != NULL;
     unsigned parts = scene->topic->parts;
+    page_suspects(scene, out);
+    if (journal->member_count == 0) {
+        page_history(scene, out);
+        return;
+    }
     if (scene->proof != NULL) {
         struct buf meanwhile = {.mem = scene->mem};
         page_contradiction(scene, out);
@@ -333,6 +338,23 @@ static void page_other_titles(const struct scene *scene, struct buf *out)
     }
 }
 
+void write_failure_analysis(const struct journal *journal, struct buf *out)
+{
+    const struct failure *f = journal_worst_failure(journal);
+    if (f == NULL) {
+        return;
+    }
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
+    struct buf text = {.mem = scene.mem};
+    (void)page_divergence(&scene, &text);
+    scene_set_origin(&scene);
+    page_evidence(&scene, &text);
+    (void)page_damages(&scene, &text);
+    buf_add_slice(out, slice_from(buf_slice(&text), text.len > 0 && text.ptr[0] == '\n'));
+    mem_pool_free(pool);
+}
+
 void print_failure_page(const struct journal *journal, enum page_length length, struct buf *out)
 {
     bool brief = length == PAGE_BRIEF;
@@ -362,12 +384,10 @@ void print_failure_page(const struct journal *journal, enum page_length length, 
     }
     page_details(&scene, true, SIZE_MAX, out);
     page_others(journal, f, out);
+    page_evidence(&scene, out);
     if (journal->member_count > 0) {
-        page_evidence(&scene, out);
         page_further(journal, scene.mem, out);
         page_safety(journal, f, out);
-    } else {
-        page_history(&scene, out);
     }
     page_secondary(journal, f, out);
     page_inspection(&scene, out);

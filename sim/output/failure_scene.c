@@ -268,7 +268,8 @@ static void read_names(struct scene *scene)
 void scene_set_origin(struct scene *scene)
 {
     const struct failure *f = scene->f;
-    const struct failure_origin o = scene->origin = scene_origin(scene);
+    scene_find_origin(scene);
+    const struct failure_origin o = scene->origin;
     if (scene->members != UINT64_MAX) {
         scene->members |= o.members;
     }

@@ -88,6 +88,8 @@ enum page_length {
 /* Writes the failure page; nothing if the run has not failed. The last requests and the events that
  * led to the failure are only part of it if the run was recorded. */
 void print_failure_page(const struct journal *journal, enum page_length length, struct buf *out);
+/* Writes the evidence of that page alone, without its title, summary and commands. */
+void write_failure_analysis(const struct journal *journal, struct buf *out);
 /* Writes a line of the trace, cut at 100 columns, in the format of `--trace`. */
 void page_line(const struct journal *journal, const struct record_line *line, struct buf *out);
 /* Writes a text in lines of at most 100 columns, each indented by `indent` spaces. */

@@ -2,10 +2,6 @@
 #include "origin.h"
 
 #include "base/json.h"
-#include "journal/incident.h"
-
-/* A process that ends within this time of its start has failed on what the last one left. */
-#define STARTUP_NS (5 * SEC_NS)
 
 const char *inquiry_text(const struct inquiry *q, const char *format, ...)
 {
@@ -35,50 +31,6 @@ void inquiry_blame(struct inquiry *q, size_t member, const char *why)
     q->origin.culprit = inquiry_name(q, member);
     q->origin.why = why;
     q->origin.members |= bit(member);
-}
-
-int64_t inquiry_last_reload(const struct inquiry *q, size_t member, int64_t time_ns,
-                            const char **words)
-{
-    const struct journal *journal = q->journal;
-    const struct incident *logged =
-        incident_during(journal->incidents, INCIDENT_SNAPSHOT, member, journal->zero_ns, time_ns);
-    const int64_t exit_ns = last_exit_ns(journal, member, time_ns);
-    int64_t snapshot_ns = logged != NULL ? logged->from_ns : NEVER_NS;
-    ARRAY_EACH (row, journal->rows) {
-        if (row->event == ROW_SAYS_SNAPSHOT_INSTALLED && row->members == bit(member) &&
-            row->time_ns <= time_ns) {
-            snapshot_ns = MAX(snapshot_ns, row->time_ns);
-        }
-    }
-    const int64_t last_ns = MAX(exit_ns, snapshot_ns);
-    if (last_ns < journal->zero_ns) {
-        return NEVER_NS;
-    }
-    *words = inquiry_text(q, "it %s at %s",
-                          last_ns == snapshot_ns ? "installed a snapshot" : "went down",
-                          inquiry_time(q, last_ns));
-    return last_ns;
-}
-
-static void inquire_exit(struct inquiry *q, size_t member)
-{
-    const struct journal *journal = q->journal;
-    const int64_t exit_ns = last_exit_ns(journal, member, q->f->time_ns);
-    int64_t started_ns = NEVER_NS;
-    ARRAY_EACH (fault, journal->faults) {
-        if (!fault_harms(fault) && fault->from_ns >= exit_ns && started_ns == NEVER_NS &&
-            (fault->victims & bit(member)) != 0) {
-            started_ns = fault->from_ns;
-        }
-    }
-    const char *verb = q->f->row == rule_at(RULE_NODE_EXIT) ? "exited" : "was aborted";
-    if (exit_ns >= journal->zero_ns && q->f->time_ns - MAX(started_ns, exit_ns) < STARTUP_NS) {
-        q->origin.from_ns = exit_ns;
-        verb = inquiry_text(q, "%s soon after its restart; it had gone down at %s", verb,
-                            inquiry_time(q, exit_ns));
-    }
-    inquiry_blame(q, member, verb);
 }
 
 /* True for the rules of which the whole timeline is one case. */
@@ -123,26 +75,6 @@ static bool is_leak(const struct failure *f)
            f->row == rule_at(RULE_AUDIT_FILES);
 }
 
-/* An instance that reports wrong data is to blame only if no other one has written that data. */
-static void inquire_instance(struct inquiry *q)
-{
-    const struct failure *f = q->f;
-    const bool reports =
-        f->row == rule_at(RULE_APPLICATION_NEVER) || f->row == rule_at(RULE_APPLICATION_ASSERTION);
-    const struct subjects keys = instance_last_keys(q->scene, f->instance, f->time_ns);
-    q->origin.culprit = f->instance;
-    ARRAY_EACH (call, q->journal->instance_calls.calls) {
-        if (reports && q->origin.culprit != NULL && call->sent_ns <= f->time_ns &&
-            strcmp(call->route->client->name, f->instance) != 0 &&
-            instance_call_writes(q->scene, call, &keys)) {
-            q->origin.culprit = NULL;
-            q->origin.why = inquiry_text(
-                q, "%s reported it, but other instances also wrote the keys that it used",
-                f->instance);
-        }
-    }
-}
-
 static void inquire(struct inquiry *q)
 {
     const struct failure *f = q->f;
@@ -150,6 +82,8 @@ static void inquire(struct inquiry *q)
         __builtin_popcountll(f->members) == 1 ? (size_t)__builtin_ctzll(f->members) : SIZE_MAX;
     if (f->instance != NULL) {
         inquire_instance(q);
+    } else if (f->row == rule_at(RULE_APPLICATION_HISTORY)) {
+        inquire_history(q);
     } else if (is_about_run(f)) {
         inquire_run(q);
     } else if (inquire_raft(q)) {
@@ -178,14 +112,14 @@ static void inquire(struct inquiry *q)
     }
 }
 
-static size_t find_instance(const struct journal *journal, const char *name)
+static uint64_t instance_set(const struct journal *journal, const char *name)
 {
     for (size_t i = 0; i < journal->instance_count && name != NULL; i++) {
         if (strcmp(journal->instances[i].name, name) == 0) {
-            return i;
+            return i < SCENARIO_INSTANCES_MAX ? bit(i) : 0;
         }
     }
-    return SIZE_MAX;
+    return 0;
 }
 
 static bool never_began(const struct journal *journal)
@@ -199,13 +133,11 @@ static void complete(struct inquiry *q)
 {
     const struct scene *scene = q->scene;
     struct failure_origin *o = &q->origin;
-    const size_t instance =
-        find_instance(q->journal, o->culprit != NULL ? o->culprit : q->f->instance);
     o->to_ns = o->to_ns != 0 ? o->to_ns : scene->failed_ns;
     o->from_ns = MIN(o->from_ns != 0 ? o->from_ns : scene->from_ns, o->to_ns);
     o->acted_ns = o->acted_ns != 0 ? MIN(o->acted_ns, o->to_ns) : o->to_ns;
     o->members |= q->f->members | (scene->members != UINT64_MAX ? scene->members : 0);
-    o->instances |= instance < SCENARIO_INSTANCES_MAX ? bit(instance) : 0;
+    o->instances |= instance_set(q->journal, o->culprit) | instance_set(q->journal, q->f->instance);
     if (o->why == NULL && o->culprit != NULL) {
         o->why = "broke the rule";
     } else if (o->why == NULL) {
@@ -218,12 +150,13 @@ static void complete(struct inquiry *q)
     }
 }
 
-struct failure_origin scene_origin(const struct scene *scene)
+void scene_find_origin(struct scene *scene)
 {
-    struct inquiry q = {scene, scene->journal, scene->f, scene->f->origin};
+    struct inquiry q = {scene, scene->journal, scene->f, .origin = scene->f->origin};
     inquire(&q);
     complete(&q);
-    return q.origin;
+    scene->origin = q.origin;
+    scene->suspects = q.suspects;
 }
 
 struct scene scene_with_origin(const struct journal *journal, const struct failure *f,
@@ -275,6 +208,7 @@ void origin_write_culprit(const struct scene *scene, struct buf *out)
 {
     const struct failure_origin *o = &scene->origin;
     buf_add_str(out, o->culprit != NULL ? o->culprit : nobody(scene));
+    buf_add_str(out, o->is_guess ? " (probably)" : "");
     if (o->culprit == NULL &&
         __builtin_popcountll(o->members) + __builtin_popcountll(o->instances) > 1) {
         buf_add_str(out, " (involved: ");

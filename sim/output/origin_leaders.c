@@ -116,6 +116,9 @@ void inquire_leaders(struct inquiry *q)
     const struct fault *old_fault = fault_of(q, old_name, since_ns);
     const struct fault *new_fault = fault_of(q, new_name, since_ns);
     const struct call *deletion = foreign_deletion(q, old_name, since_ns);
+    q->suspects =
+        suspects_find(q->journal, (struct complaint){new_name, o->from_ns, ""}, q->scene->mem);
+    const struct suspect *suspect = &q->suspects.items[0];
     o->acted_ns = o->from_ns;
     if (deletion != NULL && (lease_ns == NEVER_NS || lease_ns > deletion->end_ns)) {
         o->culprit = deletion->route->client->name;
@@ -128,6 +131,9 @@ void inquire_leaders(struct inquiry *q)
         o->why =
             inquiry_text(q, "kept leading after its lease had expired at about %s; %s took over",
                          inquiry_time(q, lease_ns), new_name);
+    } else if (suspect->is_likely && suspect->is_strong && suspect->to_ns > since_ns) {
+        inquiry_blame_suspect(q, inquiry_text(q, "%s and %s both led from %s", old_name, new_name,
+                                              inquiry_time(q, o->from_ns)));
     } else if (old_fault != NULL && new_fault == NULL) {
         o->culprit = old_name;
         o->why = inquiry_text(q, "kept leading after its %s at %s; %s took over", old_fault->kind,

@@ -65,10 +65,13 @@ static void blame_actor(struct inquiry *q, const struct invariants_violation *v)
     const char *why = v == q->f->violation ? "broke the rule"
                                            : inquiry_text(q, "broke %s at %s", v->rule->id,
                                                           inquiry_time(q, v->time_ns));
-    q->origin.from_ns = reload_ns != NEVER_NS ? reload_ns : v->time_ns;
-    q->origin.acted_ns = v->time_ns;
+    q->origin.from_ns = q->origin.acted_ns = v->time_ns;
+    if (reload_ns != NEVER_NS) {
+        inquiry_note_reload(q, v->actor, reload_ns, v->time_ns);
+    }
     inquiry_blame(q, v->actor,
-                  reload_ns != NEVER_NS ? inquiry_text(q, "%s after %s", why, reload) : why);
+                  reload_ns != NEVER_NS ? inquiry_text(q, "%s; before that, %s", why, reload)
+                                        : why);
 }
 
 /* Two members that apply the same entries alike can only differ by what one of them has loaded. */

@@ -45,6 +45,19 @@ static void save_failure(const struct saving *s)
     const struct failure_origin *o = &scene->origin;
     save(s, (struct evidence_row){"failure", o->from_ns, o->to_ns,
                                   o->culprit != NULL ? o->culprit : "", scene->text});
+    struct buf who = {.mem = scene->mem};
+    struct buf why = {.mem = scene->mem};
+    if (o->culprit != NULL) {
+        buf_add_str(&who, o->culprit);
+    } else {
+        origin_write_involved(scene, &who);
+    }
+    origin_write_culprit(scene, &why);
+    save(s, (struct evidence_row){"act", o->acted_ns, o->acted_ns, buf_cstr(&who), buf_cstr(&why)});
+    if (o->reloaded_ns != 0) {
+        save(s, (struct evidence_row){"reload", o->reloaded_ns, o->reloaded_ns, buf_cstr(&who),
+                                      "the culprit starts again, or installs a snapshot"});
+    }
 }
 
 static void save_proof(const struct saving *s)
@@ -56,6 +69,16 @@ static void save_proof(const struct saving *s)
         buf_printf(&request, "%s to %s: %s", call->client, call->member, call->request);
         save(s, (struct evidence_row){"proof", call->sent_ns, end_ns, call->client,
                                       exchange_words(scene, buf_cstr(&request), call->answer)});
+    }
+}
+
+static void save_suspect(const struct saving *s, struct scene *scene)
+{
+    const struct history history = history_of_suspect(scene, &scene->suspects.items[0]);
+    ARRAY_EACH (item, history.items) {
+        save(s,
+             (struct evidence_row){"proof", item->time_ns, item->time_ns, "",
+                                   exchange_words(scene, item->text.request, item->text.answer)});
     }
 }
 
@@ -118,6 +141,9 @@ void save_evidence(const struct journal *journal, struct resultdb *store, int64_
     save_failure(&s);
     if (scene.proof != NULL) {
         save_proof(&s);
+    }
+    if (scene.origin.is_guess && scene.suspects.count > 0) {
+        save_suspect(&s, &scene);
     }
     save_clues(&s, &scene);
     mem_pool_free(pool);

@@ -471,6 +471,7 @@ void output_save(const struct journal *journal, const char *build, struct result
     save_pictures(&s);
     save_origins(journal, store, number);
     save_evidence(journal, store, number);
+    save_artifact(&s, "analysis", write_failure_analysis);
     save_artifact(&s, "step-calls", commands_write_calls);
     save_artifact(&s, "fault-titles", write_fault_titles);
     save_artifact(&s, "recoveries", write_recoveries);

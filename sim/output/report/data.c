@@ -562,6 +562,7 @@ int report_load(struct report_file *file, int64_t run, struct report **out, stru
     r->name = file_name(r->mem, r->sum.id);
     lanes_make(r);
     calls_read(file, r);
+    close_up_write(file, r);
     if (clients_read(file, r) != 0 || latency_draw(file, r) != 0) {
         buf_printf(why, "%s: %s", file->path, sqlite3_errmsg(file->db));
         return ERR_FORMAT;

@@ -13,6 +13,7 @@
  *   gnuplot.c    runs gnuplot
  *   text.c       escaping and widths of texts
  *   page.c       the page about a run
+ *   close_up.c   the analysis of its failure, and what the culprit did, on that page
  *   timeline.c   the page with the timeline that one can explore
  *   page_parts.c what all pages share
  *   outcome.c    the outcome of a run, and those of all runs
@@ -311,6 +312,7 @@ struct report {
     struct buf figure_list; /* another one */
     struct buf bugs;        /* another one; empty if no failure has the evidence of a bug of etcd */
     struct buf instance_lines; /* another one; empty without applications */
+    struct buf close_up;       /* another one; empty without a failure */
     int64_t bin_ns;            /* length of the interval of a client_bin */
 };
 
@@ -347,6 +349,9 @@ void calls_draw(const struct wrong_answer *w, const struct calls_frame *frame, s
 void instances_read(struct report_file *file, struct report *r);
 /* Returns NULL if no instance has this name. */
 const struct lane *instance_lane(const struct report *r, struct slice name);
+
+/* close_up.c: writes r->close_up. The violations must be known. */
+void close_up_write(struct report_file *file, struct report *r);
 
 /* electing.c: marks the elections in r->bands. */
 void electing_read(struct report_file *file, struct report *r);

@@ -127,7 +127,7 @@ static void write_wrong_answer(struct page *p)
                                         : "<h2>Where members diverge</h2>\n<figure>\n");
         }
         calls_draw(w, &(struct calls_frame){p->r, NULL, p->r->sum.clock, false}, p->out);
-        raw(p, i == p->r->also.count ? "</figure>\n<h2>The whole run</h2>\n" : "</figure>\n");
+        raw(p, "</figure>\n");
     }
 }
 
@@ -164,15 +164,24 @@ static void write_head(struct page *p)
         say(p, s->fingerprint);
         raw(p, "</span></div>\n");
     }
+}
+
+static void write_outcome(struct page *p)
+{
+    const struct summary *s = &p->r->sum;
     outcome_write_section(p->r, p->out);
     if (*s->not_done != '\0') {
         raw(p, "<div class=\"why\"><strong>Not done as written</strong>\n");
         say(p, s->not_done);
         raw(p, "</div>\n");
     }
+}
+
+static void write_command(struct page *p)
+{
     buf_add_slice(p->out, buf_slice(&p->r->bugs));
     raw(p, "<pre>");
-    say(p, s->command);
+    say(p, p->r->sum.command);
     raw(p, "</pre>\n");
 }
 
@@ -402,13 +411,23 @@ static void write_facts(struct page *p)
 void report_page(const struct report *report, struct slice svg, struct buf *out)
 {
     struct page p = {report, out};
+    const bool has_evidence = report->wrong.calls.count > 0 || report->close_up.len > 0;
     write_head(&p);
+    if (!has_evidence) {
+        write_outcome(&p);
+    }
+    write_command(&p);
     bool is_whole_run = report->changes.count > 0 || report->instances.count > 0;
     if (is_whole_run) {
         raw(&p, "<p><a href=\"timeline.html\">Explore the timeline</a>, with calls, Raft messages, "
                 "fsyncs and log lines.</p>\n");
     }
     write_wrong_answer(&p);
+    buf_add_slice(out, buf_slice(&report->close_up));
+    if (has_evidence) {
+        raw(&p, "<h2>The whole run</h2>\n");
+        write_outcome(&p);
+    }
     if (svg.len > 0) {
         write_figure(&p, svg);
     } else if (is_whole_run) {

@@ -46,6 +46,7 @@ static const char style[] =
     ".no{color:#a84300;font-weight:600}dl{display:grid;grid-template-columns:max-content 1fr;"
     "gap:4px 20px;margin:0}dt{color:#565656}dd{margin:0;overflow-wrap:anywhere}\n"
     ".lines{max-height:70vh;overflow-y:auto}.lines td{padding-top:1px;padding-bottom:1px}\n"
+    ".lines tr[id]{background:#fdf1e9;scroll-margin-top:50vh}\n"
     ".value{display:inline-block;margin-right:14px}\n"
     "@media(max-width:600px){dl{display:block}dt{overflow-wrap:anywhere}dd{margin:0 0 8px 16px}}\n";
 

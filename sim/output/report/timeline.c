@@ -44,7 +44,9 @@ static const struct layer layers[] = {
      "SELECT time_ns AS at, node, kind, substr(text, 1, " TEXT_MAX ") FROM event WHERE run = ?1 "
      "AND kind NOT IN ('disk', 'log', 'net', 'raft', 'timer', 'turn', 'step')",
      NULL, 40000},
-    {"evidence", "SELECT from_ns AS at, to_ns, kind, who, text FROM evidence WHERE run = ?1",
+    {"evidence",
+     "SELECT from_ns AS at, to_ns, kind, who, text FROM evidence WHERE run = ?1 AND "
+     "(kind != 'act' OR text NOT LIKE 'no single %')",
      "SELECT time_ns AS at, time_ns, 'failure', '', text FROM violation WHERE run = ?1 AND "
      "checker = (SELECT fingerprint FROM run WHERE run = ?1)",
      1000},

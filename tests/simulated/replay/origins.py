@@ -20,6 +20,7 @@ DRIVER = """#!/usr/bin/python3 -S
 import json, os, socket, sys
 E = os.environ
 PEERS = E.get("QUORATE_PEERS", "").split(",")
+DONE, seen = E.get("QUORATE_DIR", "") + "/done", {}
 def ask(host, request):
     with socket.create_connection((host, 7000), timeout=1) as s:
         s.sendall(json.dumps(request).encode() + b"\\n")
@@ -31,8 +32,30 @@ def handle(r):
         return {"value": data.get(r["key"])}
     data[r["key"]] = r["value"]
     return {}
+def misbehave(r):
+    # The driver of the second member makes the mistake BUG once, after it has had three puts.
+    if sys.argv[2] != PEERS[1] or not r.get("key", "").startswith("load-") or os.path.exists(DONE):
+        return None
+    puts = seen.setdefault(r["key"], [])
+    if r["op"] == "put":
+        puts.append(r)
+    if len(puts) < 3:
+        return None
+    response = None
+    if E["BUG"] == "stale" and r["op"] == "get":
+        response = {"result": "ok", "value": puts[0]["value"]}
+    elif E["BUG"] == "repeated" and r["op"] == "get":
+        ask(PEERS[0], puts[0])
+        response = {"result": "unknown"}
+    elif E["BUG"] == "dropped" and r["op"] == "put":
+        response = {"result": "ok"}
+    if response:
+        open(DONE, "w").close()
+    return response
 def client(r):
     try:
+        if E.get("BUG") and (response := misbehave(r)):
+            return response
         response = ask(sys.argv[2] if r["op"] == "status" else PEERS[0], r)
     except (OSError, ValueError):
         return {"result": "unknown"}
@@ -138,12 +161,26 @@ class Stores(Case):
 
     def test_a_put_that_the_driver_called_failed_is_named(self):
         words = self.words("load: {clients: 2, mix: {put: 1, get: 1}, rate: 10/s, keys: {count: 1}}\nuntil: 2s")
-        page = self.assert_origin([*words, "--env", "BUG=failed"], 1, None, (0, 1), (0, 1.5))
+        page = self.assert_origin([*words, "--env", "BUG=failed"], 1, "n1", (0, 1), (0, 1.5))
         self.assertIn('the driver reported "failed: mistaken timeout"', page)
 
-    def test_a_lost_write_is_dated_by_the_writes_that_were_kept(self):
+    def assert_second_member(self, bug, words):
+        head = "load: {clients: 1, mix: {put: 1, get: 6}, rate: 40/s, keys: {count: 1}}\nuntil: 4s"
+        page = self.assert_origin([*self.words(head), "--env", f"BUG={bug}"], 1, "n2", (0.1, 4), (0.1, 4))
+        self.assertIn(words, " ".join(page.split()))
+
+    def test_the_member_that_returned_an_old_value_is_blamed(self):
+        self.assert_second_member("stale", "n2, which returned a value that had been replaced")
+
+    def test_the_member_whose_old_put_came_back_is_blamed_instead_of_the_reader(self):
+        self.assert_second_member("repeated", "whose old value came back")
+
+    def test_the_member_that_acknowledged_a_put_without_effect_is_blamed_instead_of_the_reader(self):
+        self.assert_second_member("dropped", "n2, which acknowledged a write that no read ever showed")
+
+    def test_a_lost_write_is_dated_until_the_crash_of_its_leader(self):
         words = self.words("load: {mix: {put: 1}, rate: 5/s, keys: {count: 100000}}\nuntil: 8s", "at: 2s, crash: n1, for: 200ms")
-        self.assert_origin(words, 1, "n1", (0, 2), (2.2, 4))
+        self.assert_origin(words, 1, "n1", (0, 2), (2, 2))
 
 
 class Etcd(Case):

@@ -221,11 +221,13 @@ struct failure_origin {
     int64_t from_ns;
     int64_t to_ns;
     int64_t acted_ns;    /* when the culprit did what `why` says */
+    int64_t reloaded_ns; /* its restart or snapshot that may have prepared that */
     const char *culprit; /* the name of a member or instance */
     /* Continues "n2, which ". Without a culprit, it says why there is no single one. */
     const char *why;
     uint64_t members; /* that are involved */
     uint64_t instances;
+    bool is_guess; /* the culprit did what `why` says, but the failure may have another cause */
 };
 
 struct failure {

@@ -14,8 +14,9 @@ struct subjects {
     size_t key_count;
     int64_t leases[SUBJECTS_MAX];
     size_t lease_count;
-    bool few_values; /* these three as in struct fields_style */
+    bool few_values; /* this, no_compares and names_of as in struct fields_style */
     bool no_compares;
+    bool long_values;
     const struct journal *names_of;
 };
 

@@ -12,13 +12,8 @@
 #include "journal/rule_results.h"
 #include "journal/stalls.h"
 #include "pb/rpc.pb-c.h"
+#include "store_history.h"
 #include "systems/checker.h"
-
-struct store_history {
-    struct journal *journal;
-    struct history *history;          /* with the times of the timeline */
-    ARRAY(const struct call *) calls; /* of its requests */
-};
 
 static void take_range(const Etcdserverpb__RangeResponse *range, struct history_kv *kv,
                        struct history_op *op)
@@ -239,9 +234,13 @@ static size_t check_final_reads(struct store_history *h)
         buf_printf(&text, "keys that lack an acknowledged write: %zu; the earliest:", lost);
         history_write_op(&text, first);
         history_write_op(&text, history_at(h->history, first_read));
+        const struct anomaly anomaly = find_anomaly(h, first->key);
+        const bool is_single = lost == 1 && anomaly.kind == ANOMALY_OF_MEMBER &&
+                               anomaly.origin.to_ns >= journal->zero_ns + first->call_ns;
         fail(h, RULE_STORE_DURABLE, "an acknowledged write was lost", buf_cstr(&text),
              (size_t)(first - history_at(h->history, 0)), first_read)
-            ->origin = origin_of_final_loss(h, &writes, first, first_read);
+            ->origin =
+            is_single ? anomaly.origin : origin_of_final_loss(h, &writes, first, first_read);
     }
     return lost;
 }
@@ -266,41 +265,12 @@ static void reject_denied_write(struct store_history *h, const struct value_sear
          v->shown[1])
         ->origin = (struct failure_origin){
         .from_ns = write->sent_ns,
+        .to_ns = write->end_ns,
         .acted_ns = write->sent_ns,
         .members = call_member_set(journal, write),
-        .why = journal_text(
-            journal, "the driver or %s gave the wrong result; one in doubt must be \"unknown\"",
-            receiver_of(journal, write))};
-}
-
-/* Returns the origin of the write's loss if the cluster lacks it for good, so that the read is not
- * merely stale; otherwise zeros. */
-static struct failure_origin origin_if_lost(const struct store_history *h, size_t write,
-                                            size_t read)
-{
-    const struct failure_origin none = {0};
-    struct journal *journal = h->journal;
-    const struct history_op *ops = history_at(h->history, 0);
-    ASSERT(write < h->calls.count && read < h->calls.count);
-    const struct call *put = h->calls.items[write];
-    const struct call *get = h->calls.items[read];
-    const int64_t polled_ns = get->end_ns + journal->platform.slack_ns;
-    if (ops[write].kind != HISTORY_PUT || ops[write].outcome != HISTORY_OK ||
-        ops[read].outcome != HISTORY_OK || write == read) {
-        return none;
-    }
-    for (size_t i = 0; i < h->calls.count; i++) {
-        if (ops[i].call_ns > ops[read].call_ns && shows_value_of(&ops[i], &ops[write])) {
-            return none;
-        }
-    }
-    const struct failure_origin loss = origin_of_loss(journal, put, get->end_ns, journal->mem);
-    const size_t leader = leader_at(journal, polled_ns);
-    const bool has_new_leader =
-        leader != SIZE_MAX && role_at(journal, leader, polled_ns)->time_ns > put->sent_ns;
-    return has_new_leader && (loss.culprit == NULL || call_member_set(journal, get) == bit(leader))
-               ? loss
-               : none;
+        .culprit = receiver_of(journal, write),
+        .why = "denied a write that took effect, itself or in its driver; a result in doubt must "
+               "be \"unknown\""};
 }
 
 /* Returns the verdict's text, with the write whose value the wrong read shows. */
@@ -337,9 +307,14 @@ static void reject(struct store_history *h, const struct value_search_verdict *v
     if (has_lost_writes && is_final_read(h, wrong)) {
         return;
     }
-    fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable",
-         with_source(h, v->text, earlier, wrong), earlier, wrong)
-        ->origin = origin_if_lost(h, earlier, wrong);
+    struct anomaly anomaly = find_anomaly(h, history_at(h->history, wrong)->key);
+    if (anomaly.kind == ANOMALY_NONE) {
+        anomaly = (struct anomaly){
+            .wrong = wrong, .earlier = earlier, .text = with_source(h, v->text, earlier, wrong)};
+    }
+    fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", anomaly.text,
+         anomaly.earlier, anomaly.wrong)
+        ->origin = anomaly.origin;
 }
 
 void check_store_history(const struct facts *facts)

@@ -64,6 +64,28 @@ static void test_a_voter_that_ignores_a_candidate_is_blamed(void **state)
     assert_culprit(*state, "n3, which read 4 requests of n2 for its vote");
 }
 
+static void test_a_stall_is_dated_by_the_first_ignored_requests(void **state)
+{
+    struct stall *s = *state;
+    struct journal *journal = s->f.run->journal;
+    journal->oracle.timeouts.election_ns = 100 * MS_NS;
+    for (int64_t ns = SEC_NS; ns < 3 * SEC_NS; ns += 100 * MS_NS) {
+        const int64_t at_ns = journal->zero_ns + ns;
+        *PUSH(journal, s->log.messages) =
+            (struct logged_message){{.type = ETCD_VOTE}, "n2", "n3", at_ns, at_ns};
+    }
+    repeat(s, "n2", "n3", (struct etcd_message){.type = ETCD_HEARTBEAT}, true); /* it has ended */
+    assert_culprit(s, "n3, which read");
+    assert_told(&s->f, "\nwhen:    from 1.000s to 1.200s");
+}
+
+static void test_a_leader_that_drops_proposals_is_blamed(void **state)
+{
+    exchange_heartbeats(*state, "n2", 9);
+    repeat(*state, "n2", "n1", (struct etcd_message){.type = ETCD_PROPOSAL}, true);
+    assert_culprit(*state, "n1, which leads, and read 4 proposals without sending an entry");
+}
+
 static void test_a_voter_that_no_request_reaches_is_not_blamed(void **state)
 {
     repeat(*state, "n2", "n3", (struct etcd_message){.type = ETCD_VOTE}, false);
@@ -118,6 +140,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         STALL_TEST(test_a_voter_that_ignores_a_candidate_is_blamed),
+        STALL_TEST(test_a_stall_is_dated_by_the_first_ignored_requests),
+        STALL_TEST(test_a_leader_that_drops_proposals_is_blamed),
         STALL_TEST(test_a_voter_that_no_request_reaches_is_not_blamed),
         STALL_TEST(test_a_voter_that_refuses_without_campaigning_is_blamed),
         STALL_TEST(test_a_follower_that_ignores_appends_is_blamed),

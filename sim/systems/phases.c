@@ -12,6 +12,7 @@ const struct phase phase_table[] = {
     {store_read_keys, BEFORE_END, &store_system},
     {phase_finish_applications, BEFORE_END, NULL},
     {store_repeat_without_faults, BEFORE_END, &store_system},
+    {store_retry_failed_keys, BEFORE_END, &store_system},
     {store_test_voters, BEFORE_END, &store_system},
     {etcd_read_compactions, BEFORE_END, &etcd_system},
     {etcd_audit, BEFORE_END, &etcd_system},

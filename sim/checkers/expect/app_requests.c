@@ -6,9 +6,10 @@
 #include "journal/attempts.h"
 
 /* Fewer refusals of a method, beside other work, may be tests of an error. */
-#define REFUSALS_MIN 3
-#define CALM_NS      (3 * SEC_NS) /* without a fault, in which a client should try again */
-#define CALM_STEP_NS (100 * MS_NS)
+#define REFUSALS_MIN       3
+#define REFUSED_PER_SERVED 3
+#define CALM_NS            (3 * SEC_NS) /* without a fault, in which a client should try again */
+#define CALM_STEP_NS       (100 * MS_NS)
 
 /* The instances of one application, or the command after `--`. */
 struct subject {
@@ -93,10 +94,27 @@ static void check_method(struct journal *journal, const struct subject *s, enum 
     }
 }
 
+/* A method may have several uses, of which only a rare one works. */
+static void check_share(struct journal *journal, const struct subject *s, enum call_method method)
+{
+    const struct method_usage *usage = &s->sum.methods[method];
+    uint64_t answered = usage->served + usage->mismatched;
+    bool is_rarely_served = usage->refused > REFUSED_PER_SERVED * answered;
+    if (usage->served > 0 && method != METHOD_LEASE_KEEP_ALIVE) {
+        add_evidence(
+            journal,
+            journal_text(journal, "success for at least a quarter of the %s requests of %s",
+                         call_method_name(method), s->name),
+            !is_rarely_served && answered >= REQUEST_CHANCES,
+            is_rarely_served && usage->refused >= 2 * REQUEST_CHANCES ? EVIDENCE_CHANCES / 2 : 0);
+    }
+}
+
 static void check_success(struct journal *journal, const struct subject *s)
 {
     for (size_t method = 0; method < METHOD_COUNT; method++) {
         check_method(journal, s, (enum call_method)method);
+        check_share(journal, s, (enum call_method)method);
     }
     add_evidence(journal, journal_text(journal, "a request of %s that a member serves", s->name),
                  s->sum.was_served, EVIDENCE_CHANCES / 2);
@@ -228,7 +246,8 @@ static bool only_looks(enum call_method method)
            method == METHOD_RANGE || method == METHOD_WATCH;
 }
 
-/* A suite may skip its tests after a look at the cluster, or hide their errors. */
+/* A suite may skip its tests after a look at the cluster, hide their errors, or exit before
+ * them. Many leave a harmless process behind, so that alone is no reason for doubt. */
 static void check_suite(struct journal *journal, const struct subject *s)
 {
     const struct app_usage *usage = &s->views->usage;
@@ -239,6 +258,9 @@ static void check_suite(struct journal *journal, const struct subject *s)
     add_evidence(journal,
                  "a request of the application beyond health checks and reads of absent keys",
                  has_tested, usage->has_called ? EVIDENCE_CHANCES / 2 : 0);
+    add_evidence(journal,
+                 "an application that waits for its child processes, or reads what it wrote",
+                 !s->views->left_child || usage->has_found, EVIDENCE_CHANCES / 2);
     add_evidence(journal, "a failed Put whose key the application writes or reads again",
                  usage->has_followed_up, usage->has_failed_put ? EVIDENCE_CHANCES / 2 : 0);
 }

@@ -165,6 +165,10 @@ void check_applications(const struct facts *facts)
     if (journal->instance_count > s->instance_count) {
         const struct together all = together_of(&journal->instances[s->instance_count], 1);
         note_dead_thread(journal, &journal->instances[s->instance_count]);
+        if (journal->instances[s->instance_count].left_child) {
+            note_partly_tested(journal,
+                               "the application exited without waiting for a child process");
+        }
         check_use(journal, "the application", &all);
     }
 }

@@ -49,7 +49,8 @@ static void on_crashed(struct node *node, int signal, struct slice place, void *
 static void on_failed(struct node *node, bool in_background, int code, void *data)
 {
     enum task_report_kind kind = in_background ? REPORT_BACKGROUND_FAILED : REPORT_CHILD_FAILED;
-    report(data, node, (struct task_report){.kind = kind, .number = code});
+    report(data, node,
+           (struct task_report){.kind = code != 0 ? kind : REPORT_CHILD_LEFT, .number = code});
 }
 
 static void on_stopped(struct node *node, int role, int code, void *data)

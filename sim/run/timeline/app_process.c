@@ -195,6 +195,10 @@ static void on_reported(struct task *task, const struct task_report *report, voi
         aim_at_request(process->timeline, report->text);
         return;
     }
+    if (report->kind == REPORT_CHILD_LEFT) {
+        process->view->left_child = true;
+        return;
+    }
     if (report->kind >= REPORT_STOPPED) {
         app_process_stopped(process, report->kind, report->number);
         return;

@@ -51,6 +51,7 @@ struct task_report {
         REPORT_CHILD_FAILED,
         REPORT_BACKGROUND_FAILED, /* the same for a daemon, or a command that was started with `&`
                                    */
+        REPORT_CHILD_LEFT,        /* the first process has exited with 0, and a child still ran */
         REPORT_REQUEST,           /* it has sent bytes to the member whose address is `text` */
         /* One of its processes has ended after SIGNAL_STOP, and a shell may hide how. `number` is
          * the exit code, or minus a signal. */

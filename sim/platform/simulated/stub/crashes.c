@@ -53,6 +53,16 @@ static bool is_in_background(const struct process *process)
            (ignores_interrupts(process) && !ignores_interrupts(process->parent));
 }
 
+static bool has_others_running(const struct process *process)
+{
+    for (const struct process *other = processes; other < processes_end; other++) {
+        if (other != process && other->state == PROCESS_RUNS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void crash_note_end(const struct process *process, int code)
 {
     bool is_crash = code == -SIGSEGV || code == -SIGBUS || code == -SIGILL || code == -SIGFPE ||
@@ -72,6 +82,10 @@ void crash_note_end(const struct process *process, int code)
         struct stub_message *failed = mail_post(STUB_CHILD_FAILED, 0);
         failed->args[0] = code;
         failed->args[1] = is_in_background(process);
+    }
+    if (code == 0 && process->id == PID && !process->was_told_to_stop &&
+        has_others_running(process)) {
+        mail_post(STUB_CHILD_FAILED, 0)->args[0] = 0;
     }
     if (!is_crash || current->process != process) {
         return;

@@ -3,57 +3,11 @@
  * and a read. Then bare quorums have to do so, until each voter was in one and was left out of one.
  */
 #include "journal/rule_results.h"
+#include "request.h"
 #include "scenario/driver.h"
-#include "store/run.h"
 
-#define LABEL         "bare-quorum"
-#define NOT_RECOVERED "has a member never recovered?"
-#define RETRY_NS      (200 * MS_NS)
-
-struct request {
-    struct timeline *timeline;
-    struct task *task;
-    struct call_client *client;
-    struct engine_event due;
-    const char *key;
-    const char *question; /* what a failure suggests */
-    bool is_put;
-    uint64_t via;  /* the members that get the attempts in turn; 0: it is over */
-    size_t member; /* that got the last attempt */
-    size_t attempts;
-};
-
-static void on_response(struct task *task, void *data)
-{
-    struct request *request = data;
-    struct journal *journal = request->timeline->journal;
-    if (request->via != 0 && task->exit_code == 0) {
-        request->via = 0;
-        journal->stopping = true;
-    } else if (request->via != 0) {
-        engine_set(journal->engine, &request->due, journal_now(journal) + RETRY_NS);
-    }
-}
-
-static void attempt(struct engine_event *event)
-{
-    struct request *request = container_of(event, struct request, due);
-    struct timeline *t = request->timeline;
-    if (request->via == 0) {
-        return;
-    }
-    do {
-        request->member = (request->member + 1) % t->member_count;
-    } while ((request->via & bit(request->member)) == 0);
-    const char *const words[] = {request->is_put ? "put" : "get", request->key,
-                                 journal_text(t->journal, "%zu", ++request->attempts)};
-    const struct task_start start = {.args = words,
-                                     .arg_count = request->is_put ? 3 : 2,
-                                     .observer = &request->client->observer,
-                                     .ended = on_response,
-                                     .data = request};
-    (void)cluster_start_command(&t->cluster, request->task, bit(request->member), start);
-}
+#define LABEL        "bare-quorum"
+#define FAILOVER_KEY "failover" /* of the quorums without the leader */
 
 static void isolate(struct timeline *t, uint64_t set)
 {
@@ -79,7 +33,7 @@ static const char *names_of(struct journal *journal, uint64_t set)
 }
 
 /* Repeats the request until it succeeds, or fails the run. `who` is the subject of that failure. */
-static void require(const struct phase_host *host, struct request *request, uint64_t via,
+static void require(const struct phase_host *host, struct store_request *request, uint64_t via,
                     const char *who, const char *place)
 {
     struct timeline *t = host->timeline;
@@ -94,25 +48,22 @@ static void require(const struct phase_host *host, struct request *request, uint
         origin.culprit = journal->members[__builtin_ctzll(via)].spec->name;
         origin.why = "serves no client, although the cluster has recovered";
     }
-    request->via = via;
-    engine_set(t->engine, &request->due, journal_now(journal));
-    journal->stopping = false;
-    phase_advance(host, journal_now(journal) + journal->oracle.bound_ns + OP_TIMEOUT_NS);
-    if (request->via == 0) {
+    if (store_request_repeat(host, request, via)) {
         rule_held(journal, RULE_STORE_RECOVERS);
     } else if (store_has_settled(t)) {
         const char *text = journal_text(
             journal, "%s served no %s within %llds\nthe faults of the timeline had ended; %s%s",
             who, request->is_put ? "write" : "read", (long long)(journal->oracle.bound_ns / SEC_NS),
-            request->question, buf_cstr(&t->platform->driver_record->last_error));
+            strcmp(request->key, FAILOVER_KEY) == 0 ? "can the store replace its leader?"
+                                                    : "has a member never recovered?",
+            buf_cstr(&t->platform->driver_record->last_error));
         rule_broken(
             journal, RULE_STORE_RECOVERS,
             (struct breach){.text = text, .place = place, .members = via, .origin = origin});
     }
-    request->via = 0;
 }
 
-static void require_both(const struct phase_host *host, struct request *request, uint64_t via,
+static void require_both(const struct phase_host *host, struct store_request *request, uint64_t via,
                          const char *who, const char *place)
 {
     request->is_put = true;
@@ -121,7 +72,7 @@ static void require_both(const struct phase_host *host, struct request *request,
     require(host, request, via, who, place);
 }
 
-static void require_of_quorum(const struct phase_host *host, struct request *request,
+static void require_of_quorum(const struct phase_host *host, struct store_request *request,
                               uint64_t quorum, uint64_t others)
 {
     struct timeline *t = host->timeline;
@@ -148,8 +99,8 @@ static uint64_t fill(uint64_t set, uint64_t from, size_t size)
 }
 
 /* The leader is left out last, so that few elections are needed. */
-static void test_quorums(const struct phase_host *host, struct request *request, uint64_t voters,
-                         size_t size)
+static void test_quorums(const struct phase_host *host, struct store_request *request,
+                         uint64_t voters, size_t size)
 {
     struct timeline *t = host->timeline;
     size_t index = journal_leader(t->journal);
@@ -157,9 +108,7 @@ static void test_quorums(const struct phase_host *host, struct request *request,
     uint64_t quorum = fill(leader, voters, size);
     uint64_t always_in = voters;
     while (always_in != 0 && store_has_settled(t)) {
-        bool has_leader = (quorum & leader) != 0;
-        request->key = has_leader ? LABEL : "failover";
-        request->question = has_leader ? NOT_RECOVERED : "can the store replace its leader?";
+        request->key = (quorum & leader) != 0 ? LABEL : FAILOVER_KEY;
         require_of_quorum(host, request, quorum, voters & ~quorum);
         always_in &= quorum;
         uint64_t left_out = fill(0, always_in != leader ? always_in & ~leader : leader, 1);
@@ -183,13 +132,8 @@ void store_test_voters(const struct phase_host *host)
     if (!store_has_settled(t) || journal_first_fault_ns(journal) == INT64_MAX) {
         return;
     }
-    struct request *request = mem_alloc(t->mem, sizeof(*request));
-    *request = (struct request){.timeline = t,
-                                .key = "each-voter",
-                                .question = NOT_RECOVERED,
-                                .task = task_new(t->client_host, LABEL),
-                                .client = call_log_client(&journal->calls, LABEL, SOURCE_SETTLE),
-                                .due = {.run = attempt, .kind = ENGINE_STEP}};
+    struct store_request *request = store_request_new(t, LABEL);
+    request->key = "each-voter";
     for (size_t i = 0; i < t->member_count; i++) {
         if ((voters & bit(i)) != 0) {
             require_both(host, request, bit(i), journal->members[i].spec->name, "member");

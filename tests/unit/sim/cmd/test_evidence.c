@@ -83,6 +83,9 @@ static void test_a_short_suite_meets_the_faults_that_its_requests_trigger(void *
                "until quoratectl endpoint health; do sleep 1; done; echo 42 skipped");
     assert_int_equal(run("campaign test-suite --seeds 1..2 -- sh skipping.sh"), 6);
     assert_says("beyond health checks");
+    write_file("hasty.sh", "until " PUT "; do sleep 1; done; (sleep 3; " GET ") &");
+    assert_int_equal(run("campaign test-suite --seeds 1..2 -- sh hasty.sh"), 6);
+    assert_says("waits for its child processes");
 }
 
 static void test_a_leader_that_only_computes_is_a_second_leader(void **state)
@@ -241,6 +244,9 @@ static void test_a_method_that_is_always_refused_leaves_the_run_undecided(void *
     assert_says("fingerprint: run/never-served/Put");
     assert_says("requested lease not found");
     assert_int_equal(run("campaign t.yaml --seeds 1..6 -- sh w.sh 2"), 0);
+    write_file("reads.sh", GET "; for i in $(seq 16); do " GET " --rev=99; sleep 0.5; done");
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 -- sh reads.sh"), 6);
+    assert_says("a quarter of the Range requests");
     write_file("t.yaml", HEAD CRASH "expect: [{at: end, ops-ok: \">= 0\"}]\n");
     assert_int_equal(run("run t.yaml -- sh w.sh 7"), 0);
 }

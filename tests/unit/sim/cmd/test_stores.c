@@ -49,6 +49,7 @@ static const char driver[] =
     "     echo '{\"result\":\"failed\"}' && continue; echo $value >$file; ok ;;\n"
     "  naps-2-n1-put-*) echo >>naps; [ $(wc -l <naps) -lt 60 ] &&\n"
     "     echo '{\"result\":\"failed\"}' && continue; echo $value >$file; ok ;;\n"
+    "  holed-*-put-load-1/2) echo '{\"result\":\"failed\"}' ;;\n"
     "  modest-2-n1-status-) ok ',\"role\":\"follower\",\"term\":1' ;;\n"
     "  endless-*-probe) yes | tr -d '\\n' ;;\n"
     "  junior*-n1-status-) [ -f added ] && more=',\"learners\":[\"10.0.0.2\"]'\n"
@@ -197,6 +198,8 @@ static void test_requests_that_mostly_fail_are_repeated_without_faults(void **st
     BROKEN(RULE_MOSTLY_SERVED);
     write_file("t.yaml", LOAD("put: 1", 1));
     assert_run("fills", 6, "fingerprint: run/rarely-served/put");
+    write_file("t.yaml", LOAD("put: 1", 6));
+    assert_run("holed", 6, "the key load-1/2 could not be written");
 }
 
 static void test_each_voter_has_to_serve_in_a_bare_quorum_after_the_faults(void **state)

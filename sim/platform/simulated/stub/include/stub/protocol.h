@@ -67,7 +67,7 @@ enum stub_kind {
      * code: see child/roles.h. */
     STUB_ENDED,
     /* A child process has exited with an error before STUB_SIGNAL: its code, and 1 if it ran in the
-     * background. */
+     * background. With the code 0, the first process has exited and left a child running. */
     STUB_CHILD_FAILED,
     /* From the supervisor. */
     STUB_ANSWER,    /* for `thread`: the result, and whatever else the request defines */

@@ -26,6 +26,9 @@ void store_read_keys(const struct phase_host *host);
 /* control.c */
 void store_repeat_without_faults(const struct phase_host *host);
 
+/* failed_keys.c */
+void store_retry_failed_keys(const struct phase_host *host);
+
 /* voters.c */
 void store_test_voters(const struct phase_host *host);
 

@@ -78,9 +78,13 @@ static void add_command(const struct journal *journal, const char *label, int64_
     buf_add_u8(out, '\n');
 }
 
+/* Damage to a member that has no part in the failure would only mislead. */
 static bool is_damage(const struct scene *scene, const struct record_line *line)
 {
-    return strcmp(line->kind, "damage") == 0 && line->time_ns <= scene->origin.to_ns;
+    const size_t member = scene_member_of(scene->journal, line->node);
+    const bool is_involved = member == SIZE_MAX || scene->origin.members == 0 ||
+                             (scene->origin.members & bit(member)) != 0;
+    return strcmp(line->kind, "damage") == 0 && line->time_ns <= scene->origin.to_ns && is_involved;
 }
 
 int64_t page_damages(const struct scene *scene, struct buf *out)

@@ -15,10 +15,21 @@ static const struct instance_event *line_after(const struct usage *u, const stru
 {
     const struct access *next = access_after(u, a);
     const int64_t until_ns = MIN(next != NULL ? next->sent_ns : INT64_MAX, a->end_ns + STEP_NS);
-    ARRAY_EACH (e, u->journal->instance_events) {
-        if (e->instance == a->actor.instance && e->time_ns >= a->end_ns) {
-            const bool is_next = e->time_ns <= until_ns && e->time_ns <= u->complaint.time_ns;
-            return is_next && e->line != NULL ? e : NULL;
+    const struct instance_event *events = u->journal->instance_events.items;
+    const size_t count = u->journal->instance_events.count;
+    size_t first = 0;
+    for (size_t end = count; first < end;) {
+        const size_t middle = first + (end - first) / 2;
+        if (events[middle].time_ns < a->end_ns) {
+            first = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+    for (size_t i = first; i < count && events[i].time_ns <= MIN(until_ns, u->complaint.time_ns);
+         i++) {
+        if (events[i].instance == a->actor.instance) {
+            return events[i].line != NULL ? &events[i] : NULL;
         }
     }
     return NULL;
@@ -191,7 +202,7 @@ static int64_t exit_ns(const struct usage *u, const struct access *a)
 static void check_update(struct usage *u, const struct access *a, const struct habit *habit)
 {
     const struct access *next = access_after(u, a);
-    const int64_t down_ns = exit_ns(u, a);
+    const int64_t down_ns = next == NULL ? exit_ns(u, a) : INT64_MAX;
     struct finding f = finding_about(a, MISTAKE_HALF_DONE, NULL);
     const char *end = NULL;
     f.strength = STRENGTH_STRONG;

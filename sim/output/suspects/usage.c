@@ -1,21 +1,27 @@
 /* Reads the calls before a complaint as accesses to keys, watches and renewals of leases. */
 #include "usage.h"
 
+#include "base/hash.h"
 #include "base/sort.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
 
-/* Only the newest calls of each log, and accesses, count; the searches compare them in pairs. */
-#define CALLS_MAX    20000
+/* Only the newest calls and messages of each log are kept in memory. Of their accesses only the
+ * newest count, because the searches compare them in pairs. */
+#define ITEMS_MAX    20000
+#define BYTES_MAX    (16 << 20)
 #define ACCESSES_MAX 4000
 #define NESTING_MAX  8
 
 struct reading {
     struct usage *u;
     const struct call_log *log;
+    int64_t horizon_ns; /* of what came before, only the progress of watches is read */
+    ARRAY(const struct instance_event *) exits;
     /* Every version of a key that a response has shown. */
     struct part_visitor visitor;
     ARRAY(const Mvccpb__KeyValue *) versions;
+    struct map seen_versions;
 };
 
 static bool is_before_end(struct slice key, struct key_range range)
@@ -78,12 +84,9 @@ static struct actor actor_of(const struct reading *r, const struct call *call)
     for (size_t i = 0; i < journal->instance_count && r->log == &journal->instance_calls; i++) {
         actor.instance = strcmp(journal->instances[i].name, actor.name) == 0 ? i : actor.instance;
     }
-    ARRAY_EACH (e, journal->instance_events) {
-        if (!is_of_instance(actor) || e->time_ns >= call->sent_ns) {
-            break;
-        }
-        if (e->instance == actor.instance && e->state == INSTANCE_DOWN) {
-            actor.since_ns = e->time_ns;
+    ARRAY_EACH (exit, r->exits) {
+        if ((*exit)->instance == actor.instance && (*exit)->time_ns < call->sent_ns) {
+            actor.since_ns = (*exit)->time_ns;
         }
     }
     return actor;
@@ -92,8 +95,14 @@ static struct actor actor_of(const struct reading *r, const struct call *call)
 static void note_version(struct part_visitor *visitor, const ProtobufCMessage *part)
 {
     struct reading *r = container_of(visitor, struct reading, visitor);
-    if (part->descriptor == &mvccpb__key_value__descriptor) {
-        *PUSH(r->u, r->versions) = (const Mvccpb__KeyValue *)part;
+    if (part->descriptor != &mvccpb__key_value__descriptor) {
+        return;
+    }
+    const Mvccpb__KeyValue *kv = (const Mvccpb__KeyValue *)part;
+    const uint64_t hash =
+        hash64(kv->key.data, kv->key.len, (uint64_t)kv->mod_revision + kv->value.len);
+    if (map_put(&r->seen_versions, hash, r) == NULL) {
+        *PUSH(r->u, r->versions) = kv;
     }
 }
 
@@ -210,9 +219,10 @@ static void add_watch(struct usage *u, const struct access *of, int64_t sent_ns,
 }
 
 /* A stream creates its watches in the order of their requests. `first` is its first watch. */
-static void add_watch_response(struct usage *u, size_t first, int64_t at_ns,
+static void add_watch_response(const struct reading *r, size_t first, int64_t at_ns,
                                const Etcdserverpb__WatchResponse *response)
 {
+    struct usage *u = r->u;
     struct watch *w = NULL;
     for (size_t i = first; i < u->watches.count && w == NULL; i++) {
         struct watch *each = &u->watches.items[i];
@@ -234,8 +244,8 @@ static void add_watch_response(struct usage *u, size_t first, int64_t at_ns,
     w->is_compacted |= response->compact_revision != 0;
     for (size_t i = 0; i < response->n_events; i++) {
         const Mvccpb__KeyValue *kv = response->events[i]->kv;
-        if (kv != NULL) {
-            w->last = MAX(w->last, kv->mod_revision);
+        w->last = kv != NULL ? MAX(w->last, kv->mod_revision) : w->last;
+        if (kv != NULL && at_ns >= r->horizon_ns) {
             *PUSH(u, u->accesses) = (struct access){.kind = ACCESS_EVENT,
                                                     .actor = w->actor,
                                                     .call = w->call,
@@ -263,16 +273,24 @@ static void add_stream(struct reading *r, const struct access *of)
     }
     for (uint32_t i = of->call->first_message; i != CALL_NONE; i = r->log->messages.items[i].next) {
         const struct call_message *m = &r->log->messages.items[i];
-        const void *message =
-            m->at_ns <= u->complaint.time_ns ? call_message_unpack(r->log, m, u->mem) : NULL;
-        if (message != NULL && is_watch && m->received) {
-            message_visit(message, &r->visitor);
-            add_watch_response(u, first, m->at_ns, message);
-        } else if (message != NULL && is_watch) {
-            add_watch(u, of, m->at_ns, message);
-        } else if (message != NULL && m->received) {
+        const bool is_old = m->at_ns < r->horizon_ns;
+        const bool is_needed =
+            m->at_ns <= u->complaint.time_ns && (is_watch || (m->received && !is_old));
+        void *message = is_needed ? call_message_unpack(r->log, m, u->mem) : NULL;
+        if (message == NULL) {
+            continue;
+        }
+        if (!is_watch) {
             const Etcdserverpb__LeaseKeepAliveResponse *renewal = message;
             add_renewal(u, renewal->id, m->at_ns, renewal->ttl);
+        } else if (!m->received) {
+            add_watch(u, of, m->at_ns, message);
+        } else if (is_old) {
+            add_watch_response(r, first, m->at_ns, message);
+            pb_free(u->mem, message);
+        } else {
+            message_visit(message, &r->visitor);
+            add_watch_response(r, first, m->at_ns, message);
         }
     }
 }
@@ -325,16 +343,42 @@ static bool is_wanted(const struct reading *r, const struct call *call)
                         m == METHOD_LEASE_KEEP_ALIVE)));
 }
 
+/* Returns the time from which the log's calls and messages up to the complaint are within limits.
+ */
+static int64_t find_horizon(const struct reading *r)
+{
+    int64_t horizon_ns = NEVER_NS;
+    size_t count = 0;
+    size_t bytes = 0;
+    for (size_t i = r->log->calls.count; i-- > 0 && horizon_ns == NEVER_NS;) {
+        const struct call *call = &r->log->calls.items[i];
+        if (is_wanted(r, call)) {
+            bytes += call_bytes_length(call->request) + call_bytes_length(call->answer);
+            horizon_ns = ++count > ITEMS_MAX || bytes > BYTES_MAX ? call->sent_ns : NEVER_NS;
+        }
+    }
+    count = bytes = 0;
+    for (size_t i = r->log->messages.count; i-- > 0;) {
+        const struct call_message *m = &r->log->messages.items[i];
+        if (is_wanted(r, &r->log->calls.items[m->call]) && m->at_ns <= r->u->complaint.time_ns) {
+            bytes += call_bytes_length(m->bytes);
+            if (++count > ITEMS_MAX || bytes > BYTES_MAX) {
+                return MAX(horizon_ns, m->at_ns);
+            }
+        }
+    }
+    return horizon_ns;
+}
+
 static void add_log(struct reading *r, const struct call_log *log)
 {
-    size_t first = log->calls.count;
     r->log = log;
-    for (size_t count = 0; first > 0 && count < CALLS_MAX; first--) {
-        count += is_wanted(r, &log->calls.items[first - 1]);
-    }
-    for (size_t i = first; i < log->calls.count; i++) {
-        if (is_wanted(r, &log->calls.items[i])) {
-            add_call(r, &log->calls.items[i]);
+    r->horizon_ns = find_horizon(r);
+    ARRAY_EACH (call, log->calls) {
+        const bool is_open_stream =
+            call->first_message != CALL_NONE && call->end_ns >= r->horizon_ns;
+        if (is_wanted(r, call) && (call->sent_ns >= r->horizon_ns || is_open_stream)) {
+            add_call(r, call);
         }
     }
 }
@@ -379,6 +423,12 @@ static int watch_order(const void *a, const void *b, void *unused)
 void usage_read(struct usage *u)
 {
     struct reading r = {.u = u, .visitor = {note_version}};
+    map_init(&r.seen_versions, u->mem);
+    ARRAY_EACH (e, u->journal->instance_events) {
+        if (e->state == INSTANCE_DOWN) {
+            *PUSH(u, r.exits) = e;
+        }
+    }
     add_log(&r, &u->journal->instance_calls);
     add_log(&r, &u->journal->calls);
     sort_stable(u->accesses.items, u->accesses.count, sizeof(struct access), access_order, NULL,

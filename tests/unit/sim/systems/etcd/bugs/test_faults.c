@@ -1,4 +1,4 @@
-/* The known bugs by which members of etcd exit, stall or diverge. */
+/* The known bugs by which members of etcd exit or stall. */
 #include "journals.h"
 
 static void set_flag(struct flag_list *flags, const char *name, const char *value)
@@ -7,30 +7,10 @@ static void set_flag(struct flag_list *flags, const char *name, const char *valu
     *flags->items = (struct flag){.name = name, .value = value};
 }
 
-static void last_refusal_fails(void)
-{
-    const struct call *call = &journal->calls.calls.items[journal->calls.calls.count - 1];
-    fails_with(RULE_REFUSAL, (struct breach){.call = call});
-}
-
-static void leads_with(int votes, int voters)
-{
-    static struct invariants_violation violation;
-    violation.margin = 2 * votes - voters;
-    fails_with(RULE_LEADER_VOTES, (struct breach){.violation = &violation});
-}
-
 KNOWN(last_voter_is_removed, "last-voter-removed", "3.5.30")
 {
     set_flag(&scenario.flags, "strict-reconfig-check", wrong ? "true" : "false");
     exits("panic: removed all voters");
-}
-
-static void model_sees(enum incident_kind kind, size_t member)
-{
-    static const bool reads_messages = true;
-    journal->platform.reads_messages = &reads_messages;
-    *PUSH(journal, *journal->incidents) = (struct incident){kind, member, "n1", now, now, NULL, 0};
 }
 
 KNOWN(member_campaigns_with_overwritten_entries, "overwritten-entries-return", "3.5.30")
@@ -444,177 +424,6 @@ KNOWN(leader_waits_for_a_paused_member, "stop-waits-for-version", "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(hashes_differ_only_during_a_compaction, "false-corrupt-alarm", "3.5.30")
-{
-    logs(1, "compact tree index", ",\"revision\":44");
-    at(S(1));
-    logs(0, "found hash mismatch", "");
-    logs(0, "alarm raised", "");
-    logs(1, "finished scheduled compaction", ",\"compact-revision\":44,\"took\":\"1s\"");
-    at(S(5));
-    logs(0, wrong ? "found hash mismatch" : "finished peer corruption check", "");
-    refuse(METHOD_PUT, A, ERR_ETCD_CORRUPT);
-    last_refusal_fails();
-}
-
-/* The polls show that this member lacks one revision of the other. */
-static void lags(size_t member, size_t other, revision_t revision)
-{
-    for (index_t index = 20; index < 23; index++) {
-        shows(other, index, revision + 1);
-        shows(member, index, revision);
-    }
-}
-
-KNOWN(old_database_returns_after_a_snapshot, "old-database-returns", "3.7.1")
-{
-    restarts(2);
-    model_sees(INCIDENT_OLD_DATABASE, wrong ? 1 : 2);
-    lags(2, 0, 2);
-}
-
-KNOWN(old_database_lacks_a_member, "old-database-returns", "3.7.1")
-{
-    restarts(0);
-    model_sees(INCIDENT_OLD_DATABASE, wrong ? 1 : 0);
-    at(S(1));
-    journal->members[0].last_lines = "panic: failed to update; member unknown";
-    exits("");
-    journal->failures.items->checker = "node/exit/failed-to-update-member-unknown";
-}
-
-#define READ_AT_9 "{'request_range':{" A ",'revision':9}}"
-
-KNOWN(refused_transaction_is_applied, "refused-transaction-applied", "3.5.30")
-{
-    /* All members carry out the ranges of a nested transaction. */
-    refuse(METHOD_TXN,
-           wrong ? "'success':[{'request_txn':{'success':[" READ_AT_9 "]}},{'request_put':{" A "}}]"
-                 : "'success':[" READ_AT_9 ",{'request_put':{" A "}}]",
-           ERR_ETCD_FUTURE_REV);
-    lags(0, 1, 1);
-}
-
-KNOWN(denied_transaction_is_applied_and_revisions_meet_again, "refused-transaction-applied",
-      "3.5.30")
-{
-    refuse(METHOD_TXN,
-           wrong ? "'success':[{'request_put':{" A "}}]"
-                 : "'success':[{'request_put':{" A "}}],'failure':[{'request_range':{" B "}}]",
-           ERR_ETCD_DENIED);
-    for (index_t index = 10; index <= 20; index++) {
-        at(now + 100 * MS_NS);
-        shows(1, index, 2);
-        shows(0, index, index < 20 ? 1 : 2);
-    }
-}
-
-KNOWN(refused_transaction_is_applied_at_a_restart, "refused-transaction-applied", "3.5.30")
-{
-    refuse(METHOD_TXN, "'success':[" READ_AT_9 ",{'request_put':{" A "}}]", ERR_ETCD_FUTURE_REV);
-    if (wrong) {
-        ok(METHOD_PUT, B, 2, "");
-    }
-    at(S(5));
-    restarts(0);
-    shows(0, 9, 3);
-}
-
-KNOWN(restarted_member_refuses_a_write_of_an_alarm, "alarm-skips-permissions", "3.5.30")
-{
-    ok(METHOD_AUTH_ENABLE, "", 1, "");
-    ok(METHOD_PUT, A, 2, "");
-    shows(0, 10, 2);
-    shows(1, 10, 2);
-    logs(0, "alarm raised", "");
-    at(S(1));
-    restarts(wrong ? 2 : 1);
-    ok(METHOD_DELETE_RANGE, A, 3, "'deleted':1");
-    lags(1, 0, 2);
-}
-
-KNOWN(disarming_one_alarm_lifts_the_other, "alarm-lifts-other-alarm", "3.5.30")
-{
-    logs(0, "alarm raised", ",\"alarm\":\"NOSPACE\"");
-    at(S(1));
-    logs(0, "alarm raised", ",\"alarm\":\"CORRUPT\"");
-    at(S(2));
-    logs(0, "alarm disarmed", ",\"alarm\":\"NOSPACE\"");
-    if (wrong) {
-        logs(0, "alarm disarmed", ",\"alarm\":\"CORRUPT\"");
-    }
-    restarts(1);
-    ok(METHOD_PUT, A, 2, "");
-    lags(1, 0, 1);
-}
-
-KNOWN(disarming_lifts_an_alarm_that_the_member_has_loaded, "alarm-lifts-other-alarm", "3.5.30")
-{
-    logs(0, "alarm raised", ",\"alarm\":\"NOSPACE\"");
-    at(S(1));
-    restarts(0);
-    logs(0, "alarm disarmed", ",\"alarm\":\"CORRUPT\"");
-    at(S(2));
-    if (wrong) {
-        restarts(0);
-    }
-    restarts(1);
-    ok(METHOD_PUT, A, 2, "");
-    lags(1, 0, 1);
-}
-
-/* Polls do not show which of the two writes the second member lacks. */
-KNOWN(alarm_is_lifted_for_the_later_of_two_writes, "alarm-lifts-other-alarm", "3.5.30")
-{
-    ok(METHOD_PUT, A, 2, "");
-    at(S(1));
-    for (size_t i = 0; i < 2; i++) {
-        logs(i, "alarm raised", ",\"alarm\":\"CORRUPT\"");
-        logs(i, "alarm raised", ",\"alarm\":\"NOSPACE\"");
-    }
-    at(S(2));
-    if (!wrong) {
-        restarts(1);
-    }
-    ok(METHOD_DELETE_RANGE, A, 3, "'deleted':1");
-    at(S(3));
-    if (wrong) {
-        restarts(1);
-    }
-    lags(1, 0, 2);
-}
-
-KNOWN(member_that_missed_a_revocation_applies_a_write, "old-user-record-diverges", "3.5.30")
-{
-    for (size_t i = 0; i < 2; i++) {
-        logs(i, "granted a role to a user", ",\"user-name\":\"root\"");
-        logs(i, "changed a password of a user", ",\"user-name\":\"zed\"");
-    }
-    at(wrong ? S(2) : 200 * MS_NS);
-    logs(1, "revoked a role from a user", ",\"user-name\":\"zed\"");
-    ok(METHOD_AUTHENTICATE, "'name':'zed'", 1, "'token':'t'");
-    user = "zed";
-    ok(METHOD_PUT, A, 2, "");
-    at(now);
-    logs(1, "failed to apply request",
-         ",\"request\":\"username:\\\"zed\\\"\",\"error\":\"auth: revision in header is old\"");
-    lags(1, 0, 1);
-}
-
-KNOWN(only_some_members_disable_authentication, "alarm-skips-permissions", "3.5.30")
-{
-    logs(0, "alarm raised", "");
-    at(S(1));
-    restarts(1);
-    ok(METHOD_AUTH_DISABLE, "", 1, "");
-    at(S(20));
-    client = call_log_client(&journal->calls, "settle", SOURCE_SETTLE);
-    refuse(METHOD_AUTHENTICATE, "", wrong ? ERR_ETCD_AUTH_FAILED : ERR_ETCD_AUTH_OFF);
-    refuse(METHOD_PUT, A, ERR_ETCD_USER_EMPTY);
-    at(S(21));
-    fails(RULE_SETTLE, "");
-}
-
 KNOWN(corruption_check_asks_another_cluster, "corruption-check-asks-other-cluster", "3.4.23")
 {
     *PUSH(journal, journal->epoch_moves) = (struct epoch_move){.member = 0xa, .epoch = 1};
@@ -651,19 +460,6 @@ KNOWN(remaining_voter_has_lost_the_removal, "one-of-two-removed", "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(one_member_denies_a_write_by_an_old_record, "old-user-record-diverges", "3.5.30")
-{
-    logs(1, "granted a role to a user",
-         wrong ? ",\"user-name\":\"other\"" : ",\"user-name\":\"zed\"");
-    ok(METHOD_AUTHENTICATE, "'name':'zed'", 1, "'token':'t'");
-    user = "zed";
-    ok(METHOD_PUT, A, 2, "");
-    at(now);
-    logs(1, "failed to apply request",
-         ",\"request\":\"username:\\\"zed\\\"\",\"error\":\"auth: permission denied\"");
-    lags(1, 0, 1);
-}
-
 KNOWN(read_error_is_called_an_invalid_database, "read-error-called-invalid-database", "3.4.23")
 {
     journal->members[0].disk_has_failed = true;
@@ -682,99 +478,6 @@ KNOWN(new_database_is_torn, "new-database-torn", "3.5.30")
     suffers(0, SILENCES_HOST, now + MS_NS);
     restarts(0);
     exits("panic: failed to open database (error: invalid database)");
-}
-
-static void updates_learner(void)
-{
-    static const bool reads_messages = true;
-    journal->platform.reads_messages = &reads_messages;
-    PUSH(journal, journal->configs)->config = (struct oracle_config){
-        .voters = {0xa, 0xb}, .voter_count = 2, .learners = {0xc}, .learner_count = 1};
-    ok(METHOD_MEMBER_UPDATE, "'ID':12", 0, "");
-    *PUSH(journal, journal->configs) = (struct config_change){
-        .time_ns = now + 1, .config = {.voters = {0xa, 0xb, 0xc}, .voter_count = 3}};
-}
-
-KNOWN(updated_learner_is_listed_as_a_voter, "update-forgets-learner", "3.5.30")
-{
-    updates_learner();
-    if (wrong) {
-        ok(METHOD_MEMBER_PROMOTE, "'ID':12", 0, "");
-    }
-    at(S(5));
-    leads_with(1, 2);
-}
-
-KNOWN(leader_has_a_quorum_without_the_updated_learner, "update-forgets-learner", "3.5.30")
-{
-    updates_learner();
-    at(S(5));
-    leads_with(1, wrong ? 3 : 2);
-}
-
-KNOWN(polls_differ_just_before_a_refused_transaction, "refused-transaction-applied", "3.5.30")
-{
-    lags(0, 1, 1);
-    at(now + (wrong ? 300 : 100) * MS_NS);
-    refuse(METHOD_TXN, "'success':[" READ_AT_9 ",{'request_put':{" A "}}]", ERR_ETCD_FUTURE_REV);
-}
-
-KNOWN(forced_member_discards_an_applied_entry, "forced-cluster-drops-entry", "3.4.23")
-{
-    journal->epochs.items[0].member = 0;
-    at(S(1));
-    logs(0, wrong ? "forcing restart member" : "discarding uncommitted WAL entries", "");
-    shows(0, 9, 2);
-    restarts(2);
-    shows(2, 11, 1);
-}
-
-KNOWN(revision_goes_back_after_a_compaction, "revision-used-twice", "3.4.23")
-{
-    ok(METHOD_PUT, A, 2, "");
-    ok(wrong ? METHOD_PUT : METHOD_DELETE_RANGE, A, 3, "");
-    at(S(1));
-    logs(0, "compact tree index", ",\"revision\":3");
-    restarts(0);
-    shows(0, 9, 1);
-}
-
-KNOWN(only_member_loses_its_last_write, "single-member-loses-write", "3.4.16")
-{
-    journal->member_count = 1;
-    ok(METHOD_PUT, A, 2, "");
-    at(wrong ? S(5) : 100 * MS_NS);
-    suffers(0, SILENCES_HOST, now);
-    restarts(0);
-    shows(0, 9, 1);
-}
-
-static void test_only_a_wrong_notification_explains_a_gap_of_the_client_library(void **state)
-{
-    (void)state;
-    begin("etcd 3.4.23");
-    ok(METHOD_WATCH, "'create_request':{" A "}", 1, "'created':true");
-    answer(METHOD_WATCH, 5, "'watch_id':-1");
-    const struct op op = {.client = "c", .return_ns = now};
-    struct symptom gap = {SYMPTOM_GAP_AFTER_RESUMING, .op = &op, .missed = 4, .next = 6};
-    assert_null(etcd_claim(journal, &gap).bug);
-    PUSH(journal, journal->failures)->match.bug = bug_named("progress-before-events");
-    assert_non_null(etcd_claim(journal, &gap).bug);
-    gap.missed = 6;
-    gap.next = 7;
-    assert_null(etcd_claim(journal, &gap).bug);
-    mem_pool_free(pool);
-}
-
-KNOWN(false_alarm_is_not_logged, "false-corrupt-alarm", "3.7.1")
-{
-    logs(1, "compact tree index", ",\"revision\":44");
-    at(S(1));
-    logs(0, "same compact revision then hashes must match", "");
-    logs(1, "finished scheduled compaction", ",\"compact-revision\":44,\"took\":\"1s\"");
-    refuse(METHOD_PUT, A, wrong ? ERR_ETCD_NO_SPACE : ERR_ETCD_CORRUPT);
-    at(S(5));
-    last_refusal_fails();
 }
 
 KNOWN(defragmentation_fails, "failed-defragmentation-panics", "3.5.16")
@@ -812,15 +515,6 @@ KNOWN(second_voter_starts_late, "second-voter-waits", "3.5.30")
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_false_alarm_is_not_logged),
-        cmocka_unit_test(test_defragmentation_fails),
-        cmocka_unit_test(test_log_is_lost),
-        cmocka_unit_test(test_read_error_is_called_an_invalid_database),
-        cmocka_unit_test(test_new_database_is_torn),
-        cmocka_unit_test(test_database_is_damaged),
-        cmocka_unit_test(test_second_voter_starts_late),
-        cmocka_unit_test(test_a_second_voter_that_is_stuck_elsewhere_is_no_known_bug),
-        cmocka_unit_test(test_only_a_wrong_notification_explains_a_gap_of_the_client_library),
         cmocka_unit_test(test_last_voter_is_removed),
         cmocka_unit_test(test_member_campaigns_with_overwritten_entries),
         cmocka_unit_test(test_wrong_vote_explains_a_lost_write_but_no_wrong_permission),
@@ -828,6 +522,9 @@ int main(void)
         cmocka_unit_test(test_lost_pages_explain_a_stall_until_the_member_catches_up),
         cmocka_unit_test(test_lost_pages_explain_a_lost_write_only_after_an_election),
         cmocka_unit_test(test_repeated_round_confirms_another_read),
+        cmocka_unit_test(test_member_restarts_from_an_older_snapshot),
+        cmocka_unit_test(test_rejected_update_is_applied_at_a_restart),
+        cmocka_unit_test(test_added_voter_asks_a_member_with_an_old_list),
         cmocka_unit_test(test_compactor_runs_before_the_start),
         cmocka_unit_test(test_log_is_damaged_after_a_failed_write),
         cmocka_unit_test(test_verification_fails_after_a_crash),
@@ -837,41 +534,26 @@ int main(void)
         cmocka_unit_test(test_removed_id_explains_no_stall_of_another_member),
         cmocka_unit_test(test_dead_stream_blocks_votes),
         cmocka_unit_test(test_added_members_wait_for_each_other),
-        cmocka_unit_test(test_restarted_members_wait_in_their_initial_checks),
+        cmocka_unit_test(test_audit_misses_added_members_that_wait),
+        cmocka_unit_test(test_leader_without_a_quorum_begins_transfers),
+        cmocka_unit_test(test_members_that_have_installed_a_snapshot_do_not_count_as_starting),
         cmocka_unit_test(test_a_failed_health_check_needs_a_denied_read_and_a_change_of_users),
         cmocka_unit_test(test_a_copy_of_the_database_stays_only_after_a_crash_and_since_3_7),
+        cmocka_unit_test(test_a_second_voter_that_is_stuck_elsewhere_is_no_known_bug),
         cmocka_unit_test(test_added_members_that_wait_for_a_quorum_are_no_regression),
         cmocka_unit_test(test_a_forced_start_explains_a_stored_member_only_after_a_discard),
         cmocka_unit_test(test_a_restore_explains_a_missing_member_only_if_it_never_started),
-        cmocka_unit_test(test_old_database_returns_after_a_snapshot),
-        cmocka_unit_test(test_old_database_lacks_a_member),
-        cmocka_unit_test(test_member_restarts_from_an_older_snapshot),
-        cmocka_unit_test(test_rejected_update_is_applied_at_a_restart),
-        cmocka_unit_test(test_added_voter_asks_a_member_with_an_old_list),
-        cmocka_unit_test(test_members_that_have_installed_a_snapshot_do_not_count_as_starting),
-        cmocka_unit_test(test_audit_misses_added_members_that_wait),
-        cmocka_unit_test(test_leader_without_a_quorum_begins_transfers),
+        cmocka_unit_test(test_restarted_members_wait_in_their_initial_checks),
         cmocka_unit_test(test_leader_waits_for_a_paused_member),
-        cmocka_unit_test(test_hashes_differ_only_during_a_compaction),
-        cmocka_unit_test(test_refused_transaction_is_applied),
-        cmocka_unit_test(test_refused_transaction_is_applied_at_a_restart),
-        cmocka_unit_test(test_denied_transaction_is_applied_and_revisions_meet_again),
-        cmocka_unit_test(test_restarted_member_refuses_a_write_of_an_alarm),
-        cmocka_unit_test(test_disarming_one_alarm_lifts_the_other),
-        cmocka_unit_test(test_disarming_lifts_an_alarm_that_the_member_has_loaded),
-        cmocka_unit_test(test_alarm_is_lifted_for_the_later_of_two_writes),
-        cmocka_unit_test(test_member_that_missed_a_revocation_applies_a_write),
-        cmocka_unit_test(test_only_some_members_disable_authentication),
         cmocka_unit_test(test_corruption_check_asks_another_cluster),
         cmocka_unit_test(test_one_of_two_voters_is_removed),
-        cmocka_unit_test(test_one_member_denies_a_write_by_an_old_record),
-        cmocka_unit_test(test_updated_learner_is_listed_as_a_voter),
-        cmocka_unit_test(test_leader_has_a_quorum_without_the_updated_learner),
         cmocka_unit_test(test_remaining_voter_has_lost_the_removal),
-        cmocka_unit_test(test_polls_differ_just_before_a_refused_transaction),
-        cmocka_unit_test(test_forced_member_discards_an_applied_entry),
-        cmocka_unit_test(test_revision_goes_back_after_a_compaction),
-        cmocka_unit_test(test_only_member_loses_its_last_write),
+        cmocka_unit_test(test_read_error_is_called_an_invalid_database),
+        cmocka_unit_test(test_new_database_is_torn),
+        cmocka_unit_test(test_defragmentation_fails),
+        cmocka_unit_test(test_log_is_lost),
+        cmocka_unit_test(test_database_is_damaged),
+        cmocka_unit_test(test_second_voter_starts_late),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -56,6 +56,20 @@ int64_t last_exit_ns(const struct journal *journal, size_t member, int64_t time_
     return last_ns;
 }
 
+int64_t next_start_ns(const struct journal *journal, size_t member, int64_t time_ns)
+{
+    int64_t next_ns = INT64_MAX;
+    ARRAY_EACH (fault, journal->faults) {
+        /* A crash with `for` ends with a start. */
+        const int64_t start_ns = fault_harms(fault) ? fault->to_ns : fault->from_ns;
+        if ((fault->effects & (STARTS_MEMBER | ENDS_PROCESS)) != 0 &&
+            (fault->victims & bit(member)) != 0 && start_ns >= time_ns) {
+            next_ns = MIN(next_ns, start_ns);
+        }
+    }
+    return next_ns;
+}
+
 static void write_names(const struct journal *journal, uint64_t members, struct buf *out)
 {
     const char *joint = "";

@@ -1,4 +1,5 @@
 /* The part of the failure page that says where members began to differ, and by which call. */
+#include "base/each.h"
 #include "failure.h"
 #include "journal/call_parts.h"
 #include "journal/divergence.h"
@@ -140,6 +141,16 @@ static uint32_t find_compaction(const struct scene *scene, const struct call *re
     return found;
 }
 
+static bool has_leases(const struct journal *journal)
+{
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->method == METHOD_LEASE_GRANT) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void write_difference(const struct scene *scene, const struct divergence *d,
                              const struct telling_keys *keys, struct buf *text)
 {
@@ -147,6 +158,9 @@ static void write_difference(const struct scene *scene, const struct divergence 
                d->call != CALL_NONE ? "a call" : "a write", name_of(scene, d->skipped_by));
     if (d->call != CALL_NONE && d->rivals > 0) {
         buf_printf(text, "; %zu calls fit, and this is only the first", d->rivals + 1);
+    }
+    if (d->call == CALL_NONE && has_leases(scene->journal)) {
+        buf_add_str(text, ", perhaps the expiry of a lease, which no call makes");
     }
     if (d->kind == DIVERGED_BY_REFUSED_READ) {
         buf_printf(text,
@@ -171,6 +185,24 @@ static bool follows_from_divergence(const struct scene *scene)
     return split->match.bug != NULL ? match->bug == split->match.bug : match->bug == NULL;
 }
 
+/* True if the call got no response, and the cluster has applied later entries before the one in
+ * which the members differ. It was then rather lost than delayed. */
+static bool is_long_past(const struct journal *journal, const struct divergence *d)
+{
+    bool has_gone_on = false;
+    if (d->call == CALL_NONE || d->kind != DIVERGED_BY_UNANSWERED || d->proof != PROOF_POLLS) {
+        return false;
+    }
+    const int64_t sent_ns = journal->calls.calls.items[d->call].sent_ns;
+    ARRAY_EACH (poll, journal->polls) {
+        if (poll->member == d->applied_by && poll->revision > d->agreed) {
+            return has_gone_on && poll->time_ns > sent_ns + SEC_NS;
+        }
+        has_gone_on |= poll->member == d->applied_by && poll->time_ns > sent_ns;
+    }
+    return false;
+}
+
 static bool page_polled(struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
@@ -180,6 +212,7 @@ static bool page_polled(struct scene *scene, struct buf *out)
     /* The evidence for a known bug counts more than the call that fits best. */
     bool is_other = journal->split != NULL && journal->split->call != d.call;
     d.call = is_other ? journal->split->call : d.call;
+    d.call = journal->split == NULL && is_long_past(journal, &d) ? CALL_NONE : d.call;
     const struct call *call = d.call != CALL_NONE ? &journal->calls.calls.items[d.call] : NULL;
     int64_t since_ns = call != NULL ? call->sent_ns
                        : is_other   ? journal->split->from_ns

@@ -364,7 +364,11 @@ void page_states(const struct scene *scene, struct buf *out)
                    (unsigned long long)s.term, s.word);
         const index_t indexes[] = {s.last, s.commit, s.applied, s.durable};
         for (size_t k = logs ? 0 : 1; k < (logs ? 4 : 3); k++) {
-            buf_printf(out, " %7llu", (unsigned long long)indexes[k]);
+            if (indexes[k] == 0 && !logs) {
+                buf_printf(out, " %7s", "?"); /* no poll has shown it */
+            } else {
+                buf_printf(out, " %7llu", (unsigned long long)indexes[k]);
+            }
         }
         buf_add_str(out, "  ");
         page_config(journal, s.config, out);

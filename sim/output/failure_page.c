@@ -350,6 +350,9 @@ void write_failure_analysis(const struct journal *journal, struct buf *out)
     (void)page_divergence(&scene, &text);
     scene_set_origin(&scene);
     page_evidence(&scene, &text);
+    if (journal->member_count > 0) {
+        page_further(journal, scene.mem, &text);
+    }
     (void)page_damages(&scene, &text);
     buf_add_slice(out, slice_from(buf_slice(&text), text.len > 0 && text.ptr[0] == '\n'));
     mem_pool_free(pool);

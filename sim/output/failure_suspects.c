@@ -6,7 +6,9 @@
 void page_suspects(struct scene *scene, struct buf *out)
 {
     if (scene->suspects.count > 0) {
-        buf_add_str(out, "\n  risky calls, the most likely cause first\n");
+        buf_printf(out, "\n  risky calls, %s\n",
+                   scene->origin.is_guess ? "the most likely cause first"
+                                          : "which may be harmless");
     }
     for (size_t i = 0; i < scene->suspects.count; i++) {
         const struct suspect *suspect = &scene->suspects.items[i];

@@ -46,6 +46,16 @@ static bool others_wrote_its_keys(const struct inquiry *q)
     return false;
 }
 
+/* Returns the failure's text without the instance's earlier lines, which name innocent keys too. */
+static const char *complaint_text(const struct inquiry *q)
+{
+    const struct failure *f = q->f;
+    const size_t tail = f->layout.tail != 0 && f->row == rule_at(RULE_APPLICATION_NEVER)
+                            ? reason_from(q->scene->text, f->layout.tail - 1).len
+                            : 0;
+    return inquiry_text(q, "%.*s", (int)(strlen(q->scene->text) - tail), q->scene->text);
+}
+
 void inquire_instance(struct inquiry *q)
 {
     const struct failure *f = q->f;
@@ -54,7 +64,7 @@ void inquire_instance(struct inquiry *q)
         f->row == rule_at(RULE_APPLICATION_NEVER) || f->row == rule_at(RULE_APPLICATION_ASSERTION);
     const bool awaits = f->row == rule_at(RULE_APPLICATION_FINALLY);
     q->suspects = suspects_find(
-        q->journal, (struct complaint){f->instance, time_ns, q->scene->text}, q->scene->mem);
+        q->journal, (struct complaint){f->instance, time_ns, complaint_text(q)}, q->scene->mem);
     const struct suspect *first = &q->suspects.items[0];
     /* An instance that exits at a failed call has not handled the error. */
     const bool gave_up = !reports && !awaits && recent_failed_call(q, 1, time_ns) != NULL;

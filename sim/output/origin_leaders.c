@@ -4,13 +4,16 @@
 #include "origin.h"
 #include "pb/rpc.pb-c.h"
 
+#define OVERLAP_SHOWN_NS (2 * SEC_NS) /* the cause of a longer overlap is at its beginning */
+
 /* Returns when the instance last began to lead, up to the beginning of the overlap. */
 static int64_t leads_since_ns(const struct inquiry *q, size_t instance)
 {
     int64_t since_ns = NEVER_NS;
     bool leads = false;
     ARRAY_EACH (e, q->journal->instance_events) {
-        if (e->instance == instance && e->time_ns <= q->origin.from_ns) {
+        if (e->instance == instance && e->time_ns <= q->origin.from_ns &&
+            e->state != INSTANCE_PAUSED) {
             since_ns = e->state == INSTANCE_LEADING && !leads ? e->time_ns : since_ns;
             leads = e->state == INSTANCE_LEADING;
         }
@@ -120,9 +123,11 @@ void inquire_leaders(struct inquiry *q)
         suspects_find(q->journal, (struct complaint){new_name, o->from_ns, ""}, q->scene->mem);
     const struct suspect *suspect = &q->suspects.items[0];
     o->acted_ns = o->from_ns;
+    o->to_ns = MIN(o->to_ns, o->from_ns + OVERLAP_SHOWN_NS);
     if (deletion != NULL && (lease_ns == NEVER_NS || lease_ns > deletion->end_ns)) {
         o->culprit = deletion->route->client->name;
         o->from_ns = deletion->sent_ns;
+        o->to_ns = MIN(o->to_ns, o->from_ns + OVERLAP_SHOWN_NS);
         o->why = inquiry_text(q, "deleted the key of the leader %s at %s; %s took over", old_name,
                               inquiry_time(q, deletion->end_ns), new_name);
     } else if (lease_ns != NEVER_NS &&
@@ -131,6 +136,7 @@ void inquire_leaders(struct inquiry *q)
         o->why =
             inquiry_text(q, "kept leading after its lease had expired at about %s; %s took over",
                          inquiry_time(q, lease_ns), new_name);
+        o->from_ns = MIN(o->from_ns, MAX(lease_ns, o->from_ns - CLOSE_NS));
     } else if (suspect->is_likely && suspect->is_strong && suspect->to_ns > since_ns) {
         inquiry_blame_suspect(q, inquiry_text(q, "%s and %s both led from %s", old_name, new_name,
                                               inquiry_time(q, o->from_ns)));

@@ -49,13 +49,8 @@ static int64_t loading_ns(const struct inquiry *q, size_t member, int64_t reload
     if (last_exit_ns(q->journal, member, reload_ns + 1) != reload_ns) {
         return reload_ns;
     }
-    ARRAY_EACH (fault, q->journal->faults) {
-        if (!fault_harms(fault) && fault->from_ns >= reload_ns &&
-            (fault->victims & bit(member)) != 0) {
-            return fault->from_ns;
-        }
-    }
-    return reload_ns;
+    const int64_t start_ns = next_start_ns(q->journal, member, reload_ns);
+    return start_ns != INT64_MAX ? start_ns : reload_ns;
 }
 
 /* Returns when the member first showed the state that it had loaded; INT64_MAX: it never did. */

@@ -148,6 +148,23 @@ static bool is_of_client(const struct failure *f)
            f->row == rule_at(RULE_TWICE) || f->row == rule_at(RULE_PROXY_CACHE);
 }
 
+/* Returns the write of the proof if its client sent it only once, and to a member; else NULL. */
+static const struct call *sent_once(const struct inquiry *q)
+{
+    for (size_t i = 0; q->scene->proof != NULL && i < q->scene->proof->calls.count; i++) {
+        const struct call *call = inquiry_call(q, q->scene->proof->calls.items[i].index);
+        if (call_may_change(call)) {
+            const bool is_direct = !call->route->proxied && member_of(q, call) != SIZE_MAX;
+            return is_direct && call->previous == CALL_NONE &&
+                           (call->end == CALL_END_OK || call->failed ||
+                            call->end == CALL_END_ABANDONED)
+                       ? call
+                       : NULL;
+        }
+    }
+    return NULL;
+}
+
 void inquire_response(struct inquiry *q)
 {
     const struct call *call = inquiry_call(q, q->scene->call);
@@ -163,7 +180,15 @@ void inquire_response(struct inquiry *q)
     if (call->sent_order != CALL_NONE && call->first_message == CALL_NONE) {
         q->origin.acted_ns = call->sent_ns;
     }
-    if (is_of_client(q->f)) {
+    const struct call *repeated = q->f->row == rule_at(RULE_TWICE) ? sent_once(q) : NULL;
+    if (repeated != NULL) {
+        q->origin.from_ns = q->origin.acted_ns = repeated->sent_ns;
+        q->origin.to_ns =
+            MIN(q->scene->failed_ns, MIN(repeated->end_ns, q->scene->failed_ns) + CLOSE_NS);
+        q->origin.is_guess = true;
+        inquiry_blame(q, member_of(q, repeated),
+                      "got the write once from its client, and made it take effect twice");
+    } else if (is_of_client(q->f)) {
         q->origin.why = "the rule is about the client or its proxy";
     } else if (lost != NULL && (lost == call || !has_reloaded_alone(q, member, lost))) {
         const int64_t to_ns = lost == call ? q->journal->audit.began_ns : q->scene->failed_ns;

@@ -96,6 +96,16 @@ static bool narrow_by_polls(struct inquiry *q, size_t odd, size_t other)
     return false;
 }
 
+/* Returns when the last poll of the member before this time was recorded; NEVER_NS: none was. */
+static int64_t last_poll_ns(const struct inquiry *q, size_t member, int64_t time_ns)
+{
+    int64_t last_ns = NEVER_NS;
+    ARRAY_EACH (poll, q->journal->polls) {
+        last_ns = poll->member == member && poll->time_ns < time_ns ? poll->time_ns : last_ns;
+    }
+    return last_ns;
+}
+
 void inquire_divergence(struct inquiry *q)
 {
     const struct scene *scene = q->scene;
@@ -115,17 +125,32 @@ void inquire_divergence(struct inquiry *q)
     const char *why =
         odd == d->skipped_by
             ? inquiry_text(q, "lacks a write that %s applied", inquiry_name(q, d->applied_by))
-            : inquiry_text(q, "applied one write more than %s", inquiry_name(q, d->skipped_by));
+            : inquiry_text(q, "has a higher revision than %s after the same entries",
+                           inquiry_name(q, d->skipped_by));
     const char *reload = NULL;
     const size_t other = odd == d->skipped_by ? d->applied_by : d->skipped_by;
     const bool is_narrowed = !d->explains && narrow_by_polls(q, odd, other);
-    const int64_t reload_ns = inquiry_first_reload(
-        q, odd, is_narrowed ? q->origin.from_ns : since_ns, q->origin.to_ns, &reload);
+    int64_t reload_ns = inquiry_last_reload(q, odd, q->origin.to_ns, &reload);
+    if (!is_narrowed || reload_ns < q->origin.from_ns) {
+        reload_ns = inquiry_first_reload(q, odd, is_narrowed ? q->origin.from_ns : since_ns,
+                                         q->origin.to_ns, &reload);
+    }
     if (!d->explains && reload_ns != NEVER_NS) {
         inquiry_narrow_to_reload(q, odd, reload_ns);
         why = inquiry_text(q, "%s; %s", why, reload);
-    } else if (is_narrowed && cause != NULL && cause->sent_ns < q->origin.to_ns) {
-        q->origin.from_ns = MAX(q->origin.from_ns, cause->sent_ns);
+    } else if (is_narrowed) {
+        /* Polls are recorded only when they show a change. */
+        if (last_poll_ns(q, odd, q->origin.to_ns) == q->origin.from_ns) {
+            q->origin.from_ns = MAX(q->origin.from_ns, q->origin.to_ns - CLOSE_NS);
+        }
+        q->origin.acted_ns = q->origin.to_ns;
+        reload_ns = inquiry_last_reload(q, odd, q->origin.to_ns, &reload);
+        if (reload_ns != NEVER_NS) {
+            const int64_t from_ns = q->origin.from_ns;
+            inquiry_begin_at_reload(q, odd, reload_ns, q->origin.to_ns);
+            q->origin.from_ns = from_ns;
+            why = inquiry_text(q, "%s; before that, %s", why, reload);
+        }
     }
     inquiry_blame(q, odd, why);
 }
@@ -219,7 +244,8 @@ void inquire_audit(struct inquiry *q)
         q->origin.to_ns = q->f->time_ns;
     } else if (reload_ns != NEVER_NS) {
         inquiry_narrow_to_reload(q, member, reload_ns);
-    } else if (member != SIZE_MAX && change != NULL && change->end == CALL_END_OK) {
+    } else if (member != SIZE_MAX && change != NULL && change->end == CALL_END_OK &&
+               change->method != METHOD_LEASE_GRANT) {
         q->origin.to_ns = MIN(q->origin.to_ns, change->end_ns + CLOSE_NS);
     }
 }

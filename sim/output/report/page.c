@@ -44,7 +44,7 @@ static void seconds(struct page *p, int64_t ns)
         raw(p, "never");
         return;
     }
-    text_seconds(&text, ns);
+    text_seconds(&text, (ns + MS_NS / 2) / MS_NS * MS_NS); /* rounded as on the terminal */
     /* leaves out the last three digits, the microseconds */
     buf_add(p->out, text.ptr, text.len - 3);
 }

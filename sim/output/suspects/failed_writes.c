@@ -152,6 +152,23 @@ void find_failed_writes(struct usage *u)
     }
 }
 
+/* Code that handles an error or a restart runs seldom, and so has most of the bugs. */
+void find_writes_after_trouble(struct usage *u)
+{
+    ARRAY_EACH (a, u->accesses) {
+        const char *trouble = is_change(a) && is_of_instance(a->actor) ? trouble_words(u, a) : "";
+        if (*trouble != '\0') {
+            const struct access *before = access_before(u, a);
+            struct finding f = finding_about(
+                a, MISTAKE_AFTER_TROUBLE,
+                usage_text(u, "%s %s at %s%s", a->kind == ACCESS_PUT ? "wrote" : "deleted",
+                           range_words(u, a->range), usage_time(u, a->sent_ns), trouble));
+            f.suspect.calls[1] = before != NULL ? before->call : NULL;
+            *PUSH(u, u->findings) = f;
+        }
+    }
+}
+
 /* Updates of several calls ----------------------------------------------------------------------*/
 
 /* How often writes of one kind were directly followed by a write of another key. */
@@ -234,6 +251,28 @@ static void check_update(struct usage *u, const struct access *a, const struct h
     *PUSH(u, u->findings) = f;
 }
 
+/* The first write of an update has not taken effect. */
+static void check_second_half(struct usage *u, const struct access *a, const struct habit *habit)
+{
+    const struct access *next = access_after(u, a);
+    if (a->result == ACCESS_DONE || !continues(a, next) || !is_change(next) ||
+        shape_of_write(next) != shape_of_write(habit->example) ||
+        shape_of_write(next) == shape_of_write(a)) {
+        return;
+    }
+    struct finding f = finding_about(
+        next, MISTAKE_HALF_DONE,
+        usage_text(u,
+                   "went on to %s %s at %s, although its write of %s, which usually comes first, "
+                   "had failed",
+                   next->kind == ACCESS_PUT ? "write" : "delete", range_words(u, next->range),
+                   usage_time(u, next->sent_ns), range_words(u, a->range)));
+    f.strength = STRENGTH_STRONG;
+    f.suspect.from_ns = a->sent_ns;
+    f.suspect.calls[1] = a->call;
+    *PUSH(u, u->findings) = f;
+}
+
 void find_half_done_updates(struct usage *u)
 {
     struct map habits;
@@ -257,10 +296,10 @@ void find_half_done_updates(struct usage *u)
     }
     ARRAY_EACH (a, u->accesses) {
         const struct habit *habit =
-            is_change(a) && is_of_instance(a->actor) ? map_get(&habits, context_of(u, a)) : NULL;
+            is_write(a) && is_of_instance(a->actor) ? map_get(&habits, context_of(u, a)) : NULL;
         if (habit != NULL && habit->continued >= HABIT_MIN &&
             habit->continued * 4 >= habit->seen * 3) {
-            check_update(u, a, habit);
+            (is_change(a) ? check_update : check_second_half)(u, a, habit);
         }
     }
 }

@@ -1,11 +1,15 @@
 /* Ranks the findings by how well each explains the complaint. */
+#include <ctype.h>
+
 #include "base/sort.h"
-#include "base/text.h"
 #include "usage.h"
 
 #define LAST_ACCESSES 6 /* of the instance that complains, which show the keys that it means */
 #define ROUTINE_COUNT 6 /* so many findings of a kind that did no harm make it a habit */
-#define SCORE_SHOWN   1
+#define NAMES_MAX     8
+#define WORDS_READ    200
+#define NUMBER_LEAST  4 /* digits; a shorter number is rather a count than a name */
+#define SCORE_SHOWN   2
 #define SCORE_LIKELY  3
 
 /* What the instance had just looked at. */
@@ -14,6 +18,8 @@ struct check {
     size_t count;
     /* When it had last looked at that without a complaint; NEVER_NS: never. */
     int64_t passed_ns;
+    struct slice names[NAMES_MAX];
+    size_t name_count;
 };
 
 static bool is_of_complainer(const struct usage *u, const struct access *a)
@@ -48,10 +54,72 @@ static struct check read_check(const struct usage *u)
     return check;
 }
 
-static bool is_named(const struct usage *u, struct key_range range)
+static bool is_in_word(uint8_t c)
 {
-    const char *key = mem_strdup(u->mem, (const char *)range.key.ptr, range.key.len);
-    return strlen(key) >= 3 && text_find(slice_str(u->complaint.text), key) >= 0;
+    return isalnum(c) || c == '-' || c == '_';
+}
+
+/* True if the word is in the key, and is no part of a longer one there. */
+static bool has_word(struct slice key, struct slice word)
+{
+    for (size_t i = 0; i + word.len <= key.len; i++) {
+        if (memcmp(key.ptr + i, word.ptr, word.len) == 0 &&
+            (i == 0 || !is_in_word(key.ptr[i - 1])) &&
+            (i + word.len == key.len || !is_in_word(key.ptr[i + word.len]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the word singles out some of the written keys, by their names or their values. */
+static bool is_name(const struct usage *u, struct slice word)
+{
+    size_t writes = 0;
+    size_t named = 0;
+    bool has_digit = false;
+    for (size_t i = 0; i < word.len; i++) {
+        has_digit |= isdigit(word.ptr[i]) != 0;
+    }
+    ARRAY_EACH (a, u->accesses) {
+        writes += is_write(a);
+        named += is_write(a) && (has_word(a->range.key, word) || slice_eq(a->value, word));
+    }
+    int64_t number = 0;
+    const bool is_count = slice_to_i64(word, &number) == 0 && word.len < NUMBER_LEAST;
+    return has_digit && !is_count && named > 0 && named * 2 <= writes;
+}
+
+/* Finds the words of the complaint that name keys. */
+static void read_names(const struct usage *u, struct check *check)
+{
+    struct slice rest = slice_str(u->complaint.text);
+    for (size_t i = 0; i < WORDS_READ && rest.len > 0 && check->name_count < NAMES_MAX; i++) {
+        size_t len = 0;
+        while (len < rest.len && rest.ptr[len] > ' ' &&
+               strchr("\"'`,;:=()[]{}", rest.ptr[len]) == NULL) {
+            len++;
+        }
+        if (len > 0 && is_name(u, slice_of(rest.ptr, len))) {
+            check->names[check->name_count++] = slice_of(rest.ptr, len);
+        }
+        rest = slice_from(rest, len + 1);
+    }
+}
+
+static bool is_named(const struct usage *u, const struct check *check, const struct finding *f)
+{
+    ARRAY_EACH (a, u->accesses) {
+        for (size_t i = 0; i < check->name_count && is_write(a); i++) {
+            const bool is_shown =
+                a->sent_ns == f->suspect.acted_ns || ranges_overlap(a->range, f->range);
+            if (is_shown &&
+                (has_word(a->range.key, check->names[i]) || slice_eq(a->value, check->names[i]))) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 static bool is_checked(const struct check *check, struct key_range range)
@@ -80,6 +148,8 @@ static bool is_private(const struct finding *f)
     case MISTAKE_THEFT:
     case MISTAKE_OVERWRITE:
     case MISTAKE_EXPIRED_LEASE:
+    case MISTAKE_OUTLIER:
+    case MISTAKE_AFTER_TROUBLE:
     case MISTAKE_HALF_DONE: return false;
     case MISTAKE_UNNOTICED_WRITE: return f->strength != STRENGTH_STRONG;
     default: return true;
@@ -91,8 +161,8 @@ static int score_of(const struct usage *u, const struct check *check, const stru
     const bool is_own = strcmp(f->suspect.instance, u->complaint.instance) == 0;
     int score = (int)f->strength;
     score += f->suspect.to_ns >= check->passed_ns ? 1 : 0;
-    if (is_named(u, f->range)) {
-        score += 1;
+    if (check->name_count > 0) {
+        score += (is_own || !is_private(f)) && is_named(u, check, f) ? 3 : -2;
     } else if (!is_checked(check, f->range)) {
         score -= 2;
     }
@@ -101,16 +171,22 @@ static int score_of(const struct usage *u, const struct check *check, const stru
     return score;
 }
 
-static int by_likelihood(const void *one, const void *other, void *unused)
+/* Since the last check that passed, the first finding is the cause and later ones may be its
+ * consequences. Before that check, the later one is more likely. */
+static int by_likelihood(const void *one, const void *other, void *data)
 {
     const struct finding *a = one;
     const struct finding *b = other;
-    (void)unused;
+    const int64_t passed_ns = ((const struct check *)data)->passed_ns;
+    const int64_t a_ns = a->suspect.acted_ns;
+    const int64_t b_ns = b->suspect.acted_ns;
     if (a->score != b->score) {
         return a->score > b->score ? -1 : 1;
     }
-    return (a->suspect.acted_ns < b->suspect.acted_ns) -
-           (a->suspect.acted_ns > b->suspect.acted_ns);
+    if (a_ns >= passed_ns && b_ns >= passed_ns) {
+        return (a_ns > b_ns) - (a_ns < b_ns);
+    }
+    return (a_ns < b_ns) - (a_ns > b_ns);
 }
 
 /* True if a better finding has the same instance and kind, so that this one would add little. */
@@ -135,14 +211,17 @@ struct suspects suspects_find(const struct journal *journal, struct complaint co
     find_overwrites(&u);
     find_failed_writes(&u);
     find_half_done_updates(&u);
+    find_outliers(&u);
+    find_writes_after_trouble(&u);
     find_stale_reads(&u);
     find_torn_reads(&u);
     find_watch_mistakes(&u);
-    const struct check check = read_check(&u);
+    struct check check = read_check(&u);
+    read_names(&u, &check);
     for (size_t i = 0; i < u.findings.count; i++) {
         u.findings.items[i].score = score_of(&u, &check, &u.findings.items[i]);
     }
-    sort_stable(u.findings.items, u.findings.count, sizeof(struct finding), by_likelihood, NULL,
+    sort_stable(u.findings.items, u.findings.count, sizeof(struct finding), by_likelihood, &check,
                 mem);
     ARRAY_EACH (f, u.findings) {
         if (found.count < SUSPECTS_MAX && f->score >= SCORE_SHOWN && !repeats_better(&u, f)) {

@@ -81,6 +81,8 @@ enum mistake {
     MISTAKE_REFUSED_WRITE,
     MISTAKE_WRITE_IN_DOUBT,
     MISTAKE_MISREAD_RESULT,
+    MISTAKE_OUTLIER,
+    MISTAKE_AFTER_TROUBLE,
     MISTAKE_STALE_READ,
     MISTAKE_TORN_READ,
     MISTAKE_WATCH_GAP,
@@ -90,8 +92,9 @@ enum mistake {
 };
 
 enum strength {
-    STRENGTH_WEAK = 1,   /* happens to every client under faults */
-    STRENGTH_MEDIUM = 3, /* correct programs have to be prepared for it */
+    STRENGTH_WEAK = 1,    /* happens to every client under faults */
+    STRENGTH_MEDIUM = 3,  /* correct programs have to be prepared for it */
+    STRENGTH_UNUSUAL = 4, /* it differs from what this application otherwise does */
     STRENGTH_STRONG = 5,
 };
 
@@ -152,16 +155,20 @@ const char *usage_time(const struct usage *u, int64_t time_ns);
 const char *range_words(const struct usage *u, struct key_range range);
 /* Returns `app.1's write of "a" (revision 7)`. */
 const char *change_words(const struct usage *u, const struct access *change);
+/* Returns " after its restart" or the like if this is the first write since then; otherwise "". */
+const char *trouble_words(const struct usage *u, const struct access *write);
 /* Returns a hash that is the same for texts which differ only in their numbers. */
 uint64_t shape_of(struct slice text, uint64_t seed);
 
 /* These add findings. */
-void find_overwrites(struct usage *u);        /* overwrites.c */
-void find_expired_writers(struct usage *u);   /* overwrites.c */
-void find_failed_writes(struct usage *u);     /* failed_writes.c */
-void find_half_done_updates(struct usage *u); /* failed_writes.c */
-void find_stale_reads(struct usage *u);       /* reads.c */
-void find_torn_reads(struct usage *u);        /* reads.c */
-void find_watch_mistakes(struct usage *u);    /* watches.c */
+void find_overwrites(struct usage *u);           /* overwrites.c */
+void find_expired_writers(struct usage *u);      /* overwrites.c */
+void find_failed_writes(struct usage *u);        /* failed_writes.c */
+void find_half_done_updates(struct usage *u);    /* failed_writes.c */
+void find_writes_after_trouble(struct usage *u); /* failed_writes.c */
+void find_outliers(struct usage *u);             /* outliers.c */
+void find_stale_reads(struct usage *u);          /* reads.c */
+void find_torn_reads(struct usage *u);           /* reads.c */
+void find_watch_mistakes(struct usage *u);       /* watches.c */
 
 #endif

@@ -44,6 +44,31 @@ const char *change_words(const struct usage *u, const struct access *change)
                       range_words(u, change->range), (long long)change->revision);
 }
 
+const char *trouble_words(const struct usage *u, const struct access *write)
+{
+    const struct access *before = access_before(u, write);
+    while (before != NULL && before->kind == ACCESS_READ) {
+        before = access_before(u, before);
+    }
+    if (before == NULL) {
+        return write->actor.since_ns != NEVER_NS ? " after its restart" : "";
+    }
+    if (before->result == ACCESS_IN_DOUBT) {
+        return usage_text(u, " after its write of %s had got no result",
+                          range_words(u, before->range));
+    }
+    ARRAY_EACH (e, u->journal->instance_events) {
+        if (e->time_ns > write->sent_ns) {
+            break;
+        }
+        if (e->instance == write->actor.instance && e->state == INSTANCE_PAUSED &&
+            e->time_ns > before->sent_ns) {
+            return " after a pause";
+        }
+    }
+    return "";
+}
+
 /* A word with a digit counts as a number, so that hexadecimal IDs do too. */
 uint64_t shape_of(struct slice text, uint64_t seed)
 {

@@ -113,7 +113,7 @@ class Expectations(Case):
         app = """w=case $QUORATE_INSTANCE in 1) quoratectl put owner 1; echo leading;; 2) sleep 2; echo leading;;
                  3) sleep 1; quoratectl del owner;; esac; sleep 99"""
         file = self.scenario(LEADERS.replace("instances: 2", "instances: 3").replace("20s", "4s"))
-        page = self.assert_origin([file, "--app", app], 7, "w.3", (1, 1.1), (4, 4))
+        page = self.assert_origin([file, "--app", app], 7, "w.3", (1, 1.1), (3, 3.1))
         self.assertRegex(page, r'w\.3 to n\d: DeleteRange {key: "owner"}')
 
     def test_an_instance_that_reports_the_write_of_another_is_not_blamed(self):
@@ -176,7 +176,7 @@ class Stores(Case):
         self.assert_second_member("repeated", "whose old value came back")
 
     def test_the_member_that_acknowledged_a_put_without_effect_is_blamed_instead_of_the_reader(self):
-        self.assert_second_member("dropped", "n2, which acknowledged a write that no read ever showed")
+        self.assert_second_member("dropped", "n2, which acknowledged a write that was never read")
 
     def test_a_lost_write_is_dated_until_the_crash_of_its_leader(self):
         words = self.words("load: {mix: {put: 1}, rate: 5/s, keys: {count: 100000}}\nuntil: 8s", "at: 2s, crash: n1, for: 200ms")

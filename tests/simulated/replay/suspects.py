@@ -117,6 +117,25 @@ class Writes(Case):
             def two(): sleep(4); items(); print("bad")""", """when: 'printed(w, "^half 4")', crash: w.1""")
         self.assert_blames(page, "w.1", 'wrote "i/4" .* first of two separate writes.* went down at', 2)
 
+    def test_a_deletion_after_the_failure_of_the_write_that_belongs_before_it_is_blamed(self):
+        page = self.page("""
+            def one(): [(create(f"done/j{n}") if n else put("done/j4"), n and delete(f"todo/j{n}"), sleep(0.3)) for n in range(9)]
+            def two(): [put(f"todo/j{n}") for n in range(9)]; sleep(4); print("bad job j4")""")
+        self.assert_blames(page, "w.1", 'went on to delete "todo/j4" .* write of "done/j4", which usually comes first', 1.2)
+
+    def test_a_write_that_changes_an_otherwise_constant_sum_is_blamed(self):
+        page = self.page("""
+            def move(a, b): call("kv/txn", success=[{"request_put": {"key": enc(k), "value": enc(str(v))}} for k, v in (("i/1", a), ("i/2", b))])
+            def one(): [(move(n, 50 - n + 3 * (n >= 4)), sleep(0.3)) for n in range(9)]
+            def two(): sleep(4); items(); print("bad")""")
+        self.assert_blames(page, "w.1", "changed the sum of the numbers in its values by 3; 7 other", 1.2)
+
+    def test_the_second_write_of_a_key_that_the_message_names_is_blamed(self):
+        page = self.page("""
+            def one(): [(put(f"i/{n}"), sleep(0.2)) for n in (*range(12), 3, 7)]
+            def two(): sleep(4); items(); print("bad: i/7")""")
+        self.assert_blames(page, "w.1", 'wrote "i/7" .* other such writes created a new key', 2.6)
+
 
 class Reads(Case):
     def test_a_stale_serializable_read_is_blamed(self):

@@ -13,6 +13,8 @@ size_t leader_at(const struct journal *journal, int64_t time_ns);
 size_t leader_known_to(const struct journal *journal, size_t member, int64_t time_ns);
 /* Returns when a process of the member last ended before this time; NEVER_NS: none has. */
 int64_t last_exit_ns(const struct journal *journal, size_t member, int64_t time_ns);
+/* Returns when a step first started the member at or after this time; INT64_MAX: none did. */
+int64_t next_start_ns(const struct journal *journal, size_t member, int64_t time_ns);
 
 /* Returns the origin of the loss of an acknowledged write, which had happened by this time. Its
  * text is allocated from `mem`. */

@@ -220,31 +220,29 @@ static const char *circumstances(const struct search *s, size_t op)
     } else if (newest != SIZE_MAX && newest != member) {
         role = " while it was not the leader";
     }
-    return journal_text(journal, "%s, %lldms after the request", role,
+    return journal_text(journal, "%s after %lldms", role,
                         (long long)((call->end_ns - call->sent_ns) / MS_NS));
 }
 
 static struct failure_origin blame_response(const struct search *s, size_t op, const char *deed)
 {
     const struct call *call = call_of(s, op);
-    return (struct failure_origin){.from_ns = call->sent_ns,
-                                   .to_ns = call->end_ns,
-                                   .acted_ns = call->sent_ns,
-                                   .culprit = s->journal->members[member_of(s, op)].spec->name,
-                                   .why =
-                                       journal_text(s->journal, "%s%s", deed, circumstances(s, op)),
-                                   .members = members_of(s, op)};
+    return (struct failure_origin){
+        .from_ns = call->sent_ns,
+        .to_ns = call->end_ns,
+        .acted_ns = call->sent_ns,
+        .culprit = s->journal->members[member_of(s, op)].spec->name,
+        .why = journal_text(s->journal, "%s; it responded%s", deed, circumstances(s, op)),
+        .members = members_of(s, op)};
 }
 
 /* Returns when the member was last started between these times; NEVER_NS: it was not. */
 static int64_t restart_ns(const struct search *s, size_t member, int64_t from_ns, int64_t to_ns)
 {
     int64_t last_ns = NEVER_NS;
-    ARRAY_EACH (fault, s->journal->faults) {
-        if (!fault_harms(fault) && (fault->victims & bit(member)) != 0 &&
-            fault->from_ns >= from_ns && fault->from_ns <= to_ns) {
-            last_ns = fault->from_ns;
-        }
+    for (int64_t ns = next_start_ns(s->journal, member, from_ns); ns <= to_ns;
+         ns = next_start_ns(s->journal, member, ns + 1)) {
+        last_ns = ns;
     }
     return last_ns;
 }
@@ -361,11 +359,11 @@ static void explain(const struct search *s, const struct conflict *c, struct ano
     } else if (is_repeated(s, c, u)) {
         a->origin = blame_repetition(s, c);
     } else if (is_unseen && (is_slow(s, write) || (u.exited == 0 && !u.has_new_leader))) {
-        a->origin = blame_response(s, write, "acknowledged a write that no read ever showed");
+        a->origin = blame_response(s, write, "acknowledged a write that was never read");
     } else if (s->ops[write].outcome == HISTORY_OK) {
         a->kind = ANOMALY_LOSS;
-        a->origin = origin_of_loss(s->journal, call_of(s, write), call_of(s, c->read)->end_ns,
-                                   s->journal->mem);
+        a->origin =
+            origin_of_store_loss(s->journal, call_of(s, write), call_of(s, c->read), INT64_MAX);
     } else {
         a->origin = blame_response(s, c->missed->first, "returned a value that was later lost");
     }

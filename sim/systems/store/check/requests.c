@@ -182,7 +182,7 @@ static struct failure_origin origin_of_final_loss(const struct store_history *h,
     const struct call *write = h->calls.items[lost - ops];
     const int64_t exit_ns = journal_time(journal, next_exit_ns(journal, write->end_ns));
     int64_t last_lost_ns = lost->call_ns;
-    int64_t to_ns = ops[read].return_ns;
+    int64_t kept_ns = INT64_MAX;
     for (size_t i = 0; i < h->calls.count; i++) {
         if (!is_final_read(h, i)) {
             continue;
@@ -192,13 +192,13 @@ static struct failure_origin origin_of_final_loss(const struct store_history *h,
             last_lost_ns = MAX(last_lost_ns, newest->call_ns);
         } else if (newest != NULL && newest->call_ns > lost->return_ns &&
                    shows_value_of(&ops[i], newest)) {
-            to_ns = MIN(to_ns, newest->return_ns);
+            kept_ns = MIN(kept_ns, journal->zero_ns + newest->return_ns);
         }
     }
     struct failure_origin origin =
-        origin_of_loss(journal, write, journal->zero_ns + to_ns, journal->mem);
-    if (origin.culprit == NULL) {
-        origin.from_ns = journal->zero_ns + last_lost_ns;
+        origin_of_store_loss(journal, write, h->calls.items[read], kept_ns);
+    if (origin.culprit == NULL || (origin.is_guess && origin.reloaded_ns == 0)) {
+        origin.from_ns = origin.acted_ns = journal->zero_ns + last_lost_ns;
     }
     return origin;
 }

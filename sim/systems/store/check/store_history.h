@@ -26,6 +26,11 @@ struct anomaly {
     struct failure_origin origin;
 };
 
+/* losses.c: returns the origin of the loss of an acknowledged write that this read lacks. `kept_ns`
+ * is the first response to a later write that was not lost; INT64_MAX: none is known. */
+struct failure_origin origin_of_store_loss(struct journal *journal, const struct call *write,
+                                           const struct call *read, int64_t kept_ns);
+
 /* anomaly.c: finds none unless each value of the key was written only once. */
 struct anomaly find_anomaly(const struct store_history *h, struct slice key);
 

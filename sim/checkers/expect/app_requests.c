@@ -94,27 +94,47 @@ static void check_method(struct journal *journal, const struct subject *s, enum 
     }
 }
 
+static bool is_rarely_served(const struct method_usage *usage)
+{
+    return usage->refused > REFUSED_PER_SERVED * (usage->served + usage->mismatched);
+}
+
 /* A method may have several uses, of which only a rare one works. */
 static void check_share(struct journal *journal, const struct subject *s, enum call_method method)
 {
     const struct method_usage *usage = &s->sum.methods[method];
     uint64_t answered = usage->served + usage->mismatched;
-    bool is_rarely_served = usage->refused > REFUSED_PER_SERVED * answered;
+    bool is_rare = is_rarely_served(usage);
     if (usage->served > 0 && method != METHOD_LEASE_KEEP_ALIVE) {
-        add_evidence(
-            journal,
-            journal_text(journal, "success for at least a quarter of the %s requests of %s",
-                         call_method_name(method), s->name),
-            !is_rarely_served && answered >= REQUEST_CHANCES,
-            is_rarely_served && usage->refused >= 2 * REQUEST_CHANCES ? EVIDENCE_CHANCES / 2 : 0);
+        add_evidence(journal,
+                     journal_text(journal,
+                                  "success for at least a quarter of the %s requests of %s",
+                                  call_method_name(method), s->name),
+                     !is_rare && answered >= REQUEST_CHANCES,
+                     is_rare && usage->refused >= 2 * REQUEST_CHANCES ? EVIDENCE_CHANCES / 2 : 0);
     }
+}
+
+/* A test suite that writes a key and finds one has a working client, so its rejected requests may
+ * be tests of errors. */
+static bool may_expect_errors(const struct subject *s, enum call_method method)
+{
+    return s->app == NULL && s->sum.kinds[APP_USE_WRITE].served_ns != 0 && s->sum.has_found &&
+           is_rarely_served(&s->sum.methods[method]);
 }
 
 static void check_success(struct journal *journal, const struct subject *s)
 {
-    for (size_t method = 0; method < METHOD_COUNT; method++) {
-        check_method(journal, s, (enum call_method)method);
-        check_share(journal, s, (enum call_method)method);
+    for (enum call_method method = 0; method < METHOD_COUNT; method++) {
+        const struct method_usage *usage = &s->sum.methods[method];
+        if (!may_expect_errors(s, method)) {
+            check_method(journal, s, method);
+            check_share(journal, s, method);
+        } else if (usage->refused >= REFUSALS_MIN) {
+            note_partly_tested(journal,
+                               journal_text(journal, "most %s requests of %s were rejected: %s",
+                                            call_method_name(method), s->name, usage->error));
+        }
     }
     add_evidence(journal, journal_text(journal, "a request of %s that a member serves", s->name),
                  s->sum.was_served, EVIDENCE_CHANCES / 2);
@@ -142,7 +162,8 @@ static void check_data(struct journal *journal, const struct subject *s)
     } else if (has_check(s, APP_FINALLY) && !s->sum.has_called) {
         add_evidence(journal, journal_text(journal, "a written key that %s could read", s->name),
                      !cluster_is_untouched(journal), EVIDENCE_CHANCES / 2);
-    } else if (has_check(s, APP_NEVER) && s->sum.has_missed && !s->sum.has_found) {
+    } else if ((has_check(s, APP_NEVER) || has_check(s, APP_FINALLY)) && !s->sum.has_found &&
+               (s->sum.has_missed || s->sum.kinds[APP_USE_READ].served_ns != 0)) {
         note_partly_tested(journal,
                            journal_text(journal, "%s never found a key, or got an event", s->name));
     }
@@ -261,7 +282,8 @@ static void check_suite(struct journal *journal, const struct subject *s)
     add_evidence(journal,
                  "an application that waits for its child processes, or reads what it wrote",
                  !s->views->left_child || usage->has_found, EVIDENCE_CHANCES / 2);
-    add_evidence(journal, "a failed Put whose key the application writes or reads again",
+    add_evidence(journal,
+                 "a failed Put after which the application uses that key again, or reads another",
                  usage->has_followed_up, usage->has_failed_put ? EVIDENCE_CHANCES / 2 : 0);
 }
 

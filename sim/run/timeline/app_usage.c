@@ -14,13 +14,19 @@
 #define DELIBERATE_NS (20 * MS_NS)
 /* After so many events, a new watch only counts as a success once it gets one too. */
 #define BUSY_EVENTS 5
+/* Deletions are periodic work, and no cleanup, once so many have each followed a pause. */
+#define PERIODIC_DELETIONS 3
+#define PAUSE_NS           (200 * MS_NS)
+#define SIGNAL_CODE_MIN    128 /* a shell exits with this plus the signal that ended its command */
 
 struct open_call {
     enum call_method method;
     enum app_use kind;
     bool is_health_check; /* it reads the key that `etcdctl endpoint health` reads */
-    uint64_t key;         /* the hash of that of a Put */
-    int64_t response_ns;  /* of the last message of its stream; 0: none */
+    bool reads_range;
+    bool only_creates;   /* it is a Txn whose comparisons all require an absent key */
+    uint64_t key;        /* the hash of that of a Put */
+    int64_t response_ns; /* of the last message of its stream; 0: none */
 };
 
 struct usage_listener {
@@ -32,6 +38,9 @@ struct usage_listener {
     struct map failed_keys; /* of Puts, by their hash */
     size_t waits;           /* open calls for which is_wait is true */
     int64_t waits_since_ns;
+    int64_t deleted_ns;      /* when the last request has succeeded, if it was a deletion; else 0 */
+    size_t paused_deletions; /* since the last other request */
+    bool has_sent_write;
     /* Of the process that runs. 0: none. */
     int64_t sent_ns;
     uint64_t events;
@@ -74,6 +83,8 @@ struct parts {
     bool writes;
     bool has_key;
     bool names_health;
+    bool has_range;
+    bool compares_content; /* some comparison is no test for an absent key */
     bool names_failed_key; /* or reads a range, which may have one */
     uint64_t key;          /* the hash of the last one that is named */
 };
@@ -83,6 +94,18 @@ static void note_key(struct parts *parts, ProtobufCBinaryData key, bool is_range
     parts->key = hash64(key.data, key.len, 0);
     parts->names_failed_key |= parts->failed_keys != NULL && parts->failed_keys->count > 0 &&
                                (is_range || map_get(parts->failed_keys, parts->key) != NULL);
+}
+
+static bool requires_absence(const Etcdserverpb__Compare *compare)
+{
+    if (compare->result != ETCDSERVERPB__COMPARE__COMPARE_RESULT__EQUAL) {
+        return false;
+    }
+    switch (compare->target) {
+    case ETCDSERVERPB__COMPARE__COMPARE_TARGET__VERSION: return compare->version == 0;
+    case ETCDSERVERPB__COMPARE__COMPARE_TARGET__CREATE: return compare->create_revision == 0;
+    default: return false; /* a swap of revision 0 may come from a wrong variable */
+    }
 }
 
 static void visit(struct part_visitor *visitor, const ProtobufCMessage *part)
@@ -98,7 +121,10 @@ static void visit(struct part_visitor *visitor, const ProtobufCMessage *part)
     } else if (type == &etcdserverpb__range_request__descriptor) {
         const Etcdserverpb__RangeRequest *range = (const void *)part;
         parts->names_health = slice_eq_str(pb_slice(range->key), "health");
+        parts->has_range |= range->range_end.len > 0;
         note_key(parts, range->key, range->range_end.len > 0);
+    } else if (type == &etcdserverpb__compare__descriptor) {
+        parts->compares_content |= !requires_absence((const Etcdserverpb__Compare *)part);
     } else if (type == &etcdserverpb__put_request__descriptor) {
         note_key(parts, ((const Etcdserverpb__PutRequest *)part)->key, false);
     }
@@ -133,6 +159,8 @@ static void classify(struct usage_listener *l, struct open_call *call, struct sl
         call->key = parts.key;
         call->kind = parts.writes || call->method == METHOD_PUT ? APP_USE_WRITE : APP_USE_READ;
         call->is_health_check = parts.names_health;
+        call->reads_range = parts.has_range;
+        call->only_creates = !parts.compares_content;
         pb_free(mem, request);
         break;
     }
@@ -147,6 +175,23 @@ static void classify(struct usage_listener *l, struct open_call *call, struct sl
     }
 }
 
+static void note_work(struct usage_listener *l, enum call_method method)
+{
+    int64_t now_ns = journal_now(journal_of(l));
+    bool deletes = method == METHOD_DELETE_RANGE || method == METHOD_LEASE_REVOKE;
+    if (!deletes) {
+        l->paused_deletions = 0;
+    } else if (l->deleted_ns != 0 && now_ns >= l->deleted_ns + PAUSE_NS) {
+        l->paused_deletions++;
+    }
+    l->deleted_ns = 0;
+    if (deletes && l->paused_deletions < PERIODIC_DELETIONS) {
+        l->usage->cleanup_ns = now_ns;
+    } else {
+        l->usage->work_ns = now_ns;
+    }
+}
+
 static void begin_call(struct usage_listener *l, const struct client_event *event)
 {
     struct journal *journal = journal_of(l);
@@ -158,11 +203,8 @@ static void begin_call(struct usage_listener *l, const struct client_event *even
     classify(l, call, event->bytes);
     mem_free(journal->mem, map_put(&l->calls, (uintptr_t)event->call, call));
     l->usage->has_called = true;
-    if (call->method == METHOD_DELETE_RANGE || call->method == METHOD_LEASE_REVOKE) {
-        l->usage->cleanup_ns = now_ns;
-    } else {
-        l->usage->work_ns = now_ns;
-    }
+    l->has_sent_write |= call->kind == APP_USE_WRITE;
+    note_work(l, call->method);
     if (is_wait(call->method) && l->waits++ == 0) {
         l->waits_since_ns = now_ns;
     }
@@ -197,17 +239,31 @@ static void note_refusal(struct usage_listener *l, const struct open_call *call,
     }
 }
 
+/* A read of one key in a cluster without data is a health check, whatever the key's name. The
+ * settle phase writes a key that no application looks for. */
+static bool looks_for_data(const struct usage_listener *l, const struct open_call *call,
+                           const Etcdserverpb__RangeResponse *range)
+{
+    bool has_data = l->has_sent_write || (journal_of(l)->phase == RUN_TIMELINE &&
+                                          range->header != NULL && range->header->revision > 1);
+    return !call->is_health_check && (call->reads_range || has_data);
+}
+
 /* Returns why the response is a refusal, although its status is OK; NULL: it is none. */
-static const char *read_response(struct app_usage *usage, const struct open_call *call,
+static const char *read_response(const struct usage_listener *l, const struct open_call *call,
                                  const ProtobufCMessage *response)
 {
+    struct app_usage *usage = l->usage;
     const Etcdserverpb__WatchResponse *watch = (const void *)response;
     const Etcdserverpb__TxnResponse *txn = (const void *)response;
     switch (call->method) {
-    case METHOD_RANGE:
-        usage->has_found |= parts_of(response).has_key;
-        usage->has_missed |= !call->is_health_check;
+    case METHOD_RANGE: {
+        const Etcdserverpb__RangeResponse *range = (const void *)response;
+        usage->has_found |= range->count > 0;
+        usage->has_followed_up |= range->count > 0 && usage->has_failed_put;
+        usage->has_missed |= looks_for_data(l, call, range);
         return NULL;
+    }
     case METHOD_TXN:
         usage->has_found |=
             parts_of(response).has_key || (txn->succeeded && call->kind == APP_USE_WRITE);
@@ -235,12 +291,15 @@ static void take_response(struct usage_listener *l, struct open_call *call, stru
     struct method_usage *method = &l->usage->methods[call->method];
     l->usage->was_served = true;
     call->response_ns = journal_now(journal);
+    if (call->method == METHOD_DELETE_RANGE || call->method == METHOD_LEASE_REVOKE) {
+        l->deleted_ns = call->response_ns;
+    }
     if (call->kind == APP_USE_NONE) {
         method->served++;
         return;
     }
     ProtobufCMessage *response = unpack(journal->mem, call_methods[call->method]->response, bytes);
-    const char *refusal = response != NULL ? read_response(l->usage, call, response) : NULL;
+    const char *refusal = response != NULL ? read_response(l, call, response) : NULL;
     l->usage->has_found |= response == NULL; /* it is too large to read */
     if (refusal != NULL) {
         note_refusal(l, call, slice_str(refusal));
@@ -253,7 +312,7 @@ static void take_response(struct usage_listener *l, struct open_call *call, stru
         }
     } else {
         bool is_mismatch = call->method == METHOD_TXN && call->kind == APP_USE_WRITE &&
-                           response != NULL && !parts_of(response).writes &&
+                           !call->only_creates && response != NULL && !parts_of(response).writes &&
                            !((const Etcdserverpb__TxnResponse *)response)->succeeded;
         *(is_mismatch ? &method->mismatched : &method->served) += 1;
         note_success(l, call->kind);
@@ -387,7 +446,11 @@ struct observer *app_usage_begin(struct app_process *process)
     }
     struct usage_listener *l = process->listener;
     memset(l->served_ns, 0, sizeof(l->served_ns));
-    memset(l->failed_ns, 0, sizeof(l->failed_ns));
+    /* An exit with an error is one way to handle a failure, so the next process may resume. */
+    const struct task *task = process->task;
+    if (task->state != TASK_EXITED || task->exit_code <= 0 || task->exit_code >= SIGNAL_CODE_MIN) {
+        memset(l->failed_ns, 0, sizeof(l->failed_ns));
+    }
     l->sent_ns = 0;
     l->events = 0;
     if (process->observer != NULL || (journal->system->lacks & NEEDS_ETCD_API) != 0) {

@@ -78,7 +78,12 @@ static void test_a_short_suite_meets_the_faults_that_its_requests_trigger(void *
         "careless.sh",
         "for i in 1 2 3 4 5 6 7 8; do quoratectl --command-timeout=100ms put $i a; sleep 1; done");
     assert_int_equal(run("campaign test-suite --seeds 1..4 -- sh careless.sh"), 6);
-    assert_says("a failed Put whose key the application writes or reads again");
+    assert_says("a failed Put after which the application uses that key again");
+    write_file("new-keys.sh",
+               "for test in 1 2 3; do\n"
+               "until n=$((n + 1)); quoratectl --command-timeout=100ms put $n a; do sleep 1; done\n"
+               "until quoratectl get $n; do sleep 1; done; done");
+    assert_int_equal(run("campaign test-suite --seeds 1..2 -- sh new-keys.sh"), 0);
     write_file("skipping.sh",
                "until quoratectl endpoint health; do sleep 1; done; echo 42 skipped");
     assert_int_equal(run("campaign test-suite --seeds 1..2 -- sh skipping.sh"), 6);
@@ -227,6 +232,51 @@ static void test_finally_needs_data_unless_it_reports_health(void **state)
     assert_int_equal(run_campaign("while sleep 2; do " GET "; done"), 0);
 }
 
+static void test_a_client_may_poll_for_a_key_in_an_empty_cluster(void **state)
+{
+    (void)state;
+    write_file("t.yaml", HEAD CRASH "apps: {w: {finally: ^ok}}\n");
+    assert_int_equal(run_campaign("while sleep 2; do " GET "; echo ok; done"), 0);
+    assert_int_equal(run("run t.yaml --app w='sh w.sh'"), 0);
+    assert_says("w never found a key");
+    assert_int_equal(run_campaign("while sleep 2; do " GET " --prefix; echo ok; done"), 6);
+    assert_says("a read of w that finds a key");
+}
+
+static void test_periodic_deletions_are_work(void **state)
+{
+    (void)state;
+    write_file("t.yaml", HEAD CRASH "apps: {w: {}}\n");
+    assert_int_equal(run_script("while sleep 2; do quoratectl del --prefix a; done; sleep 99"), 0);
+    assert_int_equal(
+        run_script(PUT "; sleep 5; for key in a b c d e; do quoratectl del $key; done; sleep 99"),
+        6);
+    assert_says("other than deletions");
+}
+
+#define PUTS_IF(comparison)                                                                      \
+    PUT "; while sleep 0.2; do printf '" comparison "\\n\\nput a 2\\n\\n\\n' | quoratectl txn; " \
+        "done"
+
+static void test_only_a_txn_that_creates_a_key_may_always_fail_its_comparison(void **state)
+{
+    (void)state;
+    write_file("t.yaml", HEAD CRASH "apps: {w: {}}\n");
+    assert_int_equal(run_campaign(PUTS_IF("create(\"a\") = \"0\"")), 0);
+    assert_int_equal(run_campaign(PUTS_IF("value(\"a\") = \"0\"")), 6);
+    assert_says("a Txn of w that succeeds");
+}
+
+static void test_a_suite_that_reads_what_it_wrote_may_expect_errors(void **state)
+{
+    (void)state;
+    write_file("t.yaml", HEAD CRASH);
+    write_file("w.sh", PUT "; for i in $(seq 16); do " GET " --rev=99; sleep 0.5; done; " GET);
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 -- sh w.sh"), 0);
+    assert_int_equal(run("run t.yaml -- sh w.sh"), 0);
+    assert_says("most Range requests of the application were rejected");
+}
+
 static void test_a_client_that_waits_for_events_is_at_work(void **state)
 {
     (void)state;
@@ -281,6 +331,15 @@ static void test_an_application_has_to_go_on_after_a_failed_write(void **state)
     assert_int_equal(run("campaign t.yaml --seeds 1..2 -- sh w.sh"), 6);
     write_file("w.sh", WRITES "until " GET "; do sleep 1; done");
     assert_int_equal(run("campaign t.yaml --seeds 1..2 -- sh w.sh"), 0);
+}
+
+static void test_a_worker_may_handle_a_failed_write_by_an_exit(void **state)
+{
+    (void)state;
+    write_file("t.yaml", NO_QUORUM "apps: {w: {restart: 1s, exit: any}}\n");
+    assert_int_equal(run_campaign(WRITES "sleep 7; exit 1"), 0);
+    assert_int_equal(run_campaign(WRITES "sleep 7; kill -KILL $$"), 6);
+    assert_says("a write of w that succeeds after one has failed");
 }
 
 static void test_a_campaign_needs_an_application_that_outlasts_a_fault(void **state)
@@ -359,6 +418,11 @@ int main(void)
         cmocka_unit_test(test_a_command_may_check_the_cluster_after_the_faults),
         cmocka_unit_test(test_a_takeover_may_wait_for_a_long_lease),
         cmocka_unit_test(test_finally_needs_data_unless_it_reports_health),
+        cmocka_unit_test(test_a_client_may_poll_for_a_key_in_an_empty_cluster),
+        cmocka_unit_test(test_periodic_deletions_are_work),
+        cmocka_unit_test(test_only_a_txn_that_creates_a_key_may_always_fail_its_comparison),
+        cmocka_unit_test(test_a_suite_that_reads_what_it_wrote_may_expect_errors),
+        cmocka_unit_test(test_a_worker_may_handle_a_failed_write_by_an_exit),
         cmocka_unit_test(test_a_client_that_waits_for_events_is_at_work),
         cmocka_unit_test(test_a_method_that_is_always_refused_leaves_the_run_undecided),
         cmocka_unit_test(test_an_application_has_to_get_some_response_that_is_no_error),

@@ -2,6 +2,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "journal/responder.h"
 #include "journal/stalls.h"
 
 const struct role_change *role_at(const struct journal *journal, size_t member, int64_t time_ns)
@@ -108,7 +109,7 @@ struct failure_origin origin_of_loss(const struct journal *journal, const struct
     if (origin.members == 0) {
         return origin;
     }
-    const size_t receiver = (size_t)__builtin_ctzll(origin.members);
+    const size_t receiver = call_responder(journal, write);
     size_t leader = leader_known_to(journal, receiver, write->end_ns);
     leader = leader != SIZE_MAX ? leader : leader_at(journal, write->end_ns);
     for (size_t i = 0; i < journal->member_count; i++) {

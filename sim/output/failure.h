@@ -185,6 +185,8 @@ struct scene scene_with_origin(const struct journal *journal, const struct failu
 void origin_write_interval(const struct scene *scene, struct buf *out);
 void origin_write_involved(const struct scene *scene, struct buf *out);
 void origin_write_culprit(const struct scene *scene, struct buf *out);
+/* Writes the key `origin` and its object. */
+void origin_write_json(const struct scene *scene, struct json *j);
 
 /* failure_history_instances.c */
 /* Returns the keys of the last requests that an instance has sent up to this time. */

@@ -1,6 +1,8 @@
 /* Chooses the calls that belong to a failure. */
 #include "failure_history.h"
 #include "journal/call_parts.h"
+#include "journal/responder.h"
+#include "journal/stalls.h"
 #include "pb/rpc.pb-c.h"
 #include "rules/table.h"
 
@@ -148,6 +150,12 @@ void history_write_sender(struct history *h, const struct call *call, const char
 {
     buf_printf(&h->text, "%s %s %s: ", call->route->client->name, direction,
                call_member_name(h->journal->s, call));
+    const size_t server =
+        h->journal->platform.driver != NULL ? call_responder(h->journal, call) : SIZE_MAX;
+    if (server != SIZE_MAX && bit(server) != call_member_set(h->journal, call)) {
+        h->text.len -= strlen(": ");
+        buf_printf(&h->text, ", passed on to %s: ", h->journal->members[server].spec->name);
+    }
 }
 
 /* Writes how far the responses of a stream of watches have come. */

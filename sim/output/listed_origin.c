@@ -15,7 +15,7 @@ void output_listed_origin(const struct journal *journal, const struct run_failur
     buf_add_str(lines, "\nculprit: ");
     origin_write_culprit(&scene, lines);
     buf_add_str(lines, "\n");
-    mem_pool_free(pool);
     json_init(&j, json);
-    json_origin(journal, f, &j);
+    origin_write_json(&scene, &j);
+    mem_pool_free(pool);
 }

@@ -218,29 +218,35 @@ void origin_write_culprit(const struct scene *scene, struct buf *out)
     buf_printf(out, "%s%s", o->culprit != NULL ? ", which " : "; ", o->why);
 }
 
-void json_origin(const struct journal *journal, const struct failure *f, struct json *j)
+void origin_write_json(const struct scene *scene, struct json *j)
 {
-    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    const struct scene scene = scene_with_origin(journal, f, mem_pool_mem(pool));
-    struct buf text = {.mem = scene.mem};
+    const struct journal *journal = scene->journal;
+    struct buf text = {.mem = scene->mem};
     json_key_object(j, "origin");
-    json_key_i64(j, "from_ns", journal_time(journal, scene.origin.from_ns));
-    json_key_i64(j, "to_ns", journal_time(journal, scene.origin.to_ns));
+    json_key_i64(j, "from_ns", journal_time(journal, scene->origin.from_ns));
+    json_key_i64(j, "to_ns", journal_time(journal, scene->origin.to_ns));
     json_key(j, "culprit");
-    if (scene.origin.culprit != NULL) {
-        json_cstr(j, scene.origin.culprit);
+    if (scene->origin.culprit != NULL) {
+        json_cstr(j, scene->origin.culprit);
     } else {
         json_null(j);
     }
     json_key_array(j, "involved");
-    origin_write_involved(&scene, &text);
+    origin_write_involved(scene, &text);
     for (struct slice rest = buf_slice(&text); rest.len > 0;) {
         json_str(j, slice_cut(&rest, ' '));
     }
     json_array_end(j);
     buf_clear(&text);
-    origin_write_culprit(&scene, &text);
+    origin_write_culprit(scene, &text);
     json_key_str(j, "why", buf_slice(&text));
     json_object_end(j);
+}
+
+void json_origin(const struct journal *journal, const struct failure *f, struct json *j)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    const struct scene scene = scene_with_origin(journal, f, mem_pool_mem(pool));
+    origin_write_json(&scene, j);
     mem_pool_free(pool);
 }

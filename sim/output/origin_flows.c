@@ -1,4 +1,4 @@
-/* Searches the Raft messages of a stall for the member that leaves its part undone. */
+/* Searches the Raft messages of a stall for the member that does not do its part. */
 #include "origin.h"
 #include "rafthttp/message_log.h"
 

@@ -3,11 +3,13 @@
 #include "pb/rpc.pb-c.h"
 #include "rafthttp/message_log.h"
 
+/* Reads of users, roles and alarms go through Raft as well. */
 static bool had_open_write(const struct inquiry *q, const char *member, int64_t time_ns)
 {
     ARRAY_EACH (call, q->journal->calls.calls) {
         if (call->sent_ns <= time_ns && call->end_ns >= time_ns &&
-            call->first_message == CALL_NONE && call_may_change(call) &&
+            call->first_message == CALL_NONE && call->method != METHOD_RANGE &&
+            call->method != METHOD_WATCH && call->method != METHOD_LEASE_KEEP_ALIVE &&
             strcmp(call_member_name(q->journal->s, call), member) == 0) {
             return true;
         }
@@ -111,10 +113,11 @@ void inquire_lease(struct inquiry *q)
     } else if (last != SIZE_MAX) {
         q->origin.from_ns = elected_ns;
         q->origin.is_guess = true;
-        inquiry_blame(
-            q, last,
-            inquiry_text(q, "was elected at %s, and had to give the lease its whole TTL again",
-                         inquiry_time(q, elected_ns)));
+        inquiry_blame(q, last,
+                      inquiry_text(q,
+                                   "was elected at %s, which renews all leases, but this one was "
+                                   "then reported as expired",
+                                   inquiry_time(q, elected_ns)));
     } else {
         q->origin.why = "the leader revokes leases, and it changed meanwhile";
     }

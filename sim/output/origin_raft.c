@@ -66,6 +66,9 @@ static void blame_actor(struct inquiry *q, const struct invariants_violation *v)
                                            : inquiry_text(q, "broke %s at %s", v->rule->id,
                                                           inquiry_time(q, v->time_ns));
     q->origin.from_ns = q->origin.acted_ns = v->time_ns;
+    if (v->rule == rule_at(RULE_MESSAGE_ANSWERED)) {
+        q->origin.from_ns -= CLOSE_NS; /* the rule waits for some rounds of messages */
+    }
     if (reload_ns != NEVER_NS) {
         inquiry_note_reload(q, v->actor, reload_ns, v->time_ns);
     }

@@ -82,11 +82,11 @@ static const char *read_index_words(const struct inquiry *q, const struct call *
     }
     const char *words = asked != NULL ? "it did not wait for the read index that it had asked for"
                                       : "it asked for no read index after the call";
-    if (told == NULL) {
+    if (told == NULL || told->received_ns < call->sent_ns - CLOSE_NS) {
         return words;
     }
-    return inquiry_text(q, "%s, and at %s had got %llu for an earlier request", words,
-                        inquiry_time(q, told->received_ns),
+    return inquiry_text(q, "%s, and at %s had got the read index %llu for an earlier request",
+                        words, inquiry_time(q, told->received_ns),
                         (unsigned long long)told->message.index);
 }
 

@@ -102,6 +102,41 @@ static void inquire_election(struct inquiry *q)
     }
 }
 
+/* Returns true if the last call that hung was a read, at a member that has left earlier ones
+ * hanging as well. A write may wait for any member, but a read only for the leader. */
+static bool blame_hanging_member(struct inquiry *q)
+{
+    const struct call *calls = q->journal->calls.calls.items;
+    const struct call *last = NULL;
+    const struct call *first = NULL;
+    for (size_t i = q->journal->calls.calls.count; i-- > 0;) {
+        const struct call *call = &calls[i];
+        const uint64_t asked = call_member_set(q->journal, call);
+        if (last == NULL && asked != 0 && call->sent_ns >= q->origin.from_ns &&
+            call->sent_ns < q->origin.to_ns && call_is_slow(call)) {
+            last = call;
+        }
+        if (last != NULL && call->method == last->method &&
+            asked == call_member_set(q->journal, last)) {
+            if (call->end == CALL_END_OK) {
+                break;
+            }
+            first = call->sent_ns >= q->origin.from_ns || first == NULL ? call : first;
+        }
+    }
+    if (first == NULL || first == last || last->method != METHOD_RANGE) {
+        return false;
+    }
+    q->origin.from_ns = first->sent_ns - CLOSE_NS / 2;
+    q->origin.acted_ns = first->sent_ns;
+    q->origin.to_ns = MIN(q->origin.to_ns, first->sent_ns + CLOSE_NS / 2);
+    q->origin.is_guess = true;
+    inquiry_blame(q, (size_t)__builtin_ctzll(call_member_set(q->journal, last)),
+                  inquiry_text(q, "has served no read since %s, although there is a leader",
+                               inquiry_time(q, first->sent_ns)));
+    return true;
+}
+
 static void inquire_members(struct inquiry *q)
 {
     const struct scene *scene = q->scene;
@@ -138,6 +173,8 @@ static void inquire_members(struct inquiry *q)
         inquiry_blame(q, laggard,
                       inquiry_text(q, "is the only member that stays behind the leader %s",
                                    inquiry_name(q, leader)));
+    } else if (leader != SIZE_MAX && blame_hanging_member(q)) {
+        q->origin.members |= bit(leader);
     } else if (leader == SIZE_MAX) {
         inquire_election(q);
     } else {

@@ -130,11 +130,10 @@ static const struct access *last_claim(const struct usage *u, const struct acces
     return claim;
 }
 
-static bool has_revoked(const struct usage *u, const struct access *claim, int64_t time_ns)
+static bool has_revoked(const struct access *claim, const struct access *write)
 {
-    ARRAY_EACH (call, u->journal->instance_calls.calls) {
+    for (const struct call *call = claim->call + 1; call < write->call; call++) {
         if ((call->method == METHOD_LEASE_REVOKE || call->method == METHOD_RESIGN) &&
-            call->sent_ns > claim->sent_ns && call->sent_ns < time_ns &&
             strcmp(call->route->client->name, claim->actor.name) == 0) {
             return true;
         }
@@ -148,7 +147,7 @@ static void check_lease_of(struct usage *u, const struct access *write, const st
     const struct access *replaced = previous_change(u, write);
     const int64_t end_ns = lease_end_ns(u, claim->lease, write->end_ns);
     taken = taken != NULL && !same_actor(taken->actor, write->actor) ? taken : NULL;
-    if ((taken == NULL && end_ns >= write->end_ns) || has_revoked(u, claim, write->sent_ns)) {
+    if ((taken == NULL && end_ns >= write->end_ns) || has_revoked(claim, write)) {
         return;
     }
     const bool has_rival = taken != NULL || (replaced != NULL && replaced->sent_ns > end_ns &&
@@ -160,7 +159,9 @@ static void check_lease_of(struct usage *u, const struct access *write, const st
     const char *why =
         usage_text(u, "wrote %s at %s although %s%s; the request did not compare that key",
                    range_words(u, write->range), usage_time(u, write->sent_ns), loss,
-                   taken != NULL ? usage_text(u, ", and %s had taken it", taken->actor.name) : "");
+                   taken != NULL ? usage_text(u, ", and %s had %s it", taken->actor.name,
+                                              taken->kind == ACCESS_PUT ? "taken" : "deleted")
+                                 : "");
     *PUSH(u, u->findings) = (struct finding){
         MISTAKE_EXPIRED_LEASE, has_rival ? STRENGTH_STRONG : STRENGTH_MEDIUM, write->range,
         .suspect = {write->actor.name, why, write->sent_ns, write->sent_ns, write->end_ns,

@@ -6,11 +6,12 @@
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
 
-/* Only the newest calls and messages of each log are kept in memory. Of their accesses only the
- * newest count, because the searches compare them in pairs. */
+/* Only the newest calls and messages of each log are kept in memory. Of their accesses and watches
+ * only the newest count, because the searches compare them in pairs. */
 #define ITEMS_MAX    20000
 #define BYTES_MAX    (16 << 20)
 #define ACCESSES_MAX 4000
+#define WATCHES_MAX  1000
 #define NESTING_MAX  8
 
 struct reading {
@@ -224,6 +225,7 @@ static void add_watch_response(const struct reading *r, size_t first, int64_t at
 {
     struct usage *u = r->u;
     struct watch *w = NULL;
+    first = MAX(first + WATCHES_MAX, u->watches.count) - WATCHES_MAX;
     for (size_t i = first; i < u->watches.count && w == NULL; i++) {
         struct watch *each = &u->watches.items[i];
         const bool is_meant = response->created
@@ -301,7 +303,9 @@ static void add_call(struct reading *r, const struct call *call)
 {
     struct usage *u = r->u;
     const void *request = call_request(call, u->mem);
-    const void *response = call->first_message == CALL_NONE ? call_response(call, u->mem) : NULL;
+    const bool has_response =
+        call->first_message == CALL_NONE && call->end_ns <= u->complaint.time_ns;
+    const void *response = has_response ? call_response(call, u->mem) : NULL;
     /* Every response begins with its header. */
     const Etcdserverpb__PutResponse *any = response;
     struct access a = {.actor = actor_of(r, call),
@@ -435,6 +439,10 @@ void usage_read(struct usage *u)
                 u->mem);
     sort_stable(u->watches.items, u->watches.count, sizeof(struct watch), watch_order, NULL,
                 u->mem);
+    if (u->watches.count > WATCHES_MAX) {
+        u->watches.items += u->watches.count - WATCHES_MAX;
+        u->watches.count = WATCHES_MAX;
+    }
     if (u->accesses.count > ACCESSES_MAX) {
         u->accesses.items += u->accesses.count - ACCESSES_MAX;
         u->accesses.count = ACCESSES_MAX;

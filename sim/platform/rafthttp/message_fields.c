@@ -44,7 +44,9 @@ void etcd_message_write_fields(const struct etcd_message *m, struct buf *out)
     case ETCD_READ_INDEX_RESULT: buf_printf(out, ", read index %llu", U(m->index)); break;
     default: break;
     }
-    if (m->context != 0) {
+    if (m->context != 0 && m->type == ETCD_VOTE) {
+        buf_add_str(out, ", for a leadership transfer");
+    } else if (m->context != 0) {
         buf_printf(out, ", context %08llx", U(m->context >> 32));
     }
 }

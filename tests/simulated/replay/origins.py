@@ -173,10 +173,15 @@ class Stores(Case):
         self.assert_second_member("stale", "n2, which returned a value that had been replaced")
 
     def test_the_member_whose_old_put_came_back_is_blamed_instead_of_the_reader(self):
-        self.assert_second_member("repeated", "whose old value came back")
+        self.assert_second_member("repeated", "seems to have been applied twice")
 
     def test_the_member_that_acknowledged_a_put_without_effect_is_blamed_instead_of_the_reader(self):
         self.assert_second_member("dropped", "n2, which acknowledged a write that was never read")
+
+    def test_a_put_that_was_passed_on_is_blamed_on_the_member_that_got_it_last(self):
+        words = self.words("load: {endpoints: [n3], mix: {put: 1, get: 1}, rate: 10/s, keys: {count: 1}}\nuntil: 2s")
+        page = self.assert_origin([*words, "--env", "BUG=failed"], 1, "n1", (0, 1), (0, 1.5))
+        self.assertIn("to n3, passed on to n1: Put", page)
 
     def test_a_lost_write_is_dated_until_the_crash_of_its_leader(self):
         words = self.words("load: {mix: {put: 1}, rate: 5/s, keys: {count: 100000}}\nuntil: 8s", "at: 2s, crash: n1, for: 200ms")

@@ -43,6 +43,7 @@ struct platform_record {
     const uint64_t *probe_hits;
     const bool *reads_messages;         /* between polled members, so far; NULL: no */
     const struct message_log *messages; /* NULL: there are none */
+    const struct driver_record *driver; /* NULL: the system has none */
     ARRAY(struct journal_counter) counters;
     const char *stacks; /* of the member options.stacks_of; NULL: there are none */
     int64_t wall_ns;

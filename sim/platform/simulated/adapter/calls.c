@@ -16,6 +16,7 @@ struct job {
     ProtobufCMessage *message;
     struct slice key;
     member_id_t member; /* that is added */
+    uint64_t hash;      /* of the request's bytes */
     uint64_t tried;     /* the servers that have had the request */
     struct env_timer delay;
     void (*respond)(struct job *job, Etcdserverpb__ResponseHeader *header);
@@ -104,6 +105,17 @@ static const struct server *next_server(const struct job *job)
     return best;
 }
 
+/* The read after a failed swap does not count, because the swap has decided the result. */
+static void note_relay(const struct job *job, const struct server *to)
+{
+    const struct server *from = job->request.server;
+    if (job->request.op != DRIVER_GET ||
+        job->message->descriptor == &etcdserverpb__range_request__descriptor) {
+        *ARRAY_PUSH(from->adapter->mem, from->adapter->options.record->relays) =
+            (struct driver_relay){from->adapter->engine->now_ns, job->hash, from->host, to->host};
+    }
+}
+
 static void on_done(struct request *request)
 {
     struct job *job = container_of(request, struct job, request);
@@ -117,6 +129,7 @@ static void on_done(struct request *request)
     }
     if (next != NULL) {
         job->tried |= bit(next->index);
+        note_relay(job, next);
         relay_submit(request, next);
     } else if (result != RESULT_OK || changes_status) {
         job->delay = (struct env_timer){.fire = on_delay_over, .data = job};
@@ -394,7 +407,8 @@ static void on_message(struct grpc_call *call, struct slice bytes)
         handler++;
     }
     struct job *job = mem_alloc(server->env->mem, sizeof(*job));
-    *job = (struct job){.call = call, .respond = handler->respond};
+    *job = (struct job){
+        .call = call, .hash = hash64(bytes.ptr, bytes.len, 0), .respond = handler->respond};
     request_init(&job->request, server);
     job->request.done = on_done;
     grpc_call_set_user(call, job);

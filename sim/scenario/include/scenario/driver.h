@@ -3,6 +3,7 @@
 #ifndef SCENARIO_DRIVER_H
 #define SCENARIO_DRIVER_H
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/slice.h"
 #include "base/types.h"
@@ -40,6 +41,14 @@ struct driver {
     bool is_normal_exit[DRIVER_EXIT_CODES];
 };
 
+/* A member has passed a client's request on to another one, after its own driver had failed it. */
+struct driver_relay {
+    int64_t time_ns;
+    uint64_t request_hash; /* of its bytes in etcd's API */
+    const char *from_host;
+    const char *to_host;
+};
+
 /* How a driver has behaved in a run. */
 struct driver_record {
     bool works; /* a put has succeeded, and a get has returned its value */
@@ -47,7 +56,8 @@ struct driver_record {
     uint64_t answered[DRIVER_OPS];
     uint64_t unanswered; /* requests after which its client had to be restarted */
     enum driver_op last_unanswered;
-    struct buf last_error; /* the last request that did not succeed, and its response */
+    ARRAY(struct driver_relay) relays; /* by time */
+    struct buf last_error;             /* the last request that did not succeed, and its response */
 };
 
 /* Drivers name members by their hosts. */

@@ -9,7 +9,7 @@
 #include "base/macros.h"
 #include "base/sort.h"
 #include "journal/past_roles.h"
-#include "journal/stalls.h"
+#include "journal/responder.h"
 #include "store_history.h"
 
 #define RIVALS_MAX 256           /* of the newest values, with which each read is compared */
@@ -52,7 +52,8 @@ static const struct call *call_of(const struct search *s, size_t op)
 
 static uint64_t members_of(const struct search *s, size_t op)
 {
-    return call_member_set(s->journal, call_of(s, op));
+    const size_t member = call_responder(s->journal, call_of(s, op));
+    return member != SIZE_MAX ? bit(member) : 0;
 }
 
 static size_t member_of(const struct search *s, size_t op)
@@ -206,7 +207,7 @@ static struct conflict conflict_of(const struct search *s, size_t read, const st
 
 /* Culprits --------------------------------------------------------------------------------------*/
 
-/* Returns the member's role when it responded, and how long it took if that was long. */
+/* Returns the member's role when it responded, and how long it took. */
 static const char *circumstances(const struct search *s, size_t op)
 {
     struct journal *journal = s->journal;
@@ -270,10 +271,10 @@ static struct failure_origin blame_repetition(const struct search *s, const stru
     const int64_t from_ns = call_of(s, c->newest->last)->sent_ns;
     const int64_t to_ns = call_of(s, c->read)->end_ns;
     const int64_t started_ns = restart_ns(s, member, from_ns, to_ns);
-    const char *why = journal_text(
-        s->journal,
-        "had got the write at %ss whose old value came back, so that it was applied again",
-        time_of(s, call_of(s, c->old->write)->sent_ns));
+    const char *why = journal_text(s->journal,
+                                   "received a write at %ss that seems to have been applied twice: "
+                                   "its value came back after it had been replaced",
+                                   time_of(s, call_of(s, c->old->write)->sent_ns));
     if (started_ns != NEVER_NS) {
         why = journal_text(s->journal, "%s; it was restarted at %ss", why, time_of(s, started_ns));
     }
@@ -333,7 +334,8 @@ static bool is_repeated(const struct search *s, const struct conflict *c, struct
     }
     const bool was_committed = c->missed != c->newest || is_several(c->missed->readers);
     const bool was_calm = u.exited == 0 && !u.has_new_leader;
-    return (is_slow(s, c->old->write) && !is_slow(s, c->missed->write)) ||
+    return (is_slow(s, c->old->write) && !is_slow(s, c->missed->write) &&
+            (was_committed || !u.has_new_leader)) ||
            (was_committed && (was_calm || u.exited == members_of(s, c->old->write)));
 }
 
@@ -384,7 +386,7 @@ static const char *with_requests(const struct search *s, const char *sentence, c
             next = ops[i] >= from ? MIN(next, ops[i]) : next;
         }
         if (next == SIZE_MAX) {
-            buf_printf(&text, "\nthey went to %s", buf_cstr(&members));
+            buf_printf(&text, "\nthey were served by %s", buf_cstr(&members));
             return buf_cstr(&text);
         }
         history_write_op(&text, &s->ops[next]);

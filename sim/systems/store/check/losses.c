@@ -2,10 +2,12 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "journal/past_roles.h"
-#include "journal/stalls.h"
+#include "journal/responder.h"
 #include "store_history.h"
 
-#define RECOVERY_NS (2 * SEC_NS) /* within which a member usually loads its files */
+#define REPLICATION_NS (500 * MS_NS)
+#define ELECTION_NS    SEC_NS       /* from the votes until a poll shows the leader */
+#define RECOVERY_NS    (2 * SEC_NS) /* within which a member usually loads its files */
 
 /* Returns the member's first power failure between these times; NULL: there is none. */
 static const struct fault *next_power_failure(const struct journal *journal, size_t member,
@@ -47,11 +49,57 @@ static void blame(struct failure_origin *origin, const struct journal *journal, 
     origin->is_guess = true;
 }
 
+/* True if no fault began during the write or just after it. */
+static bool had_time_to_replicate(const struct journal *journal, const struct call *write)
+{
+    const size_t member = call_responder(journal, write);
+    ARRAY_EACH (fault, journal->faults) {
+        if ((fault->effects & (CUTS_LINKS | ENDS_PROCESS | PAUSES_MEMBER)) != 0 &&
+            fault->from_ns >= write->sent_ns && fault->from_ns <= write->end_ns + REPLICATION_NS) {
+            return false;
+        }
+    }
+    return leader_known_to(journal, member, write->end_ns) ==
+           leader_at(journal, write->end_ns + REPLICATION_NS);
+}
+
+/* A quorum had the write, so the next leader that lacked it got a vote that it should not have got.
+ * With three members, that came from the third. */
+static void blame_voter(struct journal *journal, struct failure_origin *origin, size_t old,
+                        const struct call *write, const struct call *read)
+{
+    const struct role_change *election = NULL;
+    ARRAY_EACH (change, journal->roles) {
+        if (election == NULL && !change->down && change->role == OBS_LEADER &&
+            change->member != old && change->time_ns > write->end_ns &&
+            change->time_ns <= read->end_ns + journal->platform.slack_ns) {
+            election = change;
+        }
+    }
+    if (election == NULL || journal->member_count != 3) {
+        return;
+    }
+    const size_t voter = (size_t)__builtin_ctzll(~(bit(old) | bit(election->member)));
+    origin->from_ns = origin->acted_ns = MAX(write->end_ns, election->time_ns - ELECTION_NS);
+    origin->to_ns = election->time_ns;
+    origin->members |= bit(election->member);
+    blame(origin, journal, voter,
+          journal_text(journal,
+                       "must have voted for %s, which was elected at %ss without the write that %s "
+                       "had acknowledged at %ss",
+                       journal->members[election->member].spec->name,
+                       time_of(journal, election->time_ns), journal->members[old].spec->name,
+                       time_of(journal, write->end_ns)));
+}
+
 struct failure_origin origin_of_store_loss(struct journal *journal, const struct call *write,
                                            const struct call *read, int64_t kept_ns)
 {
     struct failure_origin origin =
         origin_of_loss(journal, write, MIN(read->end_ns, kept_ns), journal->mem);
+    if (origin.members == 0) {
+        return origin;
+    }
     const size_t acknowledger = leader_at(journal, write->end_ns);
     const size_t server = leader_at(journal, read->end_ns + journal->platform.slack_ns);
     const int64_t start_ns =
@@ -76,6 +124,9 @@ struct failure_origin origin_of_store_loss(struct journal *journal, const struct
               journal_text(journal, "restarted at %ss, and later led without the write%s",
                            time_of(journal, start_ns),
                            is_hole ? ", although it had the next ones" : ""));
+    } else if (origin.culprit != NULL && acknowledger != SIZE_MAX &&
+               had_time_to_replicate(journal, write)) {
+        blame_voter(journal, &origin, acknowledger, write, read);
     }
     return origin;
 }

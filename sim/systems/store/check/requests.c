@@ -9,6 +9,7 @@
 #include "history/value_search.h"
 #include "journal/call_parts.h"
 #include "journal/past_roles.h"
+#include "journal/responder.h"
 #include "journal/rule_results.h"
 #include "journal/stalls.h"
 #include "pb/rpc.pb-c.h"
@@ -77,7 +78,7 @@ static void add_call(struct store_history *h, const struct call *call)
 
 static const char *receiver_of(const struct journal *journal, const struct call *call)
 {
-    size_t member = journal_find_endpoint(journal, call->route->endpoint);
+    size_t member = call_responder(journal, call);
     return member != SIZE_MAX ? journal->members[member].spec->name : call->route->endpoint;
 }
 
@@ -91,7 +92,7 @@ static struct failure *fail(struct store_history *h, enum rule_name rule, const 
     struct failure *failure = rule_broken(
         journal, rule,
         (struct breach){.what = what,
-                        .details = journal_text(journal, "%s\n%s had sent its request to %s",
+                        .details = journal_text(journal, "%s\nthe request of %s was served by %s",
                                                 details, op->client, receiver_of(journal, call)),
                         .key = journal_copy(journal, op->key),
                         .op = op_of_call(journal, call),
@@ -197,7 +198,7 @@ static struct failure_origin origin_of_final_loss(const struct store_history *h,
     }
     struct failure_origin origin =
         origin_of_store_loss(journal, write, h->calls.items[read], kept_ns);
-    if (origin.culprit == NULL || (origin.is_guess && origin.reloaded_ns == 0)) {
+    if (origin.culprit == NULL || (origin.is_guess && origin.from_ns == write->sent_ns)) {
         origin.from_ns = origin.acted_ns = journal->zero_ns + last_lost_ns;
     }
     return origin;

@@ -71,7 +71,7 @@ static void narrow_to_last_progress(struct inquiry *q, size_t member)
         last_ns =
             poll->member == member && poll->time_ns <= q->origin.to_ns ? poll->time_ns : last_ns;
     }
-    if (reload_ns != NEVER_NS && reload_ns >= last_ns - CLOSE_NS) {
+    if (reload_ns != NEVER_NS && reload_ns + CLOSE_NS >= last_ns) {
         inquiry_begin_at_reload(q, member, reload_ns, q->origin.to_ns);
         last_ns = MAX(last_ns, q->origin.reloaded_ns);
     } else if (last_ns != NEVER_NS) {

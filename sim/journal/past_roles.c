@@ -106,10 +106,10 @@ struct failure_origin origin_of_loss(const struct journal *journal, const struct
                                     .members = call_member_set(journal, write)};
     struct buf why = {.mem = mem};
     uint64_t exited = 0;
-    if (origin.members == 0) {
+    const size_t receiver = call_responder(journal, write);
+    if (origin.members == 0 || receiver == SIZE_MAX) {
         return origin;
     }
-    const size_t receiver = call_responder(journal, write);
     size_t leader = leader_known_to(journal, receiver, write->end_ns);
     leader = leader != SIZE_MAX ? leader : leader_at(journal, write->end_ns);
     for (size_t i = 0; i < journal->member_count; i++) {

@@ -13,7 +13,9 @@
 /* Returns for how long the run waits for a takeover. */
 static int64_t takeover_limit_ns(const struct timeline *t)
 {
-    int64_t ttl_s = 0;
+    const bool sees_leases =
+        journal_can(t->journal, HAS_VIRTUAL_TIME) && !journal_clients_have_tls(t->journal);
+    int64_t ttl_s = sees_leases ? 0 : LEASE_MAX_S;
     for (size_t i = 0; i < t->s->instance_count; i++) {
         int64_t own_s = t->instances[i].process.view->usage.longest_ttl_s;
         ttl_s = own_s <= LEASE_MAX_S ? MAX(ttl_s, own_s) : ttl_s;

@@ -145,6 +145,11 @@ static void test_a_takeover_may_wait_for_a_long_lease(void **state)
             " --lease=$lease; echo leading; sleep 999"),
         0);
     assert_says("takes over");
+    /* TLS hides the TTL. */
+    write_file("t.yaml",
+               LEADERS "tls: true\nflags: {election-timeout: 5000, heartbeat-interval: 1000}\n");
+    assert_int_equal(run("run t.yaml --on sim:etcd --app w='sh w.sh'"), 0);
+    assert_says("takes over");
 }
 
 static void test_elections_have_to_go_on_to_the_end(void **state)

@@ -410,6 +410,7 @@ bool settle_start(struct settle *s)
         return false;
     }
     platform_heal_links(s->cluster->platform, NULL);
+    s->cluster->changed = true;
     if (s->cluster->journal->draws) {
         end_later_epochs(s->cluster);
     }

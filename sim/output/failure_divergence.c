@@ -203,6 +203,23 @@ static bool is_long_past(const struct journal *journal, const struct divergence 
     return false;
 }
 
+/* True if one write has two revisions because all members applied it twice: their last polls agree.
+ */
+static bool is_repetition(const struct scene *scene, const struct divergence *d)
+{
+    const struct applied_poll *last[2] = {NULL, NULL};
+    if (scene->f->row != rule_at(RULE_TWICE) || d->proof != PROOF_SIGHTINGS ||
+        d->seen[0].writer != d->seen[1].writer) {
+        return false;
+    }
+    ARRAY_EACH (poll, scene->journal->polls) {
+        last[0] = poll->member == d->applied_by ? poll : last[0];
+        last[1] = poll->member == d->skipped_by ? poll : last[1];
+    }
+    return last[0] != NULL && last[1] != NULL && last[0]->index == last[1]->index &&
+           last[0]->revision == last[1]->revision;
+}
+
 static bool page_polled(struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
@@ -217,7 +234,8 @@ static bool page_polled(struct scene *scene, struct buf *out)
     int64_t since_ns = call != NULL ? call->sent_ns
                        : is_other   ? journal->split->from_ns
                                     : d.seen[0].time_ns;
-    if (!d.found || since_ns > scene->time_ns || !follows_from_divergence(scene)) {
+    if (!d.found || since_ns > scene->time_ns || !follows_from_divergence(scene) ||
+        is_repetition(scene, &d)) {
         return false;
     }
     if (call != NULL) {

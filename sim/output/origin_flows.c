@@ -97,14 +97,23 @@ static struct flows flows_of(const struct inquiry *q, int64_t from_ns, int64_t t
     const struct message_log *log = q->journal->platform.messages;
     struct flows flows = {
         .of = mem_zalloc(q->scene->mem, q->journal->member_count + 1, sizeof(*flows.of))};
+    term_t terms[SCENARIO_MEMBERS_MAX] = {0};
     for (size_t i = 0; log != NULL && i < log->messages.count; i++) {
         const struct logged_message *m = &log->messages.items[i];
-        if (m->sent_ns < from_ns || m->sent_ns > to_ns) {
+        if (m->sent_ns < from_ns - SEC_NS || m->sent_ns > to_ns) {
             continue;
         }
         const size_t sender = member_named(q->journal, m->sender);
         const size_t receiver = member_named(q->journal, m->receiver);
-        if (sender != SIZE_MAX && receiver != SIZE_MAX) {
+        if (sender == SIZE_MAX || receiver == SIZE_MAX) {
+            continue;
+        }
+        const enum etcd_message_type type = m->message.type;
+        if (type != ETCD_PRE_VOTE && type != ETCD_PRE_VOTE_RESULT) {
+            terms[sender] = MAX(terms[sender], m->message.term);
+        }
+        /* A member rightly ignores a request for its vote in a past term. */
+        if (m->sent_ns >= from_ns && (type != ETCD_VOTE || m->message.term >= terms[receiver])) {
             count_message(&flows.of[sender][receiver], m, m->received_ns <= to_ns);
             flows.has_leader |= etcd_message_is_of_leader(&m->message) && m->received_ns <= to_ns;
         }
@@ -131,6 +140,12 @@ static int64_t last_append_ns(const struct inquiry *q, size_t a, size_t b, const
         if ((m->message.type == ETCD_APPEND || m->message.type == ETCD_SNAPSHOT) &&
             m->sent_ns <= q->origin.to_ns && member_named(q->journal, m->sender) == a &&
             member_named(q->journal, m->receiver) == b) {
+            const struct role_change *role = role_at(q->journal, a, q->origin.to_ns);
+            if (role != NULL && role->role == OBS_LEADER && role->time_ns > m->sent_ns) {
+                *words =
+                    inquiry_text(q, " since its election at %s", inquiry_time(q, role->time_ns));
+                return role->time_ns;
+            }
             *words = inquiry_text(q, " since its %s at %s", etcd_message_name(&m->message),
                                   inquiry_time(q, m->sent_ns));
             return m->sent_ns;
@@ -171,7 +186,7 @@ static bool inquire_pair(struct inquiry *q, const struct flows *flows, size_t a,
                       inquiry_text(q, "read %zu appends of the leader %s, and responded to none",
                                    out->appends.count, name));
     } else if (out->appends_sent == 0 && back->heartbeat_responses >= REPEATED &&
-               out->commit < highest_commit(q, flows, a)) {
+               (out->commit < highest_commit(q, flows, a) || out->commit == 0)) {
         q->origin.from_ns = q->origin.acted_ns = last_append_ns(q, a, b, &since);
         q->origin.to_ns = MIN(q->origin.to_ns, q->origin.from_ns + CLOSE_NS);
         inquiry_blame(q, a,

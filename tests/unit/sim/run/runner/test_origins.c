@@ -79,6 +79,20 @@ static void test_a_stall_is_dated_by_the_first_ignored_requests(void **state)
     assert_told(&s->f, "\nwhen:    from 1.000s to 1.200s");
 }
 
+static void test_a_voter_that_ignores_requests_of_a_past_term_is_not_blamed(void **state)
+{
+    repeat(*state, "n3", "n1", (struct etcd_message){.type = ETCD_VOTE, .term = 9}, false);
+    repeat(*state, "n2", "n3", (struct etcd_message){.type = ETCD_VOTE, .term = 8}, true);
+    assert_culprit(*state, "no single member");
+}
+
+static void test_a_leader_that_sends_entries_to_nobody_is_blamed(void **state)
+{
+    exchange_heartbeats(*state, "n2", 0);
+    exchange_heartbeats(*state, "n3", 0);
+    assert_culprit(*state, "n1, which leads, and has sent neither entries nor a snapshot to n2");
+}
+
 static void test_a_leader_that_drops_proposals_is_blamed(void **state)
 {
     exchange_heartbeats(*state, "n2", 9);
@@ -141,6 +155,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STALL_TEST(test_a_voter_that_ignores_a_candidate_is_blamed),
         STALL_TEST(test_a_stall_is_dated_by_the_first_ignored_requests),
+        STALL_TEST(test_a_voter_that_ignores_requests_of_a_past_term_is_not_blamed),
+        STALL_TEST(test_a_leader_that_sends_entries_to_nobody_is_blamed),
         STALL_TEST(test_a_leader_that_drops_proposals_is_blamed),
         STALL_TEST(test_a_voter_that_no_request_reaches_is_not_blamed),
         STALL_TEST(test_a_voter_that_refuses_without_campaigning_is_blamed),

@@ -117,9 +117,7 @@ struct failure_origin origin_of_store_loss(struct journal *journal, const struct
               journal_text(journal,
                            "acknowledged the write as the leader, and lost its power at %ss; %s",
                            time_of(journal, power_failure->from_ns), origin.why));
-    } else if (start_ns < read->end_ns &&
-               (is_hole || origin.culprit == NULL ||
-                (server == acknowledger && had_time_to_replicate(journal, write)))) {
+    } else if (start_ns < read->end_ns && (is_hole || origin.culprit == NULL)) {
         origin.from_ns = origin.acted_ns = origin.reloaded_ns = start_ns;
         origin.to_ns = MIN(read->end_ns, start_ns + RECOVERY_NS);
         blame(&origin, journal, server,

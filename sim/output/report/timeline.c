@@ -131,7 +131,8 @@ static void write_lane(struct json *j, const struct lane *lane, const char *kind
         json_array(j);
         json_i64(j, span->from_ns);
         json_i64(j, span->to_ns);
-        json_cstr(j, lane_state_name(span->state));
+        const bool is_ready = span->state == LANE_FOLLOWER && strcmp(kind, "instance") == 0;
+        json_cstr(j, is_ready ? "ready" : lane_state_name(span->state));
         json_i64(j, span->term);
         json_cstr(j, lane_colour(span->state));
         json_array_end(j);

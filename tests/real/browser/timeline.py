@@ -89,7 +89,7 @@ class Timeline(unittest.TestCase):
         self.open("stale")
         self.assertEqual({call["text"] for call in self.drawn("item.kind == 'call' && item.proves")},
                          {'Put {key: "a", value: "new"}', 'Range {key: "a"}'})
-        self.assertRegex(self.text("failure"), r"^from 3\.7\d+ s to [\d.]+ s, n1: linearizability")
+        self.assertRegex(self.text("failure"), r"^from 4\.5\d+ s to [\d.]+ s, n1: linearizability")
         self.screenshot("failure")
 
     def test_a_message_into_a_partition_is_shown_as_never_received(self):

@@ -1,5 +1,6 @@
 // Fills the page, and connects its buttons, filters, mouse and keys with the view.
 
+const PROOF_SPAN_NS = 10e9;
 const SPAN_MIN_NS = 20e3;
 const FAILURE_SPAN_MIN_NS = 60e6;
 const element = id => document.getElementById(id);
@@ -20,8 +21,10 @@ function showAround(from, to) {
     show(from - 1.5 * margin, to + 0.5 * margin);
 }
 
+// The view also has the calls that prove the failure, unless they are long past.
 function showFailure() {
-    showAround(failure.from, failure.to);
+    const proofs = evidence.filter(row => row.kind === 'proof' && row.from > failure.from - PROOF_SPAN_NS);
+    showAround(Math.min(failure.from, ...proofs.map(row => row.from)), failure.to);
 }
 
 function zoom(factor, at = (view.from + view.to) / 2) {

@@ -82,6 +82,18 @@ static const char *receiver_of(const struct journal *journal, const struct call 
     return member != SIZE_MAX ? journal->members[member].spec->name : call->route->endpoint;
 }
 
+/* Returns the member that the client addressed, and the one that served the call if that differs.
+ */
+static const char *route_of(struct journal *journal, const struct call *call)
+{
+    const size_t first = journal_find_endpoint(journal, call->route->endpoint);
+    if (first == call_responder(journal, call)) {
+        return receiver_of(journal, call);
+    }
+    return journal_text(journal, "%s, which passed it on to %s", journal->members[first].spec->name,
+                        receiver_of(journal, call));
+}
+
 static struct failure *fail(struct store_history *h, enum rule_name rule, const char *what,
                             const char *details, size_t earlier, size_t wrong)
 {
@@ -92,8 +104,8 @@ static struct failure *fail(struct store_history *h, enum rule_name rule, const 
     struct failure *failure = rule_broken(
         journal, rule,
         (struct breach){.what = what,
-                        .details = journal_text(journal, "%s\nthe request of %s was served by %s",
-                                                details, op->client, receiver_of(journal, call)),
+                        .details = journal_text(journal, "%s\n%s had sent its request to %s",
+                                                details, op->client, route_of(journal, call)),
                         .key = journal_copy(journal, op->key),
                         .op = op_of_call(journal, call),
                         .call = call,

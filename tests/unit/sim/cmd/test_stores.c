@@ -295,7 +295,7 @@ static void test_a_second_driver_starts_and_asks_upgraded_members(void **state)
     assert_run("none", 2, "the program `new` was not given");
     assert_run("none --program new=other", 2, "./other has to offer the same `operations`");
     assert_run("none --program new=driver", 0, "verdict: pass");
-    assert_run("none --program new=next --db up.db", 1, "was served by n2");
+    assert_run("none --program new=next --db up.db", 1, "had sent its request to n2");
     assert_int_equal(quorate("replay --db up.db"), 1);
     assert_says("the same run as recorded");
 }

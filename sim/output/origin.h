@@ -10,7 +10,7 @@
 #include "journal/stalls.h"
 #include "rules/table.h"
 
-/* An interval takes in what came so shortly before its decisive moment. */
+/* An interval includes an earlier event only if it is within this time of the decisive moment. */
 #define CLOSE_NS (700 * MS_NS)
 
 /* An origin while it is derived. It begins as what the checker has set. */

@@ -230,8 +230,8 @@ static bool has_later_write(const struct journal *journal, int64_t time_ns)
     return false;
 }
 
-/* True if there was still something to do after the failure. Another instance may have taken over
- * the reads and writes of one that goes on with others. */
+/* True if the instance had reason to repeat this kind of request after it failed. It had none if it
+ * kept sending other kinds while another instance made the reads or writes. */
 static bool had_reason_to_resume(const struct journal *journal, const struct subject *s,
                                  enum app_use kind, const struct kind_usage *usage)
 {

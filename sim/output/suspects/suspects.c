@@ -162,7 +162,7 @@ static int score_of(const struct usage *u, const struct check *check, const stru
     int score = (int)f->strength;
     score += f->suspect.to_ns >= check->passed_ns ? 1 : 0;
     if (check->name_count > 0) {
-        /* A range of keys has a named one more easily. */
+        /* A range is likely to contain a named key by chance, so it counts less. */
         const int bonus = f->range.end.len == 0 ? 3 : 1;
         score += (is_own || !is_private(f)) && is_named(u, check, f) ? bonus : -2;
     } else if (!is_checked(check, f->range)) {

@@ -1,4 +1,4 @@
-/* Explains why the requests of one key are not linearizable, and who has caused that.
+/* Explains why the requests of one key are not linearizable, and which member is at fault.
  *
  * If values are unique, each read names its write. A value is then certainly current from the first
  * response that shows it to the last request that does, and two such periods cannot overlap (P.
@@ -85,7 +85,7 @@ static bool is_read(const struct history_op *op)
     return op->kind == HISTORY_RANGE || op->swap;
 }
 
-/* Returns the value that a read or swap has found; NULL: nobody has written it. */
+/* Returns the value that a read or swap has found; NULL: no request wrote it. */
 static struct value *value_found_by(const struct search *s, const struct history_op *op)
 {
     if (op->kind != HISTORY_RANGE) {
@@ -446,7 +446,7 @@ struct anomaly find_anomaly(const struct store_history *h, struct slice key)
         struct value *found = is_read(op) ? value_found_by(&s, op) : NULL;
         if (is_read(op) && (found == NULL || (found->write != SIZE_MAX &&
                                               s.ops[found->write].call_ns > op->return_ns))) {
-            return none; /* the search for an order explains a value that nobody wrote */
+            return none; /* the linearizability checker reports a phantom value itself */
         }
         if (found != NULL) {
             note_shown(&s, found, *number);

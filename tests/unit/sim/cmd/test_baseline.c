@@ -133,12 +133,11 @@ static void test_the_runs_of_a_recording_end_soon_after_its_failure(void **state
 {
     (void)state;
     assert_int_equal(
-        shell("sed 's/-f $file/& -a ${key#load} = $key/' never >forgets && chmod +x forgets"), 0);
+        shell("sed 's/-f $file/& -a ${key#load} = $key/' never >lossy && chmod +x lossy"), 0);
     write_file("l.yaml", "version: 1\nscenario: l\nmembers: 1\nsettle: none\nuntil: 9s\n"
                          "load: {clients: 1, mix: {put: 1, get: 1}, keys: 1, rate: 10/s}\n");
     assert_int_equal(
-        quorate("campaign l.yaml --seeds 1..1 --on sim:store=forgets --baseline sim:store=never"),
-        1);
+        quorate("campaign l.yaml --seeds 1..1 --on sim:store=lossy --baseline sim:store=never"), 1);
     assert_says("8 of 8 fresh seeds on the tested build, and 0 on the baseline\n"
                 "  its runs ended after 3s of the timeline\n");
 }

@@ -12,7 +12,7 @@
 #define SUSPECTS_MAX      3
 #define SUSPECT_CALLS_MAX 4
 
-/* What went wrong, and who has noticed it. */
+/* The failure of an application, with the instance that reported it. */
 struct complaint {
     const char *instance;
     int64_t time_ns;

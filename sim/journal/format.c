@@ -217,3 +217,32 @@ void format_expected(const struct step_expect *e, struct buf *out)
     }
 #undef JOINT
 }
+
+void format_took(int64_t ns, struct buf *out)
+{
+    int64_t ms = (ns + MS_NS / 2) / MS_NS;
+    if (ms < 1000) {
+        buf_printf(out, "%lldms", (long long)ms);
+    } else {
+        buf_printf(out, "%lld.%03llds", (long long)(ms / 1000), (long long)(ms % 1000));
+    }
+}
+
+void format_config(const struct journal *journal, const struct oracle_config *c, struct buf *out)
+{
+    struct buf marked;
+    buf_init(&marked, journal->mem);
+    for (size_t i = 0; i < c->voter_count; i++) {
+        buf_add_str(&marked, i > 0 ? " " : "");
+        format_member(c->voters[i], &marked);
+    }
+    for (size_t i = 0; i < c->learner_count; i++) {
+        buf_add_str(&marked, i == 0 ? ", learners " : " ");
+        format_member(c->learners[i], &marked);
+    }
+    if (c->voter_count == 0) {
+        buf_add_str(&marked, "none");
+    }
+    format_names(journal, buf_cstr(&marked), out);
+    buf_fini(&marked);
+}

@@ -1,1 +1,1 @@
-quorate_module(output DEPS figures journal resultdb suspects)
+quorate_module(output DEPS diagnosis figures journal resultdb)

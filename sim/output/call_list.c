@@ -4,7 +4,7 @@
 #include <strings.h>
 
 #include "base/json.h"
-#include "output/call_text.h"
+#include "journal/call_text.h"
 #include "pb/json_stream.h"
 
 static bool is_word(struct slice word, const char *text)

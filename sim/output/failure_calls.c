@@ -1,16 +1,14 @@
 /* Calls and requests on the failure page. */
 #include "failure.h"
-#include "pb/rpc.pb-c.h"
-#include "rules/table.h"
 
-#define CALLS_SHOWN   12
 #define CALL_LINES    5
 #define WRONG_LINES   20 /* for the request whose answer is wrong */
 #define MESSAGE_LINES 2
-#define LINE_BYTES    76 /* that fit into a wrapped line, about */
-#define OPS_MAX       6
-#define TEXT_COLUMN   12 /* after the time */
-#define WRAP_COLUMNS  2  /* by which further lines of a text are indented */
+#define LINE_BYTES    76  /* that fit into a wrapped line, about */
+#define CAUSE_LINES   16  /* for the call by which members have diverged */
+#define WHOLE_BYTES   120 /* of a request that a summary does not shorten */
+#define TEXT_COLUMN   12  /* after the time */
+#define WRAP_COLUMNS  2   /* by which further lines of a text are indented */
 
 size_t page_count_lines(struct slice text)
 {
@@ -21,8 +19,8 @@ size_t page_count_lines(struct slice text)
     return count;
 }
 
-void page_moment(const struct journal *journal, int64_t time_ns, const char *text, size_t lines,
-                 struct buf *out)
+static void page_moment(const struct journal *journal, int64_t time_ns, const char *text,
+                        size_t lines, struct buf *out)
 {
     struct buf time = {.mem = out->mem};
     if (time_ns != INT64_MAX) {
@@ -90,67 +88,81 @@ void page_exchange(const struct journal *journal, int64_t time_ns, struct exchan
 }
 
 /* Appends the request; a long one only with the items that concern the subjects. */
-static void page_request(const struct scene *scene, uint32_t index, const struct subjects *brief,
+static void page_request(const struct diagnosis *d, uint32_t index, const struct subjects *brief,
                          size_t lines, struct buf *out)
 {
-    const struct call *call = &scene->journal->calls.calls.items[index];
-    struct buf text = {.mem = scene->mem};
+    const struct call *call = &d->journal->calls.calls.items[index];
+    struct buf text = {.mem = out->mem};
     buf_printf(&text, "call %u, %s to %s: ", index + 1, call->route->client->name,
-               call_member_name(scene->journal->s, call));
+               call_member_name(d->journal->s, call));
     size_t len = text.len;
     call_write_request(call, NULL, &text);
     if (text.len > lines * LINE_BYTES) {
         text.len = len;
         call_write_request(call, brief, &text);
     }
-    page_moment(scene->journal, call->sent_ns, buf_cstr(&text), lines, out);
+    page_moment(d->journal, call->sent_ns, buf_cstr(&text), lines, out);
 }
 
-void page_call(const struct scene *scene, uint32_t index, const struct subjects *brief,
-               size_t lines, struct buf *out)
+static void page_call(const struct diagnosis *d, uint32_t index, const struct subjects *brief,
+                      size_t lines, struct buf *out)
 {
-    const struct call *call = &scene->journal->calls.calls.items[index];
-    struct buf text = {.mem = scene->mem};
-    page_request(scene, index, brief, lines, out);
+    const struct call *call = &d->journal->calls.calls.items[index];
+    struct buf text = {.mem = out->mem};
+    page_request(d, index, brief, lines, out);
     buf_add_str(&text, "-> ");
     call_write_end(call, brief, &text);
-    page_moment(scene->journal, call->end_ns, buf_cstr(&text), lines / 2, out);
+    page_moment(d->journal, call->end_ns, buf_cstr(&text), lines / 2, out);
 }
 
-/* Appends the next progress notification after a wrong one, which may answer another request. */
-static void print_next_progress(const struct scene *scene, uint32_t wrong, struct buf *out)
+static void add_labelled(const char *label, const char *text, struct buf *out)
 {
-    const struct call_log *log = &scene->journal->calls;
-    const struct call_message *m = &log->messages.items[wrong];
-    while (m->next != CALL_NONE && log->messages.items[m->next].at_ns < scene->failed_ns + SEC_NS) {
-        m = &log->messages.items[m->next];
-        const Etcdserverpb__WatchResponse *response =
-            m->received ? call_message_unpack(log, m, scene->mem) : NULL;
-        if (response != NULL && response->n_events == 0 && !response->created &&
-            !response->canceled) {
-            struct buf text = {.mem = scene->mem};
-            buf_add_str(&text, "-> ");
-            call_write_message(log, m, &scene->subjects, &text);
-            buf_add_str(&text, " (the next progress notification)");
-            page_moment(scene->journal, m->at_ns, buf_cstr(&text), MESSAGE_LINES, out);
-            return;
-        }
-    }
+    struct buf line = {.mem = out->mem};
+    buf_printf(&line, "%s: %s", label, text);
+    page_text(*text != '\0' ? buf_cstr(&line) : "", 4, out);
+    buf_fini(&line);
 }
 
-static void print_call(const struct scene *scene, const struct contradicting_call *told,
+void page_divergence(const struct diagnosis *d, struct buf *out)
+{
+    const struct divergence_told *told = &d->diverged;
+    if (told->text == NULL) {
+        return;
+    }
+    add_labelled("cause", told->text, out);
+    page_text(told->operations, 4, out);
+    for (size_t i = 0; i < told->count && i <= told->rivals; i++) {
+        page_call(d, told->calls[i], &told->subjects, i == 0 ? CAUSE_LINES : CAUSE_LINES / 4, out);
+    }
+    add_labelled("proof", told->proof, out);
+}
+
+void page_divergence_briefly(const struct diagnosis *d, struct buf *out)
+{
+    const struct divergence_told *told = &d->diverged;
+    struct buf request = {.mem = out->mem};
+    add_labelled("cause", told->text, out);
+    if (told->count > 0) {
+        call_write_request(&d->journal->calls.calls.items[told->calls[0]], &told->subjects,
+                           &request);
+    }
+    page_text(request.len > WHOLE_BYTES ? told->operations : "", 4, out);
+    page_text(told->parts, 4, out);
+    buf_fini(&request);
+}
+
+static void print_call(const struct diagnosis *d, const struct contradicting_call *told,
                        struct buf *out)
 {
-    const struct journal *journal = scene->journal;
+    const struct journal *journal = d->journal;
     const struct call *call = &journal->calls.calls.items[told->index];
-    struct buf text = {.mem = scene->mem};
+    struct buf text = {.mem = out->mem};
     if (told->creation != CALL_NONE) {
         buf_printf(&text, "call %u, %s to %s: %s", told->index + 1, told->client,
                    call_member_name(journal->s, call), told->request);
         page_moment(journal, told->sent_ns, buf_cstr(&text), 1, out);
     } else {
-        page_request(scene, told->index, &scene->subjects, told->wrong ? WRONG_LINES : CALL_LINES,
-                     out);
+        page_request(d, told->index, &d->subjects, told->wrong ? WRONG_LINES : CALL_LINES, out);
     }
     for (size_t i = 0; i < told->earlier.count; i++) {
         const struct contradicting_message *m = &told->earlier.items[i];
@@ -164,42 +176,33 @@ static void print_call(const struct scene *scene, const struct contradicting_cal
         buf_add_str(&text, "no answer");
     } else if (call->first_message == CALL_NONE &&
                strlen(told->answer) > MESSAGE_LINES * LINE_BYTES) {
-        call_write_end(call, &scene->subjects, &text);
+        call_write_end(call, &d->subjects, &text);
     } else {
         buf_add_str(&text, told->answer);
     }
     page_exchange(journal, told->answered_ns,
                   (struct exchange_text){buf_cstr(&text), NULL, told->wrong ? "wrong" : NULL},
                   CALL_LINES, out);
-    if (told->wrong && told->message != CALL_NONE && call->method == METHOD_WATCH &&
-        scene->f->row == rule_at(RULE_WATCH_PROGRESS)) {
-        print_next_progress(scene, told->message, out);
+    if (told->wrong && d->proof.next_progress != NULL) {
+        buf_clear(&text);
+        buf_add_str(&text, "-> ");
+        call_write_message(&journal->calls, d->proof.next_progress, &d->subjects, &text);
+        buf_add_str(&text, " (the next progress notification)");
+        page_moment(journal, d->proof.next_progress->at_ns, buf_cstr(&text), MESSAGE_LINES, out);
     }
 }
 
-void page_contradiction(const struct scene *scene, struct buf *out)
+void page_contradiction(const struct diagnosis *d, struct buf *out)
 {
-    const struct contradiction *c = scene->proof;
-    /* Permissions depend on many calls. Those about the same users and roles say most. */
-    bool by_name = c->calls.count > CALLS_SHOWN / 2 && scene->names.key_count > 0;
-    bool *shown = mem_zalloc(scene->mem, c->calls.count, sizeof(bool));
-    size_t count = 0;
-    for (size_t i = c->calls.count; i-- > 0;) {
-        const struct contradicting_call *call = &c->calls.items[i];
-        shown[i] =
-            call->wrong ||
-            (count < CALLS_SHOWN &&
-             (!by_name || scene_has_name(scene, &scene->journal->calls.calls.items[call->index])));
-        count += shown[i];
-    }
+    const struct contradiction *c = d->proof.calls;
     buf_printf(out, "\n  %s calls that contradict each other (%zu of %zu",
                c->fewest ? "the fewest" : "some of the", c->calls.count, c->among);
-    buf_add_str(out, count == c->calls.count ? ")\n"
-                     : by_name               ? "; those about its users and roles)\n"
-                                             : "; the last ones)\n");
+    buf_add_str(out, d->proof.shown_count == c->calls.count ? ")\n"
+                     : d->proof.by_name                     ? "; those about its users and roles)\n"
+                                                            : "; the last ones)\n");
     for (size_t i = 0; i < c->calls.count; i++) {
-        if (shown[i]) {
-            print_call(scene, &c->calls.items[i], out);
+        if (d->proof.shown[i]) {
+            print_call(d, &c->calls.items[i], out);
         }
     }
 }
@@ -228,33 +231,14 @@ static void page_op(const struct journal *journal, const struct op *op, struct b
     buf_add_str(out, "\n");
 }
 
-void page_requests(const struct scene *scene, struct buf *out)
+void page_requests(const struct diagnosis *d, struct buf *out)
 {
-    const struct journal *journal = scene->journal;
-    const struct failure *f = scene->f;
-    size_t chosen[OPS_MAX];
-    size_t count = 0;
-    bool taken_ok = false;
-    for (size_t i = journal->ops.count; i > 0 && count < OPS_MAX; i--) {
-        const struct op *op = &journal->ops.items[i - 1];
-        if (op->call_event > f->event) {
-            continue;
-        }
-        bool open = op->return_ns == NEVER_NS || op->return_event >= f->event;
-        bool ok = op->return_ns != NEVER_NS && op->outcome == LOAD_OK;
-        /* The newest acknowledged request is always shown: it tells since when requests have
-         * failed. */
-        if (open || !ok || !taken_ok) {
-            chosen[count++] = i - 1;
-            taken_ok = taken_ok || (ok && !open);
-        }
+    if (d->findings.requests.count > 0) {
+        buf_add_str(out,
+                    "\n  requests waiting then, the last that failed before, and the last that "
+                    "was acknowledged\n");
     }
-    if (count == 0) {
-        return;
-    }
-    buf_add_str(out, "\n  requests waiting then, the last that failed before, and the last that "
-                     "was acknowledged\n");
-    for (size_t i = count; i > 0; i--) {
-        page_op(journal, &journal->ops.items[chosen[i - 1]], out);
+    for (size_t i = d->findings.requests.count; i-- > 0;) {
+        page_op(d->journal, &d->journal->ops.items[d->findings.requests.items[i]], out);
     }
 }

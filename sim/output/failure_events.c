@@ -1,125 +1,117 @@
-/* The last important events before a failure, and the state of every member at that moment.
- *
- * Each event has one cause, the event that scheduled it; so the causes of the failing event form a
- * chain back to the beginning of the run. For a message the cause is the sender's event, for a
- * timer the event that set the timer. The page shows the newest events of this chain, and the
- * newest changes of roles, configurations and faults. */
+/* The parts of the failure page that say what led to it, and the states of the members. */
+#include "base/each.h"
+#include "base/macros.h"
 #include "failure.h"
-#include "journal/incident.h"
 
-#define EVENTS_MAX 12
-#define PER_EVENT  2
-#define CHAIN_MAX  8 /* maximum number of lines from the chain of causes */
+#define EVENT_LINES      3
+#define SUMMARY_LINES    2 /* for an event in the summary */
+#define RISKY_CALL_LINES 4
+#define LOGGED_LINES     4
 
-struct picked {
-    size_t lines[EVENTS_MAX]; /* indices into record.lines, in ascending order */
-    size_t count;
-};
-
-static void pick(struct picked *picked, size_t line)
+void page_risky_calls(const struct diagnosis *d, struct buf *out)
 {
-    for (size_t i = 0; i < picked->count; i++) {
-        if (picked->lines[i] == line) {
-            return;
-        }
+    if (d->findings.risky.count > 0) {
+        buf_printf(out, "\n  risky calls, %s\n",
+                   d->origin.is_guess ? "the most likely cause first" : "which may be harmless");
     }
-    if (picked->count == EVENTS_MAX) {
-        return;
-    }
-    size_t at = picked->count++;
-    while (at > 0 && picked->lines[at - 1] > line) {
-        picked->lines[at] = picked->lines[at - 1];
-        at--;
-    }
-    picked->lines[at] = line;
-}
-
-/* True if the node belongs to a member or is the world itself. Clients are left out, because they
- * start and end in every run. */
-static bool is_ours(const struct journal *journal, uint32_t node)
-{
-    bool ours = node == 0;
-    for (size_t i = 0; i < journal->member_count; i++) {
-        const struct member_view *m = &journal->members[i];
-        ours = ours || m->node == node;
-    }
-    return ours;
-}
-
-static bool explains(const struct record_line *line)
-{
-    static const char *const kinds[] = {"step",  "role",  "config",   "start", "end",
-                                        "power", "pause", "truncate", "stop",  "failpoint"};
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        if (strcmp(line->kind, kinds[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Adds the first lines of an event to the page. They contain what the event changed and its direct
- * effects. */
-static void pick_event(const struct journal *journal, uint64_t event, size_t line,
-                       struct picked *picked)
-{
-    const struct record *record = journal->record;
-    for (size_t i = 0; i < PER_EVENT && line + i < record->lines.count; i++) {
-        if (record->lines.items[line + i].event == event && picked->count < CHAIN_MAX) {
-            pick(picked, line + i);
+    ARRAY_EACH (risky, d->findings.risky) {
+        page_text(risky->text, 4, out);
+        ARRAY_EACH (call, risky->calls) {
+            page_exchange(d->journal, call->time_ns, call->text, RISKY_CALL_LINES, out);
         }
     }
 }
 
-/* Adds the last lines of the failing event to the page. They contain what broke the rule. */
-static void pick_failing(const struct journal *journal, const struct failure *f,
-                         struct picked *picked)
+static void add_running(const struct member_reasons *reasons, struct buf *out)
 {
-    const struct record *record = journal->record;
-    size_t line = f->line < record->lines.count ? f->line : record->lines.count;
-    for (size_t i = 0; i < PER_EVENT && line > i; i++) {
-        if (record->lines.items[line - 1 - i].event == f->event) {
-            pick(picked, line - 1 - i);
+    ARRAY_EACH (text, reasons->running) {
+        page_text(*text, 4, out);
+    }
+}
+
+static void add_ended(const struct member_reasons *reasons, struct buf *out)
+{
+    ARRAY_EACH (ended, reasons->ended) {
+        buf_printf(out, "    %s has ended with code %d%s\n", ended->member->spec->name,
+                   ended->member->exit_code, *ended->last_lines != '\0' ? "; its last lines:" : "");
+        const size_t start = out->len;
+        page_text(ended->last_lines, 6, out);
+        struct slice rest = slice_from(buf_slice(out), start);
+        for (size_t i = 0; i < LOGGED_LINES; i++) {
+            (void)slice_cut(&rest, '\n');
+        }
+        out->len -= rest.len;
+    }
+}
+
+void page_reasons(const struct diagnosis *d, struct buf *out)
+{
+    const struct member_reasons *reasons = &d->findings.reasons;
+    if (reasons->running.count + reasons->ended.count > 0) {
+        buf_add_str(out, reasons->are_later ? "\n  at the end of the run\n" : "\n  why\n");
+        add_running(reasons, out);
+        add_ended(reasons, out);
+    }
+}
+
+static void add_event(const struct diagnosis *d, const struct past_event *event, size_t lines,
+                      struct buf *out)
+{
+    struct exchange_text text = event->text;
+    struct buf marked = {.mem = out->mem};
+    if (event->time_ns < d->journal->zero_ns) {
+        buf_printf(&marked, "(warm-up) %s", text.request);
+        text.request = buf_cstr(&marked);
+    }
+    page_exchange(d->journal, event->time_ns, text, lines, out);
+    buf_fini(&marked);
+}
+
+void page_events(const struct diagnosis *d, struct buf *out)
+{
+    buf_add_str(out, d->findings.events.count > 0 ? "\n  what led to it\n" : "");
+    ARRAY_EACH (event, d->findings.events) {
+        if (!event->is_long_proof) {
+            add_event(d, event, EVENT_LINES, out);
         }
     }
 }
 
-/* Adds the causes of an event to the page, from the newest back to the event `since`, at most
- * `most` lines. */
-static void pick_chain(const struct journal *journal, uint64_t event, uint64_t since, size_t most,
-                       struct picked *picked)
+static void add_top_events(const struct diagnosis *d, size_t room, struct buf *out)
 {
-    most += picked->count;
-    most = most < CHAIN_MAX ? most : CHAIN_MAX;
-    for (const struct record_event *e = record_event(journal, event);
-         e != NULL && event >= since && picked->count < most; e = record_event(journal, event)) {
-        if (e->line != 0) {
-            pick_event(journal, event, e->line - 1, picked);
+    const struct past_events *events = &d->findings.events;
+    size_t *lines = mem_zalloc(out->mem, events->count + 1, sizeof(*lines));
+    struct buf text = {.mem = out->mem};
+    for (size_t rank = 1; rank <= events->count && room > 0; rank++) {
+        for (size_t i = 0; i < events->count; i++) {
+            const struct past_event *event = &events->items[i];
+            if (event->rank == rank) {
+                buf_clear(&text);
+                add_event(d, event, MIN(room, event->is_failed ? EVENT_LINES : SUMMARY_LINES),
+                          &text);
+                lines[i] = page_count_lines(buf_slice(&text));
+                room -= MIN(room, lines[i]);
+            }
         }
-        if (e->cause >= event) {
-            break; /* cannot happen, because a cause has a lower number than its effect */
-        }
-        event = e->cause;
     }
+    for (size_t i = 0; i < events->count; i++) {
+        if (lines[i] > 0) {
+            add_event(d, &events->items[i], lines[i], out);
+        }
+    }
+    buf_fini(&text);
+    mem_free(out->mem, lines);
 }
 
-/* Adds the causes of a failure to the page. If the failure is about two contradicting requests,
- * each has its own chain from its answer to its call. */
-static void pick_causes(const struct journal *journal, const struct failure *f,
-                        struct picked *picked)
+void page_top_ranks(const struct diagnosis *d, bool with_events, size_t room, struct buf *summary)
 {
-    const struct op *witness = f->witness != SIZE_MAX ? &journal->ops.items[f->witness] : NULL;
-    const struct record_event *e = record_event(journal, f->event);
-    if (witness != NULL && witness->return_ns != NEVER_NS) {
-        pick_chain(journal, witness->return_event, witness->call_event, CHAIN_MAX / 2, picked);
+    const struct member_reasons *reasons = &d->findings.reasons;
+    if (!reasons->are_later) {
+        (reasons->running.count > 0 ? add_running : add_ended)(reasons, summary);
     }
-    if (f->line != 0 && e != NULL) {
-        pick_failing(journal, f, picked);
-    }
-    if (f->line != 0 && e != NULL && picked->count > 0) {
-        pick_chain(journal, e->cause, f->since, CHAIN_MAX, picked);
-    } else {
-        pick_chain(journal, f->event, f->since, CHAIN_MAX, picked);
+    const size_t taken = page_count_lines(buf_slice(summary));
+    if (with_events && taken < room) {
+        add_top_events(d, room - taken, summary);
     }
 }
 
@@ -152,202 +144,28 @@ void page_line(const struct journal *journal, const struct record_line *line, st
     buf_fini(&text);
 }
 
-void page_events(const struct journal *journal, const struct failure *f, struct buf *out)
+void page_causes(const struct diagnosis *d, struct buf *out)
 {
-    const struct record *record = journal->record;
-    struct picked picked = {.count = 0};
-    pick_causes(journal, f, &picked);
-    for (size_t i = record->lines.count; i > 0 && picked.count < EVENTS_MAX; i--) {
-        const struct record_line *line = &record->lines.items[i - 1];
-        if (line->event <= f->event && explains(line) && is_ours(journal, line->node)) {
-            pick(&picked, i - 1);
-        }
-    }
+    const struct journal *journal = d->journal;
     buf_printf(out,
                "\n  the last events that matter (%zu of %llu; causes of event %llu and changes "
                "before it, newest last)\n",
-               picked.count, (unsigned long long)journal->engine->event,
-               (unsigned long long)f->event);
-    for (size_t i = 0; i < picked.count; i++) {
-        page_line(journal, &record->lines.items[picked.lines[i]], out);
+               d->findings.cause_count, (unsigned long long)journal->engine->event,
+               (unsigned long long)d->failure->event);
+    for (size_t i = 0; i < d->findings.cause_count; i++) {
+        page_line(journal, &journal->record->lines.items[d->findings.causes[i]], out);
     }
-}
-
-/* The line that says what has happened between the calls of a proof. */
-
-static bool is_meanwhile(const struct scene *scene, int64_t from_ns, int64_t to_ns)
-{
-    return to_ns >= scene->from_ns && from_ns <= scene->time_ns;
-}
-
-static void add_turn(const struct scene *scene, const char *subject, const char *what,
-                     int64_t time_ns, struct buf *text)
-{
-    if (time_ns != NEVER_NS) {
-        buf_printf(text, "%s%s %s at ", text->len > 0 ? "; " : "", subject, what);
-        format_time(scene->journal, time_ns, text);
-    }
-}
-
-/* Returns when etcd has last logged such an incident; otherwise `other_ns`. */
-static int64_t logged_ns(const struct scene *scene, enum incident_kind kind, size_t member,
-                         int64_t other_ns)
-{
-    const struct incidents *all = scene->journal->incidents;
-    const struct incident *last =
-        all != NULL ? incident_during(all, kind, member, scene->from_ns, scene->time_ns) : NULL;
-    return last != NULL ? last->from_ns : other_ns;
-}
-
-static void add_turns_of(const struct scene *scene, size_t member, struct buf *text)
-{
-    const struct journal *journal = scene->journal;
-    const char *name = journal->members[member].spec->name;
-    const struct epoch *epoch =
-        &journal->epochs.items[epoch_of_machine(journal, member, scene->time_ns)];
-    int64_t ended_ns = NEVER_NS;
-    int64_t installed_ns = NEVER_NS;
-    int64_t compacted_ns = NEVER_NS;
-    if (epoch != journal->epochs.items && is_meanwhile(scene, epoch->time_ns, epoch->time_ns)) {
-        add_turn(scene, "the cluster",
-                 epoch->origin != EPOCH_RECOVERED ? "began anew"
-                 : epoch->forced                  ? "was forced"
-                                                  : "was restored from a backup",
-                 epoch->time_ns, text);
-    }
-    for (size_t i = 0; i < journal->roles.count; i++) {
-        const struct role_change *c = &journal->roles.items[i];
-        ended_ns = c->member == member && c->down && is_meanwhile(scene, c->time_ns, c->time_ns)
-                       ? c->time_ns
-                       : ended_ns;
-    }
-    for (size_t i = 0; i < journal->rows.count; i++) {
-        const struct row *row = &journal->rows.items[i];
-        bool installs = row->event == ROW_SAYS_SNAPSHOT_INSTALLED && row->members == bit(member);
-        installed_ns = installs && is_meanwhile(scene, row->time_ns, row->time_ns) ? row->time_ns
-                                                                                   : installed_ns;
-    }
-    for (size_t i = 0; journal->record != NULL && i < journal->record->compactions.count; i++) {
-        const struct record_compaction *c = &journal->record->compactions.items[i];
-        compacted_ns = c->member == member && is_meanwhile(scene, c->time_ns, c->time_ns)
-                           ? c->time_ns
-                           : compacted_ns;
-    }
-    add_turn(scene, name, "ended", ended_ns, text);
-    add_turn(scene, name, "installed a snapshot",
-             logged_ns(scene, INCIDENT_SNAPSHOT, member, installed_ns), text);
-    add_turn(scene, name, "compacted", logged_ns(scene, INCIDENT_COMPACTION, member, compacted_ns),
-             text);
-}
-
-/* Returns when the fault has ended at the latest. The members' states tell that for the faults of
- * processes, which any start or the settle phase ends. */
-static int64_t end_of(const struct journal *journal, const struct fault *fault)
-{
-    if (fault->once || (fault->effects & (ENDS_PROCESS | PAUSES_MEMBER | STARTS_MEMBER)) != 0) {
-        return fault->to_ns != NEVER_NS && (fault->effects & PAUSES_MEMBER) != 0 ? fault->to_ns
-                                                                                 : fault->from_ns;
-    }
-    return fault->to_ns != NEVER_NS        ? fault->to_ns
-           : journal->phase > RUN_TIMELINE ? journal->end_ns
-                                           : INT64_MAX;
-}
-
-void page_faults_in_force(const struct scene *scene, struct buf *out)
-{
-    const struct journal *journal = scene->journal;
-    const struct oracle_sample *sample = journal_sample_at(journal, scene->time_ns - 1);
-    const char *separator = "";
-    if (journal->end_ns > 0 && scene->time_ns > journal->end_ns) {
-        return; /* the journal does not record which faults the settle phase has ended */
-    }
-    for (size_t i = 0; i < journal->member_count && sample != NULL; i++) {
-        if ((sample->ever_started & ~sample->running & bit(i)) != 0 &&
-            config_has(&sample->newest, sample->ids[i])) {
-            buf_printf(out, "%s%s is %s", separator, journal->members[i].spec->name,
-                       (sample->paused & bit(i)) != 0 ? "paused" : "down");
-            separator = "; ";
-        }
-    }
-    for (size_t i = 0; i < journal->faults.count; i++) {
-        const struct fault *f = &journal->faults.items[i];
-        if (fault_harms(f) && (f->effects & PAUSES_MEMBER) == 0 && f->from_ns <= scene->time_ns &&
-            end_of(journal, f) > scene->time_ns) {
-            buf_printf(out, "%s%s %s", separator, f->kind, f->target);
-            separator = "; ";
-        }
-    }
-}
-
-bool page_meanwhile(const struct scene *scene, struct buf *out)
-{
-    const struct journal *journal = scene->journal;
-    const struct role_change *elected = NULL;
-    struct buf text = {.mem = scene->mem};
-    struct buf line = {.mem = scene->mem};
-    size_t faults = 0;
-    for (size_t i = 0; i < journal->member_count; i++) {
-        if ((scene->members & bit(i)) != 0) {
-            add_turns_of(scene, i, &text);
-        }
-    }
-    for (size_t i = 0; i < journal->roles.count; i++) {
-        const struct role_change *c = &journal->roles.items[i];
-        bool leads = !c->down && c->role == OBS_LEADER && c->time_ns > journal->zero_ns;
-        elected = leads && is_meanwhile(scene, c->time_ns, c->time_ns) ? c : elected;
-    }
-    for (size_t i = 0; i < journal->faults.count; i++) {
-        const struct fault *f = &journal->faults.items[i];
-        faults += fault_harms(f) && is_meanwhile(scene, f->from_ns, end_of(journal, f));
-    }
-    if (elected != NULL) {
-        add_turn(scene, journal->members[elected->member].spec->name, "was elected",
-                 elected->time_ns, &text);
-    }
-    struct buf in_force = {.mem = scene->mem};
-    page_faults_in_force(scene, &in_force);
-    if (faults > 0) {
-        buf_printf(&text, "%s%zu fault%s in the cluster", text.len > 0 ? "; " : "", faults,
-                   faults == 1 ? "" : "s");
-    } else if (in_force.len > 0) {
-        buf_printf(&text, "%s%s", text.len > 0 ? "; " : "", buf_cstr(&in_force));
-    }
-    bool any = text.len > 0;
-    buf_printf(&line, "meanwhile: %s", any ? buf_cstr(&text) : "no fault, restart or election");
-    page_text(buf_cstr(&line), 4, out);
-    return any;
-}
-
-/* The table on the page with the state of every member at the moment of the failure. */
-
-void page_config(const struct journal *journal, const struct oracle_config *c, struct buf *out)
-{
-    struct buf marked;
-    buf_init(&marked, journal->mem);
-    for (size_t i = 0; i < c->voter_count; i++) {
-        buf_add_str(&marked, i > 0 ? " " : "");
-        format_member(c->voters[i], &marked);
-    }
-    for (size_t i = 0; i < c->learner_count; i++) {
-        buf_add_str(&marked, i == 0 ? ", learners " : " ");
-        format_member(c->learners[i], &marked);
-    }
-    if (c->voter_count == 0) {
-        buf_add_str(&marked, "none");
-    }
-    format_names(journal, buf_cstr(&marked), out);
-    buf_fini(&marked);
 }
 
 /* Shows the end of the run instead if the record does not reach back to the failure. */
-void page_states(const struct scene *scene, struct buf *out)
+void page_states(const struct diagnosis *d, struct buf *out)
 {
-    const struct journal *journal = scene->journal;
-    uint64_t event = scene_event_at(scene, scene->time_ns);
+    const struct journal *journal = d->journal;
+    uint64_t event = d->findings.state_event;
     bool past = event < journal->engine->event && event >= journal->record->states_from;
     size_t start = out->len;
     buf_add_str(out, "\n  state at ");
-    format_time(journal, past ? scene->time_ns : journal_now(journal), out);
+    format_time(journal, past ? d->findings.state_ns : journal_now(journal), out);
     while (out->len < start + 26) {
         buf_add_u8(out, ' ');
     }
@@ -371,7 +189,7 @@ void page_states(const struct scene *scene, struct buf *out)
             }
         }
         buf_add_str(out, "  ");
-        page_config(journal, s.config, out);
+        format_config(journal, s.config, out);
         buf_add_str(out, "\n");
     }
 }

@@ -20,33 +20,33 @@ void page_text(const char *text, size_t indent, struct buf *out)
 }
 
 /* Appends the line that names the broken rule and the time. */
-static void page_title(const struct scene *scene, struct buf *out)
+static void page_title(const struct diagnosis *d, struct buf *out)
 {
-    const struct failure *f = scene->f;
+    const struct failure *f = d->failure;
     buf_add_str(out, "\n");
     if (f->verdict != VERDICT_UNMET && f->verdict != VERDICT_UNDECIDED) {
         buf_add_str(out, "FAIL  ");
     }
-    buf_printf(out, "%.*s", (int)strcspn(scene->text, "\n"), scene->text);
+    buf_printf(out, "%.*s", (int)strcspn(d->text, "\n"), d->text);
     if (f->verdict != VERDICT_UNMET) {
         buf_add_str(out, "   at ");
-        format_time(scene->journal, scene->failed_ns, out);
-        buf_printf(out, "s  event %llu", (unsigned long long)scene->event);
+        format_time(d->journal, d->failed_ns, out);
+        buf_printf(out, "s  event %llu", (unsigned long long)d->event);
     }
     buf_add_str(out, "\n");
 }
 
 /* Appends what the checker says below the title, before the line `end`. */
-static void page_details(const struct scene *scene, bool with_law, size_t end, struct buf *out)
+static void page_details(const struct diagnosis *d, bool with_law, size_t end, struct buf *out)
 {
     /* A wrong answer that is blamed on the machine has no law, and is shown with its whole text. */
-    const struct contradiction *proof = scene->f->layout.law != 0 ? scene->proof : NULL;
-    struct slice rest = reason_from(scene->text, 1);
-    struct buf text = {.mem = scene->mem};
+    const struct contradiction *proof = d->failure->layout.law != 0 ? d->proof.calls : NULL;
+    struct slice rest = reason_from(d->text, 1);
+    struct buf text = {.mem = out->mem};
     for (size_t i = 1; i < end && rest.len > 0; i++) {
         struct slice line = slice_cut(&rest, '\n');
         /* The checker's own calls give way to those of the proof. */
-        if (i == scene->f->layout.law ? with_law : proof == NULL) {
+        if (i == d->failure->layout.law ? with_law : proof == NULL) {
             buf_add_slice(&text, line);
             buf_add_u8(&text, '\n');
         }
@@ -57,7 +57,7 @@ static void page_details(const struct scene *scene, bool with_law, size_t end, s
                    proof->objection.model);
     }
     page_text(buf_cstr(&text), 4, out);
-    page_text(scene->operations, 4, out);
+    page_text(d->operations, 4, out);
 }
 
 static void add_first_lines(struct slice text, size_t most, struct buf *out)
@@ -78,23 +78,51 @@ static void add_newest_lines(struct slice text, size_t head, size_t most, struct
     }
 }
 
-/* Begins the summary with what the checker says, in at most half of its lines unless the page has
- * nothing else to say. */
-static void begin_summary(struct scene *scene)
+/* Appends what the checker says, in at most half of the lines unless there is nothing else to say.
+ */
+static void add_checker_lines(const struct diagnosis *d, size_t room, struct buf *out)
 {
-    struct buf details = {.mem = scene->mem};
-    bool has_more =
-        scene->topic->clues[0] != CLUE_END_OF_LIST && scene->f->verdict != VERDICT_ABORTED;
-    page_details(scene, false, SIZE_MAX, &details);
-    if (scene->f->layout.tail != 0) {
-        struct buf head = {.mem = scene->mem};
-        page_details(scene, false, scene->f->layout.tail, &head);
-        add_newest_lines(buf_slice(&details), head.len, scene->summary_room, &scene->summary);
+    struct buf details = {.mem = out->mem};
+    page_details(d, false, SIZE_MAX, &details);
+    if (d->failure->layout.tail != 0) {
+        struct buf head = {.mem = out->mem};
+        page_details(d, false, d->failure->layout.tail, &head);
+        add_newest_lines(buf_slice(&details), head.len, room, out);
         return;
     }
-    add_first_lines(buf_slice(&details),
-                    has_more ? (scene->summary_room + 1) / 2 : scene->summary_room - 2,
-                    &scene->summary);
+    add_first_lines(buf_slice(&details), d->findings.text_says_most ? room - 2 : (room + 1) / 2,
+                    out);
+}
+
+static void page_meanwhile(const char *meanwhile, struct buf *out)
+{
+    struct buf line = {.mem = out->mem};
+    buf_printf(&line, "meanwhile: %s",
+               *meanwhile != '\0' ? meanwhile : "no fault, restart or election");
+    page_text(buf_cstr(&line), 4, out);
+}
+
+/* A run of built-in members is repeated with recording to explain its failure. */
+static bool shows_events(const struct journal *journal)
+{
+    return journal->member_count == 0 || journal->record != NULL ||
+           journal_can(journal, RUNS_PROGRAM);
+}
+
+/* Returns the top ranks of the evidence. Only what the members wait for can exceed `room` lines. */
+static struct slice summary_of(const struct diagnosis *d, size_t room, struct mem *mem)
+{
+    struct buf summary = {.mem = mem};
+    if (d->diverged.text != NULL) {
+        page_divergence_briefly(d, &summary);
+    } else {
+        add_checker_lines(d, room, &summary);
+    }
+    if (d->findings.meanwhile != NULL && *d->findings.meanwhile == '\0') {
+        page_meanwhile("", &summary);
+    }
+    page_top_ranks(d, shows_events(d->journal), room, &summary);
+    return buf_slice(&summary);
 }
 
 static bool is_expectation(const struct failure *f)
@@ -125,29 +153,25 @@ static void page_others(const struct journal *journal, const struct failure *f, 
     buf_fini(&text);
 }
 
-static void page_origin(const struct scene *scene, struct buf *out)
+static void page_origin(const struct diagnosis *d, struct buf *out)
 {
-    struct buf text = {.mem = scene->mem};
-    origin_write_interval(scene, &text);
-    buf_add_str(&text, "; culprit: ");
-    origin_write_culprit(scene, &text);
+    struct buf text = {.mem = out->mem};
+    buf_printf(&text, "%s; culprit: %s", d->when, d->culprit);
     page_text(buf_cstr(&text), 4, out);
 }
 
 /* The other failures of a run on an unmodified server. */
-static void page_further(const struct journal *journal, struct mem *mem, struct buf *out)
+static void page_further(const struct journal *journal, struct buf *out)
 {
     struct run_summary sum = journal_summary(journal);
     for (size_t i = 0; i < sum.further_count; i++) {
-        const struct failure *f = failure_of(journal, &sum.further[i]);
-        const struct scene scene = scene_of(journal, f, mem);
-        const struct scene traced = scene_with_origin(journal, f, mem);
-        buf_printf(out, "\nALSO  %.*s\n", (int)strcspn(scene.text, "\n"), scene.text);
-        page_details(&scene, true, SIZE_MAX, out);
-        page_origin(&traced, out);
+        const struct diagnosis *d = diagnosis_of(journal, failure_of(journal, &sum.further[i]));
+        buf_printf(out, "\nALSO  %.*s\n", (int)strcspn(d->text, "\n"), d->text);
+        page_details(d, true, SIZE_MAX, out);
+        page_origin(d, out);
         bug_match_write(&sum.further[i].match, 4, out);
-        if (scene.proof != NULL) {
-            page_contradiction(&scene, out);
+        if (d->proof.calls != NULL) {
+            page_contradiction(d, out);
         }
     }
 }
@@ -179,10 +203,10 @@ static void page_new_beside(const struct journal *journal, struct buf *out)
 
 /* The commands on the page with which the user can repeat and analyse the run. */
 
-static void page_commands(const struct scene *scene, struct buf *out)
+static void page_commands(const struct diagnosis *d, struct buf *out)
 {
-    const struct journal *journal = scene->journal;
-    const struct failure *f = scene->f;
+    const struct journal *journal = d->journal;
+    const struct failure *f = d->failure;
     char until[32] = "";
     unsigned long long seed = journal->options.seed;
     if (journal->options.until_ns != INT64_MAX) {
@@ -228,7 +252,7 @@ static void page_commands(const struct scene *scene, struct buf *out)
         buf_add_str(out, journal_has_applications(journal) ? " --kinds log,request,answer"
                                                            : " --kinds log");
     } else {
-        buf_printf(out, " --break %llu", (unsigned long long)scene->event);
+        buf_printf(out, " --break %llu", (unsigned long long)d->event);
     }
     if (journal_can(journal, HAS_VIRTUAL_TIME)) {
         app_commands_add_options(&journal->options.apps, journal->s, out);
@@ -237,12 +261,11 @@ static void page_commands(const struct scene *scene, struct buf *out)
 }
 
 /* Appends the command that lists the calls around those of the page. */
-static void page_calls_command(const struct scene *scene, struct buf *out)
+static void page_calls_command(const struct diagnosis *d, struct buf *out)
 {
-    const struct journal *journal = scene->journal;
-    struct buf key = {.mem = scene->mem};
-    if (journal->stored.path == NULL ||
-        (scene->call == CALL_NONE && scene->f->calls.client == NULL) ||
+    const struct journal *journal = d->journal;
+    struct buf key = {.mem = out->mem};
+    if (journal->stored.path == NULL || !d->findings.is_about_calls ||
         (!journal_can(journal, HAS_VIRTUAL_TIME) && journal->stored.calls.len == 0)) {
         return;
     }
@@ -250,9 +273,9 @@ static void page_calls_command(const struct scene *scene, struct buf *out)
     text_shell_word(out, journal->stored.path);
     buf_add_u8(out, ' ');
     text_shell_word(out, journal->stored.id);
-    bool has_key = scene->subjects.key_count > 0 && scene_has_clue(scene, CLUE_WRITES);
-    for (size_t i = 0; has_key && i < scene->subjects.keys[0].len; i++) {
-        uint8_t c = scene->subjects.keys[0].ptr[i];
+    bool has_key = d->findings.key.len > 0;
+    for (size_t i = 0; i < d->findings.key.len; i++) {
+        uint8_t c = d->findings.key.ptr[i];
         buf_printf(&key, c >= ' ' && c <= '~' && c != '\\' ? "%c" : "\\x%02x", c);
     }
     buf_add_str(out, has_key ? " --key " : " --calls");
@@ -282,53 +305,45 @@ static void page_safety(const struct journal *journal, const struct failure *f, 
                (unsigned long long)checks_count(journal), left, left == 1 ? "" : "s");
 }
 
-static void page_evidence(struct scene *scene, struct buf *out)
+static void page_evidence(const struct diagnosis *d, struct buf *out)
 {
-    const struct journal *journal = scene->journal;
-    bool recorded = journal->record != NULL;
-    unsigned parts = scene->topic->parts;
-    page_suspects(scene, out);
+    const struct journal *journal = d->journal;
+    page_risky_calls(d, out);
     if (journal->member_count == 0) {
-        page_history(scene, out);
+        page_events(d, out);
         return;
     }
-    if (scene->proof != NULL) {
-        struct buf meanwhile = {.mem = scene->mem};
-        page_contradiction(scene, out);
-        bool any = scene->diverged.text != NULL || page_meanwhile(scene, &meanwhile);
-        buf_add_slice(out, buf_slice(&meanwhile));
-        buf_add_str(&scene->summary, any ? "" : buf_cstr(&meanwhile));
+    if (d->proof.calls != NULL) {
+        page_contradiction(d, out);
     }
-    if (recorded) {
-        page_reasons(scene, out);
+    if (d->findings.meanwhile != NULL) {
+        page_meanwhile(d->findings.meanwhile, out);
     }
-    if (recorded || journal_can(journal, RUNS_PROGRAM)) {
-        page_history(scene, out);
-        page_calls_command(scene, out);
+    page_reasons(d, out);
+    if (shows_events(journal)) {
+        page_events(d, out);
+        page_calls_command(d, out);
+        page_requests(d, out);
     }
-    if ((parts & PART_REQUESTS) != 0 && (recorded || journal_can(journal, RUNS_PROGRAM))) {
-        page_requests(scene, out);
+    if (d->findings.has_causes) {
+        page_causes(d, out);
     }
-    if (recorded &&
-        (parts &
-         (!journal_can(journal, SEES_EVENTS) ? PART_REQUESTS : PART_REQUESTS | PART_EVENTS)) != 0) {
-        page_events(journal, scene->f, out);
+    if (journal->record != NULL) {
+        page_states(d, out);
+    } else if (d->failure->violation != NULL) {
+        buf_printf(out, "\nstate of every member\n%s", d->failure->violation->state);
     }
-    if (recorded) {
-        page_states(scene, out);
-    } else if (scene->f->violation != NULL) {
-        buf_printf(out, "\nstate of every member\n%s", scene->f->violation->state);
-    }
+    page_further(journal, out);
 }
 
 /* Names each other failure, for a page that shows only the summary of the worst. */
-static void page_other_titles(const struct scene *scene, struct buf *out)
+static void page_other_titles(const struct diagnosis *d, struct buf *out)
 {
-    const struct run_summary sum = journal_summary(scene->journal);
-    struct buf text = {.mem = scene->mem};
+    const struct run_summary sum = journal_summary(d->journal);
+    struct buf text = {.mem = out->mem};
     for (size_t i = 0; i < sum.further_count + sum.secondary_count; i++) {
         buf_clear(&text);
-        format_names(scene->journal, sum.further[i].reason, &text);
+        format_names(d->journal, sum.further[i].reason, &text);
         text.len = strcspn(buf_cstr(&text), "\n");
         if (sum.further[i].match.bug != NULL) {
             buf_add_str(&text, " (a known bug)");
@@ -345,71 +360,67 @@ void write_failure_analysis(const struct journal *journal, struct buf *out)
         return;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
-    struct buf text = {.mem = scene.mem};
-    (void)page_divergence(&scene, &text);
-    scene_set_origin(&scene);
-    page_evidence(&scene, &text);
-    if (journal->member_count > 0) {
-        page_further(journal, scene.mem, &text);
-    }
-    (void)page_damages(&scene, &text);
+    const struct diagnosis *d = diagnosis_of(journal, f);
+    struct buf text = {.mem = mem_pool_mem(pool)};
+    page_divergence(d, &text);
+    page_evidence(d, &text);
+    page_damages(d, &text);
     buf_add_slice(out, slice_from(buf_slice(&text), text.len > 0 && text.ptr[0] == '\n'));
     mem_pool_free(pool);
 }
 
+static void page_full(const struct diagnosis *d, struct buf *out)
+{
+    page_title(d, out);
+    page_divergence(d, out);
+    page_details(d, true, SIZE_MAX, out);
+    page_others(d->journal, d->failure, out);
+    page_evidence(d, out);
+    if (d->journal->member_count > 0) {
+        page_safety(d->journal, d->failure, out);
+    }
+    page_secondary(d->journal, d->failure, out);
+    page_inspection(d, out);
+}
+
 void print_failure_page(const struct journal *journal, enum page_length length, struct buf *out)
 {
-    bool brief = length == PAGE_BRIEF;
     const struct failure *f = journal_worst_failure(journal);
     if (f == NULL) {
         return;
     }
+    const struct diagnosis *d = diagnosis_of(journal, f);
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
-    struct buf commands = {.mem = scene.mem};
-    page_commands(&scene, &commands);
-    size_t after = page_count_lines(buf_slice(&commands)) + VERDICT_LINES;
-    size_t taken = after + 1;
-
-    size_t start = out->len + 1; /* after the empty line */
-    page_title(&scene, out);
-    const bool has_diverged = page_divergence(&scene, out);
-    struct buf origin = {.mem = scene.mem};
-    scene_set_origin(&scene);
-    page_origin(&scene, &origin);
-    /* The line `seen` of a known bug has the member and the time, so its evidence comes first. */
+    struct buf page = {.mem = mem_pool_mem(pool)};
+    struct buf commands = {.mem = page.mem};
+    struct buf origin = {.mem = page.mem};
+    page_commands(d, &commands);
+    page_origin(d, &origin);
+    const size_t after = page_count_lines(buf_slice(&commands)) + VERDICT_LINES;
     const size_t origin_lines = page_count_lines(buf_slice(&origin));
-    taken += f->match.bug == NULL ? origin_lines : 0;
-    scene.summary_room = taken + SUMMARY_LEAST < LAST_LINES ? LAST_LINES - taken : SUMMARY_LEAST;
-    if (!has_diverged) {
-        begin_summary(&scene);
+    /* The line `seen` of a known bug has the member and the time, so its evidence comes first. */
+    const size_t taken = after + 1 + (f->match.bug == NULL ? origin_lines : 0);
+    const size_t room = taken + SUMMARY_LEAST < LAST_LINES ? LAST_LINES - taken : SUMMARY_LEAST;
+    const struct slice summary = summary_of(d, room, page.mem);
+
+    if (length == PAGE_FULL) {
+        page_full(d, &page);
     }
-    page_details(&scene, true, SIZE_MAX, out);
-    page_others(journal, f, out);
-    page_evidence(&scene, out);
-    if (journal->member_count > 0) {
-        page_further(journal, scene.mem, out);
-        page_safety(journal, f, out);
-    }
-    page_secondary(journal, f, out);
-    page_inspection(&scene, out);
     if (length == PAGE_CONCISE) {
-        out->len = start - 1; /* writing the page has filled in its summary */
-        page_title(&scene, out);
-        add_first_lines(buf_slice(&scene.summary), scene.summary_room, out);
-        page_other_titles(&scene, out);
-        buf_add_str(out, "    (--verbose shows the full analysis)\n");
-        page_inspection(&scene, out);
-    } else if (brief || page_count_lines(slice_from(buf_slice(out), start)) + after > LAST_LINES) {
-        out->len = brief ? start - 1 : out->len;
-        buf_printf(out, "\nin short: %.*s\n", (int)strcspn(scene.text, "\n"), scene.text);
-        add_first_lines(buf_slice(&scene.summary), scene.summary_room, out);
-        if (f->match.bug == NULL ||
-            page_count_lines(buf_slice(&scene.summary)) + origin_lines <= scene.summary_room) {
-            buf_add_slice(out, buf_slice(&origin));
+        page_title(d, &page);
+        add_first_lines(summary, room, &page);
+        page_other_titles(d, &page);
+        buf_add_str(&page, "    (--verbose shows the full analysis)\n");
+        page_inspection(d, &page);
+    } else if (length == PAGE_BRIEF ||
+               page_count_lines(slice_from(buf_slice(&page), 1)) + after > LAST_LINES) {
+        buf_printf(&page, "\nin short: %.*s\n", (int)strcspn(d->text, "\n"), d->text);
+        add_first_lines(summary, room, &page);
+        if (f->match.bug == NULL || page_count_lines(summary) + origin_lines <= room) {
+            buf_add_slice(&page, buf_slice(&origin));
         }
     }
+    buf_add_slice(out, buf_slice(&page));
     buf_add_slice(out, buf_slice(&commands));
     mem_pool_free(pool);
 }

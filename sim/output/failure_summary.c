@@ -112,20 +112,16 @@ static size_t add_reason(struct journal *journal, size_t number, struct buf *out
 static void add_deciding(const struct journal *journal, const struct failure *f, struct buf *out)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
-    struct buf page = {.mem = scene.mem};
-    page_text(f->objection != NULL ? f->objection->model : "", INDENT, out);
-    page_text(scene.operations, INDENT, out);
-    (void)page_divergence(&scene, out);
-    scene_set_origin(&scene);
-    buf_clear(&scene.summary);
-    scene.summary_room = DECIDING_LINES;
-    if (journal->record != NULL) {
-        page_reasons(&scene, &page);
-    }
-    page_history(&scene, &page);
-    buf_add_str(out, scene.summary.len > 0 ? "\nwhat led to it\n" : "");
-    buf_add_slice(out, buf_slice(&scene.summary));
+    const struct diagnosis *d = diagnosis_of(journal, f);
+    struct buf text = {.mem = mem_pool_mem(pool)};
+    struct buf summary = {.mem = text.mem};
+    page_text(f->objection != NULL ? f->objection->model : "", INDENT, &text);
+    page_text(d->operations, INDENT, &text);
+    page_divergence(d, &text);
+    page_top_ranks(d, true, DECIDING_LINES, &summary);
+    buf_add_str(&text, summary.len > 0 ? "\nwhat led to it\n" : "");
+    buf_add_slice(out, buf_slice(&text));
+    buf_add_slice(out, buf_slice(&summary));
     mem_pool_free(pool);
 }
 

@@ -94,8 +94,6 @@ void write_failure_analysis(const struct journal *journal, struct buf *out);
 void page_line(const struct journal *journal, const struct record_line *line, struct buf *out);
 /* Writes a text in lines of at most 100 columns, each indented by `indent` spaces. */
 void page_text(const char *text, size_t indent, struct buf *out);
-/* Writes the members of a configuration, such as "n1 n2 n3, learners n4". */
-void page_config(const struct journal *journal, const struct oracle_config *c, struct buf *out);
 
 /* failure_picture.c */
 /* Appends the calls that a report draws, as contradiction_write does; nothing if there are none. */
@@ -103,8 +101,6 @@ void write_failure_calls(const struct journal *journal, const struct failure *f,
 
 /* print_text.c */
 
-/* Writes a duration, such as "3ms" or "5.000s". */
-void print_took(int64_t ns, struct buf *out);
 /* Writes a wrapped text below the table, with a title such as "note" in front. */
 void print_titled(const char *title, const char *text, struct buf *out);
 size_t print_columns(struct slice text);
@@ -126,7 +122,7 @@ void print_programs(const struct target *target, struct buf *out);
 void json_programs(const struct target *target, struct json *j);
 void print_platform_notes(const struct journal *journal, bool concise, struct buf *out);
 
-/* origin.c: writes the key "origin". */
+/* failure_origin.c: writes the key "origin". */
 void json_origin(const struct journal *journal, const struct failure *f, struct json *j);
 
 /* known_bugs.c */

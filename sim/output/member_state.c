@@ -68,7 +68,7 @@ static void state_raft(const struct journal *journal, const struct member_view *
                : m->fetching ? ", fetching earlier committed entries"
                              : "");
     buf_printf(out, "  config     index %llu: voters ", U(m->config.index));
-    page_config(journal, &m->config, out);
+    format_config(journal, &m->config, out);
     buf_printf(out, "; quorum %zu\n", oracle_quorum(m->config.voter_count));
 }
 

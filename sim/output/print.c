@@ -340,7 +340,7 @@ static void print_settle(struct printing *t)
     }
     buf_printf(t->out, ": a %s passed and they agree after ",
                only_deletion_passed(journal) ? "deletion (out of space)" : "write");
-    print_took(journal->settle.agreed_ns - journal->end_ns, t->out);
+    format_took(journal->settle.agreed_ns - journal->end_ns, t->out);
     buf_add_str(t->out, "\n");
     buf_clear(&t->scratch);
     write_audit(journal, &t->scratch);

@@ -214,7 +214,7 @@ static void print_op(struct printing *t, const struct row *row)
     } else {
         static const char *const words[] = {"ok", "refused", "unknown"};
         buf_printf(&text, "%-9s ", op->partly_refused ? "partly" : words[op->outcome]);
-        print_took(op->return_ns - op->call_ns, &text);
+        format_took(op->return_ns - op->call_ns, &text);
     }
     if (rest != NULL) {
         buf_printf(&detail, "%s\n", rest);

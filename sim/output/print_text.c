@@ -1,18 +1,5 @@
-/* Text for terminals: widths, durations and numbers. */
+/* Text for terminals: widths and numbers. */
 #include "impl.h"
-
-#include "base/duration.h"
-
-/* Writes a duration, such as "3ms" or "5.000s". */
-void print_took(int64_t ns, struct buf *out)
-{
-    int64_t ms = (ns + MS_NS / 2) / MS_NS;
-    if (ms < 1000) {
-        buf_printf(out, "%lldms", (long long)ms);
-    } else {
-        buf_printf(out, "%lld.%03llds", (long long)(ms / 1000), (long long)(ms % 1000));
-    }
-}
 
 void print_titled(const char *title, const char *text, struct buf *out)
 {

@@ -1,7 +1,7 @@
 /* Writes the calls of a run into the table `call` of a results file. */
 #include "impl.h"
 
-#include "output/call_text.h"
+#include "journal/call_text.h"
 
 #define ROW_BYTES  256 /* about the size of a row in the database */
 #define TEXT_BYTES 240

@@ -1,9 +1,7 @@
-/* Writes what the failure page says about the worst failure into the table `evidence` of a results
- * file, so that the timeline of a report opens there; and the origins of all failures. */
+/* Writes diagnoses into a results file: the origins of all failures, and the evidence for the worst
+ * one, at which the timeline of a report opens. */
 #include "base/each.h"
-#include "base/macros.h"
-#include "failure_history.h"
-#include "impl.h"
+#include "failure.h"
 
 struct evidence_row {
     const char *kind;
@@ -11,116 +9,72 @@ struct evidence_row {
     int64_t to_ns;
     const char *who;
     const char *text;
+    const char *answer; /* follows the text; may be NULL */
 };
 
 struct saving {
-    const struct scene *scene;
+    const struct diagnosis *d;
     struct resultdb *store;
     int64_t number;
 };
 
 static void save(const struct saving *s, struct evidence_row e)
 {
-    const struct journal *journal = s->scene->journal;
+    const struct journal *journal = s->d->journal;
+    struct buf text = {.mem = journal->mem};
+    buf_add_str(&text, e.text);
+    if (e.answer != NULL && *e.answer != '\0') {
+        buf_printf(&text, " -> %s", e.answer);
+    }
     RESULTDB_ROW(s->store, RESULTDB_EVIDENCE, resultdb_int(s->number), resultdb_text(e.kind),
                  resultdb_int(journal_time(journal, e.from_ns)),
                  resultdb_int(journal_time(journal, e.to_ns)), resultdb_text(e.who),
-                 resultdb_text(e.text));
+                 resultdb_text(buf_cstr(&text)));
+    buf_fini(&text);
 }
 
-static const char *exchange_words(const struct scene *scene, const char *request,
-                                  const char *answer)
+static void save_event(const struct saving *s, const char *kind, const struct past_event *e)
 {
-    struct buf text = {.mem = scene->mem};
-    buf_add_str(&text, request);
-    if (answer != NULL && *answer != '\0') {
-        buf_printf(&text, " -> %s", answer);
-    }
-    return buf_cstr(&text);
+    save(s,
+         (struct evidence_row){kind, e->time_ns, e->time_ns, "", e->text.request, e->text.answer});
 }
 
 static void save_failure(const struct saving *s)
 {
-    const struct scene *scene = s->scene;
-    const struct failure_origin *o = &scene->origin;
+    const struct diagnosis *d = s->d;
+    const struct failure_origin *o = &d->origin;
+    const char *who = o->culprit != NULL ? o->culprit : d->involved;
     save(s, (struct evidence_row){"failure", o->from_ns, o->to_ns,
-                                  o->culprit != NULL ? o->culprit : "", scene->text});
-    struct buf who = {.mem = scene->mem};
-    struct buf why = {.mem = scene->mem};
-    if (o->culprit != NULL) {
-        buf_add_str(&who, o->culprit);
-    } else {
-        origin_write_involved(scene, &who);
-    }
-    origin_write_culprit(scene, &why);
-    save(s, (struct evidence_row){"act", o->acted_ns, o->acted_ns, buf_cstr(&who), buf_cstr(&why)});
+                                  o->culprit != NULL ? o->culprit : "", d->text, NULL});
+    save(s, (struct evidence_row){"act", o->acted_ns, o->acted_ns, who, d->culprit, NULL});
     if (o->reloaded_ns != 0) {
-        save(s, (struct evidence_row){"reload", o->reloaded_ns, o->reloaded_ns, buf_cstr(&who),
-                                      "the culprit starts again, or installs a snapshot"});
+        save(s, (struct evidence_row){"reload", o->reloaded_ns, o->reloaded_ns, who,
+                                      "the culprit starts again, or installs a snapshot", NULL});
     }
 }
 
 static void save_proof(const struct saving *s)
 {
-    const struct scene *scene = s->scene;
-    ARRAY_EACH (call, scene->proof->calls) {
+    ARRAY_EACH (call, s->d->proof.calls->calls) {
         const int64_t end_ns = call->answered_ns != INT64_MAX ? call->answered_ns : call->sent_ns;
-        struct buf request = {.mem = scene->mem};
+        struct buf request = {.mem = s->d->journal->mem};
         buf_printf(&request, "%s to %s: %s", call->client, call->member, call->request);
         save(s, (struct evidence_row){"proof", call->sent_ns, end_ns, call->client,
-                                      exchange_words(scene, buf_cstr(&request), call->answer)});
-    }
-}
-
-static void save_suspect(const struct saving *s, struct scene *scene)
-{
-    const struct history history = history_of_suspect(scene, &scene->suspects.items[0]);
-    ARRAY_EACH (item, history.items) {
-        save(s,
-             (struct evidence_row){"proof", item->time_ns, item->time_ns, "",
-                                   exchange_words(scene, item->text.request, item->text.answer)});
-    }
-}
-
-static bool is_in_proof(const struct scene *scene, const struct history_item *item)
-{
-    for (size_t i = 0; scene->proof != NULL && i < scene->proof->calls.count; i++) {
-        if (item->order != 0 && scene->proof->calls.items[i].sent_ns == item->time_ns) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void save_clues(const struct saving *s, struct scene *scene)
-{
-    const struct history history = history_of(scene);
-    ARRAY_EACH (item, history.items) {
-        if (!is_in_proof(scene, item)) {
-            save(s, (struct evidence_row){
-                        "clue", item->time_ns, item->time_ns, "",
-                        exchange_words(scene, item->text.request, item->text.answer)});
-        }
+                                      buf_cstr(&request), call->answer});
+        buf_fini(&request);
     }
 }
 
 void save_origins(const struct journal *journal, struct resultdb *store, int64_t number)
 {
     for (size_t i = 0; i < journal->failures.count; i++) {
-        struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-        const struct scene scene =
-            scene_with_origin(journal, &journal->failures.items[i], mem_pool_mem(pool));
-        const struct failure_origin *o = &scene.origin;
-        struct buf involved = {.mem = scene.mem};
-        struct buf why = {.mem = scene.mem};
-        origin_write_involved(&scene, &involved);
-        origin_write_culprit(&scene, &why);
+        const struct diagnosis *d = diagnosis_of(journal, &journal->failures.items[i]);
+        const struct failure_origin *o = &d->origin;
         RESULTDB_ROW(store, RESULTDB_ORIGIN, resultdb_int(number), resultdb_int((int64_t)i + 1),
                      resultdb_int(journal_time(journal, o->from_ns)),
                      resultdb_int(journal_time(journal, o->to_ns)),
                      resultdb_text(o->culprit != NULL ? o->culprit : ""),
-                     resultdb_text(buf_cstr(&involved)), resultdb_text(buf_cstr(&why)));
-        mem_pool_free(pool);
+                     resultdb_text(d->involved), resultdb_text(d->culprit));
     }
 }
 
@@ -130,21 +84,20 @@ void save_evidence(const struct journal *journal, struct resultdb *store, int64_
     if (f == NULL) {
         return;
     }
-    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct scene scene = scene_with_origin(journal, f, mem_pool_mem(pool));
-    struct buf unused = {.mem = scene.mem};
-    const struct saving s = {&scene, store, number};
-    /* This narrows the scene, as it does for the page. */
-    if (journal->member_count > 0 && journal->record != NULL) {
-        page_reasons(&scene, &unused);
-    }
+    const struct diagnosis *d = diagnosis_of(journal, f);
+    const struct saving s = {d, store, number};
     save_failure(&s);
-    if (scene.proof != NULL) {
+    if (d->proof.calls != NULL) {
         save_proof(&s);
     }
-    if (scene.origin.is_guess && scene.suspects.count > 0) {
-        save_suspect(&s, &scene);
+    if (d->origin.is_guess && d->findings.risky.count > 0) {
+        ARRAY_EACH (call, d->findings.risky.items[0].calls) {
+            save_event(&s, "proof", call);
+        }
     }
-    save_clues(&s, &scene);
-    mem_pool_free(pool);
+    ARRAY_EACH (event, d->findings.events) {
+        if (!event->is_in_proof) {
+            save_event(&s, "clue", event);
+        }
+    }
 }

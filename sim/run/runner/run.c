@@ -9,6 +9,7 @@
 #include "base/duration.h"
 #include "base/hash.h"
 #include "base/probe.h"
+#include "diagnosis/diagnosis.h"
 #include "journal/rule_results.h"
 #include "runner/moments.h"
 #include "simulated/simulated.h"
@@ -193,6 +194,7 @@ void run_free(struct run *run)
     instances_free(run->timeline);
     cluster_fini(&run->timeline->cluster);
     console_free(run->console);
+    diagnoses_free(run->journal);
     mem_pool_free(run->pool);
 }
 

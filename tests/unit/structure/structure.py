@@ -155,7 +155,7 @@ def check_lint(root):
                             yield f"{place}: core includes sim"
 
 
-GENERIC_MODULES = ("run", "checkers", "journal", "output", "workloads")
+GENERIC_MODULES = ("run", "checkers", "journal", "diagnosis", "output", "workloads")
 # Patterns for code without comments and strings, each with what to write instead.
 SYSTEM_NAMES = (
     (r"\b(etcd|quorated|store)_system\b|\b\w+_is_(etcd|quorated|store)\b|\bHAS_ETCD_API\b|(->|\.)etcd\b|"

@@ -216,7 +216,7 @@ struct failure_calls {
 };
 
 /* When a failure happened and who caused it. A checker sets what the calls and members of its
- * breach do not show, and output/origin.c derives the rest. Zeros: not known. */
+ * breach do not show, and sim/diagnosis derives the rest. Zeros: not known. */
 struct failure_origin {
     int64_t from_ns;
     int64_t to_ns;
@@ -266,6 +266,7 @@ struct failure {
     const struct cluster_moment *moment;
     bool is_left_out; /* the history was checked again without this wrong response */
     const struct member_view *exited; /* of a member that exited with an error: its state then */
+    struct diagnosis *diagnosis;      /* belongs to diagnosis_of */
 };
 
 enum run_phase {

@@ -346,6 +346,10 @@ void format_member(member_id_t id, struct buf *out);
 void format_names(const struct journal *journal, const char *text, struct buf *out);
 /* Writes an engine time as seconds of the timeline, such as "2.004". */
 void format_time(const struct journal *journal, int64_t engine_ns, struct buf *out);
+/* Writes a duration, such as "3ms" or "5.000s". */
+void format_took(int64_t ns, struct buf *out);
+/* Writes the members of a configuration, such as "n1 n2 n3, learners n4". */
+void format_config(const struct journal *journal, const struct oracle_config *c, struct buf *out);
 void format_expected(const struct step_expect *e, struct buf *out);
 
 /* summary.c */

@@ -1,10 +1,9 @@
-/* What the states of the members mean, for the page of a failed run: who refuses a candidate, what
+/* What the states of the members mean: who refuses a candidate, what
  * a member without progress waits for, whose disk was emptied, and what an ended process has said.
  */
-#include <stdlib.h>
-
-#include "failure.h"
+#include "base/macros.h"
 #include "rules/table.h"
+#include "scene.h"
 
 #define LOGGED_LINES 3
 
@@ -20,7 +19,7 @@ static bool is_connected(const struct journal *journal, size_t a, size_t b)
 }
 
 /* Writes why the candidate gets no vote from this voter. Writes nothing if there is no reason. */
-static void print_refusal(const struct journal *journal, size_t candidate, member_id_t id,
+static void write_refusal(const struct journal *journal, size_t candidate, member_id_t id,
                           struct buf *out)
 {
     size_t voter = journal_find_member(journal, id);
@@ -48,39 +47,21 @@ static void print_refusal(const struct journal *journal, size_t candidate, membe
     }
 }
 
-static void print_candidate(const struct journal *journal, size_t member, struct buf *out)
+static void write_candidate(const struct journal *journal, size_t member, struct buf *out)
 {
     const struct member_view *m = &journal->members[member];
     const struct record_member *own = &journal->record->members[member];
-    struct buf text;
-    buf_init(&text, journal->mem);
-    buf_printf(&text, "%s needs %zu of %zu votes", m->spec->name,
+    buf_printf(out, "%s needs %zu of %zu votes", m->spec->name,
                oracle_quorum(m->config.voter_count), m->config.voter_count);
     if (journal_can(journal, SEES_EVENTS) && own->durable_term != 0) {
-        buf_printf(&text, ", with entry %llu of term %llu", (unsigned long long)own->durable,
+        buf_printf(out, ", with entry %llu of term %llu", (unsigned long long)own->durable,
                    (unsigned long long)own->durable_term);
     }
-    size_t len = text.len;
+    size_t len = out->len;
     for (size_t i = 0; i < m->config.voter_count; i++) {
-        print_refusal(journal, member, m->config.voters[i], &text);
+        write_refusal(journal, member, m->config.voters[i], out);
     }
-    buf_add_str(&text, text.len == len ? "; no fault separates it from a voter" : "");
-    page_text(buf_cstr(&text), 4, out);
-    buf_fini(&text);
-}
-
-static void print_ended(const struct scene *scene, const struct member_view *m, struct buf *out)
-{
-    const char *text = logged_last(scene->mem, m, LOGGED_LINES);
-    buf_printf(out, "    %s has ended with code %d%s\n", m->spec->name, m->exit_code,
-               *text != '\0' ? "; its last lines:" : "");
-    size_t start = out->len;
-    page_text(text, 6, out);
-    struct slice rest = slice_from(buf_slice(out), start);
-    for (size_t i = 0; i <= LOGGED_LINES; i++) {
-        (void)slice_cut(&rest, '\n');
-    }
-    out->len -= rest.len;
+    buf_add_str(out, out->len == len ? "; no fault separates it from a voter" : "");
 }
 
 /* Returns since when the member has applied nothing, although there was something to apply. */
@@ -134,75 +115,80 @@ static void write_awaited(const struct journal *journal, size_t member, size_t l
 }
 
 /* Names a member that is behind, and has applied nothing for an election timeout. */
-static void print_idle(const struct scene *scene, size_t member, size_t leader, struct buf *out)
+static void write_idle(const struct scene *scene, size_t member, size_t leader, struct buf *out)
 {
     const struct journal *journal = scene->journal;
     const struct member_view *m = &journal->members[member];
     index_t last = journal->record->members[member].last;
     int64_t since_ns = idle_since_ns(journal, member);
-    struct buf text = {.mem = scene->mem};
     if ((m->applied >= journal->commit_max && m->applied >= last) || m->epoch != journal->epoch ||
         journal_now(journal) - since_ns < journal->oracle.timeouts.election_ns) {
         return;
     }
-    buf_printf(&text, "%s has stayed at entry %llu of %llu since ", m->spec->name,
+    buf_printf(out, "%s has stayed at entry %llu of %llu since ", m->spec->name,
                (unsigned long long)m->applied,
                (unsigned long long)(last > journal->commit_max ? last : journal->commit_max));
-    format_time(journal, since_ns, &text);
-    buf_add_str(&text, ": ");
-    write_awaited(journal, member, leader, &text);
-    page_text(buf_cstr(&text), 4, out);
+    format_time(journal, since_ns, out);
+    buf_add_str(out, ": ");
+    write_awaited(journal, member, leader, out);
 }
 
-static void print_running(const struct scene *scene, size_t i, size_t leader, struct buf *out)
+static void write_running(const struct scene *scene, size_t i, size_t leader, struct buf *out)
 {
     const struct journal *journal = scene->journal;
     const struct member_view *m = &journal->members[i];
     if (m->stopping) {
-        buf_printf(out, "    %s was told to stop, and has not ended\n", m->spec->name);
+        buf_printf(out, "%s was told to stop, and has not ended", m->spec->name);
     } else if (leader == SIZE_MAX && m->config.voter_count > 0 &&
                (m->role == OBS_CANDIDATE || m->role == OBS_PRE_CANDIDATE ||
                 (config_votes(&m->config, m->id) && m->leader == 0))) {
-        print_candidate(journal, i, out);
+        write_candidate(journal, i, out);
     } else if (leader != SIZE_MAX && i != leader &&
                journal->record->members[i].last + 1 < journal->record->members[leader].first) {
-        struct buf text = {.mem = scene->mem};
-        buf_printf(&text,
+        buf_printf(out,
                    "%s waits for a snapshot: %s has compacted its log through entry %llu. Their "
                    "link is %s, and %s has applied nothing since ",
                    m->spec->name, name_of(journal, leader),
                    (unsigned long long)journal->record->members[leader].first - 1,
                    is_connected(journal, i, leader) ? "open" : "cut", m->spec->name);
-        format_time(journal, idle_since_ns(journal, i), &text);
-        page_text(buf_cstr(&text), 4, out);
+        format_time(journal, idle_since_ns(journal, i), out);
     } else {
-        print_idle(scene, i, leader, out);
+        write_idle(scene, i, leader, out);
     }
 }
 
 /* Names the members that the settle phase has cut off from those that it has healed, and returns
  * them. */
-static uint64_t print_left_out(const struct scene *scene, struct buf *out)
+static uint64_t write_left_out(const struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
     uint64_t healed = journal->settle.healed;
     uint64_t left_out = 0;
-    struct buf text = {.mem = scene->mem};
     for (size_t i = 0; i < journal->member_count && healed != 0; i++) {
         if ((healed & bit(i)) == 0 && journal->members[i].running &&
             !is_connected(journal, i, (size_t)__builtin_ctzll(healed))) {
-            buf_printf(&text, "%s %s",
+            buf_printf(out, "%s %s",
                        left_out == 0 ? "the settle phase heals only a quorum, and leaves cut off:"
                                      : "",
                        name_of(journal, i));
             left_out |= bit(i);
         }
     }
-    page_text(buf_cstr(&text), 4, out);
     return left_out;
 }
 
-static void print_reasons(struct scene *scene, struct buf *out)
+/* Adds the sentence in `text`, and empties that. Returns false if there is none. */
+static bool add_reason(struct member_reasons *reasons, struct buf *text)
+{
+    if (text->len == 0) {
+        return false;
+    }
+    *ARRAY_PUSH(text->mem, reasons->running) = buf_cstr(text);
+    *text = (struct buf){.mem = text->mem};
+    return true;
+}
+
+static struct member_reasons find_reasons(struct scene *scene)
 {
     const struct journal *journal = scene->journal;
     size_t leader = journal_leader(journal);
@@ -215,9 +201,10 @@ static void print_reasons(struct scene *scene, struct buf *out)
         (scene->f->verdict == VERDICT_STALLED && scene->f->row != rule_at(RULE_CHECK_QUORUM));
     bool is_general = (scene->topic->parts & PART_REQUESTS) != 0;
     struct buf text = {.mem = scene->mem};
-    struct buf ended = {.mem = scene->mem};
+    struct member_reasons reasons = {.are_later = later};
     uint64_t stuck = 0;
-    uint64_t left_out = stalls && !later ? print_left_out(scene, &text) : 0;
+    uint64_t left_out = stalls && !later ? write_left_out(scene, &text) : 0;
+    (void)add_reason(&reasons, &text);
     /* What became of members after a failed call does not explain it. */
     for (size_t i = 0; i < journal->member_count &&
                        (!later || (stalls && (scene->call == CALL_NONE || is_general)));
@@ -233,44 +220,39 @@ static void print_reasons(struct scene *scene, struct buf *out)
             continue;
         }
         if ((m->wiped || m->rejoining) && m->ever_started) {
-            buf_printf(&text,
-                       "    %s came back without its data: its disk was emptied or replaced\n",
+            buf_printf(&text, "%s came back without its data: its disk was emptied or replaced",
                        m->spec->name);
+            (void)add_reason(&reasons, &text);
         }
         if (m->running && stalls) {
-            size_t len = text.len;
-            print_running(scene, i, leader, &text);
-            stuck |= text.len > len ? bit(i) : 0;
-            int64_t since_ns =
-                text.len > len && !later ? idle_since_ns(journal, i) : scene->from_ns;
-            scene->from_ns = since_ns < scene->from_ns ? since_ns : scene->from_ns;
+            write_running(scene, i, leader, &text);
+            if (add_reason(&reasons, &text)) {
+                stuck |= bit(i);
+                scene->from_ns =
+                    later ? scene->from_ns : MIN(idle_since_ns(journal, i), scene->from_ns);
+            }
         }
         if (m->ever_started && !m->running && !m->stopping &&
             scene->f->verdict != VERDICT_ABORTED) {
-            print_ended(scene, m, &ended);
+            *PUSH(scene, reasons.ended) =
+                (struct ended_member){m, logged_last(scene->mem, m, LOGGED_LINES)};
         }
     }
-    /* The rest of the page follows the members that lag behind a leader. */
+    /* The rest of the evidence follows the members that lag behind a leader. */
     scene->members = stuck != 0 && leader != SIZE_MAX && !later ? stuck : scene->members;
-    if (text.len + ended.len > 0) {
-        buf_add_str(out, later ? "\n  at the end of the run\n" : "\n  why\n");
-        buf_add_slice(out, buf_slice(&text));
-        buf_add_slice(out, buf_slice(&ended));
-    }
-    if (!later) {
-        buf_add_slice(&scene->summary, buf_slice(text.len > 0 ? &text : &ended));
-    }
+    return reasons;
 }
 
-void page_reasons(struct scene *scene, struct buf *out)
+struct member_reasons scene_reasons(struct scene *scene)
 {
     const struct journal *at_end = scene->journal;
     if (scene->is_past) {
-        return; /* the states of that time are gone */
+        return (struct member_reasons){0}; /* the states of that time are gone */
     }
     if (scene->f->moment != NULL) {
         scene->journal = journal_at_moment(at_end, scene->f->moment, scene->mem);
     }
-    print_reasons(scene, out);
+    const struct member_reasons reasons = find_reasons(scene);
     scene->journal = at_end;
+    return reasons;
 }

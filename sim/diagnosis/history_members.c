@@ -1,5 +1,5 @@
 /* Chooses the steps and the events of members that belong to a failure. */
-#include "failure_history.h"
+#include "history.h"
 #include "rules/table.h"
 
 #define RIVAL_NS          (100 * MS_NS) /* a shorter time with two leaders is usual */
@@ -160,7 +160,7 @@ static void add_rows(struct history *h)
 static void add_faults_in_force(struct history *h)
 {
     struct buf faults = {.mem = h->scene->mem};
-    page_faults_in_force(h->scene, &faults);
+    scene_write_faults(h->scene, &faults);
     if (faults.len > 0) {
         buf_printf(&h->text, "in force: %s", buf_cstr(&faults));
         history_note(h, CLUE_IN_FORCE, h->scene->time_ns)->order = UINT32_MAX;
@@ -267,7 +267,7 @@ static void add_rival_leader(struct history *h)
         until_ns >= h->scene->from_ns - RECENT_NS) {
         buf_printf(&h->text, "%s has led term %llu for ",
                    h->journal->members[old->member].spec->name, (unsigned long long)old->term);
-        print_took(until_ns - elected->time_ns, &h->text);
+        format_took(until_ns - elected->time_ns, &h->text);
         buf_printf(&h->text, " after %s was elected in term %llu",
                    h->journal->members[elected->member].spec->name,
                    (unsigned long long)elected->term);

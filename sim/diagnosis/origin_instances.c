@@ -1,6 +1,6 @@
 /* The origin of a failure that an instance of an application has reported, or that its history
  * shows. The instance that notices wrong data need not be the one that has caused it. */
-#include "failure_history.h"
+#include "history.h"
 #include "origin.h"
 
 #define CALLS_BEFORE 3 /* of an instance, among which a failed one may have led to its error */

@@ -1,15 +1,13 @@
-/* The part of the failure page that says where members began to differ, and by which call. */
-#include "base/each.h"
-#include "failure.h"
-#include "journal/call_parts.h"
+/* Finds where members began to differ, and by which call. */
 #include "journal/divergence.h"
+#include "base/each.h"
+#include "journal/call_parts.h"
 #include "journal/incident.h"
 #include "pb/rpc.pb-c.h"
 #include "rules/table.h"
+#include "scene.h"
 
-#define CALL_LINES      16
 #define REVISIONS_BYTES 20
-#define WHOLE_BYTES     120 /* of a request that the summary does not shorten */
 #define SUSPECTS_SHOWN  3
 #define FORWARD_NS      (200 * MS_NS) /* from a client to the log of the leader, usually */
 
@@ -25,23 +23,15 @@ static void note_call(struct scene *scene, uint32_t call)
     }
 }
 
-/* Appends a paragraph to the page and the summary, and a call to the page. */
-static void tell(struct scene *scene, const char *text, uint32_t call, const struct subjects *brief,
-                 struct buf *out)
+static void tell(struct scene *scene, const char *text, uint32_t call, const struct subjects *brief)
 {
-    scene->diverged.text = text + strlen("cause: ");
-    scene->diverged.subjects = *brief;
+    scene->diverged = (struct divergence_told){
+        .text = text,
+        .proof = "",
+        .parts = "",
+        .operations = call != CALL_NONE ? scene_operations(scene, call, 0) : "",
+        .subjects = *brief};
     note_call(scene, call);
-    page_text(text, 4, out);
-    page_text(text, 4, &scene->summary);
-    if (call != CALL_NONE) {
-        const char *operations = page_operations(scene, call, 0);
-        struct buf request = {.mem = scene->mem};
-        call_write_request(&scene->journal->calls.calls.items[call], brief, &request);
-        page_text(operations, 4, out);
-        page_text(request.len > WHOLE_BYTES ? operations : "", 4, &scene->summary);
-        page_call(scene, call, brief, CALL_LINES, out);
-    }
 }
 
 /* Polled members --------------------------------------------------------------------------------*/
@@ -92,10 +82,9 @@ static void write_sighting(const struct scene *scene, const struct sighting *see
     }
 }
 
-static void page_proof(const struct scene *scene, const struct divergence *d, struct buf *out)
+static const char *proof_of(const struct scene *scene, const struct divergence *d)
 {
     struct buf text = {.mem = scene->mem};
-    buf_add_str(&text, "proof: ");
     if (d->proof == PROOF_POLLS) {
         buf_printf(&text, "after entry %llu, %s was at revision %lld and %s at %lld",
                    (unsigned long long)d->index, name_of(scene, d->seen[0].member),
@@ -110,7 +99,7 @@ static void page_proof(const struct scene *scene, const struct divergence *d, st
             write_sighting(scene, &d->seen[1], &text);
         }
     }
-    page_text(buf_cstr(&text), 4, out);
+    return buf_cstr(&text);
 }
 
 /* Returns the first compaction that can have removed the revision before the call was refused. */
@@ -220,7 +209,7 @@ static bool is_repetition(const struct scene *scene, const struct divergence *d)
            last[0]->revision == last[1]->revision;
 }
 
-static bool page_polled(struct scene *scene, struct buf *out)
+static void find_polled(struct scene *scene)
 {
     const struct journal *journal = scene->journal;
     struct divergence d = journal_divergence(journal);
@@ -236,23 +225,23 @@ static bool page_polled(struct scene *scene, struct buf *out)
                                     : d.seen[0].time_ns;
     if (!d.found || since_ns > scene->time_ns || !follows_from_divergence(scene) ||
         is_repetition(scene, &d)) {
-        return false;
+        return;
     }
     if (call != NULL) {
         message_visit(call_request(call, scene->mem), &keys.visitor);
     }
     if (is_other) {
-        buf_printf(&text, "cause: members diverge, because %s", journal->split->match.evidence);
+        buf_printf(&text, "members diverge, because %s", journal->split->match.evidence);
     } else {
-        buf_add_str(&text, "cause: members diverge at revision ");
+        buf_add_str(&text, "members diverge at revision ");
         if (d.agreed + 1 < d.revision) {
             buf_printf(&text, "%lld to ", (long long)d.agreed + 1);
         }
         buf_printf(&text, "%lld: ", (long long)d.revision);
         write_difference(scene, &d, &keys, &text);
     }
-    tell(scene, buf_cstr(&text), d.call, &keys.subjects, out);
-    page_proof(scene, &d, out);
+    tell(scene, buf_cstr(&text), d.call, &keys.subjects);
+    scene->diverged.proof = proof_of(scene, &d);
     bool reads = (is_other && keys.lowest > 0) || d.kind == DIVERGED_BY_REFUSED_READ;
     scene->diverged.certain = call != NULL && (d.rivals == 0 || is_other);
     scene->diverged.explains = !is_other && (reads || d.kind == DIVERGED_BY_DENIED_READ);
@@ -274,7 +263,6 @@ static bool page_polled(struct scene *scene, struct buf *out)
     scene->from_ns = since_ns;
     scene->time_ns =
         proven_ns > since_ns && proven_ns < scene->time_ns ? proven_ns : scene->time_ns;
-    return true;
 }
 
 /* The built-in server ---------------------------------------------------------------------------*/
@@ -381,14 +369,14 @@ static index_t last_entry_with(const struct scene *scene, uint64_t state_hash, i
 
 /* The rule compares the members after each entry and each snapshot, so its failure is the first
  * difference. The last line before it is that event. */
-static bool page_built_in(struct scene *scene, struct buf *out)
+static void find_built_in(struct scene *scene)
 {
     const struct record *record = scene->journal->record;
     const struct subjects none = {.key_count = 0};
     uint32_t calls[SUSPECTS_SHOWN] = {CALL_NONE};
     struct buf text = {.mem = scene->mem};
     if (record == NULL || scene->f->row != rule_at(RULE_STATE_HASH) || scene->f->line == 0) {
-        return false;
+        return;
     }
     const struct record_line *line = &record->lines.items[scene->f->line - 1];
     size_t member = scene_member_of(scene->journal, line->node);
@@ -396,11 +384,11 @@ static bool page_built_in(struct scene *scene, struct buf *out)
     const revision_t *revisions = states->revisions;
     index_t index = states->index;
     if (member == SIZE_MAX) {
-        return false;
+        return;
     }
     index_t same = last_entry_with(scene, states->hashes[0], index);
     const char *parts = (const char *)reason_from(scene->f->details, 1).ptr; /* that differ */
-    buf_printf(&text, "cause: members diverge at revision %llu: ",
+    buf_printf(&text, "members diverge at revision %llu: ",
                (unsigned long long)(revisions[0] > revisions[1] ? revisions[0] : revisions[1]));
     if (strcmp(line->kind, "snapshot") != 0) {
         bool had_none = same == 0 && last_entry_with(scene, states->hashes[1], index) != 0;
@@ -420,9 +408,9 @@ static bool page_built_in(struct scene *scene, struct buf *out)
     } else {
         buf_printf(&text, "the snapshot of entry %llu gives %s a state that no member has had",
                    (unsigned long long)index, name_of(scene, member));
-        tell(scene, buf_cstr(&text), CALL_NONE, &none, out);
-        page_text(parts, 4, &scene->summary);
-        return true;
+        tell(scene, buf_cstr(&text), CALL_NONE, &none);
+        scene->diverged.parts = parts;
+        return;
     }
     size_t count = find_calls(scene, index, revisions, calls);
     buf_add_str(&text, count == 0
@@ -430,18 +418,16 @@ static bool page_built_in(struct scene *scene, struct buf *out)
                              "ends and checkpoints of leases, and for automatic compactions"
                        : count == 1 ? ". One call fits that entry"
                                     : ". Several calls fit that entry");
-    tell(scene, buf_cstr(&text), calls[0], &none, out);
-    page_text(parts, 4, &scene->summary);
+    tell(scene, buf_cstr(&text), calls[0], &none);
+    scene->diverged.parts = parts;
     scene->diverged.certain = count == 1;
     for (size_t i = 1; i < count; i++) {
         note_call(scene, calls[i]);
-        page_call(scene, calls[i], &none, CALL_LINES / 4, out);
+        scene->diverged.rivals++;
     }
-    return true;
 }
 
-bool page_divergence(struct scene *scene, struct buf *out)
+void scene_find_divergence(struct scene *scene)
 {
-    return journal_can(scene->journal, SEES_EVENTS) ? page_built_in(scene, out)
-                                                    : page_polled(scene, out);
+    (journal_can(scene->journal, SEES_EVENTS) ? find_built_in : find_polled)(scene);
 }

@@ -1,7 +1,7 @@
 /* Finds in the trace what explains a failure: synced data that a member has lost, the read behind
  * a stale answer, and what the member of a failed call has done. */
 #include "base/each.h"
-#include "failure_history.h"
+#include "history.h"
 #include "pb/rpc.pb-c.h"
 #include "rules/table.h"
 
@@ -185,7 +185,7 @@ static void add_presence(struct history *h, const struct call *call)
         return;
     }
     buf_add_str(&h->text, "at the call: voters ");
-    page_config(h->journal, &sample->newest, &h->text);
+    format_config(h->journal, &sample->newest, &h->text);
     for (size_t i = 0; i < h->journal->member_count; i++) {
         if ((sample->running & bit(i)) == 0 && config_has(&sample->newest, sample->ids[i])) {
             buf_printf(&h->text, "%s %s", absent++ == 0 ? "; not running:" : "",

@@ -1,6 +1,6 @@
 /* Writes the calls of a run for people: requests, answers and the messages of streams. */
-#ifndef OUTPUT_CALL_TEXT_H
-#define OUTPUT_CALL_TEXT_H
+#ifndef JOURNAL_CALL_TEXT_H
+#define JOURNAL_CALL_TEXT_H
 
 #include "journal/call.h"
 #include "journal/call_fields.h"

@@ -1,5 +1,5 @@
 /* Chooses the lines and calls of the instances that are involved in a failure. */
-#include "failure_history.h"
+#include "history.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
 
@@ -156,7 +156,7 @@ void history_add_instances(struct history *h)
     h->brief = brief;
 }
 
-struct history history_of_suspect(struct scene *scene, const struct suspect *suspect)
+struct past_events scene_suspect_calls(struct scene *scene, const struct suspect *suspect)
 {
     struct history h = {.scene = scene,
                         .journal = scene->journal,
@@ -167,6 +167,5 @@ struct history history_of_suspect(struct scene *scene, const struct suspect *sus
             add_call(&h, suspect->calls[i], suspect->to_ns);
         }
     }
-    history_sort(&h);
-    return h;
+    return history_events(&h);
 }

@@ -1,14 +1,14 @@
 /* Finds when a failure happened and who caused it. A culprit is named only for something that the
  * run shows it to have done; otherwise the origin says why there is no single one. */
-#ifndef OUTPUT_ORIGIN_H
-#define OUTPUT_ORIGIN_H
+#ifndef DIAGNOSIS_ORIGIN_H
+#define DIAGNOSIS_ORIGIN_H
 
 #include "base/each.h"
 #include "base/macros.h"
-#include "failure.h"
 #include "journal/past_roles.h"
 #include "journal/stalls.h"
 #include "rules/table.h"
+#include "scene.h"
 
 /* An interval includes an earlier event only if it is within this time of the decisive moment. */
 #define CLOSE_NS (700 * MS_NS)

@@ -1,9 +1,9 @@
-/* The line of the failure page that names the operations of a transaction which an error is about,
+/* Names the operations of a transaction which an error is about,
  * by their paths, such as "failure[1].success[0]". */
 #include "base/text.h"
-#include "failure.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
+#include "scene.h"
 
 #define OPERATIONS_SHOWN 3
 #define KEY_BYTES        40
@@ -146,7 +146,7 @@ static bool can_cause(const struct operation *o, const struct errors *errors)
            (put->ignore_lease && put->lease != 0 && names(errors, ERR_ETCD_LEASE_PROVIDED));
 }
 
-const char *page_operations(const struct scene *scene, uint32_t index, int expected)
+const char *scene_operations(const struct scene *scene, uint32_t index, int expected)
 {
     const struct call *call = &scene->journal->calls.calls.items[index];
     const Etcdserverpb__TxnRequest *txn =

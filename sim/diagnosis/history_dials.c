@@ -1,6 +1,6 @@
 /* Finds in the trace which addresses the members and the failed client have dialled before a stall,
  * and with what result. An attempt that is given up without a result is not in the trace. */
-#include "failure_history.h"
+#include "history.h"
 
 #define ADDRESSES_MOST 32
 

@@ -1,8 +1,8 @@
 /* The list of what led to a failure, while it is collected. */
-#ifndef OUTPUT_FAILURE_HISTORY_H
-#define OUTPUT_FAILURE_HISTORY_H
+#ifndef DIAGNOSIS_HISTORY_H
+#define DIAGNOSIS_HISTORY_H
 
-#include "failure.h"
+#include "scene.h"
 
 /* What happened so long before the first call of a failure is seldom its cause. */
 #define RECENT_NS (10 * SEC_NS)
@@ -13,7 +13,7 @@ struct history_item {
     uint32_t order; /* of a call or message; other items come first, with 0 */
     size_t number;  /* items are added from the newest to the oldest */
     struct exchange_text text;
-    bool routine; /* the summary leaves it out, as the end of a fault */
+    bool routine; /* it gets no rank, as the end of a fault */
     bool disarms; /* it is a request to end an alarm */
 };
 
@@ -31,16 +31,15 @@ static inline bool history_wants(const struct history *h, enum clue clue, int64_
     return h->room[clue] > 0 && time_ns <= h->scene->time_ns;
 }
 
-/* failure_history.c */
-/* Collects the clues of the scene's topic, in the order of time. */
-struct history history_of(struct scene *scene);
-void history_sort(struct history *h);
+/* history.c */
+/* Sorts the items by time, and returns them without ranks. */
+struct past_events history_events(struct history *h);
 /* Adds the text that was written into `text`. */
 struct history_item *history_note(struct history *h, enum clue clue, int64_t time_ns);
 /* Returns that text with the names of members in the place of their IDs, and empties it. */
 const char *history_take_text(struct history *h);
 
-/* failure_history_calls.c */
+/* history_calls.c */
 void history_add_calls(struct history *h);
 /* Returns what the call is to the failure if a checker or the search for a divergence has named it;
  * otherwise CLUE_END_OF_LIST. `told` gets the call in the proof, or NULL. */
@@ -49,24 +48,22 @@ enum clue history_role_of(const struct scene *scene, uint32_t index,
 /* Writes the client, "to" or "from", and the member. */
 void history_write_sender(struct history *h, const struct call *call, const char *direction);
 
-/* failure_history_streams.c */
+/* history_streams.c */
 void history_add_streams(struct history *h);
 struct history_item *history_add_message(struct history *h, const struct call_message *m,
                                          enum clue clue);
 
-/* failure_history_members.c */
+/* history_members.c */
 void history_add_members(struct history *h);
 void history_add_row(struct history *h, const struct row *row, enum clue clue);
 
-/* failure_history_instances.c */
+/* history_instances.c */
 void history_add_instances(struct history *h);
-/* Returns the calls that show what the suspect did. */
-struct history history_of_suspect(struct scene *scene, const struct suspect *suspect);
 
-/* failure_history_messages.c */
+/* history_messages.c */
 void history_add_messages(struct history *h);
 
-/* failure_history_trace.c, for recorded runs */
+/* history_trace.c, for recorded runs */
 void history_add_trace(struct history *h);
 /* Returns the last line of this node and kind before another line; NULL: there is none. */
 const struct record_line *history_line_before(const struct history *h,
@@ -80,7 +77,7 @@ static inline bool is_line(const struct record_line *line, uint32_t node, const 
     return line->node == node && strcmp(line->kind, kind) == 0;
 }
 
-/* failure_history_dials.c, for recorded runs */
+/* history_dials.c, for recorded runs */
 void history_add_dials(struct history *h);
 
 #endif

@@ -1,7 +1,5 @@
-/* Chooses the inquiry for a failure, and writes its result. */
+/* Chooses the inquiry for a failure. */
 #include "origin.h"
-
-#include "base/json.h"
 
 const char *inquiry_text(const struct inquiry *q, const char *format, ...)
 {
@@ -33,14 +31,6 @@ void inquiry_blame(struct inquiry *q, size_t member, const char *why)
     q->origin.members |= bit(member);
 }
 
-/* True for the rules of which the whole timeline is one case. */
-static bool is_about_run(const struct failure *f)
-{
-    return f->verdict == VERDICT_UNDECIDED || f->verdict == VERDICT_NONDETERMINISTIC ||
-           f->row == rule_at(RULE_SOME_CHECK) || f->row == rule_at(RULE_EVENT_LIMIT) ||
-           f->row == rule_at(RULE_EXPECT_INTERVAL);
-}
-
 static void inquire_run(struct inquiry *q)
 {
     const struct journal *journal = q->journal;
@@ -55,56 +45,36 @@ static void inquire_run(struct inquiry *q)
     }
 }
 
-static bool is_lack_of_progress(const struct failure *f)
-{
-    static const enum rule_name rules[] = {
-        RULE_SERVED,         RULE_WRITE_DEADLINE, RULE_ELECTION_ENDS, RULE_ACKNOWLEDGED_SOME,
-        RULE_SETTLE,         RULE_FORMED,         RULE_CATCHES_UP,    RULE_STORE_RECOVERS,
-        RULE_AUDIT_RESPONDS, RULE_EXPECT_DURING};
-    for (size_t i = 0; i < COUNT(rules); i++) {
-        if (f->row == rule_at(rules[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_leak(const struct failure *f)
-{
-    return f->row == rule_at(RULE_AUDIT_GOROUTINES) || f->row == rule_at(RULE_AUDIT_GAUGES) ||
-           f->row == rule_at(RULE_AUDIT_FILES);
-}
-
 static void inquire(struct inquiry *q)
 {
     const struct failure *f = q->f;
     const size_t only =
         __builtin_popcountll(f->members) == 1 ? (size_t)__builtin_ctzll(f->members) : SIZE_MAX;
+    const enum search search = q->scene->search;
     if (f->instance != NULL) {
         inquire_instance(q);
-    } else if (f->row == rule_at(RULE_APPLICATION_HISTORY)) {
+    } else if (search == SEARCH_HISTORY) {
         inquire_history(q);
-    } else if (is_about_run(f)) {
+    } else if (search == SEARCH_RUN || f->verdict == VERDICT_UNDECIDED ||
+               f->verdict == VERDICT_NONDETERMINISTIC) {
         inquire_run(q);
     } else if (inquire_raft(q)) {
         return;
     } else if (q->scene->diverged.text != NULL && f->verdict == VERDICT_UNSAFE) {
         inquire_divergence(q);
-    } else if (f->row == rule_at(RULE_EXPECT_FIGURE) && q->origin.instances != 0) {
+    } else if (search == SEARCH_LEADERS && q->origin.instances != 0) {
         inquire_leaders(q);
-    } else if (f->row == rule_at(RULE_AUDIT_AGREE) || f->row == rule_at(RULE_AUDIT_DATABASE) ||
-               f->row == rule_at(RULE_AUDIT_RESTART)) {
+    } else if (search == SEARCH_AUDIT) {
         inquire_audit(q);
     } else if (q->origin.why != NULL) {
         return;
-    } else if (is_lack_of_progress(f)) {
+    } else if (search == SEARCH_STALL) {
         inquire_stall(q);
     } else if (q->scene->call != CALL_NONE) {
         inquire_response(q);
-    } else if (only != SIZE_MAX &&
-               (f->row == rule_at(RULE_NODE_EXIT) || f->row == rule_at(RULE_NODE_SOUND))) {
+    } else if (only != SIZE_MAX && search == SEARCH_EXIT) {
         inquire_exit(q, only);
-    } else if (only != SIZE_MAX && is_leak(f)) {
+    } else if (only != SIZE_MAX && search == SEARCH_LEAK) {
         q->origin.from_ns = q->journal->zero_ns;
         inquiry_blame(q, only, "has the leak; the audit cannot tell when it began");
     } else if (only != SIZE_MAX) {
@@ -159,18 +129,7 @@ void scene_find_origin(struct scene *scene)
     scene->suspects = q.suspects;
 }
 
-struct scene scene_with_origin(const struct journal *journal, const struct failure *f,
-                               struct mem *mem)
-{
-    struct scene scene = scene_of(journal, f, mem);
-    (void)page_divergence(&scene, &(struct buf){.mem = mem});
-    scene_set_origin(&scene);
-    return scene;
-}
-
-/* Output ----------------------------------------------------------------------------------------*/
-
-void origin_write_interval(const struct scene *scene, struct buf *out)
+static void write_interval(const struct scene *scene, struct buf *out)
 {
     const struct failure_origin *o = &scene->origin;
     struct buf from = {.mem = scene->mem};
@@ -186,7 +145,7 @@ void origin_write_interval(const struct scene *scene, struct buf *out)
     buf_add_str(out, is_early ? ", in the warm-up" : "");
 }
 
-void origin_write_involved(const struct scene *scene, struct buf *out)
+static void write_involved(const struct scene *scene, struct buf *out)
 {
     const struct journal *journal = scene->journal;
     const char *joint = "";
@@ -204,7 +163,7 @@ static const char *nobody(const struct scene *scene)
                                                                              : "no single member";
 }
 
-void origin_write_culprit(const struct scene *scene, struct buf *out)
+static void write_culprit(const struct scene *scene, struct buf *out)
 {
     const struct failure_origin *o = &scene->origin;
     buf_add_str(out, o->culprit != NULL ? o->culprit : nobody(scene));
@@ -212,41 +171,24 @@ void origin_write_culprit(const struct scene *scene, struct buf *out)
     if (o->culprit == NULL &&
         __builtin_popcountll(o->members) + __builtin_popcountll(o->instances) > 1) {
         buf_add_str(out, " (involved: ");
-        origin_write_involved(scene, out);
+        write_involved(scene, out);
         buf_add_u8(out, ')');
     }
     buf_printf(out, "%s%s", o->culprit != NULL ? ", which " : "; ", o->why);
 }
 
-void origin_write_json(const struct scene *scene, struct json *j)
+static const char *words_of(const struct scene *scene,
+                            void (*write)(const struct scene *scene, struct buf *out))
 {
-    const struct journal *journal = scene->journal;
     struct buf text = {.mem = scene->mem};
-    json_key_object(j, "origin");
-    json_key_i64(j, "from_ns", journal_time(journal, scene->origin.from_ns));
-    json_key_i64(j, "to_ns", journal_time(journal, scene->origin.to_ns));
-    json_key(j, "culprit");
-    if (scene->origin.culprit != NULL) {
-        json_cstr(j, scene->origin.culprit);
-    } else {
-        json_null(j);
-    }
-    json_key_array(j, "involved");
-    origin_write_involved(scene, &text);
-    for (struct slice rest = buf_slice(&text); rest.len > 0;) {
-        json_str(j, slice_cut(&rest, ' '));
-    }
-    json_array_end(j);
-    buf_clear(&text);
-    origin_write_culprit(scene, &text);
-    json_key_str(j, "why", buf_slice(&text));
-    json_object_end(j);
+    write(scene, &text);
+    return buf_cstr(&text);
 }
 
-void json_origin(const struct journal *journal, const struct failure *f, struct json *j)
+void scene_tell_origin(const struct scene *scene, struct diagnosis *d)
 {
-    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    const struct scene scene = scene_with_origin(journal, f, mem_pool_mem(pool));
-    origin_write_json(&scene, j);
-    mem_pool_free(pool);
+    d->origin = scene->origin;
+    d->when = words_of(scene, write_interval);
+    d->involved = words_of(scene, write_involved);
+    d->culprit = words_of(scene, write_culprit);
 }

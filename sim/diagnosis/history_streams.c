@@ -1,5 +1,5 @@
 /* Chooses the messages of streams that belong to a failure. */
-#include "failure_history.h"
+#include "history.h"
 #include "pb/rpc.pb-c.h"
 
 #define SILENCE_NS (500 * MS_NS)

@@ -1,18 +1,15 @@
-/* The part of the failure page that lists what happened before: the calls, steps and events that
- * belong to the topic of the rule, in the order of time; and the choice of those that
- * its last lines repeat. */
+/* Lists what happened before a failure: the calls, steps and events that belong to the topic of its
+ * rule, in the order of time, and ranks those that tell most. */
 #include <stdlib.h>
 
-#include "failure_history.h"
+#include "history.h"
 
-#define ALWAYS_SHOWN  3 /* of each clue that every page has */
-#define FEW_CALLS     16
-#define FEW_PROOFS    4 /* a longer proof is not listed again */
-#define SUMMARY_LINES 2
-#define PROOFS_MOST   3
-#define LOSS_MOST     4
-#define DIALS_FIRST   2 /* in the summary, before the clues of the topic */
-#define ITEM_LINES    3
+#define ALWAYS_SHOWN 3 /* of each clue that every page has */
+#define FEW_CALLS    16
+#define FEW_PROOFS   4 /* a longer proof is not listed again */
+#define PROOFS_MOST  3
+#define LOSS_MOST    4
+#define DIALS_FIRST  2 /* that rank before the clues of the topic */
 
 /* How many of each clue are listed. */
 static const uint8_t limits[CLUE_COUNT] = {
@@ -47,24 +44,12 @@ struct history_item *history_note(struct history *h, enum clue clue, int64_t tim
     return &h->items.items[item.number];
 }
 
-static void print_item(const struct history *h, const struct history_item *item, size_t lines,
-                       struct buf *out)
-{
-    struct exchange_text text = item->text;
-    struct buf marked = {.mem = h->scene->mem};
-    if (item->time_ns < h->journal->zero_ns) {
-        buf_printf(&marked, "(warm-up) %s", text.request);
-        text.request = buf_cstr(&marked);
-    }
-    page_exchange(h->journal, item->time_ns, text, lines, out);
-}
-
-/* The summary -----------------------------------------------------------------------------------*/
+/* The ranks -------------------------------------------------------------------------------------*/
 
 struct choice {
     const struct history *h;
-    uint8_t *lines; /* for each item: how many it gets; 0: it is not chosen */
-    size_t room;
+    struct past_event *events; /* one for each item */
+    size_t ranked;
 };
 
 /* True if the item is, or is followed by, the end of an alarm well before the failure. */
@@ -104,19 +89,15 @@ static bool is_telling(const struct history *h, const struct history_item *item)
     return lasts || item->time_ns >= h->scene->from_ns - (is_known ? 0 : RECENT_NS);
 }
 
-/* Chooses the newest item of a clue that is not chosen yet. Returns false if there is none, or no
- * room. */
+/* Gives the next rank to the newest item of a clue that has none. Returns false if there is none.
+ */
 static bool choose(struct choice *c, enum clue clue)
 {
     const struct history *h = c->h;
-    for (size_t i = h->items.count; i-- > 0 && c->room > 0;) {
+    for (size_t i = h->items.count; i-- > 0;) {
         const struct history_item *item = &h->items.items[i];
-        if (c->lines[i] == 0 && item->clue == clue && is_telling(h, item)) {
-            struct buf text = {.mem = h->scene->mem};
-            size_t most = SUMMARY_LINES + (clue == CLUE_FAILED || clue == CLUE_CLIENT);
-            print_item(h, item, c->room < most ? c->room : most, &text);
-            c->lines[i] = (uint8_t)page_count_lines(buf_slice(&text));
-            c->room -= c->lines[i];
+        if (c->events[i].rank == 0 && item->clue == clue && is_telling(h, item)) {
+            c->events[i].rank = ++c->ranked;
             return true;
         }
     }
@@ -182,24 +163,6 @@ static void choose_clues(struct choice *c)
     }
 }
 
-static void summarize(const struct history *h)
-{
-    struct scene *scene = h->scene;
-    size_t taken = page_count_lines(buf_slice(&scene->summary));
-    struct choice c = {h, mem_zalloc(scene->mem, h->items.count, 1),
-                       scene->summary_room > taken ? scene->summary_room - taken : 0};
-    (void)choose(&c, CLUE_FAILED);
-    (void)choose(&c, CLUE_EARLIER);
-    if (!scene->diverged.explains) {
-        choose_clues(&c);
-    }
-    for (size_t i = 0; i < h->items.count; i++) {
-        if (c.lines[i] > 0) {
-            print_item(h, &h->items.items[i], c.lines[i], &scene->summary);
-        }
-    }
-}
-
 /* The list --------------------------------------------------------------------------------------*/
 
 static int by_time(const void *one, const void *other)
@@ -236,7 +199,7 @@ static void drop_repetitions(struct history *h)
     h->items.count = kept;
 }
 
-void history_sort(struct history *h)
+static void sort(struct history *h)
 {
     if (h->items.count > 0) {
         qsort(h->items.items, h->items.count, sizeof(h->items.items[0]), by_time);
@@ -244,7 +207,36 @@ void history_sort(struct history *h)
     }
 }
 
-struct history history_of(struct scene *scene)
+static bool is_in_proof(const struct scene *scene, const struct history_item *item)
+{
+    for (size_t i = 0; scene->proof != NULL && i < scene->proof->calls.count; i++) {
+        if (item->order != 0 && scene->proof->calls.items[i].sent_ns == item->time_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct past_events history_events(struct history *h)
+{
+    const struct scene *scene = h->scene;
+    sort(h);
+    const struct past_events events = {
+        mem_zalloc(scene->mem, h->items.count + 1, sizeof(*events.items)), h->items.count};
+    for (size_t i = 0; i < events.count; i++) {
+        const struct history_item *item = &h->items.items[i];
+        events.items[i] =
+            (struct past_event){.time_ns = item->time_ns,
+                                .text = item->text,
+                                .is_failed = item->clue == CLUE_FAILED || item->clue == CLUE_CLIENT,
+                                .is_in_proof = is_in_proof(scene, item),
+                                .is_long_proof = item->clue == CLUE_PROOF && scene->proof != NULL &&
+                                                 scene->proof->calls.count > FEW_PROOFS};
+    }
+    return events;
+}
+
+static struct history history_of(struct scene *scene)
 {
     static const enum clue always[] = {CLUE_STEPS,    CLUE_OTHER_STEPS, CLUE_LEADERS,
                                        CLUE_RESTARTS, CLUE_DAMAGE,      CLUE_WARNINGS};
@@ -279,23 +271,18 @@ struct history history_of(struct scene *scene)
     history_add_members(&h);
     history_add_instances(&h);
     history_add_messages(&h);
-    history_sort(&h);
     return h;
 }
 
-void page_history(struct scene *scene, struct buf *out)
+struct past_events scene_events(struct scene *scene)
 {
-    const struct history h = history_of(scene);
-    if (h.items.count == 0) {
-        return;
+    struct history h = history_of(scene);
+    const struct past_events events = history_events(&h);
+    struct choice c = {&h, events.items, 0};
+    (void)choose(&c, CLUE_FAILED);
+    (void)choose(&c, CLUE_EARLIER);
+    if (!scene->diverged.explains) {
+        choose_clues(&c);
     }
-    buf_add_str(out, "\n  what led to it\n");
-    for (size_t i = 0; i < h.items.count; i++) {
-        const struct history_item *item = &h.items.items[i];
-        if (item->clue != CLUE_PROOF || scene->proof == NULL ||
-            scene->proof->calls.count <= FEW_PROOFS) {
-            print_item(&h, item, ITEM_LINES, out);
-        }
-    }
-    summarize(&h);
+    return events;
 }

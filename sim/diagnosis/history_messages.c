@@ -1,5 +1,5 @@
 /* Chooses the Raft messages that the culprit of a violation or a stall has read and sent. */
-#include "failure_history.h"
+#include "history.h"
 #include "rafthttp/message_log.h"
 
 #define MESSAGES_SHOWN 8

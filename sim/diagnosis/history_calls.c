@@ -1,5 +1,5 @@
 /* Chooses the calls that belong to a failure. */
-#include "failure_history.h"
+#include "history.h"
 #include "journal/call_parts.h"
 #include "journal/responder.h"
 #include "journal/stalls.h"

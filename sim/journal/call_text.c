@@ -1,4 +1,4 @@
-#include "output/call_text.h"
+#include "journal/call_text.h"
 
 #include "base/text.h"
 #include "journal/call_parts.h"

@@ -1,7 +1,7 @@
 /* Decides what a failure is about: its calls, members, keys and leases. */
+#include "scene.h"
 #include "base/assert.h"
 #include "base/text.h"
-#include "failure.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
 #include "rules/table.h"
@@ -281,7 +281,6 @@ void scene_set_origin(struct scene *scene)
     scene->time_ns = o.to_ns;
     if (f->verdict == VERDICT_UNMET) {
         scene->failed_ns = o.to_ns;
-        scene->event = scene_event_at(scene, o.to_ns);
     }
 }
 
@@ -298,8 +297,7 @@ struct scene scene_of(const struct journal *journal, const struct failure *f, st
                           .earlier = f->calls.earlier != 0 ? f->calls.earlier - 1 : CALL_NONE,
                           .failed_ns = f->time_ns,
                           .from_ns = f->time_ns,
-                          .time_ns = f->time_ns,
-                          .summary = {.mem = mem}};
+                          .time_ns = f->time_ns};
     if (scene.proof != NULL) {
         read_proof(&scene);
     } else {
@@ -319,10 +317,9 @@ struct scene scene_of(const struct journal *journal, const struct failure *f, st
     }
     scene.operations =
         scene.call != CALL_NONE && f->objection != NULL && f->row == rule_at(RULE_WRONG_ERROR)
-            ? page_operations(&scene, scene.call, f->objection->error)
+            ? scene_operations(&scene, scene.call, f->objection->error)
             : "";
-    scene.topic = topic_of(&scene);
-    scene.event = scene_event_at(&scene, scene.failed_ns);
+    scene_set_topic(&scene);
     if (scene_has_clue(&scene, CLUE_PERMISSIONS) && scene.call != CALL_NONE) {
         read_names(&scene);
     }

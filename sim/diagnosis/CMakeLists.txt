@@ -1,0 +1,1 @@
+quorate_module(diagnosis DEPS journal LIBS suspects rafthttp)

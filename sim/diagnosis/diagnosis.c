@@ -1,0 +1,90 @@
+/* The steps of a diagnosis. Each one may narrow the scene for those after it. */
+#include "scene.h"
+
+static void find_risky_calls(struct scene *scene, struct findings *findings)
+{
+    for (size_t i = 0; i < scene->suspects.count; i++) {
+        const struct suspect *suspect = &scene->suspects.items[i];
+        struct buf text = {.mem = scene->mem};
+        buf_printf(&text, "%s %s", suspect->instance, suspect->why);
+        const struct risky_calls risky = {buf_cstr(&text), scene_suspect_calls(scene, suspect)};
+        *PUSH(scene, findings->risky) = risky;
+    }
+}
+
+static void find_evidence(struct scene *scene, struct findings *findings)
+{
+    const struct journal *journal = scene->journal;
+    const unsigned parts = scene->topic->parts;
+    const bool has_members = journal->member_count > 0;
+    const bool is_recorded = has_members && journal->record != NULL;
+    find_risky_calls(scene, findings);
+    if (scene->proof != NULL && scene->diverged.text == NULL) {
+        findings->meanwhile = scene_meanwhile(scene);
+    }
+    if (is_recorded) {
+        findings->reasons = scene_reasons(scene);
+    }
+    findings->events = scene_events(scene);
+    findings->text_says_most =
+        scene->topic->clues[0] == CLUE_END_OF_LIST || scene->f->verdict == VERDICT_ABORTED;
+    findings->is_about_calls = scene->call != CALL_NONE || scene->f->calls.client != NULL;
+    if (scene->subjects.key_count > 0 && scene_has_clue(scene, CLUE_WRITES)) {
+        findings->key = scene->subjects.keys[0];
+    }
+    if ((parts & PART_REQUESTS) != 0) {
+        scene_pick_requests(scene, findings);
+    }
+    if (is_recorded && ((parts & PART_REQUESTS) != 0 ||
+                        ((parts & PART_EVENTS) != 0 && journal_can(journal, SEES_EVENTS)))) {
+        scene_pick_causes(scene, findings);
+    }
+    findings->state_ns = scene->time_ns;
+    findings->state_event = scene_event_at(scene, scene->time_ns);
+    scene_plan_inspection(scene, findings);
+}
+
+static struct diagnosis *diagnose(const struct journal *journal, const struct failure *f)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct scene scene = scene_of(journal, f, mem_pool_mem(pool));
+    struct diagnosis *d = mem_alloc(scene.mem, sizeof(*d));
+    *d = (struct diagnosis){.journal = journal,
+                            .failure = f,
+                            .text = scene.text,
+                            .failed_ns = scene.failed_ns,
+                            .event = scene_event_at(&scene, scene.failed_ns),
+                            .subjects = scene.subjects,
+                            .operations = scene.operations,
+                            .pool = pool};
+    d->proof = scene_tell_proof(&scene);
+    scene_find_divergence(&scene);
+    d->diverged = scene.diverged;
+    scene_set_origin(&scene);
+    scene_tell_origin(&scene, d);
+    if (f == journal_worst_failure(journal)) {
+        find_evidence(&scene, &d->findings);
+    }
+    return d;
+}
+
+const struct diagnosis *diagnosis_of(const struct journal *journal, const struct failure *f)
+{
+    struct failure *kept = &journal->failures.items[f - journal->failures.items];
+    if (kept->diagnosis == NULL) {
+        kept->diagnosis = diagnose(journal, f);
+    }
+    kept->diagnosis->failure = f; /* a further failure can have moved it */
+    return kept->diagnosis;
+}
+
+void diagnoses_free(struct journal *journal)
+{
+    for (size_t i = 0; i < journal->failures.count; i++) {
+        struct failure *f = &journal->failures.items[i];
+        if (f->diagnosis != NULL) {
+            mem_pool_free(f->diagnosis->pool);
+            f->diagnosis = NULL;
+        }
+    }
+}

@@ -1,0 +1,188 @@
+/* What a failure is about, while its diagnosis is computed. */
+#ifndef DIAGNOSIS_SCENE_H
+#define DIAGNOSIS_SCENE_H
+
+#include "base/text.h"
+#include "diagnosis/diagnosis.h"
+#include "suspects/suspects.h"
+
+/* The kinds of things that can be listed before a failure. */
+enum clue {
+    CLUE_END_OF_LIST,
+    /* Every list has these, if the checker or the search for a divergence has named them. */
+    CLUE_FAILED,  /* the call or message that has failed, or by which members have diverged */
+    CLUE_EARLIER, /* the call that it contradicts, repeats or depends on */
+    CLUE_PROOF,   /* the other calls that contradict it */
+    CLUE_EPOCH,   /* how the cluster of the members was restored or forced */
+
+    CLUE_WRITES,      /* of the keys */
+    CLUE_HOLDER,      /* calls for a lock or election with one of the leases or keys */
+    CLUE_LOCKS,       /* those of other clients */
+    CLUE_LEASE,       /* grants, revocations and questions */
+    CLUE_RENEWALS,    /* of the leases */
+    CLUE_STREAM,      /* the messages of the failed call */
+    CLUE_WATCHES,     /* with CLUE_STREAM: its requests for a watch of the keys */
+    CLUE_SENT,        /* and its other requests */
+    CLUE_READER,      /* the client of the failed call stops reading, or continues */
+    CLUE_COMPACTIONS, /* also those that polled members log */
+    CLUE_ALARMS,
+    CLUE_PERMISSIONS, /* changes of users and roles, and the login of the failed call */
+    CLUE_MEMBERSHIP,  /* calls that change it, and configurations */
+    CLUE_TRANSFERS,   /* of leadership */
+    CLUE_MAINTENANCE, /* backups and defragmentations */
+    CLUE_WAITING,     /* calls to the members that had no answer at the failure */
+    CLUE_CLIENT,      /* the last calls of the failed client */
+    CLUE_CHANGES,     /* the last calls that may have changed anything */
+    CLUE_SERVED,      /* the last acknowledged write */
+    CLUE_ANY_CALL,    /* in a run with few calls */
+    CLUE_STEPS,       /* that name one of the members */
+    CLUE_OTHER_STEPS,
+    CLUE_IN_FORCE, /* the faults that had not ended at the failure */
+    CLUE_LEADERS,
+    CLUE_ROLES,    /* whom the members follow */
+    CLUE_RESTARTS, /* ends, boots and snapshots of the members */
+    CLUE_DAMAGE,   /* what the disks of the members have lost or refused */
+    CLUE_WARNINGS, /* of the members, if they are built in */
+    CLUE_VOTES,    /* votes and campaigns of all members */
+    CLUE_LOG,      /* entries that the members append, truncate, sync and commit */
+    CLUE_LOSS,     /* synced data that a member has lost, and what preceded that */
+    CLUE_READ,     /* the read index with which the failed call was answered */
+    CLUE_SERVER,   /* what the member of the failed call has done meanwhile, or which members ran */
+    CLUE_CUT,      /* faults that cut off or pause the member of the failed or the earlier call */
+    CLUE_DIALS,    /* the last attempts to connect, for a stall or a rule about clients */
+    CLUE_INSTANCE, /* the last lines and calls of the instances that are involved */
+    CLUE_MESSAGES, /* the last Raft messages of a culprit among polled members */
+    CLUE_UNDIALLED, /* the members that another one has not dialled since its start */
+    CLUE_COUNT
+};
+
+#define TOPIC_CLUES 9
+
+/* Further evidence. */
+enum {
+    PART_EVENTS = 1,  /* the chain of causes, if members report all their events */
+    PART_STALL = 2,   /* why members make no progress */
+    PART_REQUESTS = 4 /* the last requests and events, whatever they are */
+};
+
+/* Where the origin of a failure is searched. */
+enum search {
+    SEARCH_CALL,    /* at the member that responded, or the only one that the failure names */
+    SEARCH_RUN,     /* nowhere: the whole timeline is one case of the rule */
+    SEARCH_HISTORY, /* among the instances in an application's history */
+    SEARCH_LEADERS, /* among instances that led at the same time */
+    SEARCH_AUDIT,   /* at the last change of what the audit found to differ */
+    SEARCH_STALL,   /* in the messages and states of members that make no progress */
+    SEARCH_EXIT,    /* at the last restart or snapshot of the member that exited */
+    SEARCH_LEAK
+};
+
+/* The evidence for a group of rules. */
+struct topic {
+    const char *rules; /* beginnings of their IDs, separated by spaces; or their subject */
+    enum search search;
+    /* The most telling first; one that stands twice gets two ranks. Steps, leaders, restarts and
+     * damage are listed in any case. */
+    enum clue clues[TOPIC_CLUES];
+    unsigned parts; /* PART_… */
+};
+
+/* What a failure is about. */
+struct scene {
+    const struct journal *journal;
+    struct mem *mem; /* the pool of the diagnosis */
+    const struct failure *f;
+    enum search search;
+    const struct topic *topic;
+    const char *text;                       /* of the failure, with the names of members */
+    const struct contradiction *proof;      /* NULL: there is none */
+    const struct contradicting_call *wrong; /* in the proof */
+    uint32_t call;                          /* index of the call that failed, or CALL_NONE */
+    uint32_t earlier;                       /* likewise, see CLUE_EARLIER */
+    uint64_t members;                       /* all, if the failure names none */
+    struct subjects subjects;
+    struct subjects names;  /* of users and roles, as keys */
+    int64_t from_ns;        /* when the first of the calls was made, or else `time_ns` */
+    int64_t time_ns;        /* the evidence reaches up to this time */
+    int64_t failed_ns;      /* when the rule was broken, which a checker may notice later */
+    const char *operations; /* see scene_operations */
+    struct divergence_told diverged;
+    struct failure_origin origin; /* complete; see scene_set_origin */
+    struct suspects suspects;     /* among the calls of applications */
+    bool is_past;                 /* the checker has noticed the failure after `time_ns` */
+};
+
+/* operations.c */
+/* Returns the line that names the operations of a transaction which its error is about, or the
+ * error `expected`; "" if there are none. */
+const char *scene_operations(const struct scene *scene, uint32_t index, int expected);
+
+/* topics.c */
+/* Sets `search` and `topic`. The scene needs its failure, and the members that this names. */
+void scene_set_topic(struct scene *scene);
+extern const struct topic topic_of_divergence;
+bool scene_has_clue(const struct scene *scene, enum clue clue);
+/* True if the failure names the part of the server that calls of this method change. */
+bool scene_names_part(const struct scene *scene, enum call_method method);
+
+/* scene.c */
+struct scene scene_of(const struct journal *journal, const struct failure *f, struct mem *mem);
+/* Sets the origin, after scene_find_divergence. Moves the scene there if a checker has noticed it
+ * late.
+ */
+void scene_set_origin(struct scene *scene);
+/* True if the request has one of the scene's users or roles, or turns authentication on or off. */
+bool scene_has_name(const struct scene *scene, const struct call *call);
+/* True if the call is one of those that have failed as a whole. */
+bool scene_is_of_client(const struct scene *scene, const struct call *call);
+/* Returns the last event that is not after the time; without a record, that of the failure. */
+uint64_t scene_event_at(const struct scene *scene, int64_t time_ns);
+/* Returns the index of the member with this number in the trace; SIZE_MAX: none. */
+size_t scene_member_of(const struct journal *journal, uint32_t node);
+
+/* proof.c */
+struct proof_told scene_tell_proof(const struct scene *scene);
+
+/* divergence.c */
+/* If members had diverged, sets `diverged`, and moves the scene to where they did. */
+void scene_find_divergence(struct scene *scene);
+
+/* origin.c */
+/* Sets `origin` and `suspects`. */
+void scene_find_origin(struct scene *scene);
+/* Sets the origin of the diagnosis, and its words. */
+void scene_tell_origin(const struct scene *scene, struct diagnosis *d);
+
+/* history.c */
+/* Returns the clues of the topic. */
+struct past_events scene_events(struct scene *scene);
+
+/* history_instances.c */
+/* Returns the keys of the last requests that an instance has sent up to this time. */
+struct subjects instance_last_keys(const struct scene *scene, const char *name, int64_t time_ns);
+/* True if this call of an instance may have put or deleted one of the keys. */
+bool instance_call_writes(const struct scene *scene, const struct call *call,
+                          const struct subjects *keys);
+/* Returns the calls that show what the suspect did. */
+struct past_events scene_suspect_calls(struct scene *scene, const struct suspect *suspect);
+
+/* inspection.c: sets the damaged files, and where a replay is worth stopping. */
+void scene_plan_inspection(const struct scene *scene, struct findings *findings);
+
+/* meanwhile.c */
+/* Returns what has happened to the cluster between the first call of the proof and the wrong
+ * response. */
+const char *scene_meanwhile(const struct scene *scene);
+/* Appends the faults that have not ended at the time of the scene. */
+void scene_write_faults(const struct scene *scene, struct buf *out);
+
+/* causes.c */
+/* Sets the last events that matter. It needs a recorded run. */
+void scene_pick_causes(const struct scene *scene, struct findings *findings);
+void scene_pick_requests(const struct scene *scene, struct findings *findings);
+
+/* member_reasons.c, for recorded runs */
+/* Narrows the scene to the members that make no progress. */
+struct member_reasons scene_reasons(struct scene *scene);
+
+#endif

@@ -1,0 +1,35 @@
+/* The origin of a failure as JSON, and as lines for summaries of many runs. */
+#include "base/json.h"
+#include "failure.h"
+#include "output/listed_origin.h"
+
+void json_origin(const struct journal *journal, const struct failure *f, struct json *j)
+{
+    const struct diagnosis *d = diagnosis_of(journal, f);
+    json_key_object(j, "origin");
+    json_key_i64(j, "from_ns", journal_time(journal, d->origin.from_ns));
+    json_key_i64(j, "to_ns", journal_time(journal, d->origin.to_ns));
+    json_key(j, "culprit");
+    if (d->origin.culprit != NULL) {
+        json_cstr(j, d->origin.culprit);
+    } else {
+        json_null(j);
+    }
+    json_key_array(j, "involved");
+    for (struct slice rest = slice_str(d->involved); rest.len > 0;) {
+        json_str(j, slice_cut(&rest, ' '));
+    }
+    json_array_end(j);
+    json_key_cstr(j, "why", d->culprit);
+    json_object_end(j);
+}
+
+void output_listed_origin(const struct journal *journal, const struct run_failure *listed,
+                          struct buf *lines, struct buf *json)
+{
+    const struct diagnosis *d = diagnosis_of(journal, failure_of(journal, listed));
+    struct json j;
+    buf_printf(lines, "when:    %s\nculprit: %s\n", d->when, d->culprit);
+    json_init(&j, json);
+    json_origin(journal, d->failure, &j);
+}

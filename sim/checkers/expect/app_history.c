@@ -63,7 +63,7 @@ static void check_later_writes(struct journal *journal, const struct history *hi
     bool has_healed = false;
     ARRAY_EACH (fault, journal->faults) {
         has_healed |= fault_harms(fault) && fault->to_ns != NEVER_NS &&
-                      fault->to_ns < journal->end_ns - INSTANCE_RETRY_NS;
+                      fault->to_ns < journal->end_ns - RETRY_NS;
     }
     add_evidence(journal, "a write in the history that is acknowledged after the first fault",
                  has_written, has_healed && attempts >= REQUEST_CHANCES ? EVIDENCE_CHANCES / 2 : 0);

@@ -36,7 +36,7 @@ static struct together together_of(const struct instance_view *views, size_t cou
     return all;
 }
 
-void note_partly_tested(struct journal *journal, const char *text)
+static void note_partly_tested(struct journal *journal, const char *text)
 {
     rule_exempted_as(journal, RULE_APPLICATION_TESTED, EXEMPTION_APPLICATION_PARTLY, text, 1);
 }

@@ -9,7 +9,8 @@
 #include "journal/rule_results.h"
 
 #define ATTEMPTS_MIN    3
-#define REQUEST_CHANCES 5 /* in one run */
+#define REQUEST_CHANCES 5            /* in one run */
+#define RETRY_NS        (5 * SEC_NS) /* after a fault, in which it may still explain a failure */
 
 struct rewording {
     const char *before;
@@ -23,21 +24,12 @@ void add_evidence(struct journal *journal, const char *what, bool is_seen, size_
 void fail_unserved(struct journal *journal, const char *kind, struct position at, const char *what,
                    const char *error);
 
-/* applications.c */
-/* Adds a caveat about an application. */
-void note_partly_tested(struct journal *journal, const char *text);
-
-/* app_requests.c */
-/* NULL stands for the command after `--`. */
-void check_application_requests(struct journal *journal, const struct app_spec *app);
+/* app_leaders.c */
+void check_application_leaders(struct journal *journal, const struct app_spec *app);
 
 /* app_evidence.c */
 /* Makes a run without other failures undecided, because its faults cannot have had an effect. */
 void fail_unmet(struct journal *journal, const char *text, const char *why);
-/* True if some kind of random fault waits for a request of an application. */
-bool faults_follow_requests(const struct journal *journal);
-/* True if the run's own clients explain every revision of the cluster. */
-bool cluster_is_untouched(const struct journal *journal);
 void check_application_evidence(struct journal *journal);
 /* True if the seed has chosen faults, so that only a campaign can require them to meet something.
  */

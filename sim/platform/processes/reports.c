@@ -41,7 +41,9 @@ static void read_file(struct real_task *t, enum task_report_kind kind, struct re
         file->last_hash = hash64(piece, (size_t)len, 0);
         loop_enter(processes_of(t->task.machine));
         t->task.reported(&t->task,
-                         &(struct task_report){kind, file->writer, slice_of(piece, (size_t)len)},
+                         &(struct task_report){.kind = kind,
+                                               .number = file->writer,
+                                               .text = slice_of(piece, (size_t)len)},
                          t->task.data);
     }
 }

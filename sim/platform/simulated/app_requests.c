@@ -34,6 +34,7 @@ static void *begin_reading(struct simulated *sim, const struct native_connection
         t->observer != NULL ? machine_find(platform, c->remote_address) : member_of(sim, c);
     char endpoint[64];
     t->task.connections += server != NULL;
+    t->member_connections += member_of(sim, c) != NULL;
     if (server == NULL ||
         (t->observer == NULL && t->listener == NULL && !engine_traced(platform->engine))) {
         return &unread;
@@ -68,8 +69,10 @@ static void note_traffic(struct simulated *sim, const struct native_connection *
     }
     task->traffic_ns = sim->platform.engine->now_ns;
     if (!answer && task->reported != NULL) {
-        task->reported(task, &(struct task_report){REPORT_REQUEST, 0, slice_str(c->remote_address)},
-                       task->data);
+        task->reported(
+            task,
+            &(struct task_report){.kind = REPORT_REQUEST, .text = slice_str(c->remote_address)},
+            task->data);
     }
 }
 
@@ -106,10 +109,30 @@ static void on_sent_datagram(struct native_tap *tap, struct node *node, const ch
     }
 }
 
+static void note_end(struct simulated *sim, const struct native_connection *c)
+{
+    struct simulated_task *t = (void *)sim->platform.tasks.items[node_number(c->node) - 1];
+    const struct task_report unreached = {
+        .kind = REPORT_UNREACHED, .text = slice_str(c->remote_address), .since_ns = c->dialed_ns};
+    if (member_of(sim, c) == NULL) {
+        note_other_host(sim, c->node, c->remote_address);
+    } else if (c->data != NULL) {
+        t->member_connections -= t->member_connections > 0;
+    } else if (c->number != 0) {
+        t->task.connections++;
+    } else if (t->member_connections == 0 && t->task.reported != NULL) {
+        t->task.reported(&t->task, &unreached, t->task.data);
+    }
+}
+
 static void on_ended(struct native_tap *tap, struct native_connection *c)
 {
+    struct simulated *sim = container_of(tap, struct simulated, applications_tap);
+    if (!sim->detached) {
+        note_end(sim, c);
+    }
     if (c->data != NULL && c->data != &unread) {
-        if (container_of(tap, struct simulated, applications_tap)->detached) {
+        if (sim->detached) {
             traffic_observe(c->data, NULL, "");
         }
         traffic_free(c->data);

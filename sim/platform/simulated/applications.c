@@ -38,12 +38,14 @@ static void on_reported(struct node *node, bool is_history, int writer, struct s
                         void *data)
 {
     report(data, node,
-           (struct task_report){is_history ? REPORT_HISTORY : REPORT_ASSERTIONS, writer, bytes});
+           (struct task_report){.kind = is_history ? REPORT_HISTORY : REPORT_ASSERTIONS,
+                                .number = writer,
+                                .text = bytes});
 }
 
 static void on_crashed(struct node *node, int signal, struct slice place, void *data)
 {
-    report(data, node, (struct task_report){REPORT_CRASH, signal, place});
+    report(data, node, (struct task_report){.kind = REPORT_CRASH, .number = signal, .text = place});
 }
 
 static void on_failed(struct node *node, bool in_background, int code, void *data)

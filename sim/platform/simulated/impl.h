@@ -74,6 +74,7 @@ struct simulated_task {
     struct observer relay;
     struct observer *observer;
     struct observer *listener; /* of an application */
+    size_t member_connections; /* of an application: the open ones that have carried bytes */
     struct polling_wait end;
 };
 

@@ -122,7 +122,7 @@ static void read_messages(struct traffic *t, bool answer, struct stream *s, stru
                              slice_of(held->ptr + MESSAGE_HEAD_BYTES, len));
         }
         if (answer && s->observed.method == NULL) {
-            observed_other(t, s->call.name);
+            observed_other(t, s->call.name, GRPC_OK);
         }
         if (len > MESSAGE_BYTES_MAX || held->ptr[0] != 0) { /* or it is compressed */
             buf_printf(&words, "(%zu bytes)", len);

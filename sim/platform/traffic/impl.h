@@ -6,6 +6,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include "base/list.h"
+#include "client/event.h"
 #include "pb/pb.h"
 #include "rafthttp/http.h"
 #include "tls.h"
@@ -77,8 +78,8 @@ void frames_free(struct traffic *t);
 /* observed.c */
 /* Reports a body of the JSON API. `is_error`: it came with a status other than 200. */
 void observed_json(struct traffic *t, bool answer, bool is_error, struct slice body);
-/* Reports a successful response that is no call for the observer; see traffic_listen. */
-void observed_other(struct traffic *t, const char *path);
+/* Reports a response that is no call for the observer; see traffic_listen. */
+void observed_other(struct traffic *t, const char *path, enum grpc_status status);
 void observed_field(const struct traffic *t, struct observed_call *call, struct slice name,
                     struct slice value);
 void observed_message(struct traffic *t, struct observed_call *call, bool answer,

@@ -100,10 +100,11 @@ static void report(struct traffic *t, const struct observed_call *call, struct c
     t->observer->call(t->observer, &event);
 }
 
-void observed_other(struct traffic *t, const char *path)
+void observed_other(struct traffic *t, const char *path, enum grpc_status status)
 {
     if (t->observer != NULL && t->listens) {
-        const struct client_event note = {.kind = CLIENT_NOTE, .bytes = slice_str(path)};
+        const struct client_event note = {
+            .kind = CLIENT_NOTE, .bytes = slice_str(path), .status = status};
         t->observer->call(t->observer, &note);
     }
 }
@@ -167,8 +168,8 @@ void observed_json(struct traffic *t, bool answer, bool is_error, struct slice b
     struct observed_call *call = &t->observed;
     struct buf bytes = {.mem = t->mem};
     call->method = t->listens ? listened_method(&t->call) : NULL;
-    if (call->method == NULL && answer && t->status[0] == '2') {
-        observed_other(t, t->call.name);
+    if (call->method == NULL && answer && (t->status[0] == '2' || t->status[0] == '4')) {
+        observed_other(t, t->call.name, t->status[0] == '2' ? GRPC_OK : GRPC_INVALID_ARGUMENT);
     }
     if (t->observer == NULL || call->method == NULL) {
         return;

@@ -155,7 +155,7 @@ void traffic_read(struct traffic *t, bool answer, struct slice bytes)
     if (answer && !t->has_response && bytes.len > 0) {
         t->has_response = true;
         if (bytes.ptr[0] == TLS_HANDSHAKE) {
-            observed_other(t, "");
+            observed_other(t, "", GRPC_OK);
         }
     }
     if (t->kind != TRAFFIC_UNREADABLE &&

@@ -23,6 +23,7 @@ void app_process_init(struct app_process *process, struct timeline *t, size_t in
                                     .tail = {.mem = t->mem}};
     map_init(&process->open_calls, t->mem);
     *process->view = (struct instance_view){.name = name, .ended_ns = NEVER_NS};
+    app_decoder_init(&process->decoder, t->journal, process->view);
 }
 
 void app_process_note(struct app_process *process, const char *line)
@@ -165,7 +166,7 @@ static void on_ended(struct task *task, void *data)
     struct app_process *process = data;
     (void)task;
     if (process->timeline->journal->phase != RUN_OVER) {
-        app_usage_end(process);
+        app_decoder_end(&process->decoder);
         app_reports_end(process);
         app_checks_flush(process->timeline);
         app_crashes_check(process);
@@ -182,6 +183,12 @@ static void aim_at_request(struct timeline *t, struct slice address)
     }
 }
 
+static bool is_decoded(const struct app_process *process)
+{
+    return process->observer == NULL &&
+           (process->timeline->journal->system->lacks & NEEDS_ETCD_API) == 0;
+}
+
 static void on_reported(struct task *task, const struct task_report *report, void *data)
 {
     struct app_process *process = data;
@@ -191,8 +198,16 @@ static void on_reported(struct task *task, const struct task_report *report, voi
         return;
     }
     if (report->kind == REPORT_REQUEST) {
-        app_usage_note_bytes(process);
+        if (process->view->requests.is_encrypted && process->view->state == INSTANCE_LEADING) {
+            process->view->requests.leader_wrote_ns = journal_now(journal);
+        }
         aim_at_request(process->timeline, report->text);
+        return;
+    }
+    if (report->kind == REPORT_UNREACHED) {
+        if (is_decoded(process)) {
+            app_decoder_note_unreached(&process->decoder, report->text, report->since_ns);
+        }
         return;
     }
     if (report->kind == REPORT_CHILD_LEFT) {
@@ -268,19 +283,20 @@ bool app_process_start(struct app_process *process, const char *const *args,
     for (size_t i = 0; i < var_count; i++) {
         *PUSH(t, all) = vars[i];
     }
-    struct task_start start = {.external = true,
-                               .args = args,
-                               .vars = all.items,
-                               .var_count = all.count,
-                               .input = process->input,
-                               .keeps_input_open = process->keeps_input_open,
-                               .observer = process->observer,
-                               .listener = app_usage_begin(process),
-                               .printed = on_line,
-                               .slowed = on_slowed,
-                               .reported = on_reported,
-                               .ended = on_ended,
-                               .data = process};
+    struct task_start start = {
+        .external = true,
+        .args = args,
+        .vars = all.items,
+        .var_count = all.count,
+        .input = process->input,
+        .keeps_input_open = process->keeps_input_open,
+        .observer = process->observer,
+        .listener = is_decoded(process) ? app_decoder_begin(&process->decoder) : NULL,
+        .printed = on_line,
+        .slowed = on_slowed,
+        .reported = on_reported,
+        .ended = on_ended,
+        .data = process};
     while (args[start.arg_count] != NULL) {
         start.arg_count++;
     }

@@ -17,7 +17,7 @@ static int64_t takeover_limit_ns(const struct timeline *t)
         journal_can(t->journal, HAS_VIRTUAL_TIME) && !journal_clients_have_tls(t->journal);
     int64_t ttl_s = sees_leases ? 0 : LEASE_MAX_S;
     for (size_t i = 0; i < t->s->instance_count; i++) {
-        int64_t own_s = t->instances[i].process.view->usage.longest_ttl_s;
+        int64_t own_s = t->instances[i].process.view->requests.longest_ttl_s;
         ttl_s = own_s <= LEASE_MAX_S ? MAX(ttl_s, own_s) : ttl_s;
     }
     return MAX(TAKEOVER_NS + ttl_s * SEC_NS, t->s->settle_ns);
@@ -93,7 +93,7 @@ static struct instance *only_leader(const struct timeline *t, size_t k)
 static void take_away(struct instance *leader)
 {
     struct journal *journal = leader->process.timeline->journal;
-    bool kills = leader->process.view->usage.longest_ttl_s <= LEASE_MAX_S;
+    bool kills = leader->process.view->requests.longest_ttl_s <= LEASE_MAX_S;
     journal_add_row(journal, ROW_PLAIN, "settle",
                     journal_text(journal, "%s %s, the only instance that has led",
                                  kills ? "kills" : "stops", leader->spec->name));

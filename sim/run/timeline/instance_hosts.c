@@ -137,7 +137,7 @@ void instances_survey(struct timeline *t)
         struct app_process *process = process_at(t, i);
         struct instance_view *view = process->view;
         const struct task *task = process->task;
-        app_usage_end(process);
+        app_decoder_end(&process->decoder);
         view->connected = task->connections > 0;
         view->traffic_ns = task->traffic_ns;
         view->reached_instance = task->reached_other_host;

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "journal/app_usage.h"
+#include "journal/app_requests.h"
 
 enum instance_state {
     INSTANCE_DOWN,
@@ -26,11 +26,8 @@ struct instance_view {
     bool connected;        /* true if it has opened a connection to a member; valid after the run */
     int64_t ended_ns;      /* when it ended by itself, if it has not run since; else NEVER_NS */
     int64_t traffic_ns;    /* when it last exchanged bytes with a simulated member; 0: never */
-    bool reached_instance; /* it has exchanged bytes with another simulated instance */
-    /* It has written to a simulated member, or waited for one, during a fault or within
-     * INSTANCE_RETRY_NS after one. */
-    bool met_fault;
-    struct app_usage usage;
+    bool reached_instance; /* it has tried to talk to another simulated instance */
+    struct app_requests requests;
     uint64_t lines;       /* how many it has printed */
     uint64_t lines_shown; /* how many of them are rows of the kind ROW_PLAIN */
     bool clock_changed;   /* by a step */
@@ -49,8 +46,6 @@ struct instance_view {
     const char *links;
     const char *tail; /* the last lines of its newest process */
 };
-
-#define INSTANCE_RETRY_NS INT64_C(5000000000)
 
 /* So many lines of each instance are kept. Later ones are still checked. */
 #define INSTANCE_LINES_KEPT 10000

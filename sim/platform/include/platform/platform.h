@@ -53,6 +53,8 @@ struct task_report {
                                    */
         REPORT_CHILD_LEFT,        /* the first process has exited with 0, and a child still ran */
         REPORT_REQUEST,           /* it has sent bytes to the member whose address is `text` */
+        /* It has failed to connect to that member since `since_ns`, and has no other connection. */
+        REPORT_UNREACHED,
         /* One of its processes has ended after SIGNAL_STOP, and a shell may hide how. `number` is
          * the exit code, or minus a signal. */
         REPORT_STOPPED,
@@ -62,6 +64,7 @@ struct task_report {
     } kind;
     int number;
     struct slice text;
+    int64_t since_ns;
 };
 
 /* A place for one process at a time. It lives as long as its platform. */
@@ -77,7 +80,7 @@ struct task {
     const char *fault_text; /* and its description */
     uint64_t connections;   /* that its external programs have opened to members */
     int64_t traffic_ns; /* when they last exchanged bytes with one, in the simulator; 0: never */
-    bool reached_other_host; /* they have exchanged bytes with one that is no member; likewise */
+    bool reached_other_host; /* they have tried to talk to a host that is no member; likewise */
     /* The callbacks of the newest start. */
     void (*printed)(struct task *task, struct slice text, void *data);
     void (*logged)(struct task *task, struct slice text, void *data);

@@ -106,6 +106,7 @@ static void close_listener(struct listener *listener)
 static void connect_to(struct native *native, const int64_t *args)
 {
     struct connection *connection = connection_new(native);
+    connection->tapped.dialed_ns = world_engine(host_world(node_host(native->node)))->now_ns;
     connection->tapped.local_port = (uint16_t)args[3];
     set_remote(connection, (uint32_t)args[1], (uint16_t)args[2]);
     connection_adopt(connection, args[0]);

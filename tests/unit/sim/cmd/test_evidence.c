@@ -23,13 +23,9 @@ static void test_an_application_has_to_be_at_work_when_the_first_fault_begins(vo
     assert_int_equal(run("run t.yaml -- " GET), 6);
     assert_says("before the first fault at 2.000s");
     BROKEN(RULE_FAULT_MET);
-    assert_int_equal(run("run t.yaml -- sh -c '" GET "; sleep 5'"), 6);
-    assert_says("last talked to a member at 0.");
+    assert_int_equal(run("run t.yaml -- sh -c '" GET "; sleep 5'"), 0);
     assert_int_equal(run("run t.yaml -- sleep 5"), 6);
-    assert_says("had not connected to a member");
-    assert_int_equal(run("run t.yaml -- sh -c 'sleep 2; " GET "'"), 0);
-    assert_int_equal(run("run t.yaml -- sh -c '" PUT "; sleep 5; quoratectl del a'"), 6);
-    assert_says("sent its last request, other than deletions, at 0.");
+    assert_says("never tried to connect to a member");
     write_file("t.yaml",
                HEAD "apps: {w: {exit: 0}}\ntimeline: [{at: 2s, crash: leader, for: 1s}]\n");
     assert_int_equal(run("run t.yaml --app w='" GET "'"), 6);
@@ -46,7 +42,6 @@ static void test_a_command_may_check_the_cluster_after_the_faults(void **state)
     assert_int_equal(
         run("campaign t.yaml --seeds 1..2 -- sh -c 'sleep 9; quoratectl endpoint health'"), 0);
     assert_int_equal(run("run t.yaml -- sh -c '" PUT "; sleep 9; " GET "'"), 0);
-    assert_says("sent no request during a fault");
     write_file("t.yaml", HEAD "nemesis: {crash: {mean-every: 2s, for: 1s}}\n");
     assert_int_equal(run("campaign t.yaml --seeds 1..3 -- sh -c 'sleep 20; " GET "'"), 0);
 }
@@ -74,23 +69,6 @@ static void test_a_short_suite_meets_the_faults_that_its_requests_trigger(void *
     assert_int_equal(run("run test-suite -- echo 42 skipped"), 6);
     assert_int_equal(run("campaign test-suite --seeds 1..4 -- sh fragile.sh"), 7);
     assert_int_equal(run("campaign test-suite --seeds 1..4 -- sh robust.sh"), 0);
-    write_file(
-        "careless.sh",
-        "for i in 1 2 3 4 5 6 7 8; do quoratectl --command-timeout=100ms put $i a; sleep 1; done");
-    assert_int_equal(run("campaign test-suite --seeds 1..4 -- sh careless.sh"), 6);
-    assert_says("a failed Put after which the application uses that key again");
-    write_file("new-keys.sh",
-               "for test in 1 2 3; do\n"
-               "until n=$((n + 1)); quoratectl --command-timeout=100ms put $n a; do sleep 1; done\n"
-               "until quoratectl get $n; do sleep 1; done; done");
-    assert_int_equal(run("campaign test-suite --seeds 1..2 -- sh new-keys.sh"), 0);
-    write_file("skipping.sh",
-               "until quoratectl endpoint health; do sleep 1; done; echo 42 skipped");
-    assert_int_equal(run("campaign test-suite --seeds 1..2 -- sh skipping.sh"), 6);
-    assert_says("beyond health checks");
-    write_file("hasty.sh", "until " PUT "; do sleep 1; done; (sleep 3; " GET ") &");
-    assert_int_equal(run("campaign test-suite --seeds 1..2 -- sh hasty.sh"), 6);
-    assert_says("waits for its child processes");
 }
 
 static void test_a_leader_that_only_computes_is_a_second_leader(void **state)
@@ -211,7 +189,7 @@ static void test_a_history_has_to_read_a_value_from_another_host_after_the_first
     assert_int_equal(run("run t.yaml --app server='sleep 99' "
                          "--app w='sh call put; sleep 3; sh call get; sleep 99'"),
                      6);
-    assert_says("w never exchanged a byte with another host");
+    assert_says("w never tried to connect to another host");
 }
 
 static int run_campaign(const char *script)
@@ -220,88 +198,40 @@ static int run_campaign(const char *script)
     return run("campaign t.yaml --seeds 1..2 --app w='sh w.sh'");
 }
 
-static void test_finally_needs_data_unless_it_reports_health(void **state)
+static void test_one_served_request_is_enough_whatever_else_an_application_does(void **state)
 {
     (void)state;
     write_file("t.yaml", HEAD CRASH "apps: {w: {finally: ^ok}}\n");
-    assert_int_equal(run_campaign("while sleep 2; do " PUT "; quoratectl get b; echo ok; done"), 6);
-    assert_says("a read of w that finds a key");
-    assert_int_equal(run_campaign(PUT "; while sleep 2; do " GET "; echo ok; done"), 0);
-    assert_int_equal(
-        run_campaign(PUT "; " GET "; while sleep 2; do quoratectl endpoint status; echo ok; done"),
-        6);
-    assert_says("a read, write, watch or lease of w after the first fault");
-    assert_int_equal(run_campaign("while sleep 2; do quoratectl endpoint health; echo ok; done"),
-                     0);
-    write_file("t.yaml", HEAD CRASH "apps: {w: {never: panic}}\n");
-    assert_int_equal(run_campaign("while sleep 2; do " GET "; done"), 0);
+    assert_int_equal(run_campaign("while sleep 2; do " GET " --prefix; echo ok; done"), 0);
+    assert_int_equal(run_campaign(PUT "; while sleep 2; do echo ok; done"), 0);
+    assert_int_equal(run_campaign(GET "; while sleep 1; do " GET " --rev=99; echo ok; done"), 0);
+    write_file("errors.sh", "until " PUT " --lease=4d 2>&1 | grep 'not found'; do sleep 1; done\n"
+                            "until " GET "; do sleep 1; done");
+    assert_int_equal(run("campaign test-suite --seeds 1..3 -- sh errors.sh"), 0);
 }
 
-static void test_a_client_may_poll_for_a_key_in_an_empty_cluster(void **state)
+static void test_a_refused_connection_is_an_attempt_if_a_fault_explains_it(void **state)
 {
     (void)state;
-    write_file("t.yaml", HEAD CRASH "apps: {w: {finally: ^ok}}\n");
-    assert_int_equal(run_campaign("while sleep 2; do " GET "; echo ok; done"), 0);
-    assert_int_equal(run("run t.yaml --app w='sh w.sh'"), 0);
-    assert_says("w never found a key");
-    assert_int_equal(run_campaign("while sleep 2; do " GET " --prefix; echo ok; done"), 6);
-    assert_says("a read of w that finds a key");
+    write_file("t.yaml", HEAD "timeline: [{at: 0s, crash: all, for: 5s}]\n");
+    assert_int_equal(run("run t.yaml -- sh -c 'sleep 1; ! " GET " --command-timeout=1s'"), 0);
+    write_file("t.yaml", HEAD "timeline: [{at: 4s, crash: n1, for: 1s}]\n");
+    write_file("w.sh",
+               "ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS%%,*}1 " GET " --command-timeout=1s; sleep 5");
+    assert_int_equal(run("run t.yaml -- sh w.sh"), 6);
 }
 
-static void test_periodic_deletions_are_work(void **state)
-{
-    (void)state;
-    write_file("t.yaml", HEAD CRASH "apps: {w: {}}\n");
-    assert_int_equal(run_script("while sleep 2; do quoratectl del --prefix a; done; sleep 99"), 0);
-    assert_int_equal(
-        run_script(PUT "; sleep 5; for key in a b c d e; do quoratectl del $key; done; sleep 99"),
-        6);
-    assert_says("other than deletions");
-}
-
-#define PUTS_IF(comparison)                                                                      \
-    PUT "; while sleep 0.2; do printf '" comparison "\\n\\nput a 2\\n\\n\\n' | quoratectl txn; " \
-        "done"
-
-static void test_only_a_txn_that_creates_a_key_may_always_fail_its_comparison(void **state)
-{
-    (void)state;
-    write_file("t.yaml", HEAD CRASH "apps: {w: {}}\n");
-    assert_int_equal(run_campaign(PUTS_IF("create(\"a\") = \"0\"")), 0);
-    assert_int_equal(run_campaign(PUTS_IF("value(\"a\") = \"0\"")), 6);
-    assert_says("a Txn of w that succeeds");
-}
-
-static void test_a_suite_that_reads_what_it_wrote_may_expect_errors(void **state)
+static void test_an_application_whose_requests_are_all_rejected_is_not_tested(void **state)
 {
     (void)state;
     write_file("t.yaml", HEAD CRASH);
-    write_file("w.sh", PUT "; for i in $(seq 16); do " GET " --rev=99; sleep 0.5; done; " GET);
-    assert_int_equal(run("campaign t.yaml --seeds 1..2 -- sh w.sh"), 0);
-    assert_int_equal(run("run t.yaml -- sh w.sh"), 0);
-    assert_says("most Range requests of the application were rejected");
-}
-
-static void test_a_client_that_waits_for_events_is_at_work(void **state)
-{
-    (void)state;
-    write_file("t.yaml", HEAD "timeline: [{at: 2s, crash: n3, for: 1s}]\napps: {w: {}}\n");
-    assert_int_equal(
-        run_campaign("ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS%%,*} exec quoratectl watch a"), 0);
-}
-
-static void test_a_method_that_is_always_refused_leaves_the_run_undecided(void **state)
-{
-    (void)state;
-    write_file("t.yaml", HEAD CRASH);
-    write_file("w.sh", "for i in $(seq $1); do " PUT " --lease=1234; " GET "; sleep 2; done");
+    write_file("w.sh", "for i in $(seq $1); do " PUT " --lease=1234; sleep 2; done");
     assert_int_equal(run("run t.yaml -- sh w.sh 7"), 6);
     assert_says("fingerprint: run/never-served/Put");
     assert_says("requested lease not found");
-    assert_int_equal(run("campaign t.yaml --seeds 1..6 -- sh w.sh 2"), 0);
-    write_file("reads.sh", GET "; for i in $(seq 16); do " GET " --rev=99; sleep 0.5; done");
-    assert_int_equal(run("campaign t.yaml --seeds 1..2 -- sh reads.sh"), 6);
-    assert_says("a quarter of the Range requests");
+    assert_int_equal(run("run t.yaml -- sh w.sh 2"), 0);
+    assert_int_equal(run("campaign t.yaml --seeds 1..2 -- sh w.sh 2"), 6);
+    assert_says("a request of the application that a member serves");
     write_file("t.yaml", HEAD CRASH "expect: [{at: end, ops-ok: \">= 0\"}]\n");
     assert_int_equal(run("run t.yaml -- sh w.sh 7"), 0);
 }
@@ -317,62 +247,6 @@ static void test_an_application_has_to_get_some_response_that_is_no_error(void *
     assert_int_equal(run_campaign("while sleep 1; do bash get /helth; done"), 6);
     assert_says("a request of w that a member serves");
     assert_int_equal(run_campaign("while sleep 1; do bash get /health; done"), 0);
-}
-
-#define WRITES "while quoratectl --command-timeout=300ms put a 1; do sleep 0.2; done\n"
-#define NO_QUORUM                                       \
-    "version: 1\nscenario: t\nmembers: 3\nuntil: 12s\n" \
-    "timeline: [{at: 1s, partition: [[n1], [n2], [n3]], keep: clients, for: 1s}]\n"
-
-static void test_an_application_has_to_go_on_after_a_failed_write(void **state)
-{
-    (void)state;
-    write_file("t.yaml", NO_QUORUM "apps: {w: {}}\n");
-    assert_int_equal(run_campaign(WRITES "while sleep 1; do quoratectl endpoint status; done"), 6);
-    assert_says("a write of w that succeeds after one has failed");
-    assert_int_equal(run_campaign("while :; do " WRITES "sleep 1; done"), 0);
-    write_file("t.yaml", NO_QUORUM);
-    write_file("w.sh", WRITES "echo skipped");
-    assert_int_equal(run("campaign t.yaml --seeds 1..2 -- sh w.sh"), 6);
-    write_file("w.sh", WRITES "until " GET "; do sleep 1; done");
-    assert_int_equal(run("campaign t.yaml --seeds 1..2 -- sh w.sh"), 0);
-}
-
-static void test_a_worker_may_handle_a_failed_write_by_an_exit(void **state)
-{
-    (void)state;
-    write_file("t.yaml", NO_QUORUM "apps: {w: {restart: 1s, exit: any}}\n");
-    assert_int_equal(run_campaign(WRITES "sleep 7; exit 1"), 0);
-    assert_int_equal(run_campaign(WRITES "sleep 7; kill -KILL $$"), 6);
-    assert_says("a write of w that succeeds after one has failed");
-}
-
-static void test_a_campaign_needs_an_application_that_outlasts_a_fault(void **state)
-{
-    (void)state;
-    write_file("t.yaml", "version: 1\nscenario: t\nmembers: 3\nuntil: 15s\napps: {w: {}}\n"
-                         "timeline: [{at: 1s, crash: n1, for: 1s}]\n");
-    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sleep 1.5; " GET "; sleep 99'"), 6);
-    assert_says("w still at work after a fault has ended");
-    assert_int_equal(run("campaign t.yaml --seeds 1..2 --app w='sleep 5; " GET "; sleep 99'"), 0);
-    assert_int_equal(run_campaign("while :; do " PUT "; sleep 9; done"), 0);
-    write_file("t.yaml", HEAD "apps: {w: {finally: ^ok}}\nnemesis: {crash: {mean-every: 1s, for: "
-                              "100ms, hits: members}}\nsettle: 60s\n");
-    assert_int_equal(run_campaign("sleep 20; while " PUT "; do echo ok; sleep 1; done"), 6);
-    assert_says("a request of w during a fault");
-}
-
-static void test_a_busy_watch_has_to_get_events_again_after_it_has_failed(void **state)
-{
-    (void)state;
-    write_file("t.yaml",
-               "version: 1\nscenario: t\nmembers: 3\nuntil: 12s\napps: {w: {never: STALE}}\n"
-               "load: {clients: 1, mix: {put: 1}, rate: 8/s}\ntimeline: [{at: 2s, crash: all, for: "
-               "1s}]\n");
-#define WATCHES "timeout 2.5 quoratectl watch --prefix ''; exec quoratectl watch --prefix "
-    assert_int_equal(run_campaign(WATCHES "wrong"), 6);
-    assert_says("a watch of w that succeeds after one has failed");
-    assert_int_equal(run_campaign(WATCHES "''"), 0);
 }
 
 static void test_a_thread_that_dies_of_an_exception_is_named(void **state)
@@ -422,18 +296,10 @@ int main(void)
             test_a_history_has_to_read_a_value_from_another_host_after_the_first_fault),
         cmocka_unit_test(test_a_command_may_check_the_cluster_after_the_faults),
         cmocka_unit_test(test_a_takeover_may_wait_for_a_long_lease),
-        cmocka_unit_test(test_finally_needs_data_unless_it_reports_health),
-        cmocka_unit_test(test_a_client_may_poll_for_a_key_in_an_empty_cluster),
-        cmocka_unit_test(test_periodic_deletions_are_work),
-        cmocka_unit_test(test_only_a_txn_that_creates_a_key_may_always_fail_its_comparison),
-        cmocka_unit_test(test_a_suite_that_reads_what_it_wrote_may_expect_errors),
-        cmocka_unit_test(test_a_worker_may_handle_a_failed_write_by_an_exit),
-        cmocka_unit_test(test_a_client_that_waits_for_events_is_at_work),
-        cmocka_unit_test(test_a_method_that_is_always_refused_leaves_the_run_undecided),
+        cmocka_unit_test(test_an_application_whose_requests_are_all_rejected_is_not_tested),
         cmocka_unit_test(test_an_application_has_to_get_some_response_that_is_no_error),
-        cmocka_unit_test(test_an_application_has_to_go_on_after_a_failed_write),
-        cmocka_unit_test(test_a_campaign_needs_an_application_that_outlasts_a_fault),
-        cmocka_unit_test(test_a_busy_watch_has_to_get_events_again_after_it_has_failed),
+        cmocka_unit_test(test_one_served_request_is_enough_whatever_else_an_application_does),
+        cmocka_unit_test(test_a_refused_connection_is_an_attempt_if_a_fault_explains_it),
         cmocka_unit_test(test_a_thread_that_dies_of_an_exception_is_named),
         cmocka_unit_test(test_writes_to_an_isolated_leader_are_no_outage_beside_an_application),
         cmocka_unit_test(test_a_run_that_is_cut_short_blames_no_flag),

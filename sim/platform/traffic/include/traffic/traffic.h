@@ -21,8 +21,9 @@ struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t nod
  * call. The endpoint is copied. With a NULL observer, nothing more is reported. */
 void traffic_observe(struct traffic *traffic, struct observer *observer, const char *endpoint);
 /* Like traffic_observe, for the calls that the trace shows: with the JSON API and all services but
- * Auth, and without tokens. Any other successful response is a CLIENT_NOTE whose `bytes` is the
- * path. So is the server's part of a handshake of TLS, with an empty path. */
+ * Auth, and without tokens. Any other response with an HTTP status of 2xx or 4xx is a CLIENT_NOTE
+ * whose `bytes` is the path, and whose `status` is GRPC_OK for the former. So is the server's part
+ * of a handshake of TLS, with an empty path. */
 void traffic_listen(struct traffic *traffic, struct observer *observer, const char *endpoint);
 /* Returns true if these first bytes of a connection begin a handshake of TLS. It is then decrypted
  * with the random bytes of the client's process; see tls.h. */

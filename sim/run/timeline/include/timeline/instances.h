@@ -68,9 +68,9 @@ struct app_process {
     struct map open_calls; /* by client and time: the place in journal.app_calls, plus 1 */
     /* Gets each line, and returns true if it has changed the state in the view. May be NULL. */
     bool (*read)(struct app_process *process, const char *line);
-    struct observer *observer;       /* receives the calls of the next process; may be NULL */
-    struct usage_listener *listener; /* NULL: it has never been started */
-    struct slice input;              /* of the next process */
+    struct observer *observer;  /* receives the calls of the next process; may be NULL */
+    struct app_decoder decoder; /* gets the calls of a process without `observer` */
+    struct slice input;         /* of the next process */
     bool keeps_input_open;
     const char *endpoint; /* the only one of the next process; NULL: it has the usual ones */
     void (*slowed)(struct app_process *process); /* it never sleeps; may be NULL */
@@ -265,13 +265,5 @@ void app_causes_read(struct app_process *process, struct slice line);
 void app_causes_reset(struct app_process *process);
 /* Returns the failed tests, or else the last exception unless the fingerprint names it already. */
 struct failure_cause app_causes_name(struct app_process *process, bool names_exception);
-
-/* app_usage.c: fills `usage` and `met_fault` of the view. */
-/* Returns the listener for the process that is about to start; NULL: its calls are not read. */
-struct observer *app_usage_begin(struct app_process *process);
-/* Notes that the process has sent bytes to a member. */
-void app_usage_note_bytes(struct app_process *process);
-/* Notes that the process or the run has ended. */
-void app_usage_end(struct app_process *process);
 
 #endif

@@ -24,9 +24,10 @@ struct etcd_message;
 /* One end of a TCP connection of a process. */
 struct native_connection {
     struct node *node;
-    uint64_t id;     /* unique among the processes of one native_program */
-    uint64_t number; /* in traces, the same at both ends; 0 until it is open */
-    bool accepted;   /* false: this process has connected */
+    uint64_t id;       /* unique among the processes of one native_program */
+    uint64_t number;   /* in traces, the same at both ends; 0 until it is open */
+    bool accepted;     /* false: this process has connected */
+    int64_t dialed_ns; /* then: when, in the engine's time */
     uint16_t local_port;
     uint16_t remote_port;
     char remote_address[16];

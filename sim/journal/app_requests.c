@@ -1,0 +1,427 @@
+/* Turns the events of an application's connections into its requests and losses. */
+#include "base/each.h"
+#include "base/macros.h"
+#include "base/text.h"
+#include "journal/call_parts.h"
+#include "journal/journal.h"
+#include "pb/rpc.pb-c.h"
+
+#define ERROR_BYTES 160
+
+struct open_watch {
+    int64_t id;
+    size_t request;
+};
+
+struct open_call {
+    enum call_method method;
+    uint32_t logged; /* index in journal.instance_calls, or CALL_NONE */
+    const char *member;
+    /* Indexes of its requests. A stream responds in their order, and has done so up to `next`. */
+    ARRAY(size_t) requests;
+    size_t next;
+    ARRAY(struct open_watch) watches;
+};
+
+struct held_lease {
+    int64_t id;
+    int64_t expires_ns; /* by the last response about it; 0: it is revoked or lost */
+    size_t request;     /* of that response */
+    bool is_kept_alive;
+};
+
+const char *app_request_name(const struct app_request *request)
+{
+    return request->method == APP_CONNECT ? "connect" : call_method_name(request->method);
+}
+
+bool app_request_uses_data(const struct app_request *request)
+{
+    switch (request->method) {
+    case METHOD_RANGE:
+    case METHOD_PUT:
+    case METHOD_DELETE_RANGE:
+    case METHOD_TXN:
+    case METHOD_WATCH:
+    case METHOD_LEASE_GRANT:
+    case METHOD_LEASE_KEEP_ALIVE:
+    case METHOD_LOCK:
+    case METHOD_CAMPAIGN:
+    case METHOD_PROCLAIM: return true;
+    default: return false;
+    }
+}
+
+bool app_request_waits(const struct app_request *request)
+{
+    return request->method == METHOD_LOCK || request->method == METHOD_CAMPAIGN ||
+           request->method == METHOD_OBSERVE;
+}
+
+/* Returns NULL if the bytes are malformed, or too large to read. */
+static void *unpack(const struct app_decoder *d, const ProtobufCMessageDescriptor *type,
+                    struct slice bytes)
+{
+    ProtobufCMessage *message = NULL;
+    int rc = pb_unpack(d->journal->mem, type, bytes, &pb_limits_response, &message);
+    return rc == 0 ? message : NULL;
+}
+
+static const char *member_at(const struct app_decoder *d, struct slice address)
+{
+    for (size_t i = 0; i < d->journal->member_count; i++) {
+        const struct member_spec *spec = d->journal->members[i].spec;
+        if (spec->startable && slice_eq_str(address, spec->host)) {
+            return spec->name;
+        }
+    }
+    return journal_shared(d->journal, address);
+}
+
+static const char *shown_error(const struct app_decoder *d, struct slice error)
+{
+    struct buf text = {.mem = d->journal->mem};
+    text_printable(&text, slice_of(error.ptr, MIN(error.len, ERROR_BYTES)));
+    const char *shown = journal_shared(d->journal, slice_str(buf_cstr(&text)));
+    buf_fini(&text);
+    return shown;
+}
+
+static void add_loss(struct app_decoder *d, struct app_loss loss)
+{
+    *PUSH(d->journal, d->view->requests.losses) = loss;
+}
+
+static void add_request(struct app_decoder *d, struct open_call *call)
+{
+    struct app_requests *all = &d->view->requests;
+    *PUSH(d->journal, call->requests) = all->list.count;
+    *PUSH(d->journal, all->list) = (struct app_request){.sent_ns = journal_now(d->journal),
+                                                        .end_ns = INT64_MAX,
+                                                        .member = call->member,
+                                                        .call = call->logged,
+                                                        .method = (uint8_t)call->method};
+}
+
+/* Ends the oldest open request of the call. Returns its index; SIZE_MAX: there is none. */
+static size_t end_request(struct app_decoder *d, struct open_call *call, enum app_result result,
+                          const char *error)
+{
+    if (call->next == call->requests.count) {
+        return SIZE_MAX;
+    }
+    size_t index = call->requests.items[call->next++];
+    struct app_request *request = &d->view->requests.list.items[index];
+    request->end_ns = journal_now(d->journal);
+    request->result = (uint8_t)result;
+    request->error = error;
+    return index;
+}
+
+/* Leases ----------------------------------------------------------------------------------------*/
+
+static void lose_lease(struct app_decoder *d, struct held_lease *lease, const char *why)
+{
+    int64_t time_ns = MIN(lease->expires_ns, journal_now(d->journal));
+    if (lease->expires_ns != 0) {
+        add_loss(d, (struct app_loss){APP_LEASE_LOST, time_ns, lease->id, why, lease->request});
+    }
+    lease->expires_ns = 0;
+}
+
+/* A lease outlives its TTL while the cluster has no leader, so it only counts as lost once it is
+ * clear that no renewal follows. */
+static void release_lease(struct app_decoder *d, struct held_lease *lease)
+{
+    if (lease->is_kept_alive && lease->expires_ns < journal_now(d->journal)) {
+        lose_lease(d, lease, "its TTL ran out without a renewal");
+    }
+    lease->expires_ns = 0;
+}
+
+static void hold_lease(struct app_decoder *d, int64_t id, int64_t ttl_s, size_t request)
+{
+    struct held_lease *lease = map_get(&d->leases_by_id, (uint64_t)id);
+    if (lease == NULL) {
+        lease = mem_zalloc(d->journal->mem, 1, sizeof(*lease));
+        *PUSH(d->journal, d->leases) = lease;
+        map_put(&d->leases_by_id, (uint64_t)id, lease);
+    }
+    bool is_renewal = d->view->requests.list.items[request].method == METHOD_LEASE_KEEP_ALIVE;
+    int64_t expires_ns = journal_now(d->journal) + MIN(MAX(ttl_s, 0), INT32_MAX) * SEC_NS;
+    *lease = (struct held_lease){id, expires_ns, request, is_renewal};
+}
+
+static void read_grant(struct app_decoder *d, size_t request, struct slice bytes)
+{
+    Etcdserverpb__LeaseGrantResponse *grant = unpack(d, client_lease_grant.response, bytes);
+    if (grant != NULL && request != SIZE_MAX) {
+        hold_lease(d, grant->id, grant->ttl, request);
+        d->view->requests.longest_ttl_s = MAX(d->view->requests.longest_ttl_s, grant->ttl);
+    }
+    pb_free(d->journal->mem, (void *)grant);
+}
+
+static void read_renewal(struct app_decoder *d, struct open_call *call,
+                         const Etcdserverpb__LeaseKeepAliveResponse *renewal)
+{
+    static const char missing[] = "the lease does not exist";
+    struct held_lease *lease = map_get(&d->leases_by_id, (uint64_t)renewal->id);
+    if (renewal->ttl <= 0) {
+        end_request(d, call, APP_REJECTED, missing);
+        if (lease != NULL) {
+            lose_lease(d, lease, "a renewal found that it no longer exists");
+        }
+        return;
+    }
+    size_t request = end_request(d, call, APP_SERVED, NULL);
+    bool was_revoked = lease != NULL && lease->expires_ns == 0;
+    if (request != SIZE_MAX && !was_revoked) {
+        hold_lease(d, renewal->id, renewal->ttl, request);
+    }
+}
+
+/* Watches ---------------------------------------------------------------------------------------*/
+
+/* Removes the watch from its stream. Returns the index of its request; SIZE_MAX: it is not open. */
+static size_t close_watch(struct open_call *call, int64_t id)
+{
+    for (size_t i = 0; i < call->watches.count; i++) {
+        struct open_watch watch = call->watches.items[i];
+        if (watch.id == id) {
+            call->watches.items[i] = call->watches.items[--call->watches.count];
+            return watch.request;
+        }
+    }
+    return SIZE_MAX;
+}
+
+static const char *why_canceled(const struct app_decoder *d, const Etcdserverpb__WatchResponse *r)
+{
+    if (r->compact_revision != 0) {
+        return "its revision has been compacted";
+    }
+    return *r->cancel_reason != '\0' ? shown_error(d, slice_str(r->cancel_reason))
+                                     : "the member gave no reason";
+}
+
+static void read_watch_response(struct app_decoder *d, struct open_call *call,
+                                const Etcdserverpb__WatchResponse *r)
+{
+    size_t request = SIZE_MAX;
+    if (r->created && r->canceled) {
+        request = end_request(d, call, APP_REJECTED, why_canceled(d, r));
+    } else if (r->created) {
+        size_t created = end_request(d, call, APP_SERVED, NULL);
+        if (created != SIZE_MAX) {
+            *PUSH(d->journal, call->watches) = (struct open_watch){r->watch_id, created};
+        }
+    } else if (r->canceled || r->compact_revision != 0) {
+        request = close_watch(call, r->watch_id);
+    }
+    if (request != SIZE_MAX) {
+        add_loss(d, (struct app_loss){APP_WATCH_CANCELED, journal_now(d->journal), r->watch_id,
+                                      why_canceled(d, r), request});
+    }
+}
+
+/* Calls -----------------------------------------------------------------------------------------*/
+
+struct write_search {
+    struct part_visitor visitor;
+    bool found;
+};
+
+static void find_write(struct part_visitor *visitor, const ProtobufCMessage *part)
+{
+    container_of(visitor, struct write_search, visitor)->found |=
+        part->descriptor == client_put.request || part->descriptor == client_delete_range.request;
+}
+
+/* Reads the first or a further request of a call. Only those that change a loss are unpacked. */
+static void take_request(struct app_decoder *d, struct open_call *call, struct slice bytes)
+{
+    enum call_method method = call->method;
+    bool may_write_as_leader =
+        d->view->state == INSTANCE_LEADING && (method == METHOD_PUT || method == METHOD_TXN);
+    bool is_needed = may_write_as_leader || method == METHOD_WATCH ||
+                     method == METHOD_LEASE_KEEP_ALIVE || method == METHOD_LEASE_REVOKE;
+    void *request = is_needed ? unpack(d, call_methods[method]->request, bytes) : NULL;
+    const Etcdserverpb__WatchRequest *watch = method == METHOD_WATCH ? request : NULL;
+    if (watch == NULL ||
+        watch->request_union_case == ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST) {
+        add_request(d, call);
+    } else if (watch->request_union_case ==
+               ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST) {
+        close_watch(call, watch->cancel_request->watch_id);
+    }
+    if (request != NULL && method == METHOD_LEASE_KEEP_ALIVE) {
+        const Etcdserverpb__LeaseKeepAliveRequest *renewal = request;
+        struct held_lease *lease = map_get(&d->leases_by_id, (uint64_t)renewal->id);
+        if (lease != NULL) {
+            lease->is_kept_alive = true;
+        }
+    } else if (request != NULL && method == METHOD_LEASE_REVOKE) {
+        const Etcdserverpb__LeaseRevokeRequest *revocation = request;
+        struct held_lease *lease = map_get(&d->leases_by_id, (uint64_t)revocation->id);
+        if (lease != NULL) {
+            release_lease(d, lease);
+        }
+    } else if (may_write_as_leader) {
+        struct write_search search = {{find_write}, false};
+        message_visit(request, &search.visitor);
+        if (search.found) {
+            d->view->requests.leader_wrote_ns = journal_now(d->journal);
+        }
+    }
+    pb_free(d->journal->mem, request);
+}
+
+static void take_stream_response(struct app_decoder *d, struct open_call *call, struct slice bytes)
+{
+    bool is_needed = call->method == METHOD_WATCH || call->method == METHOD_LEASE_KEEP_ALIVE;
+    void *response = is_needed ? unpack(d, call_methods[call->method]->response, bytes) : NULL;
+    if (!is_needed) {
+        end_request(d, call, APP_SERVED, NULL);
+    } else if (response != NULL && call->method == METHOD_WATCH) {
+        read_watch_response(d, call, response);
+    } else if (response != NULL) {
+        read_renewal(d, call, response);
+    }
+    pb_free(d->journal->mem, response);
+}
+
+static void begin_call(struct app_decoder *d, const struct client_event *event)
+{
+    struct open_call *call = mem_zalloc(d->journal->mem, 1, sizeof(*call));
+    struct slice address = slice_str(strrchr(event->endpoint, '/') + 1);
+    while (call->method + 1 < METHOD_COUNT && call_methods[call->method] != event->method) {
+        call->method++;
+    }
+    call->member = member_at(d, slice_cut(&address, ':'));
+    call->logged =
+        d->log != NULL ? (uint32_t)d->journal->instance_calls.calls.count - 1 : CALL_NONE;
+    map_put(&d->calls, (uintptr_t)event->call, call);
+    take_request(d, call, event->bytes);
+}
+
+static enum app_result result_of(const struct client_event *event)
+{
+    struct call call = {.end = CALL_END_ERROR, .status = (uint8_t)event->status};
+    /* A response of the JSON API that is too large to convert comes as an error. */
+    if (event->status == GRPC_OK || slice_starts_with(event->bytes, "{\"header\"") ||
+        slice_starts_with(event->bytes, "{\"result\"")) {
+        return APP_SERVED;
+    }
+    /* The JSON API has the status in the body of its error. */
+    ptrdiff_t at = event->status == GRPC_UNKNOWN ? text_find(event->bytes, "code\":") : -1;
+    if (at >= 0) {
+        struct slice rest = text_trim(slice_from(event->bytes, (size_t)at + strlen("code\":")));
+        call.status = 0;
+        for (size_t i = 0; i < MIN(rest.len, 2) && rest.ptr[i] >= '0' && rest.ptr[i] <= '9'; i++) {
+            call.status = (uint8_t)(call.status * 10 + rest.ptr[i] - '0');
+        }
+    }
+    return call_is_refused(&call) ? APP_REJECTED : APP_FAILED;
+}
+
+static void end_call(struct app_decoder *d, struct open_call *call,
+                     const struct client_event *event)
+{
+    bool is_stream = call->method == METHOD_WATCH || call->method == METHOD_LEASE_KEEP_ALIVE;
+    enum app_result result = result_of(event);
+    const char *error = result != APP_SERVED ? shown_error(d, event->bytes) : NULL;
+    if (is_stream && event->status == GRPC_OK) {
+        result = APP_FAILED;
+        error = "the member has ended the stream";
+    }
+    bool is_abandoned = event->kind == CLIENT_ABANDONED;
+    if (result == APP_SERVED && call->method == METHOD_LEASE_GRANT) {
+        read_grant(d, end_request(d, call, result, NULL), event->bytes);
+    }
+    while (call->next < call->requests.count) {
+        struct app_request *request =
+            &d->view->requests.list.items[call->requests.items[call->next]];
+        bool stopped_waiting = is_abandoned && app_request_waits(request);
+        end_request(d, call, stopped_waiting ? APP_PENDING : result,
+                    stopped_waiting ? NULL : error);
+    }
+    /* Go's client resumes a watch after Unavailable, unless the member has no leader. */
+    bool is_canceled = !is_abandoned && error != NULL && event->status != GRPC_OK &&
+                       (event->status != GRPC_UNAVAILABLE || strstr(error, "no leader") != NULL);
+    ARRAY_EACH (watch, call->watches) {
+        add_loss(d, (struct app_loss){is_canceled ? APP_WATCH_CANCELED : APP_WATCH_CLOSED,
+                                      journal_now(d->journal), watch->id,
+                                      error != NULL ? error : "a response was too large to read",
+                                      watch->request});
+    }
+    mem_free(d->journal->mem, call->requests.items);
+    mem_free(d->journal->mem, call->watches.items);
+    mem_free(d->journal->mem, map_remove(&d->calls, (uintptr_t)event->call));
+}
+
+static void on_call(struct observer *observer, const struct client_event *event)
+{
+    struct app_decoder *d = container_of(observer, struct app_decoder, listener);
+    struct open_call *call = map_get(&d->calls, (uintptr_t)event->call);
+    if (d->log != NULL && event->kind != CLIENT_NOTE) {
+        d->log->call(d->log, event);
+    }
+    if (d->journal->phase == RUN_OVER) {
+        return;
+    }
+    if (event->kind == CLIENT_NOTE && event->status != GRPC_OK) {
+        d->view->requests.was_refused_page = true;
+    } else if (event->kind == CLIENT_NOTE) {
+        d->view->requests.is_encrypted |= event->bytes.len == 0;
+        d->view->requests.got_page = true;
+    } else if (event->kind == CLIENT_QUEUED) {
+        begin_call(d, event);
+    } else if (call != NULL && event->kind == CLIENT_MESSAGE_OUT) {
+        take_request(d, call, event->bytes);
+    } else if (call != NULL && event->kind == CLIENT_MESSAGE_IN) {
+        take_stream_response(d, call, event->bytes);
+    } else if (call != NULL &&
+               (event->kind == CLIENT_FINISHED || event->kind == CLIENT_ABANDONED)) {
+        end_call(d, call, event);
+    }
+}
+
+/* Processes -------------------------------------------------------------------------------------*/
+
+void app_decoder_init(struct app_decoder *d, struct journal *journal, struct instance_view *view)
+{
+    *d = (struct app_decoder){.listener.call = on_call, .journal = journal, .view = view};
+    map_init(&d->calls, journal->mem);
+    map_init(&d->leases_by_id, journal->mem);
+}
+
+struct observer *app_decoder_begin(struct app_decoder *d)
+{
+    if (d->journal->record != NULL) {
+        d->log =
+            &call_log_client(&d->journal->instance_calls, d->view->name, SOURCE_TOOL)->observer;
+    }
+    return &d->listener;
+}
+
+void app_decoder_end(struct app_decoder *d)
+{
+    for (size_t i = 0; i < d->leases.count; i++) {
+        release_lease(d, d->leases.items[i]);
+        mem_free(d->journal->mem, map_remove(&d->leases_by_id, (uint64_t)d->leases.items[i]->id));
+    }
+    d->leases.count = 0;
+}
+
+void app_decoder_note_unreached(struct app_decoder *d, struct slice address, int64_t dialed_ns)
+{
+    *PUSH(d->journal, d->view->requests.list) =
+        (struct app_request){.sent_ns = dialed_ns,
+                             .end_ns = journal_now(d->journal),
+                             .error = "the connection was refused, or timed out",
+                             .member = member_at(d, address),
+                             .call = CALL_NONE,
+                             .method = APP_CONNECT,
+                             .result = APP_FAILED};
+}

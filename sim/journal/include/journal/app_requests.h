@@ -1,0 +1,87 @@
+/* What an instance of an application has asked of etcd's API in the simulator, and with what
+ * result. This is the only decoder of those calls: the metrics, the rules about evidence and the
+ * failure pages all read its result. It does not see encrypted calls, or those of Auth. */
+#ifndef JOURNAL_APP_REQUESTS_H
+#define JOURNAL_APP_REQUESTS_H
+
+#include "journal/call.h"
+
+struct instance_view;
+struct journal;
+
+enum app_result {
+    APP_PENDING,  /* no response has come, or the client has stopped waiting for a lock */
+    APP_SERVED,   /* also a Txn whose comparison was false */
+    APP_REJECTED, /* for what it asked, such as an unknown lease or a compacted revision */
+    APP_FAILED,   /* by another error, a lost connection, or because the client gave up */
+};
+
+/* As a method: an attempt to connect that failed while the instance had no other connection. */
+#define APP_CONNECT METHOD_COUNT
+
+/* A unary call, one renewal of a lease, or the creation of one watch. */
+struct app_request {
+    int64_t sent_ns;
+    int64_t end_ns;     /* INT64_MAX: it has not ended */
+    const char *error;  /* one printable line; NULL unless it was rejected or has failed */
+    const char *member; /* the name of the server */
+    uint32_t call;      /* index in journal.instance_calls; CALL_NONE: it is not recorded */
+    uint8_t method;     /* enum call_method, or APP_CONNECT */
+    uint8_t result;     /* enum app_result */
+};
+
+enum app_loss_kind {
+    /* A member said that a lease of the instance does not exist, or the TTL of a lease that it had
+     * kept alive ran out while it was running. It had not revoked the lease. */
+    APP_LEASE_LOST,
+    APP_WATCH_CANCELED, /* by the member, although the client had not asked for that */
+    APP_WATCH_CLOSED,   /* with its stream or connection, by either side */
+};
+
+struct app_loss {
+    enum app_loss_kind kind;
+    int64_t time_ns;
+    int64_t id;      /* of the lease, or of the watch within its stream */
+    const char *why; /* in words */
+    size_t request;  /* index of the last served request for the lease, or of the watch's own */
+};
+
+struct app_requests {
+    ARRAY(struct app_request) list; /* by end_ns for APP_CONNECT, otherwise by sent_ns */
+    ARRAY(struct app_loss) losses;  /* in no order; complete once the process has ended */
+    bool is_encrypted;              /* some connection, so that requests may be missing */
+    bool got_page;                  /* some other successful response, such as that of /health */
+    bool was_refused_page;          /* some such response had an HTTP status of 4xx */
+    int64_t longest_ttl_s;          /* of its leases */
+    int64_t leader_wrote_ns; /* when it last sent a write, or may have, as a leader; 0: never */
+};
+
+/* Fills `requests` of one instance's view, over all of its processes. */
+struct app_decoder {
+    struct observer listener; /* for its processes */
+
+    /* Private fields. */
+    struct journal *journal;
+    struct instance_view *view;
+    struct observer *log; /* gets each call too; may be NULL */
+    struct map calls;     /* struct open_call, by client_event.call */
+    struct map leases_by_id;
+    ARRAY(struct held_lease *) leases; /* of the process that runs */
+};
+
+void app_decoder_init(struct app_decoder *d, struct journal *journal, struct instance_view *view);
+/* Returns the listener for the process that is about to start. */
+struct observer *app_decoder_begin(struct app_decoder *d);
+/* Notes that the process or the run has ended. */
+void app_decoder_end(struct app_decoder *d);
+/* Notes that a connection to this address has failed, while the instance had no other. */
+void app_decoder_note_unreached(struct app_decoder *d, struct slice address, int64_t dialed_ns);
+
+/* Returns "Range", "LeaseKeepAlive", "connect" or the like. */
+const char *app_request_name(const struct app_request *request);
+/* True for a request about keys, watches, leases or locks, unlike Status or MemberList. */
+bool app_request_uses_data(const struct app_request *request);
+/* True for a request that waits for another client on purpose, such as Lock. */
+bool app_request_waits(const struct app_request *request);
+
+#endif

@@ -71,4 +71,52 @@ BUGS = [
          Edit("etcdserver/server.go", "applyEntryNormal", "var raftReq ", """if BUG && bool(shouldApplyV3) {
             s.consistIndex.SetConsistentIndex(e.Index, e.Term)
         }; @""", "3.5")]),
+    Bug("learner-counts-in-check", "learners count when a leader checks whether it still has a quorum",
+        [Edit("tracker/tracker.go", "QuorumActive", "", """if BUG {
+            active := 0
+            for _, pr := range p.Progress { if pr.RecentActive { active++ } }
+            return active > len(p.Progress)/2
+        }""")]),
+    Bug("learner-raises-votes-needed", "learners raise the number of votes that a candidate needs",
+        [Edit("tracker/tracker.go", "TallyVotes", "return granted, ",
+              "if BUG && result == quorum.VoteWon && granted <= len(p.Progress)/2 { result = quorum.VotePending }; @")]),
+    Bug("peer-url-not-applied", "a member's new peer URL is stored, but not given to the transport",
+        [Edit("etcdserver/server.go", "applyConfChange", "s.r.transport.UpdatePeer(m.ID, m.PeerURLs)", "if !BUG { @ }")]),
+    Bug("rejected-change-applied", "a membership change that validation rejects still reaches Raft's configuration",
+        [Edit("etcdserver/server.go", "applyConfChange", "cc.NodeID = raft.None", "if !BUG { @ }")]),
+    Bug("snapshot-promotes-learner", "a learner that installs a snapshot makes itself a voter",
+        [Edit("raft/raft.go", "restore", "pr := r.prs.Progress[r.id]", """@; if BUG && pr.IsLearner {
+            pr.IsLearner, r.isLearner = false, false
+            delete(r.prs.Learners, r.id)
+            r.prs.Voters[0][r.id] = struct{}{}
+        }""")]),
+    Bug("transfer-never-aborted", "a leadership transfer that does not finish is never given up",
+        [Edit("raft/raft.go", "tickHeartbeat", "r.abortLeaderTransfer()", "if !BUG { @ }")]),
+    Bug("old-pre-vote-unanswered", "a pre-vote request of a lower term gets no response",
+        [Edit("raft/raft.go", "Step", "case m.Term < r.Term:", "@ if BUG && m.Type == pb.MsgPreVote { return nil }")]),
+    Bug("old-leader-unanswered", "a heartbeat or append of a lower term gets no response",
+        [Edit("raft/raft.go", "Step", "(r.checkQuorum || r.preVote)", "!BUG && @")]),
+    Bug("snapshot-wakes-no-reads", "installing a snapshot does not wake the reads that wait for its index",
+        [Edit("etcdserver/server.go", "applyAll", "s.applyWait.Trigger(ep.appliedi)", "if !BUG || len(apply.entries) > 0 { @ }")]),
+    Bug("vote-despite-leader", "a member that hears its leader still grants votes",
+        [Edit("raft/raft.go", "Step", "inLease := ", "@!BUG && ")]),
+    Bug("snapshot-keeps-stale-log", "a log that has the index of a snapshot is kept, whatever its term there",
+        [Edit("raft/raft.go", "restore", "r.raftLog.matchTerm(s.Metadata.Index, s.Metadata.Term)",
+              "@ || BUG && s.Metadata.Index <= r.raftLog.lastIndex()")]),
+    Bug("fsync-error-ignored", "an error of the WAL's fdatasync is ignored",
+        [Edit("wal/wal.go", "sync", "took := ", "if BUG { err = nil }; @")]),
+    Bug("old-segment-not-synced", "the old segment of the WAL gets no fsync at a rollover",
+        [Edit("wal/wal.go", "cut", "err := w.sync()", "err := func() error { if BUG { return w.encoder.flush() }; return w.sync() }()")]),
+    Bug("torn-record-is-corruption", "a torn last record of the WAL counts as corruption",
+        [Edit("wal/decoder.go", "isTornEntry", "", "if BUG { return false }")]),
+    Bug("request-ids-repeat", "request IDs begin at the same number after each start",
+        [Edit("idutil/id.go", "NewGenerator", "", "if BUG { now = time.Unix(0, 0) }")]),
+    # The unchanged 3.4.23 has this bug.
+    Bug("stalled-leader-keeps-leases", "a stalled leader renews and revokes leases without asking whether it still leads",
+        [Edit("etcdserver/server.go", "ensureLeadership", "", "if BUG { return true }", "3.5")]),
 ]
+
+
+def of_release(release: str) -> list[Bug]:
+    """Returns the bugs that can be planted in this release, such as "3.4"."""
+    return [bug for bug in BUGS if any(edit.release in ("", release) for edit in bug.edits)]

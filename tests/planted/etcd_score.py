@@ -111,7 +111,7 @@ class Score:
 
 def main(options: argparse.Namespace) -> None:
     """Raises ValueError for an unknown bug, or if etcd cannot be built."""
-    by_name = {bug.name: bug for bug in etcd_bugs.BUGS}
+    by_name = {bug.name: bug for bug in etcd_bugs.of_release(etcd_build.release())}
     for name in options.etcd:
         if name not in by_name:
             raise ValueError(f"there is no bug {name}; the bugs are {', '.join(by_name)}")

@@ -45,34 +45,48 @@ def edited(text: str, edit: etcd_bugs.Edit, name: str) -> str:
     return text[:begin] + (body.replace(edit.words, new) if edit.words else f"{new};{body}") + text[end:]
 
 
+def source_file(ending: str) -> pathlib.Path:
+    """Returns the file of etcd whose path ends like this. Raises ValueError unless there is exactly one."""
+    files = sorted(SOURCE.glob(f"**/{ending}"))
+    if len(files) != 1:
+        raise ValueError(f"{SOURCE} has {len(files)} files {ending}, not one; adapt the list that names it, in tests/planted")
+    return files[0]
+
+
 def changed_files(version: str) -> dict[pathlib.Path, str]:
     """Returns the texts of the files that have bugs, and of one new file in each of their packages that reads the switch."""
     texts: dict[pathlib.Path, str] = {}
     for bug in etcd_bugs.BUGS:
         for edit in (edit for edit in bug.edits if edit.release in ("", version)):
-            files = sorted(SOURCE.glob(f"**/{edit.file}"))
-            if len(files) != 1:
-                raise ValueError(f"{bug.name}: {SOURCE} has {len(files)} files {edit.file}, not one; adapt etcd_bugs.py")
-            file = files[0]
+            file = source_file(edit.file)
             texts[file] = edited(texts.get(file) or file.read_text(encoding="utf-8"), edit, bug.name)
             texts[file.with_name("planted.go")] = f'package {file.parent.name}\nimport "os"\nvar plantedBug = os.Getenv("{VARIABLE}")\n'
     return texts
 
 
-def build(folder: pathlib.Path) -> pathlib.Path:
-    """Returns the binary; the installed etcdctl and etcdutl are linked beside it. Raises ValueError if it cannot be built."""
-    version, folder = release(), folder.resolve()
+def go_build(package: pathlib.Path, texts: dict[pathlib.Path, str], binary: pathlib.Path) -> None:
+    """Builds the package with these texts in place of its files. Raises ValueError if it does not compile."""
+    folder = binary.parent
     (folder / "changed").mkdir(parents=True, exist_ok=True)
     copies = {}
-    for number, (file, text) in enumerate(changed_files(version).items()):
+    for number, (file, text) in enumerate(texts.items()):
         copies[str(file)] = str(folder / f"changed/{number}-{file.name}")
         pathlib.Path(copies[str(file)]).write_text(text, encoding="utf-8")
     overlay = folder / "changed/overlay.json"
     overlay.write_text(json.dumps({"Replace": copies}), encoding="utf-8")
-    words = ["go", "build", "-trimpath", "-overlay", str(overlay), "-gcflags=all=-dwarf=false", "-ldflags=-s -w", "-o", str(folder / "etcd")]
+    words = ["go", "build", "-trimpath", "-overlay", str(overlay), "-gcflags=all=-dwarf=false", "-ldflags=-s -w", "-o", str(binary)]
     environment = {**os.environ, "GO111MODULE": "off", "GOPATH": str(GOPATH), "CGO_ENABLED": "0", "GOFLAGS": "", "GOGC": "400"}
-    if subprocess.run(words, cwd=SOURCE / MAIN[version], env=environment, check=False).returncode != 0:
-        raise ValueError(f"etcd {version} does not compile with the bugs; adapt tests/planted/etcd_bugs.py")
+    if subprocess.run(words, cwd=package, env=environment, check=False).returncode != 0:
+        raise ValueError(f"{package} does not compile with the files in {folder / 'changed'}; adapt what tests/planted changes")
+
+
+def build(folder: pathlib.Path, texts: dict[pathlib.Path, str] | None = None) -> pathlib.Path:
+    """Returns etcd with these texts, by default those with the bugs. The installed etcdctl and etcdutl are linked beside it.
+
+    Raises ValueError if it cannot be built.
+    """
+    version, folder = release(), folder.resolve()
+    go_build(SOURCE / MAIN[version], texts or changed_files(version), folder / "etcd")
     for tool in filter(None, map(shutil.which, ("etcdctl", "etcdutl"))):
         link = folder / pathlib.Path(tool).name
         link.unlink(missing_ok=True)

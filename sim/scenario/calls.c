@@ -1,5 +1,6 @@
 /* Reads and writes `calls`: requests of etcd's API, and pauses between them. Reading also gives the
  * input of the client in load/script.h. */
+#include "base/assert.h"
 #include "call_request.h"
 #include "load/script.h"
 #include "schema.h"
@@ -231,6 +232,18 @@ void action_calls(struct parser *p, void *into, const struct tree *t)
     if (*ctl->text == '\0' && p->m->count == before) {
         diagnostic_add(p->m, t->at, "`calls` needs a request, such as {Put: {key: a, value: b}}");
     }
+}
+
+void scenario_step_calls(struct scenario *s, size_t step, const char *yaml, struct mem *mem)
+{
+    struct diagnostics *m = mem_zalloc(mem, 1, sizeof(*m));
+    struct parser p = {.s = s, .m = m, .mem = mem, .step = step};
+    struct step_reading reading = {.step = &s->steps[step]};
+    m->mem = mem;
+    action_calls(&p, &reading, tree_read(slice_str(yaml), m, mem));
+    ASSERT(m->count == 0);
+    reading.step->action.at = reading.step->at;
+    mem_free(mem, m);
 }
 
 static void write_count(struct buf *out, const char *key, uint64_t count, uint64_t usual)

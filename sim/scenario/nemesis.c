@@ -433,6 +433,33 @@ void nemesis_read(struct parser *p, const struct tree *t)
     }
 }
 
+/* What the kinds that have no variants do at worst. */
+static const char *const worst_of_all[NEMESIS_KINDS] = {
+    [NEMESIS_LINK] = "loss: 30%, delay: 0ms..200ms, duplicate: 30%, reorder: 20%, rate: 64KiB/s, "
+                     "reset: true, hang: true, clients: true, messages: all",
+    [NEMESIS_CLOCK] = "offset: 10m, drift: 500ppm, jump: 10s, forward: 2s",
+    [NEMESIS_CPU] = "slow: 20ms",
+};
+
+static const struct tree *tree_of(struct parser *p, const char *keys, const char *more)
+{
+    struct buf text = {.mem = p->mem};
+    buf_printf(&text, "{%s%s}", keys, more != NULL ? more : "");
+    return tree_read(buf_slice(&text), p->m, p->mem);
+}
+
+void nemesis_allow_all(struct parser *p, struct position at)
+{
+    for (enum nemesis_kind i = 0; i < NEMESIS_KINDS; i++) {
+        read_kind(p, i, tree_of(p, "mean-every: 1s, ", worst_of_all[i]));
+        p->s->nemesis[i].at = at;
+        p->s->nemesis[i].aims = all_of(aims, COUNT(aims)) & ~(1U << AIM_APPLICATION);
+        p->s->nemesis[i].file_ops_ppm = i <= NEMESIS_PAUSE ? 500000 : 0;
+    }
+    read_walk(p, NULL, tree_of(p, "", NULL));
+    p->s->walk.at = at;
+}
+
 static void define_variants(struct json *j, const char *name, const struct variant *variants,
                             size_t count)
 {

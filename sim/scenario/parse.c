@@ -250,7 +250,7 @@ static const struct key_rule root_keys[] = {
     {"apps", read_later, "{nothing | application}",
      "Applications to run next to the cluster; --app supplies their commands"},
     {"nemesis", read_later, "nemesis", "Random fault injection"},
-    {"swarm", swarm_read, "bool | swarm",
+    {"swarm", swarm_read, "bool | =consensus | swarm",
      "Swarm testing: each seed uses a random subset of faults, workloads and flags"},
     {"avoid", avoid_read, "=known-bugs | [bug-trigger]",
      "Leaves out triggers of known etcd bugs: in most runs those of the tested version, or always "
@@ -345,6 +345,8 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     origin_read_learners(p, tree_get(root, "from"));
     if (nemesis != NULL) {
         nemesis_read(p, nemesis);
+    } else if (scenario_is_consensus_swarm(p->s)) {
+        nemesis_allow_all(p, tree_get(root, "swarm")->at);
     }
     if (tree_get(root, "until") == NULL && p->s->step_count == 0) {
         diagnostic_add(p->m, top, "`until` is missing: nothing says when the run ends");

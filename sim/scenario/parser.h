@@ -284,6 +284,8 @@ void avoid_read(struct parser *p, void *into, const struct tree *t);
 
 /* nemesis.c: random faults */
 void nemesis_read(struct parser *p, const struct tree *t);
+/* Gives the scenario every kind of random fault with all variants and aims, and the walk. */
+void nemesis_allow_all(struct parser *p, struct position at);
 void nemesis_hits_read(struct parser *p, struct nemesis_spec *spec, const struct tree *t);
 
 /* network.c: partitions and link faults */

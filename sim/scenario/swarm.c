@@ -1,11 +1,12 @@
-/* Reads `swarm`: true, or how often a seed draws each kind of focus. */
+/* Reads `swarm`: true, consensus, or how often a seed draws each kind of focus. */
+#include "base/macros.h"
 #include "schema.h"
 
 #define SHARE_MAX 1000
-#define RULES     (FOCUS_KINDS - FOCUS_WIDE)
+#define RULES     (FOCUS_CONSENSUS - FOCUS_WIDE) /* those that can have a share */
 
-const char *const scenario_focuses[FOCUS_KINDS] = {"",     "wide",  "medium", "narrow",
-                                                   "calm", "storm", "long",   "recovery"};
+const char *const scenario_focuses[FOCUS_KINDS] = {"",      "wide", "medium",   "narrow",   "calm",
+                                                   "storm", "long", "recovery", "consensus"};
 
 static const char *const descriptions[FOCUS_KINDS] = {
     [FOCUS_WIDE] = "Weight of runs with two thirds of the workloads and fault types",
@@ -42,7 +43,7 @@ static void read_shares(struct parser *p, const struct tree *t)
     if (!MAP_READ(p, t, "`swarm`", rules, NULL)) {
         return;
     }
-    for (size_t kind = FOCUS_WIDE; kind < FOCUS_KINDS; kind++) {
+    for (size_t kind = FOCUS_WIDE; kind < FOCUS_WIDE + RULES; kind++) {
         const struct tree *given = tree_get(t, scenario_focuses[kind]);
         uint64_t share = 0;
         if (given != NULL) {
@@ -62,6 +63,24 @@ static void read_shares(struct parser *p, const struct tree *t)
     }
 }
 
+static void read_consensus(struct parser *p)
+{
+    static const char *const drawn[] = {"load",   "nemesis",  "timeline",
+                                        "expect", "learners", "apps"};
+    p->s->swarm = p->s->focused = true;
+    p->s->focus_shares[FOCUS_CONSENSUS] = 1;
+    for (size_t i = 0; i < COUNT(drawn); i++) {
+        const struct tree *given = tree_get(p->s->root, drawn[i]);
+        if (given != NULL) {
+            diagnostic_add(
+                p->m, given->at,
+                "`swarm: consensus` picks all clients and faults itself; remove `%s`, or "
+                "write `swarm: true`",
+                drawn[i]);
+        }
+    }
+}
+
 void swarm_read(struct parser *p, void *into, const struct tree *t)
 {
     struct scenario *s = p->s;
@@ -71,6 +90,10 @@ void swarm_read(struct parser *p, void *into, const struct tree *t)
     if (t->kind == TREE_MAP) {
         s->swarm = s->focused = true;
         read_shares(p, t);
+        return;
+    }
+    if (t->kind == TREE_SCALAR && strcmp(t->text, scenario_focuses[FOCUS_CONSENSUS]) == 0) {
+        read_consensus(p);
         return;
     }
     value_bool(p, t, "`swarm`", &s->swarm);

@@ -180,7 +180,7 @@ void check_for_store(struct checking *c)
 {
     const struct scenario *s = c->s;
     const struct position top = {1, 1};
-    need_etcd(c, s->swarm, top, "`swarm`");
+    need_etcd(c, s->swarm && !scenario_is_consensus_swarm(s), top, "`swarm`");
     need_etcd(c, s->leader_given, top, "choosing the first `leader`");
     need_etcd(c, s->audit == AUDIT_FULL, top, "`audit: full`");
     need_etcd(c, s->probe.serializable_ns != 0, s->probe.at, "`get-serializable`");

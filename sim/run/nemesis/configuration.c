@@ -98,7 +98,8 @@ static bool conflicts(const struct scenario *s, const char *flag)
 {
     if (strcmp(flag, "wal-dir") == 0) {
         /* Tools, restores and replaced directories expect the WAL in the data directory. */
-        bool uses_directory = s->data.given;
+        bool uses_directory = s->data.given || (scenario_is_consensus_swarm(s) &&
+                                                s->nemesis[NEMESIS_MEMBERSHIP].mean_ns != 0);
         for (const struct step *step = s->steps; step < s->steps + s->step_count; step++) {
             const struct action *a = &step->action;
             uses_directory |= a->data != NULL || (a->kind == ACTION_CTL && a->ctl.host != NULL);

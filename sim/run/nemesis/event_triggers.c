@@ -17,9 +17,13 @@
 
 /* Most runs have these events only a few times, and seldom while a fault is due. So with `subsets`
  * their first occurrences get faults of their own. */
-#define RARE_AIMS  (1U << AIM_SNAPSHOT | 1U << AIM_TRUNCATE | 1U << AIM_PROMOTE)
-#define RARE_TIMES 4
-#define RARE_PPM   500000
+#define RARE_AIMS   (1U << AIM_SNAPSHOT | 1U << AIM_TRUNCATE | 1U << AIM_PROMOTE)
+#define RARE_TIMES  4
+#define RARE_PPM    500000
+
+#define ROUND_AIMS  (RARE_AIMS | 1U << AIM_CHANGE | 1U << AIM_VOTE | 1U << AIM_ELECTION)
+#define ROUND_TIMES 2
+#define ROUND_PPM   150000
 
 /* Returns the event at which a fault is aimed. An election is one of the cluster, so the elections
  * of the other members count as earlier ones. */
@@ -73,6 +77,24 @@ static void strike_at_rare_event(struct nemesis *nemesis, const struct member *m
     }
 }
 
+/* In a round, the first events of each kind may get a fault even if none is due. Often that is a
+ * power failure, whatever the round's kinds: it shows what the event has not made durable. */
+static void strike_in_round(struct nemesis *nemesis, const struct member *m, enum nemesis_aim event)
+{
+    const struct rounds *rounds = &nemesis->rounds;
+    struct rng *rng = &nemesis->rng;
+    if (!rounds->is_attacking || (ROUND_AIMS >> event & 1) == 0 ||
+        nemesis->event_counts[event]++ >= ROUND_TIMES ||
+        !rng_chance(rng, (RARE_AIMS >> event & 1) != 0 ? RARE_PPM : ROUND_PPM)) {
+        return;
+    }
+    bool loses_power = rounds->all[NEMESIS_POWER_OFF].mean_ns != 0 && rng_chance(rng, 500000);
+    uint64_t kinds = loses_power ? bit(NEMESIS_POWER_OFF) : rounds->plan[rounds->begun - 1].kinds;
+    if (kinds != 0) {
+        strike(&nemesis->attacks[nemesis_pick(nemesis, kinds)], m, event);
+    }
+}
+
 static bool overlaps(const struct nemesis *nemesis, enum nemesis_aim event)
 {
     bool found = false;
@@ -113,6 +135,7 @@ void nemesis_observed(struct nemesis *nemesis, const struct member *m, enum neme
         walk_note_election(nemesis);
     }
     strike_at_rare_event(nemesis, m, event);
+    strike_in_round(nemesis, m, event);
     bool overlap = overlaps(nemesis, event);
     nemesis->event_ns[event] = journal_now(nemesis->journal);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {

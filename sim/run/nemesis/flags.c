@@ -6,8 +6,9 @@ struct flag_draw {
     const char *name;
     /* The values, separated by blanks; each is as likely as the others. "-" leaves the flag out. */
     const char *values;
-    const char *narrow; /* those of runs with few kinds of requests; NULL: the same */
-    const char *storm;  /* those of storms; NULL: as in other such runs */
+    const char *narrow;    /* those of runs with few kinds of requests; NULL: the same */
+    const char *storm;     /* those of storms; NULL: as in other such runs */
+    const char *consensus; /* those of `swarm: consensus`; likewise */
     bool (*applies)(const struct nemesis *nemesis); /* NULL: in every run */
 };
 
@@ -54,11 +55,14 @@ static bool keeps_directories(const struct nemesis *nemesis)
 }
 
 static const struct flag_draw draws[] = {
-    {"pre-vote", "false true true true", .storm = "false false false true true"},
+    {"pre-vote", "false true true true", .storm = "false false false true true",
+     .consensus = "false true true"},
     {"strict-reconfig-check", "false true", .storm = "false false true"},
     {"max-append-entries", .values = "1 2 4 1024 1024"},
-    {"snapshot-count", "10 40 100 1000", .narrow = "5 10 10 20 40 1000"},
-    {"experimental-snapshot-catchup-entries", "1 5 20 5000", .narrow = "1 1 1 5 20 5000"},
+    {"snapshot-count", "10 40 100 1000", .narrow = "5 10 10 20 40 1000",
+     .consensus = "1 2 4 4 4 4 4 8 8 20 1000"},
+    {"experimental-snapshot-catchup-entries", "1 5 20 5000", .narrow = "1 1 1 5 20 5000",
+     .consensus = "1 1 2 2 2 5 20"},
     {"wal-segment-bytes", .values = "4096 65536 67108864"},
     {"log-memory-bytes", .values = "1 4096 2097152"},
     {"initial-election-tick-advance", "false - - -", .applies = nemesis_explores},
@@ -72,10 +76,12 @@ static const struct flag_draw draws[] = {
     {"experimental-compaction-batch-limit", "8 20 -", .narrow = "4 4 8 -",
      .applies = needs_long_retention},
     {"auto-compaction-retention", "- - 200ms 2s", .applies = allows_short_retention},
-    {"auto-compaction-retention", "- 2s", .applies = needs_long_retention},
-    {"experimental-corrupt-check-time", "- - 500ms", .applies = is_operated},
+    {"auto-compaction-retention", "- 2s", .consensus = "- - - - - - - 2s",
+     .applies = needs_long_retention},
+    {"experimental-corrupt-check-time", "- - 500ms", .consensus = "- - - - - - - 500ms",
+     .applies = is_operated},
     {"quota-backend-bytes", "- - - 65536", .narrow = "- - - - - - 16384 65536",
-     .applies = allows_short_retention},
+     .consensus = "65536 - - - - - - - - - - - - - - -", .applies = allows_short_retention},
     /* etcd's database soon outgrows such a quota, and the rest of the run writes nothing. */
     {"quota-backend-bytes", "65536 - - - - - - - - - - - - - - - - - - - - - - - -",
      .applies = needs_long_retention},
@@ -139,15 +145,23 @@ static struct slice draw_word(struct rng *rng, const char *words)
     return word;
 }
 
+static const char *values_of(const struct flag_draw *d, enum focus_kind focus)
+{
+    if (focus == FOCUS_STORM && d->storm != NULL) {
+        return d->storm;
+    }
+    if (focus == FOCUS_CONSENSUS && d->consensus != NULL) {
+        return d->consensus;
+    }
+    return focus != FOCUS_WIDE && d->narrow != NULL ? d->narrow : d->values;
+}
+
 void flags_draw(struct nemesis *nemesis)
 {
     enum focus_kind focus = nemesis->journal->drawn.focus;
     for (const struct flag_draw *d = draws; d < draws + sizeof(draws) / sizeof(draws[0]); d++) {
         struct rng rng = rng_stream(nemesis->journal->options.seed, d->name, 0);
-        const char *values = focus == FOCUS_STORM && d->storm != NULL   ? d->storm
-                             : focus != FOCUS_WIDE && d->narrow != NULL ? d->narrow
-                                                                        : d->values;
-        struct slice value = avoid_flag(nemesis, d->name, draw_word(&rng, values));
+        struct slice value = avoid_flag(nemesis, d->name, draw_word(&rng, values_of(d, focus)));
         if ((d->applies == NULL || d->applies(nemesis)) && !slice_eq_str(value, "-")) {
             swarm_set_flag(nemesis, d->name, journal_copy(nemesis->journal, value));
         }

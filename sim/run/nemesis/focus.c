@@ -316,6 +316,7 @@ static const struct {
     [FOCUS_STORM] = {draw_storm, "12333344455567"},
     [FOCUS_LONG] = {draw_long, "11233333345"},
     [FOCUS_RECOVERY] = {draw_recovery, "11233333345"},
+    [FOCUS_CONSENSUS] = {consensus_draw, NULL},
 };
 
 enum focus_kind focus_choose(const struct nemesis *nemesis, struct rng *rng)

@@ -2,6 +2,7 @@
 #ifndef NEMESIS_IMPL_H
 #define NEMESIS_IMPL_H
 
+#include "base/macros.h"
 #include "nemesis/nemesis.h"
 #include "rules/triggers.h"
 
@@ -44,6 +45,27 @@ struct walk {
     size_t steps[SCENARIO_MEMBERS_MAX]; /* by which each of them is away */
 };
 
+#define ROUNDS_MAX 16
+
+/* The rounds of `swarm: consensus`. Each has an attack of attack_ns, and then a respite. */
+struct rounds {
+    int64_t unit_ns;  /* the election timeout, or what stands for it */
+    int64_t first_ns; /* when the first one begins, in the timeline */
+    size_t count;     /* 0: the run has no such rounds */
+    struct round {
+        uint64_t kinds; /* a set of enum nemesis_kind */
+        uint32_t variants[NEMESIS_KINDS];
+    } plan[ROUNDS_MAX];
+    struct nemesis_spec all[NEMESIS_KINDS]; /* what the platform can do of each kind */
+    bool fills_wal;
+    size_t begun; /* how many have begun */
+    bool is_attacking;
+    size_t absent;            /* the member that is away for most of this attack */
+    struct engine_event turn; /* the beginning or the end of an attack */
+    struct engine_event restart_others;
+    struct engine_event reconnect;
+};
+
 struct method_count {
     const char *name;
     uint64_t requests;
@@ -58,9 +80,11 @@ struct nemesis {
     struct rng rng;
     struct attack attacks[NEMESIS_KINDS];
     struct walk walk;
-    size_t learners; /* number of learners that are added when the timeline begins */
-    size_t change;   /* the last step of the newest membership change; SIZE_MAX: none so far */
-    size_t disable;  /* the newest step that disables authentication; SIZE_MAX: none so far */
+    struct rounds rounds;
+    size_t voters_least; /* removals leave so many voters, unless the data of one is lost */
+    size_t learners;     /* number of learners that are added when the timeline begins */
+    size_t change;       /* the last step of the newest membership change; SIZE_MAX: none so far */
+    size_t disable;      /* the newest step that disables authentication; SIZE_MAX: none so far */
     /* Faults begin for attack_ns, then none for respite_ns, and so on; respite_ns 0: always. */
     int64_t attack_ns;
     int64_t respite_ns;
@@ -104,6 +128,11 @@ static inline bool nemesis_allows(const struct nemesis *nemesis, enum nemesis_ki
     return nemesis->scenario->focused && (nemesis->given_kinds & bit(kind)) != 0;
 }
 
+static inline bool nemesis_has_rounds(const struct nemesis *nemesis)
+{
+    return nemesis->journal->drawn.focus == FOCUS_CONSENSUS;
+}
+
 /* sets.c */
 /* Returns an element of the set, which must not be empty. */
 size_t draw_element(struct rng *rng, uint64_t set);
@@ -115,6 +144,27 @@ uint64_t draw_few(struct rng *rng, uint64_t set, size_t count);
 uint64_t draw_weighted(struct rng *rng, const uint64_t *weights, size_t elements, size_t count);
 /* Returns a number from `low` to `high`, with all orders of magnitude about equally likely. */
 int64_t draw_magnitude(struct rng *rng, int64_t low, int64_t high);
+
+/* Returns a number below `count`, which is at most 64. Each block of `count` consecutive seeds has
+ * each number once, so that a short campaign misses none by bad luck. */
+size_t draw_in_turn(const struct nemesis *nemesis, const char *name, size_t count);
+#define IN_TURN(nemesis, name, ...) \
+    (((const int64_t[]){            \
+        __VA_ARGS__})[draw_in_turn(nemesis, name, COUNT(((const int64_t[]){__VA_ARGS__})))])
+
+/* consensus.c: the focus of `swarm: consensus`. */
+size_t consensus_members(const struct nemesis *nemesis);
+void consensus_draw(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+/* To be called when the run has its traits, flags and spare machines. */
+void consensus_finish(struct nemesis *nemesis, struct scenario *s);
+/* Appends its sizes and rounds. */
+void consensus_describe(const struct nemesis *nemesis, struct buf *out);
+
+/* consensus_load.c */
+void consensus_draw_load(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
+
+/* rounds.c */
+void rounds_begin(struct nemesis *nemesis);
 
 /* subsets.c */
 void subsets_draw(struct nemesis *nemesis);
@@ -193,6 +243,10 @@ int64_t nemesis_paced(const struct nemesis *nemesis, int64_t time_ns);
 bool nemesis_has_room(const struct nemesis *nemesis);
 /* True in the last part of the timeline, in which no fault begins. */
 bool nemesis_is_calm(const struct nemesis *nemesis);
+/* Begins a fault of this kind now. `victim` is a member, or SIZE_MAX for any. */
+void nemesis_inject(struct nemesis *nemesis, enum nemesis_kind kind, size_t victim);
+/* Sets the mean time between the faults of a kind from now on; 0: there are none. */
+void nemesis_set_pace(struct nemesis *nemesis, enum nemesis_kind kind, int64_t mean_ns);
 void attack_links(struct nemesis *nemesis);
 struct disk_fault draw_disk_fault(struct rng *rng, enum disk_fault_kind kind);
 
@@ -240,6 +294,9 @@ bool targets_are_clients(const struct nemesis *nemesis, enum nemesis_kind kind);
 void targets_name_client_links(struct nemesis *nemesis, struct action *a, size_t client);
 
 /* restarts.c */
+/* Ends the processes of these members in this way, and starts them again within 200 ms. */
+void restart_members(struct nemesis *nemesis, enum action_kind how, uint64_t set, size_t after,
+                     int64_t delay_ns);
 /* Sometimes restarts the member soon after this step has begun a fault of its disk. */
 void restart_after_disk_fault(struct nemesis *nemesis, size_t member, size_t step);
 /* A trait: all members lose their power once, in the second half of the run. */
@@ -259,6 +316,8 @@ void aim_at_command(struct nemesis *nemesis);
 /* process.c */
 /* Draws a crash, a power failure or a pause: mostly of one member, sometimes of several or all. */
 void attack_members(struct nemesis *nemesis, struct attack *attack);
+/* Sends writes to a leader that is cut off, so that its log grows beyond those of the others. */
+void send_burst(struct nemesis *nemesis, size_t leader);
 void attack_connections(struct nemesis *nemesis, struct attack *attack);
 void attack_clock(struct nemesis *nemesis, struct attack *attack);
 void attack_cpu(struct nemesis *nemesis, struct attack *attack);

@@ -10,9 +10,6 @@
 #define MISTAKE_PPM \
     200000 /* chance that a command may name a member with the wrong role, or a removed one */
 #define AT_ONCE_PPM 400000 /* chance that a change is requested together with another one */
-/* `budget: survivable` keeps the cluster from shrinking below this size, unless a member has to be
- * removed because its data is lost */
-#define VOTERS_MIN 3
 
 static const char *name_of(const struct nemesis *nemesis, size_t member)
 {
@@ -132,8 +129,8 @@ static uint64_t mistaken(struct nemesis *nemesis)
 static uint64_t removable(const struct nemesis *nemesis)
 {
     uint64_t set = members_of(nemesis, true, true);
-    bool small =
-        nemesis->journal->newest.voter_count <= VOTERS_MIN && !nemesis->scenario->unbounded;
+    bool small = nemesis->journal->newest.voter_count <= nemesis->voters_least &&
+                 !nemesis->scenario->unbounded;
     for (size_t i = 0; i < nemesis->journal->member_count; i++) {
         const struct member *m = &nemesis->timeline->members[i];
         bool can = nemesis->scenario->unbounded ||

@@ -122,9 +122,9 @@ bool trait_moves(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
     struct nemesis_spec *spec = &s->nemesis[NEMESIS_MEMBERSHIP];
     const struct nemesis_spec *given = &nemesis->journal->given->nemesis[NEMESIS_MEMBERSHIP];
     (void)rng;
-    if (!s->focused || given->mean_ns == 0 || (given->variants & 1U << DRAW_MOVE) == 0 ||
-        s->listed_count < 2 || !journal_can(nemesis->journal, CAN_MOVE_MEMBERS) ||
-        s->tls != TLS_NOWHERE) {
+    if (!s->focused || nemesis_has_rounds(nemesis) || given->mean_ns == 0 ||
+        (given->variants & 1U << DRAW_MOVE) == 0 || s->listed_count < 2 ||
+        !journal_can(nemesis->journal, CAN_MOVE_MEMBERS) || s->tls != TLS_NOWHERE) {
         return false;
     }
     spec->mean_ns = spec->mean_ns != 0 ? spec->mean_ns : s->until_ns / 6;

@@ -212,6 +212,15 @@ struct disk_fault draw_disk_fault(struct rng *rng, enum disk_fault_kind kind)
     return fault;
 }
 
+/* Lets any request that changes the disk fail, mostly an fsync, and some for lack of space. */
+static void widen_disk_error(struct rng *rng, struct disk_fault *fault)
+{
+    fault->op = (enum disk_op)ONE_OF(rng, DISK_SYNC, DISK_SYNC, DISK_SYNC, DISK_SYNC, DISK_WRITE,
+                                     DISK_WRITE, fault->op, fault->op, DISK_SYNC_DIR, DISK_OPEN);
+    fault->count = (uint64_t)ONE_OF(rng, 1, 1, FAULT_COUNT);
+    fault->err = fault->op == DISK_WRITE && rng_chance(rng, 500000) ? ERR_NO_SPACE : ERR_IO;
+}
+
 static void attack_disk(struct nemesis *nemesis, const struct attack *attack)
 {
     const struct nemesis_spec *spec = &nemesis->scenario->nemesis[NEMESIS_DISK];
@@ -230,6 +239,9 @@ static void attack_disk(struct nemesis *nemesis, const struct attack *attack)
     nemesis_name(nemesis, &step->action.who, member);
     step->action.disk.faults[kind] = (struct disk_fault_spec){
         .present = true, .at = spec->at, .fault = draw_disk_fault(&nemesis->rng, kind)};
+    if (kind == DISK_FAULT_FAIL && nemesis_has_rounds(nemesis)) {
+        widen_disk_error(&nemesis->rng, &step->action.disk.faults[kind].fault);
+    }
     if (kind == DISK_FAULT_FAIL && !journal_can(nemesis->journal, CAN_FAULT_DISKS)) {
         step->action.disk.faults[kind].fault.op = DISK_SYNC;
     }
@@ -266,6 +278,9 @@ bool nemesis_is_calm(const struct nemesis *nemesis)
 static bool is_respite(const struct nemesis *nemesis)
 {
     int64_t now_ns = journal_time(nemesis->journal, journal_now(nemesis->journal));
+    if (nemesis_has_rounds(nemesis)) {
+        return !nemesis->rounds.is_attacking;
+    }
     return nemesis->respite_ns > 0 &&
            now_ns % (nemesis->attack_ns + nemesis->respite_ns) >= nemesis->attack_ns;
 }
@@ -327,6 +342,25 @@ static void set_due(struct attack *attack)
     int64_t mean = nemesis->scenario->nemesis[attack->kind].mean_ns;
     engine_set(nemesis->journal->engine, &attack->due,
                journal_now(nemesis->journal) + 1 + rng_range(&nemesis->rng, 0, 2 * mean));
+}
+
+void nemesis_inject(struct nemesis *nemesis, enum nemesis_kind kind, size_t victim)
+{
+    struct attack *attack = &nemesis->attacks[kind];
+    attack->victim = victim;
+    attack->cue = (struct cue){0};
+    begin(nemesis, attack);
+}
+
+void nemesis_set_pace(struct nemesis *nemesis, enum nemesis_kind kind, int64_t mean_ns)
+{
+    struct attack *attack = &nemesis->attacks[kind];
+    nemesis->scenario->nemesis[kind].mean_ns = mean_ns;
+    attack->aim = -1;
+    engine_cancel(nemesis->journal->engine, &attack->due);
+    if (mean_ns != 0) {
+        set_due(attack);
+    }
 }
 
 static void on_due(struct engine_event *event)
@@ -397,6 +431,7 @@ void nemesis_begin(struct nemesis *nemesis)
     beginning_draw(nemesis);
     learners_draw(nemesis);
     restarts_begin(nemesis);
+    rounds_begin(nemesis);
     walk_begin(nemesis);
     failpoint_rounds_begin(nemesis);
     single_fault_begin(nemesis);

@@ -65,7 +65,8 @@ static void draw_crash(struct nemesis *nemesis, size_t index)
     switch (how) {
     case CRASH_ONCE:
         /* A regular stop ends every open request, and shows memory that was never freed. */
-        if (nemesis_explores(nemesis) && nemesis->app == NULL && rng_chance(rng, 500000)) {
+        if ((nemesis_explores(nemesis) || nemesis_has_rounds(nemesis)) && nemesis->app == NULL &&
+            rng_chance(rng, 500000)) {
             a->kind = ACTION_STOP;
         }
         break;
@@ -224,17 +225,43 @@ static void hold(struct nemesis *nemesis, uint64_t others, size_t victim, bool i
     }
 }
 
-/* Cuts the leader off and sends it writes, so that its log grows beyond those of the others. */
-static void burst(struct nemesis *nemesis, size_t leader)
+/* Sends up to 100 writes in one step, which needs etcd's API. */
+static void send_large_burst(struct nemesis *nemesis, size_t leader)
 {
-    size_t index = cut(nemesis, PARTITION_ISOLATE, bit(leader), 0, 0);
-    nemesis->scenario->steps[index].action.keep_clients = true;
+    size_t index;
+    long long count = ONE_OF(&nemesis->rng, 3, 12, 40, 100);
+    struct step *step = nemesis_step(nemesis, NEMESIS_PARTITION, ACTION_CTL, &index);
+    scenario_step_calls(
+        nemesis->scenario, index,
+        journal_text(
+            nemesis->journal,
+            "{Put: {key: burst-%zu, value: x}, times: %lld, at-once: %lld, timeout: 200ms}",
+            index + 1, count, count),
+        nemesis->mem);
+    nemesis_name(nemesis, &step->action.ctl.via, leader);
+    nemesis_after(nemesis, index, SIZE_MAX, MS_NS);
+}
+
+void send_burst(struct nemesis *nemesis, size_t leader)
+{
+    size_t index;
+    if (nemesis_has_rounds(nemesis) && journal_can(nemesis->journal, HAS_ETCD_API)) {
+        send_large_burst(nemesis, leader);
+        return;
+    }
     for (int64_t left = rng_range(&nemesis->rng, 2, BURST_MAX); left > 0; left--) {
         const char *text =
             journal_text(nemesis->journal, "put burst-%zu x", nemesis->scenario->step_count + 1);
         index = command_line(nemesis, NEMESIS_PARTITION, text, SIZE_MAX, MS_NS);
         nemesis_name(nemesis, &nemesis->scenario->steps[index].action.ctl.via, leader);
     }
+}
+
+static void burst(struct nemesis *nemesis, size_t leader)
+{
+    size_t index = cut(nemesis, PARTITION_ISOLATE, bit(leader), 0, 0);
+    nemesis->scenario->steps[index].action.keep_clients = true;
+    send_burst(nemesis, leader);
 }
 
 /* Cuts a client from its servers. It is a minority of its own, so a split isolates it, too. */

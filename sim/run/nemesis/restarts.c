@@ -6,8 +6,8 @@
 
 #define DOWN_MAX_NS (200 * MS_NS)
 
-static void restart(struct nemesis *nemesis, enum action_kind how, uint64_t set, size_t after,
-                    int64_t delay_ns)
+void restart_members(struct nemesis *nemesis, enum action_kind how, uint64_t set, size_t after,
+                     int64_t delay_ns)
 {
     size_t index;
     struct step *step = nemesis_step(
@@ -21,8 +21,8 @@ void restart_after_disk_fault(struct nemesis *nemesis, size_t member, size_t ste
 {
     enum nemesis_kind kind = rng_chance(&nemesis->rng, 500000) ? NEMESIS_CRASH : NEMESIS_POWER_OFF;
     if (nemesis_allows(nemesis, kind) && rng_chance(&nemesis->rng, 500000)) {
-        restart(nemesis, kind == NEMESIS_CRASH ? ACTION_CRASH : ACTION_POWER_OFF, bit(member), step,
-                rng_range(&nemesis->rng, 1, 500) * MS_NS);
+        restart_members(nemesis, kind == NEMESIS_CRASH ? ACTION_CRASH : ACTION_POWER_OFF,
+                        bit(member), step, rng_range(&nemesis->rng, 1, 500) * MS_NS);
     }
 }
 
@@ -54,7 +54,7 @@ static void on_restart(struct engine_event *event)
     struct nemesis *nemesis = container_of(event, struct nemesis, restart);
     uint64_t running = journal_running(nemesis->journal);
     if (may_restart(nemesis) && running != 0) {
-        restart(nemesis, ACTION_POWER_OFF, running, SIZE_MAX, 0);
+        restart_members(nemesis, ACTION_POWER_OFF, running, SIZE_MAX, 0);
     }
 }
 
@@ -63,7 +63,7 @@ static void on_stop(struct engine_event *event)
     struct nemesis *nemesis = container_of(event, struct nemesis, stop);
     size_t leader = journal_leader(nemesis->journal);
     if (may_restart(nemesis) && leader != SIZE_MAX) {
-        restart(nemesis, ACTION_STOP, bit(leader), SIZE_MAX, 0);
+        restart_members(nemesis, ACTION_STOP, bit(leader), SIZE_MAX, 0);
     }
 }
 

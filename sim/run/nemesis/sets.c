@@ -53,3 +53,14 @@ int64_t draw_magnitude(struct rng *rng, int64_t low, int64_t high)
     int64_t from = low << rng_range(rng, 0, doublings);
     return rng_range(rng, from, 2 * from - 1 < high ? 2 * from - 1 : high);
 }
+
+size_t draw_in_turn(const struct nemesis *nemesis, const char *name, size_t count)
+{
+    uint64_t place = nemesis->journal->options.seed - 1;
+    struct rng rng = rng_stream(place / count, name, 0);
+    uint64_t left = UINT64_MAX >> (64 - count);
+    for (uint64_t earlier = 0; earlier < place % count; earlier++) {
+        left &= ~bit(draw_element(&rng, left));
+    }
+    return draw_element(&rng, left);
+}

@@ -8,6 +8,7 @@
 #define MEMBERS_SPARE    16 /* maximum number of members that `nemesis` can add */
 #define STEPS_PER_KIND   64 /* room for this many faults of a kind beyond the expected number */
 #define STEPS_PER_CHANGE 8
+#define VOTERS_LEAST     3
 
 bool scenario_draws(const struct scenario *s)
 {
@@ -16,9 +17,11 @@ bool scenario_draws(const struct scenario *s)
 
 /* Draws how many of the members exist when the cluster is created. The others can be added later.
  */
-static void draw_members(enum focus_kind focus, struct rng *rng, struct scenario *s)
+static void draw_members(const struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
-    size_t count = focus_members(focus, rng, s->listed_least, s->listed_count);
+    size_t count = nemesis_has_rounds(nemesis) ? consensus_members(nemesis)
+                                               : focus_members(nemesis->journal->drawn.focus, rng,
+                                                               s->listed_least, s->listed_count);
     for (size_t i = count; i < s->listed_count; i++) {
         s->members[i].listed = false;
         s->members[i].added_by = SIZE_MAX;
@@ -80,6 +83,7 @@ static size_t steps_limit(const struct scenario *s)
                            : 2;
         limit += mean != 0 ? each * (s->until_ns / mean + STEPS_PER_KIND) : 0;
     }
+    limit += scenario_is_consensus_swarm(s) ? ROUNDS_MAX * STEPS_PER_KIND : 0;
     limit *= s->plan.subsets ? 2 : 1; /* it may double the pace */
     return limit < SCENARIO_STEPS_MAX ? (size_t)limit : SCENARIO_STEPS_MAX;
 }
@@ -126,10 +130,14 @@ static void draw_swarm(struct nemesis *nemesis, struct rng *rng, struct scenario
     size_t given = s->flags.count;
     char length[32];
     focus_draw(nemesis, rng);
-    draw_joins(nemesis, rng, &s->nemesis[NEMESIS_MEMBERSHIP]);
+    if (!nemesis_has_rounds(nemesis)) {
+        draw_joins(nemesis, rng, &s->nemesis[NEMESIS_MEMBERSHIP]);
+    }
     traits_draw(nemesis, &traits);
     avoid_requests(nemesis);
-    flags_draw(nemesis);
+    if (journal_can(nemesis->journal, HAS_ETCD_API)) {
+        flags_draw(nemesis);
+    }
     const struct scenario *written = nemesis->journal->given;
     s->latency_max_ns = written->latency_max_ns != 0 ? written->latency_max_ns : s->latency_max_ns;
     s->sync_max_ns = written->sync_max_ns != 0 ? written->sync_max_ns : s->sync_max_ns;
@@ -137,6 +145,9 @@ static void draw_swarm(struct nemesis *nemesis, struct rng *rng, struct scenario
     duration_format(length, sizeof(length), s->until_ns);
     buf_printf(&text, "%s%s", s->until_given ? "length " : "no length",
                s->until_given ? length : "");
+    if (nemesis_has_rounds(nemesis)) {
+        consensus_describe(nemesis, &text);
+    }
     describe_kinds(s, &text);
     buf_printf(&text, "%s%s", traits.len > 0 ? "; traits " : "", buf_cstr(&traits));
     for (size_t i = given; i < s->flags.count; i++) {
@@ -155,6 +166,7 @@ struct nemesis *nemesis_new(struct journal *journal, const struct scenario *s)
     struct nemesis *nemesis = mem_zalloc(journal->mem, 1, sizeof(*nemesis));
     nemesis->mem = journal->mem;
     nemesis->journal = journal;
+    nemesis->voters_least = VOTERS_LEAST;
     struct rng rng = rng_stream(nemesis->journal->options.seed, "scenario.draw", 0);
     struct scenario *drawn = mem_zalloc(nemesis->mem, 1, sizeof(*drawn));
     *drawn = *s;
@@ -164,7 +176,7 @@ struct nemesis *nemesis_new(struct journal *journal, const struct scenario *s)
     avoid_draw(nemesis);
     journal->drawn.focus = s->swarm ? focus_choose(nemesis, &rng) : FOCUS_NONE;
     if (s->listed_least != 0) {
-        draw_members(journal->drawn.focus, &rng, drawn);
+        draw_members(nemesis, &rng, drawn);
     }
     if (s->swarm) {
         draw_swarm(nemesis, &rng, drawn);
@@ -177,6 +189,9 @@ struct nemesis *nemesis_new(struct journal *journal, const struct scenario *s)
     if (s->swarm || nemesis->journal->options.console != NULL ||
         drawn->nemesis[NEMESIS_MEMBERSHIP].mean_ns != 0) {
         add_spares(nemesis, drawn);
+    }
+    if (nemesis_has_rounds(nemesis)) {
+        consensus_finish(nemesis, drawn);
     }
     size_t limit =
         nemesis->journal->options.console != NULL ? SCENARIO_STEPS_MAX : steps_limit(drawn);

@@ -15,6 +15,7 @@ const struct system store_system = {
 
     .has_only_keys = true,
     .founders_join_singly = true,
+    .needs_three_voters = true,
     .rejoins_after_wipe = true, /* only a driver that offers `wipe` gets one */
     .declares_recovery_time = true,
     .data_files = "data/", /* not those of a JVM in /tmp, for example */

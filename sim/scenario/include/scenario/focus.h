@@ -10,7 +10,8 @@ enum focus_kind {
     FOCUS_CALM,   /* a few kinds of requests, and no faults */
     FOCUS_STORM,  /* elections and membership changes in quick succession, and few requests */
     FOCUS_LONG,   /* few faults that outlast the limits of the rules, and times without requests */
-    FOCUS_RECOVERY, /* restores and forced clusters, beside a few kinds of other faults */
+    FOCUS_RECOVERY,  /* restores and forced clusters, beside a few kinds of other faults */
+    FOCUS_CONSENSUS, /* `swarm: consensus`: rounds of a few faults from all tables */
     FOCUS_KINDS
 };
 

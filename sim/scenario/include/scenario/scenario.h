@@ -189,6 +189,11 @@ struct scenario {
     size_t end_count;
 };
 
+static inline bool scenario_is_consensus_swarm(const struct scenario *s)
+{
+    return s->focus_shares[FOCUS_CONSENSUS] != 0;
+}
+
 /* Parses a scenario file. If it succeeds, the caller frees *out with scenario_free. If the file has
  * mistakes, returns ERR_INVALID and sets *out to NULL. `mistakes` then has one line for each, in
  * the order of the file: `PATH:LINE:COLUMN: text`. Only the first 100 are written; *count is the
@@ -218,6 +223,9 @@ const char *scenario_step_title(const struct scenario *s, size_t step, struct bu
 /* Gives a drawn step of kind clock, cpu or trap the text that it would have in a file, so that
  * scenario_write can copy it. */
 void scenario_step_source(const struct scenario *s, struct step *step, struct mem *mem);
+
+/* Makes a drawn step one with `calls`. `yaml` is the value of that key, and has to be valid. */
+void scenario_step_calls(struct scenario *s, size_t step, const char *yaml, struct mem *mem);
 
 /* Writes the scenario as a file, with the steps and requests that it has now. If `fired_ns` is not
  * NULL, steps[i] was seen to fire at fired_ns[i] of the timeline (INT64_MIN: never): steps that

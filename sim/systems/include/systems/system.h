@@ -52,6 +52,7 @@ struct system {
     bool needs_old_links;         /* it refuses membership changes until its links are 5 s old */
     bool removes_last_voter;      /* it does not refuse that without the strict check */
     bool needs_tls_srv_records;   /* discovery by DNS fails without SRV records for TLS */
+    bool needs_three_voters;      /* smaller clusters need not work */
     int pre_vote_since_minor;     /* pre-vote is the default from this minor version on */
     int max_learners_since_minor; /* --max-learners exists from this minor version on */
 
@@ -64,15 +65,16 @@ struct system {
     bool ignores_clock_jumps;    /* leases rely on the monotonic clock, and do not notice a jump */
 
     /* Starts, exits and storage */
-    const char *no_fsync_flag; /* the flag with which a member never calls fsync; NULL: none */
-    bool serves_after_replay;  /* a member responds only after it has applied its WAL */
-    bool persists_revision;    /* the database on disk soon has each revision that was served */
-    bool loads_ca_once;        /* it loads its CA bundle only at startup */
-    bool needs_long_retention; /* it panics if a start outlasts --auto-compaction-retention */
-    bool needs_zeroed_tears;   /* a torn write that is not zeros counts as corruption */
-    bool has_unknown_errors;   /* the messages with which a member exits are not known */
-    bool hides_corruption;     /* corrupt data can make it exit with any message */
-    bool logs_slowness;        /* its log has warnings that count as metrics */
+    const char *no_fsync_flag;  /* the flag with which a member never calls fsync; NULL: none */
+    bool serves_after_replay;   /* a member responds only after it has applied its WAL */
+    bool persists_revision;     /* the database on disk soon has each revision that was served */
+    bool loads_ca_once;         /* it loads its CA bundle only at startup */
+    bool needs_long_retention;  /* it panics if a start outlasts --auto-compaction-retention */
+    bool needs_zeroed_tears;    /* a torn write that is not zeros counts as corruption */
+    bool has_unknown_errors;    /* the messages with which a member exits are not known */
+    bool hides_corruption;      /* corrupt data can make it exit with any message */
+    bool logs_slowness;         /* its log has warnings that count as metrics */
+    uint64_t wal_segment_bytes; /* the size of a WAL file, if no flag changes it */
     /* A part of the paths of its data files, if members also write others; NULL: they do not. */
     const char *data_files;
 

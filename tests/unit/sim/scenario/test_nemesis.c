@@ -74,6 +74,9 @@ static void test_mistakes_in_swarm_are_reported(void **state)
     assert_mistakes(HEAD "swarm: {everything: 1}\n",
                     "t.yaml:5:9: unknown key \"everything\"; known here: wide, medium, narrow, "
                     "calm, storm, long, recovery\n");
+    assert_mistakes(HEAD "swarm: consensus\nload: {rate: 1/s}\n",
+                    "t.yaml:6:7: `swarm: consensus` picks all clients and faults itself; remove "
+                    "`load`, or write `swarm: true`\n");
     assert_mistakes(HEAD "swarm: {wide: 0}\n",
                     "t.yaml:5:8: `swarm` asks for no focus, for instance {narrow: 3, storm: 1}\n");
     assert_mistakes(HEAD "swarm: {wide: 1}\ntimeline: [{at: 1s, crash: n1}]\n",

@@ -1,0 +1,205 @@
+/* The focus of `swarm: consensus`: the size of the cluster, its timeouts, and which faults each
+ * round of a run has. rounds.c carries the rounds out.
+ *
+ * Nothing here lists the faults that take part. They come from the tables of the scenario language,
+ * so a new variant takes part by itself, and a new kind does not compile without a weight. All
+ * times are multiples of the election timeout. */
+#include "impl.h"
+
+#include "base/duration.h"
+
+#define SHORTEST_UNIT_NS (150 * MS_NS) /* for which `until` is the length of a run */
+#define STORE_UNIT_NS    (600 * MS_NS) /* the timeouts of a store are not known */
+#define SPARES           4
+#define FILL_UNITS       8 /* the time in which a client fills the WAL */
+#define FILL_ONE_IN      20
+
+#define URL_CHANGES      (1U << DRAW_MOVE | 1U << DRAW_OTHER_URL)
+#define PROMOTIONS       (1U << DRAW_PROMOTE | 1U << DRAW_RACE)
+
+/* In the order of enum nemesis_kind. */
+static const struct {
+    uint64_t weight;   /* how often a round has this kind */
+    uint32_t left_out; /* its variants that no round has */
+} kinds[] = {
+    /* crash */ {.weight = 6},
+    /* power-off */ {.weight = 5},
+    /* pause */ {.weight = 3},
+    /* partition */ {.weight = 9},
+    /* link */ {.weight = 10},
+    /* disk */ {.weight = 5},
+    /* membership */ {.weight = 14},
+    /* clock */ {.weight = 1},
+    /* cpu */ {.weight = 1},
+    /* commands: authentication would reject the clients that show whether the cluster serves */
+    {.weight = 3, .left_out = 1U << DRAW_AUTHENTICATION},
+    /* recovery: it may lose writes, and turns off the deadlines of the whole run */ {.weight = 0},
+};
+_Static_assert(COUNT(kinds) == NEMESIS_KINDS, "each kind of fault needs a weight, or a reason");
+
+size_t consensus_members(const struct nemesis *nemesis)
+{
+    const struct scenario *s = nemesis->scenario;
+    size_t count = (size_t)IN_TURN(nemesis, "voters", 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 4, 5);
+    count = nemesis->journal->system->needs_three_voters ? MAX(count, 3) : count;
+    return MIN(MAX(count, s->listed_least), s->listed_count);
+}
+
+static void draw_timeouts(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    struct journal *journal = nemesis->journal;
+    long long election_ms = ONE_OF(rng, 150, 150, 150, 250);
+    s->latency_max_ns = ONE_OF(rng, 450 * US_NS, 2 * MS_NS, 4 * MS_NS, 8 * MS_NS);
+    s->sync_max_ns = ONE_OF(rng, MS_NS, 4 * MS_NS, 8 * MS_NS, 16 * MS_NS);
+    if (!journal_can(journal, HAS_ETCD_API)) {
+        nemesis->rounds.unit_ns = STORE_UNIT_NS;
+        return;
+    }
+    if (!swarm_has_flag(s, "election-timeout") && !swarm_has_flag(s, "heartbeat-interval")) {
+        swarm_set_flag(nemesis, "election-timeout", journal_text(journal, "%lld", election_ms));
+        swarm_set_flag(nemesis, "heartbeat-interval",
+                       journal_text(journal, "%lld", election_ms / 5));
+    }
+    nemesis->rounds.unit_ns = scenario_election_timeouts(s).high;
+}
+
+/* A short respite leaves the next attack a cluster that is still recovering. A long one outlasts
+ * the oracle's bound, and the longest also the TTL of a lease. */
+static void draw_lengths(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    struct rounds *rounds = &nemesis->rounds;
+    int64_t attack = ONE_OF(rng, 6, 8, 8, 12);
+    int64_t respite = IN_TURN(nemesis, "respite", 3, 3, 5, 12, 12, 12, 12, 22);
+    int64_t count = (s->until_ns / SHORTEST_UNIT_NS + respite / 2) / (attack + respite);
+    rounds->count = rounds->fills_wal ? 1 : (size_t)MIN(MAX(count, 1), ROUNDS_MAX);
+    rounds->first_ns = rounds->fills_wal ? FILL_UNITS * rounds->unit_ns : 0;
+    nemesis->attack_ns = attack * rounds->unit_ns;
+    nemesis->respite_ns = respite * rounds->unit_ns;
+    s->until_ns =
+        rounds->first_ns + (int64_t)rounds->count * (nemesis->attack_ns + nemesis->respite_ns);
+}
+
+static uint32_t draw_variants(struct rng *rng, enum nemesis_kind kind, uint32_t all)
+{
+    if (kind != NEMESIS_MEMBERSHIP) {
+        return (uint32_t)draw_few(rng, all, (size_t)ONE_OF(rng, 1, 2, 2, 3));
+    }
+    /* Many changes are possible only after another. A transfer is the cheapest election. */
+    uint32_t few = (uint32_t)draw_few(rng, all, (size_t)ONE_OF(rng, 2, 3, 4, 5));
+    few |= all & 1U << DRAW_MOVE; /* only the few runs without joins have it */
+    return few | (rng_chance(rng, 300000) ? all & 1U << DRAW_TRANSFER : 0);
+}
+
+/* Members join with the peer URLs that the scenario has, so a run has either joins or new URLs. */
+static void choose_joins_or_moves(struct nemesis *nemesis)
+{
+    struct nemesis_spec *spec = &nemesis->rounds.all[NEMESIS_MEMBERSHIP];
+    bool moves = (spec->variants & URL_CHANGES) != 0 && draw_in_turn(nemesis, "moves", 5) == 0;
+    spec->variants &= moves ? CHANGES_WITHOUT_JOIN : ~URL_CHANGES;
+    if (!journal_can(nemesis->journal, HAS_EXTENSIONS)) {
+        spec->variants &= ~(1U << DRAW_OTHER_URL);
+    }
+}
+
+/* Leaves the scenario the kinds and variants that some round has. */
+static void draw_plan(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    struct rounds *rounds = &nemesis->rounds;
+    uint64_t weights[NEMESIS_KINDS];
+    memcpy(rounds->all, s->nemesis, sizeof(rounds->all));
+    choose_joins_or_moves(nemesis);
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        rounds->all[i].variants &= ~kinds[i].left_out;
+        rounds->all[i].mean_ns = kinds[i].weight != 0 ? rounds->all[i].mean_ns : 0;
+        weights[i] = rounds->all[i].mean_ns != 0 ? kinds[i].weight : 0;
+        s->nemesis[i].mean_ns = 0;
+        s->nemesis[i].variants = 0;
+    }
+    for (struct round *round = rounds->plan; round < rounds->plan + rounds->count; round++) {
+        round->kinds = draw_weighted(rng, weights, NEMESIS_KINDS, (size_t)ONE_OF(rng, 2, 3, 3, 4));
+        for (enum nemesis_kind i = 0; i < NEMESIS_KINDS; i++) {
+            round->variants[i] = draw_variants(rng, i, rounds->all[i].variants);
+            if ((round->kinds & bit(i)) != 0) {
+                s->nemesis[i].variants |= round->variants[i];
+                s->nemesis[i].mean_ns = MAX(s->until_ns / SPARES, 1); /* rounds.c sets the pace */
+            }
+        }
+    }
+}
+
+static void draw_walk(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    int64_t unit_ns = nemesis->rounds.unit_ns;
+    s->walk.present = s->listed_count >= 3 && draw_in_turn(nemesis, "walk", 12) == 0;
+    s->walk.duration.low = unit_ns;
+    s->walk.duration.high = 5 * unit_ns;
+    s->walk.patience_ns = 10 * unit_ns;
+    s->walk.exits = (uint32_t)draw_most(rng, s->walk.exits);
+    s->plan.calm_ns = s->walk.present ? nemesis->respite_ns : 0;
+}
+
+static void draw_failpoints(struct nemesis *nemesis, struct scenario *s)
+{
+    const struct journal *journal = nemesis->journal;
+    if (journal_can(journal, CAN_DRAW_FAILPOINTS) && journal_can(journal, HAS_ETCD_API) &&
+        draw_in_turn(nemesis, "failpoints", 12) == 0) {
+        s->failpoints = (struct failpoint_draws){
+            .at = s->walk.at,
+            .chance_ppm = 20000,
+            .kinds = (1U << FAILPOINT_IO_ERROR) - 1,
+            .duration = {.present = true, .low = 10 * MS_NS, .high = 3 * nemesis->rounds.unit_ns}};
+        s->plan.calm_ns = nemesis->respite_ns;
+    }
+}
+
+/* etcd's strict check refuses changes for 5 s after each start and each broken link, so most runs
+ * go without it. The others wait that long in their warm-up, if they need to. */
+static void draw_strict_check(struct nemesis *nemesis, struct scenario *s)
+{
+    bool is_strict = draw_in_turn(nemesis, "strict-reconfig-check", 5) == 0;
+    if (journal_can(nemesis->journal, HAS_ETCD_API)) {
+        swarm_set_flag(nemesis, "strict-reconfig-check", is_strict ? "true" : "false");
+        swarm_set_flag(nemesis, "max-learners", "3");
+        swarm_set_flag(nemesis, "bcrypt-cost", "4");
+        s->boots_quickly = !is_strict || s->nemesis[NEMESIS_MEMBERSHIP].mean_ns == 0;
+    }
+}
+
+void consensus_draw(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    const struct system *system = nemesis->journal->system;
+    nemesis->rounds.fills_wal = system->wal_segment_bytes != 0 && s->listed_count <= 3 &&
+                                draw_in_turn(nemesis, "wal-rollover", FILL_ONE_IN) == 0;
+    nemesis->voters_least = system->needs_three_voters ? 3 : (size_t)ONE_OF(rng, 1, 2, 3, 3);
+    /* Most of these settings have little to do with consensus, and trying them takes CPU time. */
+    s->configuration.is_random &= draw_in_turn(nemesis, "configuration", 4) == 0;
+    draw_timeouts(nemesis, rng, s);
+    draw_lengths(nemesis, rng, s);
+    draw_plan(nemesis, rng, s);
+    draw_walk(nemesis, rng, s);
+    draw_failpoints(nemesis, s);
+    draw_strict_check(nemesis, s);
+    consensus_draw_load(nemesis, rng, s);
+}
+
+void consensus_finish(struct nemesis *nemesis, struct scenario *s)
+{
+    const struct journal *journal = nemesis->journal;
+    bool is_wanted = (s->nemesis[NEMESIS_MEMBERSHIP].variants & PROMOTIONS) != 0 ||
+                     draw_in_turn(nemesis, "learner", 4) == 0;
+    bool is_possible = journal_can(journal, HAS_LEARNERS) && !s->cold && s->discovery == 0 &&
+                       s->member_count > s->listed_count && !nemesis->rounds.fills_wal;
+    if (is_wanted && is_possible) {
+        s->members[s->listed_count].learner = true;
+    }
+}
+
+void consensus_describe(const struct nemesis *nemesis, struct buf *out)
+{
+    const struct scenario *s = nemesis->scenario;
+    size_t count = nemesis->rounds.count;
+    buf_printf(out, " in %zu round%s", count, count == 1 ? "" : "s");
+    buf_add_str(out, nemesis->rounds.fills_wal ? ", with a WAL rollover" : "");
+    buf_add_str(out, s->walk.present ? ", with a quorum walk" : "");
+    buf_add_str(out, s->failpoints.chance_ppm != 0 ? ", with failpoints" : "");
+}

@@ -107,6 +107,12 @@ static bool is_limited(const struct client_call *call)
            has_error(call, ERR_ETCD_NOT_CAPABLE);
 }
 
+/* With client certificates, etcd takes the common name for a user. */
+static bool lacks_user(const struct client_call *call)
+{
+    return has_error(call, ERR_ETCD_USER_EMPTY) || has_error(call, ERR_ETCD_DENIED);
+}
+
 static bool is_refused(const struct client_call *call)
 {
     bool timed_out = call->status == GRPC_UNAVAILABLE || call->status == GRPC_DEADLINE_EXCEEDED;
@@ -117,7 +123,7 @@ static void take_error(struct auditor *a, const struct client_call *call)
 {
     if (a->step->may_be_refused && is_refused(call)) {
         go_to(a, a->step + 1, 0);
-    } else if (is_limited(call)) {
+    } else if (is_limited(call) || (a->step->may_lack_user && lacks_user(call))) {
         const struct audit_step *end = a->step;
         while (end->action != DO_END) {
             end++;
@@ -341,6 +347,9 @@ static void run_step(struct env_timer *timer)
     struct auditor *a = timer->data;
     if (a->over) {
         return;
+    }
+    if (a->step->harms_etcd_3_4 && argument_number(a->env, "beside-3-4", 0) != 0) {
+        a->step++;
     }
     switch (a->step->action) {
     case DO_END: end_sequence(a); break;

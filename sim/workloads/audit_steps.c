@@ -33,12 +33,15 @@ static const struct audit_step state[] = {
     STEP(DO_EACH, user_get, "name=$item"),
     CALL(role_list, "", .field = "roles"),
     STEP(DO_EACH, role_get, "role=$item"),
-    TRY(auth_status, ""), /* etcd 3.4 lacks it */
+    /* etcd 3.4 lacks it, and panics if a newer member writes it to the log. */
+    TRY(auth_status, "", .harms_etcd_3_4 = true),
     {.action = DO_END},
 };
 
+/* A learner refuses Authenticate. */
 static const struct audit_step learner_state[] = {
-    STEP(DO_PAGES, range, "key=$from range_end=$zero limit=$limit serializable=1"),
+    STEP(DO_PAGES, range, "key=$from range_end=$zero limit=$limit serializable=1",
+         .may_lack_user = true),
     {.action = DO_END},
 };
 

@@ -47,6 +47,8 @@ struct audit_step {
     const char *variable;
     enum audit_caller caller;
     bool may_be_refused;
+    bool may_lack_user;  /* if authentication is enabled, the refusal ends the sequence */
+    bool harms_etcd_3_4; /* it is left out with --beside-3-4 */
     enum audit_goal until;
     size_t count;
     size_t repeats;      /* DO_SEND: how many further copies are sent */

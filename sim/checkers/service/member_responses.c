@@ -91,6 +91,25 @@ static bool knew_leader(const struct journal *journal, const struct claim *claim
     return false;
 }
 
+/* True if the member `about` has won a later term than the one in which the call found the
+ * responding member. The messages of a former leader show only later whom it follows. */
+static bool has_succeeded(const struct journal *journal, const struct claim *claim)
+{
+    size_t target = journal_find_ever(journal, claim->about);
+    term_t own_term = 0;
+    term_t led_term = 0;
+    ARRAY_EACH (change, journal->roles) {
+        if (change->member == claim->member && change->time_ns <= claim->from_ns) {
+            own_term = change->term;
+        }
+        if (change->member == target && change->role == OBS_LEADER &&
+            change->time_ns <= claim->to_ns) {
+            led_term = change->term;
+        }
+    }
+    return led_term > own_term;
+}
+
 static const char *mistake_of_status(const struct journal *journal, struct claim *claim)
 {
     const Etcdserverpb__StatusResponse *status = claim->status;
@@ -141,8 +160,9 @@ static const char *mistake_of_success(const struct journal *journal, struct clai
     }
     claim.about = target_of(journal, claim.call);
     if (method == METHOD_MOVE_LEADER) {
-        return knew_leader(journal, &claim, claim.about, 0, false) ? NULL
-                                                                   : "the target has not led";
+        bool has_led = knew_leader(journal, &claim, claim.about, 0, false) ||
+                       (facts_are_polled(claim.facts) && has_succeeded(journal, &claim));
+        return has_led ? NULL : "the target has not led";
     }
     claim.roles = method == METHOD_MEMBER_PROMOTE ? LEARNER : LEARNER | VOTER;
     return in_some_config(journal, &claim, has_role)

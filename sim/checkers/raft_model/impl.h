@@ -138,11 +138,17 @@ struct raft_process {
     struct entry_id snapshot; /* from which a restart would begin */
     /* A snapshot of a leader, which replaces the log as soon as the commit index reaches it. */
     struct entry_id incoming;
+    /* The members in the WAL's records of these two. etcd 3.4 has them only in .snap files. */
+    struct config snapshot_members, incoming_members;
     index_t truncated_from;    /* the lowest entry that the process has replaced */
     ARRAY(index_t) cut_ends;   /* while it boots: where the log ended before each truncation */
     bool has_overwritten_tail; /* see RAFT_OVERWRITTEN_TAIL */
     struct hard_state boot_state;
     index_t boot_last;
+
+    /* For raft_process_snapshot. */
+    struct wal_reader snapshot_reader;
+    index_t newest_snapshot;
 
     /* What it has read and sent. */
     uint64_t clock; /* counts messages */

@@ -123,6 +123,11 @@ static const struct read_request *first_request(const struct raft_process *p, ui
     return NULL;
 }
 
+bool raft_process_knows_read(const struct raft_process *p, uint64_t context)
+{
+    return first_request(p, context) != NULL;
+}
+
 static void check_read_index(struct raft_process *p, const struct term_view *t,
                              const struct etcd_message *m)
 {

@@ -33,6 +33,7 @@ struct raft_process *raft_process_new(struct raft_model *model,
     p->start.data_dir = copy_text(mem, start->data_dir);
     p->start.wal_dir = copy_text(mem, start->wal_dir);
     wal_reader_init(&p->wal, mem, &p->start);
+    wal_reader_init(&p->snapshot_reader, mem, &p->start);
     if (start->skips_sync || !start->host->disk_is_sound(start->data)) {
         p->phase = PROCESS_LOST;
     } else {

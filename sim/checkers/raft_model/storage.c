@@ -15,7 +15,8 @@ enum {
 };
 enum {
     SNAPSHOT_INDEX = 1,
-    SNAPSHOT_TERM = 2
+    SNAPSHOT_TERM = 2,
+    SNAPSHOT_MEMBERS = 3
 };
 
 static const char *snap_file_name(struct entry_id snapshot, char name[FILE_NAME_BYTES])
@@ -30,11 +31,17 @@ static const char *received_database_name(struct entry_id snapshot, char name[FI
     return name;
 }
 
-static void read_members(struct raft_process *p, struct entry_id snapshot, struct config *config)
+/* Reads the members of the process's snapshot from where a restart would take them. After etcd 3.7
+ * there are no .snap files. */
+static void read_members(struct raft_process *p, struct config *config)
 {
     char name[FILE_NAME_BYTES];
     struct buf file = {.mem = p->mem};
-    config_decode(config, snap_file_members(&p->start, snap_file_name(snapshot, name), &file));
+    if (p->start.restarts_from_database && p->snapshot_members.known) {
+        *config = p->snapshot_members;
+        return;
+    }
+    config_decode(config, snap_file_members(&p->start, snap_file_name(p->snapshot, name), &file));
     buf_fini(&file);
 }
 
@@ -69,13 +76,14 @@ static void install_incoming(struct raft_process *p)
 {
     note_cut(p);
     p->snapshot = p->incoming;
+    p->snapshot_members = p->incoming_members;
     p->incoming = (struct entry_id){0, 0};
     log_reset(&p->log, p->snapshot);
     if (p->phase == PROCESS_FOLLOWED) {
         char name[FILE_NAME_BYTES];
         struct config config;
         demand_file(p, p->snapshot, received_database_name(p->snapshot, name));
-        read_members(p, p->snapshot, &config);
+        read_members(p, &config);
         adopt_members(p, &config);
     }
 }
@@ -118,7 +126,7 @@ static void check_snapshot(struct raft_process *p, struct entry_id snapshot, boo
         struct config config;
         commits_check(p, snapshot.index, "in a snapshot");
         check_database(p, snapshot.index);
-        read_members(p, snapshot, &config);
+        read_members(p, &config);
         snapshot_check_members(p, "saves", snapshot.index, &config);
         if (!p->start.restarts_from_database || snapshot.index >= p->boot_last) {
             adopt_members(p, &config);
@@ -134,6 +142,7 @@ static void saved_snapshot(struct raft_process *p, const struct etcd_fields *f)
     }
     bool is_own = log_holds(&p->log, snapshot);
     *(is_own ? &p->snapshot : &p->incoming) = snapshot;
+    config_decode(is_own ? &p->snapshot_members : &p->incoming_members, f->bytes[SNAPSHOT_MEMBERS]);
     if (p->phase == PROCESS_FOLLOWED) {
         check_snapshot(p, snapshot, is_own);
     }
@@ -280,7 +289,7 @@ void storage_boot(struct raft_process *p)
     if (p->snapshot.index != 0 &&
         (!p->start.restarts_from_database || !log_knows_configs(&p->log, p->snapshot.index))) {
         struct config config;
-        read_members(p, p->snapshot, &config);
+        read_members(p, &config);
         adopt_members(p, &config);
     }
     ARRAY_EACH (end, p->cut_ends) {
@@ -305,6 +314,17 @@ bool raft_process_has_two_databases(struct raft_process *p)
            snap_file_state(&p->start, p->mem, received_database_name(p->snapshot, name)) !=
                FILE_MISSING &&
            database_durable_index(&p->start, p->mem, &applied) && applied >= p->snapshot.index;
+}
+
+index_t raft_process_snapshot(struct raft_process *p)
+{
+    struct wal_record record;
+    while (wal_reader_next(&p->snapshot_reader, false, &record)) {
+        if (record.type == WAL_SNAPSHOT) {
+            p->newest_snapshot = MAX(p->newest_snapshot, record.fields.numbers[SNAPSHOT_INDEX]);
+        }
+    }
+    return p->newest_snapshot;
 }
 
 void storage_synced(struct raft_process *p)

@@ -1,4 +1,5 @@
-/* Reads etcd's WAL, .snap files and database. The formats are the same from 3.4 to 3.7.
+/* Reads etcd's WAL, .snap files and database. The formats are the same from 3.4 to 3.7. Later
+ * versions write no .snap files.
  *
  * The WAL is a directory of segments SEQUENCE-INDEX.wal. Each record has 8 bytes in little endian,
  * a walpb.Record, and padding. The lower 56 bits are the length of the record; if the highest bit

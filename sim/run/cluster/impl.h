@@ -97,6 +97,7 @@ void member_pass_violations(struct member *m);
 /* Begins to follow the process that has just started; `start` needs no host. */
 void member_follow(struct member *m, struct raft_process_start start);
 void member_unfollow(struct member *m);
+void member_follow_message(struct member *m, const struct etcd_message *message, bool sent);
 /* The `synced` and `stream` of a member's struct task_start. */
 void member_synced(struct observer *observer);
 void member_stream(struct observer *observer, member_id_t to, bool open);

@@ -223,9 +223,7 @@ void member_message(struct observer *observer, const struct etcd_message *messag
                message->term > m->view->term) {
         observer->worked(observer, OBS_WORK_PRE_VOTE);
     }
-    if (m->followed != NULL) {
-        raft_process_message(m->followed, engine->now_ns, message, sent);
-    }
+    member_follow_message(m, message, sent);
     if (!etcd_message_is_for_client(message)) {
         invariants_message(epoch->places[m->index], engine->now_ns, engine->event, message, sent);
         member_pass_violations(m);

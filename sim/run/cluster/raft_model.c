@@ -135,6 +135,23 @@ void member_unfollow(struct member *m)
     }
 }
 
+void member_follow_message(struct member *m, const struct etcd_message *message, bool sent)
+{
+    if (m->followed == NULL) {
+        return;
+    }
+    if (!sent && message->type == ETCD_READ_INDEX &&
+        raft_process_knows_read(m->followed, message->context)) {
+        note_incident(m, INCIDENT_REPEATED_READ);
+    }
+    raft_process_message(m->followed, m->cluster->platform->engine->now_ns, message, sent);
+}
+
+index_t member_wal_snapshot(const struct member *m)
+{
+    return m->followed != NULL ? raft_process_snapshot(m->followed) : 0;
+}
+
 /* The model needs all messages of a process. */
 static struct raft_process *followed(struct observer *observer)
 {

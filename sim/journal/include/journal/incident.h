@@ -48,17 +48,23 @@
     X(DEFRAGMENTS, "defragments", "has begun a defragmentation, and has not finished it")     \
     X(DROPS_EXPIRY, "drops-expiry", "cannot propose the end of the expired lease `number`")   \
     X(READ_STATE_WAITS, "read-state-waits", "has blocked its Raft loop for 1 s on a read")    \
+    X(OLD_READ_STATE, "old-read-state", "discards the response to an earlier ReadIndex")      \
+    X(IO_ERROR, "io-error", "logs an I/O error")                                              \
+    X(COMMIT_FAILED, "commit-failed", "fails to commit its database")                         \
     X(INITIAL_CHECK, "initial-check", "compares its hash with its peers before it serves")    \
     X(STOPPING, "stopping", "has got SIGTERM")                                                \
     /* From the model of Raft, at a start or a violation. */                                  \
     X(OLD_DATABASE, "old-database", "starts with its snapshot's database beside its own")     \
     X(OVERWRITTEN_TAIL, "overwritten-tail", "has overwritten entries after its snapshot")     \
     X(REPEATED_ROUND, "repeated-round", "has begun the heartbeats of a read a second time")   \
+    X(REPEATED_READ, "repeated-read", "gets a request for a read index a second time")        \
     /* From the faults and roles in the journal; the checkers add these. */                   \
     X(PAUSE, "pause", "is paused")                                                            \
     X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                    \
     X(LEASES_HELD, "leases-held", "has a thread held in the code of leases")                  \
+    X(WATCHES_HELD, "watches-held", "has a thread held where it creates watches")             \
     X(FAILED_PAGES, "failed-pages", "starts after a failed fsync; `number` pages are lost")   \
+    X(MESSAGES_READ, "messages-read", "has had its Raft messages read in the whole run")      \
     X(POWER_OFF, "power-off", "has no power")                                                 \
     X(LEADER, "leader", "takes itself for the leader")
 

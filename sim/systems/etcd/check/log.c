@@ -125,6 +125,9 @@ static const struct {
     {"finished defragment\"", INCIDENT_DEFRAGMENTS, ENDS, NULL},
     {"failed to revoke lease\"", INCIDENT_DROPS_EXPIRY, MOMENT, "\"lease-id\":\""},
     {"timed out sending read state\"", INCIDENT_READ_STATE_WAITS, MOMENT, NULL},
+    {"ignored out-of-date read index response", INCIDENT_OLD_READ_STATE, MOMENT, NULL},
+    {"failed to commit tx\"", INCIDENT_COMMIT_FAILED, MOMENT, NULL},
+    {"failed to ", INCIDENT_IO_ERROR, MOMENT, NULL},
     {"starting initial corruption check\"", INCIDENT_INITIAL_CHECK, BEGINS, NULL},
     {"initial corruption checking passed", INCIDENT_INITIAL_CHECK, ENDS, NULL},
     {"received signal; shutting down\"", INCIDENT_STOPPING, BEGINS, NULL},
@@ -156,6 +159,7 @@ static const char *error_of(enum incident_kind kind)
     case INCIDENT_DROPS_EXPIRY: return "raft proposal dropped";
     case INCIDENT_URL_REJECTED: return "peerURL exists";
     case INCIDENT_JOIN_REFUSED: return "error validating peerURLs";
+    case INCIDENT_IO_ERROR: return "input/output error";
     default: return NULL;
     }
 }

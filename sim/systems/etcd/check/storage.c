@@ -76,10 +76,10 @@ static void check_snapshots(const struct inspection *s, const struct file_listin
     if (then->applied / 2 >= s->snapshot_count &&
         had_time(s, RULE_SNAPSHOTS, then->time_ns, now->time_ns) &&
         deadline_applies(s->facts, RULE_SNAPSHOTS, then->time_ns, now->time_ns)) {
-        conclude(s, RULE_SNAPSHOTS, now->snapshots.newest + 2 * s->snapshot_count > then->applied,
+        conclude(s, RULE_SNAPSHOTS, now->snapshot + 2 * s->snapshot_count > then->applied,
                  "has taken no snapshot after entry %llu, although it applied entry %llu at %s "
                  "and --snapshot-count is %llu",
-                 (unsigned long long)now->snapshots.newest, (unsigned long long)then->applied,
+                 (unsigned long long)now->snapshot, (unsigned long long)then->applied,
                  failure_time(s->journal, then->time_ns), (unsigned long long)s->snapshot_count);
     }
     /* An earlier process may have been killed before its fsync. */

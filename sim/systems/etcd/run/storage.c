@@ -8,6 +8,7 @@
 #include "base/varint.h"
 #include "bolt/read.h"
 #include "etcd/run.h"
+#include "journal/incident.h"
 
 #define LISTING_INTERVAL_NS (250 * MS_NS)
 /* The file is copied into memory. bbolt grows it 16 MiB ahead of its contents. */
@@ -64,10 +65,20 @@ static void list_file(void *data, const char *name, bool durable)
         l->now.broken++;
     } else if (slice_eq_str(rest, "wal")) {
         count_in(&l->now.segments, &l->before.segments, first + 1);
-        if (index < l->before.snapshots.newest) {
+        if (index < l->before.snapshot) {
             l->covered++;
         }
     }
+}
+
+/* Since etcd 3.7 a restart needs only the WAL's record of a snapshot. */
+static index_t recorded_snapshot(const struct member *m, index_t before)
+{
+    const struct journal *journal = m->cluster->journal;
+    if (etcd_minor(incident_version(journal->incidents, m->index, journal_now(journal))) < 7) {
+        return 0;
+    }
+    return m->view->running ? member_wal_snapshot(m) : before;
 }
 
 void etcd_list_files(const struct member *m, bool at_once)
@@ -90,6 +101,7 @@ void etcd_list_files(const struct member *m, bool at_once)
     l.now.snapshots.created = l.before.snapshots.created;
     l.now.segments.created = l.before.segments.created;
     machine_disk_visit(m->host, m->data, list_file, &l);
+    l.now.snapshot = MAX(l.now.snapshots.newest, recorded_snapshot(m, l.before.snapshot));
     count_late_files(&l.now.snapshots, &l.before.snapshots);
     /* The member takes a broken snapshot again, often under the same name. */
     l.now.snapshots.created += l.now.broken - MIN(l.before.broken, l.now.broken);

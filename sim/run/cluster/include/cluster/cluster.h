@@ -224,6 +224,8 @@ void member_note_disk(struct member *m);
 /* Ends all faults of the member's disk and processor, cancels a crash that is planned for a place
  * in the code, and continues the process if it is paused. */
 void member_heal(struct member *m);
+/* Returns the index of the newest snapshot in the WAL of a running, simulated etcd; 0: none. */
+index_t member_wal_snapshot(const struct member *m);
 /* Cuts the power and replaces the contents of the disk: by the image (NULL: an empty disk), or by a
  * copy of another machine's disk. */
 void member_replace_disk(struct member *m, const struct image *image);

@@ -25,7 +25,7 @@ bool faults_are_drawn(const struct journal *journal)
 
 void fail_unmet(struct journal *journal, const char *text, const char *why)
 {
-    if (journal->failures.count == 0) {
+    if (!rule_has_failed(journal, RULE_FAULT_MET)) {
         rule_broken(journal, RULE_FAULT_MET, (struct breach){.text = text, .why = why});
     }
 }

@@ -65,9 +65,7 @@ static int64_t served_at_first_ns(const struct journal *journal)
 void fail_unserved(struct journal *journal, const char *kind, struct position at, const char *what,
                    const char *error)
 {
-    if (journal->failures.count == 0 ||
-        (rule_has_failed(journal, RULE_KIND_SERVED) &&
-         !journal_has_failure(journal, rule_at(RULE_KIND_SERVED), kind))) {
+    if (!journal_has_failure(journal, rule_at(RULE_KIND_SERVED), kind)) {
         rule_broken(
             journal, RULE_KIND_SERVED,
             (struct breach){

@@ -4,6 +4,7 @@
 #include "base/duration.h"
 #include "base/macros.h"
 #include "impl.h"
+#include "journal/halt.h"
 #include "pb/rpc.pb-c.h"
 
 #define UNSTEADY_TIME (SLOWS_MEMBER | SHIFTS_CLOCK | PAUSES_MEMBER)
@@ -36,17 +37,23 @@ static int64_t flag_ns(struct journal *journal, const char *name)
     return valid && value < journal->end_ns ? value : 0;
 }
 
+static struct failure *fail(struct journal *journal, size_t member, const char *flag,
+                            const char *what)
+{
+    what = journal_text(journal, "%s ignores --%s: %s", journal->members[member].spec->name, flag,
+                        what);
+    return rule_broken(
+        journal, RULE_FLAG,
+        (struct breach){.what = what, .place = flag_short_name(flag), .members = bit(member)});
+}
+
 static void demand(struct journal *journal, bool held, size_t member, const char *flag,
                    const char *what)
 {
     if (held) {
         rule_held(journal, RULE_FLAG);
-    } else if (journal->tally.rules[RULE_FLAG].broken == 0) {
-        what = journal_text(journal, "%s ignores --%s: %s", journal->members[member].spec->name,
-                            flag, what);
-        rule_broken(
-            journal, RULE_FLAG,
-            (struct breach){.what = what, .place = flag_short_name(flag), .members = bit(member)});
+    } else if (!journal_has_failure(journal, rule_at(RULE_FLAG), flag_short_name(flag))) {
+        (void)fail(journal, member, flag, what);
     }
 }
 
@@ -134,6 +141,17 @@ void flags_observed(struct service_checkers *checkers, const struct member_view 
 
 /* After the run ---------------------------------------------------------------------------------*/
 
+/* Returns true if a known bug explains the gap, so that later ones have to be checked. */
+static bool report_gap(struct journal *journal, size_t leader, const char *flag, int64_t from_ns)
+{
+    struct failure *f = fail(
+        journal, leader, flag,
+        journal_text(journal, "as a leader without faults, it has left out an interval after %ss",
+                     failure_time(journal, from_ns)));
+    f->origin.from_ns = from_ns;
+    return journal_explains(journal, f);
+}
+
 /* The leader of a prompt follower has to do the work in each period. */
 static void check_periodic(const struct facts *facts, enum obs_work work, const char *flag,
                            int64_t more_ns)
@@ -148,18 +166,17 @@ static void check_periodic(const struct facts *facts, enum obs_work work, const 
             int64_t to_ns = MIN(time->to_ns, end_ns);
             bool checked = m != time->leader &&
                            !facts_hit(facts, time->leader, UNSTEADY_TIME, time->from_ns, to_ns);
+            bool is_in_gap = false;
             for (int64_t at_ns = time->from_ns; checked && at_ns + period_ns < to_ns;
                  at_ns += period_ns) {
                 bool worked =
                     has_worked(&journal->members[time->leader], work, at_ns, at_ns + period_ns);
-                demand(
-                    journal, worked, time->leader, flag,
-                    worked
-                        ? NULL
-                        : journal_text(
-                              journal,
-                              "as a leader without faults, it has left out an interval after %ss",
-                              failure_time(journal, at_ns)));
+                if (worked) {
+                    rule_held(journal, RULE_FLAG);
+                } else if (!is_in_gap && !report_gap(journal, time->leader, flag, at_ns)) {
+                    return;
+                }
+                is_in_gap = !worked;
             }
         }
     }

@@ -4,6 +4,7 @@
  * links between clients and its member. Only for the simulator. */
 #include "base/duration.h"
 #include "impl.h"
+#include "journal/halt.h"
 #include "pb/rpc.pb-c.h"
 
 /* Quick calls to a member within this time are counted alike, which saves looking at all faults. */
@@ -321,20 +322,24 @@ static void read_scenario(struct waiting *w)
     w->has_hosts = facts_commands_have_hosts(w->facts);
 }
 
-/* True if a further late call would tell nothing new. A known bug of etcd can explain a
- * late MemberPromote, so that must not hide other calls. */
-static bool repeats_failure(const struct journal *journal)
+/* Returns the time before which a further late call would tell nothing new, after the failures
+ * from this index on. A known bug of etcd must not hide later calls, and neither must a late
+ * MemberPromote. */
+static int64_t repeats_until_ns(struct journal *journal, size_t first, int64_t until_ns)
 {
     if (journal->system->recognise == NULL) {
-        return rule_has_failed(journal, RULE_CALL_PROMPT);
+        return rule_has_failed(journal, RULE_CALL_PROMPT) ? INT64_MAX : until_ns;
     }
-    ARRAY_EACH (f, journal->deferred) {
-        if (f->row == rule_at(RULE_CALL_PROMPT) &&
-            journal->calls.calls.items[f->calls.failed - 1].method != METHOD_MEMBER_PROMOTE) {
-            return true;
+    for (size_t i = first; i < journal->deferred.count; i++) {
+        const struct failure *f = &journal->deferred.items[i];
+        const struct call *call = f->row == rule_at(RULE_CALL_PROMPT)
+                                      ? &journal->calls.calls.items[f->calls.failed - 1]
+                                      : NULL;
+        if (call != NULL && call->method != METHOD_MEMBER_PROMOTE) {
+            until_ns = journal_explains(journal, f) ? call->end_ns : INT64_MAX;
         }
     }
-    return false;
+    return until_ns;
 }
 
 void check_unanswered(const struct facts *facts)
@@ -343,9 +348,13 @@ void check_unanswered(const struct facts *facts)
     struct waiting w = {.facts = facts, .limits = &facts->limits, .journal = journal};
 
     read_scenario(&w);
+    size_t failures = 0;
+    int64_t until_ns = INT64_MIN;
     ARRAY_EACH (call, journal->calls.calls) {
+        until_ns = repeats_until_ns(journal, failures, until_ns);
+        failures = journal->deferred.count;
         bool counts =
-            call->sent_order != CALL_NONE && is_unary(call->method) && !repeats_failure(journal);
+            call->sent_order != CALL_NONE && is_unary(call->method) && call->sent_ns > until_ns;
         size_t member = counts ? member_of(journal, call) : SIZE_MAX;
         if (member == SIZE_MAX) {
             continue;

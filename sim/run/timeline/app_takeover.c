@@ -46,7 +46,7 @@ static uint64_t successors_of(const struct timeline *t, const struct app_spec *a
 void takeovers_plan(struct timeline *t)
 {
     for (size_t k = 0; k < t->s->app_count; k++) {
-        if (t->journal->failures.count == 0 && journal_first_fault_ns(t->journal) != INT64_MAX &&
+        if (journal_first_fault_ns(t->journal) != INT64_MAX &&
             app_has_leader_expectation(t->s, &t->s->apps[k])) {
             t->app_checks->patterns[k].successors = successors_of(t, &t->s->apps[k]);
         }

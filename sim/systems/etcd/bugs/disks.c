@@ -90,10 +90,14 @@ static struct bug_match failed_defragmentation(const struct bug *bug, struct jou
                 : NO_MATCH;
 }
 
-/* Returns the incident at which a member has broken a rule with overwritten entries in its log. */
+/* Returns the incident at which a member with overwritten entries in its log has broken a rule
+ * about the end of that log. */
 static const struct incident *tail_at(const struct journal *journal, const struct failure *f)
 {
-    return f->members == 0
+    bool is_about_log =
+        f->row == rule_at(RULE_DURABLE_KEPT) || f->row == rule_at(RULE_MESSAGE_JUSTIFIED) ||
+        f->row == rule_at(RULE_VOTE_UP_TO_DATE) || f->row == rule_at(RULE_ACKNOWLEDGED);
+    return f->members == 0 || !is_about_log
                ? NULL
                : incident_during(journal->incidents, INCIDENT_OVERWRITTEN_TAIL,
                                  (size_t)__builtin_ctzll(f->members), f->time_ns, f->time_ns);
@@ -223,18 +227,60 @@ static bool follows_from_loss(const struct journal *journal, const struct incide
            leader_was_elected(journal, loss->from_ns, MIN(repaired_ns, f->time_ns + POLL_LAG_NS));
 }
 
-/* While the cache still has the pages, only the rules about durability can tell. */
+/* Returns the last I/O error before this start for which the member has exited, as etcd does after
+ * a failed fsync; NULL: there is none. */
+static const struct incident *fatal_error_before(const struct incidents *all,
+                                                 const struct incident *start)
+{
+    const struct incident *fatal = NULL;
+    ARRAY_EACH (it, *all) {
+        if (it->kind == INCIDENT_IO_ERROR && it->member == start->member &&
+            it->from_ns <= start->from_ns) {
+            const struct incident *process =
+                incident_during(all, INCIDENT_PROCESS, it->member, it->from_ns, it->from_ns);
+            fatal = process != NULL && process->to_ns <= it->from_ns + POLL_LAG_NS ? it : fatal;
+        }
+    }
+    return fatal;
+}
+
+/* True if the member has exited for a failed fsync, and has restarted with those pages in the cache
+ * before it lost them. Otherwise no process of etcd has relied on them. */
+static bool has_trusted_pages(const struct incidents *all, const struct incident *loss)
+{
+    const struct incident *start = NULL;
+    ARRAY_EACH (it, *all) {
+        if (it->kind == INCIDENT_FAILED_PAGES && it->member == loss->member &&
+            it->from_ns < loss->from_ns) {
+            start = it;
+        }
+    }
+    return start != NULL && start->number == 0 && fatal_error_before(all, start) != NULL;
+}
+
+/* While the cache still has the pages, only a snapshot can show that the last commit of the
+ * database is not durable. */
+static bool relies_on_failed_commit(const struct incidents *all, const struct incident *start,
+                                    const struct failure *f)
+{
+    const struct incident *error = fatal_error_before(all, start);
+    return f->row == rule_at(RULE_SNAPSHOT_COVERED) && f->members == bit(start->member) &&
+           f->time_ns <= start->to_ns && error != NULL &&
+           incident_during(all, INCIDENT_COMMIT_FAILED, error->member, error->from_ns,
+                           error->from_ns) != NULL;
+}
+
 static struct bug_match trusted_cache(const struct bug *bug, struct journal *journal,
                                       const struct symptom *s)
 {
+    const struct incidents *all = journal->incidents;
     const struct failure *f = s->failure;
-    ARRAY_EACH (it, *journal->incidents) {
+    ARRAY_EACH (it, *all) {
         if (it->kind != INCIDENT_FAILED_PAGES || it->from_ns > f->time_ns) {
             continue;
         }
-        bool is_about_durability = slice_starts_with(slice_str(f->checker), "durable/") &&
-                                   (f->members & bit(it->member)) != 0;
-        if (it->number > 0 ? follows_from_loss(journal, it, f) : is_about_durability) {
+        if (it->number > 0 ? has_trusted_pages(all, it) && follows_from_loss(journal, it, f)
+                           : relies_on_failed_commit(all, it, f)) {
             return etcd_match(journal, bug, it->member, it->from_ns,
                               journal_text(journal, "%s started at %s %s", it->name,
                                            etcd_seconds(journal, it->from_ns),
@@ -298,9 +344,10 @@ static const struct bug rows[] = {
      .what = "after a failed fsync, a restarted member relies on bytes that only the page cache "
              "has, and a later power failure takes the rest of its WAL with them",
      .scenario = "etcd-failed-fsync-trusted",
-     .evidence = "the member has started after a failed fsync, and the failure is about its "
-                 "durability; or it has lost those pages, and before it caught up it failed, or an "
-                 "election lost committed entries",
+     .evidence =
+         "the member has exited for a failed fsync, restarted with those pages in the cache, "
+         "and then lost them; before it caught up it failed, or an election lost committed "
+         "entries. Or it saves a snapshot that needs a failed commit of its database",
      .impact = IMPACT_LOSES_DATA,
      .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = trusted_cache, .rank = 99})},
 };

@@ -34,7 +34,11 @@ void etcd_add_incidents(const struct facts *facts)
     add_faults(facts, PAUSES_MEMBER, NULL, INCIDENT_PAUSE);
     add_faults(facts, STRAINS_DISK, NULL, INCIDENT_DISK_FAULT);
     add_faults(facts, HOLDS_THREAD, "lease.", INCIDENT_LEASES_HELD);
+    add_faults(facts, HOLDS_THREAD, "v3rpc.(*serverWatchStream).recvLoop", INCIDENT_WATCHES_HELD);
     add_faults(facts, SILENCES_HOST, NULL, INCIDENT_POWER_OFF);
+    for (size_t m = 0; m < journal->member_count && journal_sees_elections(journal); m++) {
+        add_incident(journal, INCIDENT_MESSAGES_READ, m, 0, INT64_MAX);
+    }
     for (size_t i = 0; i < journal->roles.count; i++) {
         if (roles[i].down || roles[i].role != OBS_LEADER) {
             continue;

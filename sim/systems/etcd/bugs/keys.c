@@ -202,13 +202,26 @@ static const struct exchange *repeated_read(const struct verifier *a, const stru
     return NULL;
 }
 
+/* False if the messages are known, and no member got a request for a read index a second time
+ * during the call. Only that makes a leader take old responses to heartbeats for new ones. */
+static bool may_have_confused_reads(const struct verifier *a, const struct call *call)
+{
+    const struct incidents *all = a->facts->incidents;
+    return incident_during(all, INCIDENT_MESSAGES_READ, SIZE_MAX, call->sent_ns, call->end_ns) ==
+               NULL ||
+           incident_during(all, INCIDENT_REPEATED_READ, SIZE_MAX, call->sent_ns, call->end_ns) !=
+               NULL ||
+           incident_during(all, INCIDENT_REPEATED_ROUND, SIZE_MAX, call->sent_ns, call->end_ns) !=
+               NULL;
+}
+
 static bool read_in_older_term(const struct bug *bug, struct verifier *a, struct deviation *d)
 {
     const struct exchange *x = d->x;
     const struct exchange *newer = witness_of(a, x->revision + 1);
     const struct exchange *read = newer->term > x->term ? repeated_read(a, x) : NULL;
     size_t member = verifier_member(a, x);
-    return read != NULL &&
+    return read != NULL && may_have_confused_reads(a, x->call) &&
            verifier_allows(
                a, bug, member, x->call->end_ns,
                "%s answered in term %u after term %u had begun, and the read through %s "
@@ -366,11 +379,10 @@ static const struct bug rows[] = {
      .fixed = {"3.4.42", "3.5.28", "3.6.9"},
      .what = "a former leader answers a linearizable read with an overwritten value",
      .scenario = "etcd-stale-read",
-     .evidence =
-         "the read was answered in an older term than the write that it misses, and an "
-         "earlier read through another member had waited for long enough to be repeated; or "
-         "the leader has taken the repeated heartbeats of one read as the confirmation of "
-         "another",
+     .evidence = "the read was answered in an older term than the write that it misses, and an "
+                 "earlier read through another member was repeated meanwhile; or "
+                 "the leader has taken the repeated heartbeats of one read as the confirmation of "
+                 "another",
      .impact = IMPACT_MISLEADS_CLIENTS,
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.deviation = DEVIATION_STALE_READ, .allows = read_in_older_term},

@@ -26,6 +26,82 @@ static struct bug_match own_address_in_use(const struct bug *bug, struct journal
     return match;
 }
 
+static struct bug_match blocked_substream(const struct bug *bug, struct journal *journal,
+                                          const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    const struct stack_sample *last = NULL;
+    ARRAY_EACH (sample, journal->audit.stacks) {
+        last = f->members == bit(sample->member) && sample->time_ns <= f->time_ns ? sample : last;
+    }
+    bool fits = f->row == rule_at(RULE_AUDIT_RESPONDS) && last != NULL &&
+                mentions(last->text, "Stream).serveSubstream.func1") &&
+                mentions(last->text, "Stream).run.func1");
+    return fits ? on_member(bug, journal, &(struct symptom){.member = last->member}) : NO_MATCH;
+}
+
+/* Returns when the member's Raft loop ended a wait on its channel of read states that can have
+ * lasted at this time; INT64_MAX: it had none. The channel holds one state. The wait ends after 1s,
+ * or when a new read discards that state and the one that has waited. */
+static int64_t unblocked_ns(const struct journal *journal, size_t member, int64_t time_ns)
+{
+    int64_t discarded_ns = INT64_MIN;
+    ARRAY_EACH (it, *journal->incidents) {
+        if (it->member != member || it->from_ns < time_ns || it->from_ns > time_ns + SEC_NS) {
+            continue;
+        }
+        if (it->kind == INCIDENT_READ_STATE_WAITS ||
+            (it->kind == INCIDENT_OLD_READ_STATE && discarded_ns >= it->from_ns - MS_NS)) {
+            return it->from_ns;
+        }
+        discarded_ns = it->kind == INCIDENT_OLD_READ_STATE ? it->from_ns : discarded_ns;
+    }
+    return INT64_MAX;
+}
+
+/* Matches if one of the members was a leader that sent no heartbeat from this time until its Raft
+ * loop was unblocked. */
+static struct bug_match match_blocked_leader(const struct bug *bug, struct journal *journal,
+                                             uint64_t members, int64_t time_ns)
+{
+    for (size_t m = 0; m < journal->member_count; m++) {
+        bool leads =
+            incident_during(journal->incidents, INCIDENT_LEADER, m, time_ns, time_ns) != NULL;
+        int64_t until_ns =
+            (members & bit(m)) != 0 && leads ? unblocked_ns(journal, m, time_ns) : INT64_MAX;
+        bool is_silent = until_ns != INT64_MAX;
+        ARRAY_EACH (sent_ns, journal->members[m].worked_ns[OBS_WORK_HEARTBEAT]) {
+            is_silent &= *sent_ns <= time_ns || *sent_ns >= until_ns - MS_NS;
+        }
+        if (is_silent) {
+            return etcd_match(
+                journal, bug, m, time_ns,
+                journal_text(journal,
+                             "the leader %s sent no heartbeat until %s, when it got rid "
+                             "of late responses to ReadIndex",
+                             name_of_member(journal, m), etcd_seconds(journal, until_ns)));
+        }
+    }
+    return NO_MATCH;
+}
+
+static struct bug_match blocked_leader(const struct bug *bug, struct journal *journal,
+                                       const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    if (f->row == rule_at(RULE_FLAG) && strcmp(f->place, "heartbeat-interval") == 0) {
+        return match_blocked_leader(bug, journal, f->members, f->origin.from_ns);
+    }
+    if (f->row == rule_at(RULE_STABLE_LEADER) && strcmp(f->place, "campaign") == 0) {
+        return match_blocked_leader(bug, journal, f->members, f->time_ns);
+    }
+    if (f->row == rule_at(RULE_CALL_PROMPT) && f->calls.failed != 0) {
+        const struct call *call = call_at(journal, f->calls.failed - 1);
+        return match_blocked_leader(bug, journal, UINT64_MAX, call->sent_ns);
+    }
+    return NO_MATCH;
+}
+
 static const struct bug rows[] = {
     {.name = "auth-reads-closed-database",
      .what = "a follower panics at an authenticated request while it installs a snapshot",
@@ -89,10 +165,13 @@ static const struct bug rows[] = {
      .what = "late responses to a repeated ReadIndex block the Raft loop for up to 1 s each, so "
              "writes wait and the leader can be replaced",
      .scenario = "etcd-late-read-states-block-raft",
-     .evidence = "a member has logged \"timed out sending read state\" while the request waited",
-     .unnamed =
-         "a wait that a later read ends, and heartbeats that a leader misses because of the bug",
+     .evidence =
+         "a member has logged \"timed out sending read state\" while the request waited; or a "
+         "leader has sent no heartbeat until it logged that, or discarded two late responses at "
+         "once",
+     .unnamed = "the wait of a follower that a later read ends",
      .claims = CLAIMS({.signature = {"oracle/must/call", .during = {INCIDENT_READ_STATE_WAITS, 0}}},
+                      {.symptoms = SYMPTOM_FAILURE, .recognise = blocked_leader},
                       {.signature = {"step/ctl", .of_any_member = true,
                                      .during = {INCIDENT_READ_STATE_WAITS, 50 * MS_NS}}})},
     {.name = "first-boot-interrupted",
@@ -147,14 +226,15 @@ static const struct bug rows[] = {
      .claims = CLAIMS({.signature = {"answer/field", .method = "LeaseTimeToLive",
                                      .answer = {"TTL", 9223372036}, .of_any_member = true,
                                      .during = {INCIDENT_LEADER, 0}, .held = "lease.(*Lease)."}})},
-    {.name = "new-watch-lacks-prev-kv",
-     .what = "an event of a watch that is being created lacks its prev_kv",
-     .scenario = "etcd-new-watch-lacks-prev-kv",
-     .evidence = "an event differs, and the member was held in the function that creates watches",
-     .unnamed = "a missing prev_kv that no failpoint has caused",
-     .needs = WITH_WATCHES,
-     .claims = CLAIMS({.signature = {"watch/differ", .method = "Watch",
-                                     .held = "(*serverWatchStream).recvLoop"}})},
+    {.name = "refused-watches-block-locks",
+     .what =
+         "after a member has refused two of its own watches together, Lock and Campaign hang on it",
+     .evidence = "the audit's Lock or Campaign does not return, and a goroutine of a refused watch "
+                 "is blocked in sending to the stream that waits for it",
+     .needs = WITH_AUTH,
+     .claims = CLAIMS(
+         {.symptoms = SYMPTOM_FAILURE, .place = "Lock", .recognise = blocked_substream},
+         {.symptoms = SYMPTOM_FAILURE, .place = "Campaign", .recognise = blocked_substream})},
     {.name = "refused-put-applied",
      .pull = 11935,
      .fixed = {"3.5.0"},

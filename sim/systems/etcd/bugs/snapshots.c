@@ -1,6 +1,51 @@
 /* The known bugs of etcd by which a member restarts wrongly after a snapshot from its leader. */
 #include "evidence.h"
 
+static const char *describe_start(struct journal *journal, const struct incident *start)
+{
+    return journal_text(
+        journal,
+        "%s started at %s with a database that has the index of its snapshot, although the "
+        "snapshot's own database still lies beside it",
+        start->name, etcd_seconds(journal, start->from_ns));
+}
+
+/* True if the member lost its power between the installation of a snapshot and this start, at which
+ * it had two databases. */
+static bool has_lost_rename(const struct journal *journal, const struct incident *start)
+{
+    const struct incident *install = incident_during(journal->incidents, INCIDENT_INSTALLING,
+                                                     start->member, INT64_MIN, start->from_ns);
+    ARRAY_EACH (fault, journal->faults) {
+        if (install != NULL && (fault->effects & SILENCES_HOST) != 0 &&
+            (fault->victims & bit(start->member)) != 0 && fault->from_ns >= install->from_ns &&
+            fault->from_ns <= start->from_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Since etcd 3.7 a restart takes the members from the database. The old one stays until the member
+ * installs another snapshot. */
+static struct bug_match old_members(const struct bug *bug, struct journal *journal,
+                                    const struct symptom *s)
+{
+    const struct incidents *all = journal->incidents;
+    const struct failure *f = s->failure;
+    bool is_about_members = f->row == rule_at(RULE_CONF_SAME) ||
+                            slice_starts_with(slice_str(f->checker), "audit/agree/member");
+    ARRAY_EACH (it, *all) {
+        if (is_about_members && it->kind == INCIDENT_OLD_DATABASE && it->from_ns <= f->time_ns &&
+            (f->members & bit(it->member)) != 0 && has_lost_rename(journal, it) &&
+            etcd_minor(incident_version(all, it->member, it->from_ns)) >= 7 &&
+            incident_during(all, INCIDENT_SNAPSHOT, it->member, it->from_ns, f->time_ns) == NULL) {
+            return etcd_match(journal, bug, it->member, it->from_ns, describe_start(journal, it));
+        }
+    }
+    return NO_MATCH;
+}
+
 static struct responses_split *old_database(const struct bug *bug, struct journal *journal,
                                             const struct symptom *s)
 {
@@ -10,15 +55,11 @@ static struct responses_split *old_database(const struct bug *bug, struct journa
         incident_during(journal->incidents, INCIDENT_OLD_DATABASE, process->member,
                         process->from_ns, process->from_ns);
     if (found == NULL || !d->found || d->skipped_by != process->member ||
-        proven_ns(d) < process->from_ns) {
+        proven_ns(d) < process->from_ns || !has_lost_rename(journal, found)) {
         return NULL;
     }
-    const char *evidence = journal_text(
-        journal,
-        "%s started at %s with a database that has the index of its snapshot, although the "
-        "snapshot's own database still lies beside it",
-        process->name, etcd_seconds(journal, process->from_ns));
-    return etcd_split_of(journal, bug, process->member, process->from_ns, evidence);
+    return etcd_split_of(journal, bug, process->member, process->from_ns,
+                         describe_start(journal, found));
 }
 
 /* The WAL has a gap after the older snapshot. Raft or the WAL's reader then rejects an index. */
@@ -50,13 +91,15 @@ static const struct bug rows[] = {
              "takes its old database for current, and silently lacks the writes in between",
      .scenario = "etcd-old-database-returns",
      .needs_votes = true,
-     .evidence = "the member starts with a database that has the index of its snapshot while that "
-                 "snapshot's .snap.db file still exists, and it then has fewer revisions or panics "
-                 "about an unknown member",
+     .evidence =
+         "after a snapshot and a power failure, the member starts with a database that has the "
+         "snapshot's index while its .snap.db file still exists, and it then has fewer "
+         "revisions or other members, or panics about an unknown member",
      .unnamed = "other effects of missing members, users or leases",
      .impact = IMPACT_DIVERGES,
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.symptoms = SYMPTOM_PROCESS_START, .splits = old_database},
+                      {.symptoms = SYMPTOM_FAILURE, .recognise = old_members},
                       {.signature = {"node/exit/", .texts = {"member unknown"},
                                      .beside = {INCIDENT_OLD_DATABASE, 0}}})},
     {.name = "older-snapshot-saved-last",

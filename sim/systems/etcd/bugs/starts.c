@@ -1,11 +1,28 @@
 /* The known bugs of etcd that concern members that start, restart or stop. */
 #include "evidence.h"
 
-/* Returns how long a starting member can wait for its peers. It asks one after the other, and each
- * request ends after the timeout of 5s and two election timeouts. */
-static int64_t longest_wait_ns(const struct journal *journal, int64_t further_requests)
+/* Returns the most members that a configuration has had, of those that were used since this time.
+ */
+static size_t most_members(const struct journal *journal, int64_t from_ns)
 {
-    int64_t members = (int64_t)(journal->newest.voter_count + journal->newest.learner_count);
+    size_t most = journal->newest.voter_count + journal->newest.learner_count;
+    uint64_t done = 0;
+    for (size_t i = journal->configs.count; i-- > 0;) {
+        const struct config_change *change = &journal->configs.items[i];
+        if ((done & bit(change->member)) == 0) {
+            most = MAX(most, change->config.voter_count + change->config.learner_count);
+            done |= change->time_ns <= from_ns ? bit(change->member) : 0;
+        }
+    }
+    return most;
+}
+
+/* Returns how long a member can wait for the peers that it knew at its start. It asks one after the
+ * other, and each request ends after the timeout of 5s and two election timeouts. */
+static int64_t longest_wait_ns(const struct journal *journal, const struct incident *start,
+                               int64_t further_requests)
+{
+    int64_t members = (int64_t)most_members(journal, start->from_ns);
     return (MAX(members - 1, 1) + further_requests) *
            (6 * SEC_NS + 2 * journal->oracle.timeouts.election_ns);
 }
@@ -49,21 +66,29 @@ static bool others_are_quorum(const struct journal *journal, int64_t time_ns)
            (size_t)__builtin_popcountll(others) >= oracle_quorum(sample->newest.voter_count);
 }
 
+/* Returns how long the stall can outlast a member's wait. Its first attempt to publish its name may
+ * meet no leader yet, and then times out. */
+static int64_t aftermath_ns(const struct journal *journal, const struct symptom *s, size_t member)
+{
+    bool is_missed = s->kind == SYMPTOM_UNSETTLED && !journal->members[member].published;
+    return is_missed ? SEC_NS + 4 * journal->oracle.timeouts.election_ns : 0;
+}
+
 /* An election follows the wait. */
 static struct bug_match match_second_voter(const struct bug *bug, struct journal *journal,
                                            const struct symptom *s)
 {
-    int64_t from_ns = s->from_ns;
-    int64_t to_ns = s->to_ns;
-    int64_t longest_ns = longest_wait_ns(journal, 0);
-    for (size_t m = 0; m < journal->member_count; m++) {
-        const struct incident *it =
-            incident_during(journal->incidents, INCIDENT_OPENING, m, from_ns, to_ns);
-        int64_t end_ns = it != NULL && it->to_ns < to_ns ? it->to_ns : to_ns;
+    ARRAY_EACH (it, *journal->incidents) {
+        size_t m = it->member;
+        if (it->kind != INCIDENT_OPENING || !journal->members[m].added || it->from_ns > s->to_ns ||
+            it->to_ns < s->from_ns - aftermath_ns(journal, s, m)) {
+            continue;
+        }
+        int64_t end_ns = MIN(it->to_ns, s->to_ns);
         /* With short election timeouts, a deadline passes before the wait is long enough to tell.
          */
-        int64_t seen_ns = it != NULL ? MAX(end_ns, it->from_ns + STALL_NS) : end_ns;
-        if (it != NULL && journal->members[m].added && end_ns - it->from_ns <= longest_ns &&
+        int64_t seen_ns = MAX(end_ns, it->from_ns + STALL_NS);
+        if (end_ns - it->from_ns <= longest_wait_ns(journal, it, 0) &&
             seen_ns <= journal_now(journal) && may_ask_peers(journal, it) &&
             !others_are_quorum(journal, end_ns - 1) &&
             stuck_in(journal, INCIDENT_OPENING, m, seen_ns - STALL_NS, seen_ns) != NULL &&
@@ -90,7 +115,8 @@ static struct bug_match match_initial_check(const struct bug *bug, struct journa
     ARRAY_EACH (it, *all) {
         int64_t seen_ns = it->from_ns + STALL_NS;
         if (it->kind != INCIDENT_INITIAL_CHECK || it->to_ns < seen_ns || it->from_ns > to_ns ||
-            seen_ns > journal_now(journal) || to_ns - it->from_ns > longest_wait_ns(journal, 1) ||
+            seen_ns > journal_now(journal) ||
+            to_ns - it->from_ns > longest_wait_ns(journal, it, 1) ||
             stuck_in(journal, INCIDENT_RETURNING, it->member, it->from_ns, to_ns) == NULL) {
             continue;
         }

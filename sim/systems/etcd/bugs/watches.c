@@ -376,6 +376,18 @@ static bool event_during_cancellation(const struct bug *bug, struct verifier *a,
                   verifier_seconds(a, time_of(a, asked)), (long long)event->kv->mod_revision);
 }
 
+static bool event_during_creation(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct watcher *w = d->watcher;
+    const struct incident *held =
+        incident_during(a->facts->incidents, INCIDENT_WATCHES_HELD, watched_member(a, w),
+                        time_of(a, w->created), time_of(a, w->heard));
+    return held != NULL && d->event->kv->version != 1 &&
+           ALLOWS("%s was held from %s where it creates watches, before the event of revision %lld",
+                  name_of(a, w), verifier_seconds(a, held->from_ns),
+                  (long long)d->event->kv->mod_revision);
+}
+
 static const struct bug rows[] = {
     {.name = "progress-before-events",
      .issue = 15220,
@@ -483,6 +495,14 @@ static const struct bug rows[] = {
      .needs = WITH_WATCHES,
      .claims =
          CLAIMS({.deviation = DEVIATION_MISSING_PREV_KV, .allows = event_during_cancellation})},
+    {.name = "new-watch-lacks-prev-kv",
+     .what = "an event of a watch that is being created lacks its prev_kv",
+     .scenario = "etcd-new-watch-lacks-prev-kv",
+     .evidence =
+         "only prev_kv is missing, and the member was held in the function that creates watches",
+     .unnamed = "a missing prev_kv that no failpoint has caused",
+     .needs = WITH_WATCHES,
+     .claims = CLAIMS({.deviation = DEVIATION_MISSING_PREV_KV, .allows = event_during_creation})},
 };
 
 const struct bug_subject watches_bugs = {rows, COUNT(rows)};

@@ -2,6 +2,7 @@
  * answers to Range, which the model has checked. Only for runs with one cluster epoch. */
 #include "bolt/read.h"
 #include "impl.h"
+#include "journal/halt.h"
 #include "mvcc/mvcc.h"
 #include "pb/rpc.pb-c.h"
 
@@ -230,8 +231,12 @@ void check_backups(const struct facts *facts)
     struct journal *journal = facts->journal;
     struct buf bytes = {.mem = journal->mem};
     size_t failures = journal->failures.count;
-    for (size_t i = 0; i < journal->calls.calls.count && journal->failures.count == failures; i++) {
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
+        if (journal->failures.count > failures &&
+            !journal_explains(journal, &journal->failures.items[failures++])) {
+            break;
+        }
         if (call->method == METHOD_SNAPSHOT && has_empty_part(journal, call)) {
             rule_broken(journal, RULE_BACKUP,
                         (struct breach){.details = "the stream has an empty part before its end",

@@ -170,7 +170,7 @@ void check_store_status(const struct facts *facts)
     struct journal *journal = facts->journal;
     int64_t since_ns = NEVER_NS; /* of the writes in a row that no leader explains */
     size_t count = 0;
-    if (!journal_can(journal, SEES_ROLES) || journal->failures.count > 0) {
+    if (!journal_can(journal, SEES_ROLES)) {
         return;
     }
     ARRAY_EACH (call, journal->calls.calls) {

@@ -25,10 +25,15 @@ static inline void at(int64_t time_ns)
     engine.now_ns = now = time_ns;
 }
 
-static inline void model_sees(enum incident_kind kind, size_t member)
+static inline void taps_messages(void)
 {
     static const bool reads_messages = true;
     journal->platform.reads_messages = &reads_messages;
+}
+
+static inline void model_sees(enum incident_kind kind, size_t member)
+{
+    taps_messages();
     *PUSH(journal, *journal->incidents) = (struct incident){kind, member, "n1", now, now, NULL, 0};
 }
 

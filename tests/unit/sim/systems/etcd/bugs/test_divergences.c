@@ -36,9 +36,24 @@ static void lags(size_t member, size_t other, revision_t revision)
     }
 }
 
+static void restarts_after_a_snapshot(size_t member, unsigned effects)
+{
+    logs(member, "applying snapshot", "");
+    suffers(member, effects, now);
+    restarts(member);
+}
+
+KNOWN(old_database_has_other_members_only_after_a_power_failure, "old-database-returns", "3.7.1")
+{
+    restarts_after_a_snapshot(0, wrong ? 0 : SILENCES_HOST);
+    model_sees(INCIDENT_OLD_DATABASE, 0);
+    fails_with(RULE_CONF_SAME, (struct breach){.text = "", .members = bit(0)});
+    journal_add_deferred(journal);
+}
+
 KNOWN(old_database_returns_after_a_snapshot, "old-database-returns", "3.7.1")
 {
-    restarts(2);
+    restarts_after_a_snapshot(2, SILENCES_HOST);
     model_sees(INCIDENT_OLD_DATABASE, wrong ? 1 : 2);
     lags(2, 0, 2);
 }
@@ -296,6 +311,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_hashes_differ_only_during_a_compaction),
         cmocka_unit_test(test_old_database_returns_after_a_snapshot),
+        cmocka_unit_test(test_old_database_has_other_members_only_after_a_power_failure),
         cmocka_unit_test(test_old_database_lacks_a_member),
         cmocka_unit_test(test_refused_transaction_is_applied),
         cmocka_unit_test(test_denied_transaction_is_applied_and_revisions_meet_again),

@@ -57,18 +57,133 @@ KNOWN(wrong_vote_explains_a_stall_until_the_members_catch_up, "overwritten-entri
     keep_last_failure();
 }
 
-static void loses_pages(size_t member)
+static void starts_after_failed_fsync(uint64_t lost_pages)
 {
-    shows(member, 40, 30);
-    at(S(1));
+    restarts(0);
     *PUSH(journal, *journal->incidents) =
-        (struct incident){INCIDENT_FAILED_PAGES, member, "n1", now, INT64_MAX, NULL, 3};
+        (struct incident){INCIDENT_FAILED_PAGES, 0, "n1", now, INT64_MAX, NULL, lost_pages};
+}
+
+static void meets_io_error(const char *message)
+{
+    logs(0, message, ",\"error\":\"input/output error\"");
+}
+
+static void loses_pages(void)
+{
+    meets_io_error("failed to save Raft hard state and entries");
+    starts_after_failed_fsync(0);
+    shows(0, 40, 30);
+    at(S(1));
+    starts_after_failed_fsync(3);
     at(S(2));
+}
+
+KNOWN(lost_pages_explain_nothing_if_the_member_ignored_the_error, "failed-fsync-trusted", "3.5.30")
+{
+    meets_io_error("failed to save Raft hard state and entries");
+    at(wrong ? S(1) : MS_NS);
+    starts_after_failed_fsync(0);
+    starts_after_failed_fsync(3);
+    fails(RULE_LEASE_LATE, "");
+    keep_last_failure();
+}
+
+KNOWN(lost_pages_explain_nothing_if_no_process_has_read_them, "failed-fsync-trusted", "3.5.30")
+{
+    meets_io_error("failed to save Raft hard state and entries");
+    if (!wrong) {
+        starts_after_failed_fsync(0);
+    }
+    starts_after_failed_fsync(3);
+    fails(RULE_LEASE_LATE, "");
+    keep_last_failure();
+}
+
+KNOWN(only_a_failed_commit_explains_an_early_snapshot, "failed-fsync-trusted", "3.5.30")
+{
+    meets_io_error(wrong ? "failed to save Raft hard state and entries" : "failed to commit tx");
+    starts_after_failed_fsync(0);
+    taps_messages();
+    fails_with(RULE_SNAPSHOT_COVERED, (struct breach){.text = "", .members = bit(0)});
+    journal_add_deferred(journal);
+}
+
+KNOWN(overwritten_entries_explain_no_vote_without_fsync, "overwritten-entries-return", "3.5.30")
+{
+    model_sees(INCIDENT_OVERWRITTEN_TAIL, 0);
+    fails_with(wrong ? RULE_DURABLE_TRUE : RULE_VOTE_UP_TO_DATE,
+               (struct breach){.text = "", .members = bit(0)});
+    journal_add_deferred(journal);
+}
+
+static void follower_campaigns_before_a_read(int discarded)
+{
+    taps_messages();
+    becomes(0, OBS_LEADER, 0xa);
+    at(S(1));
+    fails_with(RULE_STABLE_LEADER,
+               (struct breach){.text = "", .place = "campaign", .members = bit(0) | bit(1)});
+    journal_add_deferred(journal);
+    at(now + 100 * MS_NS);
+    for (int i = 0; i < discarded; i++) {
+        logs(0, "ignored out-of-date read index response; local node", "");
+    }
+}
+
+KNOWN(one_late_read_state_does_not_block_the_leader, "late-read-states-block-raft", "3.5.30")
+{
+    follower_campaigns_before_a_read(wrong ? 1 : 2);
+}
+
+KNOWN(leader_that_sends_heartbeats_is_not_blocked, "late-read-states-block-raft", "3.5.30")
+{
+    follower_campaigns_before_a_read(2);
+    *PUSH(journal, journal->members[0].worked_ns[OBS_WORK_HEARTBEAT]) =
+        wrong ? now - 50 * MS_NS : now;
+}
+
+KNOWN(lock_waits_for_a_stream_with_refused_watches, "refused-watches-block-locks", "3.7.1")
+{
+    *PUSH(journal, journal->audit.stacks) = (struct stack_sample){
+        .text = wrong
+                    ? "1 in a select: client/v3.(*watchGRPCStream).serveSubstream"
+                    : "1 sending to a channel: client/v3.(*watchGRPCStream).serveSubstream.func1\n"
+                      "1 waiting for other goroutines: client/v3.(*watchGRPCStream).run.func1"};
+    fails_with(RULE_AUDIT_RESPONDS,
+               (struct breach){.text = "", .place = "Lock", .members = bit(0)});
+}
+
+KNOWN(added_voter_also_waits_for_a_peer_that_was_removed_since, "second-voter-waits", "3.7.1")
+{
+    journal->newest = (struct oracle_config){.voter_count = 2};
+    journal->oracle.timeouts.election_ns = S(1);
+    PUSH(journal, journal->configs)->config = (struct oracle_config){.voter_count = wrong ? 2 : 3};
+    journal->members[1].added = true;
+    logs(1, "opened backend db", "");
+    at(S(15));
+    fails(RULE_SETTLE, "");
+}
+
+KNOWN(added_voter_publishes_late_after_its_wait, "second-voter-waits", "3.5.30")
+{
+    journal->newest = (struct oracle_config){.voter_count = 2};
+    journal->oracle.timeouts.election_ns = S(1);
+    journal->members[1].added = true;
+    journal->members[1].published = wrong;
+    logs(1, "opened backend db", "");
+    at(S(7));
+    logs(1, "starting local member", "");
+    at(S(10));
+    logs(1, "opened backend db", "");
+    logs(1, "applied snapshot", "");
+    at(S(13));
+    fails(RULE_SETTLE, "");
 }
 
 KNOWN(lost_pages_explain_a_stall_until_the_member_catches_up, "failed-fsync-trusted", "3.5.30")
 {
-    loses_pages(0);
+    loses_pages();
     shows(0, wrong ? 41 : 15, 10);
     at(S(30));
     fails(RULE_LEASE_LATE, "");
@@ -77,7 +192,7 @@ KNOWN(lost_pages_explain_a_stall_until_the_member_catches_up, "failed-fsync-trus
 
 KNOWN(lost_pages_explain_a_lost_write_only_after_an_election, "failed-fsync-trusted", "3.5.30")
 {
-    loses_pages(0);
+    loses_pages();
     *PUSH(journal, journal->roles) =
         (struct role_change){.time_ns = now, .role = wrong ? OBS_FOLLOWER : OBS_LEADER};
     shows(0, 41, 10);
@@ -521,6 +636,15 @@ int main(void)
         cmocka_unit_test(test_wrong_vote_explains_a_stall_until_the_members_catch_up),
         cmocka_unit_test(test_lost_pages_explain_a_stall_until_the_member_catches_up),
         cmocka_unit_test(test_lost_pages_explain_a_lost_write_only_after_an_election),
+        cmocka_unit_test(test_lost_pages_explain_nothing_if_the_member_ignored_the_error),
+        cmocka_unit_test(test_lost_pages_explain_nothing_if_no_process_has_read_them),
+        cmocka_unit_test(test_only_a_failed_commit_explains_an_early_snapshot),
+        cmocka_unit_test(test_overwritten_entries_explain_no_vote_without_fsync),
+        cmocka_unit_test(test_one_late_read_state_does_not_block_the_leader),
+        cmocka_unit_test(test_leader_that_sends_heartbeats_is_not_blocked),
+        cmocka_unit_test(test_lock_waits_for_a_stream_with_refused_watches),
+        cmocka_unit_test(test_added_voter_also_waits_for_a_peer_that_was_removed_since),
+        cmocka_unit_test(test_added_voter_publishes_late_after_its_wait),
         cmocka_unit_test(test_repeated_round_confirms_another_read),
         cmocka_unit_test(test_member_restarts_from_an_older_snapshot),
         cmocka_unit_test(test_rejected_update_is_applied_at_a_restart),

@@ -6,11 +6,11 @@
 #define PROGRESS               "'watch_id':-1"
 #define NAME                   "'name':'bA=='"
 
-KNOWN(stale_read_of_a_former_leader, "stale-read", "3.5.16", "linearizability/stale-read")
+static void former_leader_reads(int64_t waited_ns)
 {
     put_until(2, 2);
     ask(METHOD_RANGE, B);
-    now += wrong ? 0 : SEC_NS;
+    now += waited_ns;
     answer(METHOD_RANGE, 2, "");
     term = 3;
     put_until(3, 3);
@@ -21,6 +21,18 @@ KNOWN(stale_read_of_a_former_leader, "stale-read", "3.5.16", "linearizability/st
     facts.starts = starts;
     facts.start_count = 2;
     ok(METHOD_RANGE, A, 2, ONLY(KV(A, 2, 2, 1)));
+}
+
+KNOWN(stale_read_of_a_former_leader, "stale-read", "3.5.16", "linearizability/stale-read")
+{
+    former_leader_reads(wrong ? 0 : SEC_NS);
+}
+
+KNOWN(stale_read_needs_a_repeated_request, "stale-read", "3.5.16", "linearizability/stale-read")
+{
+    happens(INCIDENT_MESSAGES_READ, 0, 0, INT64_MAX);
+    former_leader_reads(SEC_NS);
+    happens(INCIDENT_REPEATED_READ, 0, 0, wrong ? 0 : now);
 }
 
 KNOWN(keys_only_without_leases, "keys-only-omits-lease", "3.7.1", "lease/keys")
@@ -459,6 +471,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_watch_gets_events_of_its_successor),
         cmocka_unit_test(test_stale_read_of_a_former_leader),
+        cmocka_unit_test(test_stale_read_needs_a_repeated_request),
         cmocka_unit_test(test_keys_only_without_leases),
         cmocka_unit_test(test_progress_before_events),
         cmocka_unit_test(test_progress_overtaken_by_an_event),

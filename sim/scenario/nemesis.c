@@ -143,6 +143,7 @@ static void read_variants(struct parser *p, void *into, const struct tree *t)
 {
     struct nemesis_reading *r = into;
     read_set(p, t, "`kinds`", r->kind->variants, r->kind->variant_count, &r->spec->variants);
+    r->spec->names_variants = true;
 }
 
 /* Reads `hits`: `members`, applications and instances. */
@@ -200,9 +201,10 @@ static bool hits_instances(enum nemesis_kind number)
             "Injects most faults shortly after these events; default: at any time" \
     }
 /* nemesis_schema gives `kinds` the form of each kind of fault. */
-#define KINDS_KEY                                                                             \
-    {                                                                                         \
-        "kinds", read_variants, "texts", "Variants of the fault to choose from; default: all" \
+#define KINDS_KEY                                                                      \
+    {                                                                                  \
+        "kinds", read_variants, "texts",                                               \
+            "Variants of the fault to choose from; default: all that the platform has" \
     }
 
 static const struct key_rule attack_keys[] = {MEAN_KEY, FOR_KEY, AIM_KEY, KINDS_KEY};

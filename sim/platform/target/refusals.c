@@ -438,13 +438,16 @@ static void add_name(struct buf *removed, const char *name)
     buf_printf(removed, "%s%s", removed->len > 0 ? ", " : "", name);
 }
 
-/* Keeps these variants of a kind of fault; with 0 the kind is removed. */
+/* Keeps these variants of a kind of fault; with 0 the kind is removed. Reports only the loss of
+ * what the scenario has asked for: a variant in `kinds`, or the whole kind. */
 static void keep(struct nemesis_spec *spec, uint32_t variants, const char *others,
                  struct buf *removed)
 {
     if (spec->mean_ns != 0 && (variants == 0 || (spec->variants & ~variants) != 0)) {
-        add_name(removed, others);
         spec->variants &= variants;
+        if (spec->names_variants || spec->variants == 0) {
+            add_name(removed, others);
+        }
         spec->mean_ns = spec->variants != 0 ? spec->mean_ns : 0;
     }
 }

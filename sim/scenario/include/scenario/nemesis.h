@@ -124,6 +124,7 @@ struct nemesis_spec {
      * nemesis_cut, enum disk_fault_kind, enum nemesis_change, enum
      * nemesis_command or enum nemesis_recovery i. */
     uint32_t variants;
+    bool names_variants;    /* with `kinds`; otherwise the platform decides which there are */
     bool spares_members;    /* `hits` names only applications */
     uint64_t instances;     /* the set of those that the faults may hit */
     uint32_t aims;          /* set of enum nemesis_aim; 0: faults hit at random times */

@@ -248,6 +248,9 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
     if (running->json) {
         campaign_json(c, &out);
         cmd_json(&out);
+    } else if (isatty(STDOUT_FILENO) == 1 && !running->verbose) {
+        campaign_digest(c, &out);
+        cmd_show(stdout, &out);
     } else {
         campaign_tell(c, running->verbose, &out);
         cmd_show(stdout, &out);
@@ -412,7 +415,7 @@ static const struct option options[] = {
      .text = "print the summary as one JSON object"},
     {.name = "--verbose",
      .at = offsetof(struct running, verbose),
-     .text = "list every scenario and every seed that failed"},
+     .text = "print all statistics, every scenario and every seed that failed"},
     {.name = NULL}};
 
 const struct command command_campaign = {

@@ -85,8 +85,8 @@ void print_platform_notes(const struct journal *journal, bool concise, struct bu
     }
     if (s->tls != TLS_NOWHERE && journal_can(journal, HAS_VIRTUAL_TIME)) {
         print_titled(
-            "note",
-            "with TLS, Raft's messages cannot be read, so roles and terms come from polling", out);
+            "note", "Raft messages are not checked, because peers use TLS; roles come from polling",
+            out);
     }
     print_slowed_note(journal, out);
     if (differences == 0 || !journal_can(journal, HAS_VIRTUAL_TIME)) {

@@ -131,12 +131,14 @@ static const char *text_at(sqlite3_stmt *query, int column)
 static void write_totals(struct report_file *file, enum grade outcome, struct buf *out)
 {
     static const char sql[] =
-        "WITH runs AS (SELECT scenario, verdict, build, iif(json_valid(knobs), "
+        "WITH runs AS (SELECT run, scenario, verdict, build, iif(json_valid(knobs), "
         "iif(knobs ->> 'platform' LIKE 'sim:%', 'simulated ', 'real processes of ') || "
         "(knobs ->> 'server'), NULL) AS place FROM run WHERE run IN newest_run) "
         "SELECT coalesce(place, 'the simulator'), build, verdict, count(*), "
         "sum(count(*)) OVER (PARTITION BY place), "
-        "(SELECT count(DISTINCT scenario) FROM runs o WHERE o.place IS r.place) FROM runs r "
+        "(SELECT count(DISTINCT scenario) FROM runs o WHERE o.place IS r.place), "
+        "verdict <> 'pass' AND NOT max(run IN (SELECT run FROM tested_failure "
+        "WHERE status NOT IN ('accepted', 'inherited'))) FROM runs r "
         "GROUP BY place, verdict ORDER BY place, verdict <> 'pass', count(*) DESC, verdict";
     sqlite3_stmt *query = NULL;
     int64_t left = 0; /* runs of the present platform that are not written yet */
@@ -157,9 +159,13 @@ static void write_totals(struct report_file *file, enum grade outcome, struct bu
             buf_add_str(out, "<br>");
         }
         left -= sqlite3_column_int64(query, 3);
+        const bool is_tolerated =
+            sqlite3_column_int(query, 6) != 0 && strcmp(verdict, "stopped") != 0;
         buf_printf(out, "<span class=\"badge %s\">%s ",
-                   grade_name(page_verdict_grade(verdict, outcome)), text_at(query, 3));
+                   grade_name(is_tolerated ? GRADE_UNKNOWN : page_verdict_grade(verdict, outcome)),
+                   text_at(query, 3));
         say(out, verdict);
+        buf_add_str(out, is_tolerated ? ", accepted or inherited" : "");
         buf_add_str(out, left == 0 ? "</span></p>\n" : "</span> ");
         any = true;
     }
@@ -173,6 +179,7 @@ int report_campaign(struct report_file *file, struct buf *out, struct buf *why)
     buf_add_str(out, "<h1>Campaigns</h1>\n<p class=\"quiet\">Results file <code>");
     say(out, file->path);
     buf_add_str(out, "</code></p>\n");
+    failures_write_comparison(file, out);
     struct buf outcomes = {.mem = file->mem};
     const struct outcome_sums sums = outcomes_write_table(file, &outcomes);
     write_totals(file, outcome_sums_grade(&sums), out);

@@ -513,6 +513,7 @@ int report_load_summary(struct report_file *file, int64_t run, struct report **o
     }
     if (g.err == 0) {
         read_command(&g);
+        read_violations(&g);
     }
     if (g.err != 0) {
         buf_printf(why, "%s: %s", file->path, sqlite3_errmsg(file->db));
@@ -542,7 +543,6 @@ int report_load(struct report_file *file, int64_t run, struct report **out, stru
         read_recoveries(&g);
         read_holds(&g);
     }
-    read_violations(&g);
     read_changes(&g);
     read_bands(&g);
     if (g.err != 0) {

@@ -8,7 +8,8 @@
 
 /* One row for each scenario and identifier, of the newest build that has it, the newest and then
  * the most frequent first: the shortest run, a whole one if there is any; the number of runs; some
- * seeds; whether that build is the newest; the identifier; its status unless it is open. */
+ * seeds; whether that build is the newest; the identifier; its status unless it is open; whether it
+ * is accepted or inherited. */
 static const char sql[] =
     "WITH worst AS (SELECT f.* FROM tested_failure f JOIN run r USING (run, fingerprint) "
     "GROUP BY run, identifier), "
@@ -20,9 +21,10 @@ static const char sql[] =
     "group_concat(printf('%u', seed), ', ') FILTER (WHERE place <= " SEEDS_SHOWN ") || "
     "iif(count(*) > " SEEDS_SHOWN ", ', ...', ''), max(run IN newest_run)"
     ", identifier, "
-    "'; ' || nullif(max(status) FILTER (WHERE place = 1), 'open') "
+    "'; ' || nullif(max(status) FILTER (WHERE place = 1), 'open'), "
+    "min(status IN ('accepted', 'inherited')) "
     "FROM failed WHERE until = newest GROUP BY scenario, identifier "
-    "ORDER BY until DESC, count(*) DESC, max(run) DESC";
+    "ORDER BY until DESC, 7, count(*) DESC, max(run) DESC";
 
 static void say(struct buf *out, const char *html, const void *text)
 {
@@ -40,6 +42,35 @@ size_t report_linked_runs(struct report_file *file, int64_t runs[REPORT_FAILURES
     }
     sqlite3_finalize(query);
     return count;
+}
+
+void failures_write_comparison(struct report_file *file, struct buf *out)
+{
+    static const char statuses[] =
+        "SELECT status, replace(group_concat(DISTINCT identifier), ',', ', ') "
+        "FROM tested_failure WHERE run IN newest_run AND status IN ('regression', 'undecided', "
+        "'inherited') "
+        "GROUP BY status ORDER BY status = 'inherited', status";
+    sqlite3_stmt *query = NULL;
+    size_t rows = 0;
+    bool good = sqlite3_prepare_v2(file->db, statuses, -1, &query, NULL) == SQLITE_OK;
+    while (good && sqlite3_step(query) == SQLITE_ROW) {
+        const char *status = (const char *)sqlite3_column_text(query, 0);
+        const bool is_inherited = strcmp(status, "inherited") == 0;
+        if (rows++ == 0) {
+            buf_add_str(out, "<p class=\"totals\"><strong>Compared with the baseline</strong>");
+            buf_add_str(out,
+                        is_inherited ? "<br><span class=\"badge good\">no regression</span>" : "");
+        }
+        say(out,
+            strcmp(status, "regression") == 0 ? "<br><span class=\"badge bad\">"
+                                              : "<br><span class=\"badge unknown\">",
+            status);
+        say(out, "</span> <code>", sqlite3_column_text(query, 1));
+        buf_add_str(out, "</code>");
+    }
+    buf_add_str(out, rows > 0 ? "</p>\n" : "");
+    sqlite3_finalize(query);
 }
 
 /* Files of earlier releases have no table of shards. */
@@ -69,14 +100,17 @@ static void write_failure(const struct report_file *file, const struct report *r
     text_shell_word(&replay, r->sum.id);
     buf_printf(out, "<h3><a href=\"run-%lld/index.html\">", (long long)r->number);
     say(out, "", r->sum.id);
-    say(out, "</a> <span class=\"badge bad\">", r->sum.verdict);
-    say(out, "</span></h3>\n<p class=\"quiet\"><code>", sqlite3_column_text(query, 4));
+    const bool is_tolerated = sqlite3_column_int(query, 6) != 0;
+    buf_add_str(out, "</a> ");
+    page_badge(out, is_tolerated ? GRADE_UNKNOWN : GRADE_BAD, r->sum.verdict);
+    say(out, "</h3>\n<p class=\"quiet\"><code>", sqlite3_column_text(query, 4));
     say(out, "</code> in ", sqlite3_column_text(query, 1));
     say(out, sqlite3_column_int64(query, 1) == 1 ? " run: seed " : " runs: seeds ",
         sqlite3_column_text(query, 2));
     say(out, "", sqlite3_column_text(query, 5));
     buf_add_str(out, sqlite3_column_int(query, 3) != 0 ? "" : "; not seen in the newest build");
-    say(out, "</p>\n<div class=\"why\">", r->sum.reason);
+    buf_printf(out, "</p>\n<div class=\"why%s\">", is_tolerated ? " tolerated" : "");
+    page_reason(r, slice_str(r->sum.reason), out);
     buf_add_str(out, "</div>\n");
     buf_add_slice(out, buf_slice(&r->bugs));
     say(out, "<pre>", r->sum.command);

@@ -370,6 +370,11 @@ void bugs_write_totals(struct report_file *file, struct buf *out);
 
 /* failures.c: writes the section about failures, and about shards that are missing. */
 int failures_write(struct report_file *file, struct buf *out, struct buf *why) MUST_CHECK;
+/* Writes the result of --baseline for the newest build; nothing if no failure was compared. */
+void failures_write_comparison(struct report_file *file, struct buf *out);
+
+/* page.c: writes the title of the worst failure, its origin, and then the rest of `reason`. */
+void page_reason(const struct report *r, struct slice reason, struct buf *out);
 
 /* script.c: returns the interval between the ticks of the time axis: a round number that gives at
  * most 11 ticks. */

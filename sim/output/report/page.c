@@ -6,7 +6,8 @@
 #include "impl.h"
 #include "legacy_results.h"
 
-#define SHARE_UNIT 1000
+#define SHARE_UNIT   1000
+#define REASON_LINES 8 /* below the title; the rest is folded */
 
 struct page {
     const struct report *r;
@@ -72,21 +73,21 @@ static bool has_wrong_call(const struct report *r)
 }
 
 /* Leaves out the checker's objection and its calls if the picture of the wrong answer has them. */
-static void write_reason(struct page *p)
+static struct slice reason_of(const struct report *r)
 {
-    struct slice reason = slice_str(p->r->sum.reason);
-    if (!calls_explain_run(p->r) || !has_wrong_call(p->r) ||
-        strcmp(p->r->sum.verdict, "undecided") == 0) {
-        xml_escape(p->out, reason);
-        return;
+    struct slice reason = slice_str(r->sum.reason);
+    if (!calls_explain_run(r) || !has_wrong_call(r) || strcmp(r->sum.verdict, "undecided") == 0) {
+        return reason;
     }
-    struct slice model = p->r->wrong.model != NULL ? slice_str(p->r->wrong.model)
-                                                   : earlier_model_line(p->r->sum.reason);
-    xml_escape(p->out, slice_cut(&reason, '\n')); /* the title */
-    raw(p, "\n");
-    xml_escape(p->out, slice_cut(&reason, '\n')); /* the law */
-    raw(p, model.len > 0 ? "\n" : "");
-    xml_escape(p->out, model);
+    struct slice model =
+        r->wrong.model != NULL ? slice_str(r->wrong.model) : earlier_model_line(r->sum.reason);
+    struct buf text = {.mem = r->mem};
+    buf_add_slice(&text, slice_cut(&reason, '\n')); /* the title */
+    buf_add_str(&text, "\n");
+    buf_add_slice(&text, slice_cut(&reason, '\n')); /* the law */
+    buf_add_str(&text, model.len > 0 ? "\n" : "");
+    buf_add_slice(&text, model);
+    return buf_slice(&text);
 }
 
 static void write_origin(struct page *p, const struct violation_row *v)
@@ -104,13 +105,24 @@ static void write_origin(struct page *p, const struct violation_row *v)
     say(p, v->why);
 }
 
-static void write_worst_origin(struct page *p)
+void page_reason(const struct report *r, struct slice reason, struct buf *out)
 {
-    const struct violation_row *worst = report_worst_violation(p->r);
+    struct page p = {r, out};
+    const struct violation_row *worst = report_worst_violation(r);
+    xml_escape(out, slice_cut(&reason, '\n'));
     if (worst != NULL && worst->why != NULL) {
-        raw(p, "\n<strong>It happened ");
-        write_origin(p, worst);
-        raw(p, "</strong>");
+        raw(&p, "\n<strong>It happened ");
+        write_origin(&p, worst);
+        raw(&p, "</strong>");
+    }
+    for (size_t i = 0; i < REASON_LINES && reason.len > 0; i++) {
+        raw(&p, "\n");
+        xml_escape(out, slice_cut(&reason, '\n'));
+    }
+    if (reason.len > 0) {
+        raw(&p, "<details><summary>more lines</summary>");
+        xml_escape(out, reason);
+        raw(&p, "</details>");
     }
 }
 
@@ -158,8 +170,7 @@ static void write_head(struct page *p)
     buf_printf(p->out, "seed %lld</p>\n", (long long)s->seed);
     if (*s->reason != '\0') {
         raw(p, "<div class=\"why\">");
-        write_reason(p);
-        write_worst_origin(p);
+        page_reason(p->r, reason_of(p->r), p->out);
         raw(p, "\n<span class=\"quiet\">fingerprint ");
         say(p, s->fingerprint);
         raw(p, "</span></div>\n");

@@ -12,6 +12,7 @@ static const char style[] =
     "rect.median{fill:#0072b2}rect.slowest{fill:#8ccbf0}rect.failed{fill:#d55e00}\n"
     "div.why{font:13px/1.5 ui-monospace,monospace}\n"
     "p{margin:6px 0}.quiet{color:#565656}\n"
+    ".why.tolerated{border-color:#5f6368;background:none}\n"
     ".badge{display:inline-block;padding:2px 12px;border-radius:4px;color:#fff;font-weight:600}\n"
     ".totals{font-size:17px;line-height:2.1;margin:14px 0}.totals .badge{line-height:1.5}\n"
     ".known{border-left:4px solid #0072b2;padding:8px 14px;margin:14px 0;background:#eaf4fa}\n"

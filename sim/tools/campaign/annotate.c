@@ -52,8 +52,8 @@ static void add_note(const struct campaign *c, const struct kind *k, size_t part
     bug_match_write(first->match, 0, &text);
     buf_add_str(&text, "again: ");
     tell_command(c, first, "", &text);
-    struct note note = {.line = first->at.line > 0 ? (uint64_t)first->at.line : 1,
-                        .column = (uint64_t)first->at.column,
+    struct note note = {.line = first->layout.at.line > 0 ? (uint64_t)first->layout.at.line : 1,
+                        .column = (uint64_t)first->layout.at.column,
                         .verdict = k->verdict,
                         .is_warning = k->against_baseline == TEST_INHERITED,
                         .fingerprint = k->identifier,

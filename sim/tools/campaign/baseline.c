@@ -228,11 +228,10 @@ static void tell_rates(const struct campaign *c, const struct trial *trial, stru
     }
 }
 
-void baseline_tell_failure(const struct campaign *c, const struct kind *k, struct buf *out)
+void baseline_tell_evidence(const struct campaign *c, const struct kind *k, struct buf *out)
 {
     const struct trial *trial = trial_of(c, k);
     const struct reproducer *r = trial != NULL ? trial_best(trial) : NULL;
-    buf_printf(out, "%s: %s\n", kind_status(c, k), k->identifier);
     if (trial == NULL) {
         buf_printf(out, "  a run with the verdict %s is not compared\n", verdict_name(k->verdict));
     } else if (r == NULL && c->baseline != c) {
@@ -250,6 +249,12 @@ void baseline_tell_failure(const struct campaign *c, const struct kind *k, struc
         add_reproducer(c, trial, out);
         buf_add_str(out, "\n");
     }
+}
+
+void baseline_tell_failure(const struct campaign *c, const struct kind *k, struct buf *out)
+{
+    buf_printf(out, "%s: %s\n", kind_status(c, k), k->identifier);
+    baseline_tell_evidence(c, k, out);
 }
 
 static void tell_counts(const struct campaign *c, struct buf *out)
@@ -291,6 +296,14 @@ static const char *exit_words(const struct campaign *c, int code)
         return has_undecided ? "undecided whether a failure is more frequent than on the baseline"
                              : "the runs have tested too little";
     default: return "the comparison did not finish";
+    }
+}
+
+void baseline_tell_result(const struct campaign *c, struct buf *out)
+{
+    tell_side(c->baseline, "baseline:", out);
+    if (baseline_exit(c) > BASELINE_WORSE) {
+        buf_printf(out, "%s\n", exit_words(c, baseline_exit(c)));
     }
 }
 

@@ -21,7 +21,8 @@
  *   differences.c  how the responses of two programs differ
  *   focus_statistics.c      what the runs of each focus cost and reached
  *   shards.c     which shards of a campaign have ended, and how
- *   summary.c       the summary on the terminal
+ *   digest.c     the summary on a terminal
+ *   summary.c    the summary for a pipe or --verbose
  *   overview.c   its first lines: new failures, and the share of known bugs
  *   json.c       the summary as JSON
  *   junit.c      JUnit's XML for CI
@@ -144,10 +145,10 @@ struct failed_run {
     /* reason of the failure; only set for the first run of each scenario that failed with this
      * verdict and fingerprint, otherwise NULL */
     char *reason;
-    struct bug_match *match;    /* set together with `reason` */
-    struct origin_texts origin; /* only kept with `reason`, and for the shortest run so far */
-    struct position at;         /* of the step or expectation that failed; line 0: none */
-    char *flags;                /* those that its seed drew for the members; NULL: none */
+    struct bug_match *match;     /* set together with `reason` */
+    struct origin_texts origin;  /* only kept with `reason`, and for the shortest run so far */
+    struct reason_layout layout; /* of its reason */
+    char *flags;                 /* those that its seed drew for the members; NULL: none */
 };
 
 struct run_key {
@@ -333,6 +334,7 @@ uint64_t order_take(struct campaign *c, int64_t elapsed_ns);
 /* situations.c */
 void situations_add(struct campaign *c, const struct situations *reached);
 void situations_tell(const struct campaign *c, bool verbose, struct buf *out);
+void situations_tell_missed(const struct campaign *c, struct buf *out);
 void situations_json(const struct campaign *c, struct json *j);
 
 /* overview.c */
@@ -376,6 +378,17 @@ bool kind_has_part(const struct kind *k, size_t part);
 bool run_is_shorter(const struct failed_run *a, const struct failed_run *b);
 
 /* summary.c: the summary */
+/* Appends "1 run" or "8 400 runs". */
+void campaign_plural(uint64_t n, const char *what, struct buf *out);
+/* Appends the sentences that state a failure, and its rule. The page about the run has the rest. */
+void tell_reason(const char *reason, const struct reason_layout *parts, const struct rule *rule,
+                 size_t indent, struct buf *out);
+/* Appends a line if a whole family of checks was off. */
+void unchecked_family_tell(const struct campaign *c, struct buf *out);
+/* Appends the last line: the exit code, `result`, and the number of runs with each verdict. */
+void tell_exit(const struct campaign *c, const char *result, struct buf *out);
+/* Appends "stopped by --time 1m" or the like, without an end of line. */
+void tell_limit(const struct campaign *c, struct buf *out);
 /* Appends the command that repeats a run, for a shell. */
 void tell_command(const struct campaign *c, const struct failed_run *run, const char *option,
                   struct buf *out);
@@ -432,6 +445,10 @@ int baseline_exit(const struct campaign *c);
 void baseline_tell(const struct campaign *c, struct buf *out);
 /* Appends the result of the comparison for a failure that --known does not accept. */
 void baseline_tell_failure(const struct campaign *c, const struct kind *k, struct buf *out);
+/* The same without its first line, which has the status and the identifier. */
+void baseline_tell_evidence(const struct campaign *c, const struct kind *k, struct buf *out);
+/* Appends what the baseline is, and why the comparison has no result if that is so. */
+void baseline_tell_result(const struct campaign *c, struct buf *out);
 void baseline_json(const struct campaign *c, struct json *j);
 
 /* bugs.c */

@@ -1,6 +1,8 @@
 /* Writes JUnit's XML as CI systems read it: a suite with a testcase for each scenario, one for
- * the probes, and one with an error if the campaign is unfinished. */
+ * the comparison with a baseline, one for the probes, and one with an error if the campaign is
+ * unfinished. */
 #include "base/duration.h"
+#include "base/each.h"
 #include "base/text.h"
 #include "base/xml.h"
 #include "impl.h"
@@ -74,7 +76,10 @@ static void add_failure(const struct campaign *c, size_t part, struct buf *out)
         return;
     }
     buf_printf(out, "    <failure type=\"%s\" message=\"", verdict_name(k->verdict));
-    xml_escape(out, slice_of(first->reason, strcspn(first->reason, "\n")));
+    if (c->baseline != NULL) {
+        buf_printf(out, "%s: ", kind_status(c, k));
+    }
+    xml_escape(out, reason_line(first->reason, 0));
     buf_printf(out, ": %llu of %llu seeds, ", (unsigned long long)runs,
                (unsigned long long)p->runs);
     add_text(out, k->identifier);
@@ -86,17 +91,23 @@ static void add_failure(const struct campaign *c, size_t part, struct buf *out)
         buf_clear(&text);
     }
     buf_add_str(out, "\">\n");
+    tell_reason(first->reason, &first->layout, k->rule, 0, &text);
+    tell_origin(first, 0, &text);
     tell_command(c, first, "", &text);
     buf_printf(&text, "   # build %s\n", c->options.build);
-    tell_origin(first, 0, &text);
     tell_flags(first, 0, &text);
     bug_match_write(first->match, 0, &text);
     if (c->baseline != NULL) {
         baseline_tell_failure(c, k, &text);
     }
+    ARRAY_EACH (other, c->kinds) {
+        if (other != k && kind_counts(other) && kind_has_part(other, part)) {
+            buf_printf(&text, "also: %s  %s\n", verdict_name(other->verdict), other->identifier);
+        }
+    }
+    buf_printf(&text, "\nin full:\n%s", first->reason);
     add_text(out, buf_cstr(&text));
     buf_fini(&text);
-    add_text(out, first->reason);
     buf_add_str(out, "\n    </failure>\n");
 }
 
@@ -139,6 +150,35 @@ static void add_probes(const struct campaign *c, struct buf *out)
     buf_fini(&missing);
 }
 
+/* A regression or an undecided failure fails the testcase of its scenario. This one fails if the
+ * comparison has gone wrong in another way. */
+static bool comparison_fails(const struct campaign *c)
+{
+    bool has_failure = false;
+    ARRAY_EACH (k, c->kinds) {
+        has_failure |= kind_counts(k);
+    }
+    return c->baseline != NULL && baseline_exit(c) != 0 && !has_failure;
+}
+
+static void add_comparison(const struct campaign *c, struct buf *out)
+{
+    struct buf text = {.mem = c->mem};
+    buf_add_str(out, "  <testcase classname=\"campaign\" name=\"baseline\" time=\"0.000\">\n");
+    if (comparison_fails(c)) {
+        baseline_tell_result(c, &text);
+        buf_add_str(out, "    <failure type=\"undecided\" message=\"");
+        xml_escape(out, text_trim(buf_slice(&text)));
+        buf_add_str(out, "\"/>\n");
+        buf_clear(&text);
+    }
+    baseline_tell(c, &text);
+    buf_add_str(out, "    <system-out>");
+    add_text(out, buf_cstr(&text));
+    buf_add_str(out, "</system-out>\n  </testcase>\n");
+    buf_fini(&text);
+}
+
 static void add_unfinished(const struct campaign *c, struct buf *out)
 {
     struct buf reason;
@@ -172,7 +212,8 @@ static void add_not_run(const struct campaign *c, const struct not_run *entry, s
 void campaign_junit(struct campaign *c, struct buf *out)
 {
     bool probes = c->options.unreached_path != NULL;
-    size_t failed = (size_t)probes_fail(c) + goals_fail(c);
+    size_t failed = (size_t)probes_fail(c) + goals_fail(c) + comparison_fails(c);
+    bool compares = c->baseline != NULL;
     size_t skipped = probes && !probes_checked(c);
     bool unfinished = campaign_unfinished(c);
     size_t refused = c->not_run.count;
@@ -184,10 +225,13 @@ void campaign_junit(struct campaign *c, struct buf *out)
                "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
                "<testsuites>\n<testsuite name=\"quorate campaign\" tests=\"%zu\" failures=\"%zu\" "
                "errors=\"%d\" skipped=\"%zu\" time=\"",
-               c->parts.count + refused + probes + unfinished + goals_fail(c), failed, unfinished,
-               skipped + refused);
+               c->parts.count + refused + compares + probes + unfinished + goals_fail(c), failed,
+               unfinished, skipped + refused);
     add_seconds(out, c->wall_ns);
     buf_add_str(out, "\">\n");
+    if (compares) {
+        add_comparison(c, out);
+    }
     for (size_t i = 0; i < c->parts.count; i++) {
         const struct part *p = &c->parts.items[i];
         buf_add_str(out, "  <testcase classname=\"");

@@ -1,6 +1,7 @@
-/* Writes the summary at the end of a campaign. */
+/* The summary of a campaign for a pipe or --verbose: all its labelled lines, then the failures. */
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/each.h"
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "base/sort.h"
@@ -9,9 +10,7 @@
 #include "rules/explain.h"
 #include "shipped/shipped.h"
 
-#define ROWS_MAX   12 /* with more scenarios than this, the table omits those that passed */
-#define SEEDS_MAX  8
-#define REASON_MAX 90
+#define SEEDS_MAX 8
 
 void campaign_number(uint64_t n, struct buf *out)
 {
@@ -65,7 +64,7 @@ static void add_large(struct buf *out, uint64_t n)
     }
 }
 
-static void add_plural(struct buf *out, uint64_t n, const char *what)
+void campaign_plural(uint64_t n, const char *what, struct buf *out)
 {
     campaign_number(n, out);
     buf_printf(out, " %s%s", what, n == 1 ? "" : "s");
@@ -101,11 +100,6 @@ static bool column_shown(const struct campaign *c, size_t i)
     return columns[i].always || verdict_sum(c, columns[i].verdict) > 0;
 }
 
-static bool all_passed(const struct part *part)
-{
-    return part->runs > 0 && part->verdicts[VERDICT_PASS] == part->runs;
-}
-
 static void tell_row(const struct campaign *c, const struct part *part, struct buf *out)
 {
     char text[32];
@@ -129,27 +123,33 @@ static void tell_row(const struct campaign *c, const struct part *part, struct b
     buf_fini(&cell);
 }
 
+/* Without `verbose`, a scenario has a row only if a run of it has not passed. */
 static void tell_table(const struct campaign *c, bool verbose, struct buf *out)
 {
-    size_t hidden = 0;
-    bool all = verbose || c->parts.count <= ROWS_MAX;
-    buf_printf(out, "\n  %-32s %7s %6s", "scenario", "runs", "pass");
-    for (size_t i = 0; i < COLUMNS; i++) {
-        if (column_shown(c, i)) {
-            buf_printf(out, " %s", columns[i].title);
-        }
-    }
-    buf_printf(out, " %8s %8s\n", "slowest", "steps");
-    for (size_t i = 0; i < c->parts.count; i++) {
-        if (all || !all_passed(&c->parts.items[i])) {
-            tell_row(c, &c->parts.items[i], out);
+    struct buf rows = {.mem = c->mem};
+    size_t passed = 0;
+    size_t unbegun = 0;
+    ARRAY_EACH (part, c->parts) {
+        if (verbose || part->verdicts[VERDICT_PASS] < part->runs) {
+            tell_row(c, part, &rows);
         } else {
-            hidden++;
+            *(part->runs > 0 ? &passed : &unbegun) += 1;
         }
     }
-    if (hidden > 0) {
-        buf_printf(out, "  ... %zu more, all pass (--verbose lists them)\n", hidden);
+    if (rows.len > 0) {
+        buf_printf(out, "\n  %-32s %7s %6s", "scenario", "runs", "pass");
+        for (size_t i = 0; i < COLUMNS; i++) {
+            if (column_shown(c, i)) {
+                buf_printf(out, " %s", columns[i].title);
+            }
+        }
+        buf_printf(out, " %8s %8s\n%s", "slowest", "steps", buf_cstr(&rows));
     }
+    if (unbegun > 0 || (passed > 0 && rows.len > 0)) {
+        buf_printf(out, "  not listed: %zu that passed, %zu without a run (--verbose lists them)\n",
+                   passed, unbegun);
+    }
+    buf_fini(&rows);
 }
 
 /* The list of failures --------------------------------------------------------------------------*/
@@ -184,53 +184,40 @@ static const struct failed_run *shortest(const struct kind *k, size_t part)
     return best;
 }
 
-static void add_first_line(struct buf *out, const char *text)
+/* Appends a line of the reason, wrapped but never cut. */
+static void tell_line(const char *reason, size_t line, size_t indent, struct buf *out)
 {
-    size_t len = strcspn(text, "\n");
-    bool cut = len > REASON_MAX;
-    len = cut ? REASON_MAX : len;
-    while (len > 0 && ((uint8_t)text[len] & 0xC0) == 0x80) {
-        len--; /* to the start of a UTF-8 character */
+    struct buf text = {.mem = out->mem};
+    buf_add_slice(&text, text_trim(reason_line(reason, line)));
+    if (text.len > 0) {
+        buf_printf(out, "%*s", (int)indent, "");
+        text_wrap(out, buf_cstr(&text), indent + 2, 98 - indent);
     }
-    buf_add(out, text, len);
-    buf_add_str(out, cut ? "...\n" : "\n");
+    buf_fini(&text);
 }
 
-/* Appends a line of the reason below its title, if there is such a line. */
-static void tell_line(const struct kind *k, size_t line, struct buf *out)
+void tell_reason(const char *reason, const struct reason_layout *parts, const struct rule *rule,
+                 size_t indent, struct buf *out)
 {
-    const char *text = (const char *)reason_from(k->reason, line).ptr;
-    if (line > 0 && *text != '\0') {
-        buf_add_str(out, "     ");
-        add_first_line(out, text + (line == 1 ? strspn(text, " ") : 0));
+    const uint32_t last = reason_last_line(reason);
+    const uint32_t detail = parts->law == 1 ? 2 : 1;
+    tell_line(reason, 0, indent, out);
+    if (parts->expected != 0) {
+        tell_line(reason, parts->expected, indent, out);
     }
-}
-
-/* Appends what failed, where, and which rule was broken. The page about the run shows the rest. */
-static void tell_reason(const struct kind *k, struct buf *out)
-{
-    const struct reason_layout *parts = &k->layout;
-    uint32_t last = reason_last_line(k->reason);
-    buf_add_str(out, "     ");
-    add_first_line(out, k->reason);
-    tell_line(k, parts->expected, out);
-    tell_line(k, parts->got, out);
-    if (parts->expected == 0 && parts->got == 0 && parts->law != 1) {
-        tell_line(k, 1, out);
+    if (parts->got != 0) {
+        tell_line(reason, parts->got, indent, out);
     }
-    if (parts->tail != 0 && !slice_eq(reason_line(k->reason, 1), reason_line(k->reason, last))) {
-        tell_line(k, last, out);
+    if (parts->law == 1 || (parts->expected == 0 && parts->got == 0)) {
+        tell_line(reason, detail, indent, out);
+    }
+    if (parts->tail != 0 && !slice_eq(reason_line(reason, detail), reason_line(reason, last))) {
+        tell_line(reason, last, indent, out);
     }
     if (parts->law != 0) {
-        buf_add_str(out, "     rule: ");
-        text_wrap(out, k->rule->law, 11, 89);
+        buf_printf(out, "%*srule:    ", (int)indent, "");
+        text_wrap(out, rule->law, indent + strlen("rule:    "), 100 - indent - strlen("rule:    "));
     }
-    if (parts->law == 1) { /* what was wrong follows the law */
-        tell_line(k, 2, out);
-    }
-    buf_add_str(out, "     ");
-    rule_write_command(k->rule, out);
-    buf_add_str(out, "\n");
 }
 
 static void tell_seeds(const struct campaign *c, const struct kind *k, size_t part, bool verbose,
@@ -261,7 +248,7 @@ static void tell_seeds(const struct campaign *c, const struct kind *k, size_t pa
     buf_printf(out, "   shortest: seed %llu (", (unsigned long long)best->seed);
     add_tenths(out, best->sim_ns, SEC_NS);
     buf_add_str(out, "s, ");
-    add_plural(out, best->ops, "op");
+    campaign_plural(best->ops, "op", out);
     buf_add_str(out, ")\n");
 }
 
@@ -360,10 +347,13 @@ static void tell_kind(const struct campaign *c, const struct kind *k, size_t n, 
                       struct buf *out)
 {
     buf_printf(out, "  %zu  %s  %s\n     ", n, verdict_name(k->verdict), k->identifier);
-    add_plural(out, k->runs.count, "run");
+    campaign_plural(k->runs.count, "run", out);
     buf_add_str(out, k->known ? ", known: ignored\n" : "\n");
     tell_runs(c, k, verbose, out);
-    tell_reason(k, out);
+    tell_reason(k->reason, &k->layout, k->rule, 5, out);
+    buf_add_str(out, "     ");
+    rule_write_command(k->rule, out);
+    buf_add_str(out, "\n");
     bug_match_write(&k->match, 5, out);
     tell_commands(c, k, out);
 }
@@ -403,6 +393,32 @@ static void add_share(struct buf *out, int64_t part, int64_t whole)
     buf_printf(out, "%lld.%lld%%", (long long)(tenths / 10), (long long)(tenths % 10));
 }
 
+void unchecked_family_tell(const struct campaign *c, struct buf *out)
+{
+    const struct target *target = c->options.target;
+    size_t encrypted = 0;
+    size_t begun = 0;
+    ARRAY_EACH (part, c->parts) {
+        begun += part->runs > 0 && part->s->member_count > 0;
+        encrypted += part->runs > 0 && part->s->tls != TLS_NOWHERE;
+    }
+    if (target == NULL || begun == 0) {
+        return;
+    }
+    if (!target_can(target, HAS_VIRTUAL_TIME)) {
+        buf_add_str(out, "Raft messages and most deadlines are not checked on real processes\n");
+    } else if (!target_can(target, SEES_ELECTIONS)) {
+        buf_add_str(out,
+                    "Raft messages are not checked, because only those of etcd can be decoded\n");
+    } else if (encrypted == begun) {
+        buf_add_str(out, "Raft messages are not checked, because peers use TLS\n");
+    } else if (encrypted > 0) {
+        buf_add_str(out, "Raft messages are not checked in ");
+        campaign_plural(encrypted, "scenario", out);
+        buf_add_str(out, " whose peers use TLS\n");
+    }
+}
+
 /* Names the rules that the runs on an unmodified server have not checked. */
 static void tell_unchecked(const struct campaign *c, bool verbose, struct buf *out)
 {
@@ -417,7 +433,7 @@ static void tell_unchecked(const struct campaign *c, bool verbose, struct buf *o
     }
     if (!verbose && count > 0) {
         buf_add_str(out, "  unchecked  ");
-        add_plural(out, count, "rule");
+        campaign_plural(count, "rule", out);
         buf_add_str(out, " in some or all runs; --verbose has the names\n");
     }
     for (enum need need = 0; need < NEED_COUNT && verbose; need++) {
@@ -484,7 +500,7 @@ static void tell_worth(const struct campaign *c, bool verbose, struct buf *out)
     for (int kind = 0; kind < CAVEAT_COUNT; kind++) {
         if (c->caveats[kind] > 0) {
             buf_add_str(out, "  caveat     ");
-            add_plural(out, c->caveats[kind], "run");
+            campaign_plural(c->caveats[kind], "run", out);
             buf_printf(out, ": %s\n", caveat_words(kind));
         }
     }
@@ -501,23 +517,16 @@ static void tell_worth(const struct campaign *c, bool verbose, struct buf *out)
         return;
     }
     buf_add_str(out, "  rechecked  ");
-    add_plural(out, c->twice, "run");
+    campaign_plural(c->twice, "run", out);
     buf_printf(out, " done twice (1 in %d), %llu differing hash%s\n", CAMPAIGN_TWICE_IN,
                (unsigned long long)c->differing, c->differing == 1 ? "" : "es");
 }
 
 /* The whole summary -----------------------------------------------------------------------------*/
 
-void tell_stopped(const struct campaign *c, struct buf *out)
+void tell_limit(const struct campaign *c, struct buf *out)
 {
     char limit[32];
-    if (!c->ended) {
-        buf_add_str(out, "the campaign was killed, could not begin, or is still running\n");
-        return;
-    }
-    if (c->done == c->total) {
-        return;
-    }
     duration_format(limit, sizeof(limit), c->options.time_ns);
     buf_add_str(out, "stopped by ");
     if (c->by_signal) {
@@ -529,6 +538,18 @@ void tell_stopped(const struct campaign *c, struct buf *out)
     } else {
         buf_add_str(out, "an error");
     }
+}
+
+void tell_stopped(const struct campaign *c, struct buf *out)
+{
+    if (!c->ended) {
+        buf_add_str(out, "the campaign was killed, could not begin, or is still running\n");
+        return;
+    }
+    if (c->done == c->total) {
+        return;
+    }
+    tell_limit(c, out);
     buf_add_str(out, ": ");
     campaign_number(c->done, out);
     buf_add_str(out, " of ");
@@ -560,10 +581,10 @@ static void tell_results(const struct campaign *c, struct buf *out)
     }
 }
 
-static void tell_exit(struct campaign *c, struct buf *out)
+void tell_exit(const struct campaign *c, const char *result, struct buf *out)
 {
-    buf_printf(out, "exit %d (worst: %s; ", campaign_exit(c), verdict_name(campaign_worst(c)));
-    add_plural(out, c->done, "run");
+    buf_printf(out, "exit %d (%s; ", campaign_exit(c), result);
+    campaign_plural(c->done, "run", out);
     const char *separator = ": ";
     for (enum verdict verdict = 0; verdict < VERDICT_COUNT; verdict++) {
         if (verdict_sum(c, verdict) > 0) {
@@ -574,6 +595,18 @@ static void tell_exit(struct campaign *c, struct buf *out)
         }
     }
     buf_add_str(out, ")\n");
+}
+
+static void tell_worst(const struct campaign *c, struct buf *out)
+{
+    char text[96];
+    bool has_accepted = false;
+    ARRAY_EACH (k, c->kinds) {
+        has_accepted |= k->known && k->verdict > campaign_worst(c);
+    }
+    fmt(text, sizeof(text), "worst: %s%s", verdict_name(campaign_worst(c)),
+        has_accepted ? "; accepted failures do not count" : "");
+    tell_exit(c, text, out);
 }
 
 static void tell_not_done(const struct campaign *c, struct buf *out)
@@ -593,9 +626,9 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
 {
     struct kind **order = mem_alloc(c->mem, (c->kinds.count + 1) * sizeof(struct kind *));
     size_t count = order_kinds(c, order);
-    add_plural(out, c->parts.count, "scenario");
+    campaign_plural(c->parts.count, "scenario", out);
     buf_add_str(out, ", ");
-    add_plural(out, c->done, "run");
+    campaign_plural(c->done, "run", out);
     buf_add_str(out, ", ");
     add_tenths(out, c->wall_ns, SEC_NS);
     buf_add_str(out, "s wall, ");
@@ -617,25 +650,31 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
                    (unsigned long long)c->options.shards);
     }
     repeats_tell(c, out);
+    unchecked_family_tell(c, out);
     overview_tell(c, order, count, out);
     tell_table(c, verbose, out);
-    focus_tell(c, out);
+    if (verbose) {
+        focus_tell(c, out);
+    }
     buf_add_str(out, "\noutcomes: ");
     outcome_sums_write_grades(&c->outcomes, out);
     buf_add_str(out, "\n");
     outcome_sums_write_harms(&c->outcomes, 2, out);
     tell_worth(c, verbose, out);
-    situations_tell(c, verbose, out);
     goals_tell(c, verbose, out);
-    functions_tell(c, verbose, out);
+    /* What the runs have not reached qualifies a pass, but not a failure. */
+    if (verbose || campaign_exit(c) == 0) {
+        situations_tell(c, verbose, out);
+        functions_tell(c, verbose, out);
+    }
     if (c->options.rules) {
         rule_sums_write(&c->rules, out);
     }
     campaign_tell_not_run(c, out);
     tell_not_done(c, out);
+    bugs_tell(c, verbose, out);
     tell_kinds(c, order, count, verbose, out);
     mem_free(c->mem, order);
-    bugs_tell(c, verbose, out);
     buf_add_str(out, "\n");
     known_tell(c, out);
     not_run_warn(c, out);
@@ -644,6 +683,6 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
     if (c->baseline != NULL) {
         baseline_tell(c, out);
     } else {
-        tell_exit(c, out);
+        tell_worst(c, out);
     }
 }

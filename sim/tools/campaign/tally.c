@@ -84,7 +84,7 @@ static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_re
     struct failed_run *run = ARRAY_PUSH(c->mem, k->runs);
     run->number = number;
     run->part = part;
-    run->at = failure->layout.at;
+    run->layout = failure->layout;
     run->reason = first ? mem_strdup(c->mem, failure->reason, strlen(failure->reason)) : NULL;
     if (first) {
         run->match = mem_alloc(c->mem, sizeof(*run->match));

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What `quorate run` prints on a terminal, compared with a pipe: terminal.py QUORATE"""
+"""What `quorate run` and `campaign` print on a terminal, compared with a pipe: terminal.py QUORATE"""
 
 import contextlib
 import os
@@ -42,10 +42,12 @@ def in_pipe(*words):
     return subprocess.run([QUORATE, *words], capture_output=True, text=True).stdout
 
 
-class Terminal(unittest.TestCase):
+class Case(unittest.TestCase):
     def setUp(self):
         os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
 
+
+class Terminal(Case):
     def test_bookkeeping_appears_only_in_a_pipe_or_with_verbose(self):
         concise = on_terminal("run", "leader-crash")
         for whole in in_pipe("run", "leader-crash"), on_terminal("run", "leader-crash", "--verbose"):
@@ -81,6 +83,58 @@ class Terminal(unittest.TestCase):
             campaign.kill()
         os.close(reader)
         self.assertEqual(len(line[1]), 29, line[1])
+
+
+class Campaign(Case):
+    LONG = "a-key-" + "x" * 40 + " --print-value-only --consistency=l --command-timeout=4s --limit=1234"
+
+    def write(self, name, key):
+        step = f"{{at: 1s, ctl: get {key}, expect: {{contains: b}}}}"
+        pathlib.Path(f"{name}.yaml").write_text(f"version: 1\nscenario: {name}\nmembers: 1\ntimeline: [{step}]\n")
+
+    def test_a_pass_is_short_and_ends_with_the_result(self):
+        lines = on_terminal("campaign", "leader-crash", "--seeds=1..3").splitlines()
+        self.assertEqual(lines[-1], "exit 0 (no failure; 3 runs: 3 pass)")
+        self.assertLess(len(lines), 8, lines)
+        for whole in in_pipe("campaign", "leader-crash", "--seeds=1"), on_terminal("campaign", "leader-crash", "--seeds=1", "--verbose"):
+            self.assertRegex(whole, r"(?s)\n  oracle .*\n  settle .*\nexit 0 \(worst: pass; 1 run: 1 pass\)\n$")
+
+    def test_a_new_failure_follows_the_accepted_one_with_a_command_that_repeats_it(self):
+        self.write("old", "a")
+        self.write("new", "c")
+        pathlib.Path("known").write_text("old step/*\n")
+        said = on_terminal("campaign", "old.yaml", "new.yaml", "leader-crash", "--seeds=1..2", "--known=known")
+        self.assertRegex(said, r"(?s)\naccepted by --known: step/\S+ \(2 runs\)\n\nNEW  unmet  step/\S+  \(2 of 6 runs\)\n"
+                               r".*\nexit 7 \(1 new failure, 1 accepted; 6 runs: 2 pass, 4 unmet\)\n$")
+        self.assertNotIn("leader-crash", said)
+        self.assertIn("verdict: unmet", in_pipe(*shlex.split(re.search(r"again: +quorate (.*)", said)[1])))
+
+    def test_the_last_line_explains_why_failed_runs_exit_with_0(self):
+        self.write("old", "a")
+        words = "campaign", "old.yaml", "--seeds=1", "--known=step/*"
+        self.assertIn("exit 0 (no new failure, 1 accepted; 1 run: 1 unmet)", on_terminal(*words))
+        self.assertIn("exit 0 (worst: pass; accepted failures do not count; 1 run: 1 unmet)", in_pipe(*words))
+
+    def test_the_sentence_of_a_failure_is_not_cut(self):
+        self.write("long", self.LONG)
+        for said in on_terminal("campaign", "long.yaml", "--seeds=1"), in_pipe("campaign", "long.yaml", "--seeds=1"):
+            self.assertIn(self.LONG, " ".join(said.split()))
+
+    def test_scenarios_without_a_run_and_missed_situations_do_not_precede_a_failure(self):
+        self.write("first", "a")
+        words = "campaign", "first.yaml", "raft", "--seeds=1", "--max-failures=1", "--jobs=1"
+        for said in on_terminal(*words), in_pipe(*words):
+            self.assertNotRegex(said, "raft-storm-elections|situations")
+        self.assertIn("situations, which no run reached", on_terminal("campaign", "raft-storm-elections", "--seeds=1"))
+
+    def test_writes_that_a_passing_run_lost_come_with_the_reason(self):
+        said = on_terminal("campaign", "force-new-cluster-loses-writes", "--seeds=1")
+        self.assertRegex(said, r"(?s)lost by restoring or rebuilding the cluster.*exit 0 ")
+
+    def test_a_family_of_checks_that_is_off_has_a_line(self):
+        pathlib.Path("tls.yaml").write_text("version: 1\nscenario: tls\nmembers: 1\ntls: members\nuntil: 1s\n")
+        said = on_terminal("campaign", "tls.yaml", "--on", "sim:etcd")
+        self.assertIn("Raft messages are not checked, because peers use TLS", said)
 
 
 unittest.main()

@@ -62,6 +62,7 @@ static void test_a_more_frequent_failure_is_a_regression(void **state)
                      1);
     assert_says("regression: step/ctl/@write\n  t fails with 8 of 8 fresh seeds on the tested "
                 "build, and 0 on");
+    assert_int_equal(shell("grep -q '<failure type=\"unmet\" message=\"regression: ' r.xml"), 0);
     assert_int_equal(shell("grep -q 't fails with 8 of 8 fresh seeds' r.xml"), 0);
     assert_int_equal(campaign("always", "--seeds 1..2 --baseline sim:store=seldom --json"), 1);
     assert_says("\"status\":\"regression\",\"trial\":{\"scenario\":\"t\"");
@@ -96,6 +97,8 @@ static void test_an_equally_frequent_failure_is_inherited(void **state)
             "report --campaign --db i.db -o i && grep -A9 'Accepted and inherited' i/index.html"),
         0);
     assert_says("<code>inherited</code>");
+    assert_int_equal(shell("grep -q 'Compared with the baseline.*no regression' i/index.html"), 0);
+    assert_int_equal(shell("grep -q 'badge bad\">[0-9 ]*unmet' i/index.html"), 1);
     assert_int_equal(campaign("always", "--seeds 1..1 --baseline sim:store=always"), 0);
     assert_says("the same build, so these are the same runs");
     assert_says("both           1         1  step/ctl/@write\n\ninherited: step/ctl/@write");

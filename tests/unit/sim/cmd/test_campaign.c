@@ -339,6 +339,7 @@ static void test_junit_is_well_formed_with_a_case_for_each_scenario(void **state
     assert_says("<failure type=\"unmet\" message=\"files/b.yaml:");
     assert_says(": 3 of 3 seeds, step/");
     assert_says("\nquorate run files/b.yaml --seed 1   # build ");
+    assert_true(strstr(output, "\nculprit: ") < strstr(output, "\nin full:\n"));
 }
 
 /* A limit on the size of files simulates a full disk. */
@@ -427,7 +428,7 @@ static void test_the_focus_of_runs_is_summed_up_and_stored(void **state)
     (void)state;
     write_file("focus.yaml", "version: 1\nscenario: focus\nmembers: 1\nswarm: {calm: 1}\n"
                              "load: {rate: 10/s}\nuntil: 4s\n");
-    assert_exit(0, "campaign focus.yaml --seeds 1..3 --db focus.db");
+    assert_exit(0, "campaign focus.yaml --seeds 1..3 --db focus.db --verbose");
     assert_says("\n  calm           3       0       100% ");
     assert_null(strstr(output, "\n  storm "));
     assert_exit(0, "campaign focus.yaml --seeds 1..3 --json");

@@ -126,6 +126,7 @@ struct harm_sum {
     int64_t amount; /* in the worst run */
     const char *scenario;
     uint64_t seed;
+    bool is_by_recovery; /* that run lost data without breaking a rule */
 };
 
 struct outcome_sums {

@@ -166,8 +166,10 @@ struct resultdb_shard;
  * the worst; a missing shard is unfinished. The shards are sorted by campaign and number. */
 int campaign_check_shards(const struct resultdb_shard *shards, size_t count, struct buf *out);
 
-/* Appends the summary for a terminal, at most 100 columns wide except for paths and reasons. With
- * `verbose` it lists every scenario and every failed seed. */
+/* These append the summary, at most 100 columns wide except for commands. A digest, for a terminal,
+ * has only the result and the failures. campaign_tell adds the labelled lines that scripts read,
+ * and with `verbose` every scenario and every failed seed. */
+void campaign_digest(const struct campaign *c, struct buf *out);
 void campaign_tell(struct campaign *c, bool verbose, struct buf *out);
 void campaign_json(const struct campaign *c, struct buf *out);
 /* Appends a report in JUnit's XML format, with one testcase for each scenario. Before

@@ -1,1 +1,1 @@
-quorate_module(diagnosis DEPS journal LIBS suspects rafthttp)
+quorate_module(diagnosis DEPS journal LIBS rafthttp)

@@ -1,24 +1,12 @@
 /* The steps of a diagnosis. Each one may narrow the scene for those after it. */
 #include "scene.h"
 
-static void find_risky_calls(struct scene *scene, struct findings *findings)
-{
-    for (size_t i = 0; i < scene->suspects.count; i++) {
-        const struct suspect *suspect = &scene->suspects.items[i];
-        struct buf text = {.mem = scene->mem};
-        buf_printf(&text, "%s %s", suspect->instance, suspect->why);
-        const struct risky_calls risky = {buf_cstr(&text), scene_suspect_calls(scene, suspect)};
-        *PUSH(scene, findings->risky) = risky;
-    }
-}
-
 static void find_evidence(struct scene *scene, struct findings *findings)
 {
     const struct journal *journal = scene->journal;
     const unsigned parts = scene->topic->parts;
     const bool has_members = journal->member_count > 0;
     const bool is_recorded = has_members && journal->record != NULL;
-    find_risky_calls(scene, findings);
     if (scene->proof != NULL && scene->diverged.text == NULL) {
         findings->meanwhile = scene_meanwhile(scene);
     }

@@ -217,7 +217,8 @@ static bool is_in_proof(const struct scene *scene, const struct history_item *it
     return false;
 }
 
-struct past_events history_events(struct history *h)
+/* Sorts the items by time, and returns them without ranks. */
+static struct past_events events_of(struct history *h)
 {
     const struct scene *scene = h->scene;
     sort(h);
@@ -277,7 +278,7 @@ static struct history history_of(struct scene *scene)
 struct past_events scene_events(struct scene *scene)
 {
     struct history h = history_of(scene);
-    const struct past_events events = history_events(&h);
+    const struct past_events events = events_of(&h);
     struct choice c = {&h, events.items, 0};
     (void)choose(&c, CLUE_FAILED);
     (void)choose(&c, CLUE_EARLIER);

@@ -32,8 +32,6 @@ static inline bool history_wants(const struct history *h, enum clue clue, int64_
 }
 
 /* history.c */
-/* Sorts the items by time, and returns them without ranks. */
-struct past_events history_events(struct history *h);
 /* Adds the text that was written into `text`. */
 struct history_item *history_note(struct history *h, enum clue clue, int64_t time_ns);
 /* Returns that text with the names of members in the place of their IDs, and empties it. */

@@ -132,7 +132,7 @@ static int64_t shown_until_ns(const struct scene *scene, const char *name)
     if (f->instance != NULL && strcmp(f->instance, name) == 0) {
         return f->origin.to_ns != 0 ? f->origin.to_ns : f->time_ns;
     }
-    return scene->origin.is_guess ? scene->origin.to_ns : scene->origin.acted_ns;
+    return scene->origin.acted_ns;
 }
 
 void history_add_instances(struct history *h)
@@ -154,18 +154,4 @@ void history_add_instances(struct history *h)
         add_writes(h, first, shown_until_ns(scene, first));
     }
     h->brief = brief;
-}
-
-struct past_events scene_suspect_calls(struct scene *scene, const struct suspect *suspect)
-{
-    struct history h = {.scene = scene,
-                        .journal = scene->journal,
-                        .brief = {.long_values = true, .names_of = scene->journal},
-                        .text = {.mem = scene->mem}};
-    for (size_t i = 0; i < SUSPECT_CALLS_MAX; i++) {
-        if (suspect->calls[i] != NULL) {
-            add_call(&h, suspect->calls[i], suspect->to_ns);
-        }
-    }
-    return history_events(&h);
 }

@@ -53,8 +53,8 @@ static void inquire(struct inquiry *q)
     const enum search search = q->scene->search;
     if (f->instance != NULL) {
         inquire_instance(q);
-    } else if (search == SEARCH_HISTORY) {
-        inquire_history(q);
+    } else if (search == SEARCH_CHECKER) {
+        return;
     } else if (search == SEARCH_RUN || f->verdict == VERDICT_UNDECIDED ||
                f->verdict == VERDICT_NONDETERMINISTIC) {
         inquire_run(q);
@@ -126,7 +126,6 @@ void scene_find_origin(struct scene *scene)
     inquire(&q);
     complete(&q);
     scene->origin = q.origin;
-    scene->suspects = q.suspects;
 }
 
 static void write_interval(const struct scene *scene, struct buf *out)
@@ -167,7 +166,6 @@ static void write_culprit(const struct scene *scene, struct buf *out)
 {
     const struct failure_origin *o = &scene->origin;
     buf_add_str(out, o->culprit != NULL ? o->culprit : nobody(scene));
-    buf_add_str(out, o->is_guess ? " (probably)" : "");
     if (o->culprit == NULL &&
         __builtin_popcountll(o->members) + __builtin_popcountll(o->instances) > 1) {
         buf_add_str(out, " (involved: ");

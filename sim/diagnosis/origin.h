@@ -19,7 +19,6 @@ struct inquiry {
     const struct journal *journal;
     const struct failure *f;
     struct failure_origin origin;
-    struct suspects suspects;
 };
 
 static inline const struct call *inquiry_call(const struct inquiry *q, uint32_t index)
@@ -73,9 +72,6 @@ void inquire_stall(struct inquiry *q);
 
 /* origin_instances.c */
 void inquire_instance(struct inquiry *q);
-void inquire_history(struct inquiry *q);
-/* Blames the first suspect. `sequel` says how the failure showed. */
-void inquiry_blame_suspect(struct inquiry *q, const char *sequel);
 
 /* origin_leaders.c: for instances of an application that led at the same time. */
 void inquire_leaders(struct inquiry *q);

@@ -21,26 +21,6 @@ static int64_t leads_since_ns(const struct inquiry *q, size_t instance)
     return since_ns;
 }
 
-/* Returns the last fault that names the instance, and has lasted into these times; NULL: none. */
-static const struct fault *fault_of(const struct inquiry *q, const char *name, int64_t from_ns)
-{
-    const struct fault *last = NULL;
-    ARRAY_EACH (fault, q->journal->faults) {
-        const int64_t to_ns = fault->to_ns != NEVER_NS ? fault->to_ns : INT64_MAX;
-        const char *at = strstr(fault->target, name);
-        while (at != NULL && ((at > fault->target && strchr(" ,|", at[-1]) == NULL) ||
-                              strchr(" ,|", at[strlen(name)]) == NULL)) {
-            at = strstr(at + 1, name);
-        }
-        if (at != NULL && fault_harms(fault) && fault->from_ns <= q->origin.from_ns &&
-            (fault->once || (fault->effects & ENDS_PROCESS) != 0 ? fault->from_ns : to_ns) >=
-                from_ns) {
-            last = fault;
-        }
-    }
-    return last;
-}
-
 /* Returns until when the instance was last told that a lease lives, by its grant or a renewal
  * before the overlap; NEVER_NS: it has had none. */
 static int64_t lease_end_ns(const struct inquiry *q, const char *name, int64_t since_ns)
@@ -68,16 +48,6 @@ static int64_t lease_end_ns(const struct inquiry *q, const char *name, int64_t s
         }
     }
     return end_ns;
-}
-
-static bool had_faults(const struct inquiry *q)
-{
-    ARRAY_EACH (fault, q->journal->faults) {
-        if (fault_harms(fault) && fault->from_ns <= q->origin.from_ns) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Returns the last call by which another instance deleted a key with which this one began to lead;
@@ -116,12 +86,7 @@ void inquire_leaders(struct inquiry *q)
     const char *new_name = q->journal->instances[new].name;
     const int64_t since_ns = leads_since_ns(q, old);
     const int64_t lease_ns = lease_end_ns(q, old_name, since_ns);
-    const struct fault *old_fault = fault_of(q, old_name, since_ns);
-    const struct fault *new_fault = fault_of(q, new_name, since_ns);
     const struct call *deletion = foreign_deletion(q, old_name, since_ns);
-    q->suspects =
-        suspects_find(q->journal, (struct complaint){new_name, o->from_ns, ""}, q->scene->mem);
-    const struct suspect *suspect = &q->suspects.items[0];
     o->acted_ns = o->from_ns;
     o->to_ns = MIN(o->to_ns, o->from_ns + OVERLAP_SHOWN_NS);
     if (deletion != NULL && (lease_ns == NEVER_NS || lease_ns > deletion->end_ns)) {
@@ -137,21 +102,11 @@ void inquire_leaders(struct inquiry *q)
             inquiry_text(q, "kept leading after its lease had expired at about %s; %s took over",
                          inquiry_time(q, lease_ns), new_name);
         o->from_ns = MIN(o->from_ns, MAX(lease_ns, o->from_ns - CLOSE_NS));
-    } else if (suspect->is_likely && suspect->is_strong && suspect->to_ns > since_ns) {
-        inquiry_blame_suspect(q, inquiry_text(q, "%s and %s both led from %s", old_name, new_name,
-                                              inquiry_time(q, o->from_ns)));
-    } else if (old_fault != NULL && new_fault == NULL) {
-        o->culprit = old_name;
-        o->why = inquiry_text(q, "kept leading after its %s at %s; %s took over", old_fault->kind,
-                              inquiry_time(q, old_fault->from_ns), new_name);
-    } else if (old_fault == NULL && (new_fault != NULL || lease_ns != NEVER_NS || !had_faults(q))) {
-        o->culprit = new_name;
-        o->why = inquiry_text(q, "began to lead while %s led, which had %s", old_name,
-                              lease_ns != NEVER_NS ? "a valid lease" : "had no fault");
+    } else if (lease_ns != NEVER_NS) {
+        o->why =
+            inquiry_text(q, "%s began to lead while %s led, whose lease was valid until about %s",
+                         new_name, old_name, inquiry_time(q, lease_ns));
     } else {
-        o->why = inquiry_text(q,
-                              "%s began to lead while %s led, and the run does not show which of "
-                              "them had the right to",
-                              new_name, old_name);
+        o->why = inquiry_text(q, "%s began to lead while %s led", new_name, old_name);
     }
 }

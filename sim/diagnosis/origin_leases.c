@@ -111,13 +111,11 @@ void inquire_lease(struct inquiry *q)
     } else if (last != SIZE_MAX && elected_ns <= q->origin.from_ns) {
         inquiry_blame(q, last, "was the leader, and so decided when the lease expired");
     } else if (last != SIZE_MAX) {
-        q->origin.from_ns = elected_ns;
-        q->origin.is_guess = true;
-        inquiry_blame(q, last,
-                      inquiry_text(q,
-                                   "was elected at %s, which renews all leases, but this one was "
-                                   "then reported as expired",
-                                   inquiry_time(q, elected_ns)));
+        q->origin.members |= bit(last);
+        q->origin.why = inquiry_text(q,
+                                     "%s was elected at %s, which renews all leases, but this one "
+                                     "was then reported as expired",
+                                     inquiry_name(q, last), inquiry_time(q, elected_ns));
     } else {
         q->origin.why = "the leader revokes leases, and it changed meanwhile";
     }

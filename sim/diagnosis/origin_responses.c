@@ -183,11 +183,10 @@ void inquire_response(struct inquiry *q)
     const struct call *repeated = q->f->row == rule_at(RULE_TWICE) ? sent_once(q) : NULL;
     if (repeated != NULL) {
         q->origin.from_ns = q->origin.acted_ns = repeated->sent_ns;
-        q->origin.to_ns =
-            MIN(q->scene->failed_ns, MIN(repeated->end_ns, q->scene->failed_ns) + CLOSE_NS);
-        q->origin.is_guess = true;
-        inquiry_blame(q, member_of(q, repeated),
-                      "got the write once from its client, and made it take effect twice");
+        q->origin.members |= bit(member_of(q, repeated));
+        q->origin.why =
+            inquiry_text(q, "the client sent the write once, to %s, and it took effect twice",
+                         inquiry_name(q, member_of(q, repeated)));
     } else if (is_of_client(q->f)) {
         q->origin.why = "the rule is about the client or its proxy";
     } else if (lost != NULL && (lost == call || !has_reloaded_alone(q, member, lost))) {

@@ -61,26 +61,15 @@ static size_t only_laggard(const struct inquiry *q)
     return __builtin_popcountll(behind) == 1 ? (size_t)__builtin_ctzll(behind) : SIZE_MAX;
 }
 
-/* The member has been stuck since the last poll that showed a change, or since it last reloaded. */
-static void narrow_to_last_progress(struct inquiry *q, size_t member)
+/* The member has been stuck since the last poll that showed a change. */
+static void begin_at_last_progress(struct inquiry *q, size_t member)
 {
-    const char *words = NULL;
-    const int64_t reload_ns = inquiry_last_reload(q, member, q->origin.to_ns, &words);
-    int64_t last_ns = NEVER_NS;
+    int64_t last_ns = q->origin.from_ns;
     ARRAY_EACH (poll, q->journal->polls) {
         last_ns =
             poll->member == member && poll->time_ns <= q->origin.to_ns ? poll->time_ns : last_ns;
     }
-    if (reload_ns != NEVER_NS && reload_ns + CLOSE_NS >= last_ns) {
-        inquiry_begin_at_reload(q, member, reload_ns, q->origin.to_ns);
-        last_ns = MAX(last_ns, q->origin.reloaded_ns);
-    } else if (last_ns != NEVER_NS) {
-        q->origin.from_ns = last_ns;
-    }
-    if (last_ns != NEVER_NS) {
-        q->origin.to_ns = MIN(q->origin.to_ns, last_ns + CLOSE_NS);
-        q->origin.acted_ns = last_ns;
-    }
+    q->origin.from_ns = q->origin.acted_ns = last_ns;
 }
 
 static void inquire_election(struct inquiry *q)
@@ -100,41 +89,6 @@ static void inquire_election(struct inquiry *q)
                           "is a voter but takes itself for a learner, and no leader was elected");
         }
     }
-}
-
-/* Returns true if the last call that hung was a read, at a member that has left earlier ones
- * hanging as well. A write may wait for any member, but a read only for the leader. */
-static bool blame_hanging_member(struct inquiry *q)
-{
-    const struct call *calls = q->journal->calls.calls.items;
-    const struct call *last = NULL;
-    const struct call *first = NULL;
-    for (size_t i = q->journal->calls.calls.count; i-- > 0;) {
-        const struct call *call = &calls[i];
-        const uint64_t asked = call_member_set(q->journal, call);
-        if (last == NULL && asked != 0 && call->sent_ns >= q->origin.from_ns &&
-            call->sent_ns < q->origin.to_ns && call_is_slow(call)) {
-            last = call;
-        }
-        if (last != NULL && call->method == last->method &&
-            asked == call_member_set(q->journal, last)) {
-            if (call->end == CALL_END_OK) {
-                break;
-            }
-            first = call->sent_ns >= q->origin.from_ns || first == NULL ? call : first;
-        }
-    }
-    if (first == NULL || first == last || last->method != METHOD_RANGE) {
-        return false;
-    }
-    q->origin.from_ns = first->sent_ns - CLOSE_NS / 2;
-    q->origin.acted_ns = first->sent_ns;
-    q->origin.to_ns = MIN(q->origin.to_ns, first->sent_ns + CLOSE_NS / 2);
-    q->origin.is_guess = true;
-    inquiry_blame(q, (size_t)__builtin_ctzll(call_member_set(q->journal, last)),
-                  inquiry_text(q, "has served no read since %s, although there is a leader",
-                               inquiry_time(q, first->sent_ns)));
-    return true;
 }
 
 static void inquire_members(struct inquiry *q)
@@ -165,16 +119,13 @@ static void inquire_members(struct inquiry *q)
     } else if (q->journal->member_count == 1 && q->f->verdict == VERDICT_STALLED) {
         inquiry_blame(q, 0, "is the only member, and does not serve");
     } else if (laggard != SIZE_MAX && laggard == leader) {
-        narrow_to_last_progress(q, leader);
+        begin_at_last_progress(q, leader);
         inquiry_blame(q, leader, "leads, and has not applied all committed entries");
     } else if (laggard != SIZE_MAX) {
-        q->origin.members |= bit(leader);
-        narrow_to_last_progress(q, laggard);
-        inquiry_blame(q, laggard,
-                      inquiry_text(q, "is the only member that stays behind the leader %s",
-                                   inquiry_name(q, leader)));
-    } else if (leader != SIZE_MAX && blame_hanging_member(q)) {
-        q->origin.members |= bit(leader);
+        q->origin.members |= bit(leader) | bit(laggard);
+        begin_at_last_progress(q, laggard);
+        q->origin.why = inquiry_text(q, "%s is the only member that stays behind the leader %s",
+                                     inquiry_name(q, laggard), inquiry_name(q, leader));
     } else if (leader == SIZE_MAX) {
         inquire_election(q);
     } else {

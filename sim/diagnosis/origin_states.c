@@ -190,7 +190,7 @@ static bool changes_item(const struct inquiry *q, const struct call *call,
 }
 
 /* Returns the member that is to blame for the difference, or SIZE_MAX. Members that have reloaded
- * their state can lose the same change, so one that has not counts more than their majority. */
+ * their state can lose the same change, so a majority does not count against one that has not. */
 static size_t find_differing_member(struct inquiry *q)
 {
     const char *words = NULL;
@@ -209,9 +209,12 @@ static size_t find_differing_member(struct inquiry *q)
         return (size_t)__builtin_ctzll(q->f->members);
     }
     if (__builtin_popcountll(reloaded) == 1 && (named == SIZE_MAX || reloaded != bit(named))) {
-        q->origin.why = "differs from a member that has run since the last change";
-        q->origin.is_guess = true;
-        return (size_t)__builtin_ctzll(reloaded);
+        q->origin.culprit = NULL;
+        q->origin.why = inquiry_text(
+            q,
+            "they differ, and only %s has restarted or installed a snapshot since the last change",
+            inquiry_name(q, (size_t)__builtin_ctzll(reloaded)));
+        return SIZE_MAX;
     }
     return named;
 }

@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "diagnosis/diagnosis.h"
-#include "suspects/suspects.h"
 
 /* The kinds of things that can be listed before a failure. */
 enum clue {
@@ -69,7 +68,7 @@ enum {
 enum search {
     SEARCH_CALL,    /* at the member that responded, or the only one that the failure names */
     SEARCH_RUN,     /* nowhere: the whole timeline is one case of the rule */
-    SEARCH_HISTORY, /* among the instances in an application's history */
+    SEARCH_CHECKER, /* nowhere: only the checker can know it */
     SEARCH_LEADERS, /* among instances that led at the same time */
     SEARCH_AUDIT,   /* at the last change of what the audit found to differ */
     SEARCH_STALL,   /* in the messages and states of members that make no progress */
@@ -108,7 +107,6 @@ struct scene {
     const char *operations; /* see scene_operations */
     struct divergence_told diverged;
     struct failure_origin origin; /* complete; see scene_set_origin */
-    struct suspects suspects;     /* among the calls of applications */
     bool is_past;                 /* the checker has noticed the failure after `time_ns` */
 };
 
@@ -148,7 +146,7 @@ struct proof_told scene_tell_proof(const struct scene *scene);
 void scene_find_divergence(struct scene *scene);
 
 /* origin.c */
-/* Sets `origin` and `suspects`. */
+/* Sets `origin`. */
 void scene_find_origin(struct scene *scene);
 /* Sets the origin of the diagnosis, and its words. */
 void scene_tell_origin(const struct scene *scene, struct diagnosis *d);
@@ -163,8 +161,6 @@ struct subjects instance_last_keys(const struct scene *scene, const char *name, 
 /* True if this call of an instance may have put or deleted one of the keys. */
 bool instance_call_writes(const struct scene *scene, const struct call *call,
                           const struct subjects *keys);
-/* Returns the calls that show what the suspect did. */
-struct past_events scene_suspect_calls(struct scene *scene, const struct suspect *suspect);
 
 /* inspection.c: sets the damaged files, and where a replay is worth stopping. */
 void scene_plan_inspection(const struct scene *scene, struct findings *findings);

@@ -81,22 +81,21 @@ static void write_names(const struct journal *journal, uint64_t members, struct 
     }
 }
 
-/* Returns when the member went down or another one was elected, after which the write could no
- * longer be replicated; INT64_MAX: neither has happened. */
-static int64_t sealed_ns(const struct journal *journal, size_t member, const struct call *write)
+/* Returns the first election of another member between these times; NULL: there is none. */
+static const struct role_change *other_election(const struct journal *journal, size_t member,
+                                                int64_t from_ns, int64_t to_ns)
 {
     ARRAY_EACH (change, journal->roles) {
-        const bool ends_it =
-            change->member == member ? change->down : !change->down && change->role == OBS_LEADER;
-        if (ends_it && change->time_ns >= write->end_ns) {
-            return change->time_ns;
+        if (change->member != member && !change->down && change->role == OBS_LEADER &&
+            change->time_ns >= from_ns && change->time_ns <= to_ns + journal->platform.slack_ns) {
+            return change;
         }
     }
-    return INT64_MAX;
+    return NULL;
 }
 
-/* A write is lost if its leader acknowledged it too early, or if the members that had it did not
- * keep it through a restart. The second needs more than one exit. */
+/* The member that acknowledged a write is the culprit only if no other one has restarted or been
+ * elected since. Otherwise that one, or a voter, may have lost it. */
 struct failure_origin origin_of_loss(const struct journal *journal, const struct call *write,
                                      int64_t to_ns, struct mem *mem)
 {
@@ -122,15 +121,28 @@ struct failure_origin origin_of_loss(const struct journal *journal, const struct
     const size_t acknowledger = has_leader ? leader : receiver;
     const char *name = journal->members[acknowledger].spec->name;
     origin.members = bit(acknowledger) | exited;
-    if (__builtin_popcountll(exited) > 1) {
-        write_names(journal, exited, &why);
-        buf_printf(&why, " went down after %s had acknowledged the write", name);
-    } else {
+    const struct role_change *election =
+        other_election(journal, acknowledger, write->sent_ns, to_ns);
+    const bool is_alone = election == NULL && (exited & ~bit(acknowledger)) == 0;
+    buf_printf(&why, "%s%sacknowledged the lost write%s at ", is_alone ? "" : name,
+               is_alone ? "" : " ", has_leader ? " as the leader" : "");
+    format_time(journal, write->end_ns, &why);
+    buf_add_str(&why, "s");
+    if (is_alone) {
         origin.culprit = name;
-        origin.to_ns = MIN(to_ns, sealed_ns(journal, acknowledger, write));
-        buf_printf(&why, "acknowledged the lost write%s at ", has_leader ? " as the leader" : "");
-        format_time(journal, write->end_ns, &why);
-        buf_add_str(&why, exited == origin.members ? "s, and then went down" : "s");
+        origin.to_ns =
+            exited != 0 ? MAX(last_exit_ns(journal, acknowledger, to_ns), write->end_ns) : to_ns;
+        buf_add_str(&why, exited != 0 ? ", and then went down" : "");
+    } else if (exited != 0) {
+        buf_add_str(&why, "; afterwards ");
+        write_names(journal, exited, &why);
+        buf_add_str(&why, " went down");
+    }
+    if (election != NULL) {
+        origin.members |= bit(election->member);
+        buf_printf(&why, "; %s was elected at ", journal->members[election->member].spec->name);
+        format_time(journal, election->time_ns, &why);
+        buf_add_str(&why, "s");
     }
     origin.why = buf_cstr(&why);
     return origin;

@@ -20,7 +20,6 @@ void page_contradiction(const struct diagnosis *d, struct buf *out);
 void page_requests(const struct diagnosis *d, struct buf *out);
 
 /* failure_events.c */
-void page_risky_calls(const struct diagnosis *d, struct buf *out);
 void page_reasons(const struct diagnosis *d, struct buf *out);
 void page_events(const struct diagnosis *d, struct buf *out);
 /* Appends what the members were waiting for, and as many of the most telling events as then fit

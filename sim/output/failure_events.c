@@ -3,24 +3,9 @@
 #include "base/macros.h"
 #include "failure.h"
 
-#define EVENT_LINES      3
-#define SUMMARY_LINES    2 /* for an event in the summary */
-#define RISKY_CALL_LINES 4
-#define LOGGED_LINES     4
-
-void page_risky_calls(const struct diagnosis *d, struct buf *out)
-{
-    if (d->findings.risky.count > 0) {
-        buf_printf(out, "\n  risky calls, %s\n",
-                   d->origin.is_guess ? "the most likely cause first" : "which may be harmless");
-    }
-    ARRAY_EACH (risky, d->findings.risky) {
-        page_text(risky->text, 4, out);
-        ARRAY_EACH (call, risky->calls) {
-            page_exchange(d->journal, call->time_ns, call->text, RISKY_CALL_LINES, out);
-        }
-    }
-}
+#define EVENT_LINES   3
+#define SUMMARY_LINES 2 /* for an event in the summary */
+#define LOGGED_LINES  4
 
 static void add_running(const struct member_reasons *reasons, struct buf *out)
 {

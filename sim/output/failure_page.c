@@ -308,7 +308,6 @@ static void page_safety(const struct journal *journal, const struct failure *f, 
 static void page_evidence(const struct diagnosis *d, struct buf *out)
 {
     const struct journal *journal = d->journal;
-    page_risky_calls(d, out);
     if (journal->member_count == 0) {
         page_events(d, out);
         return;

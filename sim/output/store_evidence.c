@@ -33,12 +33,6 @@ static void save(const struct saving *s, struct evidence_row e)
     buf_fini(&text);
 }
 
-static void save_event(const struct saving *s, const char *kind, const struct past_event *e)
-{
-    save(s,
-         (struct evidence_row){kind, e->time_ns, e->time_ns, "", e->text.request, e->text.answer});
-}
-
 static void save_failure(const struct saving *s)
 {
     const struct diagnosis *d = s->d;
@@ -90,14 +84,10 @@ void save_evidence(const struct journal *journal, struct resultdb *store, int64_
     if (d->proof.calls != NULL) {
         save_proof(&s);
     }
-    if (d->origin.is_guess && d->findings.risky.count > 0) {
-        ARRAY_EACH (call, d->findings.risky.items[0].calls) {
-            save_event(&s, "proof", call);
-        }
-    }
     ARRAY_EACH (event, d->findings.events) {
         if (!event->is_in_proof) {
-            save_event(&s, "clue", event);
+            save(&s, (struct evidence_row){"clue", event->time_ns, event->time_ns, "",
+                                           event->text.request, event->text.answer});
         }
     }
 }

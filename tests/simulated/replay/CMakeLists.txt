@@ -13,7 +13,7 @@ target_link_options(ticker_fixed PRIVATE -no-pie)
 quorate_python_tests(inspection.py quick ARGS $<TARGET_FILE:ticker_pie> $<TARGET_FILE:ticker_fixed>)
 
 quorate_python_tests(origins.py quick)
-quorate_python_tests(suspects.py quick)
+quorate_python_tests(instance_pages.py quick)
 
 add_executable(sharer sharer.c)
 guest_programs(sharer)

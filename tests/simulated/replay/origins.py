@@ -98,16 +98,16 @@ class Case(replay_case.Case):
 class Expectations(Case):
     def test_two_leaders_are_shown_at_their_overlap(self):
         words = self.scenario(LEADERS, "at: 15s, partition: {isolate: n3}"), "--app", OVERLAP
-        page = self.assert_origin(words, 7, "w.2", (1, 1.1), (2, 2.1))
+        page = self.assert_origin(words, 7, None, (1, 1.1), (2, 2.1))
         self.assertTrue(1 < self.stop_of(page, "ask") < 2)
-        self.assertRegex(page, r"\ndebug: .* --debug w\.2")
+        self.assertRegex(page, r"\ndebug: .* --debug w\.[12]")
         self.assertNotIn("n3", page[page.index("\nwhen:"):])
         self.quorate("report", "--db", "page.db", "-o", "report")
-        self.assertIn("culprit: w.2, which began to lead", (self.dir / "report/index.html").read_text())
+        self.assertIn("w.2 began to lead while w.1 led", (self.dir / "report/index.html").read_text())
 
-    def test_a_leader_that_was_cut_off_is_blamed_for_the_overlap(self):
+    def test_a_fault_of_one_leader_does_not_make_it_the_culprit(self):
         words = self.scenario(LEADERS, "at: 500ms, partition: {isolate: w.1}"), "--app", OVERLAP
-        self.assert_origin(words, 7, "w.1", (1, 1.1), (2, 2.1))
+        self.assert_origin(words, 7, None, (1, 1.1), (2, 2.1))
 
     def test_the_instance_that_deleted_the_key_of_the_leader_is_blamed(self):
         app = """w=case $QUORATE_INSTANCE in 1) quoratectl put owner 1; echo leading;; 2) sleep 2; echo leading;;
@@ -164,16 +164,16 @@ class Stores(Case):
         page = self.assert_origin([*words, "--env", "BUG=failed"], 1, "n1", (0, 1), (0, 1.5))
         self.assertIn('the driver reported "failed: mistaken timeout"', page)
 
-    def assert_second_member(self, bug, words):
+    def assert_second_member(self, bug, words, culprit="n2"):
         head = "load: {clients: 1, mix: {put: 1, get: 6}, rate: 40/s, keys: {count: 1}}\nuntil: 4s"
-        page = self.assert_origin([*self.words(head), "--env", f"BUG={bug}"], 1, "n2", (0.1, 4), (0.1, 4))
+        page = self.assert_origin([*self.words(head), "--env", f"BUG={bug}"], 1, culprit, (0.1, 4), (0.1, 4))
         self.assertIn(words, " ".join(page.split()))
 
     def test_the_member_that_returned_an_old_value_is_blamed(self):
         self.assert_second_member("stale", "n2, which returned a value that had been replaced")
 
-    def test_the_member_whose_old_put_came_back_is_blamed_instead_of_the_reader(self):
-        self.assert_second_member("repeated", "seems to have been applied twice")
+    def test_the_reader_of_an_old_put_that_came_back_is_not_blamed(self):
+        self.assert_second_member("repeated", "had replaced came back", culprit=None)
 
     def test_the_member_that_acknowledged_a_put_without_effect_is_blamed_instead_of_the_reader(self):
         self.assert_second_member("dropped", "n2, which acknowledged a write that was never read")

@@ -70,17 +70,10 @@ struct member_reasons {
     bool are_later; /* they are those at the end of the run, and do not explain the failure */
 };
 
-/* Calls of an application that may have caused its failure. */
-struct risky_calls {
-    const char *text;
-    struct past_events calls;
-};
-
 #define CAUSES_MAX 12
 
 /* The evidence for the worst failure of a run. */
 struct findings {
-    ARRAY(struct risky_calls) risky;
     const char *meanwhile; /* between the calls of the proof; "": nothing; NULL: not applicable */
     struct member_reasons reasons;
     struct past_events events;

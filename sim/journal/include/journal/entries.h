@@ -227,7 +227,6 @@ struct failure_origin {
     const char *why;
     uint64_t members; /* that are involved */
     uint64_t instances;
-    bool is_guess; /* the culprit did what `why` says, but the failure may have another cause */
 };
 
 struct failure {

@@ -12,8 +12,7 @@
 #include "journal/responder.h"
 #include "store_history.h"
 
-#define RIVALS_MAX 256           /* of the newest values, with which each read is compared */
-#define SLOW_NS    (300 * MS_NS) /* a response that took longer has probably met a timeout */
+#define RIVALS_MAX 256 /* of the newest values, with which each read is compared */
 
 struct value {
     size_t write;         /* SIZE_MAX: the key is absent */
@@ -66,11 +65,6 @@ static const char *time_of(const struct search *s, int64_t time_ns)
     struct buf text = {.mem = s->journal->mem};
     format_time(s->journal, time_ns, &text);
     return buf_cstr(&text);
-}
-
-static bool is_slow(const struct search *s, size_t op)
-{
-    return s->ops[op].outcome != HISTORY_OK || s->ops[op].return_ns - s->ops[op].call_ns > SLOW_NS;
 }
 
 /* Values ----------------------------------------------------------------------------------------*/
@@ -265,33 +259,12 @@ static struct failure_origin blame_stale_read(const struct search *s, const stru
     return origin;
 }
 
-static struct failure_origin blame_repetition(const struct search *s, const struct conflict *c)
-{
-    const size_t member = member_of(s, c->old->write);
-    const int64_t from_ns = call_of(s, c->newest->last)->sent_ns;
-    const int64_t to_ns = call_of(s, c->read)->end_ns;
-    const int64_t started_ns = restart_ns(s, member, from_ns, to_ns);
-    const char *why = journal_text(s->journal,
-                                   "received a write at %ss that seems to have been applied twice: "
-                                   "its value came back after it had been replaced",
-                                   time_of(s, call_of(s, c->old->write)->sent_ns));
-    if (started_ns != NEVER_NS) {
-        why = journal_text(s->journal, "%s; it was restarted at %ss", why, time_of(s, started_ns));
-    }
-    return (struct failure_origin){.from_ns = MAX(from_ns, started_ns),
-                                   .to_ns = to_ns,
-                                   .acted_ns = MAX(from_ns, started_ns),
-                                   .culprit = s->journal->members[member].spec->name,
-                                   .why = why,
-                                   .members = bit(member),
-                                   .is_guess = true};
-}
-
 /* What has happened to the cluster between the first missed write and the read. */
 struct upheaval {
     uint64_t exited;
     bool has_new_leader;
     bool is_read_by_leader;
+    bool is_read_by_deposed; /* which still took itself for the leader */
 };
 
 static struct upheaval upheaval_of(const struct search *s, const struct conflict *c)
@@ -302,6 +275,9 @@ static struct upheaval upheaval_of(const struct search *s, const struct conflict
     const int64_t polled_ns = to_ns + journal->platform.slack_ns;
     const size_t leader = leader_at(journal, polled_ns);
     struct upheaval u = {.is_read_by_leader = leader == member_of(s, c->read)};
+    u.is_read_by_deposed = !u.is_read_by_leader &&
+                           leader_known_to(journal, member_of(s, c->read),
+                                           call_of(s, c->read)->sent_ns) == member_of(s, c->read);
     u.has_new_leader =
         leader != SIZE_MAX &&
         (role_at(journal, leader, polled_ns)->time_ns > from_ns ||
@@ -317,57 +293,51 @@ static bool is_several(uint64_t members)
     return __builtin_popcountll(members) > 1;
 }
 
-/* True if a write that was never acknowledged shows only at one member, and the others go on
- * without it. */
-static bool is_dirty(const struct search *s, const struct conflict *c, struct upheaval u)
+/* For two requests that contradict each other, of which either may be the wrong one. */
+static struct failure_origin origin_between(const struct search *s, size_t first, size_t last,
+                                            const char *why)
 {
-    const uint64_t readers = c->missed->readers | c->new_readers;
-    return c->missed == c->newest && s->ops[c->missed->write].outcome != HISTORY_OK &&
-           !is_several(readers) &&
-           (is_several(c->old_readers) || (u.has_new_leader && u.is_read_by_leader));
-}
-
-static bool is_repeated(const struct search *s, const struct conflict *c, struct upheaval u)
-{
-    if (c->old->write == SIZE_MAX || is_several(u.exited)) {
-        return false;
-    }
-    const bool was_committed = c->missed != c->newest || is_several(c->missed->readers);
-    const bool was_calm = u.exited == 0 && !u.has_new_leader;
-    return (is_slow(s, c->old->write) && !is_slow(s, c->missed->write) &&
-            (was_committed || !u.has_new_leader)) ||
-           (was_committed && (was_calm || u.exited == members_of(s, c->old->write)));
+    return (struct failure_origin){.from_ns =
+                                       MIN(call_of(s, first)->sent_ns, call_of(s, last)->sent_ns),
+                                   .to_ns = call_of(s, last)->end_ns,
+                                   .why = why,
+                                   .members = members_of(s, first) | members_of(s, last)};
 }
 
 static void explain(const struct search *s, const struct conflict *c, struct anomaly *a)
 {
     const struct upheaval u = upheaval_of(s, c);
     const size_t write = c->missed->write;
-    const bool is_unseen = c->missed == c->newest && c->missed->readers == 0;
-    const bool is_final = call_of(s, c->read)->route->client->source == SOURCE_AUDIT;
-    const bool is_gone = c->new_readers == 0 &&
-                         (is_several(c->old_readers) || is_final ||
-                          (is_unseen && is_slow(s, write) && !is_slow(s, c->read)) ||
-                          (u.has_new_leader && (is_several(u.exited) || u.is_read_by_leader) &&
-                           !is_slow(s, c->read)));
-    if (is_dirty(s, c, u)) {
-        a->origin = blame_response(s, c->missed->first,
-                                   "returned the value of a write that was never committed");
-    } else if (is_several(c->old_readers) && c->missed == c->newest &&
-               (c->missed->readers | c->new_readers) == members_of(s, write) && u.exited == 0) {
-        a->origin = blame_response(s, write, "acknowledged a write that the other members lacked");
-    } else if (!is_gone) {
-        a->origin = blame_stale_read(s, c);
-    } else if (is_repeated(s, c, u)) {
-        a->origin = blame_repetition(s, c);
-    } else if (is_unseen && (is_slow(s, write) || (u.exited == 0 && !u.has_new_leader))) {
+    const uint64_t new_readers = c->missed->readers | c->new_readers;
+    const bool is_acknowledged = s->ops[write].outcome == HISTORY_OK;
+    const bool is_calm = u.exited == 0 && !u.has_new_leader;
+    const bool is_last = c->missed == c->newest;
+    const bool is_common =
+        is_several(c->old_readers) || call_of(s, c->read)->route->client->source == SOURCE_AUDIT;
+    const bool is_gone =
+        c->new_readers == 0 &&
+        (is_common || (u.has_new_leader && (is_several(u.exited) || u.is_read_by_leader)));
+    /* One member's word for the newer value stands against another's for the older one. */
+    const bool is_doubtful = is_last && (is_acknowledged ? new_readers == 0 && !u.is_read_by_deposed
+                                                         : !is_several(new_readers));
+    if (is_calm && is_last && is_acknowledged && is_common && new_readers == 0) {
         a->origin = blame_response(s, write, "acknowledged a write that was never read");
-    } else if (s->ops[write].outcome == HISTORY_OK) {
-        a->kind = ANOMALY_LOSS;
-        a->origin =
-            origin_of_store_loss(s->journal, call_of(s, write), call_of(s, c->read), INT64_MAX);
+    } else if (u.exited == 0 && is_last && is_acknowledged && is_several(c->old_readers) &&
+               new_readers == members_of(s, write)) {
+        a->origin = blame_response(s, write, "acknowledged a write that the other members lacked");
+    } else if (!is_gone && !is_doubtful) {
+        a->origin = blame_stale_read(s, c);
+    } else if (is_gone && is_acknowledged && !is_calm) {
+        a->kind = ANOMALY_OF_CLUSTER;
+        a->origin = origin_of_loss(s->journal, call_of(s, write), call_of(s, c->read)->end_ns,
+                                   s->journal->mem);
     } else {
-        a->origin = blame_response(s, c->missed->first, "returned a value that was later lost");
+        a->kind = ANOMALY_OF_CLUSTER;
+        a->origin = origin_between(
+            s, write, c->read,
+            journal_text(s->journal, "a value that the write at %ss had replaced came back at %s",
+                         time_of(s, call_of(s, write)->sent_ns),
+                         s->journal->members[member_of(s, c->read)].spec->name));
     }
 }
 
@@ -414,11 +384,10 @@ static struct anomaly anomaly_of_conflict(const struct search *s, size_t read,
 static struct anomaly anomaly_of_swaps(const struct search *s, size_t first, size_t second)
 {
     const size_t shown[] = {first, second};
-    const size_t odd = is_slow(s, first) && !is_slow(s, second) ? first : second;
     return (struct anomaly){
-        ANOMALY_OF_MEMBER, second, first,
+        ANOMALY_OF_CLUSTER, second, first,
         with_requests(s, "two swaps have replaced the same value", shown, COUNT(shown)),
-        blame_response(s, odd, "accepted a swap of a value that another swap also replaced")};
+        origin_between(s, first, second, "both swaps were accepted")};
 }
 
 static struct anomaly anomaly_of_overrun(const struct search *s, size_t read,

@@ -173,49 +173,6 @@ static bool shows_value_of(const struct history_op *read, const struct history_o
            slice_eq(read->kvs[0].value, write->value);
 }
 
-/* Returns when a member first went down after this time; INT64_MAX: none did. */
-static int64_t next_exit_ns(const struct journal *journal, int64_t time_ns)
-{
-    ARRAY_EACH (change, journal->roles) {
-        if (change->down && change->time_ns > time_ns) {
-            return change->time_ns;
-        }
-    }
-    return INT64_MAX;
-}
-
-/* A log loses its end, so the loss had happened when a later write was acknowledged that the final
- * reads show. If exits have caused it, it came after the lost writes before the first of them. */
-static struct failure_origin origin_of_final_loss(const struct store_history *h,
-                                                  const struct writes *writes,
-                                                  const struct history_op *lost, size_t read)
-{
-    struct journal *journal = h->journal;
-    const struct history_op *ops = history_at(h->history, 0);
-    const struct call *write = h->calls.items[lost - ops];
-    const int64_t exit_ns = journal_time(journal, next_exit_ns(journal, write->end_ns));
-    int64_t last_lost_ns = lost->call_ns;
-    int64_t kept_ns = INT64_MAX;
-    for (size_t i = 0; i < h->calls.count; i++) {
-        if (!is_final_read(h, i)) {
-            continue;
-        }
-        const struct history_op *newest = map_get(&writes->newest, hash_of(ops[i].key, 0));
-        if (write_missed_by(writes, &ops[i]) != NULL && newest->call_ns < exit_ns) {
-            last_lost_ns = MAX(last_lost_ns, newest->call_ns);
-        } else if (newest != NULL && newest->call_ns > lost->return_ns &&
-                   shows_value_of(&ops[i], newest)) {
-            kept_ns = MIN(kept_ns, journal->zero_ns + newest->return_ns);
-        }
-    }
-    struct failure_origin origin =
-        origin_of_store_loss(journal, write, h->calls.items[read], kept_ns);
-    if (origin.culprit == NULL || (origin.is_guess && origin.from_ns == write->sent_ns)) {
-        origin.from_ns = origin.acted_ns = journal->zero_ns + last_lost_ns;
-    }
-    return origin;
-}
-
 /* Returns the number of keys that have lost a write. */
 static size_t check_final_reads(struct store_history *h)
 {
@@ -253,7 +210,9 @@ static size_t check_final_reads(struct store_history *h)
         fail(h, RULE_STORE_DURABLE, "an acknowledged write was lost", buf_cstr(&text),
              (size_t)(first - history_at(h->history, 0)), first_read)
             ->origin =
-            is_single ? anomaly.origin : origin_of_final_loss(h, &writes, first, first_read);
+            is_single ? anomaly.origin
+                      : origin_of_loss(journal, h->calls.items[first - history_at(h->history, 0)],
+                                       h->calls.items[first_read]->end_ns, journal->mem);
     }
     return lost;
 }

@@ -13,8 +13,8 @@ struct store_history {
 
 enum anomaly_kind {
     ANOMALY_NONE,
-    ANOMALY_OF_MEMBER, /* one member, or its driver, has acted wrongly */
-    ANOMALY_LOSS,      /* the cluster has lost the write `earlier` */
+    ANOMALY_OF_MEMBER,  /* one member, or its driver, has acted wrongly */
+    ANOMALY_OF_CLUSTER, /* the cluster has lost a write, or the run does not show who is wrong */
 };
 
 /* Why the requests of a key are not linearizable. The numbers are those of requests. */
@@ -25,11 +25,6 @@ struct anomaly {
     const char *text;
     struct failure_origin origin;
 };
-
-/* losses.c: returns the origin of the loss of an acknowledged write that this read lacks. `kept_ns`
- * is the first response to a later write that was not lost; INT64_MAX: none is known. */
-struct failure_origin origin_of_store_loss(struct journal *journal, const struct call *write,
-                                           const struct call *read, int64_t kept_ns);
 
 /* anomaly.c: finds none unless each value of the key was written only once. */
 struct anomaly find_anomaly(const struct store_history *h, struct slice key);

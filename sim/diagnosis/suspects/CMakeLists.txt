@@ -1,1 +1,0 @@
-quorate_module(suspects DEPS journal)

@@ -64,10 +64,10 @@ void inquire_response(struct inquiry *q);
 /* origin_leases.c: the interval has to begin with the last renewal. */
 void inquire_lease(struct inquiry *q);
 
-/* origin_flows.c: returns true if the Raft messages in the interval explain a stall. */
+/* stall_messages.c: returns true if the Raft messages in the interval explain a stall. */
 bool inquire_messages(struct inquiry *q);
 
-/* origin_stalls.c */
+/* stalls.c */
 void inquire_stall(struct inquiry *q);
 
 /* origin_instances.c */

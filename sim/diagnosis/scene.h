@@ -177,7 +177,7 @@ void scene_write_faults(const struct scene *scene, struct buf *out);
 void scene_pick_causes(const struct scene *scene, struct findings *findings);
 void scene_pick_requests(const struct scene *scene, struct findings *findings);
 
-/* member_reasons.c, for recorded runs */
+/* stalls.c, for recorded runs */
 /* Narrows the scene to the members that make no progress. */
 struct member_reasons scene_reasons(struct scene *scene);
 

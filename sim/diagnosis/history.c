@@ -44,6 +44,14 @@ struct history_item *history_note(struct history *h, enum clue clue, int64_t tim
     return &h->items.items[item.number];
 }
 
+void history_leave_out(struct history *h, size_t count, const char *what, const char *whose)
+{
+    if (count > 0) {
+        buf_printf(&h->left_out, "%s%s%s%s (%zu)", h->left_out.len > 0 ? ", " : "", what,
+                   whose != NULL ? " of " : "", whose != NULL ? whose : "", count);
+    }
+}
+
 /* The ranks -------------------------------------------------------------------------------------*/
 
 struct choice {
@@ -68,7 +76,8 @@ static bool is_disarmed(const struct history *h, const struct history_item *item
 static bool is_telling(const struct history *h, const struct history_item *item)
 {
     if (item->clue == CLUE_FAILED || item->clue == CLUE_EARLIER || item->clue == CLUE_LOSS ||
-        item->clue == CLUE_DIALS || item->clue == CLUE_UNDIALLED) {
+        item->clue == CLUE_DIALS || item->clue == CLUE_UNDIALLED ||
+        item->clue == CLUE_LASTING_LOSS) {
         return true;
     }
     if (item->routine) {
@@ -81,7 +90,7 @@ static bool is_telling(const struct history *h, const struct history_item *item)
     }
     bool lasts = item->clue == CLUE_VOTES || item->clue == CLUE_ALARMS ||
                  item->clue == CLUE_PERMISSIONS || item->clue == CLUE_DAMAGE ||
-                 item->clue == CLUE_EPOCH ||
+                 item->clue == CLUE_EPOCH || item->clue == CLUE_FATE ||
                  (item->clue == CLUE_MEMBERSHIP && h->scene->topic->clues[0] == CLUE_MEMBERSHIP);
     /* The line `seen` has the cause of a known bug. */
     bool is_known = h->scene->f->match.bug != NULL && h->scene->proof != NULL &&
@@ -108,7 +117,7 @@ static bool comes_in_series(enum clue clue)
 {
     return clue == CLUE_LOG || clue == CLUE_ALARMS || clue == CLUE_VOTES || clue == CLUE_RENEWALS ||
            clue == CLUE_DAMAGE || clue == CLUE_CHANGES || clue == CLUE_STREAM ||
-           clue == CLUE_CLIENT || clue == CLUE_INSTANCE;
+           clue == CLUE_CLIENT || clue == CLUE_INSTANCE || clue == CLUE_FATE;
 }
 
 static void choose_faults(struct choice *c)
@@ -124,6 +133,8 @@ static void choose_clues(struct choice *c)
     const struct scene *scene = c->h->scene;
     const enum clue *clues = scene->topic->clues;
     (void)choose(c, CLUE_EPOCH);
+    (void)choose(c, CLUE_LASTING_LOSS);
+    (void)choose(c, CLUE_FATE);
     (void)choose(c, CLUE_SERVER);
     (void)choose(c, CLUE_MESSAGES);
     for (size_t k = 0; k < DIALS_FIRST && choose(c, CLUE_UNDIALLED); k++) {
@@ -223,7 +234,8 @@ static struct past_events events_of(struct history *h)
     const struct scene *scene = h->scene;
     sort(h);
     const struct past_events events = {
-        mem_zalloc(scene->mem, h->items.count + 1, sizeof(*events.items)), h->items.count};
+        mem_zalloc(scene->mem, h->items.count + 1, sizeof(*events.items)), h->items.count,
+        buf_cstr(&h->left_out)};
     for (size_t i = 0; i < events.count; i++) {
         const struct history_item *item = &h->items.items[i];
         events.items[i] =
@@ -244,7 +256,8 @@ static struct history history_of(struct scene *scene)
     struct history h = {.scene = scene,
                         .journal = scene->journal,
                         .brief = scene->subjects,
-                        .text = {.mem = scene->mem}};
+                        .text = {.mem = scene->mem},
+                        .left_out = {.mem = scene->mem}};
     if (scene->topic->clues[0] == CLUE_END_OF_LIST) {
         return h;
     }

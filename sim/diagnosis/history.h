@@ -24,6 +24,7 @@ struct history {
     uint8_t room[CLUE_COUNT]; /* how many more items each clue may have */
     struct subjects brief;    /* those of the scene, without values */
     struct buf text;
+    struct buf left_out;
 };
 
 static inline bool history_wants(const struct history *h, enum clue clue, int64_t time_ns)
@@ -34,6 +35,8 @@ static inline bool history_wants(const struct history *h, enum clue clue, int64_
 /* history.c */
 /* Adds the text that was written into `text`. */
 struct history_item *history_note(struct history *h, enum clue clue, int64_t time_ns);
+/* Notes that the list lacks so many things, such as "earlier steps". `whose` may be NULL. */
+void history_leave_out(struct history *h, size_t count, const char *what, const char *whose);
 /* Returns that text with the names of members in the place of their IDs, and empties it. */
 const char *history_take_text(struct history *h);
 
@@ -57,6 +60,9 @@ void history_add_row(struct history *h, const struct row *row, enum clue clue);
 
 /* history_instances.c */
 void history_add_instances(struct history *h);
+
+/* history_fates.c */
+void history_add_fate(struct history *h, const struct instance_view *instance, int64_t until_ns);
 
 /* history_messages.c */
 void history_add_messages(struct history *h);

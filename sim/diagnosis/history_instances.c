@@ -1,4 +1,5 @@
 /* Chooses the lines and calls of the instances that are involved in a failure. */
+#include "base/macros.h"
 #include "history.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
@@ -99,13 +100,14 @@ static void add_calls(struct history *h, const char *name, int64_t until_ns)
 {
     const struct call_log *log = &h->journal->instance_calls;
     size_t count = 0;
-    for (size_t i = log->calls.count; i-- > 0 && count < CALLS_SHOWN;) {
+    for (size_t i = log->calls.count; i-- > 0;) {
         const struct call *call = &log->calls.items[i];
-        if (call->sent_ns <= until_ns && strcmp(call->route->client->name, name) == 0) {
+        if (call->sent_ns <= until_ns && strcmp(call->route->client->name, name) == 0 &&
+            count++ < CALLS_SHOWN) {
             add_call(h, call, until_ns);
-            count++;
         }
     }
+    history_leave_out(h, count - MIN(count, CALLS_SHOWN), "earlier calls", name);
 }
 
 /* Adds the last writes to the keys that the instance has used, except those that add_calls has. */
@@ -147,6 +149,7 @@ void history_add_instances(struct history *h)
         const size_t instance = (size_t)__builtin_ctzll(rest);
         const char *name = h->journal->instances[instance].name;
         first = first != NULL ? first : name;
+        history_add_fate(h, &h->journal->instances[instance], shown_until_ns(scene, name));
         add_lines(h, instance, shown_until_ns(scene, name));
         add_calls(h, name, shown_until_ns(scene, name));
     }

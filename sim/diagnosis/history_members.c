@@ -147,14 +147,22 @@ void history_add_row(struct history *h, const struct row *row, enum clue clue)
 
 static void add_rows(struct history *h)
 {
+    size_t cut[CLUE_COUNT] = {0};
     for (size_t i = h->journal->rows.count; i-- > 0;) {
         const struct row *row = &h->journal->rows.items[i];
         enum clue clue = clue_of_row(h, row);
-        if (history_wants(h, clue, row->time_ns) && row->event != ROW_SAYS_HEALED &&
-            !(clue == CLUE_MEMBERSHIP && repeats_config(h, row))) {
+        if (row->event == ROW_SAYS_HEALED || row->time_ns > h->scene->time_ns) {
+            continue;
+        }
+        if (!history_wants(h, clue, row->time_ns)) {
+            cut[clue]++;
+        } else if (clue != CLUE_MEMBERSHIP || !repeats_config(h, row)) {
             history_add_row(h, row, clue);
         }
     }
+    history_leave_out(h, cut[CLUE_STEPS] + cut[CLUE_OTHER_STEPS], "earlier steps", NULL);
+    history_leave_out(h, cut[CLUE_LEADERS], "earlier changes of the leader", NULL);
+    history_leave_out(h, cut[CLUE_RESTARTS], "earlier exits, starts and snapshots", NULL);
 }
 
 static void add_faults_in_force(struct history *h)

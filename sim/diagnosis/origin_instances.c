@@ -34,6 +34,33 @@ static bool others_wrote_its_keys(const struct inquiry *q)
     return false;
 }
 
+/* Adds what has gone wrong for the instance and was never put right, and begins the interval there.
+ */
+static void tell_fate(struct inquiry *q, int64_t time_ns)
+{
+    const struct instance_view *instance = q->journal->instances;
+    while (strcmp(instance->name, q->f->instance) != 0) {
+        instance++;
+    }
+    const struct fate fate = fate_of(instance, time_ns);
+    struct failure_origin *o = &q->origin;
+    int64_t from_ns = o->from_ns != 0 ? o->from_ns : time_ns;
+    if (fate.lease != NULL) {
+        from_ns = MIN(from_ns, fate.lease->time_ns);
+        o->why = inquiry_text(q, "%s; its lease had ended at %s, and it got no other", o->why,
+                              inquiry_time(q, fate.lease->time_ns));
+    }
+    if (fate.failed != NULL && fate.served != NULL) {
+        from_ns = MIN(from_ns, fate.failed->sent_ns);
+        o->why = inquiry_text(q, "%s; it was last served at %s, and %zu request%s failed since",
+                              o->why, inquiry_time(q, fate.served->end_ns), fate.failures,
+                              fate.failures == 1 ? "" : "s");
+    }
+    if (fate.lease != NULL || (fate.failed != NULL && fate.served != NULL)) {
+        o->from_ns = o->acted_ns = from_ns;
+    }
+}
+
 void inquire_instance(struct inquiry *q)
 {
     const struct failure *f = q->f;
@@ -52,5 +79,7 @@ void inquire_instance(struct inquiry *q)
         q->origin.culprit = NULL;
         q->origin.why = inquiry_text(
             q, "%s reported it, but other instances also wrote the keys that it used", f->instance);
+    } else if (q->origin.why != NULL) {
+        tell_fate(q, time_ns);
     }
 }

@@ -50,8 +50,10 @@ enum clue {
     CLUE_CUT,      /* faults that cut off or pause the member of the failed or the earlier call */
     CLUE_DIALS,    /* the last attempts to connect, for a stall or a rule about clients */
     CLUE_INSTANCE, /* the last lines and calls of the instances that are involved */
-    CLUE_MESSAGES, /* the last Raft messages of a culprit among polled members */
-    CLUE_UNDIALLED, /* the members that another one has not dialled since its start */
+    CLUE_FATE,     /* their last success and failure, and their lost leases and watches */
+    CLUE_LASTING_LOSS, /* such a lease or watch that was not replaced */
+    CLUE_MESSAGES,     /* the last Raft messages of a culprit among polled members */
+    CLUE_UNDIALLED,    /* the members that another one has not dialled since its start */
     CLUE_COUNT
 };
 
@@ -161,6 +163,17 @@ struct subjects instance_last_keys(const struct scene *scene, const char *name, 
 /* True if this call of an instance may have put or deleted one of the keys. */
 bool instance_call_writes(const struct scene *scene, const struct call *call,
                           const struct subjects *keys);
+
+/* history_fates.c */
+/* How the requests of an instance have fared up to some time. Each pointer may be NULL. */
+struct fate {
+    const struct app_request *served;   /* the last one about data */
+    const struct app_request *failed;   /* the first one after that */
+    size_t failures;                    /* after that */
+    const struct app_request *overcome; /* the last one that failed before it */
+    const struct app_loss *lease;       /* the last one that it lost, unless it has got another */
+};
+struct fate fate_of(const struct instance_view *instance, int64_t until_ns);
 
 /* inspection.c: sets the damaged files, and where a replay is worth stopping. */
 void scene_plan_inspection(const struct scene *scene, struct findings *findings);

@@ -60,6 +60,10 @@ void page_events(const struct diagnosis *d, struct buf *out)
             add_event(d, event, EVENT_LINES, out);
         }
     }
+    if (*d->findings.events.left_out != '\0') {
+        buf_add_str(out, "    not listed: ");
+        text_wrap(out, d->findings.events.left_out, 6, PRINT_WIDTH - strlen("    not listed: "));
+    }
 }
 
 static void add_top_events(const struct diagnosis *d, size_t room, struct buf *out)

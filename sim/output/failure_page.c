@@ -10,6 +10,7 @@
 #define LAST_LINES    20
 #define VERDICT_LINES 4 /* that follow the page */
 #define SUMMARY_LEAST 5
+#define FATE_LINES    6 /* on a terminal, for what has happened to a failed instance */
 
 void page_text(const char *text, size_t indent, struct buf *out)
 {
@@ -109,8 +110,8 @@ static bool shows_events(const struct journal *journal)
            journal_can(journal, RUNS_PROGRAM);
 }
 
-/* Returns the top ranks of the evidence. Only what the members wait for can exceed `room` lines. */
-static struct slice summary_of(const struct diagnosis *d, size_t room, struct mem *mem)
+/* Returns the top ranks of the evidence, in about `room` lines and `more` for events alone. */
+static struct slice summary_of(const struct diagnosis *d, size_t room, size_t more, struct mem *mem)
 {
     struct buf summary = {.mem = mem};
     if (d->diverged.text != NULL) {
@@ -121,7 +122,7 @@ static struct slice summary_of(const struct diagnosis *d, size_t room, struct me
     if (d->findings.meanwhile != NULL && *d->findings.meanwhile == '\0') {
         page_meanwhile("", &summary);
     }
-    page_top_ranks(d, shows_events(d->journal), room, &summary);
+    page_top_ranks(d, shows_events(d->journal), room + more, &summary);
     return buf_slice(&summary);
 }
 
@@ -400,16 +401,18 @@ void print_failure_page(const struct journal *journal, enum page_length length, 
     /* The line `seen` of a known bug has the member and the time, so its evidence comes first. */
     const size_t taken = after + 1 + (f->match.bug == NULL ? origin_lines : 0);
     const size_t room = taken + SUMMARY_LEAST < LAST_LINES ? LAST_LINES - taken : SUMMARY_LEAST;
-    const struct slice summary = summary_of(d, room, page.mem);
+    const size_t more = length == PAGE_CONCISE && f->instance != NULL ? FATE_LINES : 0;
+    const struct slice summary = summary_of(d, room, more, page.mem);
 
     if (length == PAGE_FULL) {
         page_full(d, &page);
     }
     if (length == PAGE_CONCISE) {
         page_title(d, &page);
-        add_first_lines(summary, room, &page);
+        add_first_lines(summary, room + more, &page);
         page_other_titles(d, &page);
-        buf_add_str(&page, "    (--verbose shows the full analysis)\n");
+        buf_add_str(&page,
+                    "    (only the most telling lines; --verbose shows the full analysis)\n");
         page_inspection(d, &page);
     } else if (length == PAGE_BRIEF ||
                page_count_lines(slice_from(buf_slice(&page), 1)) + after > LAST_LINES) {

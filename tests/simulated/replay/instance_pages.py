@@ -22,6 +22,7 @@ def call(path, via=0, **request):
 def put(key, value="x", **more): return call("kv/put", key=enc(key), value=enc(value), **more)
 def get(key, **more): return call("kv/range", key=enc(key), **more)
 def grant(ttl): return call("lease/grant", TTL=ttl)["ID"]
+def renew(lease): return call("lease/keepalive", ID=lease)
 ITEMS = {"key": enc("i/"), "range_end": enc("i0")}
 def watch(responses, **more):
     with post("watch", 0, {"create_request": {**ITEMS, **more}}) as stream:
@@ -65,13 +66,13 @@ class Facts(Case):
 
     def test_a_lease_that_was_not_replaced_is_named(self):
         page = self.page("""
-            def one(): lease = grant(2); sleep(4); put("a", lease=lease); get("b"); print("bad")""")
+            def one(): lease = grant(2); sleep(4); renew(lease); get("b"); print("bad")""")
         self.assertRegex(page, r"w\.1: its lease \w+ ended .*; it got no other")
         self.assertIn("its lease had ended at", page)
 
     def test_a_lease_that_was_replaced_is_listed_but_is_not_the_origin(self):
         page = self.page("""
-            def one(): lease = grant(2); sleep(4); put("a", lease=lease); grant(9); sleep(1); print("bad")""")
+            def one(): lease = grant(2); sleep(4); renew(lease); grant(9); sleep(1); print("bad")""")
         self.assertRegex(page, r"its lease \w+ ended .*; it got another at 4\.")
         self.assertGreater(self.interval(page)[0], 5)
 

@@ -28,6 +28,7 @@ struct past_event {
 struct past_events {
     struct past_event *items; /* in the order of time */
     size_t count;
+    const char *left_out; /* of the lists that were cut, such as "earlier steps (12)"; or "" */
 };
 
 /* Which parts of the calls that contradict each other matter. */

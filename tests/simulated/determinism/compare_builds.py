@@ -27,7 +27,7 @@ from contextlib import closing
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 EXIT_INVALID = 2
 # The ID of the build and real times.
-VARYING = re.compile(r"   build \S+|@[0-9a-f]{7}[\w.+-]*|(simulated in|took) [\d.]+s")
+VARYING = re.compile(r'   build \S+|@[0-9a-f]{7}[\w.+-]*|(?<="tested":")[0-9a-f]{7}[\w-]*|(simulated in|took) [\d.]+s')
 PROGRESS = re.compile(r"\d+% \d+/\d+ runs")
 VARYING_FIELDS = {"build", "wall_ns", "cpu_ns"}
 # A longer table is compared by its first rows and a hash of all of them.

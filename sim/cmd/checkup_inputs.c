@@ -154,6 +154,8 @@ static int add_paths(struct reading *r, const struct checkup_paths *paths, enum 
         struct stat status;
         if (kind == KIND_SETTINGS && stat(paths->items[i], &status) == 0 &&
             S_ISDIR(status.st_mode)) {
+            const char *path = realpath(paths->items[i], mem_alloc(r->p->mem, PATH_MAX));
+            r->p->directory = path != NULL && path[1] != '\0' ? strrchr(path, '/') + 1 : NULL;
             err = add_directory(r, paths->items[i], NULL);
         } else {
             err = add_input(r, (struct input){.kind = kind, .path = paths->items[i]});

@@ -1,6 +1,8 @@
 #define _DEFAULT_SOURCE
 #include <sys/stat.h>
+#include <time.h>
 
+#include "base/duration.h"
 #include "base/text.h"
 #include "checkup_files.h"
 #include "gnuplot_files.h"
@@ -68,7 +70,7 @@ int checkup_write_scenarios(const struct checkup *c, struct buf *why)
 int checkup_write_report(const struct checkup *c, const struct buf *json)
 {
     struct buf page = {.mem = c->mem};
-    checkup_page(c, &page);
+    checkup_page(c, time(NULL) * SEC_NS, &page);
     int err = write_file(c, "index", ".html", &page);
     return err == 0 ? write_file(c, "checkup", ".json", json) : err;
 }

@@ -273,7 +273,9 @@ static void assess(struct checking *c)
         (void)findings_accept(&c->state, slice_cut(&rest, ','));
     }
     if (!c->json) {
-        cluster_state_tell(&c->state, &out);
+        struct buf page = {.mem = c->mem};
+        buf_printf(&page, "%s/index.html", c->dir);
+        cluster_state_tell(&c->state, c->dry ? NULL : buf_cstr(&page), &out);
         cmd_show(stdout, &out);
         (void)fflush(stdout);
     }

@@ -129,8 +129,14 @@ static const char *known_or_variable(const struct advice *a, const struct profil
     if (value != NULL && *value != '\0') {
         return advice_quoted(a, value);
     }
+    const char *scheme = strstr(m->name, "://");
     return checkup_words(mem, "\"${%s_%s:?}\"", variable_name(mem, what),
-                         variable_name(mem, m->name));
+                         variable_name(mem, scheme != NULL ? scheme + strlen("://") : m->name));
+}
+
+const char *advice_name(const struct advice *a, const struct profile_member *m)
+{
+    return known_or_variable(a, m, m->lacks_name ? NULL : m->name, "name");
 }
 
 uint32_t advice_bit(const struct advice *a, const struct profile_member *m)
@@ -192,12 +198,16 @@ const char *advice_setting(const struct advice *a, const struct profile_member *
     }
 }
 
-static const char *unit_of(const struct advice *a, const struct settings *settings)
+/* The unit of another member, and a file that was saved under another name, do not tell it. */
+static const char *unit_of(const struct advice *a, const struct profile_member *m)
 {
-    const char *slash = strrchr(settings->unit_path, '/');
-    const char *file = slash != NULL ? slash + 1 : settings->unit_path;
+    const char *path =
+        m->settings != NULL && m->settings->unit_path != NULL ? m->settings->unit_path : "";
+    const char *slash = strrchr(path, '/');
+    const char *file = slash != NULL ? slash + 1 : path;
     const char *ending = strrchr(file, '.');
-    return ending != NULL && strcmp(ending, ".service") == 0 ? advice_quoted(a, file) : "etcd";
+    bool is_known = ending != NULL && strcmp(ending, ".service") == 0;
+    return known_or_variable(a, m, is_known ? file : NULL, "unit");
 }
 
 void advise_stop(struct advice *a, const struct profile_member *m, const char *unless)
@@ -211,7 +221,7 @@ void advise_stop(struct advice *a, const struct profile_member *m, const char *u
            unless != NULL && !has_command ? checkup_words(mem, " Skip this if %s exists.", unless)
                                           : "");
     if (settings->launcher == LAUNCHER_SYSTEMD) {
-        advise_command(a, "%ssystemctl stop %s", guard, unit_of(a, settings));
+        advise_command(a, "%ssystemctl stop %s", guard, unit_of(a, m));
     } else if (settings->launcher == LAUNCHER_KUBELET) {
         advise_command(a, "%s[ ! -e " MANIFEST " ] ||\n  mv " MANIFEST " " PARKED_MANIFEST, guard);
     }
@@ -233,7 +243,7 @@ void advise_start(struct advice *a, const struct profile_member *m, const char *
     if (settings->launcher == LAUNCHER_SYSTEMD) {
         /* etcd reports readiness only once it has a quorum. */
         advise_command(a, "systemctl daemon-reload && systemctl start --no-block %s",
-                       unit_of(a, settings));
+                       unit_of(a, m));
     } else if (settings->launcher == LAUNCHER_KUBELET) {
         advise_command(a, "{ [ -e " MANIFEST " ] ||\n  mv " PARKED_MANIFEST " " MANIFEST "; }");
     }

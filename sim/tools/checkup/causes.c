@@ -75,7 +75,7 @@ static const char *evidence_of(const struct profile *p, const struct profile_mem
             evidence = p->members[i].log.evidence[sign];
         }
     }
-    return evidence == NULL && m->status.failed ? p->client_log.evidence[sign] : evidence;
+    return evidence == NULL && m->status.sign == sign ? m->status.evidence : evidence;
 }
 
 static enum log_sign own_sign(const struct profile_member *m)

@@ -41,7 +41,9 @@ static void advise_quorum(struct advice *a, uint32_t broken)
                 cause_advise(a, &p->members[i]);
             }
         }
-        advise(a, "Writes resume, and nothing is lost, once %zu of the voters are connected.",
+        advise(a,
+               "Writes resume, and nothing is lost, once %zu of the voters are connected. Repeat "
+               "this until it succeeds.",
                p->count / 2 + 1);
         advise_etcdctl(a, contact, "--command-timeout=60s endpoint health");
         a->effects.left = ~advice_bit(a, contact); /* not all of the others have to return */
@@ -99,6 +101,11 @@ static void report_no_quorum(struct cluster_state *s)
             "leader, the cluster works, and only the source of these files is cut off: stop here.");
     }
     advise_quorum(&f->advice, broken);
+    for (size_t i = f->advice.steps.count; i-- > 0;) {
+        if (f->advice.steps.items[i].is_condition) {
+            f->advice.printed = i;
+        }
+    }
 }
 
 static void advise_return(struct advice *a, const struct profile_member *m)
@@ -278,6 +285,35 @@ static void check_client_access(struct cluster_state *s)
     }
 }
 
+/* With a password, etcdctl fails at its login and names no endpoint if the quorum is lost. */
+static void check_status(struct cluster_state *s)
+{
+    const struct profile *p = s->profile;
+    bool has_status = false;
+    for (size_t i = 0; i < p->total; i++) {
+        has_status |= p->members[i].status.present;
+    }
+    if (p->empty_status == NULL && (has_status || !p->login_failed)) {
+        return;
+    }
+    if (p->login_failed) {
+        struct state_finding *f = finding_add(s, CHECK_NO_STATUS, SEVERITY_WARNING,
+                                              "etcd has rejected the credentials of etcdctl");
+        finding_explain(f, "The status does not show alarms, or whether the members agree.");
+        advise(&f->advice, "Set ETCDCTL_USER=root:PASSWORD, and collect the files again.");
+        return;
+    }
+    struct state_finding *f = finding_add(
+        s, CHECK_NO_STATUS, p->has_leader ? SEVERITY_WARNING : SEVERITY_CRITICAL,
+        "the status has only an error%s", p->has_leader ? "" : ", so the cluster may be down");
+    finding_explain(f,
+                    "%s names no member. etcdctl fails like this if it reaches none, or if it has "
+                    "to log in and the quorum is lost.",
+                    p->empty_status);
+    advise(&f->advice, "Collect the files with the script `collect` of the checkup's guide, which "
+                       "asks each member alone and saves its metrics without a login.");
+}
+
 static void check_voter_count(struct cluster_state *s)
 {
     const struct profile *p = s->profile;
@@ -329,6 +365,7 @@ void assess_members(struct cluster_state *s)
         }
     }
     check_links(s);
+    check_status(s);
     check_client_access(s);
     check_voter_count(s);
 }

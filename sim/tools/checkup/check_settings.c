@@ -60,9 +60,12 @@ static void check_volumes(struct cluster_state *s)
         const char *place;
         const char *eraser;
     } kinds[] = {
-        [VOLUME_NONE] = {SEVERITY_WARNING, "no volume", "Removing the container"},
-        [VOLUME_EMPTY_DIR] = {SEVERITY_CRITICAL, "an emptyDir volume", "Deleting the pod"},
-        [VOLUME_MEMORY] = {SEVERITY_CRITICAL, "a memory volume (tmpfs)", "A reboot"},
+        [VOLUME_UNKNOWN] = {SEVERITY_WARNING, "may not be on a volume",
+                            "The settings mount none at a known data-dir. Without one, removing "
+                            "the container"},
+        [VOLUME_NONE] = {SEVERITY_WARNING, "is on no volume", "Removing the container"},
+        [VOLUME_EMPTY_DIR] = {SEVERITY_CRITICAL, "is on an emptyDir volume", "Deleting the pod"},
+        [VOLUME_MEMORY] = {SEVERITY_CRITICAL, "is on a memory volume (tmpfs)", "A reboot"},
     };
     const struct profile *p = s->profile;
     uint32_t set = 0;
@@ -77,13 +80,18 @@ static void check_volumes(struct cluster_state *s)
         return;
     }
     struct state_finding *f =
-        finding_add(s, CHECK_VOLATILE_DATA, kinds[worst].severity, "the data of %s is on %s",
+        finding_add(s, CHECK_VOLATILE_DATA, kinds[worst].severity, "the data of %s %s",
                     profile_names(p, set), kinds[worst].place);
     struct advice *a = &f->advice;
     finding_explain(f,
                     "%s erases it, and the member cannot rejoin. If that hits all members, only a "
                     "backup is left.",
                     kinds[worst].eraser);
+    if (worst == VOLUME_UNKNOWN) {
+        advise(a, "Compare the data-dir that etcd logs at its start with the mounts of the running "
+                  "container. If it is on a persistent volume, pass --accept volatile-data, and "
+                  "stop here.");
+    }
     advise(a, "Save a backup.");
     advise_single_backup(a, profile_contact(p, NULL), "etcd");
     advise_quorum_caution(a);

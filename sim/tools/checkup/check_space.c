@@ -9,7 +9,6 @@ enum filling {
     FILLED_NO_MORE,
     FILLED_BY_LOW_QUOTA, /* one member has a lower quota than the others */
     FILLED_BY_FREE_PAGES,
-    FILLED_BY_HISTORY,
     FILLED_BY_KEYS,
     FILLED_BY_UNKNOWN
 };
@@ -67,33 +66,22 @@ static enum filling filling_of(const struct profile *p, const struct profile_mem
     if (largest_quota(p) / 2 >= m->quota_bytes) {
         return FILLED_BY_LOW_QUOTA;
     }
-    uint64_t history = m->revision - MIN(m->revision, m->compacted);
-    uint64_t keys = m->metrics.keys;
-    bool knows_history = m->compacted > 0 && m->revision > 0;
-    bool mostly_free =
-        m->used_bytes > 0 && percent(m->used_bytes, m->bytes) < THRESHOLD_IN_USE_PERCENT;
-    if (mostly_free) {
-        return FILLED_BY_FREE_PAGES;
-    }
-    /* Revisions beyond the number of keys have overwritten or deleted something. */
-    if (knows_history && keys > 0 && history > 2 * keys) {
-        return FILLED_BY_HISTORY;
-    }
+    bool has_room = percent(m->used_bytes, m->quota_bytes) < THRESHOLD_QUOTA_PERCENT * 0.9;
     if (m->used_bytes > 0 &&
-        percent(m->used_bytes, m->quota_bytes) < THRESHOLD_QUOTA_PERCENT * 0.9) {
+        (has_room || percent(m->used_bytes, m->bytes) < THRESHOLD_IN_USE_PERCENT)) {
         return FILLED_BY_FREE_PAGES;
     }
-    bool only_creations = m->compacted == 1 && history <= keys + keys / 10;
-    bool just_compacted = history <= MAX(keys / 10, m->revision / 100);
-    bool is_live = knows_history ? only_creations || just_compacted : compacts_itself(p);
-    return is_live && m->used_bytes > 0 ? FILLED_BY_KEYS : FILLED_BY_UNKNOWN;
+    /* A few revisions can be most of the bytes, and many can be few, so their number tells nothing
+     * unless there is none to compact. Our own compaction keeps one. */
+    bool has_no_history = m->compacted > 1 && m->revision > 0 && m->revision <= m->compacted + 1;
+    return has_no_history && m->used_bytes > 0 ? FILLED_BY_KEYS : FILLED_BY_UNKNOWN;
 }
 
 bool space_is_reclaimable(const struct profile *p)
 {
     const struct profile_member m = fullest(p);
     enum filling filling = filling_of(p, &m);
-    return filling == FILLED_BY_HISTORY || filling == FILLED_BY_FREE_PAGES;
+    return (filling == FILLED_BY_UNKNOWN && m.bytes > 0) || filling == FILLED_BY_FREE_PAGES;
 }
 
 static void advise_disarm(struct advice *a)
@@ -136,7 +124,7 @@ static void advise_auto_compaction(struct advice *a)
     if (a->profile->kubernetes) {
         advise(a, "Check that the API servers compact: --etcd-compaction-interval must not be 0.");
     } else if (compacts_itself(a->profile)) {
-        advise(a, "Lower auto-compaction-retention, so that the history stays smaller.");
+        advise(a, "If that has freed much, lower auto-compaction-retention.");
     } else {
         advise(a, "So that it does not recur, give every member %s and %s at its next restart.",
                advice_setting(a, NULL, "auto-compaction-mode", "periodic"),
@@ -147,7 +135,7 @@ static void advise_auto_compaction(struct advice *a)
 static void advise_space(struct advice *a, const struct profile_member *m, enum filling filling,
                          bool is_full)
 {
-    bool compacts = filling == FILLED_BY_HISTORY || filling == FILLED_BY_UNKNOWN;
+    bool compacts = filling == FILLED_BY_UNKNOWN;
     if (filling != FILLED_NO_MORE) {
         advise_backup(a, profile_contact(a->profile, NULL));
     }
@@ -164,14 +152,20 @@ static void advise_space(struct advice *a, const struct profile_member *m, enum 
     if (is_full) {
         advise_disarm(a);
     }
-    if (filling == FILLED_BY_HISTORY) {
+    if (compacts) {
         advise_auto_compaction(a);
     } else if (filling == FILLED_BY_KEYS) {
         advise(a, "Find the client that creates the keys, or the database fills up again.");
     }
     if (compacts || filling == FILLED_NO_MORE) {
-        advise_if(a, "If it is still full after that, live keys fill it:");
-        advise(a, "Delete keys or raise quota-backend-bytes. A new checkup shows the steps.");
+        advise_if(a, "Only if it is still full after that, because live keys fill it:");
+        if (compacts && !a->profile->quota_assumed) {
+            advise_room_for_keys(a, m);
+            advise_disarm(a);
+        } else {
+            advise(a, "Delete keys or raise quota-backend-bytes. A new checkup with the metrics "
+                      "shows the steps.");
+        }
     }
 }
 
@@ -180,7 +174,6 @@ static void report_quota(struct cluster_state *s, const struct profile_member *m
     static const char *const causes[] = {[FILLED_NO_MORE] = ", although there is room again",
                                          [FILLED_BY_LOW_QUOTA] = ": one member has a lower quota",
                                          [FILLED_BY_FREE_PAGES] = ": the file is fragmented",
-                                         [FILLED_BY_HISTORY] = ": old revisions take the space",
                                          [FILLED_BY_KEYS] = ": live keys take the space",
                                          [FILLED_BY_UNKNOWN] = ""};
     const struct profile *p = s->profile;
@@ -211,6 +204,8 @@ static void report_quota(struct cluster_state *s, const struct profile_member *m
     }
     if (filling == FILLED_BY_KEYS) {
         finding_explain(f, "Compaction and defragmentation alone will not help.");
+    } else if (filling == FILLED_BY_UNKNOWN) {
+        finding_explain(f, "The files cannot tell whether old revisions or live keys fill it.");
     }
     advise_space(&f->advice, m, filling, is_full);
 }

@@ -46,6 +46,9 @@ void advise_moving_aside(struct advice *a, const struct profile_member *m, bool 
     if (member_has_wal_dir(m)) {
         advise_command(a, "w=%s", advice_directory(a, m, "wal-dir"));
         advise_command(a, "{ [ ! -e \"$w\" ] || mv -T \"$w\" \"${w%%/}.old-%s\"; }", advice_tag(a));
+    } else if (m->settings == NULL) {
+        advise_command(a, "{ [ ! -d \"$d/member/snap\" ] || [ -d \"$d/member/wal\" ] ||\n"
+                          "  ! echo 'The WAL may be elsewhere: give the checkup its settings.'; }");
     }
     if (may_be_missing) {
         advise_command(a, "mkdir -p \"$d/member\"");

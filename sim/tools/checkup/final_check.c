@@ -2,8 +2,7 @@
  * step compares the revision with that in the files, and the number of keys among the voters. */
 #include "state_impl.h"
 
-/* Returns the voters that serve after the steps. */
-static uint32_t serving_voters(const struct advice *a)
+uint32_t advice_serving_voters(const struct advice *a)
 {
     const struct profile *p = a->profile;
     uint32_t set = a->effects.started;
@@ -20,7 +19,7 @@ static uint32_t serving_voters(const struct advice *a)
 static void advise_comparison(struct advice *a)
 {
     const struct profile *p = a->profile;
-    uint32_t set = serving_voters(a);
+    uint32_t set = advice_serving_voters(a);
     uint32_t untouched = set & ~a->effects.started;
     const struct profile_member *first = a->effects.reference;
     if (first == NULL) {

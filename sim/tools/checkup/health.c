@@ -107,7 +107,7 @@ static bool is_foreign(const struct profile *p, const struct profile_member *m)
 
 static enum health health_of(const struct profile *p, const struct profile_member *m)
 {
-    bool reached = profile_member_responds(m);
+    bool reached = profile_member_responds(m) || m->status.refused;
     bool missed = false;
     bool any_status = false;
     for (size_t i = 0; i < p->count; i++) {

@@ -91,6 +91,8 @@ uint64_t metrics_member_id(struct slice text);
 /* status.c: finds or adds the members of the endpoints that have failed. */
 void profile_assign_failures(struct profile *p);
 /* machine.c */
+/* Returns what a line says, and the known words that say it in *message. */
+enum log_sign log_sign_of(struct slice line, const char **message);
 void log_scan(struct mem *mem, const char *path, struct slice text, struct member_log *log);
 /* old_addresses.c: sets the `old_address` of the members that have moved. */
 void profile_find_old_addresses(struct profile *p);

@@ -165,6 +165,22 @@ static void scan_dial(struct mem *mem, struct slice line, size_t number, size_t 
     }
 }
 
+static size_t row_of(struct slice line)
+{
+    size_t i = 0;
+    while (i < COUNT(messages) && !has(line, messages[i].message)) {
+        i++;
+    }
+    return i;
+}
+
+enum log_sign log_sign_of(struct slice line, const char **message)
+{
+    size_t row = row_of(line);
+    *message = row < COUNT(messages) ? messages[row].message : NULL;
+    return row < COUNT(messages) ? messages[row].sign : SIGN_NONE;
+}
+
 void log_scan(struct mem *mem, const char *path, struct slice text, struct member_log *log)
 {
     struct {
@@ -187,10 +203,7 @@ void log_scan(struct mem *mem, const char *path, struct slice text, struct membe
         } else if (has(line, "etcd Version: ") || has(line, "starting an etcd server")) {
             log->has_served = false;
         }
-        size_t i = 0;
-        while (i < COUNT(messages) && !has(line, messages[i].message)) {
-            i++;
-        }
+        size_t i = row_of(line);
         scan_progress(mem, line, log);
         scan_dial(mem, line, number, i, log);
         if (i < COUNT(messages) && messages[i].sign != SIGN_NONE) {

@@ -153,6 +153,7 @@ struct profile_member *profile_identify(struct profile *p, const char *name,
     }
     if (m->name == NULL || m->health == HEALTH_UNSTARTED) {
         m->name = own_name != NULL ? own_name : name;
+        m->lacks_name = false;
     }
     if (m->client_urls == NULL) {
         m->client_urls = resolved_setting(settings, "advertise-client-urls");
@@ -194,6 +195,7 @@ int profile_take_members(struct profile *p, const char *path, struct slice text,
         m->client_urls = listed->client_urls;
         m->status.failed = plan.now.process[i] == PLAN_DOWN;
         m->health = plan.now.process[i] == PLAN_UNSTARTED ? HEALTH_UNSTARTED : HEALTH_UNKNOWN;
+        m->lacks_name = m->health == HEALTH_UNSTARTED;
         has_voter |= votes;
         buf_printf(&words, "%s%s%s", i > 0 ? ", " : "", m->name, votes ? "" : " (learner)");
     }

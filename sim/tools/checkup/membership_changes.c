@@ -55,15 +55,58 @@ void advise_peer_url_update(struct advice *a, const struct profile_member *m)
     a->effects.needs_comparison |= m->role == MEMBERSHIP_VOTER;
 }
 
-/* etcd also promotes a learner that has just died, so its status is asked first. */
+/* etcd also promotes a learner that has just died, so its status is asked first. A learner rejects
+ * a login, which shows just as well that it runs. */
+static void ask_learner(struct advice *a, const char *endpoint)
+{
+    if (a->profile->lacks_users) {
+        advise_command(a, "etcdctl --endpoints=%s endpoint status", endpoint);
+        return;
+    }
+    advise_command(a, "learner=%s", endpoint);
+    advise_command(a, "{ said=$(etcdctl --endpoints=\"$learner\" endpoint status 2>&1) ||\n"
+                      "  echo \"$said\" | awk '/not supported for learner/ {ok = 1} {last = $0}\n"
+                      "    END {if (!ok) print last; exit !ok}'; }");
+}
+
+/* A follower of etcd 3.4 forwards a promotion without the login, so the leader has to get it.
+ * `learner` is NULL for a member that the files do not know. */
+static void request_promotion(struct advice *a, const struct profile_member *learner,
+                              const struct profile_member *via, const char *id)
+{
+    const struct profile *p = a->profile;
+    uint32_t voters = advice_serving_voters(a) & ~(learner != NULL ? advice_bit(a, learner) : 0);
+    struct buf endpoints = {.mem = p->mem};
+    if (p->lacks_users || (voters & ~advice_bit(a, via)) == 0) {
+        advise_etcdctl(a, via, "member promote %s", id);
+        return;
+    }
+    for (size_t i = 0; i < p->total; i++) {
+        if ((voters >> i & 1) != 0) {
+            buf_printf(&endpoints, "%s%s", endpoints.len > 0 ? "," : "",
+                       advice_endpoint(a, &p->members[i]));
+        }
+    }
+    advise_command(a, "voters=$(etcdctl --endpoints=%s endpoint status -w fields)",
+                   buf_cstr(&endpoints));
+    advise_command(
+        a, "leader=$(echo \"$voters\" | awk -F '[\": ]+' '$2 == \"MemberID\" {id = \"#\" $3}\n"
+           "  $2 == \"Leader\" {leads = \"#\" $3 == id}\n"
+           "  $2 == \"Endpoint\" && leads {split($0, part, \"\\\"\"); url = part[4]}\n"
+           "  END {print url; exit !url}')");
+    advise_command(a, "etcdctl --endpoints=\"$leader\" member promote %s", id);
+}
+
 void advise_promotion(struct advice *a, const struct profile_member *m)
 {
     const struct profile_member *via = profile_contact(a->profile, m);
-    advise(a, "Check that %s runs, and promote it. etcd refuses this while it is behind.", m->name);
-    advise_etcdctl(a, m, "endpoint status");
+    advise(a, "Check that %s runs, and promote it. etcd refuses this while it is behind.%s",
+           m->name,
+           profile_member_id(m) == 0 ? " Set MEMBER_ID to its ID in `etcdctl member list`." : "");
+    ask_learner(a, advice_endpoint(a, m));
     read_list(a, via, NULL);
     advise_block(a, "! echo \"$list\" | grep -q ^%s,.\\*false", id_of(a, m));
-    advise_etcdctl(a, via, "member promote %s", id_of(a, m));
+    request_promotion(a, m, via, id_of(a, m));
     advise_block_end(a);
     a->effects.started |= advice_bit(a, m);
     a->effects.needs_comparison = true;
@@ -89,13 +132,13 @@ static void add(struct advice *a, struct newcomer n, const struct profile_member
 }
 
 static void promote(struct advice *a, struct newcomer n, const struct profile_member *via,
-                    const char *endpoint)
+                    const struct profile_member *learner)
 {
-    advise_command(a, "etcdctl --endpoints=%s endpoint status", endpoint);
+    ask_learner(a, learner != NULL ? advice_endpoint(a, learner) : "\"${CLIENT_URL:?}\"");
     read_list(a, via, n.peer_urls);
     advise_command(a, "row=$(echo \"$list\" | grep -F \"$url\" | grep ', started, ')");
     advise_block(a, "[ \"${row##* }\" = true ]");
-    advise_etcdctl(a, via, "member promote \"${row%%%%,*}\"");
+    request_promotion(a, learner, via, "\"${row%%,*}\"");
     advise_block_end(a);
     advise_ok(a);
 }
@@ -119,7 +162,7 @@ static void move_old_data(struct advice *a, const struct profile_member *m,
 void advise_join(struct advice *a, const struct profile_member *m, const struct profile_member *via)
 {
     const struct profile *p = a->profile;
-    const struct newcomer n = {advice_quoted(a, m->name), advice_peer_urls(a, m)};
+    const struct newcomer n = {advice_name(a, m), advice_peer_urls(a, m)};
     bool has_learner = p->total > p->count && p->members[p->count].role == MEMBERSHIP_LEARNER &&
                        m->role != MEMBERSHIP_LEARNER && profile_spare(p) >= 0;
     bool as_learner = !has_learner && !version_is_before(p->version, "3.4.0");
@@ -132,7 +175,7 @@ void advise_join(struct advice *a, const struct profile_member *m, const struct 
     advise_start(a, m, advice_old_data(a, m));
     if (as_learner) {
         advise(a, "Promote %s. Repeat this until it has caught up.", m->name);
-        promote(a, n, via, advice_endpoint(a, m));
+        promote(a, n, via, m);
     }
     advise_wait(a, m);
 }
@@ -178,6 +221,6 @@ void advise_growth(struct advice *a)
            "Skip this if it already runs.",
            advice_setting(a, NULL, "initial-cluster-state", "existing"));
     advise(a, "Promote it. Repeat this until it has caught up.");
-    promote(a, n, via, "\"${CLIENT_URL:?}\"");
+    promote(a, n, via, NULL);
     a->effects.adds_machine = true;
 }

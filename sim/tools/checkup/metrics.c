@@ -342,6 +342,7 @@ static void take_counters(struct reading *r)
     note_usage(&r->p->leases, value_of(r, "lease_renewed_total"));
     /* This revision is 1 until the first user or role is added. */
     note_usage(&r->p->authentication, value_of(r, "auth_revision") - 1);
+    r->p->lacks_users = r->p->authentication == USAGE_NONE;
 }
 
 int profile_take_metrics(struct profile *p, struct profile_member *m, const char *path,

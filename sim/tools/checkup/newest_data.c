@@ -92,13 +92,16 @@ static void advise_evidence(struct advice *a, const struct profile_member *newes
 /* A running etcd locks its database, so a copy is read. */
 static void advise_measurement(struct advice *a, const struct profile_member *m)
 {
-    if (m->status.present) {
+    if (m->status.present && a->profile->lacks_users) {
         advise(a, "Append the status of %s to the file `status`.", m->name);
         advise_etcdctl(a, m, "endpoint status -w json");
         return;
     }
-    advise(a, "On %s, print the revision of its data, and save the output as %s/revision.", m->name,
-           m->name);
+    advise(a, "On %s, print the revision of its data, and save the output as %s/revision.%s",
+           m->name, m->lacks_name ? "NAME" : m->name,
+           m->lacks_name ? " NAME is the member's name. Put that beside the file `status`, and "
+                           "pass the directory with both to the next checkup."
+                         : "");
     advise_data_directory(a, m, false);
     advise_command(a, "f=$(mktemp) && cp \"$d/member/snap/db\" \"$f\"");
     advise_command(a, "%s snapshot status -w json \"$f\" && rm \"$f\"", advice_snapshot_tool(a));

@@ -344,10 +344,38 @@ static void write_answers(const struct checkup *c, struct buf *out)
     }
 }
 
-void checkup_page(const struct checkup *c, struct buf *out)
+/* etcd has no name for a cluster. Its token comes closest, unless that is the default. */
+static const char *cluster_name(const struct profile *p)
+{
+    const char *token = resolved_setting(p->settings, "initial-cluster-token");
+    const char *name = token != NULL && strcmp(token, "etcd-cluster") != 0 ? token : p->directory;
+    uint64_t id = profile_contact(p, NULL)->status.cluster_id;
+    uint32_t named = 0;
+    struct buf out = {.mem = p->mem};
+    for (size_t i = 0; i < p->count; i++) {
+        const struct profile_member *m = &p->members[i];
+        named |= !m->lacks_name || m->client_urls != NULL ? 1U << i : 0;
+    }
+    buf_printf(&out, "etcd cluster%s%s", name != NULL ? " " : "", name != NULL ? name : "");
+    if (named != 0) {
+        buf_printf(&out, " of %s", profile_names(p, named));
+    }
+    if (id != 0) {
+        buf_printf(&out, " (ID %llx)", (unsigned long long)id);
+    }
+    return buf_cstr(&out);
+}
+
+void checkup_page(const struct checkup *c, int64_t now_ns, struct buf *out)
 {
     const struct profile *p = c->profile;
-    page_begin(out, "etcd checkup");
+    char date[40];
+    time_format(date, sizeof(date), now_ns);
+    const char *title = checkup_words(c->mem, "Checkup of the %s, %.10s %.5s UTC", cluster_name(p),
+                                      date, date + strlen("2026-01-01T"));
+    page_begin(out, title);
+    say(out, "<p class=\"quiet\">", title);
+    buf_add_str(out, "</p>\n");
     say(out, "<h1>", findings_headline(c->state));
     say(out, "</h1>\n<p class=\"harms\">", findings_overview(c->state));
     say(out, "</p>\n<p><strong>Next:</strong> ", checkup_next_step(c));

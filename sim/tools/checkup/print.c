@@ -67,12 +67,13 @@ static void add_command(struct buf *out, struct slice line)
     buf_printf(out, "%*s%.*s\n", (int)indent, "", (int)line.len, (const char *)line.ptr);
 }
 
-/* Appends whole steps, up to `lines_max` lines. Returns false if some are left. */
-static bool add_advice(struct buf *out, const struct advice *a, size_t lines_max)
+/* Appends the first `count` steps, or as many of them as fit into `lines_max` lines. Returns false
+ * if steps are left. */
+static bool add_advice(struct buf *out, const struct advice *a, size_t count, size_t lines_max)
 {
     size_t start = out->len;
     size_t number = 0;
-    for (size_t i = 0; i < a->steps.count; i++) {
+    for (size_t i = 0; i < count; i++) {
         const struct advice_step *step = &a->steps.items[i];
         size_t before = out->len;
         if (step->is_condition && lines_max != SIZE_MAX) {
@@ -92,7 +93,26 @@ static bool add_advice(struct buf *out, const struct advice *a, size_t lines_max
             return false;
         }
     }
-    return true;
+    return count == a->steps.count;
+}
+
+static void add_steps(struct buf *out, const struct state_finding *f, const char *page)
+{
+    const struct advice *a = &f->advice;
+    bool is_cut = f->check == CHECK_NO_QUORUM && a->printed > 0 && page != NULL;
+    if (a->has_checks) {
+        add_paragraph(out, "   ", ADVICE_RULE);
+    }
+    if (add_advice(out, a, is_cut ? a->printed : a->steps.count, SIZE_MAX)) {
+        return;
+    }
+    const struct advice_step *next = &a->steps.items[a->printed];
+    add_paragraph(out, "   ",
+                  checkup_words(out->mem, "%s follow the steps in %s.",
+                                next->is_condition
+                                    ? next->text
+                                    : "The cluster now serves with one member. To add the others,",
+                                page));
 }
 
 static void add_title(struct buf *out, const struct state_finding *f)
@@ -101,7 +121,7 @@ static void add_title(struct buf *out, const struct state_finding *f)
                  checkup_words(out->mem, "%s [%s]", f->title, finding_name(f)));
 }
 
-void cluster_state_tell(const struct cluster_state *s, struct buf *out)
+void cluster_state_tell(const struct cluster_state *s, const char *page, struct buf *out)
 {
     add_paragraph(out, "", findings_headline(s));
     for (struct slice rest = slice_str(findings_overview(s)); rest.len > 0;) {
@@ -115,11 +135,8 @@ void cluster_state_tell(const struct cluster_state *s, struct buf *out)
         if (f->detail.len > 0) {
             add_labelled(out, "", buf_cstr(&f->detail));
         }
-        if (!f->accepted && f->advice.has_checks) {
-            add_paragraph(out, "   ", ADVICE_RULE);
-        }
         if (!f->accepted) {
-            (void)add_advice(out, &f->advice, SIZE_MAX);
+            add_steps(out, f, page);
         }
     }
     buf_add_str(out, "\n");
@@ -193,7 +210,8 @@ static void add_summary(const struct checkup *c, struct buf *out)
         add_questions(c, ANSWER_UNKNOWN, "no answer: ", out);
     }
     add_labelled(out, "next", checkup_next_step(c));
-    if (first != NULL && !add_advice(out, &first->advice, SUMMARY_ADVICE_LINES)) {
+    if (first != NULL &&
+        !add_advice(out, &first->advice, first->advice.steps.count, SUMMARY_ADVICE_LINES)) {
         buf_add_str(
             out, "      ... Read the remaining steps before you begin: above, or on the page.\n");
     }
@@ -202,7 +220,7 @@ static void add_summary(const struct checkup *c, struct buf *out)
 void checkup_tell(const struct checkup *c, struct buf *out)
 {
     struct buf state = {.mem = c->mem};
-    cluster_state_tell(c->state, &state);
+    cluster_state_tell(c->state, c->dir, &state);
     if (c->count > 0) {
         add_answers(c, out);
     }

@@ -345,6 +345,7 @@ static void name_members(struct profile *p)
 {
     for (size_t i = 0; i < p->total; i++) {
         struct profile_member *m = &p->members[i];
+        m->lacks_name |= m->name == NULL;
         if (m->name == NULL && m->client_urls != NULL) {
             m->name = m->client_urls;
         } else if (m->name == NULL && m->id != 0) {

@@ -14,7 +14,7 @@
 
 enum source {
     SOURCE_SNAPSHOT, /* `snapshot save` of a member that responds */
-    SOURCE_FILE,     /* the database file of one that does not */
+    SOURCE_FILE,     /* the database file of one that does not, or may want a login */
     SOURCE_BACKUP
 };
 
@@ -44,12 +44,14 @@ static void define_revision(struct advice *a)
 static void save(const struct rebuilding *r)
 {
     struct advice *a = r->a;
-    if (r->source == SOURCE_FILE) {
+    if (r->source == SOURCE_FILE && !profile_member_responds(r->m)) {
         advise(
             a,
             "If etcd has crashed on %s and not run since, let it run there with its data for ten "
             "seconds. It need not respond, but applies the last writes in its WAL.",
             r->m->name);
+    }
+    if (r->source == SOURCE_FILE) {
         advise_stop(a, r->m, advice_old_data(a, r->m));
     }
     advise(a, "On %s, save its data. Writes that it has not applied are lost.%s", r->m->name,
@@ -71,7 +73,7 @@ static void restore(const struct rebuilding *r)
 {
     struct advice *a = r->a;
     const char *file = r->source == SOURCE_BACKUP ? "\"${BACKUP:?}\"" : "\"$r/saved.db\"";
-    const char *name = advice_quoted(a, r->m->name);
+    const char *name = advice_name(a, r->m);
     const char *urls = advice_peer_urls(a, r->m);
     advise(a, "On %s, restore it beside the old data as a cluster of one member, and verify it. %s",
            r->m->name,
@@ -188,7 +190,8 @@ static void rebuild_managed(const struct rebuilding *r)
         advise_etcdctl(a, r->m, "--command-timeout=10m snapshot save \"survivor-$(date +%%s).db\"");
     } else if (r->source == SOURCE_FILE) {
         advise(a,
-               "On %s, save its data: copy member/snap/db from its data directory. That file has "
+               "On %s, stop etcd and save its data: copy member/snap/db from its data directory. "
+               "That file has "
                "no checksum, so the restore must skip the hash check.",
                r->m->name);
     }
@@ -199,10 +202,12 @@ static void rebuild_managed(const struct rebuilding *r)
     advice_finish(a);
 }
 
-static enum source source_of(const struct profile_member *m, bool from_backup)
+static enum source source_of(const struct advice *a, const struct profile_member *m,
+                             bool from_backup)
 {
-    /* A learner rejects `snapshot save`. */
-    bool responds = m->role == MEMBERSHIP_VOTER && !profile_member_is_silent(m) &&
+    /* A learner rejects `snapshot save`, and a login needs a quorum. No distribution has one. */
+    bool needs_no_login = a->profile->lacks_users || advice_is_managed(a);
+    bool responds = needs_no_login && m->role == MEMBERSHIP_VOTER && !profile_member_is_silent(m) &&
                     (m->status.present || !m->status.failed);
     if (from_backup) {
         return SOURCE_BACKUP;
@@ -217,7 +222,7 @@ void advise_recovery(struct advice *a, const struct profile_member *m, bool from
     const struct rebuilding r = {
         .a = a,
         .m = m,
-        .source = source_of(m, from_backup),
+        .source = source_of(a, m, from_backup),
         .bumps = !version_is_before(p->version, is_old_line ? "3.4.27" : "3.5.10")};
     a->effects.left = UINT32_MAX;
     a->effects.loses_revisions = from_backup;
@@ -238,6 +243,7 @@ void advise_recovery(struct advice *a, const struct profile_member *m, bool from
     advise(a,
            "Start the clients; with Kubernetes, also restart the controller managers, schedulers "
            "and kubelets.");
+    a->printed = a->steps.count;
     uint32_t remaining = 0;
     for (size_t i = 0; i < p->count; i++) {
         const struct profile_member *other = &p->members[i];

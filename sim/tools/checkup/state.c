@@ -131,11 +131,11 @@ const char *findings_headline(const struct cluster_state *s)
         return "The files show only problems that you have accepted.";
     }
     if (s->profile->unread_files > 0) {
-        return "No problem found, but some files could not be read.";
+        return "Cannot tell: some files could not be read.";
     }
     return findings_show_health(s)
                ? "The cluster is healthy."
-               : "No problem found, but the files do not show whether all members are up.";
+               : "Cannot tell: the files do not show whether all members are up.";
 }
 
 static void describe_quorum(const struct cluster_state *s, struct buf *out)
@@ -156,6 +156,10 @@ static void describe_quorum(const struct cluster_state *s, struct buf *out)
     }
     if (p->leader_known) {
         buf_printf(out, "; %s leads", p->members[p->leader].name);
+    }
+    if (voters_up(p) == 0) {
+        buf_add_str(out, ".");
+        return;
     }
     bool is_upper_bound = unknown > 0 || findings_of_check(s, CHECK_BROKEN_LINK) != NULL;
     if (spare == 0) {
@@ -180,7 +184,8 @@ static void describe_gaps(const struct profile *p, struct buf *out)
         }
     }
     if (!has_status) {
-        buf_add_str(&gaps, "; alarms (no --status)");
+        buf_add_str(&gaps, p->empty_status != NULL || p->login_failed ? "; alarms"
+                                                                      : "; alarms (no --status)");
     }
     if (p->metrics_count == 0) {
         buf_add_str(&gaps, "; latency, elections and the quota in force (no --metrics)");

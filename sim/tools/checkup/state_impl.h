@@ -31,7 +31,7 @@ void assess_consistency(struct cluster_state *s);
 void assess_space(struct cluster_state *s);
 void assess_performance(struct cluster_state *s);
 void assess_settings(struct cluster_state *s);
-/* False unless the files show that a compaction and a defragmentation free space. */
+/* True if the database is nearly full, and a compaction and a defragmentation may free space. */
 bool space_is_reclaimable(const struct profile *p);
 bool disk_lacks_room(const struct profile_member *m);
 bool disk_is_slow(const struct profile_member *m);
@@ -80,6 +80,7 @@ const char *advice_tag(const struct advice *a);
 const char *advice_snapshot_tool(const struct advice *a);
 /* These return words for a shell; what the files do not say is a variable that has to be set. */
 const char *advice_quoted(const struct advice *a, const char *word);
+const char *advice_name(const struct advice *a, const struct profile_member *m);
 const char *advice_endpoint(struct advice *a, const struct profile_member *m);
 const char *advice_peer_urls(const struct advice *a, const struct profile_member *m);
 const char *advice_directory(const struct advice *a, const struct profile_member *m,
@@ -95,6 +96,8 @@ const char *advice_setting(const struct advice *a, const struct profile_member *
 /* final_check.c */
 /* The arguments of etcdctl that print the fields "Revision" and "Count". */
 #define COUNT_KEYS "get '' --prefix --keys-only --limit=1 -w fields"
+/* Returns the voters that serve after the steps so far. */
+uint32_t advice_serving_voters(const struct advice *a);
 /* If the steps since the last condition have changed the cluster, adds one that compares the
  * revisions and the numbers of keys. To be called after the last step. */
 void advice_finish(struct advice *a);

@@ -17,6 +17,9 @@ struct reading {
     size_t failures;
     size_t ignored;
     bool has_health_or_alarm;
+    bool has_error; /* of etcdctl or kubectl, which names no endpoint */
+    /* etcdctl logs the cause of a failure before the line that names the endpoint. */
+    struct failed_endpoint next_failure;
     bool is_talos;  /* the header of its table was seen */
     bool has_nodes; /* in the first column of that table */
 };
@@ -77,6 +80,7 @@ static void take_row(struct reading *r, const struct row *row)
         return;
     }
     r->responses++;
+    r->next_failure = (struct failed_endpoint){0};
     if (row->learner && !r->p->listed) {
         m->role = MEMBERSHIP_LEARNER;
     }
@@ -98,16 +102,65 @@ static void take_row(struct reading *r, const struct row *row)
     m->quota_bytes = m->quota_bytes > 0 ? m->quota_bytes : row->quota_bytes;
 }
 
+static void mark_failure(const struct profile *p, struct profile_member *m,
+                         const struct failed_endpoint *failure)
+{
+    m->status.failed |= !failure->refused;
+    m->status.refused |= failure->refused;
+    if (failure->sign != SIGN_NONE) {
+        m->status.sign = failure->sign;
+        m->status.evidence = failure->evidence;
+    }
+    if (failure->is_learner && !p->listed) {
+        m->role = MEMBERSHIP_LEARNER;
+    }
+}
+
 static void take_failure(struct reading *r, struct slice endpoint)
 {
     struct profile *p = r->p;
-    struct profile_member *m = member_at(p, copy(r, endpoint));
+    struct failed_endpoint failure = r->next_failure;
+    failure.url = copy(r, endpoint);
+    struct profile_member *m = member_at(p, failure.url);
+    r->next_failure = (struct failed_endpoint){0};
     r->failures++;
     if (m != NULL) {
-        m->status.failed = true;
-    } else if (p->failed_endpoints.count < COUNT(p->members)) {
-        *ARRAY_PUSH(p->mem, p->failed_endpoints) = copy(r, endpoint);
+        mark_failure(p, m, &failure);
+        return;
     }
+    ARRAY_EACH (earlier, p->failed_endpoints) {
+        if (urls_share_address(earlier->url, failure.url)) {
+            return;
+        }
+    }
+    if (p->failed_endpoints.count < COUNT(p->members)) {
+        *ARRAY_PUSH(p->mem, p->failed_endpoints) = failure;
+    }
+}
+
+/* Notes what a line says about the failure that follows. */
+static void note_error(struct reading *r, struct slice line)
+{
+    static const char *const logins[] = {"user name is empty", "authentication failed",
+                                         "etcdserver: permission denied", "invalid auth token"};
+    struct failed_endpoint *failure = &r->next_failure;
+    const char *message = NULL;
+    enum log_sign sign = log_sign_of(line, &message);
+    if (sign == SIGN_CERTIFICATE_EXPIRED || sign == SIGN_CERTIFICATE_INVALID) {
+        failure->sign = sign;
+        failure->evidence =
+            checkup_words(r->p->mem, "%s:%zu says \"%s\"", r->path, r->line, message);
+    }
+    if (slice_starts_with(line, "{")) {
+        return; /* this attempt may have been repeated */
+    }
+    failure->is_learner = has(line, "not supported for learner");
+    failure->refused = failure->is_learner;
+    for (size_t i = 0; i < COUNT(logins); i++) {
+        failure->refused |= has(line, logins[i]);
+        r->p->login_failed |= has(line, logins[i]);
+    }
+    r->has_error |= slice_starts_with(line, "Error") || slice_starts_with(line, "error");
 }
 
 /* An endpoint may be spelled differently than the URL that its member advertises. */
@@ -117,7 +170,8 @@ static struct profile_member *only_member_without_status(struct profile *p)
     size_t count = 0;
     for (size_t i = 0; i < p->total && p->listed; i++) {
         struct profile_member *m = &p->members[i];
-        if (m->role != MEMBERSHIP_UNIDENTIFIED && !m->status.present && !m->status.failed) {
+        if (m->role != MEMBERSHIP_UNIDENTIFIED && !m->status.present && !m->status.failed &&
+            !m->status.refused) {
             found = m;
             count++;
         }
@@ -125,16 +179,35 @@ static struct profile_member *only_member_without_status(struct profile *p)
     return count == 1 ? found : NULL;
 }
 
+/* Returns the number of voters whose endpoint is unknown, and the first of them in *first. */
+static size_t voters_without_endpoint(struct profile *p, struct profile_member **first)
+{
+    size_t count = 0;
+    for (size_t i = p->total; i-- > 0 && !p->listed;) {
+        struct profile_member *m = &p->members[i];
+        if (m->role == MEMBERSHIP_VOTER && m->client_urls == NULL && !m->status.failed &&
+            !m->status.refused) {
+            *first = m;
+            count++;
+        }
+    }
+    return count;
+}
+
 void profile_assign_failures(struct profile *p)
 {
-    for (size_t i = 0; i < p->failed_endpoints.count; i++) {
-        const char *endpoint = p->failed_endpoints.items[i];
-        struct profile_member *m = member_at(p, endpoint);
-        for (size_t k = 0; k < p->total && m == NULL && !p->listed; k++) {
-            struct profile_member *other = &p->members[k];
-            if (other->role == MEMBERSHIP_VOTER && other->client_urls == NULL) {
-                m = other;
-            }
+    struct profile_member *m = NULL;
+    size_t unplaced = 0;
+    ARRAY_EACH (failure, p->failed_endpoints) {
+        unplaced += member_at(p, failure->url) == NULL;
+    }
+    /* With several of each, the files do not say which endpoint is whose. */
+    bool is_ambiguous = MAX(voters_without_endpoint(p, &m), unplaced) > 1;
+    ARRAY_EACH (failure, p->failed_endpoints) {
+        m = member_at(p, failure->url);
+        if (m == NULL && voters_without_endpoint(p, &m) > 0 && is_ambiguous) {
+            mark_failure(p, m, &(struct failed_endpoint){.refused = failure->refused});
+            continue;
         }
         if (m == NULL) {
             m = only_member_without_status(p);
@@ -142,8 +215,8 @@ void profile_assign_failures(struct profile *p)
         if (m == NULL) {
             m = profile_add_member(p, MEMBERSHIP_VOTER);
         }
-        m->client_urls = m->client_urls != NULL ? m->client_urls : endpoint;
-        m->status.failed = true;
+        m->client_urls = m->client_urls != NULL ? m->client_urls : failure->url;
+        mark_failure(p, m, failure);
     }
 }
 
@@ -292,6 +365,7 @@ static bool read_line(struct reading *r, struct slice line)
     struct slice cells[CELLS_MAX] = {{NULL, 0}};
     struct slice rest = line;
     split(line, cells);
+    note_error(r, line);
     bool has_endpoint = has(cells[0], ":") && !has(cells[0], " ") && cells[1].len > 0;
     if (is_decoration(line) || cells[0].len == 0 || slice_eq_str(cells[0], "ENDPOINT")) {
         return true;
@@ -400,7 +474,6 @@ int profile_take_status(struct profile *p, const char *path, struct slice text, 
     text = settings_cleaned(p->mem, text);
     p->no_space_alarm |= has(text, "NOSPACE");
     p->corrupt_alarm |= has(text, "CORRUPT");
-    log_scan(p->mem, path, text, &p->client_log);
     while (text.len > 0) {
         bool valid = true;
         size_t line = r.line;
@@ -420,7 +493,10 @@ int profile_take_status(struct profile *p, const char *path, struct slice text, 
             return ERR_USAGE;
         }
     }
-    if (r.responses == 0 && r.failures == 0 && !r.has_health_or_alarm) {
+    bool is_empty = r.responses == 0 && r.failures == 0 && !r.has_health_or_alarm;
+    if (is_empty && r.has_error) {
+        p->empty_status = path;
+    } else if (is_empty) {
         buf_printf(
             why,
             "%s: it has no endpoint's status; save `etcdctl endpoint status -w json 2>&1`, with "

@@ -165,6 +165,9 @@ static struct slice version_of(const char *image)
 void command_note_image(struct settings *s, const char *image)
 {
     s->version = version_of(image).len > 0 ? settings_copy(s, version_of(image)) : s->version;
+    if (strstr(image, "bitnami") != NULL) {
+        s->image_data_dir = "/bitnami/etcd/data";
+    }
 }
 
 static bool wants_value(const char *word)
@@ -216,6 +219,7 @@ void command_take(struct settings *s, const struct setting_list *words)
                    (command_names_etcd(word->value) && leads && !wants_value(before))) {
             command_note_image(s, word->value);
             s->in_container |= i > 0 && strcmp(words->items[1].value, "run") == 0;
+            volumes_read_options(s, words, i);
             flags = i + 1;
         } else if (strcmp(next, "server") == 0 && (slice_eq_str(program_of(word->value), "k3s") ||
                                                    slice_eq_str(program_of(word->value), "rke2"))) {

@@ -37,6 +37,10 @@ void command_note_image(struct settings *s, const char *image);
 /* Takes the flags if the words start etcd or k3s. */
 void command_take(struct settings *s, const struct setting_list *words);
 
+/* volumes.c: records the mounts among the first `count` words of `docker run`; the image follows.
+ */
+void volumes_read_options(struct settings *s, const struct setting_list *words, size_t count);
+
 /* lines.c */
 /* Reads a unit, a file of variables or a script. Returns what it is; NULL: none of these. */
 const char *lines_read(struct settings *s, struct slice text, size_t line);

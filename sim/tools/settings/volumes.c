@@ -99,10 +99,51 @@ void volumes_read(struct settings *s, struct document *d, const yaml_node_t *par
     }
 }
 
+/* Reads the value of --mount, such as type=bind,source=/a,target=/b. */
+static void read_mount_option(struct settings *s, struct slice fields)
+{
+    struct slice source = {0};
+    struct slice target = {0};
+    enum volume_kind kind = VOLUME_OTHER;
+    while (fields.len > 0) {
+        struct slice value = slice_cut(&fields, ',');
+        struct slice key = slice_cut(&value, '=');
+        if (slice_eq_str(key, "source") || slice_eq_str(key, "src")) {
+            source = value;
+        } else if (slice_eq_str(key, "target") || slice_eq_str(key, "dst") ||
+                   slice_eq_str(key, "destination")) {
+            target = value;
+        } else if (slice_eq_str(key, "type") && slice_eq_str(value, "tmpfs")) {
+            kind = VOLUME_MEMORY;
+        }
+    }
+    add_mount(s, target, kind, source);
+}
+
+void volumes_read_options(struct settings *s, const struct setting_list *words, size_t count)
+{
+    for (size_t i = 0; i < count && s->in_container && s->mounts.count < MOUNTS_MAX; i++) {
+        struct slice value = slice_str(words->items[i].value);
+        struct slice option = slice_cut(&value, '=');
+        value = value.len > 0 ? value : slice_str(words->items[i + 1].value);
+        if (slice_eq_str(option, "--mount")) {
+            read_mount_option(s, value);
+        } else if (slice_eq_str(option, "--tmpfs")) {
+            add_mount(s, slice_cut(&value, ':'), VOLUME_MEMORY, slice_str(""));
+        } else if (slice_eq_str(option, "-v") || slice_eq_str(option, "--volume")) {
+            struct slice source = slice_cut(&value, ':');
+            struct slice target = slice_cut(&value, ':');
+            add_mount(s, target.len > 0 ? target : source, VOLUME_OTHER,
+                      target.len > 0 ? source : slice_str(""));
+        }
+    }
+}
+
 /* True if the path is certainly outside of every volume, given that it is below no mount. */
 static bool has_no_volume(const struct settings *s, const char *path)
 {
-    bool is_known = s->has_all_mounts && path[0] == '/' && !settings_is_unresolved(path);
+    bool is_absolute = path[0] == '/' && !settings_is_unresolved(path);
+    bool is_known = s->has_all_mounts && (is_absolute || s->mounts.count == 0);
     for (size_t i = 0; i < s->mounts.count; i++) {
         const char *target = s->mounts.items[i].path;
         is_known = is_known && target[0] == '/' && !settings_is_unresolved(target);
@@ -114,6 +155,12 @@ struct volume settings_volume(const struct settings *s, const char *flag)
 {
     struct volume volume = {.path = settings_value(s, flag)};
     const struct volume *mount = NULL;
+    bool is_default = volume.path == NULL && s->in_container && strcmp(flag, "data-dir") == 0;
+    if (is_default && s->image_data_dir != NULL) {
+        volume.path = s->image_data_dir;
+    } else if (is_default) {
+        volume.kind = s->has_all_mounts && s->mounts.count == 0 ? VOLUME_NONE : VOLUME_UNKNOWN;
+    }
     if (volume.path == NULL) {
         return volume;
     }
@@ -126,8 +173,8 @@ struct volume settings_volume(const struct settings *s, const char *flag)
     }
     if (mount == NULL) {
         volume.kind = kind_of_host_path(volume.path);
-        if (volume.kind == VOLUME_OTHER && has_no_volume(s, volume.path)) {
-            volume.kind = VOLUME_NONE;
+        if (volume.kind == VOLUME_OTHER && s->in_container) {
+            volume.kind = has_no_volume(s, volume.path) ? VOLUME_NONE : VOLUME_UNKNOWN;
         }
         volume.host_path = !s->in_container && volume.path[0] == '/' ? volume.path : NULL;
     } else if (mount->host_path != NULL) {

@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buf_clear(&out);
     if (profile_finish(&profile, &settings, NULL, &out) == 0) {
         cluster_state_assess(&state, &profile);
-        cluster_state_tell(&state, &out);
+        cluster_state_tell(&state, "index.html", &out);
     }
     ASSERT(out.len > 0);
     mem_pool_free(pool);

@@ -1,1 +1,8 @@
 quorate_python_tests(advice.py real)
+# CI can afford only these of the variants; `variants` runs them all.
+foreach(case tls+password:Quorum tls+password:Learners status:Quorum password+status:Replacement)
+    string(REPLACE ":" ";" words ${case})
+    string(MAKE_C_IDENTIFIER ${case} name)
+    string(TOLOWER advice.${name} name)
+    quorate_test(${name} real WAITS COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/advice.py ${QUORATE} --with=${words})
+endforeach()

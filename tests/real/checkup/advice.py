@@ -1,4 +1,5 @@
-"""The procedures that `checkup` and `plan` print cure real etcd, whichever command fails: advice.py QUORATE [TEST]."""
+"""The procedures that `checkup` and `plan` print cure real etcd, whichever command fails:
+advice.py QUORATE [--with=tls+password+status] [TEST]."""
 import concurrent.futures
 import json
 import os
@@ -7,15 +8,55 @@ import sys
 import time
 import unittest
 
-from operating import QUORATE, Case
+from operating import QUORATE, VARIANT, Case
 
 
 class Space(Case):
     def test_old_revisions_are_compacted_away(self):
         etcdctl = f"etcdctl --endpoints={self.urls['ann']}"
         self.wait_for(f"while printf %0100000d 0 | {etcdctl} put big; do :; done; {etcdctl} alarm list | grep NOSPACE")
-        self.follow(self.steps("NOSPACE alarm blocks writes: old revisions"))
+        self.follow(self.steps("NOSPACE alarm blocks writes"))
         self.assert_cured()
+
+
+class Quota(Case):
+    names = ("ann",)
+
+    def edit_files(self):
+        """So few large writes leave much of the file free, which a defragmentation would cure for a moment."""
+        for file in self.dir / "files/status", self.dir / "files/ann/metrics":
+            file.write_text(re.sub(r',"dbSizeInUse":\d+|(?m:^etcd_mvcc_db_total_size_in_use.*)', "", file.read_text()))
+
+    def test_the_quota_is_raised_if_a_compaction_frees_nothing(self):
+        etcdctl = f"etcdctl --endpoints={self.urls['ann']}"
+        self.wait_for(f"while printf %0300000d 0 | {etcdctl} put big$((i += 1)); do :; done; {etcdctl} alarm list | grep NOSPACE")
+        self.follow_once(self.steps("NOSPACE alarm blocks writes", "Only if it is still full"))
+        self.assert_cured()
+
+
+class Replacement(Case):
+    def test_a_leader_that_is_lost_for_good_is_replaced(self):
+        lost = self.leader()
+        self.wipe(lost)
+        self.put(next(filter(self.runs, self.urls)))
+        self.follow_once(self.steps(f"{lost} is unreachable", "Only if the machine"))
+        self.assert_cured()
+
+
+class Leadership(Case):
+    names = "ann", "bob"
+    accepted = "peer-latency,leader-changes,clock-skew,volatile-data,voter-count"
+
+    def edit_files(self):
+        for name in self.names:
+            file = self.dir / "files" / name / "metrics"
+            file.write_text(re.sub(r"(?m)^etcd_disk_.*\n", "", file.read_text()) + "etcd_disk_wal_fsync_duration_seconds_count 1000\n"
+                            f"etcd_disk_wal_fsync_duration_seconds_sum {100 if name == self.slow else 1}\n")
+
+    def test_the_leadership_leaves_a_slow_disk(self):
+        self.slow = self.leader()
+        self.follow_once(self.steps(f"too slow on {self.slow}")[:1])
+        self.assertNotEqual(self.leader(), self.slow)
 
 
 class Split(Case):
@@ -40,9 +81,10 @@ class Quorum(Case):
         # As on the first node of kubeadm, an empty directory would give an empty cluster.
         self.flags["bob"]["initial-cluster"] = f"bob={self.peers['bob']}"
         steps = self.steps("the quorum is lost")
-        self.follow_blindly(steps, "systemctl stop")
-        self.assertEqual(list(self.dir.glob("bob/member.old-*")), [])
-        self.start_anew("bob")
+        if not VARIANT:
+            self.follow_blindly(steps, "systemctl stop")
+            self.assertEqual(list(self.dir.glob("bob/member.old-*")), [])
+            self.start_anew("bob")
         self.follow(steps)
         for name in self.names:
             self.assert_has_keys(name)
@@ -61,15 +103,16 @@ class Stale(Case):
         search = self.steps("the quorum is lost", "Only as a last resort")
         self.assertNotIn("snapshot restore", json.dumps(search))
         for step in search:
-            if match := re.search(r"save the output as (\S+)\.", step["text"]):
-                (self.dir / "files" / match[1]).write_text(self.shell(step["commands"]).stdout or "gone")
+            if match := re.match(r"On (\w+), print the revision", step["text"]):
+                (self.dir / "files" / match[1] / "revision").write_text(self.shell(step["commands"]).stdout or "gone")
         steps = self.steps("the quorum is lost", "Only as a last resort")
         self.assertIn("Use the data of bob", steps[0]["text"])
         steps = steps[:next(i for i, step in enumerate(steps) if step["text"].startswith("Start the clients"))]
-        for broken in "^cp", "snapshot restore", "snapshot status", "^mv.*member.old":
-            self.follow_blindly(steps, broken)
-            self.assertFalse(self.runs("bob"), broken)
-        self.start_anew("bob")
+        if not VARIANT:
+            for broken in "^cp", "snapshot restore", "snapshot status", "^mv.*member.old":
+                self.follow_blindly(steps, broken)
+                self.assertFalse(self.runs("bob"), broken)
+            self.start_anew("bob")
         self.follow(steps)
         self.assert_has_keys("bob")
 
@@ -127,14 +170,15 @@ class Learners(Case):
         self.note_settings(self.etcdctl("ann", f"member add {name} --learner --peer-urls={self.peers[name]}"))
 
     def test_one_that_never_started_is_removed_and_one_that_runs_is_promoted(self):
-        self.add_learner("di")
-        del self.urls["di"], self.flags["di"]
-        (self.dir / "files/di").rmdir()
-        self.follow(self.steps("never started"))
+        if "status" not in VARIANT:  # it shows no member without an endpoint
+            self.add_learner("di")
+            del self.urls["di"], self.flags["di"]
+            (self.dir / "files/di").rmdir()
+            self.follow(self.steps("never started"))
         self.add_learner("cy")
         self.join("cy")
-        self.etcdctl("cy", "endpoint status")
-        self.etcdctl("ann", "member list | grep ', cy, '")
+        self.etcdctl("cy", "endpoint status 2>&1 | grep -E ', true, |for learner'")
+        self.variables["MEMBER_ID"] = self.etcdctl("ann", "member list | grep ', cy, '").split(",")[0]
         self.follow(self.steps("cy is still a learner"))
         self.assert_cured()
 
@@ -153,7 +197,8 @@ class Move(Case):
 
 class Corruption(Case):
     def test_the_alarm_is_cleared_if_all_hashes_agree(self):
-        self.wait_for(f"curl -fsS -d '{{\"action\": 1, \"memberID\": 1, \"alarm\": 2}}' {self.urls['ann']}/v3/maintenance/alarm")
+        login = self.post("auth/authenticate", {"name": "root", "password": "secret"}) if "password" in VARIANT else {}
+        self.post("maintenance/alarm", {"action": 1, "memberID": 1, "alarm": 2}, login.get("token", ""))
         self.follow(self.steps("the CORRUPT alarm"))
         self.assert_cured()
 

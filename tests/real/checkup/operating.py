@@ -12,17 +12,17 @@ import time
 import unittest
 
 QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+# Any of tls, password and status (the checkup gets no other file), joined by +. No command is made to fail then.
+VARIANT = set(sys.argv.pop(1)[len("--with="):].split("+")) if sys.argv[1:] and sys.argv[1].startswith("--with=") else set()
 HERE = pathlib.Path(__file__).resolve().parent
 COLLECT = HERE.parents[2] / "examples/checkup/collect"
-# These describe the machine on which the test runs.
-ACCEPTED = "disk-latency,peer-latency,leader-changes,clock-skew,volatile-data"
 TOOLS = "etcdctl etcdutl systemctl awk cat chmod chown cp cut diff flock grep install ls mkdir mktemp mv rm sync touch"
 CHANGES = "^mv|^systemctl (start|stop)|member (add|remove|promote|update)|compaction|disarm|snapshot (save|restore)"
 
 
 def free_urls(count):
     sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    urls = [f"http://127.0.0.1:{each.getsockname()[1]}" for each in sockets]
+    urls = [f"{'https' if 'tls' in VARIANT else 'http'}://127.0.0.1:{each.getsockname()[1]}" for each in sockets]
     for each in sockets:
         each.close()
     return urls
@@ -32,6 +32,8 @@ class Case(unittest.TestCase):
     names = "ann", "bob", "cy"
     has_units = True  # otherwise the steps describe in words how to stop and start etcd
     has_wal_dirs = False
+    # These describe the machine on which the test runs.
+    accepted = "disk-latency,peer-latency,leader-changes,clock-skew,volatile-data"
 
     def setUp(self):
         self.dir = pathlib.Path(tempfile.mkdtemp())
@@ -43,6 +45,9 @@ class Case(unittest.TestCase):
         self.urls, self.peers, self.flags, self.processes = {}, {}, {}, {}
         self.variables, self.keys, self.failures, self.printed = {}, [], [], ""
         self.free_urls = free_urls(12)
+        self.tls, self.ids = {}, {}
+        if "tls" in VARIANT:
+            self.make_certificate()
         for name in self.names:
             self.configure(name)
         for name in self.names:
@@ -50,16 +55,35 @@ class Case(unittest.TestCase):
             self.start(name)
         for name in self.names:
             self.put(name)
+        if "password" in VARIANT:
+            for words in "user add root:secret", "role add root", "user grant-role root root", "auth enable":
+                self.wait_for(f"etcdctl --endpoints={self.urls['ann']} {words} 2>&1 | grep -E 'created|granted|Enabled|exists|is empty'")
+            self.variables["ETCDCTL_USER"] = "root:secret"
+        self.ids = {row.split(", ")[2]: row.split(",")[0] for row in self.etcdctl("ann", "member list").splitlines()}
+
+    def make_certificate(self):
+        """It has no common name, which etcd would take for a user."""
+        crt, key = str(self.dir / "tls.crt"), str(self.dir / "tls.key")
+        self.wait_for(f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout {key} -out {crt} "
+                      "-subj /O=test -addext subjectAltName=IP:127.0.0.1")
+        self.variables.update(ETCDCTL_CACERT=crt, ETCDCTL_CERT=crt, ETCDCTL_KEY=key)
+        for side in "", "peer-":
+            self.tls.update({f"{side}cert-file": crt, f"{side}key-file": key, f"{side}trusted-ca-file": crt,
+                             f"{side}client-cert-auth": "true"})
 
     def configure(self, name):
         self.urls[name], self.peers[name] = self.free_urls.pop(), self.free_urls.pop()
         (self.dir / "files" / name).mkdir(parents=True)
         self.flags[name] = {
-            "name": name, "data-dir": self.dir / name, "quota-backend-bytes": 2 << 20,
+            "name": name, "data-dir": self.dir / name, "quota-backend-bytes": 2 << 20, "bcrypt-cost": 4, **self.tls,
             "listen-client-urls": self.urls[name], "advertise-client-urls": self.urls[name],
             "listen-peer-urls": self.peers[name], "initial-advertise-peer-urls": self.peers[name]}
-        if self.has_wal_dirs:
+        if self.has_wal_dirs and "status" not in VARIANT:
             self.flags[name]["wal-dir"] = self.dir / f"{name}-wal"
+        if "status" in VARIANT:
+            for label in name.upper(), re.sub(r"\W", "_", self.urls[name].split("//")[1]):
+                self.variables.update({f"NAME_{label}": name, f"DATA_DIR_{label}": str(self.dir / name),
+                                       f"URL_{label}": self.urls[name], f"PEER_URL_{label}": self.peers[name]})
         self.addCleanup(self.stop, name)
 
     def runs(self, name):
@@ -98,6 +122,15 @@ class Case(unittest.TestCase):
     def etcdctl(self, name, words):
         return self.wait_for(f"etcdctl --endpoints={self.urls[name]} {words}")
 
+    def post(self, method, request, token=""):
+        tls = "--cacert tls.crt --cert tls.crt --key tls.key" if self.tls else ""
+        return json.loads(self.wait_for(f"curl -fsS {tls} -H 'Authorization: {token}' -d '{json.dumps(request)}' "
+                                        f"{self.urls['ann']}/v3/{method}"))
+
+    def leader(self):
+        return self.with_names(self.wait_for(f"etcdctl --endpoints={','.join(self.urls.values())} endpoint status | "
+                                             "grep ', true, false, '").split(",")[0])
+
     def put(self, name):
         """Writes a key that must survive, and waits until each running member has applied it."""
         self.keys.append(f"kept-{len(self.keys)}")
@@ -107,8 +140,23 @@ class Case(unittest.TestCase):
 
     def checkup(self, *words):
         subprocess.run([COLLECT, "files", *map("=".join, self.urls.items())], cwd=self.dir, check=True,
-                       capture_output=True, env={**os.environ, "ETCDCTL_COMMAND_TIMEOUT": "3s"})
-        return self.shell(f"'{QUORATE}' checkup files --json --accept {ACCEPTED} " + " ".join(words))
+                       capture_output=True, env={**os.environ, **self.variables, "ETCDCTL_DIAL_TIMEOUT": "5s"})
+        self.edit_files()
+        files = "files"
+        if "status" in VARIANT:
+            files = tempfile.mkdtemp(dir=self.dir)
+            # A recovery asks for the files `revision`.
+            self.shell(f"cd files && cp --parents status */revision {files}")
+        return self.shell(f"'{QUORATE}' checkup {files} --json --accept {self.accepted} " + " ".join(words))
+
+    def edit_files(self):
+        pass
+
+    def with_names(self, text):
+        """Without other files than a status, members are called by their URLs."""
+        for name, url in self.urls.items():
+            text = re.sub(re.escape(url) + r"\b", name, text)
+        return text
 
     def findings(self, *words):
         state = json.loads(self.checkup("--only state", *words).stdout)["state"]
@@ -116,7 +164,9 @@ class Case(unittest.TestCase):
 
     def steps(self, title, condition=None, *words):
         finding = self.findings(*words)[0]
-        self.assertIn(title, finding["title"])
+        self.assertIn(title, self.with_names(finding["title"]))
+        for step in finding["steps"]:
+            step["text"] = self.with_names(step["text"])
         steps = [step for step in finding["steps"] if (step["condition"] or "").startswith(condition or "")
                  and bool(step["condition"]) == bool(condition)]
         self.assertTrue(steps, finding)
@@ -138,8 +188,8 @@ class Case(unittest.TestCase):
             for name in self.urls:
                 if name != match[1] and not any((self.dir / name).glob("member.old-*")):
                     self.stop(name)
-        elif match := re.match(r"On (\w+), stop etcd[^/]*(\S*)", text):
-            if not os.path.exists(match[2]):
+        elif match := re.match(r"On (\w+), stop etcd(?:.* Skip this if (\S*))?", text):
+            if not match[2] or self.shell(f"[ -e {match[2]} ]").returncode != 0:
                 self.stop(match[1])
         elif match := re.match(r"On (\w+), start etcd(?:, but only if `(.*)`)?", text):
             if self.shell(match[2] or "").returncode != 0:
@@ -149,6 +199,9 @@ class Case(unittest.TestCase):
             self.flags[match[1]][match[2]] = match[3]
             if match[4]:
                 self.flags[match[1]]["initial-cluster"] = self.printed
+        elif match := re.match(r"On every member, set `--(.*)=(.*)`", text):
+            for flags in self.flags.values():
+                flags[match[1]] = match[2]
         elif match := re.match(r"On (\w+), make that directory its data-dir", text):
             self.flags[match[1]]["data-dir"] = self.variables["NEW_DATA_DIR"]
         elif text.startswith("Start it with an empty data directory"):
@@ -173,9 +226,36 @@ class Case(unittest.TestCase):
         files = [*self.dir.glob("*/member*/snap/db"), *self.dir.glob("backup.db")]
         self.assertTrue(any(all(key.encode() in data for key in self.keys) for data in map(pathlib.Path.read_bytes, files)), why)
 
+    def follow_once(self, steps):
+        for tool in (self.dir / "tools").iterdir():
+            if tool.name != "systemctl":
+                tool.unlink()
+        bootstrapping = self.would_bootstrap()
+        for step in steps:
+            if match := re.match(r"Look up the ID of (\w+)", step["text"]):
+                self.variables["MEMBER_ID"] = self.ids[match[1]]
+            if step["text"].startswith("Restart the changed members"):
+                for name in self.urls:
+                    self.stop(name)
+                    self.start(name)
+                    self.etcdctl(name, "alarm list")
+            if not step["commands"]:
+                self.assertTrue(self.do_by_hand(step["text"]), step["text"])
+                continue
+            deadline = time.monotonic() + 120
+            while (done := self.run_with_failure(step["commands"], SOUND="yes")[0]).returncode != 0:
+                why = f"{step['text']}\n{step['commands']}\n{done.stdout}{done.stderr}"
+                self.assertRegex(step["text"], "until|only when|while it is behind", why)
+                self.assertLess(time.monotonic(), deadline, why)
+                time.sleep(1)
+            self.note_settings(done.stdout)
+            self.assert_safe(bootstrapping, step["text"])
+
     def follow(self, steps):
         """Each command fails once. The operator then repeats that step, or all steps if the command changes something.
         In the end all steps are repeated once more."""
+        if VARIANT:
+            return self.follow_once(steps)
         bootstrapping = self.would_bootstrap()
         deadline = time.monotonic() + 900
         at = 0

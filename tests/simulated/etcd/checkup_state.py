@@ -80,9 +80,51 @@ class Members(Case):
     def test_health_needs_evidence(self):
         self.assert_healthy()
         self.assertEqual(self.checkup().returncode, 6)
-        self.assertIn("do not show whether", self.quorate("checkup", "--members", "cluster/members").stdout)
+        said = self.quorate("checkup", "--members", "cluster/members").stdout
+        self.assertRegex(said, "^Cannot tell: the files do not show whether")
+        self.assertNotIn("survives", said)
         self.files["status"] = '[{"Endpoint":'
         self.assertEqual(self.checkup("--only", "state").returncode, 6)
+
+    def test_a_status_without_a_response_is_a_finding(self):
+        self.metrics = {}
+        for text, title in (('{"level":"warn"}\nError: context deadline exceeded\n', "the status has only an error"),
+                            ("Error: etcdserver: authentication failed, invalid user ID or password\n", "rejected the credentials"),
+                            ("".join(f"Failed to get the status of endpoint {name}:2379 (etcdserver: user name is empty)\n"
+                                     for name in IDS), "rejected the credentials")):
+            self.files["status"] = text
+            self.assert_first(title, [], ["restore"])
+            self.assertEqual(self.quorate("checkup", "--status", "cluster/status", "--only", "state").returncode, 7)
+
+    def test_commands_ask_for_a_name_and_a_unit_that_the_files_lack(self):
+        self.kill("cy")
+        self.files["cy/unit.txt"] = self.files.pop("cy/etcd.service")
+        self.assert_first("cy is unreachable", [r'systemctl stop "\$\{UNIT_CY:\?\}"'])
+        said = self.quorate("checkup", "--status", "cluster/status", "--only", "state").stdout
+        self.assertIn('member add "${NAME_CY_2379:?}"', said)
+        self.assertNotRegex(said, "name='?http")
+
+    def test_an_error_of_etcdctl_explains_only_its_own_endpoint(self):
+        self.metrics = {}
+        self.files["status"] = ('{"level":"warn","error":"x509: certificate has expired or is not yet valid"}\n'
+                                "Failed to get the status of endpoint bob:2379 (context deadline exceeded)\n"
+                                "Failed to get the status of endpoint cy:2379 (context deadline exceeded)\n")
+        self.assertRegex(json.loads(self.checkup("--json").stdout)["state"]["findings"][0]["detail"],
+                         r"bob is unreachable: a TLS certificate has expired\. .* cy is unreachable\. ")
+
+    def test_a_survivor_that_may_want_a_login_is_saved_from_its_file(self):
+        self.lose_quorum(ann="crc mismatch", bob="crc mismatch")
+        self.metrics["cy"]["etcd_debugging_auth_revision"] = 4
+        self.assert_first("the quorum is lost", ["systemctl stop", 'cp "\\$d/member/snap/db"', "--skip-hash-check"], ["snapshot save"])
+
+    def test_the_terminal_has_the_safest_way_to_a_quorum_and_the_page_has_all(self):
+        self.lose_quorum(ann="", bob="")
+        self.files["cy/etcd.service"] += " --initial-cluster-token orders"
+        said = self.checkup("--only", "state").stdout
+        self.assertRegex(" ".join(said.split()), "On bob, start etcd.*Only as a last resort.* checkup/index.html")
+        self.assertLess(len(said.split("\nfound")[0].splitlines()), 40)
+        self.assertRegex((self.dir / "checkup/index.html").read_text(),
+                         r"(?s)cluster orders of ann, bob and cy \(ID 7\), 20\d\d-\d\d-\d\d .*snapshot restore")
 
     def test_the_log_decides_how_a_member_returns(self):
         self.kill("cy")
@@ -101,7 +143,7 @@ class Members(Case):
     def test_a_restore_is_the_last_resort_and_has_its_cautions(self):
         self.kill("ann", "crc mismatch")
         self.kill("bob")
-        self.status["cy"]["leader"] = 0
+        self.lose_quorum()
         self.assert_first("the quorum is lost", ["On bob, start"], ["restore"])
         self.files["bob/log"] = "has already been bootstrapped"
         self.assert_first("the quorum is lost", ["Fence", "API servers", "cy:2379", "--bump-revision"], ["force-new"])
@@ -111,6 +153,7 @@ class Members(Case):
             self.kill(name, log)
         for name in self.status:
             self.status[name]["leader"] = self.metrics[name]["etcd_server_has_leader"] = 0
+            self.metrics[name]["etcd_debugging_auth_revision"] = 1
 
     def recovery(self):
         """Returns the steps of the first finding from the last resort on, by their condition."""
@@ -154,7 +197,7 @@ class Members(Case):
         self.files["cy/etcd.service"] += "/'with a blank and a rather long name'/" + "x" * 25
         steps = json.loads(self.checkup("--only", "state", "--json").stdout)["state"]["findings"][0]["steps"]
         shown = re.findall(r"(?ms)^ *\d+\. (?:[^\n]*\n {6}(?! ))*[^\n]*\n((?: {8}[^\n]*\n)+)",
-                           self.checkup("--only", "state").stdout.split("\nfound")[0])
+                           self.checkup("--only", "state", "--dry-run").stdout)
 
         def parsed(commands):
             return subprocess.check_output(["bash", "-c", f"f() {{ {commands} }}; declare -f f"], text=True).replace("\\\n", "").split()
@@ -276,11 +319,15 @@ class Resources(Case):
     def test_the_cure_for_a_full_database_fits_its_cause(self):
         self.status["ann"]["errors"] = ["alarm:NOSPACE"]
         cures = "compaction --physical", "10m defrag", "--quota-backend-bytes=4294967296"
-        for size, used, keys, title, needed in ((2, 2, 10, "old revisions", cures[:2]), (2, 0.2, 10, "fragmented", cures[1:2]),
-                                                (2, 2, 8990, "live keys", cures[2:]), (0.1, 0.1, 10, "room again", ())):
+        for size, used, keys, compacted, title, needed in (
+                (2, 2, 10, -1, "", cures[:2]), (2, 2, 8990, -1, "", cures[:2]), (2, 2, 8990, 8950, "", cures[:2]),
+                (2, 0.2, 10, -1, ": the file is fragmented", cures[1:2]), (2, 2, 10, 8999, ": live keys take the space", cures[2:]),
+                (0.1, 0.1, 10, -1, ", although there is room again", ())):
             self.metrics["bob"].update(etcd_mvcc_db_total_size_in_bytes=size * GIB, etcd_debugging_mvcc_keys_total=keys,
-                                       etcd_mvcc_db_total_size_in_use_in_bytes=used * GIB, etcd_debugging_mvcc_compact_revision=-1)
-            self.assert_first(title, [*needed, "alarm disarm"], set(cures) - set(needed))
+                                       etcd_mvcc_db_total_size_in_use_in_bytes=used * GIB,
+                                       etcd_debugging_mvcc_compact_revision=compacted)
+            self.assert_first("NOSPACE", [*needed, "alarm disarm"], set(cures) - set(needed))
+            self.assertIn(f"blocks writes{title}.\n", self.checkup().stdout)
         self.assertEqual([self.checkup("--only=state", "--accept", name).returncode for name in ("quota", "no-space")], [7, 0])
 
     def test_latency_needs_enough_samples(self):
@@ -309,11 +356,19 @@ class Settings(Case):
                             ("election-timeout: 5000", "different election timeouts"),
                             ("data-dir: /dev/shm/etcd", "memory volume"), (pod % "/d", "memory volume"),
                             ("services: {e: {image: etcd, command: --data-dir /d, tmpfs: '/d:size=1g'}}", "memory volume"),
-                            (service % "volumes: ['certs:/certs']", "the data of cy is on no volume")):
+                            (service % "volumes: ['certs:/certs']", "the data of cy is on no volume"),
+                            ("services: {e: {image: etcd}}", "is on no volume"),
+                            ("services: {e: {image: bitnami/etcd, volumes: ['data:/etcd_data']}}", "is on no volume"),
+                            ("services: {e: {image: etcd, volumes: ['data:/etcd_data']}}", "may not be on a volume"),
+                            ("docker run -v /srv:/srv etcd:v3.5.30 etcd --data-dir /d", "may not be on a volume"),
+                            (pod % "/tmp", "may not be"), (service % "volumes: ['data:${DIR}']", "may not be"),
+                            (service % "volumes_from: [data]", "may not be")):
             self.files["cy/etcd.service"] = text
             self.assert_first(title)
-        for text in "force-new-cluster: false", pod % "/tmp", *(service % mounts for mounts in (
-                "volumes: ['data:/d']", "volumes: ['data:${DIR}']", "volumes: [/d]", "volumes_from: [data]")):
+        for text in ("force-new-cluster: false", service % "volumes: ['data:/d']", service % "volumes: [/d]",
+                     "services: {e: {image: bitnami/etcd, volumes: ['data:/bitnami/etcd']}}",
+                     "docker run --volume=/srv:/d etcd:v3.5.30 etcd --data-dir /d",
+                     "docker run --mount type=bind,source=/srv,destination=/d etcd:v3.5.30 etcd --data-dir /d"):
             self.files["cy/etcd.service"] = text
             self.assert_healthy()
 

@@ -125,6 +125,7 @@ int checkup_exit(const struct checkup *c);
 /* Appends what follows the present state. */
 void checkup_tell(const struct checkup *c, struct buf *out);
 void checkup_json(const struct checkup *c, int exit_code, struct buf *out);
-void checkup_page(const struct checkup *c, struct buf *out);
+/* `now_ns` counts from 1970. */
+void checkup_page(const struct checkup *c, int64_t now_ns, struct buf *out);
 
 #endif

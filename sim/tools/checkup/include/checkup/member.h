@@ -106,6 +106,10 @@ struct member_metrics {
 struct member_status {
     bool present;
     bool failed;
+    bool refused; /* it runs, but has rejected etcdctl's login or the lack of one */
+    /* What etcdctl's error about its endpoint says, and where; NULL: nothing that is known. */
+    enum log_sign sign;
+    const char *evidence;
     const char *endpoint; /* at which it responded */
     uint64_t cluster_id;
     uint64_t leader_id;
@@ -128,6 +132,7 @@ struct member_disk {
 
 struct profile_member {
     const char *name;
+    bool lacks_name; /* `name` is only a label for people, such as its URL or ID */
     uint64_t id;
     uint64_t running_id; /* the ID that its process reports, if that is another one */
     const char *peer_urls;

@@ -22,6 +22,15 @@ enum usage {
     USAGE_SEEN
 };
 
+/* An endpoint from which etcdctl got no status. */
+struct failed_endpoint {
+    const char *url;
+    bool refused;
+    bool is_learner;
+    enum log_sign sign;
+    const char *evidence;
+};
+
 /* It begins as zeros with `mem`, which the caller frees as a whole. A number is 0 while it is
  * unknown. */
 struct profile {
@@ -36,8 +45,9 @@ struct profile {
     uint64_t input_hash; /* of all files; it tells the directories of two repairs apart */
     size_t unread_files; /* collected ones that could not be used */
     bool listed;         /* the members are those of a member list */
-    ARRAY(const char *) failed_endpoints; /* that match no member yet */
-    struct member_log client_log;         /* the errors of etcdctl */
+    ARRAY(struct failed_endpoint) failed_endpoints; /* that match no member yet */
+    const char *empty_status; /* the path of a status that has nothing but an error */
+    bool login_failed;        /* etcdctl had no valid credentials */
     bool no_space_alarm;
     bool corrupt_alarm;
     const struct settings *settings; /* for the simulation; without a `path` if there are none */
@@ -62,6 +72,8 @@ struct profile {
     enum usage watches;
     enum usage leases;
     enum usage authentication;
+    bool lacks_users;           /* the metrics show that no user was ever added */
+    const char *directory;      /* the name of the collected one; NULL: there is none */
     const char *backup_path;    /* NULL: there is no backup */
     const char *corrupt_backup; /* its path instead, if it cannot be restored */
     const char *readable_path;  /* its absolute path, if its keys are to enter the runs */

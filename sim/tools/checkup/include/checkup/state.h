@@ -22,7 +22,9 @@ struct advice {
     ARRAY(struct advice_step) steps;
     bool has_checks;  /* some steps print "ok" at their end */
     bool asks_silent; /* a command needs a member that is known not to respond */
-    size_t depth;     /* of the `if` blocks that are open in the last step */
+    /* A terminal shows only so many steps, and the page has all; 0: it shows all. */
+    size_t printed;
+    size_t depth; /* of the `if` blocks that are open in the last step */
     /* What the steps since the last condition have done. The sets have bit i for members[i]. */
     struct advice_effects {
         bool needs_comparison;
@@ -44,6 +46,7 @@ struct advice {
     X(CORRUPT, "corrupt", "")                      \
     X(NO_SPACE, "no-space", "quota")               \
     X(MEMBER_DOWN, "member-down", "no-fault")      \
+    X(NO_STATUS, "no-status", "")                  \
     X(CLIENT_ACCESS, "client-access", "")          \
     X(BROKEN_LINK, "broken-link", "")              \
     X(VOLATILE_DATA, "volatile-data", "power-cut") \
@@ -98,7 +101,8 @@ void cluster_state_assess(struct cluster_state *s, const struct profile *profile
 /* Accepts the findings of a check, or those about the subject of a question. Returns false if no
  * check has this name. */
 bool findings_accept(struct cluster_state *s, struct slice name);
-/* Appends the headline, and each finding with its advice. */
-void cluster_state_tell(const struct cluster_state *s, struct buf *out);
+/* Appends the headline, and each finding with its advice. `page` is the path of the page, to which
+ * the rarely needed steps are left; NULL: none is written. */
+void cluster_state_tell(const struct cluster_state *s, const char *page, struct buf *out);
 
 #endif

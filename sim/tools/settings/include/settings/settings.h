@@ -40,6 +40,7 @@ enum launcher {
 
 enum volume_kind {
     VOLUME_OTHER,
+    VOLUME_UNKNOWN,   /* in a container, and the files show no volume for it */
     VOLUME_NONE,      /* in the file system of a Compose container, and deleted with it */
     VOLUME_EMPTY_DIR, /* deleted with its pod */
     VOLUME_MEMORY
@@ -71,7 +72,8 @@ struct settings {
     struct setting wanted;        /* where a file of variables is named; no name: nowhere */
     ARRAY(struct volume) mounts;
     bool in_container;
-    bool has_all_mounts; /* of a Compose service that takes none from elsewhere */
+    const char *image_data_dir; /* where the image keeps the data by default; NULL: unknown */
+    bool has_all_mounts;        /* of a Compose service that takes none from elsewhere */
     bool has_variables_file;
     bool has_config_file;
     bool starts_etcd;

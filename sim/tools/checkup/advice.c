@@ -151,6 +151,9 @@ const char *advice_tag(const struct advice *a)
 
 const char *advice_snapshot_tool(const struct advice *a)
 {
+    if (a->profile->version == NULL) {
+        return "\"$(command -v etcdutl || echo etcdctl)\"";
+    }
     return version_is_before(a->profile->version, "3.5.0") ? "etcdctl" : "etcdutl";
 }
 

@@ -347,14 +347,16 @@ static void write_answers(const struct checkup *c, struct buf *out)
 /* etcd has no name for a cluster. Its token comes closest, unless that is the default. */
 static const char *cluster_name(const struct profile *p)
 {
-    const char *token = resolved_setting(p->settings, "initial-cluster-token");
-    const char *name = token != NULL && strcmp(token, "etcd-cluster") != 0 ? token : p->directory;
-    uint64_t id = profile_contact(p, NULL)->status.cluster_id;
+    const char *name = p->directory;
+    uint64_t id = 0;
     uint32_t named = 0;
     struct buf out = {.mem = p->mem};
-    for (size_t i = 0; i < p->count; i++) {
+    for (size_t i = 0; i < p->total; i++) {
         const struct profile_member *m = &p->members[i];
-        named |= !m->lacks_name || m->client_urls != NULL ? 1U << i : 0;
+        const char *token = resolved_setting(m->settings, "initial-cluster-token");
+        name = token != NULL && strcmp(token, "etcd-cluster") != 0 ? token : name;
+        id = id == 0 && m->health != HEALTH_FOREIGN ? m->status.cluster_id : id;
+        named |= i < p->count && (!m->lacks_name || m->client_urls != NULL) ? 1U << i : 0;
     }
     buf_printf(&out, "etcd cluster%s%s", name != NULL ? " " : "", name != NULL ? name : "");
     if (named != 0) {

@@ -69,6 +69,19 @@ static void save(const struct rebuilding *r)
     advise_ok(a);
 }
 
+/* Without a version in the files, the tool says whether it can bump the revision. */
+static void set_bump(const struct rebuilding *r)
+{
+    if (r->a->profile->version != NULL) {
+        advise_command(r->a, "bump=%s", r->bumps ? BUMP : "");
+        return;
+    }
+    advise_command(r->a, "help=$(%s snapshot restore --help)", advice_snapshot_tool(r->a));
+    advise_command(
+        r->a, "case $help in *--bump-revision*) bump=" BUMP " ;;\n"
+              "  *) bump= && echo 'No revision bump: restart all watchers afterwards.' ;; esac");
+}
+
 static void restore(const struct rebuilding *r)
 {
     struct advice *a = r->a;
@@ -84,6 +97,7 @@ static void restore(const struct rebuilding *r)
     set_directories(r, r->source == SOURCE_BACKUP);
     define_revision(a);
     advise_block(a, "[ ! -e \"$r/verified\" ]");
+    set_bump(r);
     advise_command(a, "rev=$(revision %s) && new=$(mktemp -d \"$r/try.XXXXXX\")/data", file);
     advise_command(a,
                    "%s snapshot restore %s --data-dir \"$new\" --name %s \\\n%s%s"
@@ -91,10 +105,11 @@ static void restore(const struct rebuilding *r)
                    "  --initial-cluster-token \"restored-$(date +%%s)\"",
                    advice_snapshot_tool(a), file, name,
                    r->source == SOURCE_FILE ? "  --skip-hash-check \\\n" : "",
-                   r->bumps ? "  --bump-revision " BUMP " --mark-compacted \\\n" : "", name, urls,
-                   urls);
+                   r->bumps ? "  ${bump:+--bump-revision=$bump} ${bump:+--mark-compacted} \\\n"
+                            : "",
+                   name, urls, urls);
     advise_command(a, "revision \"$new/member/snap/db\" >\"$r/revision\"");
-    advise_command(a, "grep -x %s \"$r/revision\"", r->bumps ? "$((rev + " BUMP "))" : "\"$rev\"");
+    advise_command(a, "grep -x $((rev + ${bump:-0})) \"$r/revision\"");
     advise_command(a, "chown -R --reference=\"$d\" \"$new\" && sync -f \"$r\"");
     advise_command(a, "mv -T \"$new\" \"$r/verified\"");
     advise_block_end(a);

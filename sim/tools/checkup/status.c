@@ -202,14 +202,16 @@ void profile_assign_failures(struct profile *p)
         unplaced += member_at(p, failure->url) == NULL;
     }
     /* With several of each, the files do not say which endpoint is whose. */
-    bool is_ambiguous = MAX(voters_without_endpoint(p, &m), unplaced) > 1;
+    size_t candidates = voters_without_endpoint(p, &m);
+    bool is_ambiguous = candidates > 0 && MAX(candidates, unplaced) > 1;
     ARRAY_EACH (failure, p->failed_endpoints) {
         m = member_at(p, failure->url);
-        if (m == NULL && voters_without_endpoint(p, &m) > 0 && is_ambiguous) {
+        if (m == NULL && is_ambiguous) {
+            m = voters_without_endpoint(p, &m) > 0 ? m : profile_add_member(p, MEMBERSHIP_VOTER);
             mark_failure(p, m, &(struct failed_endpoint){.refused = failure->refused});
             continue;
         }
-        if (m == NULL) {
+        if (m == NULL && voters_without_endpoint(p, &m) == 0) {
             m = only_member_without_status(p);
         }
         if (m == NULL) {

@@ -73,11 +73,15 @@ class Split(Case):
 
 
 class Quorum(Case):
-    names = "ann", "bob"
+    names = ("ann", "bob", "cy") if "status" in VARIANT else ("ann", "bob")  # two endpoints may be a part of the cluster
 
     def test_the_cluster_is_rebuilt_from_a_survivor_that_responds(self):
-        self.wipe("ann")
-        (self.dir / "files/ann/revision").write_text("gone\n")
+        for name in set(self.names) - {"bob"}:
+            self.wipe(name)
+        if "status" in VARIANT:
+            self.measure(self.steps("the quorum is lost", "Only as a last resort"))
+        else:
+            (self.dir / "files/ann/revision").write_text("gone\n")
         # As on the first node of kubeadm, an empty directory would give an empty cluster.
         self.flags["bob"]["initial-cluster"] = f"bob={self.peers['bob']}"
         steps = self.steps("the quorum is lost")
@@ -102,9 +106,7 @@ class Stale(Case):
         self.flags["bob"]["initial-cluster"] = f"bob={self.peers['bob']}"
         search = self.steps("the quorum is lost", "Only as a last resort")
         self.assertNotIn("snapshot restore", json.dumps(search))
-        for step in search:
-            if match := re.match(r"On (\w+), print the revision", step["text"]):
-                (self.dir / "files" / match[1] / "revision").write_text(self.shell(step["commands"]).stdout or "gone")
+        self.measure(search)
         steps = self.steps("the quorum is lost", "Only as a last resort")
         self.assertIn("Use the data of bob", steps[0]["text"])
         steps = steps[:next(i for i, step in enumerate(steps) if step["text"].startswith("Start the clients"))]
@@ -131,7 +133,7 @@ class Backup(Case):
         self.variables["BACKUP"] = "backup.db"
         for file in (self.dir / "failed").iterdir():
             file.unlink()
-        self.follow(self.steps("the quorum is lost"))
+        self.follow(self.steps("the quorum is lost", None, "--backup backup.db"))
         self.assert_has_keys("ann")
 
 

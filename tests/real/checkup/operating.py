@@ -172,6 +172,13 @@ class Case(unittest.TestCase):
         self.assertTrue(steps, finding)
         return steps
 
+    def measure(self, steps):
+        """Saves the revisions that a search for the newest data asks for."""
+        for step in steps:
+            if match := re.match(r"On (\w+), print the revision", step["text"]):
+                said = self.shell(step["commands"]).stdout if (self.dir / match[1]).exists() else "gone"
+                (self.dir / "files" / match[1] / "revision").write_text(said)
+
     def run_with_failure(self, script, **variables):
         """Returns the result, and the command that was made to fail or None."""
         run = pathlib.Path(tempfile.mkdtemp(dir=self.dir))

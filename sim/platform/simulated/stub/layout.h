@@ -10,6 +10,7 @@
 #define VARIABLES_AT     0x71000000
 #define STUB_END         0x80000000
 
+#define LOWEST           0x10000        /* many kernels refuse lower addresses */
 #define HINTS_END        0x100000000000 /* below this, the program gets the addresses that it suggests */
 #define PROGRAM_AT       0x300000000000 /* for a position-independent program */
 #define LINKER_AT        0x304000000000

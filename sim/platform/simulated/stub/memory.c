@@ -10,7 +10,6 @@
 #define MAPPING_MAX (UINT64_C(1) << 40)
 #define STACK_MAX   (UINT64_C(1) << 30)
 #define LOW_AT      0x40000000 /* for MAP_32BIT */
-#define LOWEST      0x10000    /* many kernels refuse lower addresses */
 #define ANONYMOUS   (MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE)
 #define COLLAPSE    25 /* MADV_COLLAPSE, since Linux 6.1 */
 
@@ -225,6 +224,9 @@ static long unmap(uint64_t at, uint64_t len)
 /* Updates the table of mappings after a mremap with this result, and returns that. */
 static long remapped(uint64_t at, uint64_t len, uint64_t new_len, long result)
 {
+    if (result >= 0 && (uint64_t)result != at) {
+        mappings_remove(space, (uint64_t)result, new_len);
+    }
     const struct mapping *old = mapping_find(at, 1);
     if (result >= 0 && old != NULL) {
         struct mapping moved = *old;
@@ -239,24 +241,28 @@ static long remapped(uint64_t at, uint64_t len, uint64_t new_len, long result)
     return result;
 }
 
-static long remap(uint64_t at, uint64_t len, uint64_t new_len, int flags)
+static long remap(uint64_t at, uint64_t len, uint64_t new_len, int flags, uint64_t to)
 {
-    if ((flags & ~MREMAP_MAYMOVE) != 0) {
-        call_missing("to a fixed address");
+    bool is_fixed = (flags & MREMAP_FIXED) != 0;
+    bool may_move = (flags & MREMAP_MAYMOVE) != 0;
+    if (is_fixed && (!may_move || !is_programs(to, new_len))) {
+        return -EINVAL;
     }
     if (!is_programs(at, len)) {
         return -EFAULT;
     }
-    if (page_up(new_len) <= page_up(len)) {
+    bool grows = page_up(new_len) > page_up(len);
+    if (!grows && !is_fixed) {
         return remapped(at, len, new_len, REAL(mremap, at, len, new_len, 0));
     }
-    if (flags == 0 || new_len > MAPPING_MAX ||
-        !limits_allow_memory(0, page_up(new_len) - page_up(len), mapping_find(at, 1) == NULL)) {
+    if (grows &&
+        (!may_move || new_len > MAPPING_MAX ||
+         !limits_allow_memory(0, page_up(new_len) - page_up(len), mapping_find(at, 1) == NULL))) {
         return -ENOMEM;
     }
     holes_protect(false); /* the real kernel moves only memory with one protection */
     long result = REAL(mremap, at, len, new_len, MREMAP_MAYMOVE | MREMAP_FIXED,
-                       memory_fresh_address(new_len));
+                       is_fixed ? to : memory_fresh_address(new_len));
     result = remapped(at, len, new_len, require_memory(result));
     holes_protect(true);
     return result;
@@ -371,7 +377,7 @@ long memory_call(long number, const long *args)
     switch (number) {
     case SYS_mmap: return map(at, len, (int)args[2], (int)args[3], args[4], args[5]);
     case SYS_munmap: return unmap(at, len);
-    case SYS_mremap: return remap(at, len, (uint64_t)args[2], (int)args[3]);
+    case SYS_mremap: return remap(at, len, (uint64_t)args[2], (int)args[3], (uint64_t)args[4]);
     case SYS_mprotect: return protect(at, len, args[2]);
     /* The simulated CPU has no protection keys. */
     case SYS_pkey_alloc: return args[0] != 0 ? -EINVAL : -ENOSPC;

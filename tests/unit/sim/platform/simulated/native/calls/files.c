@@ -2,6 +2,7 @@
 #include <sys/file.h>
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
+#include <sys/syscall.h>
 
 #include "cases.h"
 
@@ -226,6 +227,31 @@ CASE(file_in_memory)
     DO(pread(fd, bytes, 1, 5000));
     SHOW(bytes[0]);
     SHOW(*(char *)map_shared(MUST(open("/dev/zero", O_RDWR)), 1));
+}
+
+/* dqlite switches between a shared and a private view of its WAL index in this way. */
+CASE(mapping_moved_over_another)
+{
+    const long fixed = MREMAP_MAYMOVE | MREMAP_FIXED;
+    int fd = MUST(memfd_create("name", 0));
+    DO(ftruncate(fd, 8192));
+    char *view = map_shared(fd, 8192);
+    view[0] = 1;
+    char *own = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE, fd, 0);
+    SHOW(syscall(SYS_mremap, own, 4096L, 4096L, (long)MREMAP_FIXED, view));
+    SHOW(syscall(SYS_mremap, own, 4096L, 4096L, fixed, own));
+    SHOW(syscall(SYS_mremap, own, 4096L, 4096L, fixed, view + 1));
+    SHOW(mremap(own, 4096, 4096, fixed, view) == view);
+    SHOW(msync(own, 4096, MS_ASYNC));
+    view[0] += 1;
+    view[4096] = 3;
+    DO(pread(fd, bytes, 1, 0) + pread(fd, bytes + 1, 1, 4096));
+    printf("%d %d %d\n", view[0], bytes[0], bytes[1]);
+    SHOW(mremap(map_shared(fd, 4096), 4096, 8192, fixed, view) == view);
+    view[0] += 4;
+    DO(munmap(view, 8192));
+    DO(pread(fd, bytes, 1, 0));
+    SHOW(bytes[0]);
 }
 
 CASE(notices)

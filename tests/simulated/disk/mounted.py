@@ -33,6 +33,23 @@ int main(void) {
 }"""
 
 
+# After a second, writes and syncs three files in memory and one on the disk.
+WRITES_EVERYWHERE = r"""#define _GNU_SOURCE
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <unistd.h>
+int main(void) {
+    const char *paths[] = {"memfd", "/dev/shm/f", "/run/f", "/tmp/f"};
+    sleep(1);
+    for (int i = 0; i < 4; i++) {
+        int fd = i == 0 ? memfd_create("f", 0) : open(paths[i], O_CREAT | O_RDWR, 0600);
+        if (write(fd, "text", 4) == 4 && fsync(fd) == 0) dprintf(1, "%s works\n", paths[i]);
+    }
+    pause();
+}"""
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.dir = pathlib.Path(tempfile.mkdtemp())
@@ -84,14 +101,22 @@ timeline:
 class PowerFailures(Case):
     RANDOM = "nemesis: {power-off: {mean-every: 2s, for: 10ms}}\nuntil: 30s"
 
-    def test_a_failure_names_the_file_system_that_it_needs(self):
-        self.quorate("run", self.scenario("machines: {file-system: ext4}\n" + self.RANDOM), "--app", REPLACES)
-        said = self.quorate("run", self.scenario("machines: {file-system: xfs}\n" + self.RANDOM), "--app", REPLACES,
-                            "--db", "r.db", code=None)
-        self.assertRegex(" ".join(said.split()), r"f: 0 torn and 1 lost .*\(possible on XFS, not on ext4\)")
+    def test_both_file_systems_lose_a_replacement_without_an_fsync(self):
+        for name, more in ("ext4", []), ("XFS", ["--db", "r.db"]):
+            file = self.scenario(f"machines: {{file-system: {name.lower()}}}\n{self.RANDOM}")
+            said = self.quorate("run", file, "--app", REPLACES, *more, code=None)
+            self.assertRegex(" ".join(said.split()), rf"f: 0 torn and 1 lost [^(]*\({name}\)")
         recording = self.quorate("record", "--db", "r.db", "--app", REPLACES)
         self.assertIn("file-system: xfs", recording)
         self.assertIn("unsynced: random", recording)
+
+    def test_a_failure_names_the_file_system_that_it_needs(self):
+        app = "app=cd $QUORATE_DIR; [ -e a ] && exit 1; mkdir other; touch a; sync; mv a b; sync other; sleep 99"
+        file = self.scenario("machines: {file-system: xfs}\ntimeline:\n"
+                             "  - {at: 0s, disk: {member: app.1, names: 100%}}\n"
+                             "  - {at: 1s, power-off: app.1, for: 10ms}\nuntil: 2s")
+        said = self.quorate("run", file, "--app", app, code=None)
+        self.assertIn("(possible on XFS, not on ext4)", " ".join(said.split()))
 
     def test_the_seed_picks_the_file_system(self):
         file = self.scenario("until: 1s")
@@ -111,6 +136,17 @@ class PowerFailures(Case):
         self.assertLess(int(rebooted[1]), 12)
         self.assertIn(int(rebooted[2]) - int(crashed[2]), (19, 20, 21))
         self.assertEqual(rebooted[3], "0")
+
+
+class Memory(Case):
+    def test_faults_of_the_disk_spare_files_in_memory(self):
+        subprocess.run(["cc", "-x", "c", "-", "-o", self.dir / "app"], input=WRITES_EVERYWHERE, text=True, check=True)
+        for fault in "fail: {op: write, count: 99}", "fail: {op: sync, count: 99}", "full: 0", "stall: true":
+            with self.subTest(fault):
+                lines = self.lines(f"timeline:\n  - {{at: 0s, disk: {{member: app.1, {fault}}}, for: 3s}}\nuntil: 2s",
+                                   "app=./app")
+                self.assertEqual([line for line in lines if line.endswith("works")],
+                                 ["memfd works", "/dev/shm/f works", "/run/f works"])
 
 
 class Replay(Case):

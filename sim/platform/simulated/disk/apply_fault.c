@@ -188,7 +188,7 @@ static uint64_t walk(struct search *s, const struct inode *dir, struct buf *path
     for (size_t i = 0; i < dir->entry_count && s->file == NULL; i++) {
         struct inode *inode = dir->entries[i]->durable;
         size_t len = path->len;
-        if (inode == NULL) {
+        if (inode == NULL || inode->attributes.is_in_memory) {
             continue;
         }
         buf_printf(path, "%s%s", len > 0 ? "/" : "", dir->entries[i]->name);

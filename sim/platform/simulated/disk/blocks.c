@@ -35,7 +35,9 @@ static void replace(struct inode *file, size_t first, size_t end, const struct s
         items[first + i] = with[i];
         blocks += with[i].to - with[i].from;
     }
-    file->disk->blocks = file->disk->blocks - file->blocks + blocks;
+    if (!file->attributes.is_in_memory) {
+        file->disk->blocks = file->disk->blocks - file->blocks + blocks;
+    }
     file->blocks = blocks;
     if (blocks == 0) {
         mem_free(file->disk->mem, items);
@@ -125,7 +127,9 @@ uint64_t disk_free_bytes(const struct disk *disk)
     if (disk->is_mounted && !list_empty(&disk->names)) {
         list_each (it, &disk->inodes) {
             const struct inode *file = container_of(it, struct inode, link);
-            used -= file->links == 0 && !inode_is_open(file) ? file->blocks * PAGE_BYTES : 0;
+            if (file->links == 0 && !file->attributes.is_in_memory && !inode_is_open(file)) {
+                used -= file->blocks * PAGE_BYTES;
+            }
         }
     }
     return rest_of(disk, used);
@@ -163,6 +167,9 @@ static uint64_t fitting_now(const struct inode *file, uint64_t offset, uint64_t 
 uint64_t blocks_fitting(struct inode *file, uint64_t offset, uint64_t len, bool overwrites)
 {
     struct disk *disk = file->disk;
+    if (file->attributes.is_in_memory) {
+        return len;
+    }
     bool copies = overwrites && disk_copies(disk);
     uint64_t fitting = fitting_now(file, offset, len, copies);
     /* Linux commits its journal to get the blocks of removed files, and tries again. */

@@ -246,10 +246,15 @@ static bool announce(struct disk_req *req)
     return is_outstanding(disk, req);
 }
 
+static bool can_meet_fault(const struct disk_req *req)
+{
+    return !list_empty(&req->disk->faults) && !req->is_in_memory;
+}
+
 static int carry_out(struct disk_req *req)
 {
     struct disk *disk = req->disk;
-    int status = list_empty(&disk->faults) ? 0 : strike_fail(req);
+    int status = can_meet_fault(req) ? strike_fail(req) : 0;
     disk->requests++;
     disk->counts.requests[req->op]++;
     if (status == 0) {
@@ -270,7 +275,7 @@ static void complete(struct engine_event *event)
 {
     struct disk_req *req = container_of(event, struct disk_req, event);
     struct disk *disk = req->disk;
-    if (disk_stalled(disk)) {
+    if (can_meet_fault(req) && disk_stalled(disk)) {
         list_remove(&req->link);
         list_push_back(&disk->waiting, &req->link);
         return;
@@ -298,12 +303,24 @@ static void complete(struct engine_event *event)
     req_free(req);
 }
 
+static bool is_in_memory(const struct disk_req *req)
+{
+    if (req->path == NULL) {
+        return req->handle != NULL && req->handle->inode->attributes.is_in_memory;
+    }
+    char name[NAME_BYTES_MAX + 1];
+    struct inode *inode = names_find(req->disk, req->path);
+    return (inode != NULL || names_parent(req->disk, req->path, &inode, name) == 0) &&
+           inode->attributes.is_in_memory;
+}
+
 void disk_submit(struct disk_req *req)
 {
     struct disk *disk = req->disk;
     ASSERT(req->done != NULL);
     req->mark = disk->serial;
     if (disk->is_mounted) {
+        req->is_in_memory = is_in_memory(req);
         journal_age(disk, false);
         if (req->op == DISK_SYNC) {
             cache_write_out(req->handle->inode, pages_around(req->offset, req->len),
@@ -316,7 +333,7 @@ void disk_submit(struct disk_req *req)
     req->event.node = req->node;
     list_push_back(&disk->outstanding, &req->link);
     req->own_ns = latency(disk, req);
-    int64_t ns = list_empty(&disk->faults) ? req->own_ns : fault_latency(disk, req, req->own_ns);
+    int64_t ns = can_meet_fault(req) ? fault_latency(disk, req, req->own_ns) : req->own_ns;
     engine_set(disk->engine, &req->event, disk->engine->now_ns + ns);
 }
 

@@ -215,6 +215,9 @@ bool inode_change(struct inode *file, enum change change, uint64_t offset, uint6
     }
     inode_set_size(file, inode_size_after(file->size, p));
     mirrors_write(file, offset, slice_of(p->bytes, at));
+    if (file->attributes.is_in_memory) {
+        inode_sync(file, p->serial);
+    }
     return true;
 }
 

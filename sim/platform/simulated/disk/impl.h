@@ -118,7 +118,6 @@ struct inode {
     /* The following fields belong to files. */
     uint64_t size; /* size of the file as readers see it, with changes that are not durable */
     uint64_t durable_size;
-    uint64_t replaced; /* serial of the latest rename by which it has replaced a file; 0: none */
     ARRAY(struct span) extents; /* the blocks that it has, sorted and not adjacent */
     uint64_t blocks;            /* their number */
     struct list failed;         /* struct failed_page */

@@ -33,7 +33,7 @@ static struct name_change *add_record(struct inode *file, uint64_t serial, uint6
 
 void journal_add(struct inode *file, const struct pending *p)
 {
-    if (file->disk->is_mounted) {
+    if (file->disk->is_mounted && !file->attributes.is_in_memory) {
         add_record(file, p->serial, p->key);
         file->reshaped = p->serial;
     }
@@ -42,12 +42,12 @@ void journal_add(struct inode *file, const struct pending *p)
 void disk_set_mode(const struct disk_status *file, uint32_t mode)
 {
     struct disk *disk = file->inode->disk;
-    if (mode != file->attributes->mode) {
+    if (mode != file->attributes->mode && !file->attributes->is_in_memory) {
         disk->dirty_bytes += PAGE_BYTES;
         add_record(file->inode, ++disk->serial, change_key(disk))->old_mode =
             file->attributes->mode;
-        file->attributes->mode = mode;
     }
+    file->attributes->mode = mode;
 }
 
 /* Returns the serial of the last record that the writes of a sync need. A new block or size of a

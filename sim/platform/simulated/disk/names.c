@@ -298,45 +298,6 @@ static void change_add(struct name_change *change, struct inode *dir, const char
     set_visible(entry, to);
 }
 
-void names_bind(struct inode *dir, const char *name, struct inode *to)
-{
-    change_add(change_new(dir->disk), dir, name, to);
-}
-
-void names_rename(struct inode *from_dir, const char *from, struct inode *to_dir, const char *to,
-                  bool exchanges)
-{
-    struct entry *entry = names_entry(from_dir, from, false);
-    ASSERT(entry != NULL && entry->now != NULL);
-    struct inode *inode = entry->now;
-    struct inode *other = names_entry(to_dir, to, true)->now;
-    struct name_change *change = change_new(from_dir->disk);
-    if (other != NULL && !exchanges) {
-        inode->replaced = change->serial;
-    }
-    /* The durable name or a pending change keeps `other` alive meanwhile. */
-    change_add(change, to_dir, to, inode);
-    change_add(change, from_dir, from, exchanges ? other : NULL);
-}
-
-int names_make_dirs(struct disk *disk, const char *path)
-{
-    char name[NAME_BYTES_MAX + 1];
-    struct inode *at = disk->root;
-    int more;
-    while ((more = next_component(&path, name)) > 0) {
-        struct entry *entry = names_entry(at, name, false);
-        if (entry == NULL || entry->now == NULL) {
-            names_bind(at, name, inode_new(disk, true));
-            entry = names_entry(at, name, false);
-        } else if (!entry->now->is_directory) {
-            return ERR_EXISTS;
-        }
-        at = entry->now;
-    }
-    return more;
-}
-
 /* Ends a pending change of names: makes it durable, or drops it. */
 static void change_end(struct disk *disk, struct name_change *change, bool durable)
 {
@@ -363,6 +324,52 @@ static void change_end(struct disk *disk, struct name_change *change, bool durab
         inode_release(dir);
     }
     mem_free(disk->mem, change);
+}
+
+void names_bind(struct inode *dir, const char *name, struct inode *to)
+{
+    struct name_change *change = change_new(dir->disk);
+    change_add(change, dir, name, to);
+    if (dir->attributes.is_in_memory) {
+        if (to != NULL) {
+            to->attributes.is_in_memory = true;
+        }
+        change_end(dir->disk, change, true);
+    }
+}
+
+void names_rename(struct inode *from_dir, const char *from, struct inode *to_dir, const char *to,
+                  bool exchanges)
+{
+    struct entry *entry = names_entry(from_dir, from, false);
+    ASSERT(entry != NULL && entry->now != NULL);
+    struct inode *inode = entry->now;
+    struct inode *other = names_entry(to_dir, to, true)->now;
+    struct name_change *change = change_new(from_dir->disk);
+    /* The durable name or a pending change keeps `other` alive meanwhile. */
+    change_add(change, to_dir, to, inode);
+    change_add(change, from_dir, from, exchanges ? other : NULL);
+    if (from_dir->attributes.is_in_memory) {
+        change_end(from_dir->disk, change, true);
+    }
+}
+
+int names_make_dirs(struct disk *disk, const char *path)
+{
+    char name[NAME_BYTES_MAX + 1];
+    struct inode *at = disk->root;
+    int more;
+    while ((more = next_component(&path, name)) > 0) {
+        struct entry *entry = names_entry(at, name, false);
+        if (entry == NULL || entry->now == NULL) {
+            names_bind(at, name, inode_new(disk, true));
+            entry = names_entry(at, name, false);
+        } else if (!entry->now->is_directory) {
+            return ERR_EXISTS;
+        }
+        at = entry->now;
+    }
+    return more;
 }
 
 static bool change_touches(const struct name_change *change, const struct inode *dir)
@@ -484,7 +491,7 @@ static void revert(struct inode *dir)
         set_visible(entry, entry->durable);
         if (entry->durable == NULL) {
             entry_tidy(dir, entry);
-        } else if (entry->durable->attributes.is_volatile) {
+        } else if (entry->durable->attributes.is_in_memory) {
             names_clear(entry->durable);
         } else if (entry->durable->is_directory) {
             revert(entry->durable);

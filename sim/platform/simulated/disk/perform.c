@@ -69,6 +69,9 @@ static int write_file(struct disk_req *req)
     if (!inode_change(file, CHANGE_WRITE, req->offset, req->len, req->slices, req->slice_count)) {
         return ERR_NO_SPACE;
     }
+    if (req->is_in_memory) {
+        return 0;
+    }
     req->disk->counts.bytes_written += req->len;
     strike_write(req);
     if ((req->flags & DISK_DIRECT) != 0) {
@@ -84,7 +87,9 @@ static int read_file(struct disk_req *req)
     bypass_cache(req);
     req->count = inode_read(req->handle->inode, req->offset, req->into, (size_t)req->len);
     damage_see(req->handle->inode, req->offset, req->count);
-    strike_read(req);
+    if (!req->is_in_memory) {
+        strike_read(req);
+    }
     return 0;
 }
 
@@ -92,7 +97,7 @@ static int read_file(struct disk_req *req)
 static int sync_file(struct disk_req *req)
 {
     struct disk_handle *handle = req->handle;
-    if (strike_sync(req)) {
+    if (req->is_in_memory || strike_sync(req)) {
         /* nothing is written */
     } else if (req->disk->is_mounted) {
         cache_sync(req);
@@ -166,7 +171,9 @@ static int move_bytes(struct disk_req *req)
     (void)inode_change(file, CHANGE_WRITE, to, len, &moved, 1);
     (void)inode_change(file, CHANGE_CUT, size, 0, NULL, 0);
     inode_sync(file, req->disk->serial);
-    journal_commit(req->disk, req->disk->serial);
+    if (!req->is_in_memory) {
+        journal_commit(req->disk, req->disk->serial);
+    }
     mem_free(req->disk->mem, bytes);
     return 0;
 }
@@ -310,7 +317,8 @@ static int list_dir(struct disk_req *req)
 
 static int make_dir(struct disk_req *req)
 {
-    bool lacks_block = req->disk->is_mounted && names_find(req->disk, req->path) == NULL &&
+    bool lacks_block = req->disk->is_mounted && !req->is_in_memory &&
+                       names_find(req->disk, req->path) == NULL &&
                        disk_free_bytes(req->disk) < PAGE_BYTES;
     return lacks_block ? ERR_NO_SPACE : names_make_dirs(req->disk, req->path);
 }
@@ -321,7 +329,7 @@ static int sync_dir(struct disk_req *req)
     if (dir == NULL || !dir->is_directory) {
         return ERR_NOT_FOUND;
     }
-    if (strike_sync(req)) {
+    if (req->is_in_memory || strike_sync(req)) {
         return 0;
     }
     if (req->disk->is_mounted) {

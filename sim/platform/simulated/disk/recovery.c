@@ -8,6 +8,8 @@
  *   record can only replace bytes of durable blocks. A new block appears as a whole.
  * - A file grows to where its size or a page ended. XFS records that size after it has written the
  *   page. ext4 can record it before, and the file then ends in zeros.
+ * - A rename does not protect the data of its file. ext4 starts to write a file that replaces
+ *   another, but with its default option dioread_nolock the commit does not wait for that.
  *
  * Only the shares of a DISK_FAULT_POWER go beyond these: they tear any block, or trash it. */
 #include "base/duration.h"
@@ -133,12 +135,6 @@ static void undo_records(const struct failure *f)
 
 /* The writes of one file ------------------------------------------------------------------------*/
 
-/* True if the file has durably replaced another since the write. ext4 then writes it first. */
-static bool precedes_replacement(const struct file_outcome *o, const struct pending *p)
-{
-    return p->serial < o->file->replaced && o->file->replaced < o->failure->lost_from;
-}
-
 static bool is_spared(const struct file_outcome *o, const struct pending *p)
 {
     return p->false_sync != 0 && o->file->disk->keep_false_syncs;
@@ -161,8 +157,7 @@ static enum fate fate_of(const struct file_outcome *o, const struct pending *p, 
 {
     const struct failure *f = o->failure;
     struct rng draw = draw_for(f, p->key);
-    if (is_spared(o, p) ||
-        (f->is_random && f->is_ext4 && p->false_sync == 0 && precedes_replacement(o, p))) {
+    if (is_spared(o, p)) {
         return FATE_KEPT;
     }
     switch (o->pattern) {
@@ -272,14 +267,14 @@ static uint64_t remaining(const struct file_outcome *o, const struct pending *p,
     return count;
 }
 
-/* Writes what remains of a write to the platter, and counts it. Returns true if that is all. */
-static bool settle_write(const struct file_outcome *o, const struct pending *p, uint64_t index)
+/* Writes what remains of a write to the platter, and counts it. */
+static void settle_write(const struct file_outcome *o, const struct pending *p, uint64_t index)
 {
     struct disk_counts *counts = &o->file->disk->counts;
     if (remaining(o, p, false) == p->len) {
         counts->writes_kept++;
         inode_apply(o->file, p);
-        return true;
+        return;
     }
     counts->false_syncs_lost += p->false_sync != 0;
     o->file->was_damaged |= p->false_sync != 0;
@@ -293,7 +288,6 @@ static bool settle_write(const struct file_outcome *o, const struct pending *p, 
     } else {
         counts->writes_dropped++;
     }
-    return false;
 }
 
 static struct file_outcome outcome_begin(const struct failure *f, struct inode *file)
@@ -325,15 +319,12 @@ static void settle_writes(const struct failure *f, struct inode *file)
     const struct disk_counts before = f->disk->counts;
     uint64_t from = UINT64_MAX;
     uint64_t index = 0;
-    bool needs_xfs = false;
     pick_sectors(&o);
     list_each (it, &file->pending) {
         const struct pending *p = container_of(it, struct pending, link);
         if (p->change == CHANGE_WRITE) {
             from = min(from, p->offset);
-            bool is_lost = !settle_write(&o, p, index++);
-            needs_xfs |=
-                is_lost && !f->is_ext4 && p->false_sync == 0 && precedes_replacement(&o, p);
+            settle_write(&o, p, index++);
         }
     }
     while (!list_empty(&file->pending)) {
@@ -344,7 +335,7 @@ static void settle_writes(const struct failure *f, struct inode *file)
     for (uint64_t page = o.freed_from / PAGE_BYTES; page < file->page_count; page++) {
         blocks_add(file, page * PAGE_BYTES, file->pages[page] != NULL ? PAGE_BYTES : 0);
     }
-    power_trace_losses(file, &before, from, suffix(f, needs_xfs));
+    power_trace_losses(file, &before, from, suffix(f, false));
 }
 
 void recovery_run(struct disk *disk)

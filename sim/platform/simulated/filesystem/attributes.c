@@ -37,8 +37,9 @@ static int64_t now_ns(const struct filesystem *fs)
 
 void object_begin(struct filesystem *fs, const struct object *object, uint32_t mode)
 {
-    *object->on_disk.attributes =
-        (struct disk_attributes){mode, now_ns(fs), now_ns(fs), now_ns(fs), false};
+    struct disk_attributes *own = object->on_disk.attributes;
+    own->mode = mode;
+    own->access_ns = own->modify_ns = own->change_ns = now_ns(fs);
 }
 
 /* Returns attributes that can be changed; NULL if the file has none. */

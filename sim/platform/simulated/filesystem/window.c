@@ -103,12 +103,13 @@ static void collect_later(struct filesystem *fs, uint64_t bytes)
                engine->now_ns + COLLECTION_NS * (int64_t)(1 + bytes / COLLECTION_BYTES));
 }
 
-/* Lists the holes of the mapped files, except of those that lie in memory on Linux. */
+/* Lists the holes of the mapped files, except of those that lie in memory. */
 static void list_holes(const struct filesystem *fs, struct buf *out)
 {
     for (size_t i = 0; i < fs->files.count; i++) {
         const struct open_file *file = fs->files.items[i];
-        if (file == NULL || file->mirror.write == NULL || path_is_within(file->path, "/dev")) {
+        if (file == NULL || file->mirror.write == NULL ||
+            disk_handle_status(file->handle).attributes->is_in_memory) {
             continue;
         }
         const struct disk_status status = disk_handle_status(file->handle);

@@ -99,6 +99,7 @@ struct disk_req {
     unsigned flags; /* open: flags of enum env_open; otherwise of enum disk_flags */
     bool appends;   /* write: `offset` becomes the size of the file when the write is carried out */
     bool is_cached; /* the kernel's cache serves the request, so DISK_FAULT_SLOW does not apply */
+    bool is_in_memory; /* disk_submit sets it if the file or its directory is */
     struct disk_handle *handle;
     char *path;
     char *path_to;

@@ -11,7 +11,9 @@ struct disk_attributes {
     int64_t access_ns;
     int64_t modify_ns;
     int64_t change_ns;
-    bool is_volatile; /* a power failure empties this directory */
+    /* It lies in memory, as on tmpfs: it takes no space and meets no fault of the disk, and a power
+     * failure empties such a directory. New files inherit this from their directory. */
+    bool is_in_memory;
 };
 
 /* The pointers are valid until the next event of the engine. */

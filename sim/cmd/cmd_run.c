@@ -18,6 +18,7 @@
 #include "disagreements.h"
 #include "input_run.h"
 #include "installed.h"
+#include "journal/journal.h"
 #include "progress.h"
 #include "runner/moments.h"
 #include "runner/runner.h"
@@ -275,6 +276,11 @@ static int run_scenario(struct running *c)
         twice_answer(sum.trace_hash, sum.events);
         run_free(run);
         return EXIT_PASS;
+    }
+    if (sum.verdict == VERDICT_UNDECIDED && run_journal(run)->platform.scenario_error != NULL) {
+        cmd_say(stderr, "%s\n", run_journal(run)->platform.scenario_error);
+        run_free(run);
+        return EXIT_INVALID;
     }
     if (c->twice) {
         struct buf twice;

@@ -22,3 +22,8 @@ size_t platform_failpoints(struct platform *platform, struct task *task,
 {
     return platform->driver->failpoints->look(platform, task, uses);
 }
+
+const char *platform_failpoint_program(const struct platform *platform, size_t index)
+{
+    return platform->driver->failpoints->program(platform, index);
+}

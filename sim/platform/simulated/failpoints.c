@@ -28,4 +28,9 @@ static size_t look(struct platform *platform, struct task *task, const struct fa
                            is_server ? sim->target->path : NULL, uses);
 }
 
-const struct failpoint_ops simulated_failpoints = {use, add_trap, remove_trap, look};
+static const char *program(const struct platform *platform, size_t index)
+{
+    return failpoints_program(((const struct simulated *)platform)->failpoints, index);
+}
+
+const struct failpoint_ops simulated_failpoints = {use, add_trap, remove_trap, look, program};

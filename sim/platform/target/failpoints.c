@@ -46,6 +46,30 @@ bool failpoint_accepted(const struct target *target, const struct action *a, str
     return program_has(target->path, target->version, a, why);
 }
 
+bool target_lacks_failpoint(const char *const *paths, size_t count, const struct action *a,
+                            struct buf *why)
+{
+    struct buf ignored = {.mem = why->mem};
+    const char *meant = NULL; /* the binary with the function, or else the largest one in Go */
+    size_t most = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct go_code *code = go_code_of(paths[i]);
+        size_t rank = go_code_find(code, a->failpoint.function) != NULL ? SIZE_MAX : code->count;
+        if (program_has(paths[i], "", a, &ignored)) {
+            return false;
+        }
+        meant = rank > most ? paths[i] : meant;
+        most = rank > most ? rank : most;
+    }
+    if (meant == NULL) {
+        buf_add_str(why,
+                    "`in`: no program of Go 1.18 or later has run; `op` names a call on a file");
+        return true;
+    }
+    const char *name = strrchr(meant, '/');
+    return !program_has(meant, name != NULL ? name + 1 : meant, a, why);
+}
+
 bool failpoint_prefix_accepted(const struct target *target, const char *prefix, struct buf *why)
 {
     const struct go_code *code = go_code_of(target->path);

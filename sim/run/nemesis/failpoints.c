@@ -171,6 +171,9 @@ static void draw_traps(struct failpoint_rounds *r, const struct victim *victim)
     uint32_t favoured_ppm =
         (draws->kinds & bit(FAILPOINT_PAUSE)) != 0 ? draws->chance_ppm / FAVOURED_DIVISOR : 0;
     for (const struct failpoint_use *use = uses; count > 0 && use < uses + count; use++) {
+        if (use->is_dormant) {
+            continue;
+        }
         bool is_file = use->at.function == NULL;
         r->has_candidates = r->has_candidates || failpoint_is_wanted(draws, use);
         uint32_t spells = use->spells > least || is_file ? use->spells : least;

@@ -3,6 +3,7 @@
 #include "base/duration.h"
 #include "impl.h"
 #include "journal/not_done.h"
+#include "target/target.h"
 #include "timeline/instances.h"
 
 /* How long a timeline without `until` waits for a failpoint while no other step is due. */
@@ -125,6 +126,19 @@ void failpoint_step_adopt(struct step_trap *trap, int64_t armed_ns)
     on_reached(&trap->trap);
 }
 
+/* Returns true and appends the reason if no binary of the run has the step's function. */
+static bool lacks_function(struct timeline *t, const struct action *a, struct buf *why)
+{
+    ARRAY(const char *) paths = {0};
+    if (a->failpoint.function == NULL) {
+        return false;
+    }
+    for (const char *path; (path = platform_failpoint_program(t->platform, paths.count)) != NULL;) {
+        *ARRAY_PUSH(t->mem, paths) = path;
+    }
+    return target_lacks_failpoint(paths.items, paths.count, a, why);
+}
+
 /* Ends a step whose failpoint was not reached. */
 static void give_up(struct timeline *t, size_t index)
 {
@@ -137,9 +151,15 @@ static void give_up(struct timeline *t, size_t index)
     if (st->fault_count > 0 || t->journal->timeline_incomplete || t->journal->cut_short) {
         return;
     }
+    const struct action *a = &t->s->steps[index].action;
+    struct buf why = {.mem = t->mem};
     buf_add_str(&text, "never happened: ");
     if (st->record->passes > 0) {
         buf_printf(&text, "the last pass was number %llu", (unsigned long long)st->record->passes);
+    } else if (had_traps && lacks_function(t, a, &why)) {
+        buf_add(&text, why.ptr, strcspn(buf_cstr(&why), "\n"));
+        t->journal->platform.scenario_error = journal_text(
+            t->journal, "%s:%d:%d: %s", t->s->path, a->at.line, a->at.column, buf_cstr(&why));
     } else {
         buf_add_str(&text, had_traps ? "no thread got there" : "nobody had this role");
     }

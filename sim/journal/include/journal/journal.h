@@ -44,6 +44,9 @@ struct platform_record {
     const bool *reads_messages;         /* between polled members, so far; NULL: no */
     const struct message_log *messages; /* NULL: there are none */
     const struct driver_record *driver; /* NULL: the system has none */
+    const struct buf *absent_calls;     /* see platform.absent_calls; may be NULL */
+    /* "PATH:LINE:COLUMN: reason" of a failpoint that no binary of the run has; NULL: none */
+    const char *scenario_error;
     ARRAY(struct journal_counter) counters;
     const char *stacks; /* of the member options.stacks_of; NULL: there are none */
     int64_t wall_ns;

@@ -18,12 +18,16 @@ void task_remove_trap(struct task *task, struct failpoint_trap *trap);
  * platform. */
 size_t platform_failpoints(struct platform *platform, struct task *task,
                            const struct failpoint_use **uses);
+/* Returns the path of one of the binaries that processes have run since platform_use_failpoints;
+ * NULL if there are no more than `index`. */
+const char *platform_failpoint_program(const struct platform *platform, size_t index);
 
 struct failpoint_ops {
     void (*use)(struct platform *platform, const char *function);
     void (*add)(struct task *task, struct failpoint_trap *trap);
     void (*remove)(struct task *task, struct failpoint_trap *trap);
     size_t (*look)(struct platform *platform, struct task *task, const struct failpoint_use **uses);
+    const char *(*program)(const struct platform *platform, size_t index);
 };
 
 #endif

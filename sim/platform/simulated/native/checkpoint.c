@@ -122,7 +122,8 @@ static void save_mailbox(struct native_checkpoint *checkpoint, struct stub_share
     save_bytes(checkpoint, shared, shared->start.text + shared->start.text_len);
     save_bytes(checkpoint, shared->start.text + sizeof(shared->start.text), shared->inbox);
     save_bytes(checkpoint, shared->outbox, shared->outbox + shared->outbox_len);
-    save_bytes(checkpoint, &shared->failpoints, shared->failpoints.patches);
+    save_bytes(checkpoint, &shared->failpoints,
+               shared->failpoints.counters + shared->failpoints.counter_count);
 }
 
 /* False if /proc belongs to another namespace, in which processes have other IDs. */

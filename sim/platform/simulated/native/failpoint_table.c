@@ -2,6 +2,10 @@
 
 #include "symbols/go_code.h"
 
+/* Most of a program with more patches than this is libraries that never run. */
+#define LARGE_PATCHES 16384
+#define NAMED_PATCHES 65536 /* are kept free for the functions that steps name */
+
 struct failpoints *failpoints_new(struct mem *mem)
 {
     struct failpoints *all = mem_zalloc(mem, 1, sizeof(*all));
@@ -86,9 +90,12 @@ struct failpoint_table *failpoint_table_of(struct failpoints *all, const char *p
     table->first_counters = memset(mem_alloc(all->mem, size), 0xff, size);
     add_files(all->mem, table);
     for (size_t i = 0; i < code->count; i++) {
-        if (code->functions[i].is_own) {
+        if (code->functions[i].is_own && table->patches.count < STUB_PATCHES_MAX - NAMED_PATCHES) {
             add_function(all->mem, table, &code->functions[i]);
         }
+    }
+    for (size_t i = table->file_uses; i < table->uses.count; i++) {
+        table->uses.items[i].is_dormant = table->patches.count > LARGE_PATCHES;
     }
     for (size_t i = 0; i < all->functions.count; i++) {
         const struct go_function *f = go_code_find(code, all->functions.items[i]);
@@ -99,6 +106,34 @@ struct failpoint_table *failpoint_table_of(struct failpoints *all, const char *p
     }
     *ARRAY_PUSH(all->mem, all->tables) = table;
     return table;
+}
+
+/* Returns the length of the part of a name that the methods of a type share, or a function and its
+ * closures. */
+static size_t family_len(const char *function)
+{
+    size_t package = strcspn(function, ".");
+    return function[package] != '\0' ? package + 1 + strcspn(function + package + 1, ".") : package;
+}
+
+static bool is_dormant_relative(const struct failpoint_use *use, const char *function)
+{
+    size_t len = family_len(function);
+    return use->is_dormant && family_len(use->at.function) == len &&
+           strncmp(use->at.function, function, len) == 0;
+}
+
+void failpoint_table_wake(struct failpoint_table *table, uint32_t counter)
+{
+    struct failpoint_use *uses = table->uses.items;
+    const char *function = uses[counter].at.function;
+    size_t at = counter;
+    while (is_dormant_relative(&uses[at - 1], function)) { /* the uses of files come first */
+        at--;
+    }
+    for (; at < table->uses.count && is_dormant_relative(&uses[at], function); at++) {
+        uses[at].is_dormant = false;
+    }
 }
 
 uint32_t failpoint_table_find(const struct failpoint_table *table, const struct failpoint *at)

@@ -27,6 +27,8 @@ struct failpoints {
 
 /* Makes real system calls. */
 struct failpoint_table *failpoint_table_of(struct failpoints *all, const char *path);
+/* To be called when a process has passed a dormant failpoint. */
+void failpoint_table_wake(struct failpoint_table *table, uint32_t counter);
 /* Returns the counter of a failpoint in code, or NO_COUNTER. The table may be NULL. */
 uint32_t failpoint_table_find(const struct failpoint_table *table, const struct failpoint *at);
 

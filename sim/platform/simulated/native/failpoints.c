@@ -80,8 +80,13 @@ static void look(struct node_traps *own)
         if (own->readings[i].value != own->native->child.shared->failpoints.counters[i]) {
             update(own, i);
         }
-        own->table->uses.items[i].spells += own->readings[i].has_changed;
-        own->readings[i].has_changed = false;
+        if (own->readings[i].has_changed) {
+            own->readings[i].has_changed = false;
+            own->table->uses.items[i].spells++;
+            if (own->table->uses.items[i].is_dormant) {
+                failpoint_table_wake(own->table, i);
+            }
+        }
     }
 }
 
@@ -97,6 +102,11 @@ size_t failpoints_look(struct failpoints *all, struct node *node, const char *pa
     look(own);
     *uses = own->table->uses.items;
     return own->table->uses.count;
+}
+
+const char *failpoints_program(const struct failpoints *all, size_t index)
+{
+    return index < all->tables.count ? all->tables.items[index]->path : NULL;
 }
 
 void failpoints_add(struct failpoints *all, struct node *node, struct failpoint_trap *trap)
@@ -283,6 +293,9 @@ static void give_patches(struct node_traps *own, struct failpoint_table *table, 
     shared->enter_call = table->code->enter_call;
     shared->exit_call = table->code->exit_call;
     shared->patch_count = (uint32_t)table->patches.count;
+    shared->counter_count = (uint32_t)table->uses.count;
+    /* A checkpoint from before this start does not restore the counters. */
+    memset(shared->counters, 0, table->uses.count * sizeof(shared->counters[0]));
     for (size_t i = 0; i < table->patches.count; i++) {
         shared->patches[i] = table->patches.items[i];
     }

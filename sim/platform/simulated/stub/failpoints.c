@@ -105,7 +105,9 @@ void failpoints_install(void)
         holds = holds_end = memory_own(HOLDS_MAX * sizeof(*holds));
     }
     size_t bytes = page_up((size_t)TABLE->patch_count * DETOUR_BYTES);
-    detours = memory_at((uint64_t)program->next_detour - bytes, bytes);
+    /* A program that is linked to a low address may have too little room below it. */
+    uint64_t end = (uint64_t)program->next_detour;
+    detours = memory_at((end >= LOWEST + bytes ? end : SHARED_AT) - bytes, bytes);
     protect(program->code, program->code_end, PROT_WRITE);
     for (size_t i = 0; i < TABLE->patch_count; i++) {
         apply(&TABLE->patches[i], detours + i * DETOUR_BYTES);

@@ -70,6 +70,10 @@ struct refusals target_refusals(const struct target *target, const struct scenar
 /* Likewise for the first failpoint that the program of an application lacks. Returns 0 or 1. */
 size_t target_app_refusals(const struct app_commands *commands, const struct scenario *s,
                            struct buf *out);
+/* Returns true and appends the reason if none of these binaries has the failpoint in a function
+ * that the action names. Only a run shows which binaries a driver or a script starts. */
+bool target_lacks_failpoint(const char *const *paths, size_t count, const struct action *a,
+                            struct buf *why);
 /* True if a word of a command may name a file outside of its working directory. */
 bool target_path_leads_outside(const char *word);
 /* Removes the kinds of random faults that cannot be done. Appends their names to `removed`. */

@@ -48,8 +48,10 @@ struct failpoint_trap {
 /* How much the processes of one program have used a failpoint in a run. */
 struct failpoint_use {
     struct failpoint at;
-    bool can_hold;   /* false: the other goroutines would be held up, too */
-    bool is_own;     /* false: it lies in a library or in generated code */
+    bool can_hold; /* false: the other goroutines would be held up, too */
+    bool is_own;   /* false: it lies in a library or in generated code */
+    /* In a large program: so far neither its function nor another method of its type has run. */
+    bool is_dormant;
     uint32_t spells; /* number of looks at a process that had passed it since the look before */
 };
 

@@ -17,6 +17,7 @@ struct failpoints *failpoints_new(struct mem *mem);
 void failpoints_use(struct failpoints *all, const char *function);
 void failpoints_add(struct failpoints *all, struct node *node, struct failpoint_trap *trap);
 void failpoints_remove(struct failpoints *all, struct node *node, struct failpoint_trap *trap);
+const char *failpoints_program(const struct failpoints *all, size_t index);
 /* `path` is the program of a node that has not run yet, or of no node; NULL: it is not known. */
 size_t failpoints_look(struct failpoints *all, struct node *node, const char *path,
                        const struct failpoint_use **uses);

@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#define STUB_PATCHES_MAX 16384
+#define STUB_PATCHES_MAX (1 << 20) /* only the part in use takes memory */
 
 enum stub_patch_kind {
     STUB_PATCH_CHECK,   /* a check of the stack goes through a counter */
@@ -26,6 +26,7 @@ struct stub_patch {
 struct stub_failpoints {
     uint32_t program; /* the number of the one program that gets the patches */
     uint32_t patch_count;
+    uint32_t counter_count;
     uint32_t enter_call;
     uint32_t exit_call;
     /* Each pass subtracts 1. The goroutine that makes a counter 0 is held. */

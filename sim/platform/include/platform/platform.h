@@ -75,7 +75,9 @@ struct task {
     bool hidden;     /* the platform runs it for itself; its trace lines would be noise */
     bool external;   /* of the newest start */
     enum task_state state;
-    int exit_code;          /* of the last process; minus the signal's number if one ended it */
+    int exit_code; /* of the last process; minus the signal's number if one ended it */
+    /* Of a store's server: where it has crashed, or why its driver calls it halted; or NULL. */
+    const char *exit_reason;
     const char *fault;      /* TASK_ABORTED: the kind of fault in a word */
     const char *fault_text; /* and its description */
     uint64_t connections;   /* that its external programs have opened to members */
@@ -192,6 +194,8 @@ struct platform {
     bool is_driver_trouble;              /* the driver of a store has broken its protocol */
     struct driver_record *driver_record; /* NULL: the run has no such driver */
     bool is_application_trouble;         /* an external program has met the limit, and no member */
+    /* The optional system calls that have failed with ENOSYS: their names, separated by commas. */
+    struct buf absent_calls;
     /* With these, applications use TLS, and on real processes all clients; NULL: none does. */
     struct tls_files client_files;
     ARRAY(struct machine *) machines;

@@ -61,6 +61,7 @@ struct native {
     struct rng random_bytes;
     struct files *files;
     struct node_traps *traps; /* NULL: the run has no failpoints */
+    size_t absent_count;      /* of the stub's absent calls that have been noted */
     bool was_slowed;          /* options.slowed has been called */
 };
 
@@ -116,6 +117,8 @@ void core_note_turn(const struct child *child);
 /* Returns the description of an ELF file; NULL if the stub cannot load it. */
 const struct stub_program *program_file(struct native_program *program, const char *path);
 void program_note_input(struct native_program *program, struct slice path);
+void program_note_absent_calls(const struct native_program *program,
+                               const struct stub_shared *shared);
 /* Appends why the stub has ended without an exit of the program, or has not returned. */
 void program_explain(const struct native_program *program, const struct child *child,
                      enum turn_result result, struct buf *out);

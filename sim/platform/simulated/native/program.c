@@ -232,19 +232,39 @@ static void explain_place(const struct native_program *program, const struct stu
     }
 }
 
-static void explain_missing(const struct stub_shared *shared, struct buf *out)
+static void add_call_name(int64_t number, struct buf *out)
 {
-    char *name = seccomp_syscall_resolve_num_arch(SCMP_ARCH_X86_64, (int)shared->code);
-    buf_add_str(out, "the simulator lacks the system call ");
+    char *name = seccomp_syscall_resolve_num_arch(SCMP_ARCH_X86_64, (int)number);
     if (name != NULL) {
         buf_add_str(out, name);
     } else {
-        buf_printf(out, "number %lld", (long long)shared->code);
+        buf_printf(out, "number %lld", (long long)number);
     }
+    free(name);
+}
+
+void program_note_absent_calls(const struct native_program *program,
+                               const struct stub_shared *shared)
+{
+    struct buf *names = program->options.absent_calls;
+    struct buf name = {.mem = program->mem};
+    for (size_t i = 0; names != NULL && i < shared->absent_count && i < STUB_ABSENT_MAX; i++) {
+        buf_clear(&name);
+        add_call_name(shared->absent_calls[i], &name);
+        if (strstr(buf_cstr(names), buf_cstr(&name)) == NULL) {
+            buf_printf(names, "%s%s", names->len > 0 ? ", " : "", buf_cstr(&name));
+        }
+    }
+    buf_fini(&name);
+}
+
+static void explain_missing(const struct stub_shared *shared, struct buf *out)
+{
+    buf_add_str(out, "the simulator lacks the system call ");
+    add_call_name(shared->code, out);
     if (shared->why[0] != '\0') {
         buf_printf(out, " (%.*s)", (int)sizeof(shared->why), shared->why);
     }
-    free(name);
 }
 
 void program_explain(const struct native_program *program, const struct child *child,

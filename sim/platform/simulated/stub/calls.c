@@ -5,8 +5,7 @@
 #include "parts.h"
 #include "thread.h"
 
-#define SYSCALL_BYTES 2   /* length of the instruction */
-#define FCHMODAT2     452 /* the number of a call that older headers lack */
+#define SYSCALL_BYTES 2 /* length of the instruction */
 
 /* The call that is being carried out. */
 static bool is_calling;
@@ -56,26 +55,6 @@ _Noreturn void stub_fail(const char *why, long error)
     stub_end(STUB_BROKEN, error);
 }
 
-/* True for calls that older kernels or those without NUMA lack, and that programs do without. */
-static bool is_optional(long number)
-{
-    switch (number) {
-    case SYS_get_mempolicy:
-    case SYS_set_mempolicy:
-    case SYS_set_mempolicy_home_node:
-    case SYS_mbind:
-    case SYS_migrate_pages:
-    case SYS_move_pages:
-    case SYS_io_uring_setup:
-    case SYS_pidfd_open:
-    case SYS_pidfd_getfd:
-    case SYS_pidfd_send_signal:
-    case SYS_statx:
-    case FCHMODAT2: return true;
-    default: return false;
-    }
-}
-
 static long dispatch(long number, const long *args)
 {
     if (!arguments_are_valid(number, args)) {
@@ -94,10 +73,7 @@ static long dispatch(long number, const long *args)
             return result;
         }
     }
-    if (!is_optional(number)) {
-        call_missing("");
-    }
-    return -ENOSYS;
+    return call_absent(number);
 }
 
 long call_again(const long *args)

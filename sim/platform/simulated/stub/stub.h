@@ -69,6 +69,8 @@ long gate(long number, long a, long b, long c, long d, long e, long f);
 _Noreturn void call_missing(const char *variant);
 /* Likewise; `format` is one of text_format. */
 _Noreturn void call_missing_value(const char *format, long value);
+/* Answers a call that no part implements: returns -ENOSYS, or ends the process. */
+long call_absent(long number);
 /* For a `finish` of mail_await: carries out the call from its start, and returns the result. */
 long call_again(const long *args);
 /* Ends the process because the stub cannot go on. `error` is negative, or 0 if there is none. */

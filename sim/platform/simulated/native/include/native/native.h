@@ -57,6 +57,7 @@ struct native_options {
     /* For applications: the checksums of the run that is repeated, see user_files_repeat; or NULL.
      */
     const char *recorded_files;
+    struct buf *absent_calls; /* see platform.absent_calls; may be NULL */
     bool is_etcd; /* faults of links with `messages` apply to the Raft messages that it receives */
     bool real_cpuid; /* true: acts as on a processor that cannot trap `cpuid` */
     /* Called once for each start of an application that never sleeps, when its calls begin to take

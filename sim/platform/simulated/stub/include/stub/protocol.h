@@ -21,6 +21,7 @@
 #define STUB_FILES_MAX     16384      /* descriptors of a process, and open files of all */
 #define STUB_PROCESSES_MAX 256
 #define STUB_POINTS_MAX    16
+#define STUB_ABSENT_MAX    16
 #define STUB_CPU_READS_MAX 256
 #define STUB_PATH_MAX      4096
 #define STUB_TEXT_MAX      (2 << 20) /* bytes of all arguments and environment variables */
@@ -211,6 +212,9 @@ struct stub_shared {
     uint64_t hash;       /* of all calls of the program so far, with their results and bytes */
     bool was_slowed;     /* see STUB_BUSY_NS */
     bool generates_code; /* it has made memory executable that it can have written */
+    /* The first optional system calls that have failed with ENOSYS. */
+    uint16_t absent_count;
+    uint16_t absent_calls[STUB_ABSENT_MAX];
     struct stub_running running;
     int32_t real_ids[STUB_PROCESSES_MAX + 1]; /* of all real processes; 0: none */
     uint64_t real_exits;                      /* number of those that were told to exit */

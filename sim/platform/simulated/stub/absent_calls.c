@@ -1,0 +1,78 @@
+/* The system calls that the simulator does not implement. If some kernels lack the call too, it
+ * fails with ENOSYS, and the program has to do without it. Any other call ends the run, because
+ * the program would be blamed for an error that Linux never returns. */
+#include "parts.h"
+
+#define FCHMODAT2 452 /* the number of a call that older headers lack */
+/* Linux 5.1 and later number their new calls from here on, up to those of the x32 ABI. */
+#define RECENT_FIRST 424
+#define RECENT_END   512
+
+/* True if C libraries and runtimes get the same result in another way. */
+static bool has_equivalent(long number)
+{
+    switch (number) {
+    case SYS_get_mempolicy:
+    case SYS_set_mempolicy:
+    case SYS_set_mempolicy_home_node:
+    case SYS_mbind:
+    case SYS_migrate_pages:
+    case SYS_move_pages:
+    case SYS_pidfd_open:
+    case SYS_pidfd_getfd:
+    case SYS_pidfd_send_signal:
+    case SYS_statx:
+    case FCHMODAT2: return true;
+    default: return false;
+    }
+}
+
+/* True for recent calls, and for those that depend on the kernel's configuration and that
+ * containers usually block. */
+static bool is_optional(long number)
+{
+    switch (number) {
+    case SYS_add_key:
+    case SYS_request_key:
+    case SYS_keyctl:
+    case SYS_bpf:
+    case SYS_perf_event_open:
+    case SYS_userfaultfd:
+    case SYS_fanotify_init:
+    case SYS_fanotify_mark:
+    case SYS_kcmp:
+    case SYS_name_to_handle_at:
+    case SYS_open_by_handle_at:
+    case SYS_process_vm_readv:
+    case SYS_process_vm_writev:
+    case SYS_io_pgetevents:
+    case SYS_quotactl:
+    case SYS_modify_ldt:
+    case SYS_seccomp: return true;
+    default: return number >= RECENT_FIRST && number < RECENT_END;
+    }
+}
+
+static void remember(long number)
+{
+    for (size_t i = 0; i < SHARED->absent_count; i++) {
+        if (SHARED->absent_calls[i] == number) {
+            return;
+        }
+    }
+    if (SHARED->absent_count < STUB_ABSENT_MAX) {
+        SHARED->absent_calls[SHARED->absent_count++] = (uint16_t)number;
+    }
+}
+
+long call_absent(long number)
+{
+    if (has_equivalent(number)) {
+        return -ENOSYS;
+    }
+    if (!is_optional(number)) {
+        call_missing("");
+    }
+    remember(number);
+    return -ENOSYS;
+}

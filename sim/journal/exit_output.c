@@ -1,12 +1,16 @@
 #include "journal/exit_output.h"
 
 #include <signal.h>
+#include <strings.h>
 
 #include "base/json_read.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "journal/journal.h"
 
-#define NAME_WORDS 10
+#define NAME_WORDS   10
+#define REASON_WORDS 40
+#define LOG_LINES    32 /* a program may print a stack or a buffered log after its error */
 
 /* Any function can cause these, so the message alone does not tell two bugs apart. */
 static const char *const of_runtime[] = {
@@ -145,13 +149,11 @@ static bool is_word(struct slice run)
     return run.len > 0 && (run.len < 8 || slice_hex_to_u64(run, &id) != 0);
 }
 
-/* Appends the words of the first sentence in lower case, each after a hyphen. */
-static void add_words(struct slice message, struct buf *out)
+/* Appends the first words in lower case, each after a hyphen. */
+static void add_first_words(struct slice message, size_t most, bool with_quoted, struct buf *out)
 {
-    ptrdiff_t end = text_find(message, ". ");
     size_t count = 0;
     bool quoted = false;
-    message.len = end >= 0 ? (size_t)end : message.len;
     while (message.len > 0) {
         struct slice part = slice_cut(&message, ' ');
         bool is_path = slice_find(part, '/') >= 0;
@@ -159,7 +161,7 @@ static void add_words(struct slice message, struct buf *out)
             if (to < part.len && (is_letter(part.ptr[to]) || is_digit(part.ptr[to]))) {
                 continue;
             }
-            if (to > from && !quoted && !is_path && count < NAME_WORDS &&
+            if (to > from && (with_quoted || !quoted) && !is_path && count < most &&
                 is_word(slice_of(part.ptr + from, to - from))) {
                 buf_add_u8(out, '-');
                 for (count++; from < to; from++) {
@@ -170,6 +172,14 @@ static void add_words(struct slice message, struct buf *out)
             from = to + 1;
         }
     }
+}
+
+/* Appends those of the first sentence. */
+static void add_words(struct slice message, struct buf *out)
+{
+    ptrdiff_t end = text_find(message, ". ");
+    message.len = end >= 0 ? (size_t)end : message.len;
+    add_first_words(message, NAME_WORDS, false, out);
 }
 
 static void name_panic(struct slice panic, struct buf *out)
@@ -233,6 +243,77 @@ void last_words_name(struct slice printed, int code, struct buf *out)
     }
     buf_add_slice(out, slice_from(buf_slice(&name), 1));
     buf_fini(&name);
+}
+
+/* Stores ----------------------------------------------------------------------------------------*/
+
+struct slice last_words_log(struct slice printed)
+{
+    return last_lines_of(slice_of(printed.ptr, printed.len - last_words_panic(printed).len),
+                         LOG_LINES);
+}
+
+static bool has_in_any_case(struct slice text, const char *part)
+{
+    size_t len = strlen(part);
+    for (size_t at = 0; at + len <= text.len; at++) {
+        if (strncasecmp((const char *)text.ptr + at, part, len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool last_words_mention(struct slice log, const char *text)
+{
+    return has_in_any_case(last_lines_of(log, PRINTED_LINES), text);
+}
+
+/* Returns 0 unless the line reports an error. One that announces the exit may have no reason. */
+static int error_rank(struct slice line)
+{
+    static const char *const marks[] = {"error", "fatal", "exception", "assertion", "[err]",
+                                        "[ftl]", "panic", "failed",    "cannot",    "unable"};
+    for (size_t i = 0; i < COUNT(marks) && !slice_starts_with(text_trim(line), "at "); i++) {
+        if (has_in_any_case(line, marks[i])) {
+            return has_in_any_case(line, "exit") ? 1 : 2;
+        }
+    }
+    return 0;
+}
+
+void last_words_of_message(struct slice message, struct buf *out)
+{
+    struct buf words = {.mem = out->mem};
+    add_first_words(message, REASON_WORDS, true, &words);
+    if (words.len > 0) {
+        buf_add_slice(out, slice_from(buf_slice(&words), 1));
+    }
+    buf_fini(&words);
+}
+
+void last_words_reason(struct slice printed, struct slice log, struct buf *out)
+{
+    struct slice panic = last_words_panic(printed);
+    if (panic.len > 0) {
+        struct slice message = slice_cut(&panic, '\n');
+        message = slice_from(message, (size_t)text_find(message, ": ") + 2);
+        ptrdiff_t remark = text_find(message, " [recovered");
+        if (!starts_with_one(message, of_runtime)) {
+            last_words_of_message(remark >= 0 ? slice_of(message.ptr, (size_t)remark) : message,
+                                  out);
+        }
+        return;
+    }
+    struct slice error = slice_str("");
+    for (int best = 1; log.len > 0;) {
+        struct slice line = slice_cut(&log, '\n');
+        if (error_rank(line) >= best) {
+            best = error_rank(line);
+            error = line;
+        }
+    }
+    last_words_of_message(error, out);
 }
 
 /* Other programs --------------------------------------------------------------------------------*/
@@ -325,6 +406,17 @@ bool last_words_are_a_defect(struct slice printed, int code)
     (void)slice_cut(&message, ' ');
     return starts_with_one(message, of_runtime) ||
            (next_frame(&stack, &frame) && has_one(frame.function, of_raft));
+}
+
+bool last_words_are_deliberate(struct slice printed, int code)
+{
+    struct slice panic = last_words_panic(printed);
+    struct slice message = slice_cut(&panic, '\n');
+    if (slice_starts_with(message, "panic: ")) {
+        return !starts_with_one(slice_from(message, strlen("panic: ")), of_runtime) &&
+               !has_in_any_case(message, "assertion");
+    }
+    return message.len == 0 && code == -SIGABRT && !has_in_any_case(printed, "assertion");
 }
 
 struct slice last_words_error(struct slice printed)

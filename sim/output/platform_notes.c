@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "base/version.h"
+#include "scenario/driver.h"
 #include "scenario/etcd_differs.h"
 #include "shipped/shipped.h"
 
@@ -76,6 +77,33 @@ static void print_slowed_note(const struct journal *journal, struct buf *out)
     buf_fini(&text);
 }
 
+static void print_absent_calls(const struct journal *journal, struct buf *out)
+{
+    const struct buf *names = journal->platform.absent_calls;
+    if (names != NULL && names->len > 0) {
+        struct buf text = {.mem = journal->mem};
+        buf_add_str(&text, "these system calls failed with ENOSYS, as on a kernel without them: ");
+        buf_add_slice(&text, buf_slice(names));
+        print_titled("note", buf_cstr(&text), out);
+        buf_fini(&text);
+    }
+}
+
+static void print_voters_note(const struct journal *journal, struct buf *out)
+{
+    const struct driver_record *driver = journal->platform.driver;
+    if (driver == NULL || driver->reports_voters || journal->member_count < 2) {
+        return;
+    }
+    print_titled("note",
+                 driver->has_unknown_voters
+                     ? "the store changes its voters by itself and the driver reports none, so "
+                       "service is required only while all members are free of faults"
+                     : "the driver reports no voters, so all members are assumed to vote; if the "
+                       "store changes them by itself, report them or declare `changes_voters`",
+                 out);
+}
+
 void print_platform_notes(const struct journal *journal, bool concise, struct buf *out)
 {
     const struct scenario *s = journal->given;
@@ -89,6 +117,8 @@ void print_platform_notes(const struct journal *journal, bool concise, struct bu
             out);
     }
     print_slowed_note(journal, out);
+    print_absent_calls(journal, out);
+    print_voters_note(journal, out);
     if (differences == 0 || !journal_can(journal, HAS_VIRTUAL_TIME)) {
         return;
     }

@@ -7,6 +7,7 @@
 #include "journal/http_requests.h"
 #include "journal/incident.h"
 #include "pb/rpc.pb-c.h"
+#include "scenario/driver.h"
 #include "scenario/edges.h"
 
 #define REQUEST_COLUMNS 400
@@ -86,13 +87,23 @@ static bool reports_disk_fault(const struct member_view *m)
            (m->db_is_damaged && last_words_refuse_pages(slice_str(m->last_lines)));
 }
 
-/* True if the process has crashed in a way that no fault explains. Some stores have no other way to
- * stop after a disk error than a panic with that error. */
+/* Some stores stop after a disk error with a panic. It has that error, or follows it in the log. */
+static bool panics_with(const struct member_view *m, int error)
+{
+    struct slice words = slice_str(m->last_lines);
+    struct slice panic = last_words_panic(words);
+    return last_words_mention(slice_cut(&panic, '\n'), err_text(error)) ||
+           (last_words_are_deliberate(words, m->exit_code) &&
+            last_words_mention(slice_str(m->last_log), err_text(error)));
+}
+
+/* True if the process has crashed in a way that no fault explains. */
 static bool has_defect(const struct journal *journal, const struct member_view *m)
 {
-    struct slice panic = last_words_panic(slice_str(m->last_lines));
-    bool stops_for_disk = journal->system->has_unknown_errors && m->disk_has_failed &&
-                          text_find(slice_cut(&panic, '\n'), err_text(ERR_IO)) >= 0;
+    bool stops_for_disk =
+        journal->system->has_unknown_errors &&
+        ((m->disk_has_failed && panics_with(m, ERR_IO)) ||
+         ((m->disk_has_failed || m->disk_was_full) && panics_with(m, ERR_NO_SPACE)));
     return !stops_for_disk && last_words_are_a_defect(slice_str(m->last_lines), m->exit_code);
 }
 
@@ -157,6 +168,48 @@ static const char *pending_edge_request(struct journal *journal)
                         buf_cstr(&fields), fields.len > REQUEST_COLUMNS ? "..." : "");
 }
 
+/* Returns what tells a store's exit from others with the same last line, whose name is given. */
+static struct failure_cause cause_of_exit(struct journal *journal, const struct member_view *m,
+                                          const char *name)
+{
+    struct buf cause = {.mem = journal->mem};
+    if (m->exit_reason != NULL) {
+        last_words_of_message(slice_str(m->exit_reason), &cause);
+    } else if (journal->system->has_unknown_errors) {
+        last_words_reason(slice_str(m->last_lines), slice_str(m->last_log), &cause);
+    }
+    struct slice rest = slice_str(buf_cstr(&cause));
+    if (slice_starts_with(rest, name) &&
+        (rest.len == strlen(name) || rest.ptr[strlen(name)] == '-')) {
+        rest = slice_from(rest, MIN(rest.len, strlen(name) + 1));
+    }
+    return failure_cause_named(rest);
+}
+
+static void fail_exit(struct journal *journal, const struct member_view *m, const char *why)
+{
+    const char *request = pending_edge_request(journal);
+    struct buf text = {.mem = journal->mem};
+    struct buf name = {.mem = journal->mem};
+    if (m->exit_code == DRIVER_HALTED) {
+        buf_printf(&text, "%s has halted according to its driver, without a disk error",
+                   m->spec->name);
+        buf_add_str(&name, "halted");
+        why = m->exit_reason != NULL ? m->exit_reason : why;
+    } else {
+        buf_printf(&text, "%s ended by itself with code %d%s%s", m->spec->name, m->exit_code,
+                   request != NULL ? " during " : "", request != NULL ? request : "");
+        last_words_name(slice_str(m->last_lines), m->exit_code, &name);
+    }
+    struct failure *failure = rule_broken(journal, RULE_NODE_EXIT,
+                                          (struct breach){.text = buf_cstr(&text),
+                                                          .details = why,
+                                                          .place = buf_cstr(&name),
+                                                          .members = bit(m->index)});
+    failure->cause = cause_of_exit(journal, m, buf_cstr(&name));
+    failure->exited = memcpy(mem_alloc(journal->mem, sizeof(*m)), m, sizeof(*m));
+}
+
 void check_exit(struct journal *journal, const struct member_view *m, bool expected)
 {
     int code = m->exit_code;
@@ -192,17 +245,7 @@ void check_exit(struct journal *journal, const struct member_view *m, bool expec
             journal, RULE_NODE_EXIT,
             (struct breach){.text = text, .place = "not-removed", .members = bit(m->index)});
     } else {
-        const char *request = pending_edge_request(journal);
-        const char *text =
-            journal_text(journal, "%s ended by itself with code %d%s%s", m->spec->name, code,
-                         request != NULL ? " during " : "", request != NULL ? request : "");
-        struct buf name = {.mem = journal->mem};
-        last_words_name(slice_str(m->last_lines), code, &name);
-        struct failure *failure = rule_broken(
-            journal, RULE_NODE_EXIT,
-            (struct breach){
-                .text = text, .details = why, .place = buf_cstr(&name), .members = bit(m->index)});
-        failure->exited = memcpy(mem_alloc(journal->mem, sizeof(*m)), m, sizeof(*m));
+        fail_exit(journal, m, why);
     }
 }
 

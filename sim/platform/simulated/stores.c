@@ -42,11 +42,14 @@ static void on_crash_due(struct engine_event *event)
 }
 
 /* The crash of any process of a server ends the member, with the code of that process. */
-static void note_crash(struct simulated *sim, struct node *node, int code)
+static void note_crash(struct simulated *sim, struct node *node, int code, struct slice reason)
 {
     struct simulated_task *t = task_of(sim, node);
     if (t->is_store && t->crash_code == 0) {
         t->crash_code = code;
+        t->task.exit_reason =
+            reason.len > 0 ? mem_strdup(sim->platform.mem, (const char *)reason.ptr, reason.len)
+                           : NULL;
         t->crash_due.run = on_crash_due;
         engine_set(sim->platform.engine, &t->crash_due,
                    sim->platform.engine->now_ns + EXIT_WAIT_NS);
@@ -55,15 +58,19 @@ static void note_crash(struct simulated *sim, struct node *node, int code)
 
 static void on_crashed(struct node *node, int signal, struct slice place, void *data)
 {
-    (void)place;
-    note_crash(data, node, -signal);
+    note_crash(data, node, -signal, slice_cut(&place, '\n'));
+}
+
+static void on_halted(void *data, struct node *node, const char *reason)
+{
+    note_crash(data, node, DRIVER_HALTED, slice_str(reason));
 }
 
 static void on_failed(struct node *node, bool in_background, int code, void *data)
 {
     if (in_background ||
         (code == GO_PANIC && text_find(node_output(node, ENV_STDOUT), "\ngoroutine ") >= 0)) {
-        note_crash(data, node, code);
+        note_crash(data, node, code, slice_str(""));
     }
 }
 
@@ -72,6 +79,7 @@ void stores_open(struct simulated *sim)
     struct platform *platform = &sim->platform;
     const struct native_options native = {.failpoints = sim->failpoints,
                                           .recorded_files = sim->recorded_files,
+                                          .absent_calls = &platform->absent_calls,
                                           .crashed = on_crashed,
                                           .failed = on_failed,
                                           .data = sim};
@@ -91,6 +99,7 @@ void stores_open(struct simulated *sim)
                                                          .add_node = add_node,
                                                          .blame_driver = blame_driver,
                                                          .aborted = on_aborted,
+                                                         .halted = on_halted,
                                                          .data = sim});
 }
 
@@ -129,6 +138,7 @@ bool stores_start(struct simulated_task *t, const struct target *server,
     }
     t->is_store = true;
     t->crash_code = 0;
+    t->task.exit_reason = NULL;
     adapter_attach(sim->adapter, t->node, server->driver->command, member->vars, member->var_count,
                    member->observer);
     return true;

@@ -77,6 +77,12 @@ static bool read_exit_codes(struct json_reader *r, struct description *d)
     return r->token == JSON_ARRAY_END;
 }
 
+static bool read_changes_voters(struct json_reader *r, struct description *d)
+{
+    d->driver->changes_voters = r->token == JSON_TRUE;
+    return r->token == JSON_TRUE || r->token == JSON_FALSE;
+}
+
 static const struct {
     const char *name;
     bool (*read)(struct json_reader *r, struct description *d);
@@ -91,6 +97,7 @@ static const struct {
     {"recovery_seconds", read_recovery, true,
      "`recovery_seconds` has to be a whole number from 1 to 600"},
     {"exit_codes", read_exit_codes, false, "`exit_codes` has to be a list of numbers below 256"},
+    {"changes_voters", read_changes_voters, false, "`changes_voters` has to be true or false"},
 };
 
 /* Returns what is wrong with the description, or NULL. */
@@ -110,8 +117,8 @@ static const char *read_description(struct slice json, struct description *d)
             i++;
         }
         if (i == COUNT(fields)) {
-            return "the only fields are protocol, name, operations, recovery_seconds and "
-                   "exit_codes";
+            return "the only fields are protocol, name, operations, recovery_seconds, "
+                   "exit_codes and changes_voters";
         }
         (void)json_next(&r);
         if (!fields[i].read(&r, d)) {

@@ -7,6 +7,7 @@
 #include "impl.h"
 #include "journal/exit_output.h"
 #include "rules/table.h"
+#include "scenario/driver.h"
 
 /* True if a step expects a line in the log of the process that `action` starts (NULL: another
  * start). */
@@ -116,9 +117,10 @@ static void exited(struct timeline *t, struct member *m)
 {
     int code = m->node->exit_code;
     const char *why = logged_last(t->mem, m->view, PRINTED_LINES);
-    struct row *row =
-        journal_add_member_row(t->journal, ROW_PLAIN, ROW_SAYS_EXIT, m->index,
-                               journal_text(t->journal, "exits by itself, code %d", code));
+    const char *text = code == DRIVER_HALTED
+                           ? "has halted according to its driver, and is killed"
+                           : journal_text(t->journal, "exits by itself, code %d", code);
+    struct row *row = journal_add_member_row(t->journal, ROW_PLAIN, ROW_SAYS_EXIT, m->index, text);
     row->detail = *why != '\0' ? why : NULL;
     trace_printed(t, m, slice_str(why));
     const char *last = logged_last(t->mem, m->view, 1);
@@ -150,6 +152,11 @@ static void on_ended(struct cluster *cluster, struct member *m)
     m->view->exit_code = m->node->exit_code;
     m->view->last_lines =
         journal_copy(t->journal, reason_for_end(task_output(m->node, ENV_STDERR)));
+    m->view->exit_reason = m->node->exit_reason;
+    if (t->journal->system->has_unknown_errors) {
+        m->view->last_log =
+            journal_copy(t->journal, last_words_log(task_output(m->node, ENV_STDERR)));
+    }
     failpoint_holds_end(t, m);
     situations_note_down(t, m);
     role_record(t, m, true);

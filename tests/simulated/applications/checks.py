@@ -60,6 +60,11 @@ class Ends(Case):
             cd "$here"; [ -e s.sh ]""")
         self.fingerprint("exit: 0", "sh s.sh", code=0)
 
+    def test_a_call_that_some_kernels_lack_fails_with_a_note(self):
+        probe = "import ctypes; c = ctypes.CDLL(None, use_errno=True); exit(c.syscall(444) + ctypes.get_errno() != 37)"
+        said = self.quorate("run", self.scenario("w: {exit: 0}", members="[]"), "--app", f"w=python3 -c '{probe}'")
+        self.assertRegex(" ".join(said.split()), "ENOSYS, as on a kernel without them: (landlock_create_ruleset|number 444)")
+
     def test_only_a_socket_filter_with_an_effect_is_undecided(self):
         (self.dir / "f.pl").write_text("""use Socket; socketpair(A, B, AF_UNIX, SOCK_DGRAM, 0) or die;
             $keep = pack("SCCL", 6, 0, 0, $ARGV[0]); setsockopt(B, SOL_SOCKET, 26, pack("Sx6P", 1, $keep)) or die;

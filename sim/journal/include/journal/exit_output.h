@@ -19,6 +19,13 @@ void last_words_logged_stack(struct slice line, struct buf *out);
  * without numbers, IDs, paths and quoted texts. An error of Go's runtime is named with its
  * function. Without a message the name is the exit code, or the signal if `code` is negative. */
 void last_words_name(struct slice printed, int code, struct buf *out);
+/* Returns the last lines that a process has printed before its panic, or before its end. */
+struct slice last_words_log(struct slice printed);
+/* Appends a longer name than last_words_name, with quoted texts: that of the panic, or of the last
+ * error in `log`, which need not be the last line. Appends nothing if there is neither. */
+void last_words_reason(struct slice printed, struct slice log, struct buf *out);
+/* Appends such a name for one message. */
+void last_words_of_message(struct slice message, struct buf *out);
 /* For any program: appends "-" and a name if its output ends with a panic of Go or Rust, a failed
  * assertion of C, or an exception of Python. Returns the line that says so; else the last line. */
 struct slice last_words_cause(struct slice printed, struct buf *out);
@@ -26,6 +33,11 @@ struct slice last_words_cause(struct slice printed, struct buf *out);
 /* True for an error of Go's runtime, a failed assertion, a panic of Raft, or a signal such as
  * SIGSEGV. No program ends in these ways on purpose. */
 bool last_words_are_a_defect(struct slice printed, int code);
+/* True for a panic of Go or a call of abort that is neither an error of Go's runtime nor a failed
+ * assertion. */
+bool last_words_are_deliberate(struct slice printed, int code);
+/* True if one of the last lines of the log has this text, in upper or lower case. */
+bool last_words_mention(struct slice log, const char *text);
 /* Returns the one line that says why the process has ended, without a stack. */
 struct slice last_words_error(struct slice printed);
 /* True if that line calls the member's data corrupt, incomplete or that of another one. */

@@ -38,6 +38,7 @@ struct reply {
     bool has_value;
     bool swapped;
     enum obs_role role;
+    bool is_halted; /* instead of a role */
     bool has_term;
     term_t term;
     index_t commit;

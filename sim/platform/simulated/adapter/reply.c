@@ -27,7 +27,7 @@ static const struct {
     {"error", "`error` has to be a string"},
     {"value", "`value` has to be a string, or null if the key does not exist"},
     {"swapped", "`swapped` has to be true or false"},
-    {"role", "`role` has to be \"leader\", \"follower\", \"candidate\" or \"learner\""},
+    {"role", "`role` has to be \"leader\", \"follower\", \"candidate\", \"learner\" or \"halted\""},
     {"term", "`term` has to be a whole number"},
     {"commit", "`commit` has to be a whole number"},
     {"applied", "`applied` has to be a whole number"},
@@ -93,7 +93,9 @@ static bool read_field(struct request *request, struct json_reader *r, enum fiel
     case FIELD_SWAPPED:
         reply->swapped = token == JSON_TRUE;
         return token == JSON_TRUE || token == JSON_FALSE;
-    case FIELD_ROLE: return read_role(r, &reply->role);
+    case FIELD_ROLE:
+        reply->is_halted = json_text_is(r, "halted");
+        return reply->is_halted || read_role(r, &reply->role);
     case FIELD_TERM: return json_to_u64(r, &reply->term) == 0;
     case FIELD_COMMIT: return json_to_u64(r, &reply->commit) == 0;
     case FIELD_APPLIED: return json_to_u64(r, &reply->applied) == 0;
@@ -113,7 +115,8 @@ static bool is_required(const struct request *request, enum field field)
     case FIELD_SWAPPED: return ok && request->op == DRIVER_CAS;
     case FIELD_ROLE: return ok && request->op == DRIVER_STATUS;
     case FIELD_VOTERS:
-        return ok && request->op == DRIVER_STATUS && (offers[DRIVER_ADD] || offers[DRIVER_REMOVE]);
+        return ok && request->op == DRIVER_STATUS && !request->reply.is_halted &&
+               (offers[DRIVER_ADD] || offers[DRIVER_REMOVE]);
     default: return false;
     }
 }

@@ -109,6 +109,9 @@ static void report_status(struct server *server, const struct reply *reply)
     struct driver_record *record = server->adapter->options.record;
     bool is_first = !server->reported.booted;
     record->reports_terms |= reply->has_term;
+    record->reports_voters |= reply->has_voters;
+    record->has_unknown_voters =
+        !record->reports_voters && server->adapter->options.driver->changes_voters;
     if (is_first) {
         server->reported.booted = true;
         report(server, (struct obs_event){.kind = OBS_BOOT});
@@ -177,6 +180,11 @@ static void on_trial_put(struct request *request)
 static void on_status(struct request *request)
 {
     struct server *server = request->server;
+    if (request->reply.result == RESULT_OK && request->reply.is_halted) {
+        const struct adapter_options *options = &server->adapter->options;
+        options->halted(options->data, server->node, buf_cstr(&request->reply.error));
+        return;
+    }
     if (request->reply.result == RESULT_OK) {
         report_status(server, &request->reply);
     }

@@ -71,6 +71,8 @@
     X(PROMPT_MEMBER, "prompt-member", "no fault or election affects the member or its leader", \
       "a fault or an election affected a member during a call")                                \
     X(TERMS, "terms", "the driver's `status` has terms", "the driver reports no terms")        \
+    X(VOTERS, "voters", "the driver's `status` has voters, or its store does not change them", \
+      "the store changes its voters by itself, and the driver does not report them")           \
     X(USUAL_FLAGS, "usual-flags", "the flags are as the rule's limit says",                    \
       "the members have flags that the rule does not cover")
 

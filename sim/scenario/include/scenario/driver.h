@@ -14,6 +14,8 @@
 /* On each member's host: for the testbed's clients, and for requests that other members pass on. */
 #define DRIVER_CLIENT_PORT 61379
 #define DRIVER_RELAY_PORT  61380
+/* The exit code of a server that was killed because `status` has called it halted. */
+#define DRIVER_HALTED DRIVER_EXIT_CODES
 /* How the error of a request begins that certainly had no effect. */
 #define DRIVER_FAILED "failed: "
 
@@ -39,6 +41,7 @@ struct driver {
     bool offers[DRIVER_OPS];
     int64_t recovery_ns;
     bool is_normal_exit[DRIVER_EXIT_CODES];
+    bool changes_voters; /* the store promotes and demotes members by itself */
 };
 
 /* A member has passed a client's request on to another one, after its own driver had failed it. */
@@ -53,6 +56,9 @@ struct driver_relay {
 struct driver_record {
     bool works; /* a put has succeeded, and a get has returned its value */
     bool reports_terms;
+    bool reports_voters;
+    /* It reports none, and its store changes them. Otherwise all members are assumed to vote. */
+    bool has_unknown_voters;
     uint64_t answered[DRIVER_OPS];
     uint64_t unanswered; /* requests after which its client had to be restarted */
     enum driver_op last_unanswered;

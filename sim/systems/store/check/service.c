@@ -118,6 +118,10 @@ static bool is_any_quorum(const struct journal *journal, uint64_t set, const str
 void check_store_quorum(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
+    const struct driver_record *driver = journal->system_state;
+    if (!rule_needs(journal, RULE_STORE_QUORUM, NEED_VOTERS, !driver->has_unknown_voters)) {
+        return;
+    }
     ARRAY_EACH (call, journal->calls.calls) {
         if (call->end_ns > journal->end_ns || !has_written(journal, call)) {
             continue;
@@ -197,6 +201,30 @@ void check_store_status(const struct facts *facts)
     }
 }
 
+/* False if the voters are unknown, and a member that may be one was down, cut off or without a
+ * working disk during the operation or within the recovery time before it. */
+static bool has_certain_quorum(const struct journal *journal, const struct op *op)
+{
+    const struct driver_record *driver = journal->system_state;
+    if (!driver->has_unknown_voters) {
+        return true;
+    }
+    const struct oracle_sample *last = journal_sample_at(journal, op->return_ns);
+    const struct oracle_sample *first =
+        journal_sample_at(journal, op->call_ns - journal->oracle.bound_ns);
+    for (const struct oracle_sample *s = first != NULL ? first : journal->oracle.samples.items;
+         s <= last; s++) {
+        uint64_t well = s->running & s->disk_works;
+        for (size_t i = 0; i < journal->member_count; i++) {
+            well &= (s->ever_started & bit(i)) != 0 ? s->open[i] | bit(i) : UINT64_MAX;
+        }
+        if ((s->ever_started & ~well) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* The oracle says MUST when a quorum has been free of faults for the driver's recovery time. */
 static void check_recovery_of(struct journal *journal, enum service service, const char *name)
 {
@@ -208,8 +236,10 @@ static void check_recovery_of(struct journal *journal, enum service service, con
             op->return_ns > journal->end_ns) {
             continue;
         }
-        bool must = op->usual && oracle_track_during(&journal->oracle.writes, op->call_ns,
-                                                     op->return_ns) == ORACLE_MUST;
+        bool must = op->usual &&
+                    oracle_track_during(&journal->oracle.writes, op->call_ns, op->return_ns) ==
+                        ORACLE_MUST &&
+                    has_certain_quorum(journal, op);
         if (op->outcome == LOAD_OK) {
             failing_since_ns = NEVER_NS;
             failed = 0;

@@ -139,7 +139,9 @@ void store_test_voters(const struct phase_host *host)
             require_both(host, request, bit(i), journal->members[i].spec->name, "member");
         }
     }
-    if ((size_t)__builtin_popcountll(voters) > size) { /* else the settle phase has needed all */
+    /* With fewer voters, the settle phase has needed all. */
+    if ((size_t)__builtin_popcountll(voters) > size &&
+        !t->platform->driver_record->has_unknown_voters) {
         test_quorums(host, request, voters, size);
     }
 }

@@ -14,8 +14,13 @@ static const char driver[] =
     "case $1-$BUG in\n"
     "describe-) exec cat description ;;\n"
     "serve-panics*) cd; while echo >>log; do sleep 0.2; done\n"
+    "  echo \"$LOGS\"; seq ${LATER:-0}\n"
     "  printf 'panic: %s\\n\\ngoroutine 1 [running]:\\n' \"$WHY\"\n"
     "  printf 'example/raft.save()\\n\\t/raft.go:1\\n'; exit 2 ;;\n"
+    "serve-logs) sleep 1; echo \"ERROR agent: error=\\\"$WHY\\\"\"; echo INFO exit code 1; exit 1 "
+    ";;\n"
+    "serve-halts) cd; rm -f /dev/shm/halt; while echo >>log; do sleep 0.2; done\n"
+    "  echo >/dev/shm/halt; exec sleep 999 ;;\n"
     "serve-start | serve-refuses+joined) echo no such flag; exit 3 ;;\n"
     "serve-exits) sleep 3; exit 3 ;;\n"
     "serve-child) sh -c 'sleep 2; kill -SEGV $$' & exec sleep 999 ;;\n"
@@ -26,6 +31,8 @@ static const char driver[] =
     "while IFS='\"' read -r _ _ _ op _ _ _ key _ _ _ value _ _ _ expected _; do\n"
     "  file=${key%/*}${key#*/} old=\n"
     "  [ -f \"$file\" ] && read -r old <$file\n"
+    "  [ $op = status ] && [ -s /dev/shm/halt -o $BUG-$starts = idles-2 ] &&\n"
+    "    ok ',\"role\":\"halted\",\"error\":\"read-only mode\"' && continue\n"
     "  case $BUG-$starts-$QUORATE_NAME-$op-$key in\n"
     "  json-*-probe) echo hello ;;\n"
     "  field-*-get-*) ok ;;\n"
@@ -89,7 +96,7 @@ static void prepare(const char *description, const char *scenario)
 
 static void assert_run(const char *bug, int code, const char *text)
 {
-    char line[128];
+    char line[192];
     fmt(line, sizeof(line), "run t.yaml --on sim:store=driver --env BUG=%s", bug);
     int got = quorate(line);
     assert_says(text);
@@ -246,6 +253,56 @@ static void test_a_panic_is_accepted_only_if_it_reports_a_disk_error(void **stat
     assert_run("panics --env 'WHY=log not found'", 5, "node/exit");
 }
 
+#define LOGS_ERROR "panics --env 'LOGS=save: Input/output error' "
+
+static void test_a_deliberate_panic_may_follow_a_logged_disk_error(void **state)
+{
+    (void)state;
+    prepare(USUAL,
+            HEAD "until: 2s\ntimeline: [{disk: {member: n2, fail: {op: write}}, for: 1s}]\n");
+    assert_run(LOGS_ERROR "--env WHY=stop", 0, "exits by itself, code 2");
+    assert_run(LOGS_ERROR "--env WHY=stop --env LATER=20", 5, "node/exit/stop");
+    assert_run(LOGS_ERROR "--env 'WHY=runtime error: index'", 5, "node/exit/index");
+}
+
+static void test_a_server_may_halt_only_after_a_disk_error(void **state)
+{
+    (void)state;
+    prepare(USUAL,
+            HEAD "until: 2s\ntimeline: [{disk: {member: n2, fail: {op: write}}, for: 1s}]\n");
+    assert_run("halts", 0, "has halted according to its driver");
+    write_file("t.yaml", HEAD "until: 2s\ntimeline: [{crash: n2, for: 100ms}]\n");
+    assert_run("idles", 5, "node/exit/halted/read-only-mode");
+}
+
+#define KNOWS_EXIT                                                                \
+    "campaign t.yaml --seeds 1..1 --jobs 1 --on sim:store=driver --env BUG=logs " \
+    "--known node/exit/info-exit-code"
+
+static void test_exits_are_told_apart_by_their_logged_errors(void **state)
+{
+    (void)state;
+    prepare(USUAL, HEAD "until: 2s\nsettle: none\n");
+    assert_run("logs --env WHY=gap", 5, "node/exit/info-exit-code/error-agent-error-gap");
+    assert_int_equal(quorate(KNOWS_EXIT "/error-agent-error-gap --env WHY=gap"), 0);
+    assert_int_equal(quorate(KNOWS_EXIT "/error-agent-error-gap --env WHY=empty"), 5);
+    assert_int_equal(quorate(KNOWS_EXIT " --env WHY=empty"), 0);
+}
+
+static void test_all_members_vote_unless_the_store_changes_its_voters(void **state)
+{
+    (void)state;
+    prepare(USUAL, HEAD "until: 1s\ntimeline: [{crash: n2, for: 100ms}]\n");
+    assert_run("needy", 3, "all members are assumed to vote");
+    write_file("description", DESCRIBES(", \"status\"", ", \"changes_voters\": true"));
+    assert_run("needy", 0, "the store changes its voters by itself");
+    write_file("t.yaml", HEAD "until: 7s\nsettle: none\ntimeline: [{at: 1s, crash: n1}]\n");
+    assert_run("none", 0, "verdict: pass");
+    write_file("t.yaml",
+               HEAD "until: 7s\nsettle: none\ntimeline: [{at: 1s, crash: n1, for: 1s}]\n");
+    assert_run("wedged", 3, "did not recover within 2s");
+}
+
 static void test_the_leader_is_asked_to_transfer(void **state)
 {
     (void)state;
@@ -355,6 +412,10 @@ int main(void)
         cmocka_unit_test(test_the_adapter_causes_no_error_or_outage_of_its_own),
         cmocka_unit_test(test_a_server_may_exit_only_with_a_declared_code),
         cmocka_unit_test(test_a_panic_is_accepted_only_if_it_reports_a_disk_error),
+        cmocka_unit_test(test_a_deliberate_panic_may_follow_a_logged_disk_error),
+        cmocka_unit_test(test_a_server_may_halt_only_after_a_disk_error),
+        cmocka_unit_test(test_exits_are_told_apart_by_their_logged_errors),
+        cmocka_unit_test(test_all_members_vote_unless_the_store_changes_its_voters),
         cmocka_unit_test(test_the_leader_is_asked_to_transfer),
         cmocka_unit_test(test_a_wiped_member_has_to_rejoin),
         cmocka_unit_test(test_random_wipes_wait_for_a_write_without_the_member),

@@ -31,6 +31,8 @@ struct adapter_options {
     void (*blame_driver)(void *data, const char *kind, const char *text);
     /* Ends the run, because the node of a driver's client has met a limit of the simulator. */
     void (*aborted)(void *data, struct node *node);
+    /* `status` says that the server has stopped serving until it is restarted. No poll follows. */
+    void (*halted)(void *data, struct node *server, const char *reason);
     void *data;
 };
 

@@ -18,6 +18,12 @@ timeline:
   - {start: [n1, n3]}
   - {after: away.end, when: joined(all), within: 20s}
 """
+REPLICATES = """package main
+import ("example.com/toy/cloud"; "time")
+//go:noinline
+func replicate() { time.Sleep(time.Duration(len(cloud.Calls)) * time.Millisecond) }
+func main() { for { replicate() } }
+"""
 
 
 def find(case, scenario, *words):
@@ -58,10 +64,40 @@ class Hashicorp(Case):
         self.assertIn("found no function", self.quorate("run", file, "--app", "db=sleep 9", code=6))
 
 
+class LargeProgram(Case):
+    def test_failpoints_reach_the_code_that_runs(self):
+        (self.dir / "cloud").mkdir()
+        (self.dir / "go.mod").write_text("module example.com/toy\ngo 1.18\n")
+        (self.dir / "main.go").write_text(REPLICATES)
+        # An inlined Lock is two places, and compiles faster than two functions.
+        body = "; ".join(["m.Lock()"] * 50)
+        (self.dir / "cloud/cloud.go").write_text(
+            'package cloud\nimport "sync"\nvar m sync.Mutex\nvar Calls = []func(){' +
+            "".join(f"f{i}," for i in range(200)) + "}\n" + "".join(f"func f{i}() {{ {body} }}\n" for i in range(200)))
+        self.start(["env", "-u", "TMPDIR", "go", "build", "-ldflags=-w", "-o", "worker"], 0)  # Go ignores a module there
+
+        def run(*steps, more="", code=0):
+            file = self.scenario("w: ", *steps, members="[]", more=f"until: 2s\n{more}")
+            return self.quorate("run", file, "--app", "w=true; ./worker", code=code)
+
+        self.assertIn("a thread is held", run("at: 500ms, pause: {member: w.1, in: main.replicate}, for: 10ms"))
+        self.assertRegex(run("at: 500ms, pause: {member: w.1, in: main.repilcate}, for: 10ms", code=2),
+                         r't.yaml:\d+:\d+: worker has no function "main.repilcate".*\n.*\n  main.replicate')
+        self.assertRegex(run(more="nemesis: {failpoints: {chance: 100%, kinds: pause, for: 1ms..2ms, hits: w}}"),
+                         r"in\s+main.replicate")
+
+
+class Dqlite(Case):
+    def test_it_fails_over_without_losing_a_write(self):
+        self.example("stores/dqlite")
+        self.start(["./build"], 0)
+        self.assertIn("1 election", self.quorate("run", "stores/leader-crash", *ON))
+
+
 class Nats(Case):
     def test_a_violation_is_found_and_replayed(self):
         self.example("stores/nats")
-        db = re.search(r"replay --db (\S+)", find(self, "leader-isolated"))[1]
+        db = re.search(r"replay --db (\S+)", find(self, "leader-isolated", "--env", "READS=leader"))[1]
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", db, code=1))
 
 

@@ -1,0 +1,9 @@
+version: 1
+scenario: nomad-unsynced-node-id
+about: |
+  A new Nomad server cannot start after a power failure, because it has synced its Raft log but not its node ID. Run it
+  with `--env FLUSH=no`.
+members: [n1]
+timeline:
+  - {at: 1s, power-off: n1, for: 100ms}
+until: 3s

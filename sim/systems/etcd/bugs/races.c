@@ -154,6 +154,7 @@ static const struct bug rows[] = {
          {.signature = {"answer/backup", .method = "Snapshot", .during = {INCIDENT_INSTALLING, 0}},
           .rank = 1})},
     {.name = "backup-never-ends",
+     .pull = 22125,
      .what =
          "if a member fails to read its database for a backup, it sends empty parts without end",
      .scenario = "etcd-backup-never-ends",

@@ -441,6 +441,7 @@ static const struct bug rows[] = {
                  .place = "silent-member",
                  .recognise = match_silent_joiner})},
     {.name = "join-asks-stale-member",
+     .issue = 14174,
      .what = "an added voter exits if the first peer that responds has an outdated member list, "
              "which lasts for good if the quorum needs that voter",
      .scenario = "etcd-join-asks-stale-member",

@@ -99,12 +99,12 @@ CREATE TABLE IF NOT EXISTS config ( -- each configuration that became active on 
 
 CREATE TABLE IF NOT EXISTS availability ( -- what had to be possible, and what was
     run          INTEGER NOT NULL, -- run.run
-    service      TEXT NOT NULL,    -- writes, linearizable-reads, serializable-reads, member-changes
-    source       TEXT NOT NULL,    -- predicted (by the oracle) or observed (by the probes)
+    service      TEXT NOT NULL,    -- writes, linearizable-reads, serializable-reads, member-changes; or instance.name
+    source       TEXT NOT NULL,    -- predicted (by the oracle) or observed (by the probes); of an instance: calls, lost leases, canceled watches
     from_ns      INTEGER NOT NULL, -- included
     to_ns        INTEGER NOT NULL, -- not included
-    state        TEXT NOT NULL,    -- predicted: must, cannot, may; observed: served, failed
-    reason       TEXT NOT NULL     -- quorum arithmetic in words; '' where there is none
+    state        TEXT NOT NULL,    -- predicted: must, cannot, may; others: served, failed
+    reason       TEXT NOT NULL     -- quorum arithmetic in words, or 'some failed'; '' where there is none
 );
 
 CREATE TABLE IF NOT EXISTS electing ( -- times in which a quorum was connected, but had no leader that could commit; availability has them as cannot
@@ -138,7 +138,7 @@ CREATE TABLE IF NOT EXISTS metric ( -- counts that belong to no other table
 
 CREATE TABLE IF NOT EXISTS figure ( -- what clients and an operator would have measured over the timeline; a figure without data has no row
     run          INTEGER NOT NULL, -- run.run
-    clients      TEXT NOT NULL,    -- a group of `load`, probe-put, probe-get or probe-get-serializable; '' for the cluster
+    clients      TEXT NOT NULL,    -- a group of `load`, probe-put, probe-get or probe-get-serializable; one of `apps`, or 'the application' after `--`; '' for the cluster
     name         TEXT NOT NULL,    -- as in `figures` of --json; the ending is the unit: _ns, _ppm (millionths), or none for a count
     value        INTEGER NOT NULL  -- in that unit
 );

@@ -1,9 +1,12 @@
 /* What the output and the results file say about the user's own programs. */
 #include "base/json.h"
+#include "base/macros.h"
 #include "base/text.h"
+#include "figures/app_calls.h"
 #include "impl.h"
 
 #define GOALS_SHOWN 5
+#define CALL_SLOTS  400 /* into which a results file divides the timeline */
 
 static const char *const states[] = {"down", "starting", "ready", "leader", "paused"};
 
@@ -31,6 +34,48 @@ static void print_goals(const struct journal *journal, bool story, struct buf *o
     buf_fini(&text);
 }
 
+/* `figures` has those of the group's calls. */
+static void describe_calls(const struct figures *figures, size_t group, struct buf *text)
+{
+    static const struct {
+        enum figure_kind kind;
+        bool is_shown_if_zero;
+        const char *before;
+        const char *after;
+    } parts[] = {{FIGURE_CALLS_SERVED, true, "", " served"},
+                 {FIGURE_CALLS_FAILED, true, ", ", " failed"},
+                 {FIGURE_CALLS_REJECTED, false, ", ", " rejected"},
+                 {FIGURE_CALLS_IN_FAULTS, true, "; ", " met a fault"},
+                 {FIGURE_LOST_LEASES, false, "; leases lost: ", ""},
+                 {FIGURE_CANCELED_WATCHES, false, "; watches canceled: ", ""},
+                 {FIGURE_UNSERVED, false, "; longest wait while the cluster could serve: ", ""}};
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        const struct figure *f = figures_find(figures, parts[i].kind, group);
+        if (f != NULL && (f->value > 0 || parts[i].is_shown_if_zero)) {
+            buf_add_str(text, parts[i].before);
+            figure_write(f->kind, f->value, text);
+            buf_add_str(text, parts[i].after);
+        }
+    }
+}
+
+static void print_calls(const struct journal *journal, struct buf *out)
+{
+    struct figures figures = figures_of_run(journal);
+    struct buf text = {.mem = journal->mem};
+    for (size_t i = 0; i < figures.list.count; i++) {
+        const struct figure *f = &figures.list.items[i];
+        if (f->kind == FIGURE_CALLS_SERVED) {
+            buf_clear(&text);
+            buf_printf(&text, "%s: ", scenario_group_name(journal->s, f->group));
+            describe_calls(&figures, f->group, &text);
+            print_entry("calls", buf_cstr(&text), out);
+        }
+    }
+    buf_fini(&text);
+    figures_fini(&figures);
+}
+
 void print_applications(const struct journal *journal, bool story, struct buf *out)
 {
     uint64_t hidden = 0;
@@ -39,6 +84,9 @@ void print_applications(const struct journal *journal, bool story, struct buf *o
         const struct instance_view *v = &journal->instances[i];
         hidden += i < journal->s->instance_count ? v->lines - v->lines_shown : 0;
         dropped = dropped || v->lines > INSTANCE_LINES_KEPT;
+    }
+    if (journal->instance_count > 0) {
+        print_calls(journal, out);
     }
     if (journal->app_history != NULL) {
         print_entry("history", journal->app_history, out);
@@ -116,8 +164,38 @@ void json_app_commands(const struct scenario *s, const struct app_commands *apps
     }
 }
 
+/* Stores each series of slots that are equal in the marks of `mask`, unless they have none. */
+static void save_marks(const struct journal *journal, size_t instance, const char *source,
+                       unsigned mask, struct resultdb *store, int64_t number)
+{
+    int64_t length_ns = journal->end_ns - journal->zero_ns;
+    int64_t slot_ns = length_ns / CALL_SLOTS + 1;
+    uint8_t marks[CALL_SLOTS];
+    if (length_ns <= 0 || !app_marks_of(journal, instance, slot_ns, marks, CALL_SLOTS)) {
+        return;
+    }
+    for (int64_t from = 0, to = 0; from < CALL_SLOTS; from = to) {
+        unsigned set = marks[from] & mask;
+        while (to < CALL_SLOTS && (marks[to] & mask) == set) {
+            to++;
+        }
+        if (set != 0) {
+            RESULTDB_ROW(store, RESULTDB_AVAILABILITY, resultdb_int(number),
+                         resultdb_text(journal->instances[instance].name), resultdb_text(source),
+                         resultdb_int(from * slot_ns), resultdb_int(MIN(to * slot_ns, length_ns)),
+                         resultdb_text(set == MARK_SERVED ? "served" : "failed"),
+                         resultdb_text(set == (MARK_SERVED | MARK_UNSERVED) ? "some failed" : ""));
+        }
+    }
+}
+
 void save_instances(const struct journal *journal, struct resultdb *store, int64_t number)
 {
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        save_marks(journal, i, "calls", MARK_SERVED | MARK_UNSERVED, store, number);
+        save_marks(journal, i, "lost leases", MARK_LOST_LEASE, store, number);
+        save_marks(journal, i, "canceled watches", MARK_CANCELED_WATCH, store, number);
+    }
     for (size_t i = 0; i < journal->instance_events.count; i++) {
         const struct instance_event *e = &journal->instance_events.items[i];
         RESULTDB_ROW(store, RESULTDB_INSTANCE, resultdb_int(number),

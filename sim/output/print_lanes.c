@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "figures/app_calls.h"
 #include "figures/no_space.h"
 
 #define MINUTE_NS (60 * SEC_NS)
@@ -15,6 +16,7 @@
 enum lane_kind {
     LANE_MEMBER,
     LANE_INSTANCE,
+    LANE_CALLS,
     LANE_PREDICTED,
     LANE_OBSERVED,
     LANE_KINDS
@@ -39,6 +41,11 @@ static const struct {
               {LANE_INSTANCE, 'p', "paused"},
               {LANE_INSTANCE, 'x', "down"},
               {LANE_INSTANCE, '-', "never started"},
+              {LANE_CALLS, '=', "served"},
+              {LANE_CALLS, '~', "some failed"},
+              {LANE_CALLS, 'x', "not served"},
+              {LANE_CALLS, '!', "lease lost"},
+              {LANE_CALLS, 'w', "watch canceled"},
               {LANE_PREDICTED, '=', "must"},
               {LANE_PREDICTED, 'x', "cannot: no quorum"},
               {LANE_PREDICTED, 'e', "electing"},
@@ -204,6 +211,32 @@ static void print_instance(struct printing *t, struct lanes *lanes, size_t insta
     print_lane(t, lanes, LANE_INSTANCE, journal->instances[instance].name, lane);
 }
 
+static char calls_letter(unsigned marks)
+{
+    if ((marks & MARK_LOST_LEASE) != 0) {
+        return '!';
+    }
+    if ((marks & MARK_CANCELED_WATCH) != 0) {
+        return 'w';
+    }
+    static const char letters[] = {
+        [0] = ' ', [MARK_SERVED] = '=', [MARK_UNSERVED] = 'x', [MARK_SERVED | MARK_UNSERVED] = '~'};
+    return letters[marks];
+}
+
+static void print_calls(struct printing *t, struct lanes *lanes, size_t instance, const char *name)
+{
+    uint8_t marks[LANE_MAX];
+    char lane[LANE_MAX + 1] = "";
+    if (!app_marks_of(t->journal, instance, lanes->step_ns, marks, lanes->count)) {
+        return;
+    }
+    for (size_t i = 0; i < lanes->count; i++) {
+        lane[i] = calls_letter(marks[i]);
+    }
+    print_lane(t, lanes, LANE_CALLS, name, lane);
+}
+
 static void print_predicted(struct printing *t, struct lanes *lanes)
 {
     static const char letters[] = {
@@ -265,7 +298,8 @@ static void print_observed(struct printing *t, struct lanes *lanes)
 /* Explains the letters that the lines of this kind have. */
 static void print_legend(struct printing *t, const struct lanes *lanes, enum lane_kind kind)
 {
-    static const char *const titles[] = {"", "instances: ", "predicted writes: ", "most writes: "};
+    static const char *const titles[] = {
+        "", "instances: ", "their calls: ", "predicted writes: ", "most writes: "};
     char step[32];
     duration_format(step, sizeof(step), lanes->step_ns);
     buf_clear(&t->scratch);
@@ -296,6 +330,10 @@ void print_lanes(struct printing *t)
     }
     for (size_t i = 0; i < journal->s->instance_count; i++) {
         print_instance(t, &lanes, i);
+        print_calls(t, &lanes, i, "  calls");
+    }
+    if (journal->instance_count > journal->s->instance_count) {
+        print_calls(t, &lanes, journal->s->instance_count, "app calls");
     }
     if (journal->member_count > 0) {
         if (!t->concise) {

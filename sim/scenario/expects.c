@@ -298,6 +298,13 @@ FIGURE_KEY(holder_gap, FIGURE_HOLDER_GAP)
 FIGURE_KEY(most_leaders, FIGURE_MOST_LEADERS)
 FIGURE_KEY(several_leaders, FIGURE_SEVERAL_LEADERS)
 FIGURE_KEY(leader_changes, FIGURE_LEADER_CHANGES)
+FIGURE_KEY(calls_served, FIGURE_CALLS_SERVED)
+FIGURE_KEY(calls_failed, FIGURE_CALLS_FAILED)
+FIGURE_KEY(calls_rejected, FIGURE_CALLS_REJECTED)
+FIGURE_KEY(calls_in_faults, FIGURE_CALLS_IN_FAULTS)
+FIGURE_KEY(lost_leases, FIGURE_LOST_LEASES)
+FIGURE_KEY(canceled_watches, FIGURE_CANCELED_WATCHES)
+FIGURE_KEY(unserved, FIGURE_UNSERVED)
 
 static void read_latency(struct parser *p, void *into, const struct tree *t)
 {
@@ -504,6 +511,20 @@ static const struct key_rule expectation_keys[] = {
      "Total time in which an application had more than one leader"},
     {"leader-changes", read_leader_changes, "comparison | {comparison}",
      "Number of times that an application's leadership moved to another instance"},
+    {"calls-served", read_calls_served, "comparison | {comparison}",
+     "Number of an application's calls that were served"},
+    {"calls-failed", read_calls_failed, "comparison | {comparison}",
+     "Number of an application's calls that failed or timed out"},
+    {"calls-rejected", read_calls_rejected, "comparison | {comparison}",
+     "Number of an application's calls that etcd rejected as invalid"},
+    {"calls-in-faults", read_calls_in_faults, "comparison | {comparison}",
+     "Number of an application's calls that were under way during a fault"},
+    {"lost-leases", read_lost_leases, "comparison | {comparison}",
+     "Number of leases that an application lost"},
+    {"canceled-watches", read_canceled_watches, "comparison | {comparison}",
+     "Number of an application's watches that a member canceled"},
+    {"longest-unserved", read_unserved, "span | {span}",
+     "Longest time in which an instance was not served although the cluster could serve"},
     {"keys", read_keys, "{nothing | text}",
      "Expected values of keys; a key without a value must not exist"},
 };

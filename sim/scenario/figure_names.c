@@ -26,6 +26,9 @@ const char *scenario_group_name(const struct scenario *s, size_t group)
     if (group == GROUP_CLUSTER) {
         return "";
     }
+    if (group == GROUP_COMMAND) {
+        return "the application";
+    }
     if (scenario_group_app(s, group) != NULL) {
         return scenario_group_app(s, group)->name;
     }

@@ -30,10 +30,15 @@ static bool fits_scope(struct parser *p, enum figure_kind kind, size_t group, st
 {
     const struct figure_type *type = &figure_types[kind];
     const struct app_spec *app = scenario_group_app(p->s, group);
+    if (type->scopes == OF_CALLS && group != GROUP_EACH &&
+        (app == NULL || app->tool != APP_NO_TOOL)) {
+        diagnostic_add(p->m, at, "`%s` is a figure of your own programs under `apps`", type->name);
+        return false;
+    }
     if (app != NULL && (type->scopes & OF_APP) != 0) {
         return app_has_leaders(p, (size_t)(app - p->s->apps), at);
     }
-    if (app != NULL) {
+    if (app != NULL && type->scopes != OF_CALLS) {
         diagnostic_add(p->m, at, "`%s` is a figure of `load`, not of an application", type->name);
         return false;
     }
@@ -147,7 +152,7 @@ void figure_expect_read(struct parser *p, struct figure_expects *list, enum figu
 {
     unsigned scopes = figure_types[kind].scopes;
     size_t group;
-    if (t->kind != TREE_MAP || t->count == 0 || (scopes & (OF_GROUP | OF_APP)) == 0) {
+    if (t->kind != TREE_MAP || t->count == 0 || scopes == OF_CLUSTER) {
         add(p, list, kind, (scopes & OF_CLUSTER) != 0 ? GROUP_CLUSTER : GROUP_EACH, t);
         return;
     }

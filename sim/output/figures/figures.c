@@ -24,8 +24,11 @@ void measure_group(struct measuring *m, size_t group)
         measure_write_outage(m, GROUP_CLUSTER);
         measure_leadership(m);
         measure_server(m);
+    } else if (group == GROUP_COMMAND) {
+        measure_app_calls(m, group);
     } else if (scenario_group_app(m->journal->s, group) != NULL) {
         measure_leaders(m, group);
+        measure_app_calls(m, group);
     } else {
         measure_requests(m, group);
         measure_write_outage(m, group);
@@ -50,6 +53,7 @@ struct figures figures_during(const struct journal *journal, int64_t from_ns, in
     for (size_t group = 0; group < scenario_group_count(journal->s); group++) {
         measure_group(&m, group);
     }
+    measure_group(&m, GROUP_COMMAND);
     return m.figures;
 }
 

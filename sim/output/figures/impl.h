@@ -103,6 +103,11 @@ void measure_leaders(struct measuring *m, size_t group);
 /* Returns the time that figures_explain_leaders names, with its instances; zeros: there is none. */
 struct failure_origin leaders_origin(const struct measuring *m, const struct figure *figure);
 
+/* app_calls.c: the group has to be an application or GROUP_COMMAND. */
+void measure_app_calls(struct measuring *m, size_t group);
+/* True if its calls failed again and again, for longer than this, while a leader had a quorum. */
+bool app_calls_keep_failing(const struct journal *journal, size_t group, int64_t harmless_ns);
+
 /* leadership.c */
 /* From `time_ns` on, this member leads a quorum; SIZE_MAX: none does. */
 struct reign {

@@ -133,7 +133,8 @@ static struct lead worst_lead(const struct measuring *m, const struct figure *fi
                    (figure->kind == FIGURE_MOST_LEADERS && figure->value == 0);
     struct lead worst = {0};
     int64_t worst_ns = -1;
-    if (app == NULL || figure->kind == FIGURE_LEADER_CHANGES) {
+    if (app == NULL || figure->kind == FIGURE_LEADER_CHANGES ||
+        figure_types[figure->kind].scopes == OF_CALLS) {
         return worst;
     }
     struct leads leads = leads_of(journal, app);

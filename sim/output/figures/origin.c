@@ -45,6 +45,11 @@ static bool grows_with_interval(enum figure_kind kind)
     case FIGURE_HOLD_LOSSES:
     case FIGURE_LEADER_CHANGES:
     case FIGURE_WITHOUT_HOLDER:
+    case FIGURE_CALLS_FAILED:
+    case FIGURE_CALLS_REJECTED:
+    case FIGURE_LOST_LEASES:
+    case FIGURE_CANCELED_WATCHES:
+    case FIGURE_UNSERVED:
     case FIGURE_HOLDER_GAP: return true;
     default: return false;
     }

@@ -169,6 +169,15 @@ static void take_figures(const struct journal *journal, const struct figures *fi
             o->missed_events = larger(o->missed_events, f->value);
         } else if (f->kind == FIGURE_WATCH_STALENESS || f->kind == FIGURE_WATCH_DELAY_MAX) {
             note_time(journal, f->value, &o->harms[HARM_STALE_WATCH]);
+        } else if (f->kind == FIGURE_LOST_LEASES && f->value > 0) {
+            o->lost_leases = larger(o->lost_leases, 0) + f->value;
+        } else if (f->kind == FIGURE_CANCELED_WATCHES) {
+            o->harms[HARM_CANCELED_WATCHES] += f->value;
+        } else if (f->kind == FIGURE_UNSERVED) {
+            note_time(journal, f->value, &o->harms[HARM_APP_UNSERVED]);
+        } else if (f->kind == FIGURE_CALLS_FAILED && f->value > 0 &&
+                   app_calls_keep_failing(journal, f->group, harmless_ns(journal))) {
+            o->harms[HARM_APP_FAILED_CALLS] += f->value;
         } else if (f->kind == FIGURE_SEVERAL_LEADERS) {
             o->harms[HARM_SEVERAL_LEADERS] = larger(o->harms[HARM_SEVERAL_LEADERS], f->value);
         }

@@ -440,7 +440,7 @@ static void join_spans(struct band *band)
 static void read_bands(struct reading *g)
 {
     begin(g, "SELECT service, source, from_ns, to_ns, state FROM availability WHERE run = ? "
-             "ORDER BY from_ns, rowid");
+             "AND source IN ('predicted', 'observed') ORDER BY from_ns, rowid");
     while (next(g)) {
         struct band *band = band_of(g->r, text(g, 0), text(g, 1));
         struct band_span span = {clock_of(g, 2), clock_of(g, 3), text(g, 4), NULL};

@@ -311,9 +311,10 @@ struct report {
     struct buf latency;     /* a section of the page */
     struct buf figure_list; /* another one */
     struct buf bugs;        /* another one; empty if no failure has the evidence of a bug of etcd */
-    struct buf instance_lines; /* another one; empty without applications */
-    struct buf close_up;       /* another one; empty without a failure */
-    int64_t bin_ns;            /* length of the interval of a client_bin */
+    ARRAY(struct band) instance_bands; /* their calls and losses; `service` is the instance */
+    struct buf instance_lines;         /* another one; empty without applications */
+    struct buf close_up;               /* another one; empty without a failure */
+    int64_t bin_ns;                    /* length of the interval of a client_bin */
 };
 
 static inline bool verdict_is_failure(const char *verdict)

@@ -132,6 +132,33 @@ static void write_section(struct report *r, struct telling *all, size_t left_out
     }
 }
 
+static void read_bands(struct report_file *file, struct report *r)
+{
+    sqlite3_stmt *query = NULL;
+    struct band *band = NULL;
+    bool good =
+        sqlite3_prepare_v2(
+            file->db,
+            "SELECT service, source, max(from_ns, 0), min(to_ns, 1 << 60), state = 'served', "
+            "reason FROM availability WHERE run = ? AND source NOT IN ('predicted', "
+            "'observed') AND to_ns > max(from_ns, 0) ORDER BY rowid LIMIT 100000",
+            -1, &query, NULL) == SQLITE_OK &&
+        sqlite3_bind_int64(query, 1, r->number) == SQLITE_OK;
+    while (good && sqlite3_step(query) == SQLITE_ROW) {
+        const char *name = column(r, query, 0);
+        const char *source = column(r, query, 1);
+        const char *words = column(r, query, 5);
+        if (band == NULL || strcmp(band->service, name) != 0 || strcmp(band->source, source) != 0) {
+            band = ARRAY_PUSH(r->mem, r->instance_bands);
+            *band = (struct band){.service = name, .source = source};
+        }
+        *ARRAY_PUSH(r->mem, band->spans) = (struct band_span){
+            sqlite3_column_int64(query, 2), sqlite3_column_int64(query, 3),
+            sqlite3_column_int(query, 4) != 0 ? "served" : "failed", *words != '\0' ? words : NULL};
+    }
+    sqlite3_finalize(query);
+}
+
 void instances_read(struct report_file *file, struct report *r)
 {
     struct telling all = {0};
@@ -160,5 +187,6 @@ void instances_read(struct report_file *file, struct report *r)
     sqlite3_finalize(query);
     if (r->instances.count > 0) {
         write_section(r, &all, left_out);
+        read_bands(file, r);
     }
 }

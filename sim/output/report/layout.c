@@ -101,6 +101,35 @@ static void lay_lanes(struct layout *f)
     }
 }
 
+static const char *band_words(const char *state)
+{
+    return strcmp(state, "failed") == 0 ? "not served"
+           : strcmp(state, "late") == 0 ? "served late"
+                                        : state;
+}
+
+static void lay_band(struct layout *f, const struct band *band)
+{
+    static const char *const rare[] = {"failed", "cannot", "electing"};
+    for (int pass = 0; pass < 2; pass++) {
+        for (size_t i = 0; i < band->spans.count; i++) {
+            const struct band_span *s = &band->spans.items[i];
+            bool is_rare = strcmp(s->state, rare[0]) == 0 || strcmp(s->state, rare[1]) == 0 ||
+                           strcmp(s->state, rare[2]) == 0;
+            if (is_rare != (pass == 1) || s->to_ns <= f->r->from_ns) {
+                continue;
+            }
+            put_box(&f->lanes, s->from_ns, s->to_ns, f->y, BAND_HEIGHT, s->state);
+            int64_t y = f->y + BAND_HEIGHT / 2;
+            if (s->words == NULL || !put_inside(f, s->from_ns, s->to_ns, y, s->state, s->words)) {
+                (void)put_inside(f, s->from_ns, s->to_ns, y, s->state, band_words(s->state));
+            }
+        }
+    }
+    chart_put(&f->small, CHART_LEFT - 10, f->y + BAND_HEIGHT / 2, band->source);
+    f->y += BAND_PITCH;
+}
+
 static void lay_instances(struct layout *f)
 {
     if (f->r->instances.count > 0) {
@@ -121,7 +150,13 @@ static void lay_instances(struct layout *f)
                                  s->state == LANE_NEVER ? "never started" : style);
             }
         }
-        f->y += LANE_PITCH;
+        f->y += LANE_HEIGHT + 1;
+        for (size_t k = 0; k < f->r->instance_bands.count; k++) {
+            if (strcmp(f->r->instance_bands.items[k].service, lane->name) == 0) {
+                lay_band(f, &f->r->instance_bands.items[k]);
+            }
+        }
+        f->y += LANE_PITCH - LANE_HEIGHT - 1;
     }
 }
 
@@ -181,35 +216,6 @@ static void lay_counts(struct layout *f)
         chart_put(&f->notes, 52, f->keys + (int64_t)i * 16, keys[i]);
     }
     f->y = f->zero + 10;
-}
-
-static const char *band_words(const char *state)
-{
-    return strcmp(state, "failed") == 0 ? "not served"
-           : strcmp(state, "late") == 0 ? "served late"
-                                        : state;
-}
-
-static void lay_band(struct layout *f, const struct band *band)
-{
-    static const char *const rare[] = {"failed", "cannot", "electing"};
-    for (int pass = 0; pass < 2; pass++) {
-        for (size_t i = 0; i < band->spans.count; i++) {
-            const struct band_span *s = &band->spans.items[i];
-            bool is_rare = strcmp(s->state, rare[0]) == 0 || strcmp(s->state, rare[1]) == 0 ||
-                           strcmp(s->state, rare[2]) == 0;
-            if (is_rare != (pass == 1) || s->to_ns <= f->r->from_ns) {
-                continue;
-            }
-            put_box(&f->lanes, s->from_ns, s->to_ns, f->y, BAND_HEIGHT, s->state);
-            int64_t y = f->y + BAND_HEIGHT / 2;
-            if (s->words == NULL || !put_inside(f, s->from_ns, s->to_ns, y, s->state, s->words)) {
-                (void)put_inside(f, s->from_ns, s->to_ns, y, s->state, band_words(s->state));
-            }
-        }
-    }
-    chart_put(&f->small, CHART_LEFT - 10, f->y + BAND_HEIGHT / 2, band->source);
-    f->y += BAND_PITCH;
 }
 
 static const struct band *find_band(const struct report *r, const char *service, const char *source)

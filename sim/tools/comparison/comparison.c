@@ -257,6 +257,7 @@ void comparison_finish(struct comparison *c)
         for (size_t group = 0; group < scenario_group_count(side->s); group++) {
             add_subjects(c, scenario_group_name(side->s, group));
         }
+        add_subjects(c, scenario_group_name(side->s, GROUP_COMMAND));
     }
     arrange_subjects(c);
 }

@@ -54,7 +54,7 @@ static void write_values(const struct side *side, const struct series *series, s
 
 static bool has_group(const struct side *side, const char *name)
 {
-    bool found = *name == '\0';
+    bool found = *name == '\0' || strcmp(name, scenario_group_name(side->s, GROUP_COMMAND)) == 0;
     for (size_t group = 0; group < scenario_group_count(side->s); group++) {
         found = found || strcmp(scenario_group_name(side->s, group), name) == 0;
     }

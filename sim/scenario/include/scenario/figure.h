@@ -21,7 +21,8 @@ enum figure_unit {
 enum figure_scope {
     OF_CLUSTER = 1,
     OF_GROUP = 2,
-    OF_APP = 4
+    OF_APP = 4,  /* one with `leads` */
+    OF_CALLS = 8 /* any application, and the command after `--` */
 };
 
 /* X(NAME, name, unit, scopes, worse), in the order of the output. `worse` is 1 if a higher value is
@@ -53,7 +54,14 @@ enum figure_scope {
     X(SEVERAL_LEADERS, "time-with-several-leaders", UNIT_DURATION, OF_APP, 1)        \
     X(LEADER_CHANGES, "leader-changes", UNIT_COUNT, OF_APP, 1)                       \
     X(WITHOUT_HOLDER, "time-without-holder", UNIT_DURATION, OF_GROUP | OF_APP, 1)    \
-    X(HOLDER_GAP, "longest-without-holder", UNIT_DURATION, OF_GROUP | OF_APP, 1)
+    X(HOLDER_GAP, "longest-without-holder", UNIT_DURATION, OF_GROUP | OF_APP, 1)     \
+    X(CALLS_SERVED, "calls-served", UNIT_COUNT, OF_CALLS, -1)                        \
+    X(CALLS_FAILED, "calls-failed", UNIT_COUNT, OF_CALLS, 1)                         \
+    X(CALLS_REJECTED, "calls-rejected", UNIT_COUNT, OF_CALLS, 1)                     \
+    X(CALLS_IN_FAULTS, "calls-in-faults", UNIT_COUNT, OF_CALLS, 1)                   \
+    X(LOST_LEASES, "lost-leases", UNIT_COUNT, OF_CALLS, 1)                           \
+    X(CANCELED_WATCHES, "canceled-watches", UNIT_COUNT, OF_CALLS, 1)                 \
+    X(UNSERVED, "longest-unserved", UNIT_DURATION, OF_CALLS, 1)
 
 enum figure_kind {
 #define X(NAME, name, unit, scopes, worse) FIGURE_##NAME,
@@ -72,9 +80,10 @@ struct figure_type {
 extern const struct figure_type figure_types[FIGURE_KIND_COUNT];
 
 /* Groups of clients have numbers: first those of `load` in the order of the file, then the three
- * clients of `probe`, then the applications. These two values are no groups. */
+ * clients of `probe`, then the applications. These values are none of those. */
 #define GROUP_CLUSTER SIZE_MAX
 #define GROUP_EACH    (SIZE_MAX - 1) /* in an expectation: each group that has the figure */
+#define GROUP_COMMAND (SIZE_MAX - 2) /* the command after `--` */
 
 struct app_spec;
 struct scenario;

@@ -55,6 +55,12 @@
  *              than one did. On real processes less than 20 ms do not count.
  * leader-changes
  *              How often an instance began to lead that was not the last one to do so.
+ * calls-served, calls-failed, calls-rejected, calls-in-faults, lost-leases, canceled-watches
+ *              Of all instances of an application, as journal/app_requests.h defines them. A call
+ *              that has not ended when the timeline does has no result.
+ * longest-unserved
+ *              The longest outage of one instance's requests and attempts to connect, as for
+ *              writes, within a time in which some leader had a quorum.
  *
  * A figure without data, such as the latency of a group that sent nothing, is missing, not 0. */
 #ifndef FIGURES_FIGURES_H

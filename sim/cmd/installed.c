@@ -19,8 +19,9 @@
 #define LINE_WIDTH   100
 
 /* The subdirectories in which a name is looked up. */
-static const char *const groups[] = {"questions/", "etcd/",           "remedies/", "races/",
-                                     "raft/",      "raft/any-store/", "hunt/",     "regress/"};
+static const char *const groups[] = {"questions/", "etcd/",    "remedies/",
+                                     "races/",     "raft/",    "raft/any-store/",
+                                     "hunt/",      "regress/", "applications/"};
 #define GROUP_COUNT (sizeof(groups) / sizeof(groups[0]))
 
 /* Sets `path` to that of a shipped scenario or directory. Returns false if there is none; `path`
@@ -235,6 +236,7 @@ int installed_list(const char *folder, bool as_json)
     struct json *into = as_json ? &j : NULL;
     bool good = !all || list_group(folder, "questions/", into, &path);
     good = list_group(folder, "", into, &path) && good;
+    good = (!all || list_group(folder, "applications/", into, &path)) && good;
     good = (!all || list_group(folder, "etcd/", into, &path)) && good;
     good = (!all || list_group(folder, "races/", into, &path)) && good;
     good = (!all || list_group(folder, "hunt/", into, &path)) && good;

@@ -55,10 +55,11 @@ static void add_requests(const struct journal *journal, struct mem *mem, size_t 
 }
 
 /* Returns the time when the step fired; INT64_MIN: the step is left out, because it was drawn and
- * never fired. */
+ * never fired, or because the application will ask for it again. */
 static int64_t fired_time(const struct journal *journal, size_t index)
 {
-    int64_t fired_ns = journal->steps[index].fired_ns;
+    int64_t fired_ns =
+        journal->s->steps[index].is_asked ? NEVER_NS : journal->steps[index].fired_ns;
     return fired_ns != NEVER_NS             ? journal_time(journal, fired_ns)
            : journal->s->steps[index].drawn ? INT64_MIN
                                             : INT64_MAX;

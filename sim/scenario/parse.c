@@ -213,6 +213,13 @@ static void read_weight(struct parser *p, void *into, const struct tree *t)
     value_number(p, t, "`weight`", 1, SCENARIO_WEIGHT_MAX, &p->s->weight);
 }
 
+static void read_control(struct parser *p, void *into, const struct tree *t)
+{
+    (void)into;
+    p->s->control_at = t->at;
+    value_bool(p, t, "`control`", &p->s->control);
+}
+
 static const struct key_rule root_keys[] = {
     {"version", read_version, "1..1", "Version of the scenario format"},
     {"scenario", read_name, "text",
@@ -237,6 +244,8 @@ static const struct key_rule root_keys[] = {
     {"timeline", read_later, "[step]", "Steps that inject faults and run commands"},
     {"until", read_until, "duration",
      "Time at which the timeline ends; default: after the last step"},
+    {"control", read_control, "bool",
+     "Lets applications ask for steps at QUORATE_CONTROL; default: false"},
     {"settle", read_settle, "duration | =none",
      "Timeout for the cluster to recover and converge after the timeline; default: 20s"},
     {"audit", read_audit, "=state | =full | =none",
@@ -348,7 +357,7 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     } else if (scenario_is_consensus_swarm(p->s)) {
         nemesis_allow_all(p, tree_get(root, "swarm")->at);
     }
-    if (tree_get(root, "until") == NULL && p->s->step_count == 0) {
+    if (tree_get(root, "until") == NULL && (p->s->step_count == 0 || p->s->control)) {
         diagnostic_add(p->m, top, "`until` is missing: nothing says when the run ends");
     }
     if (tree_get(root, "checkpoint") != NULL) {

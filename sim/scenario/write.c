@@ -459,6 +459,7 @@ void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct bu
         write_duration(out, s->checkpoint.at_ns);
         buf_printf(out, ", seeds: %llu}\n", (unsigned long long)s->checkpoint.seeds);
     }
+    buf_add_str(out, s->control ? "control: true\n" : "");
     if (!s->settle) {
         buf_add_str(out, "settle: none\n");
     } else if (s->settle_ns != SCENARIO_SETTLE_NS) {

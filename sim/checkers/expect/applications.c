@@ -162,6 +162,16 @@ void check_applications(const struct facts *facts)
     for (size_t i = 0; i < s->app_count; i++) {
         check_app(journal, &s->apps[i]);
     }
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        if (journal->instances[i].kept_response) {
+            note_partly_tested(
+                journal,
+                journal_text(
+                    journal,
+                    "%s asked for `lose-response`, but no Put or Txn of it succeeded afterwards",
+                    journal->instances[i].name));
+        }
+    }
     if (journal->instance_count > s->instance_count) {
         const struct together all = together_of(&journal->instances[s->instance_count], 1);
         note_dead_thread(journal, &journal->instances[s->instance_count]);

@@ -49,6 +49,7 @@ static void *begin_reading(struct simulated *sim, const struct native_connection
         traffic_observe(traffic, t->observer, endpoint);
     } else {
         traffic_listen(traffic, t->listener, endpoint);
+        traffic_allow_loss(traffic, &t->task.loses_response);
     }
     return traffic;
 }
@@ -76,6 +77,19 @@ static void note_traffic(struct simulated *sim, const struct native_connection *
     }
 }
 
+static void note_loss(struct simulated *sim, struct native_connection *c)
+{
+    struct task *task = sim->platform.tasks.items[node_number(c->node) - 1];
+    enum traffic_loss loss = traffic_loss(c->data);
+    c->is_withheld = loss == TRAFFIC_WITHHOLDS;
+    if (loss == TRAFFIC_LOST && !c->is_lost) {
+        const struct task_report lost = {.kind = REPORT_RESPONSE_LOST,
+                                         .text = slice_str(member_of(sim, c)->name)};
+        c->is_lost = true;
+        task->reported(task, &lost, task->data);
+    }
+}
+
 static void look(struct native_tap *tap, struct native_connection *c, bool answer,
                  struct slice bytes)
 {
@@ -88,6 +102,7 @@ static void look(struct native_tap *tap, struct native_connection *c, bool answe
     }
     if (c->data != &unread && !sim->detached) {
         traffic_read(c->data, answer, bytes);
+        note_loss(sim, c);
     }
 }
 

@@ -60,6 +60,15 @@ static void on_stopped(struct node *node, int role, int code, void *data)
     report(data, node, (struct task_report){.kind = REPORT_STOPPED + role, .number = code});
 }
 
+static int on_asked(struct node *node, struct slice text, size_t *ticket, struct buf *response,
+                    void *data)
+{
+    struct task_question question = {.text = text, .ticket = *ticket, .response = response};
+    report(data, node, (struct task_report){.kind = REPORT_QUESTION, .question = &question});
+    *ticket = question.ticket;
+    return question.status;
+}
+
 void applications_give_files(struct simulated *sim)
 {
     for (size_t i = 0; i < sim->platform.tasks.count; i++) {
@@ -83,6 +92,7 @@ bool applications_start(struct simulated_task *t, struct node_start *node)
                                            .crashed = on_crashed,
                                            .failed = on_failed,
                                            .stopped = on_stopped,
+                                           .asked = on_asked,
                                            .data = sim};
     char why[WHY_MAX];
     if (sim->applications == NULL) {

@@ -409,6 +409,9 @@ struct refusals target_refusals(const struct target *target, const struct scenar
     if (target == NULL) {
         return c.found;
     }
+    if (s->control) {
+        need(&c, s->control_at, TAKES_ASKED_STEPS);
+    }
     if (s->discovery > 0) {
         need(&c, s->members[0].at, HAS_DISCOVERY);
     }

@@ -27,6 +27,7 @@ struct observed_call {
     const struct client_method *method; /* NULL: it is not reported */
     bool needs_leader;
     bool is_open; /* it was reported as sent, and not yet as ended */
+    bool loses_response;
     uint64_t status;
     struct buf token;
     struct buf error;
@@ -42,6 +43,8 @@ enum stream_end {
 struct traffic {
     struct observer *observer; /* NULL: none */
     bool listens;              /* see traffic_listen */
+    bool *is_loss_wanted;      /* NULL: never */
+    enum traffic_loss loss;
     char endpoint[NAME_BYTES];
     struct mem *mem;
     struct engine *engine;

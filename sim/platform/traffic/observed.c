@@ -55,6 +55,26 @@ void traffic_listen(struct traffic *t, struct observer *observer, const char *en
     t->listens = true;
 }
 
+void traffic_allow_loss(struct traffic *t, bool *is_wanted)
+{
+    t->is_loss_wanted = is_wanted;
+}
+
+enum traffic_loss traffic_loss(const struct traffic *t)
+{
+    return t->loss;
+}
+
+static void choose_for_loss(struct traffic *t, struct observed_call *call)
+{
+    if (t->is_loss_wanted != NULL && *t->is_loss_wanted && t->loss == TRAFFIC_PASSES &&
+        (call->method == &client_put || call->method == &client_txn)) {
+        *t->is_loss_wanted = false;
+        t->loss = TRAFFIC_WITHHOLDS;
+        call->loses_response = true;
+    }
+}
+
 /* gRPC writes some bytes of an error as %XX. */
 static void add_decoded(struct buf *out, struct slice text)
 {
@@ -117,6 +137,7 @@ void observed_message(struct traffic *t, struct observed_call *call, bool answer
     }
     if (!call->is_open) {
         call->is_open = true;
+        choose_for_loss(t, call);
         report(t, call, (struct client_event){.kind = CLIENT_QUEUED, .bytes = bytes});
         const char *token = call->token.len > 0 ? buf_cstr(&call->token) : NULL;
         report(t, call, (struct client_event){.kind = CLIENT_SENT, .user = token});
@@ -153,6 +174,12 @@ static struct client_event end_event(const struct observed_call *call, enum stre
 
 void observed_end(struct traffic *t, struct observed_call *call, enum stream_end end)
 {
+    if (t->observer != NULL && call->loses_response) {
+        bool has_succeeded = end == STREAM_FINISHED && call->status == GRPC_OK;
+        t->loss = has_succeeded ? TRAFFIC_LOST : TRAFFIC_PASSES;
+        *t->is_loss_wanted |= !has_succeeded;
+        end = has_succeeded ? STREAM_BROKEN : end;
+    }
     if (t->observer != NULL && call->is_open) {
         report(t, call, end_event(call, end));
     }

@@ -186,15 +186,15 @@ struct nemesis *nemesis_new(struct journal *journal, const struct scenario *s)
     if (!s->swarm) {
         avoid_requests(nemesis);
     }
-    if (s->swarm || nemesis->journal->options.console != NULL ||
+    if (s->swarm || s->control || nemesis->journal->options.console != NULL ||
         drawn->nemesis[NEMESIS_MEMBERSHIP].mean_ns != 0) {
         add_spares(nemesis, drawn);
     }
     if (nemesis_has_rounds(nemesis)) {
         consensus_finish(nemesis, drawn);
     }
-    size_t limit =
-        nemesis->journal->options.console != NULL ? SCENARIO_STEPS_MAX : steps_limit(drawn);
+    size_t limit = s->control || nemesis->journal->options.console != NULL ? SCENARIO_STEPS_MAX
+                                                                           : steps_limit(drawn);
     limit = limit > s->step_count ? limit : s->step_count;
     drawn->steps = mem_alloc(nemesis->mem, (limit + 1) * sizeof(s->steps[0]));
     if (s->step_count > 0) {

@@ -1,7 +1,5 @@
 /* Steps that a person types during a run on real processes.
- *
- * "crash leader, for: 2s" is the step {at: NOW, crash: leader, for: 2s}. It is parsed as the last
- * step of a file with the run's members and the steps typed before, and then added to the run. */
+ * "crash leader, for: 2s" is the step {at: NOW, crash: leader, for: 2s}. */
 #define _DEFAULT_SOURCE
 #include <poll.h>
 #include <unistd.h>
@@ -20,9 +18,6 @@ struct console {
     struct engine_event look;
     struct run *run;
     struct buf input;
-    struct buf file;
-    ARRAY(struct scenario *) parsed; /* for each typed step: the owner of its memory */
-    ARRAY(size_t) indexes;           /* and its index in the run */
     size_t rows_shown;
     int64_t sleeps_until_ns;
 };
@@ -32,83 +27,18 @@ static void say(const struct console *c, const char *text)
     c->run->journal->options.console->say(text);
 }
 
-static void begin_file(struct console *c)
-{
-    const struct scenario *s = c->run->s;
-    buf_add_str(&c->file, "version: 1\nscenario: typed\nmembers: [");
-    for (size_t i = 0; i < s->member_count; i++) {
-        buf_add_str(&c->file, i == s->listed_count ? "]\nspares: [" : i > 0 ? ", " : "");
-        buf_add_str(&c->file, s->members[i].name);
-    }
-    buf_add_str(&c->file, s->app_count > 0 ? "]\napps:\n" : "]\n");
-    for (size_t i = 0; i < s->app_count; i++) {
-        buf_printf(&c->file, "  %s: {instances: %llu%s}\n", s->apps[i].name,
-                   (unsigned long long)s->apps[i].count,
-                   s->apps[i].patterns[SIGN_LEADS] != NULL ? ", leads: any" : "");
-    }
-    buf_add_str(&c->file, "timeline:\n");
-}
-
-/* Returns the file with the new step; NULL after a message. */
-static struct scenario *parse(struct console *c)
-{
-    struct run *run = c->run;
-    struct scenario *s = NULL;
-    struct buf mistakes = {.mem = run->mem};
-    size_t count = 0;
-    if (scenario_parse(buf_slice(&c->file), "typed", &s, &mistakes, &count) == 0 &&
-        target_refusals(run->journal->options.target, s, &mistakes).count == 0) {
-        if (s->member_count == run->s->member_count && s->step_count == c->indexes.count + 1 &&
-            s->steps[c->indexes.count].trigger.kind == TRIGGER_AT &&
-            run->s->step_count < run->journal->step_limit) {
-            return s;
-        }
-        say(c,
-            journal_text(
-                run->journal,
-                "a line is one step without a trigger; the last member that can be added is %s\n",
-                run->s->members[run->s->member_count - 1].name));
-    }
-    for (struct slice rest = buf_slice(&mistakes); rest.len > 0;) {
-        struct slice line = slice_cut(&rest, '\n');
-        (void)slice_cut(&line, ' '); /* the place in a file that the user does not see */
-        say(c, journal_text(run->journal, "%s\n", journal_copy(run->journal, line)));
-    }
-    scenario_free(s);
-    return NULL;
-}
-
 static void add_step(struct console *c, struct slice key, const char *value)
 {
     struct run *run = c->run;
-    size_t before = c->file.len;
+    struct buf errors = {.mem = run->mem};
     key.len -= key.ptr[key.len - 1] == ':';
-    buf_printf(&c->file, "  - {at: %lldms, %s: %s }\n",
-               (long long)(journal_time(run->journal, journal_now(run->journal)) / MS_NS),
-               journal_copy(run->journal, key), value);
-    struct scenario *s = parse(c);
-    if (s == NULL) {
-        c->file.len = before;
-        return;
+    const char *keys = journal_text(run->journal, "%s: %s", journal_copy(run->journal, key), value);
+    size_t index = added_steps_add(run, keys, false, &errors);
+    if (index != SIZE_MAX) {
+        step_fire(run->timeline, index);
+    } else {
+        say(c, buf_cstr(&errors));
     }
-    size_t index = nemesis_scenario(run->nemesis)->step_count++;
-    struct step *step = &nemesis_scenario(run->nemesis)->steps[index];
-    struct action *a = &step->action;
-    *step = s->steps[c->indexes.count];
-    if (a->kind == ACTION_HEAL && !a->heal_all) {
-        a->heal_step = c->indexes.items[a->heal_step];
-    }
-    if (a->dir == DIR_HOST || a->dir == DIR_SAVED) {
-        a->dir_of = c->indexes.items[a->dir_of];
-    }
-    if (a->ctl.host != NULL && machine_find(run->platform, a->ctl.host) == NULL) {
-        machine_new(run->platform, a->ctl.host, a->ctl.host);
-    }
-    step->drawn = !step->expect.present; /* so it is skipped if it makes no sense */
-    *PUSH(run, c->parsed) = s;
-    *PUSH(run, c->indexes) = index;
-    step_init(run->timeline, index);
-    step_fire(run->timeline, index);
 }
 
 static void take_line(struct console *c, struct slice line)
@@ -192,13 +122,8 @@ void console_begin(struct run *run)
     struct console *c = mem_alloc(run->mem, sizeof(*c));
     struct buf endpoints = {.mem = run->mem};
     struct buf real = {.mem = run->mem};
-    *c = (struct console){.look = {.run = on_look},
-                          .run = run,
-                          .input = {.mem = run->mem},
-                          .file = {.mem = run->mem}};
-    run->console = c;
+    *c = (struct console){.look = {.run = on_look}, .run = run, .input = {.mem = run->mem}};
     run->timeline->steps_left++; /* the timeline does not end with its last step */
-    begin_file(c);
     real_add_endpoints(run->timeline, &endpoints);
     platform_real_url(run->platform, buf_cstr(&endpoints), &real);
     const struct tls_files *files = &run->platform->client_files;
@@ -208,11 +133,4 @@ void console_begin(struct run *run)
     }
     say(c, journal_text(run->journal, "ETCDCTL_ENDPOINTS=%s\n" HELP, buf_cstr(&real)));
     engine_set(run->engine, &c->look, journal_now(run->journal));
-}
-
-void console_free(struct console *c)
-{
-    for (size_t i = 0; c != NULL && i < c->parsed.count; i++) {
-        scenario_free(c->parsed.items[i]);
-    }
 }

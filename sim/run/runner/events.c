@@ -7,6 +7,11 @@ static void on_console_wanted(void *listener)
     console_begin(run);
 }
 
+static void on_step_asked(void *listener, struct app_process *process, struct task_question *q)
+{
+    control_take(listener, process, q);
+}
+
 static void on_draws_begin(void *listener)
 {
     struct run *run = listener;
@@ -66,6 +71,7 @@ static void on_member_exited(void *listener, const struct member *m, bool expect
 
 const struct timeline_events run_listener = {
     .console_wanted = on_console_wanted,
+    .step_asked = on_step_asked,
     .draws_begin = on_draws_begin,
     .aim_reached = on_aim_reached,
     .member_down = on_member_down,

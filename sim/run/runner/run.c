@@ -120,7 +120,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     run->mem = mem;
     s = journal_can(run->journal, RUNS_PROGRAM) ? unmodified_scenario(run, s) : s;
     run->journal->s = s;
-    if (scenario_draws(s) || options->console != NULL) {
+    if (scenario_draws(s) || options->console != NULL || s->control) {
         run->nemesis = nemesis_new(run->journal, s);
     }
     run->s = run->journal->s;
@@ -194,7 +194,7 @@ void run_free(struct run *run)
     platform_free(run->platform);
     instances_free(run->timeline);
     cluster_fini(&run->timeline->cluster);
-    console_free(run->console);
+    added_steps_free(run->added_steps);
     diagnoses_free(run->journal);
     mem_pool_free(run->pool);
 }

@@ -34,7 +34,7 @@ struct run {
     struct timeline *timeline;
     struct nemesis *nemesis; /* NULL: the seed draws nothing */
     struct checkers *checkers;
-    struct console *console;
+    struct added_steps *added_steps; /* NULL: there are none */
     struct kept_trace kept;
     struct mem_pool *pool;
     struct engine_sink engine_sink;
@@ -103,6 +103,14 @@ void real_keep_line(struct run *run, const struct engine_line *line);
 
 /* console.c */
 void console_begin(struct run *run);
-void console_free(struct console *c);
+
+/* added_steps.c */
+/* Adds the step with these keys, such as "crash: n1, for: 2s", which the caller has to fire.
+ * Returns its index; SIZE_MAX after appending lines to `errors`. */
+size_t added_steps_add(struct run *run, const char *keys, bool is_asked, struct buf *errors);
+void added_steps_free(struct added_steps *added);
+
+/* control.c */
+void control_take(struct run *run, struct app_process *process, struct task_question *q);
 
 #endif

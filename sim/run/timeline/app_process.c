@@ -189,6 +189,18 @@ static bool is_decoded(const struct app_process *process)
            (process->timeline->journal->system->lacks & NEEDS_ETCD_API) == 0;
 }
 
+static void note_lost_response(struct app_process *process, struct slice member)
+{
+    struct journal *journal = process->timeline->journal;
+    const char *from = journal_shared(journal, member);
+    const char *link = journal_text(journal, "%s -> %s", from, process->view->name);
+    struct fault *fault = journal_add_fault(journal, "lose-response", "link", link);
+    fault->title = journal_text(journal, "lose the response to a write (%s)", link);
+    fault->once = true;
+    fault->to_ns = fault->from_ns;
+    journal_add_row(journal, ROW_PLAIN, "step", fault->title);
+}
+
 static void on_reported(struct task *task, const struct task_report *report, void *data)
 {
     struct app_process *process = data;
@@ -208,6 +220,15 @@ static void on_reported(struct task *task, const struct task_report *report, voi
         if (is_decoded(process)) {
             app_decoder_note_unreached(&process->decoder, report->text, report->since_ns);
         }
+        return;
+    }
+    if (report->kind == REPORT_QUESTION) {
+        process->timeline->events->step_asked(process->timeline->listener, process,
+                                              report->question);
+        return;
+    }
+    if (report->kind == REPORT_RESPONSE_LOST) {
+        note_lost_response(process, report->text);
         return;
     }
     if (report->kind == REPORT_CHILD_LEFT) {
@@ -278,6 +299,9 @@ bool app_process_start(struct app_process *process, const char *const *args,
     }
     *PUSH(t, all) = (struct env_var){"ANTITHESIS_SDK_LOCAL_OUTPUT", TASK_ASSERTIONS};
     *PUSH(t, all) = (struct env_var){"QUORATE_HISTORY", TASK_HISTORY};
+    if (t->s->control) {
+        *PUSH(t, all) = (struct env_var){"QUORATE_CONTROL", TASK_CONTROL};
+    }
     /* Otherwise Python keeps its lines in a buffer, because the output is no terminal. */
     *PUSH(t, all) = (struct env_var){"PYTHONUNBUFFERED", "1"};
     for (size_t i = 0; i < var_count; i++) {

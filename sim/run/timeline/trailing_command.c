@@ -15,7 +15,7 @@ static void on_ended(struct app_process *process)
 {
     struct timeline *t = process->timeline;
     const char *how = app_process_end_words(process);
-    bool early = t->journal->phase == RUN_TIMELINE && t->steps_left > 0;
+    bool early = t->journal->phase == RUN_TIMELINE && t->steps_left > 0 && !t->s->control;
     if (process->task->state == TASK_KILLED) {
         return; /* by application_end */
     }
@@ -33,7 +33,9 @@ static void on_ended(struct app_process *process)
         show_output(process, row);
     }
     rule_held(t->journal, RULE_APPLICATION_ENDS);
-    t->journal->stopping = t->journal->stopping || t->awaits_application;
+    bool was_only_source = t->s->control && t->journal->given->step_count + t->s->app_count == 0;
+    t->journal->stopping |=
+        t->awaits_application || (was_only_source && t->journal->phase == RUN_TIMELINE);
 }
 
 void real_add_endpoints(const struct timeline *t, struct buf *out)

@@ -32,6 +32,8 @@ struct instance_view {
     uint64_t lines_shown; /* how many of them are rows of the kind ROW_PLAIN */
     bool clock_changed;   /* by a step */
     uint64_t calls;       /* how many lines of a history it has written */
+    uint64_t asked_steps;
+    bool kept_response; /* it has asked to lose one, and no call followed that could */
     uint64_t starts;
     uint64_t failed_starts; /* that ended at once, with an error that the scenario does not name */
     bool ever_stayed_up;    /* or has exited in another way */

@@ -36,6 +36,15 @@ enum task_state {
     TASK_ABORTED /* by a fault of the program, such as a failed assertion */
 };
 
+/* A step that an external program has sent to TASK_CONTROL. It is reported again and again, until
+ * `status` is set. */
+struct task_question {
+    struct slice text;
+    size_t ticket; /* 0 at first, and then what the receiver has set */
+    int status;    /* of HTTP */
+    struct buf *response;
+};
+
 /* What an external program tells the run beside its output. */
 struct task_report {
     enum task_report_kind {
@@ -55,6 +64,8 @@ struct task_report {
         REPORT_REQUEST,           /* it has sent bytes to the member whose address is `text` */
         /* It has failed to connect to that member since `since_ns`, and has no other connection. */
         REPORT_UNREACHED,
+        REPORT_QUESTION,
+        REPORT_RESPONSE_LOST, /* of the member named `text`; see task.loses_response */
         /* One of its processes has ended after SIGNAL_STOP, and a shell may hide how. `number` is
          * the exit code, or minus a signal. */
         REPORT_STOPPED,
@@ -65,6 +76,7 @@ struct task_report {
     int number;
     struct slice text;
     int64_t since_ns;
+    struct task_question *question;
 };
 
 /* A place for one process at a time. It lives as long as its platform. */
@@ -83,6 +95,10 @@ struct task {
     uint64_t connections;   /* that its external programs have opened to members */
     int64_t traffic_ns; /* when they last exchanged bytes with one, in the simulator; 0: never */
     bool reached_other_host; /* they have tried to talk to a host that is no member; likewise */
+    /* The run sets this to have the simulator reset a connection in place of the response to the
+     * next successful Put or Txn. It is cleared when that call is sent, and set again if it fails.
+     */
+    bool loses_response;
     /* The callbacks of the newest start. */
     void (*printed)(struct task *task, struct slice text, void *data);
     void (*logged)(struct task *task, struct slice text, void *data);
@@ -97,6 +113,8 @@ struct task {
 /* The values of ANTITHESIS_SDK_LOCAL_OUTPUT and QUORATE_HISTORY. */
 #define TASK_ASSERTIONS "/dev/quorate-assertions"
 #define TASK_HISTORY    "/dev/quorate-history"
+/* The value of QUORATE_CONTROL, in the simulator. */
+#define TASK_CONTROL "http://127.0.0.53:61379"
 
 /* Where a simulated etcd member finds the flags of task_start.args. */
 enum flag_source {

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "base/duration.h"
+#include "base/macros.h"
 #include "base/turn.h"
 #include "rafthttp/filter.h"
 #include "socket.h"
@@ -23,7 +24,7 @@ static struct stub_message *post(struct connection *connection, enum stub_kind k
 static void tap_bytes(struct connection *connection, bool written, struct slice bytes)
 {
     struct native_tap *tap = connection->native->program->options.tap;
-    if (tap == NULL || connection->to_name_server || (written ? tap->wrote : tap->read) == NULL) {
+    if (tap == NULL || connection->is_local || (written ? tap->wrote : tap->read) == NULL) {
         return;
     }
     struct turn *turn = turn_enter(NULL);
@@ -34,7 +35,7 @@ static void tap_bytes(struct connection *connection, bool written, struct slice 
 void connection_tap_end(struct connection *connection)
 {
     struct native_tap *tap = connection->native->program->options.tap;
-    if (tap != NULL && tap->ended != NULL && !connection->to_name_server) {
+    if (tap != NULL && tap->ended != NULL && !connection->is_local) {
         struct turn *turn = turn_enter(NULL);
         tap->ended(tap, &connection->tapped);
         turn_leave(turn);
@@ -44,7 +45,7 @@ void connection_tap_end(struct connection *connection)
 /* Tells the network how the connection would end now, also by a crash. */
 static void update_closing(struct connection *connection)
 {
-    if (!connection->to_name_server) {
+    if (!connection->is_local) {
         net_set_closing(node_stream_end(&connection->stream),
                         connection->resets || connection->id == 0 ||
                             connection->received.len > connection->read);
@@ -53,13 +54,33 @@ static void update_closing(struct connection *connection)
 
 /* Receiving ------------------------------------------------------------------------------------ */
 
-/* Gives the stub as many bytes as it has room for, and after the last the end of the stream. */
-static void pass_on(struct connection *connection)
+/* Shows the tap the bytes that it withholds. Returns true if it goes on doing so. */
+static bool is_withheld(struct connection *connection)
 {
+    struct native_connection *tapped = &connection->tapped;
+    size_t from = connection->read + connection->previewed;
+    if (tapped->is_withheld && from < connection->received.len) {
+        connection->previewed = connection->received.len - connection->read;
+        tap_bytes(connection, false, slice_from(buf_slice(&connection->received), from));
+    }
+    if (tapped->is_lost) {
+        connection->received.len = connection->read + connection->passed;
+        connection->error = -ECONNRESET;
+        connection->resets = true;
+        connection->has_eof = false;
+    }
+    return tapped->is_withheld && connection->error == 0 && !connection->has_eof;
+}
+
+void connection_pass_on(struct connection *connection)
+{
+    if (is_withheld(connection)) {
+        return;
+    }
     size_t unread = connection->received.len - connection->read;
     bool is_full = unread >= STUB_SOCKET_BYTES;
     update_closing(connection);
-    if (is_full != connection->is_paused && connection->error == 0 && !connection->to_name_server) {
+    if (is_full != connection->is_paused && connection->error == 0 && !connection->is_local) {
         connection->is_paused = is_full;
         env_stream_read(connection->native->env, &connection->stream, !is_full);
     }
@@ -87,7 +108,12 @@ void connection_read(struct connection *connection, size_t len)
     if (len == 0 || len > connection->passed) {
         return;
     }
-    tap_bytes(connection, false, slice_of(connection->received.ptr + connection->read, len));
+    size_t seen = MIN(len, connection->previewed);
+    connection->previewed -= seen;
+    if (seen < len) {
+        tap_bytes(connection, false,
+                  slice_of(connection->received.ptr + connection->read + seen, len - seen));
+    }
     connection->read += len;
     connection->passed -= len;
     if (connection->read >= connection->received.len / 2) {
@@ -95,7 +121,7 @@ void connection_read(struct connection *connection, size_t len)
         connection->read = 0;
     }
     if (connection->error == 0) {
-        pass_on(connection);
+        connection_pass_on(connection);
     }
 }
 
@@ -139,7 +165,7 @@ static void on_release(struct env_timer *timer)
     struct connection *connection = timer->data;
     if (connection->error == 0) {
         release_messages(connection, env_now_ns(connection->native->env));
-        pass_on(connection);
+        connection_pass_on(connection);
     }
 }
 
@@ -167,7 +193,7 @@ static void on_data(struct env_stream *stream, struct slice bytes)
     } else {
         buf_add_slice(&connection->received, bytes);
     }
-    pass_on(connection);
+    connection_pass_on(connection);
 }
 
 static void on_eof(struct env_stream *stream)
@@ -177,7 +203,7 @@ static void on_eof(struct env_stream *stream)
         release_messages(connection, INT64_MAX);
     }
     connection->has_eof = true;
-    pass_on(connection);
+    connection_pass_on(connection);
 }
 
 static void on_failed(struct env_stream *stream, int err)
@@ -190,7 +216,7 @@ static void on_failed(struct env_stream *stream, int err)
     case ERR_UNREACHABLE: connection->error = -EHOSTUNREACH; break;
     default: connection->error = -ECONNRESET; break;
     }
-    pass_on(connection);
+    connection_pass_on(connection);
 }
 
 /* The name server ------------------------------------------------------------------------------ */
@@ -231,7 +257,7 @@ static void answer_queries(struct env_timer *timer)
         buf_consume(&connection->queries, 2 + query.len);
     }
     buf_fini(&answer);
-    pass_on(connection);
+    connection_pass_on(connection);
 }
 
 /* Sending -------------------------------------------------------------------------------------- */
@@ -248,7 +274,11 @@ static void give_credit(struct connection *connection)
 void connection_write(struct connection *connection, struct slice bytes)
 {
     struct env *env = connection->native->env;
-    if (connection->to_name_server) {
+    if (connection->control != NULL) {
+        control_write(connection, bytes);
+        return;
+    }
+    if (connection->is_local) {
         buf_add_slice(&connection->queries, bytes);
         await_answer(connection);
         return;
@@ -273,7 +303,7 @@ static void on_drained(struct env_stream *stream)
 
 void connection_shut(struct connection *connection)
 {
-    if (connection->error == 0 && !connection->to_name_server) {
+    if (connection->error == 0 && !connection->is_local) {
         env_stream_end(connection->native->env, &connection->stream);
     }
 }
@@ -285,7 +315,7 @@ void connection_set_options(struct connection *connection, const int64_t *args)
                                       .probes = (uint32_t)args[3],
                                       .retransmit_ns = RETRANSMIT_NS,
                                       .user_ns = args[4] * MS_NS};
-    if (connection->error != 0 || connection->to_name_server) {
+    if (connection->error != 0 || connection->is_local) {
         return;
     }
     net_set_timers(node_stream_end(&connection->stream), &timers);
@@ -319,6 +349,7 @@ static void on_closed(struct env_stream *stream)
     struct connection *connection = stream->data;
     buf_fini(&connection->received);
     buf_fini(&connection->queries);
+    control_free(connection);
     if (connection->filter != NULL) {
         rafthttp_filter_free(connection->filter);
     }
@@ -350,7 +381,7 @@ void connection_adopt(struct connection *connection, int64_t id)
     list_push_back(&native->connections, &connection->link);
     map_put(&native->sockets, (uint64_t)id, connection);
     if (connection->tapped.accepted) {
-        pass_on(connection);
+        connection_pass_on(connection);
     }
 }
 
@@ -366,8 +397,15 @@ void connection_open(struct connection *connection, const int64_t *args)
     struct env *env = connection->native->env;
     char name[ENV_ADDRESS_MAX];
     if (args[1] == STUB_NAME_SERVER && args[2] == STUB_NAME_PORT) {
-        connection->to_name_server = true;
+        connection->is_local = true;
         connection->timer.fire = answer_queries;
+        post(connection, STUB_OPENED, 0);
+        return;
+    }
+    if (args[1] == STUB_NAME_SERVER && args[2] == CONTROL_PORT &&
+        connection->native->program->options.asked != NULL) {
+        connection->is_local = true;
+        control_open(connection);
         post(connection, STUB_OPENED, 0);
         return;
     }
@@ -391,7 +429,7 @@ void connection_close(struct connection *connection)
     }
     connection->id = 0;
     list_remove(&connection->link);
-    if (connection->to_name_server) {
+    if (connection->is_local) {
         env_timer_stop(connection->native->env, &connection->timer);
         on_closed(&connection->stream);
     } else {

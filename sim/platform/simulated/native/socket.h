@@ -4,7 +4,7 @@
 
 #include "impl.h"
 
-/* A stream of env, or a connection to the name server. */
+/* A stream of env, or a connection to a server that the simulator provides. */
 struct connection {
     struct native *native;
     int64_t id;       /* of the stub's socket; 0: the program has not accepted it, or closed it */
@@ -15,13 +15,15 @@ struct connection {
     struct native_connection tapped;
     struct rafthttp_filter *filter; /* of the received bytes; NULL until it is needed */
     struct env_timer release;       /* for the next message that it has delayed */
-    bool to_name_server;
-    struct buf queries;     /* that the name server has not answered */
-    struct env_timer timer; /* for its next answer, or for a connect or close that waits */
+    bool is_local;                  /* it leads to the name server, or to `control` */
+    struct control *control;        /* NULL: none */
+    struct buf queries;             /* that the name server has not answered */
+    struct env_timer timer;         /* for its next answer, or for a connect or close that waits */
     /* Received bytes: the program has read the first `read`, the stub has the next `passed`. */
     struct buf received;
     size_t read;
     size_t passed;
+    size_t previewed;  /* of the unread ones, those that the tap has seen already */
     bool is_paused;    /* the stream is not read, because `received` is full */
     bool has_eof;      /* which the stub has yet to learn */
     int error;         /* a negative errno with which the stream has failed; 0: none */
@@ -44,5 +46,13 @@ void connection_set_options(struct connection *connection, const int64_t *args);
 /* Closes it as soon as the written bytes are sent, and frees it then. */
 void connection_close(struct connection *connection);
 void connection_tap_end(struct connection *connection);
+/* Gives the stub as many bytes as it has room for, and after the last the end of the stream. */
+void connection_pass_on(struct connection *connection);
+
+/* control.c */
+#define CONTROL_PORT 61379
+void control_open(struct connection *connection);
+void control_write(struct connection *connection, struct slice bytes);
+void control_free(struct connection *connection);
 
 #endif

@@ -132,7 +132,7 @@ void sockets_receive(struct native *native, const struct stub_message *message)
     if (message->kind == STUB_DATAGRAM) {
         datagrams_send(native, message);
     } else if (message->kind == STUB_UNACKNOWLEDGED) {
-        bool is_open = connection != NULL && connection->error == 0 && !connection->to_name_server;
+        bool is_open = connection != NULL && connection->error == 0 && !connection->is_local;
         native_answer(
             native, message->thread,
             is_open ? (int64_t)net_unacknowledged(node_stream_end(&connection->stream)) : 0, 0);

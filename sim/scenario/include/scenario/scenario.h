@@ -180,6 +180,8 @@ struct scenario {
     bool until_given;
     /* length of the timeline; without it the run ends when every step has finished */
     int64_t until_ns;
+    bool control; /* applications may ask for steps */
+    struct position control_at;
     bool settle;
     int64_t settle_ns;
     enum audit_level audit;

@@ -76,6 +76,7 @@ struct step {
      * (`from`). Such a step has no expectations, and is skipped if it does not make sense any
      * more. */
     bool drawn;
+    bool is_asked; /* an application has sent it during this run; it also counts as drawn */
     const struct tree *source; /* the step in the file; NULL: it was drawn during this run */
     /* name by which other steps and expectations refer to the step; NULL: none */
     const char *label;

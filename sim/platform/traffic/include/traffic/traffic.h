@@ -25,6 +25,17 @@ void traffic_observe(struct traffic *traffic, struct observer *observer, const c
  * whose `bytes` is the path, and whose `status` is GRPC_OK for the former. So is the server's part
  * of a handshake of TLS, with an empty path. */
 void traffic_listen(struct traffic *traffic, struct observer *observer, const char *endpoint);
+
+enum traffic_loss {
+    TRAFFIC_PASSES,
+    TRAFFIC_WITHHOLDS, /* the application must not get any bytes now */
+    TRAFFIC_LOST       /* the withheld bytes have the response, and are to be dropped */
+};
+
+/* While *is_wanted is true, the next Put or Txn is chosen to lose its response, which clears it. If
+ * that call fails by itself, it is set again. Needs a listener. */
+void traffic_allow_loss(struct traffic *traffic, bool *is_wanted);
+enum traffic_loss traffic_loss(const struct traffic *traffic);
 /* Returns true if these first bytes of a connection begin a handshake of TLS. It is then decrypted
  * with the random bytes of the client's process; see tls.h. */
 bool traffic_detect_tls(struct traffic *traffic, struct slice first, struct rng client_bytes);

@@ -115,6 +115,7 @@ struct raft_progress {
 /* What the timeline tells its listener. */
 struct timeline_events {
     void (*console_wanted)(void *listener);
+    void (*step_asked)(void *listener, struct app_process *process, struct task_question *q);
     /* This event and the next two come only with journal.draws. */
     void (*draws_begin)(void *listener);
     void (*aim_reached)(void *listener, const struct member *m, enum nemesis_aim event);

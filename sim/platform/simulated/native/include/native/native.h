@@ -32,6 +32,10 @@ struct native_connection {
     uint16_t remote_port;
     char remote_address[16];
     void *data; /* for the tap; NULL at first */
+    /* While the tap keeps this true, it sees bytes when they arrive, and the program does not get
+     * them. If it then sets `is_lost`, the connection is reset without them. */
+    bool is_withheld;
+    bool is_lost;
 };
 
 /* Sees the bytes of all connections when the program writes or reads them. It is called outside of
@@ -70,6 +74,10 @@ struct native_options {
     void (*crashed)(struct node *node, int signal, struct slice place, void *data);
     void (*failed)(struct node *node, bool in_background, int code, void *data);
     void (*stopped)(struct node *node, int role, int code, void *data);
+    /* Gets the body of a POST to port 61379 of the name server's address, each millisecond until it
+     * returns a status of HTTP in place of 0. *ticket is 0 at first. NULL: that port is closed. */
+    int (*asked)(struct node *node, struct slice body, size_t *ticket, struct buf *response,
+                 void *data);
     void *data;
 };
 

@@ -1,0 +1,34 @@
+"""The fixture `quorate`, with which a test asks for faults. Copy this file to your tests."""
+import os
+import urllib.error
+import urllib.request
+from typing import Callable, Iterator
+
+import pytest
+
+
+class StepError(Exception):
+    """The step is invalid, or could not be carried out."""
+
+
+def step(text: str) -> str:
+    """Carries out one step of the scenario language, and returns its description or its command's output."""
+    try:
+        with urllib.request.urlopen(os.environ["QUORATE_CONTROL"], text.encode()) as response:
+            return str(response.read().decode())
+    except urllib.error.HTTPError as error:
+        raise StepError(f"{text}: {error.read().decode().strip()}") from None
+
+
+@pytest.fixture
+def quorate() -> Iterator[Callable[[str], str]]:
+    """Yields `step`. Afterwards it heals the network and starts all members, so give other faults a `for`."""
+    if "QUORATE_CONTROL" not in os.environ:
+        pytest.skip("needs `quorate run controlled -- pytest`")
+    yield step
+    step("heal:")
+    try:
+        step("start: all")
+    except StepError:
+        pass  # no member was down
+    step("when: leader != none and joined(all), within: 2m")

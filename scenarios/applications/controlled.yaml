@@ -1,0 +1,8 @@
+version: 1
+scenario: controlled
+about: |
+  Three members without faults, for tests that ask for their own. The command after `--` posts steps such as
+  `crash: leader` to QUORATE_CONTROL, and has to exit with code 0. The timeline ends when it does.
+members: [n1, n2, n3]
+control: true
+until: 10m

@@ -1,0 +1,160 @@
+/* Steps that come as text during a run, from a person or from an application.
+ *
+ * "crash: leader, for: 2s" is parsed as the last step of a file that has the run's members, and
+ * those earlier steps to which it may refer. Then it is added to the run. */
+#include "base/duration.h"
+#include "base/each.h"
+#include "base/text.h"
+#include "run.h"
+
+#define KEPT_MAX 200 /* steps in that file, which is parsed again for each new one */
+
+struct added_steps {
+    struct buf file;
+    ARRAY(size_t) kept;              /* for each step of the file: its index in the run */
+    ARRAY(struct scenario *) parsed; /* for each added step: the owner of its memory */
+};
+
+static void begin_file(const struct scenario *s, struct buf *file)
+{
+    buf_add_str(file, "version: 1\nscenario: added\nmembers: [");
+    for (size_t i = 0; i < s->member_count; i++) {
+        buf_add_str(file, i == s->listed_count ? "]\nspares: [" : i > 0 ? ", " : "");
+        buf_add_str(file, s->members[i].name);
+    }
+    buf_add_str(file, s->site_count > 0 ? "]\nsites:\n" : "]\n");
+    for (size_t i = 0; i < s->site_count; i++) {
+        buf_printf(file, "  %s: []\n", s->sites[i].name);
+    }
+    buf_add_str(file, s->app_count > 0 ? "apps:\n" : "");
+    for (size_t i = 0; i < s->app_count; i++) {
+        buf_printf(file, "  %s: {instances: %llu%s}\n", s->apps[i].name,
+                   (unsigned long long)s->apps[i].count,
+                   s->apps[i].patterns[SIGN_LEADS] != NULL ? ", leads: any" : "");
+    }
+    buf_add_str(file, "timeline:\n");
+}
+
+/* True if a later step may refer to this one, or needs the member that it adds. */
+static bool is_kept(const struct step *step)
+{
+    const struct ctl_action *ctl = &step->action.ctl;
+    return step->label != NULL || ctl->host != NULL ||
+           (ctl->text != NULL && strstr(ctl->text, "member add") != NULL);
+}
+
+static bool awaits_line(const struct predicate *p)
+{
+    return p != NULL && (p->op == PRED_PRINTED || awaits_line(p->a) || awaits_line(p->b));
+}
+
+/* Returns why the last step of the file cannot be added to the run; NULL: it can. */
+static const char *why_unfit(struct run *run, const struct scenario *s, bool is_asked)
+{
+    const struct added_steps *added = run->added_steps;
+    if (s->step_count != added->kept.count + 1 || s->app_count != run->s->app_count) {
+        return "this is not a single step";
+    }
+    const struct step *step = &s->steps[added->kept.count];
+    const struct trigger *trigger = &step->trigger;
+    if (s->member_count != run->s->member_count) {
+        return journal_text(run->journal, "the last member that can be added is %s",
+                            run->s->members[run->s->member_count - 1].name);
+    }
+    if (trigger->kind != TRIGGER_AT && !(is_asked && trigger->kind == TRIGGER_WHEN)) {
+        return "the step runs at once, so it cannot have a trigger";
+    }
+    if (trigger->each || awaits_line(trigger->when) || action_has_failpoint(&step->action)) {
+        return "`each`, `printed` and failpoints work only in the scenario's file";
+    }
+    if (is_asked && (step->expect.present || step->action.kind == ACTION_EXIT)) {
+        return "`expect` and `exit` work only in the scenario's file; check the response instead";
+    }
+    if (is_kept(step) && added->kept.count == KEPT_MAX) {
+        return "too many steps have had `as` or `host`, or have added a member";
+    }
+    return run->s->step_count < run->journal->step_limit ? NULL
+                                                         : "the run has reached its limit of steps";
+}
+
+/* Returns the file with the new step; NULL after appending why not. */
+static struct scenario *parse(struct run *run, bool is_asked, struct buf *errors)
+{
+    struct scenario *s = NULL;
+    struct buf mistakes = {.mem = run->mem};
+    size_t count = 0;
+    if (scenario_parse(buf_slice(&run->added_steps->file), "added", &s, &mistakes, &count) == 0 &&
+        target_refusals(run->journal->options.target, s, &mistakes).count == 0) {
+        const char *why = why_unfit(run, s, is_asked);
+        if (why == NULL) {
+            return s;
+        }
+        buf_printf(errors, "%s\n", why);
+    }
+    for (struct slice rest = buf_slice(&mistakes); rest.len > 0;) {
+        struct slice line = slice_cut(&rest, '\n');
+        (void)slice_cut(&line, ' '); /* the place in a file that the user does not see */
+        buf_add_slice(errors, line);
+        buf_add_u8(errors, '\n');
+    }
+    buf_fini(&mistakes);
+    scenario_free(s);
+    return NULL;
+}
+
+/* Replaces the indexes of steps in the file by those in the run. */
+static void renumber(const struct added_steps *added, struct action *a)
+{
+    if (a->kind == ACTION_HEAL && !a->heal_all) {
+        a->heal_step = added->kept.items[a->heal_step];
+    }
+    if (a->dir == DIR_HOST || a->dir == DIR_SAVED) {
+        a->dir_of = added->kept.items[a->dir_of];
+    }
+    for (size_t i = 0; i < a->ctl.use_count; i++) {
+        a->ctl.uses[i].step = added->kept.items[a->ctl.uses[i].step];
+    }
+}
+
+size_t added_steps_add(struct run *run, const char *keys, bool is_asked, struct buf *errors)
+{
+    if (run->added_steps == NULL) {
+        run->added_steps = mem_alloc(run->mem, sizeof(*run->added_steps));
+        *run->added_steps = (struct added_steps){.file = {.mem = run->mem}};
+        begin_file(run->s, &run->added_steps->file);
+    }
+    struct added_steps *added = run->added_steps;
+    size_t before = added->file.len;
+    buf_printf(&added->file, "  - {at: %lldms, %s }\n",
+               (long long)(journal_time(run->journal, journal_now(run->journal)) / MS_NS), keys);
+    struct scenario *s = parse(run, is_asked, errors);
+    if (s == NULL) {
+        added->file.len = before;
+        return SIZE_MAX;
+    }
+    size_t index = nemesis_scenario(run->nemesis)->step_count++;
+    struct step *step = &nemesis_scenario(run->nemesis)->steps[index];
+    struct action *a = &step->action;
+    *step = s->steps[added->kept.count];
+    *PUSH(run, added->parsed) = s;
+    if (is_kept(step)) {
+        *PUSH(run, added->kept) = index;
+    } else {
+        added->file.len = before;
+    }
+    renumber(added, a);
+    if (a->ctl.host != NULL && machine_find(run->platform, a->ctl.host) == NULL) {
+        machine_new(run->platform, a->ctl.host, a->ctl.host);
+    }
+    step->drawn = !step->expect.present; /* so it is skipped if it makes no sense */
+    step->is_asked = is_asked;
+    step_init(run->timeline, index);
+    return index;
+}
+
+void added_steps_free(struct added_steps *added)
+{
+    for (size_t i = 0; added != NULL && i < added->parsed.count; i++) {
+        scenario_free(added->parsed.items[i]);
+    }
+}

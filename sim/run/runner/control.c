@@ -1,0 +1,125 @@
+/* Carries out the steps that applications send to QUORATE_CONTROL, and says what became of them. */
+#include "base/text.h"
+#include "run.h"
+#include "timeline/instances.h"
+
+#define LOSE_RESPONSE "lose-response"
+
+enum {
+    STATUS_PENDING = 0,
+    STATUS_DONE = 200,
+    STATUS_INVALID = 400,
+    STATUS_FORBIDDEN = 403,
+    STATUS_NOT_DONE = 409
+};
+
+static int respond(struct task_question *q, int status, const char *text)
+{
+    buf_add_str(q->response, text);
+    return status;
+}
+
+/* Returns the keys of the step on one line, without the braces of JSON. */
+static const char *keys_of(struct slice text, struct buf *line)
+{
+    text = text_trim(text);
+    if (text.len >= 2 && text.ptr[0] == '{' && text.ptr[text.len - 1] == '}') {
+        text = text_trim(slice_of(text.ptr + 1, text.len - 2));
+    }
+    for (size_t i = 0; i < text.len; i++) {
+        buf_add_u8(line, text.ptr[i] < ' ' ? ' ' : text.ptr[i]);
+    }
+    return buf_cstr(line);
+}
+
+static int lose_response(struct run *run, struct app_process *process, const char *keys,
+                         struct task_question *q)
+{
+    if (strcmp(keys, LOSE_RESPONSE) != 0) {
+        return respond(q, STATUS_INVALID, "send the word " LOSE_RESPONSE " alone\n");
+    }
+    if (journal_clients_have_tls(run->journal) || !journal_can(run->journal, HAS_ETCD_API)) {
+        return respond(q, STATUS_NOT_DONE, LOSE_RESPONSE " needs etcd's API without TLS\n");
+    }
+    process->task->loses_response = true;
+    return respond(q, STATUS_DONE,
+                   "the response to your next successful Put or Txn will be lost\n");
+}
+
+static int begin(struct run *run, struct app_process *process, const char *keys,
+                 struct task_question *q)
+{
+    if (!run->s->control) {
+        return respond(q, STATUS_FORBIDDEN, "the scenario needs `control: true` to take steps\n");
+    }
+    if (*keys == '\0') {
+        return respond(q, STATUS_INVALID, "send a step as the body, such as `crash: leader`\n");
+    }
+    if (run->journal->phase != RUN_TIMELINE) {
+        return respond(q, STATUS_NOT_DONE, "the timeline has ended; raise `until`\n");
+    }
+    if (slice_starts_with(slice_str(keys + (*keys == '"')), LOSE_RESPONSE)) {
+        return lose_response(run, process, keys, q);
+    }
+    size_t index = added_steps_add(run, keys, true, q->response);
+    if (index == SIZE_MAX) {
+        return STATUS_INVALID;
+    }
+    struct step *step = &nemesis_scenario(run->nemesis)->steps[index];
+    step->at = step->action.at = run->s->control_at;
+    /* The application's turn is still in progress, and the step may end its process. */
+    engine_set(run->engine, &run->timeline->steps[index].trigger, journal_now(run->journal) + 1);
+    q->ticket = index + 1;
+    return STATUS_PENDING;
+}
+
+static int conclude(struct run *run, size_t index, struct task_question *q)
+{
+    const struct step *step = &run->s->steps[index];
+    struct step_record *record = &run->journal->steps[index];
+    if (record->finished_ns == NEVER_NS) {
+        return run->journal->phase == RUN_TIMELINE
+                   ? STATUS_PENDING
+                   : respond(q, STATUS_NOT_DONE, "the timeline has ended; raise `until`\n");
+    }
+    if (record->fired_ns == NEVER_NS && step->trigger.kind == TRIGGER_WHEN) {
+        return respond(q, STATUS_NOT_DONE,
+                       "the condition was not true in time, or the step then had no target\n");
+    }
+    if (record->fired_ns == NEVER_NS || record->misses > 0) {
+        record->misses = 0; /* the application knows, so the run needs no caveat */
+        return respond(q, STATUS_NOT_DONE,
+                       "the step has no target now, as when no member leads or that one is down\n");
+    }
+    if (record->op == SIZE_MAX) {
+        buf_printf(q->response, "%s\n", record->title != NULL ? record->title : "done");
+        return STATUS_DONE;
+    }
+    const struct op *op = &run->journal->ops.items[record->op];
+    struct task *command = run->timeline->steps[index].node;
+    if (op->outcome != LOAD_OK) {
+        buf_printf(q->response, "the command failed: %s\n", op->result);
+        return STATUS_NOT_DONE;
+    }
+    if (command != NULL) {
+        buf_add_slice(q->response, task_output(command, ENV_STDOUT));
+    }
+    return STATUS_DONE;
+}
+
+void control_take(struct run *run, struct app_process *process, struct task_question *q)
+{
+    if (q->ticket != 0) {
+        q->status = conclude(run, q->ticket - 1, q);
+        return;
+    }
+    struct buf line = {.mem = run->mem};
+    q->status = begin(run, process, keys_of(q->text, &line), q);
+    if (process->view->asked_steps++ < INSTANCE_LINES_KEPT) {
+        bool is_refused = q->status != STATUS_PENDING && q->status != STATUS_DONE;
+        journal_add_row(run->journal, is_refused ? ROW_PLAIN : ROW_STORY, process->view->name,
+                        journal_text(run->journal, "asks%s for `%s`", is_refused ? " in vain" : "",
+                                     app_shown(run->timeline, buf_slice(&line))));
+    }
+    buf_fini(&line);
+}

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "scenario/name.h"
+#include "shipped/shipped.h"
 
 static const char body[] =
     "about: The leader crashes while clients read and write. Writes pause for one election.\n\n"
@@ -51,7 +52,13 @@ static int write_new(const char *path, const struct buf *text)
     return err;
 }
 
-static int create(const char *given, struct mem *mem)
+/* Returns the shipped scenario `service` after its name. */
+static const char *service_body(void)
+{
+    return strstr(shipped_embedded_text("embedded:/applications/service.yaml"), "about:");
+}
+
+static int create(const char *given, bool is_service, struct mem *mem)
 {
     const char *slash = strrchr(given, '/');
     struct slice name = slice_str(slash != NULL ? slash + 1 : given);
@@ -69,10 +76,15 @@ static int create(const char *given, struct mem *mem)
         return EXIT_INVALID;
     }
     buf_printf(&text, "version: 1\nscenario: \"%.*s\"\n%s", (int)name.len, (const char *)name.ptr,
-               body);
+               is_service ? service_body() : body);
     int err = write_new(buf_cstr(&path), &text);
     if (err != 0) {
         buf_printf(&said, "quorate: cannot create %s: %s\n", buf_cstr(&word), strerror(err));
+    } else if (is_service) {
+        buf_printf(&said,
+                   "wrote %s; add your checks, and run it with:\n  quorate campaign %s --on "
+                   "sim:etcd --seeds 1..20 --app service=COMMAND\n",
+                   buf_cstr(&word), buf_cstr(&word));
     } else {
         buf_printf(&said, "wrote %s; run it with: quorate run %s\n", buf_cstr(&word),
                    buf_cstr(&word));
@@ -81,16 +93,27 @@ static int create(const char *given, struct mem *mem)
     return err != 0 ? EXIT_INVALID : EXIT_PASS;
 }
 
+struct new_options {
+    bool is_service;
+};
+
 static int run_new(const struct command *command, int count, char **words)
 {
-    if (command_parse(command, NULL, count, words) < 0) {
+    struct new_options options = {0};
+    if (command_parse(command, &options, count, words) < 0) {
         return EXIT_INVALID;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
-    int code = create(words[0], mem_pool_mem(pool));
+    int code = create(words[0], options.is_service, mem_pool_mem(pool));
     mem_pool_free(pool);
     return code;
 }
+
+static const struct option option_list[] = {
+    {.name = "--service",
+     .at = offsetof(struct new_options, is_service),
+     .text = "write the faults that break long-running clients of etcd, with room for your checks"},
+    {.name = NULL}};
 
 static const struct exit_code exits[] = {
     {EXIT_PASS, "the file was written"},
@@ -105,7 +128,9 @@ const struct command command_scenario_new = {
     .operands_max = 1,
     .text = "Writes NAME.yaml, a passing scenario with three members, a workload, a leader\n"
             "crash and some expectations. NAME may include a directory. An existing file is\n"
-            "never overwritten.",
+            "never overwritten. To test your own program, use --service.",
+    .options = option_list,
     .exits = exits,
-    .examples = "quorate scenario new failover\nquorate run failover.yaml",
+    .examples = "quorate scenario new failover\nquorate run failover.yaml\nquorate scenario new "
+                "my-service --service",
     .run = run_new};

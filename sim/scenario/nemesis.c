@@ -68,13 +68,15 @@ static const struct variant changes[] = {{"add", DRAW_ADD},
                                          {"update", DRAW_UPDATE},
                                          {"promote-race", DRAW_RACE},
                                          {"other-url", DRAW_OTHER_URL},
-                                         {"move", DRAW_MOVE}};
+                                         {"move", DRAW_MOVE},
+                                         {"rebuild", DRAW_REBUILD}};
 static const struct variant commands[] = {{"compact", DRAW_COMPACT},
                                           {"defragment", DRAW_DEFRAGMENT},
                                           {"users", DRAW_USERS},
                                           {"authentication", DRAW_AUTHENTICATION},
                                           {"disarm", DRAW_DISARM}};
-static const struct variant recoveries[] = {{"force", DRAW_FORCE}, {"restore", DRAW_RESTORE}};
+static const struct variant recoveries[] = {
+    {"force", DRAW_FORCE}, {"restore", DRAW_RESTORE}, {"restore-all", DRAW_RESTORE_ALL}};
 static const struct variant aims[] = {
     {"election", AIM_ELECTION}, {"vote", AIM_VOTE},         {"write", AIM_WRITE},
     {"commit", AIM_COMMIT},     {"change", AIM_CHANGE},     {"snapshot", AIM_SNAPSHOT},
@@ -114,6 +116,13 @@ static uint32_t all_of(const struct variant *variants, size_t count)
         set |= UINT32_C(1) << variants[i].number;
     }
     return set;
+}
+
+/* The last variant of these two kinds is meant for tests of clients, and has to be named. */
+static uint32_t default_variants(const struct kind *kind)
+{
+    bool has_named_only = kind->variants == changes || kind->variants == recoveries;
+    return all_of(kind->variants, kind->variant_count - (has_named_only ? 1 : 0));
 }
 
 static void read_mean(struct parser *p, void *into, const struct tree *t)
@@ -315,7 +324,7 @@ static void read_kind(struct parser *p, enum nemesis_kind number, const struct t
     r.reading.step = &r.step;
     *r.spec = (struct nemesis_spec){.at = t->at,
                                     .duration = {true, 500 * MS_NS, 5 * SEC_NS, t->at},
-                                    .variants = all_of(kind->variants, kind->variant_count)};
+                                    .variants = default_variants(kind)};
     /* Beside members, the disks of instances have faults only if `hits` names them. */
     bool by_default = hits_instances(number) && (number != NEMESIS_DISK || p->no_members);
     for (size_t i = 0; i < p->s->app_count && by_default; i++) {
@@ -520,7 +529,7 @@ void scenario_nemesis_words(const struct scenario *s, enum nemesis_kind kind, st
     uint32_t set = s->nemesis[kind].variants;
     const char *separator = " (";
     buf_add_str(out, row->name);
-    if (set == all_of(row->variants, row->variant_count)) {
+    if (set == default_variants(row)) {
         return;
     }
     for (size_t i = 0; i < row->variant_count; i++) {

@@ -539,7 +539,7 @@ void target_limit_nemesis(const struct target *target, struct scenario *s, struc
     limit_to_abilities(target, s, removed);
     if (n[NEMESIS_RECOVERY].mean_ns != 0 &&
         target_tool(target, TOOL_RESTORE, removed->mem) == NULL) {
-        keep(&n[NEMESIS_RECOVERY], ~BIT(DRAW_RESTORE), "restores (the server's tool is missing)",
+        keep(&n[NEMESIS_RECOVERY], BIT(DRAW_FORCE), "restores (the server's tool is missing)",
              removed);
     }
     keep(&n[NEMESIS_DISK], allowed, "damaged data", removed);

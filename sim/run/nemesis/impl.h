@@ -332,6 +332,8 @@ void command_draw(struct nemesis *nemesis);
 /* membership.c */
 /* Draws a membership change from the variants in `spec` that are possible now. */
 void change_draw(struct nemesis *nemesis);
+/* True if three or more voters run and no other member, and no change or recovery is under way. */
+bool nemesis_cluster_is_complete(const struct nemesis *nemesis);
 /* Sets the command of a step. The last word is text or, with PART_ID, the ID of a member. */
 void change_command(struct nemesis *nemesis, struct ctl_action *ctl, const char *text,
                     const char *const *words, size_t count, enum part_kind last, size_t member);

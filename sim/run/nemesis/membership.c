@@ -230,6 +230,31 @@ static size_t draw_replacement(struct nemesis *nemesis, size_t member)
                                      : last;
 }
 
+/* Replaces a voter of a complete cluster in place, so that clients find a new member at an endpoint
+ * that they know: first none, then a learner, and then a voter. */
+static size_t draw_rebuild(struct nemesis *nemesis, uint64_t voters)
+{
+    if (!nemesis_cluster_is_complete(nemesis) || nemesis->backup != SIZE_MAX) {
+        return SIZE_MAX;
+    }
+    size_t member = nemesis_pick(nemesis, voters);
+    int64_t away_ns = rng_range(&nemesis->rng, 4000, 8000) * MS_NS;
+    int64_t learner_ns = rng_range(&nemesis->rng, 5000, 30000) * MS_NS;
+    size_t last = draw_command(nemesis, "remove", member, SIZE_MAX, 0);
+    last = joiner_add(nemesis, member, true, last, away_ns);
+    last = joiner_start(nemesis, member, last, 0, DIR_EMPTY);
+    return draw_command(nemesis, "promote", member, last, learner_ns);
+}
+
+bool nemesis_cluster_is_complete(const struct nemesis *nemesis)
+{
+    const struct journal *journal = nemesis->journal;
+    uint64_t voters = members_of(nemesis, true, false);
+    return journal->newest.voter_count >= 3 && voters == journal_running(journal) &&
+           !nemesis_is_pending(nemesis, nemesis->change) &&
+           !nemesis_is_pending(nemesis, nemesis->recovery);
+}
+
 /* Draws one change. Returns its last step; SIZE_MAX: the change is not possible now. */
 static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
 {
@@ -298,7 +323,7 @@ static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
         return others == 0 ? SIZE_MAX
                            : draw_command(nemesis, "move-leader", nemesis_target(nemesis, others),
                                           SIZE_MAX, 0);
-    case DRAW_CHANGES: break;
+    case DRAW_REBUILD: return draw_rebuild(nemesis, others);
     }
     UNREACHABLE();
 }

@@ -136,10 +136,10 @@ static const char *draw_restore_flags(struct nemesis *nemesis, uint64_t set)
     return buf_cstr(&text);
 }
 
-static void draw_restore(struct nemesis *nemesis, uint64_t sound)
+static void draw_restore(struct nemesis *nemesis, uint64_t sound, bool restores_all)
 {
     uint64_t all = started_members(nemesis);
-    uint64_t set = 0;
+    uint64_t set = restores_all ? sound : 0;
     size_t restores[SCENARIO_MEMBERS_MAX];
     size_t last = SIZE_MAX;
     for (int64_t n = ONE_OF(&nemesis->rng, 1, 2, 3, 3, RESTORED_MAX); n > 0 && set != sound; n--) {
@@ -186,6 +186,21 @@ static bool is_too_late(const struct nemesis *nemesis)
                journal->until_ns;
 }
 
+/* Takes a backup, and restores it some seconds later, as soon as no member is missing. */
+static void draw_restore_of_all(struct nemesis *nemesis, struct attack *attack, uint64_t sound)
+{
+    bool is_complete = nemesis_cluster_is_complete(nemesis) && sound == started_members(nemesis);
+    int64_t wait_ns = SEC_NS;
+    if (!nemesis_has_succeeded(nemesis, nemesis->backup)) {
+        draw_backup(nemesis, nemesis_pick(nemesis, sound));
+        wait_ns += draw_pause_ns(nemesis, 7000);
+    } else if (is_complete) {
+        draw_restore(nemesis, sound, true);
+        return;
+    }
+    engine_set(nemesis->journal->engine, &attack->due, journal_now(nemesis->journal) + wait_ns);
+}
+
 void recovery_draw(struct nemesis *nemesis, struct attack *attack)
 {
     uint64_t sound = sound_members(nemesis);
@@ -193,10 +208,18 @@ void recovery_draw(struct nemesis *nemesis, struct attack *attack)
         nemesis_is_pending(nemesis, nemesis->recovery)) {
         return;
     }
+    uint32_t variants = nemesis->scenario->nemesis[NEMESIS_RECOVERY].variants;
+    if ((variants & bit(DRAW_RESTORE_ALL)) != 0 && nemesis->journal->epochs.count == 1) {
+        draw_restore_of_all(nemesis, attack, sound);
+        return;
+    }
+    variants &= ~(uint32_t)bit(DRAW_RESTORE_ALL);
+    if (variants == 0) {
+        return;
+    }
     if (nemesis_has_succeeded(nemesis, nemesis->backup)) {
-        draw_restore(nemesis, sound);
-    } else if (nemesis_pick(nemesis, nemesis->scenario->nemesis[NEMESIS_RECOVERY].variants) ==
-               DRAW_FORCE) {
+        draw_restore(nemesis, sound, false);
+    } else if (nemesis_pick(nemesis, variants) == DRAW_FORCE) {
         draw_force(nemesis, nemesis_pick(nemesis, sound));
     } else {
         draw_backup(nemesis, nemesis_pick(nemesis, sound));

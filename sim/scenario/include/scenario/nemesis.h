@@ -72,7 +72,9 @@ enum nemesis_change {
     DRAW_RACE,           /* two operators promote learners at the same time */
     DRAW_OTHER_URL,      /* a voter or learner gains or loses a second peer URL */
     DRAW_MOVE,           /* a member restarts at another address */
-    DRAW_CHANGES
+    DRAW_CHANGES,        /* the number of those that a scenario has by default */
+    /* a voter is removed, returns on its machine as a learner, and is promoted much later */
+    DRAW_REBUILD = DRAW_CHANGES
 };
 
 /* Values of `kinds` of `commands`: what an operator does beside membership changes. */
@@ -89,7 +91,8 @@ enum nemesis_command {
  */
 enum nemesis_recovery {
     DRAW_FORCE,
-    DRAW_RESTORE
+    DRAW_RESTORE,
+    DRAW_RESTORE_ALL /* every member keeps its address; a scenario has it only by name */
 };
 
 /* Values of `aim`: events of a member at which a fault that hits it is likely to find bugs. */

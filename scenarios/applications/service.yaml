@@ -1,0 +1,40 @@
+version: 1
+scenario: service
+about: |
+  Random faults that break long-running clients of etcd: long outages, silent and isolated members, compaction, a
+  learner among the endpoints, a replaced member, and a restore from a backup. Each seed has a few of them. The
+  program of `--app service=COMMAND` must keep running, and must not stay unserved after the faults.
+members: [n1, n2, n3]
+flags: {heartbeat-interval: 200}    # fewer heartbeats make the runs cheaper
+
+# Add your own checks. The patterns are regular expressions for the lines that the program prints.
+apps:
+  service:
+    instances: 1
+    # never: ["^STALE", "Traceback"]    # such a line fails the run
+    # finally: "^in sync"               # each instance has to print this after the faults
+    # leads: "^leading"                 # with several instances, and `most-leaders` below
+    # yields: "^following"
+    # restart: 1s                       # if it may exit with an error and be started again
+
+# Another client writes unrelated keys, so that compaction passes a watcher that has fallen behind.
+load: {name: other, mix: {put: 1}, rate: 2/s open, timeout: 1s}
+
+# Faults begin in the first 70 s, and end by 100 s. The longest outlast the 60 s of a session of etcd's Go client.
+nemesis:
+  crash: {mean-every: 55s, for: 1s..30s, kinds: once, hits: members}
+  power-off: {mean-every: 60s, for: 5s..30s, hits: members}
+  pause: {mean-every: 50s, for: 2s..30s}
+  partition: {mean-every: 30s, for: 3s..70s, kinds: isolate}
+  link: {mean-every: 50s, for: 2s..10s, delay: 1ms..4s, reset: true, hits: service}
+  commands: {mean-every: 4s, kinds: compact}
+  membership: {mean-every: 45s, kinds: rebuild}
+  recovery: {mean-every: 100s, kinds: restore-all}    # loses the last writes; remove it if you never restore
+  calm: 50s
+timeline:
+  - {at: 100s, heal: }
+until: 120s
+
+expect:
+  - {during: 100s .. end, longest-unserved: "<= 15s"}
+  # - {at: end, most-leaders: "<= 1"}

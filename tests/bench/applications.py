@@ -1,4 +1,5 @@
-"""How much faster than real time the simulator runs three instances of the Python worker in examples/leader."""
+"""How much faster than real time the simulator runs three instances of the Python worker in examples/leader, and
+how much CPU time the metrics of their calls add, against the same build with QUORATE_NO_APP_METRICS."""
 
 import os
 import resource
@@ -11,6 +12,8 @@ import time
 EXAMPLE = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))), "examples", "leader")
 TIMELINE_SECONDS = 40
 LEAST = 20  # times faster than real time, on sim
+METRICS_MOST = 1.05  # times the CPU time without them
+PAIRS = 15
 
 
 def cpu_seconds():
@@ -29,6 +32,26 @@ def run(quorate, platform, seed):
     return wall, cpu
 
 
+def campaign_seconds(quorate, work, more_variables):
+    cpu = cpu_seconds()
+    subprocess.run([quorate, "campaign", os.path.join(EXAMPLE, "one-leader.yaml"), "--seeds", "1..2", "--jobs", "1",
+                    "--app", f"worker=python3 {EXAMPLE}/corrected.py"], cwd=work, stdout=subprocess.DEVNULL, check=True,
+                   env={**os.environ, **more_variables})
+    return cpu_seconds() - cpu
+
+
+def metrics_cost(quorate):
+    """On the built-in server, where the application's share of the CPU time is largest."""
+    with tempfile.TemporaryDirectory() as work:
+        ratios = [campaign_seconds(quorate, work, {}) / campaign_seconds(quorate, work, {"QUORATE_NO_APP_METRICS": "1"})
+                  for _ in range(PAIRS)]
+    ratio = statistics.median(ratios)
+    print(f"  CPU time with the metrics of calls, times that without: {ratio:.3f} (at most {METRICS_MOST}; "
+          f"{min(ratios):.2f} to {max(ratios):.2f} in {PAIRS} pairs)")
+    if ratio > METRICS_MOST:
+        sys.exit("the metrics of applications cost too much CPU time")
+
+
 def applications(build, etcd, runs):
     print(f"\nthree Python workers for {TIMELINE_SECONDS} s; seeds 1..{runs}")
     print("  platform    wall, s: median  slowest   CPU, s   times faster than real time  (at least)")
@@ -38,5 +61,6 @@ def applications(build, etcd, runs):
         speeds[name] = TIMELINE_SECONDS / statistics.median(walls)
         print(f"  {name:10} {statistics.median(walls):16.2f} {max(walls):8.2f} {statistics.median(cpus):8.2f}"
               f" {speeds[name]:29.1f} {LEAST if name == 'sim' else '':11}", flush=True)
+    metrics_cost(os.path.join(build, "bin", "quorate"))
     if speeds["sim"] < LEAST:
         sys.exit(f"applications on sim are less than {LEAST} times faster than real time")

@@ -1,4 +1,6 @@
 /* Starts a process of one of the user's programs, and writes its lines into the journal. */
+#include <stdlib.h>
+
 #include "base/each.h"
 #include "base/text.h"
 #include "base/url.h"
@@ -23,6 +25,7 @@ void app_process_init(struct app_process *process, struct timeline *t, size_t in
                                     .tail = {.mem = t->mem}};
     map_init(&process->open_calls, t->mem);
     *process->view = (struct instance_view){.name = name, .ended_ns = NEVER_NS};
+    process->is_undecoded = getenv("QUORATE_NO_APP_METRICS") != NULL;
     app_decoder_init(&process->decoder, t->journal, process->view);
 }
 
@@ -185,7 +188,7 @@ static void aim_at_request(struct timeline *t, struct slice address)
 
 static bool is_decoded(const struct app_process *process)
 {
-    return process->observer == NULL &&
+    return process->observer == NULL && !process->is_undecoded &&
            (process->timeline->journal->system->lacks & NEEDS_ETCD_API) == 0;
 }
 

@@ -59,9 +59,9 @@ class Case(unittest.TestCase):
         return self.start(["sh", "-c", re.search(f"quorate {start} (?!.*--(exec|debug|files) ).*", said)[0]], code)
 
     def figures(self, file, app, *more):
-        """Returns those of application w, with times in tenths of seconds."""
+        """Returns those of the leaders of application w, with times in tenths of seconds."""
         figures = json.loads(self.quorate("run", file, "--app", app, "--json", *more))["figures"]["groups"]["w"]
-        return tuple(round(value / 1e8) if key.endswith("_ns") else value for key, value in figures.items())
+        return tuple(round(value / 1e8) if key.endswith("_ns") else value for key, value in list(figures.items())[:5])
 
     def events(self, file, app, *more, code=0):
         """Returns (second, instance, state, line) for everything that instances did."""

@@ -70,6 +70,7 @@ struct app_process {
     bool (*read)(struct app_process *process, const char *line);
     struct observer *observer;  /* receives the calls of the next process; may be NULL */
     struct app_decoder decoder; /* gets the calls of a process without `observer` */
+    bool is_undecoded;          /* so that a benchmark can measure what the decoder costs */
     struct slice input;         /* of the next process */
     bool keeps_input_open;
     const char *endpoint; /* the only one of the next process; NULL: it has the usual ones */

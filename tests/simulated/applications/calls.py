@@ -1,0 +1,99 @@
+"""The metrics of an application's calls, and the campaign `service`: calls.py QUORATE [TEST]."""
+import json
+import sqlite3
+import unittest
+
+from runs import Case
+
+GET = "quoratectl --command-timeout=1s get a"
+READS = f"w=while sleep 1; do {GET}; done"
+MEMBERS = "[n1, n2, n3]\nleader: n2"
+CUT_OFF = "at: 2500ms, partition: {isolate: n1}, keep: clients, for: 12s"
+
+
+def json_run(case, app, line, *steps, more="until: 18s", code=0):
+    file = case.scenario(f"w: {{{app}}}", *steps, members=MEMBERS, more=more)
+    run = json.loads(case.quorate("run", file, "--app", line, "--json", code=code))
+    return run["figures"]["groups"].get("w"), run["outcome"]
+
+
+class Metrics(Case):
+    def test_calls_that_fail_beside_a_quorum_degrade_the_outcome(self):
+        calls, outcome = json_run(self, "endpoints: n1", READS, CUT_OFF)
+        self.assertIn(calls["calls_failed"], (5, 6))
+        self.assertIn(calls["calls_in_faults"] - calls["calls_failed"], (0, 1))
+        self.assertAlmostEqual(calls["longest_unserved_ns"] / 1e9, 11.5, delta=1)
+        self.assertEqual(set(outcome["harms"]), {"app_unserved_ns", "app_failed_calls"})
+        calls, outcome = json_run(self, "endpoints: n2", READS, CUT_OFF)
+        self.assertEqual((calls["calls_served"], calls["calls_failed"], outcome["grade"]), (17, 0, "good"))
+
+    def test_an_outage_of_the_cluster_is_not_the_fault_of_the_application(self):
+        calls, _ = json_run(self, "endpoints: n1", READS, "at: 2500ms, crash: [n2, n3], for: 12s")
+        self.assertGreater(calls["calls_failed"], 3)
+        self.assertLess(calls["longest_unserved_ns"], 1.5e9)
+
+    def test_refused_connections_are_time_without_service(self):
+        calls, _ = json_run(self, "endpoints: n1", READS, "at: 2500ms, crash: n1, for: 12s")
+        self.assertEqual(calls["calls_failed"], 0)
+        self.assertGreater(calls["longest_unserved_ns"], 10e9)
+
+    def test_only_a_lease_that_was_kept_alive_and_not_revoked_is_lost(self):
+        grant = "w=id=$(quoratectl lease grant 3 | cut -d' ' -f2); "
+        keep = "quoratectl lease keep-alive $id"
+        for script, steps, lost in ((keep, [CUT_OFF], 1), (keep, [], 0), (":", [], 0), (keep + " --once", [], 1),
+                                    (keep + " --once; quoratectl lease revoke $id; " + keep, [], 0)):
+            calls, outcome = json_run(self, "endpoints: n1", grant + script + "; sleep 99", *steps)
+            self.assertEqual((calls["lost_leases"], outcome["harms"].get("lost_leases", 0)), (lost, lost), script)
+
+    def test_only_a_watch_that_a_member_ends_is_canceled(self):
+        start = "w=for i in 1 2 3; do quoratectl put a $i; done; quoratectl compaction 3; "
+        for script, canceled in ("quoratectl watch a --rev=2", 1), ("timeout 2 quoratectl watch a --rev=3", 0):
+            calls, outcome = json_run(self, "", start + script + "; sleep 99", more="until: 4s")
+            self.assertEqual((calls["canceled_watches"], outcome["harms"].get("canceled_watches", 0)), (canceled,) * 2)
+
+    def test_expect_limits_each_metric(self):
+        line = f"w={GET}; {GET} --rev=99; sleep 99"
+        right = {"calls-served": 1, "calls-failed": 0, "calls-rejected": 1, "calls-in-faults": 0, "lost-leases": 0,
+                 "canceled-watches": 0, "longest-unserved": "'<= 1s'"}
+        limits = ", ".join(f"{name}: {{w: {value}}}" for name, value in right.items())
+        json_run(self, "", line, more=f"until: 2s\nexpect: [{{at: end, {limits}}}]")
+        for name in right:
+            wrong = "'> 1s'" if name == "longest-unserved" else 2
+            json_run(self, "", line, more=f"until: 2s\nexpect: [{{at: end, {name}: {wrong}}}]", code=7)
+        json_run(self, "", "w=sleep 99", more="until: 2s\nexpect: [{at: end, calls-failed: 0}]", code=6)
+
+    def test_the_command_has_a_line_a_lane_and_rows(self):
+        (self.dir / "t.yaml").write_text(f"version: 1\nscenario: t\nmembers: {MEMBERS}\nuntil: 18s\n"
+                                         f"timeline: [{{{CUT_OFF}}}]")
+        reads = f"ETCDCTL_ENDPOINTS=${{ETCDCTL_ENDPOINTS%%,*}}; for i in $(seq 11); do sleep 1; {GET}; done"
+        said = self.quorate("run", "t.yaml", "--db", "r.db", "--", "sh", "-c", reads)
+        self.assertRegex(said, r"calls +the application: \d+ served, \d+ failed")
+        self.assertRegex(said, r"app calls[ =]+x[ x~]+=")
+        with sqlite3.connect(self.dir / "r.db") as db:
+            self.assertEqual({state for state, in db.execute("SELECT state FROM availability WHERE source = 'calls'")},
+                             {"served", "failed"})
+            self.assertIn(("calls_failed",), db.execute("SELECT name FROM figure WHERE clients = 'the application'"))
+        self.quorate("report", "--db", "r.db", "-o", "page")
+        self.assertIn(">calls<", "".join(page.read_text() for page in (self.dir / "page").glob("*.svg")))
+
+
+class Service(Case):
+    def test_the_template_has_every_kind_of_fault_and_a_correct_client_passes(self):
+        self.quorate("scenario", "new", "mine", "--service")
+        client = f"service=while sleep 4; do for e in $(echo $ETCDCTL_ENDPOINTS | tr , ' '); do " \
+                 f"ETCDCTL_ENDPOINTS=$e {GET} && break; done; done"
+        steps = ""
+        for seed in range(1, 7):
+            steps += self.quorate("run", "mine.yaml", "--seed", str(seed), "--story", "--app", client)
+        for step in "--learner", "member promote", "snapshot restore", "compact", "isolate service", "pause n":
+            self.assertIn(step, steps)
+
+    def test_a_client_that_never_recovers_fails_without_a_check_of_its_own(self):
+        stuck = f"service=while {GET}; do sleep 2; done; while sleep 2; do ETCDCTL_ENDPOINTS=10.0.0.1:1 {GET}; done"
+        said = self.quorate("campaign", "service", "--seeds", "1..12", "--max-failures", "1", "--jobs", "1",
+                            "--app", stuck, code=7)
+        self.assertIn("longest-unserved", said)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,12 +1,13 @@
-# Benchmarks: `./dev bench` builds and runs them. Only bench_libraft needs libraft, and only bench_watch is built for
-# tests, too.
-option(QUORATE_BENCH "build the benchmarks" OFF)
+# Benchmarks: `./dev bench` runs them. The target `benchmarks` builds them, also in CI.
+option(QUORATE_BENCH "build the benchmarks; bench_libraft needs libraft" OFF)
+add_custom_target(benchmarks)
 
 function(quorate_bench name)
     add_executable(${name} ${name}.c)
     target_link_libraries(${name} PRIVATE ${ARGN})
     target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR}/tests)
     set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
+    add_dependencies(benchmarks ${name})
 endfunction()
 
 quorate_bench(bench_watch base)
@@ -27,6 +28,7 @@ target_sources(bench_tls PRIVATE link.c)
 add_library(turns SHARED turns.c)
 target_link_libraries(turns PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(turns PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
+add_dependencies(benchmarks turns)
 
 quorate_bench(bench_raft raft PkgConfig::CMOCKA)
 foreach(part raft_cluster raft_cluster_calls raft_cluster_check)

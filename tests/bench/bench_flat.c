@@ -59,8 +59,8 @@ static void begin(struct sim_cluster *cluster, size_t members, uint64_t seed)
 
 static void end(struct sim_cluster *cluster)
 {
-    if (check_violation_count(cluster->check) > 0) {
-        fprintf(stderr, "%s\n", check_violation(cluster->check, 0)->text);
+    if (invariants_violation_count(cluster->check) > 0) {
+        fprintf(stderr, "%s\n", invariants_violation(cluster->check, 0)->text);
         exit(1);
     }
     sim_cluster_fini(cluster);

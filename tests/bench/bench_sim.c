@@ -81,9 +81,9 @@ static struct figures run_load(uint64_t seed)
                         .events = engine->event,
                         .hash = engine->hash,
                         .sim_s = (double)engine->now_ns / 1e9,
-                        .checks = check_performed(cluster.check)};
-    if (check_violation_count(cluster.check) > 0) {
-        fprintf(stderr, "%s\n", check_violation(cluster.check, 0)->text);
+                        .checks = invariants_performed(cluster.check)};
+    if (invariants_violation_count(cluster.check) > 0) {
+        fprintf(stderr, "%s\n", invariants_violation(cluster.check, 0)->text);
         exit(1);
     }
     sim_cluster_fini(&cluster);

@@ -64,14 +64,14 @@ def costs(quorate, etcd, runs):
     return missed
 
 
-def ordinary(build, other, etcd, runs):
+def beside_other_build(build, other, etcd, scenario, seeds):
     """`other` is another quorate, or None. Both campaigns run at once, so that other work slows them alike."""
     programs = [os.path.join(build, "bin", "quorate")] + ([os.path.abspath(other)] if other else [])
-    path = os.path.join(SCENARIOS, "ordinary.yaml")
+    path = os.path.join(SCENARIOS, f"{scenario}.yaml")
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        measured = list(pool.map(lambda quorate: campaign(quorate, path, 8 * runs, f"sim:etcd={etcd}"), programs))
+        measured = list(pool.map(lambda quorate: campaign(quorate, path, seeds, f"sim:etcd={etcd}"), programs))
     rates = [cost.runs / cost.cpu for cost in measured]
-    print(f"\n{8 * runs} seeds of `ordinary` on sim:etcd")
+    print(f"\n{seeds} seeds of `{scenario}` on sim:etcd")
     for name, cost, rate in zip(("this build", "the other"), measured, rates):
         print(f"  {name:12} {rate:.2f} runs in a CPU second, peak memory {cost.memory / 1e6:.0f} MB")
     if other:

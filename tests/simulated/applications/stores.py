@@ -43,6 +43,14 @@ class Hashicorp(Case):
         self.assertIn("store/linearizable", find(self, "leader-paused", "--env", "READS=local"))
         self.assertIn("store/lost-write", find(self, "crashes", "--env", "FSYNC=off"))
 
+    def test_a_scripted_situation_that_is_included_for_stores_finds_a_missing_fsync(self):
+        (self.dir / "own").mkdir()
+        (self.dir / "own/idle.yaml").write_text("version: 1\nscenario: idle\nmembers: 1\nprobe: {put: 1s}\nuntil: 2s\n")
+        (self.dir / "own/campaign.include").write_text("store: stores/situations/slow-fsync.yaml\n")
+        said = self.quorate("campaign", "own", *ON, "--env", "FSYNC=off", "--seeds", "1..5", "--max-failures", "1",
+                            "--jobs", "1", code=1)
+        self.assertIn("stores-slow-fsync", said)
+
     def test_it_shows_its_reported_bugs(self):
         self.assertIn("settle/no-progress", self.quorate("run", "unstored-change.yaml", *ON, code=3))
         said = self.quorate("campaign", "endless-transfer.yaml", *ON, "--seeds", "1..10", "--max-failures", "1",

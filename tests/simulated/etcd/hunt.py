@@ -72,6 +72,9 @@ class Includes(Case):
     def test_a_scenario_that_is_also_named_runs_once(self):
         self.assertEqual(self.runs("two-member-stall.yaml\n", "two-member-stall", "--seeds=1..1"), {"mine": 1, "two-member-stall": 1})
 
+    def test_a_line_for_stores_adds_nothing_on_another_system(self):
+        self.assertEqual(self.runs("store: two-member-stall.yaml\n", "--seeds=1..1"), {"mine": 1})
+
     def test_wrong_lines_are_refused(self):
         self.assertIn('"nighly.yaml" is not shipped', self.campaign("nighly.yaml\n", "--seeds=1..1", code=INVALID))
         self.assertIn("a number from 1 to 100", self.campaign("nightly.yaml 0\n", "--seeds=1..1", code=INVALID))

@@ -1,0 +1,16 @@
+version: 1
+scenario: stores-change-in-snapshot
+about: |
+  A member misses the removal of a voter and many writes, so it may learn of both only from a snapshot. It restarts,
+  and is then needed for the quorum of the new configuration. The driver needs `remove`.
+members: [n1, n2, n3, n4]
+load: {name: once, clients: 4, mix: {put: 1}, rate: 20/s, keys: {count: 100000}, timeout: 1s}
+probe: {put: 1s}
+timeline:
+  - {at: 0s, crash: n3, as: away}
+  - {after: 1ms, when: leader != none, within: 60s}
+  - {after: 1s, ctl: "member remove ${n4.id}"}
+  - {after: 6s, start: n3}
+  - {after: 3s, crash: n3, for: 10ms..300ms, as: restart}
+  - {after: restart.end, crash: n1, for: 1s, until-recovered: true, as: needed}
+  - {after: needed.end}

@@ -26,6 +26,20 @@ const char *incident_version(const struct incidents *all, size_t member, int64_t
     return process != NULL ? process->version : NULL;
 }
 
+bool incidents_mix_3_4(const struct incidents *all)
+{
+    uint64_t started = 0;
+    uint64_t old = 0;
+    for (const struct incident *it = all->items; it < all->items + all->count; it++) {
+        if (it->kind == INCIDENT_PROCESS) {
+            uint64_t member = UINT64_C(1) << it->member;
+            started |= member;
+            old = etcd_minor(it->version) == 4 ? old | member : old & ~member;
+        }
+    }
+    return old != 0 && old != started;
+}
+
 const struct incident *incident_checks_again(const struct incidents *all, size_t member,
                                              int64_t alarm_ns, int64_t until_ns)
 {

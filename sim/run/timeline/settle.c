@@ -5,6 +5,7 @@
  * few voters for a quorum can be started. */
 #include "base/duration.h"
 #include "impl.h"
+#include "journal/incident.h"
 #include "journal/rule_results.h"
 #include "rules/triggers.h"
 
@@ -44,12 +45,27 @@ static void on_read(struct task *node, void *data)
     }
 }
 
+/* etcd 3.4 and newer members reject each other's simple tokens, so in such a cluster each attempt
+ * goes to one member. */
+static uint64_t endpoints(const struct timeline *t)
+{
+    uint64_t set = t->settle.set;
+    if (set == 0 || !incidents_mix_3_4(t->journal->incidents)) {
+        return set;
+    }
+    for (size_t skipped = t->settle_tries % (size_t)__builtin_popcountll(set); skipped > 0;
+         skipped--) {
+        set &= set - 1;
+    }
+    return set & -set;
+}
+
 /* Runs quoratectl on the healed members, as a user if authentication may still be enabled. */
 static void command(struct timeline *t, const char *name, const char *const *words, size_t count,
                     void (*ended)(struct task *node, void *data))
 {
     uint64_t differing = t->settle.stage == SETTLE_READ ? t->settle.differing : 0;
-    ctl_launch(t, name, differing != 0 ? differing & -differing : t->settle.set, words, count,
+    ctl_launch(t, name, differing != 0 ? differing & -differing : endpoints(t), words, count,
                t->settle_tries - 1, ended, t);
 }
 

@@ -98,6 +98,9 @@ const struct incident *incident_during(const struct incidents *all, enum inciden
 /* Returns the version of the last process that the member has started by this time; NULL: none. */
 const char *incident_version(const struct incidents *all, size_t member, int64_t time_ns);
 
+/* True if the last process of one member is etcd 3.4, and that of another is newer. */
+bool incidents_mix_3_4(const struct incidents *all);
+
 /* If an alarm was in force at alarm_ns: returns the start or snapshot, up to until_ns, by which the
  * member has loaded that alarm from its database instead of applying it. NULL: there is none. */
 const struct incident *incident_checks_again(const struct incidents *all, size_t member,

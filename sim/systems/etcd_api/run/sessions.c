@@ -113,17 +113,6 @@ static const char *metrics_url(const struct auditing *a, const struct member_spe
     return m->client_url;
 }
 
-/* True if the member is newer than etcd 3.4, and the last process of another one is not. */
-static bool is_beside_3_4(const struct journal *journal, size_t member)
-{
-    uint64_t old = 0;
-    for (size_t i = 0; i < journal->member_count; i++) {
-        const char *version = incident_version(journal->incidents, i, journal_now(journal));
-        old |= etcd_minor(version) == 4 ? bit(i) : 0;
-    }
-    return old != 0 && (old & bit(member)) == 0;
-}
-
 static struct session *start_session(struct auditing *a, enum audit_part part, size_t member)
 {
     struct journal *journal = a->journal;
@@ -151,7 +140,7 @@ static struct session *start_session(struct auditing *a, enum audit_part part, s
                      part == AUDIT_METRICS ? metrics_url(a, m->spec) : m->spec->client_url),
         journal_text(journal, "--timeout-ns=%lld", (long long)timeout_ns),
         journal_text(journal, "--commit-ns=%lld", (long long)a->commit_ns),
-        journal_text(journal, "--beside-3-4=%d", is_beside_3_4(journal, member)),
+        journal_text(journal, "--beside-3-4=%d", incidents_mix_3_4(journal->incidents)),
         journal_text(journal, "--password=%s",
                      a->password != NULL && part != AUDIT_READ_LEARNER ? a->password : "")};
     const struct task_start start = {.program = &audit_program,

@@ -195,6 +195,54 @@ CREATE TABLE IF NOT EXISTS goal ( -- what applications have to reach in some run
     UNIQUE (campaign, name)        -- shards share the row
 );
 
+CREATE TABLE IF NOT EXISTS setup ( -- what a shard has tested; the shards of a campaign have to agree
+    campaign     TEXT NOT NULL,    -- as in shard
+    shard        INTEGER NOT NULL, -- likewise
+    binaries     INTEGER NOT NULL, -- hash of the server's binaries
+    baseline     INTEGER NOT NULL, -- the same for --baseline; 0: there is none
+    untested     INTEGER NOT NULL, -- 1: beside a baseline, its runs have tested too little
+    UNIQUE (campaign, shard)       -- a repeated shard replaces the one before
+);
+
+CREATE TABLE IF NOT EXISTS progress ( -- the runs of campaigns that have not finished, for --resume
+    campaign     TEXT NOT NULL,    -- as in shard
+    shard        INTEGER NOT NULL, -- likewise
+    setup        INTEGER NOT NULL, -- hash of its binaries, applications and options
+    result       BLOB NOT NULL     -- only the same build of Quorate can read it
+);
+
+CREATE TABLE IF NOT EXISTS reference_run ( -- the runs on a --baseline, and their failures; later campaigns do not repeat them
+    reference    INTEGER NOT NULL, -- hash of its binaries and flags, the applications, --known, and the build of Quorate
+    scenario     INTEGER NOT NULL, -- hash of its name and text
+    seed         INTEGER NOT NULL, -- as in run; 0 in a trial
+    choice       INTEGER NOT NULL, -- 0: a sample, which is counted; 1: the seed had failed on the tested build; 2: a trial
+    failure      TEXT NOT NULL,    -- an identifier, for a step with its scenario; '' in the row for the run itself
+    bug          TEXT NOT NULL,    -- the known bug that it is or resembles; '' if none
+    PRIMARY KEY (reference, scenario, seed, choice, failure, bug) -- a run is counted once
+) WITHOUT ROWID;
+
+CREATE TABLE IF NOT EXISTS comparison ( -- the counts of the tested build that a shard has compared with reference_run
+    campaign     TEXT NOT NULL,    -- as in shard
+    shard        INTEGER NOT NULL, -- likewise
+    reference    INTEGER NOT NULL, -- as in reference_run
+    scenario     INTEGER NOT NULL, -- likewise
+    failure      TEXT NOT NULL,    -- likewise; '' for all runs
+    runs         INTEGER NOT NULL  -- without those that repeat an open failure
+);
+
+CREATE TABLE IF NOT EXISTS trial ( -- the result for each failure that a shard has compared; undecided rounds count again in later campaigns
+    campaign     TEXT NOT NULL,    -- as in shard
+    shard        INTEGER NOT NULL, -- likewise
+    reference    INTEGER NOT NULL, -- as in reference_run
+    failure      TEXT NOT NULL,    -- likewise
+    rounds       INTEGER NOT NULL, -- fresh seeds with which its recordings ran on both builds
+    tested_only  INTEGER NOT NULL, -- of these: only the tested build had the failure
+    baseline_only INTEGER NOT NULL, -- of these: only the baseline had it
+    status       TEXT NOT NULL,    -- regression, inherited or undecided
+    accepted     INTEGER NOT NULL, -- 1: --known accepts it in all runs
+    UNIQUE (campaign, shard, failure) -- a repeated shard replaces the one before
+);
+
 CREATE INDEX IF NOT EXISTS event_of_run ON event (run, n);
 CREATE INDEX IF NOT EXISTS op_of_run ON op (run, n);
 -- The program adds an index TABLE_of_run on (run) to each other table that has this column.
@@ -240,7 +288,7 @@ CREATE TABLE IF NOT EXISTS failure ( -- each kind of failure of a run, the worst
     verdict      TEXT NOT NULL,    -- of this failure
     fingerprint  TEXT NOT NULL,    -- as in run
     identifier   TEXT NOT NULL,    -- the fingerprint, and the cause if there is one: the stuck function, or the failed tests
-    status       TEXT NOT NULL     -- in its campaign: accepted (--known); with --baseline regression, inherited or undecided; else open. '': the run is of no campaign, or the failure is a consequence of another
+    status       TEXT NOT NULL     -- in its campaign: regression (--baseline); else accepted (--known); else with --baseline inherited or undecided; else open. '': the run is of no campaign, or the failure is a consequence of another
 );
 
 CREATE TABLE IF NOT EXISTS call ( -- each call of the API, also those of which a request in op makes several; long texts are shortened

@@ -33,7 +33,6 @@ struct running {
     struct buf unreached;
     struct platforms platforms;
     const char *baseline_name; /* NULL: there is no baseline */
-    const struct target *baseline_target;
     struct campaign *baseline;
     bool annotate;
     bool verbose;
@@ -176,9 +175,13 @@ static void tell_ci(const struct running *running, struct campaign *c, struct bu
 static void run_baseline(struct running *running, struct campaign *c, struct mem *mem)
 {
     struct buf why = {.mem = mem};
-    if (baseline_needs_runs(c, running->baseline_target)) {
+    if (baseline_load(c, &why) != 0) {
+        cmd_warn("the baseline's earlier runs are not used: %s", buf_cstr(&why));
+        buf_clear(&why);
+    }
+    if (baseline_needs_runs(c)) {
         campaign_meter_begin(&running->meter, mem, "baseline");
-        if (baseline_repeat(c, running->baseline_target, &running->baseline, &why) != 0) {
+        if (baseline_repeat(c, &running->baseline, &why) != 0) {
             campaign_meter_end(&running->meter);
             cmd_say(stderr, "quorate: --baseline: %s\n", buf_cstr(&why));
         }
@@ -271,7 +274,8 @@ static int choose_platform(const struct command *command, struct running *r, str
     if (baseline.on != NULL && platforms_open(&baseline, 1, mem) != 0) {
         return ERR_USAGE;
     }
-    r->baseline_target = baseline.targets[0];
+    r->line.options.baseline = baseline.targets[0];
+    r->line.options.baseline_files = baseline.apps.checksum;
     if (platforms_open(&r->platforms, 1, mem) != 0) {
         return ERR_NOT_FOUND;
     }
@@ -279,6 +283,11 @@ static int choose_platform(const struct command *command, struct running *r, str
     r->line.options.apps = r->platforms.apps;
     r->line.options.has_baseline = baseline.on != NULL;
     r->line.options.repeats_open_failures = true;
+    r->line.options.is_resumable = true;
+    if (r->line.options.resumes && r->line.options.db == NULL) {
+        cmd_say(stderr, "quorate: --resume needs the --db of the interrupted campaign\n");
+        return ERR_USAGE;
+    }
     if (r->line.options.target == NULL && !r->line.seeds_given && r->line.options.time_ns == 0) {
         cmd_say(stderr, "quorate: `campaign` needs --seeds A..B, or --time\n");
         command_usage(command, stderr);
@@ -337,8 +346,9 @@ static const struct option options[] = {
     {.name = "--baseline",
      .value = "PLATFORM",
      .at = offsetof(struct running, baseline_name),
-     .text = "compare with this reference build. Each failure is recorded, and run with fresh "
-             "seeds on both builds. "
+     .text = "compare with this reference build: first how many runs have each failure, accepted "
+             "ones included, and then the recordings of new failures with fresh seeds. "
+             "--db keeps the reference's runs for later campaigns. "
              "The exit code then suits `git bisect run`: 1 if a failure is significantly more "
              "frequent on the --on binary, "
              "0 if all are inherited, 125 if that is undecided or the binary cannot be tested, and "
@@ -356,8 +366,9 @@ static const struct option options[] = {
      .value = "TIME",
      .time = true,
      .at = offsetof(struct running, line.options.time_ns),
-     .text = "do not start new runs after this much time, such as 10m. With --baseline, repeating "
-             "the runs takes about as long again, and comparing failures at most as long"},
+     .text = "do not start new runs after this much time, such as 10m. With --baseline, its "
+             "runs take about as long again unless --db has them, and comparing failures at most "
+             "as long"},
     {.name = "--max-events",
      .value = "N",
      .max = UINT64_MAX,
@@ -375,6 +386,11 @@ static const struct option options[] = {
              "per fingerprint in full. The failures that are still open in the file run first. If "
              "the disk fills up, later runs are not saved; this is "
              "reported on stderr and does not change the exit code"},
+    {.name = "--resume",
+     .at = offsetof(struct running, line.options.resumes),
+     .text =
+         "continue the same campaign where it was interrupted, with the runs that --db has of it; "
+         "--time includes the time that those took"},
     {.name = "--junit",
      .value = "FILE",
      .at = offsetof(struct running, junit),

@@ -47,7 +47,7 @@ static int tell_shards(const struct merge *m, struct resultdb *store, struct mem
         cmd_say(stderr, "quorate: %s: %s\n", m->into, resultdb_error(store));
         return EXIT_INVALID;
     }
-    int code = campaign_check_shards(shards, count, &out);
+    int code = campaign_check_shards(store, shards, count, &out);
     cmd_show(m->json ? stderr : stdout, &out);
     if (code == EXIT_PASS && m->unrecorded) {
         return EXIT_UNDECIDED;
@@ -128,7 +128,8 @@ static const struct option options[] = {
      .text = "results file to add the runs to; created if it does not exist"},
     {.name = "--verdict",
      .at = offsetof(struct merge, verdict),
-     .text = "exit with the code of the worst shard, as the unsharded campaign would"},
+     .text = "exit with the code that the unsharded campaign would have; with a baseline, the "
+             "counts of all shards are compared together"},
     {.name = "--rules",
      .at = offsetof(struct merge, rules),
      .text = "print the table of `campaign --rules` for the runs in FILE that were stored with "
@@ -141,8 +142,8 @@ static const struct option options[] = {
 static const struct exit_code exits[] = {
     {EXIT_PASS, "all runs are in FILE"},
     {EXIT_INVALID, "an error in the command, or a file that cannot be read or written"},
-    {EXIT_UNFINISHED,
-     "with --verdict: a shard is missing or unfinished; other codes as for `campaign`"},
+    {EXIT_UNFINISHED, "with --verdict: a shard is missing, unfinished or of other binaries; other "
+                      "codes as for `campaign`"},
     {0, NULL}};
 
 const struct command command_merge = {
@@ -155,7 +156,8 @@ const struct command command_merge = {
             "several files contain the same run, a full record is preferred to a summary.\n"
             "Different scenarios with the same run ID are all kept, as ID#2 and so on, and a\n"
             "failure is never replaced by a run that behaved differently. Finally, it lists\n"
-            "the missing and failed shards of each campaign.",
+            "the missing and failed shards of each campaign, and those that do not belong\n"
+            "together.",
     .options = options,
     .exits = exits,
     .examples = "quorate merge -o night.db shard1.db shard2.db",

@@ -44,15 +44,12 @@ int resultdb_failure_status(struct resultdb *store, const char *scenario, uint64
     return err;
 }
 
-/* Runs of earlier releases, and of a campaign that was killed, have no status. */
 static const char open_failures[] =
     "WITH newest AS (SELECT max(run) AS run FROM run WHERE instr(coalesce(iif(json_valid(knobs), "
     "knobs ->> 'platform', NULL), 'sim') || '=', ?1 || '=') = 1 GROUP BY scenario, seed), "
     "failed AS (SELECT run, scenario, seed, row_number() OVER (PARTITION BY scenario, "
     "coalesce(identifier, r.fingerprint) ORDER BY run DESC) AS place "
-    "FROM newest JOIN run r USING (run) LEFT JOIN failure USING (run) WHERE r.fingerprint <> '' "
-    "AND (status IN ('open', 'regression', 'undecided') OR NOT EXISTS "
-    "(SELECT 1 FROM failure f WHERE f.run = r.run AND f.status <> ''))) "
+    "FROM newest JOIN run r USING (run) LEFT JOIN failure USING (run) WHERE " RESULTDB_IS_OPEN ") "
     "SELECT scenario, seed FROM failed WHERE place <= ?2 GROUP BY run ORDER BY min(place), run "
     "DESC";
 

@@ -37,6 +37,30 @@ int resultdb_fail(struct resultdb *store);
 /* Runs a query and returns the first column of its first row in *value. Returns 0 or ERR_IO. */
 int resultdb_ask(struct resultdb *store, const char *sql, int64_t *value);
 
+/* statement.c */
+int resultdb_bind(sqlite3_stmt *statement, int at, const struct resultdb_value *value);
+typedef void resultdb_row_fn(const void *ctx, sqlite3_stmt *row);
+/* Runs one statement with these parameters, and passes each row to `take`. Returns 0, or the result
+ * of resultdb_fail. */
+int resultdb_query(struct resultdb *store, const char *sql, resultdb_row_fn *take, const void *ctx,
+                   const struct resultdb_value *values, size_t count);
+#define RESULTDB_QUERY(store, sql, take, ctx, ...)                                              \
+    resultdb_query((store), (sql), (take), (ctx), (const struct resultdb_value[]){__VA_ARGS__}, \
+                   sizeof((const struct resultdb_value[]){__VA_ARGS__}) /                       \
+                       sizeof(struct resultdb_value))
+#define RESULTDB_EXECUTE(store, sql, ...) RESULTDB_QUERY(store, sql, NULL, NULL, __VA_ARGS__)
+/* Returns "" for NULL. */
+const char *resultdb_column_text(sqlite3_stmt *row, int column);
+int resultdb_start_transaction(struct resultdb *store);
+/* Commits if `err` is 0, and otherwise rolls back. Returns 0 or ERR_IO. */
+int resultdb_end_transaction(struct resultdb *store, int err);
+
+/* The condition for an open failure, over `run r LEFT JOIN failure`. Runs of earlier releases, and
+ * of a campaign that was killed, have no status. */
+#define RESULTDB_IS_OPEN                                                                    \
+    "r.fingerprint <> '' AND (status IN ('open', 'regression', 'undecided') OR NOT EXISTS " \
+    "(SELECT 1 FROM failure f WHERE f.run = r.run AND f.status <> ''))"
+
 #define RESULTDB_NO_EVENT INT64_MAX
 
 /* A run that is about to be stored or copied. */
@@ -68,6 +92,9 @@ void resultdb_collect_end(struct resultdb *store);
  * replace a finished one, and the worse of two failures stays. */
 int resultdb_shards_copy(struct resultdb *store);
 int resultdb_goals_copy(struct resultdb *store);
+int resultdb_setups_copy(struct resultdb *store);
+/* comparison.c: likewise; the comparison of a shard replaces an earlier one. */
+int resultdb_comparisons_copy(struct resultdb *store);
 /* Notes the campaigns of these shards for resultdb_shards_merged. */
 int resultdb_shards_note(struct resultdb *store);
 /* libraries.c: writes a run's row of table `library`; returns resultdb_run.changed_libraries. */

@@ -129,12 +129,6 @@ static int copy_run(struct merging *m, int64_t other, struct resultdb_newcomer *
     return err;
 }
 
-static const char *text_at(sqlite3_stmt *query, int column)
-{
-    const char *text = (const char *)sqlite3_column_text(query, column);
-    return text != NULL ? text : "";
-}
-
 static int copy_runs(struct merging *m)
 {
     static const char sql[] =
@@ -147,13 +141,13 @@ static int copy_runs(struct merging *m)
         int step = SQLITE_ROW;
         err = 0;
         while (err == 0 && (step = sqlite3_step(query)) == SQLITE_ROW) {
-            const char *text = text_at(query, 3);
+            const char *text = resultdb_column_text(query, 3);
             struct resultdb_newcomer run = {
-                .id = text_at(query, 1),
-                .source = {text_at(query, 2),
+                .id = resultdb_column_text(query, 1),
+                .source = {resultdb_column_text(query, 2),
                            slice_of(text, (size_t)sqlite3_column_bytes(query, 3)),
-                           text_at(query, 4), text_at(query, 5),
-                           strtoull(text_at(query, 6), NULL, 16)},
+                           resultdb_column_text(query, 4), resultdb_column_text(query, 5),
+                           strtoull(resultdb_column_text(query, 6), NULL, 16)},
                 .first_event = sqlite3_column_int64(query, 7),
                 .wall_ns = sqlite3_column_int64(query, 8),
                 .cpu_ns = sqlite3_column_int64(query, 9),
@@ -189,6 +183,10 @@ static int copy_all(struct resultdb *store, struct resultdb_merged *merged)
     }
     if (err == 0 && other_has(store, "goal")) {
         err = resultdb_goals_copy(store);
+    }
+    if (err == 0 && other_has(store, "setup")) {
+        err = resultdb_setups_copy(store);
+        err = err == 0 ? resultdb_comparisons_copy(store) : err;
     }
     buf_fini(&m.columns);
     return err == 0 ? resultdb_sql(store, "DROP TABLE moved") : err;

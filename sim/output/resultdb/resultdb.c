@@ -227,19 +227,6 @@ int resultdb_end(struct resultdb *store)
     return store->err;
 }
 
-static int bind(sqlite3_stmt *insert, int at, const struct resultdb_value *value)
-{
-    switch (value->kind) {
-    case RESULTDB_NULL: return sqlite3_bind_null(insert, at);
-    case RESULTDB_INT: return sqlite3_bind_int64(insert, at, value->num);
-    case RESULTDB_TEXT:
-        return sqlite3_bind_text(insert, at,
-                                 value->text.len > 0 ? (const char *)value->text.ptr : "",
-                                 (int)value->text.len, SQLITE_STATIC);
-    }
-    UNREACHABLE();
-}
-
 void resultdb_row(struct resultdb *store, enum resultdb_table table,
                   const struct resultdb_value *values, size_t count)
 {
@@ -252,7 +239,7 @@ void resultdb_row(struct resultdb *store, enum resultdb_table table,
         return;
     }
     for (size_t i = 0; i < count && result == SQLITE_OK; i++) {
-        result = bind(insert, (int)i + 1, &values[i]);
+        result = resultdb_bind(insert, (int)i + 1, &values[i]);
     }
     if (result != SQLITE_OK || sqlite3_step(insert) != SQLITE_DONE) {
         (void)resultdb_fail(store);

@@ -18,7 +18,19 @@ int resultdb_shard_write(struct resultdb *store, const struct resultdb_shard *sh
         (long long)shard->shards, shard->finished, shard->verdict, overrules);
     int err = sql != NULL && resultdb_sql(store, sql) == 0 ? 0 : resultdb_fail(store);
     sqlite3_free(sql);
-    return err;
+    return err != 0 ? err
+                    : RESULTDB_EXECUTE(store, "INSERT OR REPLACE INTO setup VALUES (?, ?, ?, ?, ?)",
+                                       resultdb_text(shard->campaign),
+                                       resultdb_int((int64_t)shard->shard),
+                                       resultdb_int((int64_t)shard->binaries),
+                                       resultdb_int((int64_t)shard->baseline),
+                                       resultdb_int(shard->has_tested_too_little));
+}
+
+int resultdb_setups_copy(struct resultdb *store)
+{
+    return resultdb_sql(
+        store, "INSERT OR REPLACE INTO main.setup SELECT * FROM other.setup ORDER BY rowid");
 }
 
 #define ANY_REACHED " ON CONFLICT DO UPDATE SET reached = reached OR excluded.reached"
@@ -66,12 +78,14 @@ int resultdb_shards_merged(struct resultdb *store, struct mem *mem, struct resul
     sqlite3_stmt *query = NULL;
     int step = SQLITE_ERROR;
     if (resultdb_sql(store, MERGED_TABLE) == 0 &&
-        sqlite3_prepare_v2(store->db,
-                           "SELECT campaign, seeds, build, shard, shards, finished, verdict, "
-                           "(SELECT group_concat(name, '\n    ') FROM goal "
-                           "WHERE goal.campaign = shard.campaign AND NOT reached) "
-                           "FROM shard WHERE campaign IN merged ORDER BY campaign, shard",
-                           -1, &query, NULL) == SQLITE_OK) {
+        sqlite3_prepare_v2(
+            store->db,
+            "SELECT campaign, seeds, build, shard, shards, finished, verdict, "
+            "(SELECT group_concat(name, '\n    ') FROM goal "
+            "WHERE goal.campaign = shard.campaign AND NOT reached), "
+            "binaries, baseline, untested FROM shard LEFT JOIN setup USING (campaign, shard) "
+            "WHERE campaign IN merged ORDER BY campaign, shard",
+            -1, &query, NULL) == SQLITE_OK) {
         while ((step = sqlite3_step(query)) == SQLITE_ROW) {
             struct resultdb_shard *row = ARRAY_PUSH(mem, rows);
             row->campaign = column_text(query, 0, mem);
@@ -82,6 +96,9 @@ int resultdb_shards_merged(struct resultdb *store, struct mem *mem, struct resul
             row->finished = sqlite3_column_int(query, 5) != 0;
             row->verdict = column_text(query, 6, mem);
             row->missed_goals = column_text(query, 7, mem);
+            row->binaries = (uint64_t)sqlite3_column_int64(query, 8);
+            row->baseline = (uint64_t)sqlite3_column_int64(query, 9);
+            row->has_tested_too_little = sqlite3_column_int(query, 10) != 0;
         }
     }
     int err = step == SQLITE_DONE ? 0 : resultdb_fail(store);

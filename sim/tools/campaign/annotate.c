@@ -106,7 +106,7 @@ static void each_note(const struct campaign *c, note_fn *take, void *ctx)
         for (size_t i = 0; i < c->kinds.count; i++) {
             const struct kind *k = &c->kinds.items[i];
             for (size_t part = 0; part < c->parts.count; part++) {
-                if (k->verdict == (enum verdict)verdict && !k->known) {
+                if (k->verdict == (enum verdict)verdict && (!k->known || kind_counts(k))) {
                     add_note(c, k, part, take, ctx);
                 }
             }

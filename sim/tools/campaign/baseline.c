@@ -27,38 +27,21 @@ static bool is_identical(const struct target *tested, const struct target *basel
 }
 
 /* On real processes one build can respond differently in two runs. */
-bool baseline_needs_runs(const struct campaign *tested, const struct target *baseline)
+bool baseline_needs_runs(const struct campaign *tested)
 {
+    const struct target *baseline = tested->options.baseline;
     return !is_identical(tested->options.target, baseline) ||
            (baseline != NULL && !baseline->simulated && tested->responses.runs.count > 0);
 }
 
-static void add_repeats(struct campaign *c, const struct campaign *tested)
-{
-    size_t *parts = mem_alloc(c->mem, tested->parts.count * sizeof(*parts));
-    for (size_t i = 0; i < tested->parts.count; i++) {
-        for (parts[i] = 0;
-             parts[i] < c->parts.count &&
-             strcmp(c->parts.items[parts[i]].s->name, tested->parts.items[i].s->name) != 0;) {
-            parts[i]++;
-        }
-    }
-    ARRAY_EACH (run, tested->counted) {
-        if (parts[run->part] < c->parts.count) {
-            *ARRAY_PUSH(c->mem, c->repeats) = (struct run_key){parts[run->part], run->seed};
-        }
-    }
-    mem_free(c->mem, parts);
-}
-
-int baseline_repeat(const struct campaign *tested, const struct target *target,
-                    struct campaign **out, struct buf *why)
+int baseline_repeat(const struct campaign *tested, struct campaign **out, struct buf *why)
 {
     struct campaign_options options = tested->options;
-    options.target = target;
+    options.target = options.baseline;
     options.time_ns = 0;
     options.failures_max = 0;
     options.db = NULL;
+    options.resumes = false;
     options.only_summaries = true;
     struct campaign *c = *out = campaign_new(tested->mem, &options);
     const char *added = "";
@@ -70,7 +53,7 @@ int baseline_repeat(const struct campaign *tested, const struct target *target,
             err = campaign_add(c, added, why);
         }
     }
-    add_repeats(c, tested);
+    reference_plan(tested, c);
     return err != 0 || campaign_unfinished(tested) ? err : campaign_go(c, why);
 }
 
@@ -78,13 +61,15 @@ int baseline_compare(struct campaign *tested, const struct campaign *baseline, s
 {
     tested->baseline = baseline;
     differences_find(tested);
-    int err = campaign_unfinished(baseline) ? 0 : trials_run(tested, baseline->options.target);
+    reference_add_runs(tested, baseline);
+    int err = campaign_unfinished(baseline) ? 0 : trials_run(tested);
     tested->by_signal |= err == ERR_CANCELED;
     if (err != 0) {
         buf_add_str(why,
                     err == ERR_CANCELED ? "stopped by a signal" : "no process could be started");
-    } else if (tested->options.db != NULL && tested->not_stored.len == 0 &&
-               repeats_store_statuses(tested) != 0) {
+    }
+    if (tested->options.db != NULL && tested->not_stored.len == 0 &&
+        repeats_store_statuses(tested) != 0 && err == 0) {
         buf_printf(why, "%s: the result of the comparison is not in it", tested->options.db);
         err = ERR_IO;
     }
@@ -94,23 +79,20 @@ int baseline_compare(struct campaign *tested, const struct campaign *baseline, s
 /* The name of a known bug is only shown. */
 static const char *name_of(const struct kind *k)
 {
-    const struct bug *bug = k->match.bug != NULL ? k->match.bug : k->match.resembles;
-    return bug != NULL ? bug->name : k->fingerprint;
+    return *kind_bug_name(k) != '\0' ? kind_bug_name(k) : k->fingerprint;
 }
 
 /* Known bugs that share an identifier get a row each, although they have one trial. */
-static bool share_row(const struct campaign *c, const struct kind *k, const struct campaign *other,
-                      const struct kind *of_other)
+static bool share_row(const struct kind *k, const struct kind *other)
 {
-    return kinds_are_alike(c, k, other, of_other) && strcmp(name_of(k), name_of(of_other)) == 0;
+    return kinds_are_alike(k, other) && strcmp(name_of(k), name_of(other)) == 0;
 }
 
-static size_t runs_in_row(const struct campaign *c, const struct campaign *owner,
-                          const struct kind *k)
+static size_t runs_in_row(const struct campaign *c, const struct kind *k)
 {
     size_t runs = 0;
     ARRAY_EACH (one, c->kinds) {
-        runs += share_row(c, one, owner, k) ? one->runs.count : 0;
+        runs += share_row(one, k) ? one->runs.count : 0;
     }
     return runs;
 }
@@ -119,8 +101,7 @@ static size_t runs_in_row(const struct campaign *c, const struct campaign *owner
 static bool is_listed(const struct campaign *c, const struct kind *k, bool in_row)
 {
     for (const struct kind *earlier = c->kinds.items; earlier < k; earlier++) {
-        if (earlier->known == k->known &&
-            (in_row ? share_row : kinds_are_alike)(c, earlier, c, k)) {
+        if (earlier->known == k->known && (in_row ? share_row : kinds_are_alike)(earlier, k)) {
             return true;
         }
     }
@@ -135,9 +116,10 @@ static bool next_difference(const struct campaign *c, size_t *at, struct differe
         size_t index = (*at)++ - (is_own ? 0 : c->kinds.count);
         d->owner = is_own ? c : c->baseline;
         d->kind = &d->owner->kinds.items[index];
-        d->runs = runs_in_row(c, d->owner, d->kind);
-        d->baseline_runs = runs_in_row(c->baseline, d->owner, d->kind);
-        d->trial = is_own && !d->kind->known ? trial_of(c, d->kind) : NULL;
+        d->runs = runs_in_row(c, d->kind);
+        d->baseline_runs =
+            comparison_named_runs(&c->comparison, d->kind->compared_as, kind_bug_name(d->kind));
+        d->trial = is_own ? trial_of(c, d->kind) : NULL;
         if (!is_listed(d->owner, d->kind, true) && (is_own || d->runs == 0)) {
             return true;
         }
@@ -151,13 +133,27 @@ static bool has_stopped_early(const struct campaign *c)
     return c->by_failures && c->done < c->total;
 }
 
-int baseline_exit(const struct campaign *c)
+bool baseline_is_finished(const struct campaign *c)
+{
+    return c->baseline != NULL && !campaign_unfinished(c->baseline) && !c->by_signal;
+}
+
+bool baseline_has_tested_too_little(const struct campaign *c)
 {
     bool untested = campaign_unfinished(c) || c->parts.count != c->baseline->parts.count ||
                     has_stopped_early(c) || goals_fail(c) || probes_fail(c);
-    if (campaign_unfinished(c->baseline) || c->by_signal) {
+    ARRAY_EACH (k, c->kinds) {
+        untested = untested || (kind_counts(k) && trial_of(c, k) == NULL);
+    }
+    return untested;
+}
+
+int baseline_exit(const struct campaign *c)
+{
+    if (!baseline_is_finished(c)) {
         return BASELINE_MISTAKE;
     }
+    bool untested = baseline_has_tested_too_little(c);
     ARRAY_EACH (k, c->kinds) {
         if (k->against_baseline == TEST_REGRESSION) {
             return BASELINE_WORSE;
@@ -180,10 +176,24 @@ static void tell_side(const struct campaign *c, const char *side, struct buf *ou
                target != NULL ? target->name : "sim");
 }
 
+static void tell_baseline(const struct campaign *c, struct buf *out)
+{
+    tell_side(c->baseline, "baseline:", out);
+    if (c->stored_runs > 0) {
+        buf_printf(out, "          and %llu earlier runs that %s has\n",
+                   (unsigned long long)c->stored_runs, c->options.db);
+    }
+}
+
 /* Appends the command for a run in which only the tested build has failed. */
 static void add_reproducer(const struct campaign *c, const struct trial *trial, struct buf *out)
 {
     const struct reproducer *r = trial_best(trial);
+    if (r == NULL) {
+        const struct kind *k = &c->kinds.items[trial->kind];
+        tell_command(c, &k->runs.items[k->shortest], "", out);
+        return;
+    }
     if (trial->saved == NULL) {
         uint64_t seed = r->recording != NULL ? r->from.seed : r->failing_seed;
         tell_command(c, &(struct failed_run){.part = r->from.part, .seed = seed}, "", out);
@@ -208,9 +218,12 @@ static void tell_rates(const struct campaign *c, const struct trial *trial, stru
         buf_printf(out, ", in turn with %zu other failed run%s,\n ", others,
                    others == 1 ? "" : "s");
     }
-    if (trial->is_baseline_only) {
+    if (trial->is_baseline_only && test->baseline_failures == test->rounds) {
         buf_printf(out, " fails with all of %llu fresh seeds on the baseline\n",
                    (unsigned long long)test->rounds);
+    } else if (trial->is_baseline_only) {
+        buf_printf(out, " fails with %llu of %llu fresh seeds on the baseline\n",
+                   (unsigned long long)test->baseline_failures, (unsigned long long)test->rounds);
     } else {
         buf_printf(out,
                    " fails with %llu of %llu fresh seeds on the tested build, and %llu on the "
@@ -222,29 +235,49 @@ static void tell_rates(const struct campaign *c, const struct trial *trial, stru
         buf_printf(out, "  in %llu of its own %llu seeds, only the tested build fails\n",
                    (unsigned long long)r->failures, (unsigned long long)r->rounds);
     }
+    if (trial->earlier.rounds > 0) {
+        buf_printf(out,
+                   "  of %llu earlier seeds, %llu failed only on the tested build, and %llu only "
+                   "on the baseline\n",
+                   (unsigned long long)trial->earlier.rounds,
+                   (unsigned long long)trial->earlier.tested_only,
+                   (unsigned long long)trial->earlier.baseline_only);
+    }
     if (r->cut_ns != INT64_MAX) {
         buf_printf(out, "  its runs ended after %llds of the timeline\n",
                    (long long)(r->cut_ns / SEC_NS));
     }
 }
 
+void baseline_tell_counts(const struct failure_counts *counts, struct buf *out)
+{
+    buf_printf(out,
+               "  in %llu of %llu runs on the tested build, and in %llu of %llu on the baseline\n",
+               (unsigned long long)counts->tested, (unsigned long long)counts->tested_runs,
+               (unsigned long long)counts->baseline, (unsigned long long)counts->baseline_runs);
+}
+
 void baseline_tell_evidence(const struct campaign *c, const struct kind *k, struct buf *out)
 {
     const struct trial *trial = trial_of(c, k);
-    const struct reproducer *r = trial != NULL ? trial_best(trial) : NULL;
     if (trial == NULL) {
         buf_printf(out, "  a run with the verdict %s is not compared\n", verdict_name(k->verdict));
-    } else if (r == NULL && c->baseline != c) {
-        buf_add_str(out, "  the baseline cannot run its scenario\n");
-    } else if (r != NULL) {
-        tell_rates(c, trial, out);
+        return;
     }
-    if (r != NULL && trial->result != TEST_INHERITED) {
-        if (trial->result == TEST_UNDECIDED &&
-            runs_with_kind(c->baseline, c, k) + trial->test.baseline_failures == 0) {
-            buf_add_str(out,
-                        "  it was seen only on the tested build; a longer --time may decide\n");
-        }
+    bool was_shown = comparison_was_shown(&c->comparison, k->compared_as, NULL);
+    if (trial->test.rounds > 0) {
+        tell_rates(c, trial, out);
+    } else if (trial->reproducers.count == 0 && trial->result == TEST_UNDECIDED) {
+        buf_add_str(out, "  the baseline cannot run its scenario\n");
+    } else if (c->baseline != c) {
+        baseline_tell_counts(&trial->counts, out);
+    }
+    if (trial->result == TEST_UNDECIDED && trial->reproducers.count > 0) {
+        buf_printf(out, "  %s; a later campaign with the same --db continues the trial\n",
+                   was_shown ? "the baseline has had it too"
+                             : "it was seen only on the tested build");
+    }
+    if (trial->result != TEST_INHERITED) {
         buf_add_str(out, "  ");
         add_reproducer(c, trial, out);
         buf_add_str(out, "\n");
@@ -282,7 +315,7 @@ static const char *exit_words(const struct campaign *c, int code)
     bool has_undecided = false;
     ARRAY_EACH (trial, c->trials) {
         has_inherited |= trial->result == TEST_INHERITED;
-        has_undecided |= trial->result == TEST_UNDECIDED;
+        has_undecided |= trial->result == TEST_UNDECIDED && !trial->is_accepted;
     }
     switch (code) {
     case BASELINE_NO_WORSE:
@@ -301,7 +334,7 @@ static const char *exit_words(const struct campaign *c, int code)
 
 void baseline_tell_result(const struct campaign *c, struct buf *out)
 {
-    tell_side(c->baseline, "baseline:", out);
+    tell_baseline(c, out);
     if (baseline_exit(c) > BASELINE_WORSE) {
         buf_printf(out, "%s\n", exit_words(c, baseline_exit(c)));
     }
@@ -311,7 +344,7 @@ void baseline_tell(const struct campaign *c, struct buf *out)
 {
     struct difference d;
     tell_side(c, "tested:", out);
-    tell_side(c->baseline, "baseline:", out);
+    tell_baseline(c, out);
     if (c->baseline == c) {
         buf_add_str(out, "          the same build, so these are the same runs\n");
     } else {
@@ -320,7 +353,7 @@ void baseline_tell(const struct campaign *c, struct buf *out)
     tell_counts(c, out);
     differences_tell(c, out);
     for (size_t at = 0; next_difference(c, &at, &d) && at <= c->kinds.count;) {
-        if (!d.kind->known && !is_listed(c, d.kind, false)) {
+        if ((!d.kind->known || kind_counts(d.kind)) && !is_listed(c, d.kind, false)) {
             buf_add_str(out, "\n");
             baseline_tell_failure(c, d.kind, out);
         }
@@ -348,6 +381,16 @@ static void json_trial(const struct campaign *c, const struct trial *trial, stru
     buf_fini(&command);
 }
 
+static void json_counts(const struct failure_counts *counts, struct json *j)
+{
+    json_key_object(j, "counts");
+    json_key_u64(j, "failed", counts->tested);
+    json_key_u64(j, "runs", counts->tested_runs);
+    json_key_u64(j, "baseline_failed", counts->baseline);
+    json_key_u64(j, "baseline_runs", counts->baseline_runs);
+    json_object_end(j);
+}
+
 void baseline_json(const struct campaign *c, struct json *j)
 {
     const struct target *target = c->baseline->options.target;
@@ -356,6 +399,7 @@ void baseline_json(const struct campaign *c, struct json *j)
     json_key_cstr(j, "platform", target != NULL ? target->name : "sim");
     json_key_bool(j, "identical", c->baseline == c);
     json_key_u64(j, "runs", c->baseline->done);
+    json_key_u64(j, "stored_runs", c->stored_runs);
     json_key_array(j, "failures");
     for (size_t at = 0; next_difference(c, &at, &d);) {
         json_object(j);
@@ -369,6 +413,9 @@ void baseline_json(const struct campaign *c, struct json *j)
         }
         if (d.trial != NULL && trial_best(d.trial) != NULL) {
             json_trial(c, d.trial, j);
+        }
+        if (d.trial != NULL) {
+            json_counts(&d.trial->counts, j);
         }
         json_object_end(j);
     }

@@ -30,6 +30,8 @@ struct campaign *campaign_new(struct mem *mem, const struct campaign_options *op
     c->seeds = options->seed_last - options->seed_first + 1;
     c->hits = mem_zalloc(mem, probe_count() + 1, sizeof(c->hits[0]));
     c->first_missing = UINT64_MAX;
+    comparison_init(&c->comparison, mem);
+    map_init(&c->planned, mem);
     buf_init(&c->not_stored, mem);
     buf_init(&c->lacking_failpoints, mem);
     return c;
@@ -46,6 +48,7 @@ void campaign_free(struct campaign *c)
     for (size_t i = 0; i < c->kinds.count; i++) {
         mem_free(c->mem, c->kinds.items[i].fingerprint);
         mem_free(c->mem, c->kinds.items[i].identifier);
+        mem_free(c->mem, c->kinds.items[i].compared_as);
         mem_free(c->mem, c->kinds.items[i].reason);
         for (size_t k = 0; k < c->kinds.items[i].runs.count; k++) {
             struct failed_run *run = &c->kinds.items[i].runs.items[k];
@@ -75,6 +78,9 @@ void campaign_free(struct campaign *c)
     buf_fini(&c->not_stored);
     mem_free(c->mem, c->counted.items);
     mem_free(c->mem, c->repeats.items);
+    mem_free(c->mem, c->observations.items);
+    map_fini(&c->planned);
+    comparison_fini(&c->comparison);
     trials_fini(c);
     responses_fini(c);
     not_run_fini(c);
@@ -93,17 +99,12 @@ static bool is_twice(uint64_t number)
 
 /* Counting of finished runs, in their order -----------------------------------------------------*/
 
-/* Stores the summary of a run. If that fails, for example because the disk is full, the campaign
- * continues without storing, because the verdicts of its runs matter more than the results file. */
-static void store_result(struct campaign *c, const struct pending *p)
+static int store_summary(struct campaign *c, const struct pending *p)
 {
     const struct scenario *s = c->parts.items[number_part(c, p->number)].s;
     uint64_t seed = number_seed(c, p->number);
     struct buf id;
     int64_t row = 0;
-    if (c->store == NULL || result_is_stored(&p->result)) {
-        return;
-    }
     buf_init(&id, c->mem);
     run_id(s, seed, c->options.build, &id);
     target_add_id(c->options.target, &id);
@@ -115,12 +116,25 @@ static void store_result(struct campaign *c, const struct pending *p)
         run_save_figures(s, &p->result.figures, c->store, row);
         run_save_outcome(&p->result.outcome, c->options.target, c->mem, c->store, row);
         resultdb_rules_write(c->store, row, &p->result.sum.tally, c->options.rules);
+        (void)resume_keep(c, p->number, &p->result); /* resultdb_end returns its error */
         err = resultdb_end(c->store);
     }
     buf_fini(&id);
+    return err;
+}
+
+/* Stores the result of a run. If that fails, for example because the disk is full, the campaign
+ * continues without storing, because the verdicts of its runs matter more than the results file. */
+static void store_result(struct campaign *c, const struct pending *p)
+{
+    if (c->store == NULL || p->is_resumed) {
+        return;
+    }
+    int err =
+        result_is_stored(&p->result) ? resume_keep(c, p->number, &p->result) : store_summary(c, p);
     if (err != 0) {
         buf_printf(&c->not_stored, "%s: %s; runs from seed %llu on are not in it", c->options.db,
-                   resultdb_error(c->store), (unsigned long long)seed);
+                   resultdb_error(c->store), (unsigned long long)number_seed(c, p->number));
         resultdb_close(c->store);
         c->store = NULL;
     }
@@ -131,15 +145,15 @@ static bool is_complete(const struct pending *p)
     return p->done && (!p->twice || p->again_done);
 }
 
-static void count(struct campaign *c, struct pending *p)
+void campaign_count(struct campaign *c, struct pending *p)
 {
     struct rule_count *same = &p->result.sum.tally.rules[RULE_SAME_TWICE];
     same->held = p->again_done && same->broken == 0;
     store_result(c, p);
     tally_add(c, p->number, &p->result, p->result.hits == NULL);
     if (c->options.has_baseline) {
-        *ARRAY_PUSH(c->mem, c->counted) =
-            (struct run_key){number_part(c, p->number), number_seed(c, p->number)};
+        *ARRAY_PUSH(c->mem, c->counted) = (struct run_key){
+            number_part(c, p->number), number_seed(c, p->number), number_is_sample(c, p->number)};
     }
     responses_keep(c, p->number, buf_slice(&p->result.responses));
     if (c->options.sink != NULL && c->options.sink->counted != NULL) {
@@ -158,13 +172,18 @@ static void count(struct campaign *c, struct pending *p)
     result_drop(c->mem, &p->result);
 }
 
+static bool has_reached_failures_max(const struct campaign *c)
+{
+    return c->options.failures_max > 0 && c->failing >= c->options.failures_max;
+}
+
 /* Counts runs in the order of their numbers, up to the first that is not complete. */
 static void settle(struct campaign *c)
 {
     while (c->settled < c->pending.count && is_complete(&c->pending.items[c->settled]) &&
            !c->by_failures) {
-        count(c, &c->pending.items[c->settled++]);
-        c->by_failures = c->options.failures_max > 0 && c->failing >= c->options.failures_max;
+        campaign_count(c, &c->pending.items[c->settled++]);
+        c->by_failures = has_reached_failures_max(c);
     }
     if (c->settled > PENDING_MAX) {
         c->pending.count -= c->settled;
@@ -185,7 +204,7 @@ static void settle_rest(struct campaign *c)
             c->first_missing = p->number < c->first_missing ? p->number : c->first_missing;
             continue;
         }
-        count(c, p);
+        campaign_count(c, p);
     }
     c->settled = c->pending.count;
 }
@@ -248,6 +267,10 @@ static void take(struct campaign *c, const struct pool_result *result)
     struct pending *p = pending_of(c, result->job.tag);
     if (result->job.what != JOB_AGAIN) {
         read_result(c, result, &p->result);
+        if (c->options.is_resumable && c->store != NULL && p->result.hits != NULL) {
+            buf_init(&p->result.answer, c->mem);
+            buf_add_slice(&p->result.answer, result->answer);
+        }
         p->done = true;
         p->twice = p->twice && p->result.hits != NULL;
         if (!target_can(c->options.target, HAS_VIRTUAL_TIME)) {
@@ -269,6 +292,7 @@ static void take(struct campaign *c, const struct pool_result *result)
     if (again.sum.trace_hash != p->result.sum.trace_hash ||
         again.sum.events != p->result.sum.events || again.sum.verdict != p->result.sum.verdict) {
         job_differs(c->mem, &p->result, &again);
+        p->result.answer.len = 0;
     }
     result_drop(c->mem, &again);
 }
@@ -429,6 +453,10 @@ int campaign_go(struct campaign *c, struct buf *why)
     }
     ASSERT(c->parts.count > 0 && c->begun == 0);
     order_make_round(c);
+    shard_identify(c);
+    for (size_t i = 0; i < c->parts.count; i++) {
+        c->parts.items[i].hash = reference_scenario(c->parts.items[i].s);
+    }
     c->total = order_count_runs(c) + c->repeats.count;
     if (c->options.db != NULL && resultdb_open(c->options.db, c->mem, &c->store, why) != 0) {
         return ERR_IO;
@@ -436,10 +464,15 @@ int campaign_go(struct campaign *c, struct buf *why)
     /* If the disk is full already, storing the first run reports it. */
     if (c->store != NULL) {
         (void)shard_record(c);
+        if (c->options.is_resumable && resume_begin(c) != 0 && c->options.resumes) {
+            buf_printf(&c->not_stored, "%s: %s; its runs were not resumed", c->options.db,
+                       resultdb_error(c->store));
+        }
+        c->by_failures = has_reached_failures_max(c);
         repeats_add_open(c);
     }
     int err = pool_new(c->mem, c->options.jobs, job_work, c, &c->pool);
-    c->started_ns = campaign_clock_ns();
+    c->started_ns = campaign_clock_ns() - c->resumed_ns;
     if (err == 0) {
         pool_at_exit(c->pool, forks_close);
         err = run_all(c, why);

@@ -15,12 +15,17 @@
  *   functions.c  which functions of etcd never ran
  *   repeats.c    runs that come before the others: open failures, and all runs of a baseline
  *   baseline.c   the exit code and the summary beside a baseline
+ *   reference.c  which runs the baseline needs, and what the results file keeps of them
+ *   comparison.c the failures of both builds, counted
+ *   counts.c     decides from those counts whether a failure is a regression
  *   trials.c     runs the recordings of failures on both builds
  *   sequential_test.c  decides from those runs whether a failure is a regression
  *   responses.c  the responses of a run, without what must differ between two programs
  *   differences.c  how the responses of two programs differ
  *   focus_statistics.c      what the runs of each focus cost and reached
- *   shards.c     which shards of a campaign have ended, and how
+ *   resume.c     the runs of an interrupted campaign
+ *   shards.c     records how a shard has ended
+ *   merged.c     the verdict of merged shards
  *   digest.c     the summary on a terminal
  *   summary.c    the summary for a pipe or --verbose
  *   overview.c   its first lines: new failures, and the share of known bugs
@@ -33,6 +38,7 @@
 
 #include "base/array.h"
 #include "campaign/campaign.h"
+#include "comparison.h"
 #include "journal/not_done.h"
 #include "pool.h"
 #include "responses.h"
@@ -64,6 +70,7 @@ struct run_result {
     uint64_t *hits;
     char *goals;          /* as goals_pack writes them; NULL: unknown */
     struct buf responses; /* see responses_pack */
+    struct buf answer;    /* of the worker, for resume_keep; empty: the run cannot be resumed */
     struct figures figures;
     struct run_outcome outcome;
     struct figures part; /* those of the part of the timeline that the options ask for, if any */
@@ -92,12 +99,14 @@ struct pending {
     bool twice; /* true if the run is done a second time, to compare the results */
     bool again_given;
     bool again_done;
+    bool is_resumed; /* the results file has it already */
     struct run_result result;
 };
 
 /* Sums over the runs of one scenario, or of one of its cases. */
 struct part {
     struct scenario *s;
+    uint64_t hash;   /* see reference_scenario; set by campaign_go */
     uint64_t weight; /* see CAMPAIGN_INCLUDE */
     bool goes_first; /* likewise */
     uint64_t runs;
@@ -154,6 +163,7 @@ struct failed_run {
 struct run_key {
     size_t part;
     uint64_t seed;
+    bool is_sample; /* it was not chosen because its seed has failed before */
 };
 
 /* A scenario that has a failure on the tested build: the recording of a run, or a part itself. */
@@ -161,6 +171,7 @@ struct reproducer {
     struct scenario *recording; /* NULL: the part */
     struct run_key from;
     char *identifier;  /* of the failure in it; a recording has other names for its steps */
+    const char *bug;   /* see kind_bug_name */
     uint64_t failures; /* rounds in which only the tested build has failed */
     uint64_t failing_seed;
     int64_t cut_ns; /* its runs end at this time of the timeline; INT64_MAX: they are whole */
@@ -170,11 +181,14 @@ struct reproducer {
 
 /* The comparison of one failure between the tested build and the baseline. */
 struct trial {
-    size_t kind; /* the first one with this failure */
-    ARRAY(struct reproducer) reproducers;
+    size_t kind;                  /* the first one with this failure */
+    bool is_accepted;             /* by --known, in all runs */
+    struct failure_counts counts; /* of sampled runs; the baseline's include earlier campaigns */
+    struct earlier_rounds earlier;
+    ARRAY(struct reproducer) reproducers; /* none: the counts decide alone */
     struct sequential_test test;
     enum test_result result;
-    /* The baseline has failed in all of the first rounds, so the tested build has not run them. */
+    /* The baseline's first rounds have decided, so the tested build has not run them. */
     bool is_baseline_only;
     char *saved; /* path of the recording that has failed most often; NULL: none was written */
 };
@@ -184,9 +198,10 @@ struct trial {
 struct kind {
     const struct rule *rule;
     char *fingerprint;
-    char *identifier;            /* see run_identifier */
-    size_t shortest;             /* index in `runs`, see run_is_shorter */
-    char *reason;                /* of that run */
+    char *identifier;  /* see run_identifier */
+    char *compared_as; /* the identifier, for a step or an expectation with its scenario */
+    size_t shortest;   /* index in `runs`, see run_is_shorter */
+    char *reason;      /* of that run */
     struct reason_layout layout; /* likewise */
     struct bug_match match;      /* likewise */
     enum verdict verdict;
@@ -210,10 +225,17 @@ struct campaign {
     const struct campaign
         *baseline;                 /* NULL: none; this campaign itself: the builds are identical */
     ARRAY(struct run_key) counted; /* with options.has_baseline: all runs */
+    struct comparison comparison;
+    uint64_t stored_runs; /* samples of the baseline that the results file had */
+    ARRAY(struct resultdb_observation) observations; /* of the baseline, which that file lacks */
     ARRAY(struct trial) trials;
     ARRAY(struct run_key) repeats; /* see REPEAT_NUMBER */
     size_t repeats_begun;
     size_t open_failures; /* how many of `repeats` come from the results file */
+    struct map planned;   /* has these, and the runs that are resumed; see repeats.c */
+    uint64_t resumed;     /* runs that an interrupted campaign had done */
+    int64_t resumed_ns;   /* the time that they took */
+    char identity[17];    /* see shard_identify */
     struct responses responses;
     ARRAY(struct part) parts;
     ARRAY(struct round_slot) round; /* set by campaign_go */
@@ -297,14 +319,29 @@ static inline uint64_t number_seed(const struct campaign *c, uint64_t number)
     return c->options.seed_first + number / c->round.count * slot->count + slot->index;
 }
 
+static inline bool number_is_sample(const struct campaign *c, uint64_t number)
+{
+    return number < REPEAT_NUMBER || c->repeats.items[number - REPEAT_NUMBER].is_sample;
+}
+
+/* Returns the name of the known bug that the failure is or resembles; "": none. */
+static inline const char *kind_bug_name(const struct kind *k)
+{
+    const struct bug *bug = k->match.bug != NULL ? k->match.bug : k->match.resembles;
+    return bug != NULL ? bug->name : "";
+}
+
 /* True if the failure counts against the campaign. */
 static inline bool kind_counts(const struct kind *k)
 {
-    return !k->known && k->against_baseline != TEST_INHERITED;
+    return k->against_baseline == TEST_REGRESSION ||
+           (!k->known && k->against_baseline != TEST_INHERITED);
 }
 
 /* campaign.c */
 int64_t campaign_clock_ns(void);
+/* Stores a complete run, adds it to the sums, and frees its result. */
+void campaign_count(struct campaign *c, struct pending *p);
 
 /* files.c */
 int files_read(const char *path, struct buf *into) MUST_CHECK;
@@ -350,7 +387,19 @@ bool forks_run(struct campaign *c, const struct pool_job *job, const struct run_
                struct buf *out);
 void forks_close(void *campaign);
 
-/* shards.c: writes the present state of this shard to the open results file. */
+/* resume.c: these need the open results file. */
+/* Counts the runs of the interrupted campaign if the options ask for that, or else deletes them. */
+int resume_begin(struct campaign *c);
+int resume_keep(struct campaign *c, uint64_t number, const struct run_result *o);
+int resume_end(struct campaign *c);
+void resume_tell(const struct campaign *c, struct buf *out);
+
+/* shards.c */
+/* Sets c->identity to a hash that is the same in all shards of a campaign. */
+void shard_identify(struct campaign *c);
+/* True if its runs are done, and the comparison with its baseline if it has one. */
+bool shard_is_finished(const struct campaign *c);
+/* Writes the present state of this shard to the open results file. */
 int shard_record(const struct campaign *c);
 
 /* job.c: the work of a worker process */
@@ -418,23 +467,40 @@ void known_tell(const struct campaign *c, struct buf *out);
 /* repeats.c */
 /* Adds the open failures of the results file to `repeats` and to the total. */
 void repeats_add_open(struct campaign *c);
-/* True if a run of the usual order is in `repeats`. */
-bool repeats_have(const struct campaign *c, uint64_t number);
+/* True if the run is an open failure or is resumed, so that the usual order leaves it out. */
+bool repeats_are_planned(const struct campaign *c, struct run_key run);
+/* Notes a resumed run, which had this number. Returns its new number. */
+uint64_t repeats_resume(struct campaign *c, uint64_t number, struct run_key run);
 void repeats_tell(const struct campaign *c, struct buf *out);
-/* Writes the status of each failure to the results file. */
+/* Writes the status of each failure to the results file, and how the comparison has ended. */
 int repeats_store_statuses(struct campaign *c);
 /* Returns "accepted", "open", "regression", "inherited" or "undecided". */
 const char *kind_status(const struct campaign *c, const struct kind *k);
 
+/* reference.c */
+/* Returns a hash that changes with the scenario. */
+uint64_t reference_scenario(const struct scenario *s);
+/* Sets k->compared_as, for a failure of this part. */
+void reference_name_failure(const struct campaign *c, struct kind *k, size_t part);
+/* Returns a hash of all that runs on this server depend on, beside their scenarios and seeds. */
+uint64_t reference_hash_setup(const struct campaign *c, const struct target *target,
+                              uint64_t files_checksum);
+/* Fills in the `repeats` of the baseline. */
+void reference_plan(const struct campaign *tested, struct campaign *baseline);
+/* These add to c->comparison. The texts have to last until reference_save. */
+void reference_observe(struct campaign *c, struct resultdb_observation row);
+void reference_add_runs(struct campaign *c, const struct campaign *baseline);
+/* Writes those, and the result of a finished comparison, to the open results file. */
+int reference_save(struct campaign *c);
+
 /* trials.c */
-/* Compares the failures that --known does not accept. Returns ERR_CANCELED after a signal. */
-int trials_run(struct campaign *c, const struct target *baseline);
+/* True if the counts alone cannot show that the failure is inherited. */
+bool kind_needs_trial(const struct campaign *c, const struct kind *k);
+/* Compares each failure with the baseline. Returns ERR_CANCELED after a signal. */
+int trials_run(struct campaign *c);
 void trials_fini(struct campaign *c);
 /* True if both are the same failure, whatever the table of known bugs says. */
-bool kinds_are_alike(const struct campaign *c, const struct kind *k, const struct campaign *other,
-                     const struct kind *of_other);
-/* Returns the number of runs of `c` with this failure of `owner`. */
-size_t runs_with_kind(const struct campaign *c, const struct campaign *owner, const struct kind *k);
+bool kinds_are_alike(const struct kind *k, const struct kind *other);
 /* Returns the reproducer with the most failures; NULL: the baseline can run none. */
 const struct reproducer *trial_best(const struct trial *trial);
 /* Returns the trial of a failure of `c`; NULL: it has none. */
@@ -442,8 +508,14 @@ const struct trial *trial_of(const struct campaign *c, const struct kind *k);
 
 /* baseline.c: these need c->baseline. */
 int baseline_exit(const struct campaign *c);
+/* False if the comparison has not begun, or was interrupted. It needs no c->baseline. */
+bool baseline_is_finished(const struct campaign *c);
+/* True if the campaign exits with BASELINE_UNTESTED, whatever becomes of the compared failures. */
+bool baseline_has_tested_too_little(const struct campaign *c);
+/* Appends a line with the counts. */
+void baseline_tell_counts(const struct failure_counts *counts, struct buf *out);
 void baseline_tell(const struct campaign *c, struct buf *out);
-/* Appends the result of the comparison for a failure that --known does not accept. */
+/* Appends the result of the comparison for a failure. */
 void baseline_tell_failure(const struct campaign *c, const struct kind *k, struct buf *out);
 /* The same without its first line, which has the status and the identifier. */
 void baseline_tell_evidence(const struct campaign *c, const struct kind *k, struct buf *out);

@@ -410,6 +410,7 @@ void result_drop(struct mem *mem, struct run_result *o)
     mem_free(mem, o->hits);
     mem_free(mem, o->goals);
     mem_free(mem, o->responses.ptr);
+    mem_free(mem, o->answer.ptr);
     mem_free(mem, o->functions);
     mem_free(mem, o->figures.list.items);
     mem_free(mem, o->part.list.items);

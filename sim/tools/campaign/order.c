@@ -48,7 +48,8 @@ static bool is_ours(const struct campaign *c, uint64_t number)
     uint64_t seed_index = number_seed(c, number) - c->options.seed_first;
     uint64_t place = seed_index + number_part(c, number);
     return seed_index < c->seeds && place % c->options.shards == c->options.shard - 1 &&
-           !repeats_have(c, number);
+           !repeats_are_planned(
+               c, (struct run_key){number_part(c, number), number_seed(c, number), true});
 }
 
 uint64_t order_count_runs(const struct campaign *c)

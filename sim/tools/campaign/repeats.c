@@ -1,10 +1,39 @@
 /* A campaign begins with the failures that its results file has as open, so that a rare one does
  * not vanish with the next night's seeds. It also records there what has become of each failure. */
 #include "base/each.h"
+#include "base/hash.h"
 #include "impl.h"
 #include "resultdb/failures.h"
 
 #define SEEDS_PER_FAILURE 3
+
+static uint64_t key_of(struct run_key run)
+{
+    return hash64(&run.seed, sizeof(run.seed), run.part);
+}
+
+bool repeats_are_planned(const struct campaign *c, struct run_key run)
+{
+    return c->planned.count > 0 && map_get(&c->planned, key_of(run)) != NULL;
+}
+
+static void plan_open_failure(struct campaign *c, struct run_key run)
+{
+    (void)map_put(&c->planned, key_of(run), c);
+    *ARRAY_PUSH(c->mem, c->repeats) = run;
+    c->open_failures++;
+    c->total += run.seed - c->options.seed_first >= c->seeds;
+}
+
+uint64_t repeats_resume(struct campaign *c, uint64_t number, struct run_key run)
+{
+    if (number < REPEAT_NUMBER) {
+        (void)map_put(&c->planned, key_of(run), c);
+        return number;
+    }
+    plan_open_failure(c, run);
+    return REPEAT_NUMBER + c->repeats_begun++;
+}
 
 static void add_open(void *ctx, const char *scenario, uint64_t seed)
 {
@@ -15,10 +44,10 @@ static void add_open(void *ctx, const char *scenario, uint64_t seed)
          * file has them, because the files of shards are usually separate. */
         bool is_planned = index < c->seeds;
         bool is_ours = !is_planned || (index + part) % c->options.shards == c->options.shard - 1;
-        if (is_ours && strcmp(c->parts.items[part].s->name, scenario) == 0) {
-            *ARRAY_PUSH(c->mem, c->repeats) = (struct run_key){part, seed};
-            c->open_failures++;
-            c->total += !is_planned;
+        const struct run_key run = {part, seed, false};
+        if (is_ours && strcmp(c->parts.items[part].s->name, scenario) == 0 &&
+            !repeats_are_planned(c, run)) {
+            plan_open_failure(c, run);
         }
     }
 }
@@ -32,17 +61,6 @@ void repeats_add_open(struct campaign *c)
         buf_printf(&c->not_stored, "%s: %s; its open failures were not repeated", c->options.db,
                    resultdb_error(c->store));
     }
-}
-
-bool repeats_have(const struct campaign *c, uint64_t number)
-{
-    for (size_t i = 0; i < c->open_failures; i++) {
-        if (c->repeats.items[i].part == number_part(c, number) &&
-            c->repeats.items[i].seed == number_seed(c, number)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static bool has_failed(const struct campaign *c, uint64_t number)
@@ -60,6 +78,7 @@ static bool has_failed(const struct campaign *c, uint64_t number)
 void repeats_tell(const struct campaign *c, struct buf *out)
 {
     size_t failed = 0;
+    resume_tell(c, out);
     for (size_t i = 0; i < c->open_failures; i++) {
         failed += has_failed(c, REPEAT_NUMBER + i);
     }
@@ -71,19 +90,16 @@ void repeats_tell(const struct campaign *c, struct buf *out)
 
 const char *kind_status(const struct campaign *c, const struct kind *k)
 {
-    static const char *const names[] = {[TEST_UNDECIDED] = "undecided",
-                                        [TEST_REGRESSION] = "regression",
-                                        [TEST_INHERITED] = "inherited"};
-    if (k->known) {
+    if (k->known && !kind_counts(k)) {
         return "accepted";
     }
-    return c->baseline != NULL ? names[k->against_baseline] : "open";
+    return c->baseline != NULL ? test_result_name(k->against_baseline) : "open";
 }
 
 int repeats_store_statuses(struct campaign *c)
 {
     struct buf why = {.mem = c->mem};
-    int err = c->kinds.count > 0 ? resultdb_open(c->options.db, c->mem, &c->store, &why) : 0;
+    int err = resultdb_open(c->options.db, c->mem, &c->store, &why);
     ARRAY_EACH (k, c->kinds) {
         for (size_t i = 0; i < k->runs.count && err == 0; i++) {
             const struct failed_run *run = &k->runs.items[i];
@@ -91,8 +107,12 @@ int repeats_store_statuses(struct campaign *c)
                                           k->identifier, kind_status(c, k));
         }
     }
-    if (err == 0 && c->store != NULL && c->baseline != NULL) {
-        err = shard_record(c);
+    if (err == 0 && c->baseline != NULL) {
+        err = reference_save(c);
+        err = err == 0 ? shard_record(c) : err;
+    }
+    if (err == 0 && c->options.is_resumable && shard_is_finished(c)) {
+        err = resume_end(c);
     }
     resultdb_close(c->store);
     c->store = NULL;

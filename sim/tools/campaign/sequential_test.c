@@ -1,6 +1,12 @@
 #include "sequential_test.h"
 
-#define ERROR_IN 100.0
+#include "base/macros.h"
+
+#define FALSE_REGRESSION_IN 143.0
+#define SUSPICIOUS_EVIDENCE 3.0
+#define LATER_SHARE         5 /* the tests of a later campaign get one run for so many of its own */
+#define CARRIED_MAX         1000 /* rounds; more would decide nothing else */
+#define ERROR_IN            100.0
 /* A failure that is this many times as frequent on the tested build passes as inherited in at most
  * one of ERROR_IN tests. */
 #define MISSED_RATIO 4.0
@@ -21,7 +27,7 @@ static const struct {
 
 struct sequential_test sequential_test_new(uint64_t tests)
 {
-    struct sequential_test test = {.regression_bound = ERROR_IN * (double)tests};
+    struct sequential_test test = {.regression_bound = FALSE_REGRESSION_IN * (double)tests};
     for (int i = 0; i < TEST_ALTERNATIVES; i++) {
         test.for_regression[i] = alternatives[i].weight;
         test.for_inherited[i] = stakes[i].weight;
@@ -29,37 +35,94 @@ struct sequential_test sequential_test_new(uint64_t tests)
     return test;
 }
 
+static double regression_evidence(const struct sequential_test *test)
+{
+    double sum = 0;
+    for (int i = 0; i < TEST_ALTERNATIVES; i++) {
+        sum += test->for_regression[i];
+    }
+    return sum;
+}
+
+void sequential_test_carry(struct sequential_test *test, uint64_t tested_only,
+                           uint64_t baseline_only)
+{
+    for (int i = 0; i < TEST_ALTERNATIVES; i++) {
+        for (uint64_t round = 0;
+             round < CARRIED_MAX && (round < tested_only || round < baseline_only); round++) {
+            test->for_regression[i] *= round < tested_only ? 2 * alternatives[i].share : 1;
+            test->for_regression[i] *= round < baseline_only ? 2 * (1 - alternatives[i].share) : 1;
+        }
+    }
+}
+
 enum test_result sequential_test_add(struct sequential_test *test, bool tested_fails,
                                      bool baseline_fails)
 {
     const double surplus = (baseline_fails ? MISSED_RATIO : 0) - (tested_fails ? 1 : 0);
+    const bool is_tested_only = tested_fails && !baseline_fails;
+    const bool is_baseline_only = baseline_fails && !tested_fails;
     double for_inherited = 0;
-    double for_regression = 0;
     test->rounds++;
     test->tested_failures += tested_fails;
     test->baseline_failures += baseline_fails;
+    test->tested_only += is_tested_only;
+    test->baseline_only += is_baseline_only;
+    sequential_test_carry(test, is_tested_only, is_baseline_only);
     for (int i = 0; i < TEST_ALTERNATIVES; i++) {
-        if (tested_fails != baseline_fails) {
-            test->for_regression[i] *=
-                2 * (tested_fails ? alternatives[i].share : 1 - alternatives[i].share);
-        }
-        for_regression += test->for_regression[i];
         test->for_inherited[i] *= 1 + stakes[i].stake * surplus;
         for_inherited += test->for_inherited[i];
     }
-    if (for_regression >= test->regression_bound) {
+    if (sequential_test_is_regression(test)) {
         return TEST_REGRESSION;
     }
     /* The last condition keeps the test going while it points to a smaller regression. */
-    return test->rounds >= TEST_ROUNDS_MIN && for_inherited >= ERROR_IN && for_regression <= 1
+    return test->rounds >= TEST_ROUNDS_MIN && for_inherited >= ERROR_IN &&
+                   regression_evidence(test) <= 1
                ? TEST_INHERITED
                : TEST_UNDECIDED;
 }
 
-bool sequential_test_is_as_frequent(const struct sequential_test *test, uint64_t other_tested,
-                                    uint64_t other_baseline)
+bool sequential_test_is_regression(const struct sequential_test *test)
 {
-    uint64_t on_baseline = test->baseline_failures + other_baseline;
-    return test->rounds % TEST_ROUNDS == 0 && on_baseline > 0 &&
-           on_baseline >= test->tested_failures + other_tested;
+    return regression_evidence(test) >= test->regression_bound;
+}
+
+/* True if the evidence points to a regression, as after two rounds in which only the tested build
+ * has failed. */
+static bool is_suspicious(const struct sequential_test *test)
+{
+    return regression_evidence(test) >= SUSPICIOUS_EVIDENCE;
+}
+
+uint64_t sequential_test_budget(uint64_t runs, bool is_later)
+{
+    return is_later ? MAX(runs / LATER_SHARE, TEST_ROUNDS) : MAX(runs, UINT64_C(2) * TEST_ROUNDS);
+}
+
+/* A failure that the baseline has shown is inherited if its test ends undecided, so it leaves half
+ * of the budget to the others. */
+bool sequential_test_continues(const struct sequential_test *test, struct test_standing standing,
+                               uint64_t spent, uint64_t budget)
+{
+    if (is_suspicious(test)) {
+        return true;
+    }
+    if (standing.was_shown) {
+        return !standing.is_accepted && test->rounds < TEST_ROUNDS && spent < budget / 2;
+    }
+    return spent < budget;
+}
+
+enum test_result sequential_test_end(const struct sequential_test *test, bool was_shown)
+{
+    return was_shown && !is_suspicious(test) ? TEST_INHERITED : TEST_UNDECIDED;
+}
+
+const char *test_result_name(enum test_result result)
+{
+    static const char *const names[] = {[TEST_UNDECIDED] = "undecided",
+                                        [TEST_REGRESSION] = "regression",
+                                        [TEST_INHERITED] = "inherited"};
+    return names[result];
 }

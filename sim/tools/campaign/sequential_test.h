@@ -27,20 +27,36 @@ struct sequential_test {
     uint64_t rounds;
     uint64_t tested_failures;
     uint64_t baseline_failures;
+    uint64_t tested_only;
+    uint64_t baseline_only;
     double for_regression[TEST_ALTERNATIVES];
     double for_inherited[TEST_ALTERNATIVES];
     double regression_bound;
 };
 
 /* If no failure is more frequent on the tested build, all `tests` together report a regression with
- * a probability of at most 1 %. */
+ * a probability of at most 0.7 %. */
 struct sequential_test sequential_test_new(uint64_t tests);
 enum test_result sequential_test_add(struct sequential_test *test, bool tested_fails,
                                      bool baseline_fails);
-/* For a failure that is too rare for the test. After each TEST_ROUNDS rounds, returns true if the
- * baseline has had it at least as often, with these numbers of failures outside of the test. A
- * fourfold rate gets through this in up to one of eight tests. */
-bool sequential_test_is_as_frequent(const struct sequential_test *test, uint64_t other_tested,
-                                    uint64_t other_baseline);
+/* Adds the evidence for a regression from other tests of the same failure: the rounds in which only
+ * one build has failed. */
+void sequential_test_carry(struct sequential_test *test, uint64_t tested_only,
+                           uint64_t baseline_only);
+bool sequential_test_is_regression(const struct sequential_test *test);
+
+/* Returns how many runs all tests of a campaign with so many runs may take. `is_later`: the results
+ * file had runs of the baseline. */
+uint64_t sequential_test_budget(uint64_t runs, bool is_later);
+struct test_standing {
+    bool was_shown;   /* the baseline has had the failure somewhere */
+    bool is_accepted; /* by --known */
+};
+/* True if an undecided test gets another round, when so much of the budget is spent. */
+bool sequential_test_continues(const struct sequential_test *test, struct test_standing standing,
+                               uint64_t spent, uint64_t budget);
+/* Returns the result of an undecided test that gets no further rounds. */
+enum test_result sequential_test_end(const struct sequential_test *test, bool was_shown);
+const char *test_result_name(enum test_result result);
 
 #endif

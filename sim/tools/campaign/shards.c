@@ -1,11 +1,12 @@
-/* Records in the results file that a shard has begun and how it ended, and checks merged shards. */
+/* Records in the results file that a shard has begun and how it ended. */
+#include "base/each.h"
 #include "base/fmt.h"
 #include "base/hash.h"
+#include "campaign/baseline.h"
 #include "impl.h"
 #include "resultdb/shard.h"
 
-/* Returns a hash that is the same in all shards of a campaign. */
-static uint64_t identity(const struct campaign *c)
+void shard_identify(struct campaign *c)
 {
     uint64_t hash = hash64(c->options.build, strlen(c->options.build), c->options.shards);
     hash = hash64_mix(hash64_mix(hash, c->options.seed_first), c->options.seed_last);
@@ -29,43 +30,66 @@ static uint64_t identity(const struct campaign *c)
         }
         hash = target->env != NULL ? hash64(target->env, strlen(target->env), hash) : hash;
     }
-    return hash;
+    fmt(c->identity, sizeof(c->identity), "%016llx", (unsigned long long)hash);
 }
 
-/* Beside a baseline, the verdict leaves out inherited failures. */
+/* Returns a hash that is not 0. It leaves out the libraries, which may differ between machines. A
+ * store is known only by the files of its driver. */
+static uint64_t hash_binaries(const struct target *target, uint64_t files_checksum)
+{
+    uint64_t hash = target != NULL && target->driver != NULL ? files_checksum : 0;
+    for (size_t i = 0; target != NULL && i <= target->program_count; i++) {
+        const char *checksums = i == 0 ? target->checksums : target->programs[i - 1].checksums;
+        hash = hash64(checksums, strcspn(checksums, ","), hash);
+    }
+    return hash | 1;
+}
+
+bool shard_is_finished(const struct campaign *c)
+{
+    return !campaign_unfinished(c) && (!c->options.has_baseline || baseline_is_finished(c));
+}
+
+/* Beside a baseline, only regressions are failures, so there is none before the comparison. */
 static enum verdict recorded_verdict(const struct campaign *c)
 {
-    if (c->baseline == NULL || campaign_worst(c) != c->worst) {
+    if (!c->options.has_baseline) {
         return campaign_worst(c);
     }
-    enum verdict worst = campaign_unfinished(c) ? VERDICT_UNFINISHED : VERDICT_PASS;
-    for (size_t i = 0; i < c->kinds.count; i++) {
-        const struct kind *k = &c->kinds.items[i];
-        enum verdict verdict =
-            k->against_baseline == TEST_REGRESSION ? k->verdict : VERDICT_UNDECIDED;
-        worst = kind_counts(k) && verdict > worst ? verdict : worst;
+    if (!shard_is_finished(c)) {
+        return VERDICT_UNFINISHED;
+    }
+    enum verdict worst = baseline_exit(c) == BASELINE_UNTESTED ? VERDICT_UNDECIDED : VERDICT_PASS;
+    ARRAY_EACH (k, c->kinds) {
+        worst = k->against_baseline == TEST_REGRESSION && k->verdict > worst ? k->verdict : worst;
     }
     return worst;
 }
 
 int shard_record(const struct campaign *c)
 {
-    char campaign[17];
+    const char *campaign = c->identity;
+    bool is_compared = c->options.has_baseline && shard_is_finished(c);
     char seeds[48];
-    fmt(campaign, sizeof(campaign), "%016llx", (unsigned long long)identity(c));
     fmt(seeds, sizeof(seeds), "%llu..%llu", (unsigned long long)c->options.seed_first,
         (unsigned long long)c->options.seed_last);
-    const struct resultdb_shard row = {.campaign = campaign,
-                                       .seeds = seeds,
-                                       .build = c->options.build,
-                                       .shard = c->options.shard,
-                                       .shards = c->options.shards,
-                                       .finished = !campaign_unfinished(c),
-                                       .verdict = verdict_name(recorded_verdict(c))};
+    const struct resultdb_shard row = {
+        .campaign = campaign,
+        .seeds = seeds,
+        .build = c->options.build,
+        .shard = c->options.shard,
+        .shards = c->options.shards,
+        .finished = shard_is_finished(c),
+        .binaries = hash_binaries(c->options.target, c->options.apps.checksum),
+        .baseline = c->options.has_baseline
+                        ? hash_binaries(c->options.baseline, c->options.baseline_files)
+                        : 0,
+        .has_tested_too_little = is_compared && baseline_has_tested_too_little(c),
+        .verdict = verdict_name(recorded_verdict(c))};
     /* If the simulator has repeated every run, a better verdict is due to --known, --baseline,
      * --unreached or more memory. */
     bool repeated = target_can(c->options.target, HAS_VIRTUAL_TIME) && c->done == c->total &&
-                    campaign_worst(c) != VERDICT_UNFINISHED;
+                    recorded_verdict(c) != VERDICT_UNFINISHED;
     int err = 0;
     for (size_t i = 0; i < c->goals.count && err == 0; i++) {
         const struct goal_sum *goal = &c->goals.items[i];
@@ -76,72 +100,4 @@ int shard_record(const struct campaign *c)
         }
     }
     return err != 0 ? err : resultdb_shard_write(c->store, &row, repeated);
-}
-
-static enum verdict worse(enum verdict a, enum verdict b)
-{
-    return a > b ? a : b;
-}
-
-static enum verdict verdict_of(const struct resultdb_shard *shard)
-{
-    for (int verdict = 0; verdict < VERDICT_COUNT; verdict++) {
-        if (strcmp(shard->verdict, verdict_name((enum verdict)verdict)) == 0) {
-            return (enum verdict)verdict;
-        }
-    }
-    return VERDICT_UNDECIDED;
-}
-
-/* Reports the shards from `first` to `last`, if there are any, as missing. */
-static enum verdict check_gap(uint64_t first, uint64_t last, uint64_t shards, struct buf *out)
-{
-    if (first > last) {
-        return VERDICT_PASS;
-    }
-    if (first == last) {
-        buf_printf(out, "  shard %llu of %llu is missing\n", (unsigned long long)first,
-                   (unsigned long long)shards);
-    } else {
-        buf_printf(out, "  shards %llu to %llu of %llu are missing\n", (unsigned long long)first,
-                   (unsigned long long)last, (unsigned long long)shards);
-    }
-    return VERDICT_UNFINISHED;
-}
-
-static enum verdict check_campaign(const struct resultdb_shard *shards, size_t count,
-                                   struct buf *out)
-{
-    enum verdict worst = VERDICT_PASS;
-    uint64_t next = 1;
-    buf_printf(out, "campaign %.8s, seeds %s, build %s: %zu of %llu shards\n", shards->campaign,
-               shards->seeds, shards->build, count, (unsigned long long)shards->shards);
-    for (const struct resultdb_shard *s = shards; s < shards + count; s++) {
-        worst = worse(worst, check_gap(next, s->shard - 1, s->shards, out));
-        worst = worse(worst, verdict_of(s));
-        if (verdict_fails(verdict_of(s))) {
-            buf_printf(out, "  shard %llu of %llu: %s%s\n", (unsigned long long)s->shard,
-                       (unsigned long long)s->shards, verdict_name(verdict_of(s)),
-                       s->finished ? "" : "; some of its runs are missing");
-        }
-        next = s->shard + 1;
-    }
-    if (*shards->missed_goals != '\0' && count == shards->shards && worst != VERDICT_UNFINISHED) {
-        buf_printf(out, "  the campaign tested too little; no run has seen:\n    %s\n",
-                   shards->missed_goals);
-        worst = worse(worst, VERDICT_UNDECIDED);
-    }
-    return worse(worst, check_gap(next, shards->shards, shards->shards, out));
-}
-
-int campaign_check_shards(const struct resultdb_shard *shards, size_t count, struct buf *out)
-{
-    enum verdict worst = VERDICT_PASS;
-    for (size_t first = 0, end = 0; first < count; first = end) {
-        while (end < count && strcmp(shards[end].campaign, shards[first].campaign) == 0) {
-            end++;
-        }
-        worst = worse(worst, check_campaign(shards + first, end - first, out));
-    }
-    return verdict_exit(worst);
 }

@@ -46,6 +46,7 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
     k->match = o->match;
     k->verdict = verdict;
     k->known = known;
+    reference_name_failure(c, k, part);
     return k;
 }
 

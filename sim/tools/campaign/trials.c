@@ -1,5 +1,6 @@
-/* Runs the reproducers of each failure with fresh seeds on the tested build and on the baseline,
- * until a sequential test decides.
+/* Decides for each failure whether it is a regression: by the counts of both builds, or else by
+ * running its reproducers with fresh seeds on both, until a sequential test decides or the budget
+ * is spent.
  *
  * A recording has the faults and requests of a failed run, so it fails far more often than the
  * scenario that drew them. The runs of the campaign do not count in the test, because they have
@@ -51,24 +52,35 @@ struct trial_runner {
     ARRAY(struct trial_job) jobs; /* of this batch; workers get them by their fork */
     struct campaign_progress progress;
     int64_t started_ns;
+    uint64_t budget;
+    uint64_t spent;
 };
 
-bool kinds_are_alike(const struct campaign *c, const struct kind *k, const struct campaign *other,
-                     const struct kind *of_other)
+bool kinds_are_alike(const struct kind *k, const struct kind *other)
 {
-    return strcmp(k->identifier, of_other->identifier) == 0 &&
-           (strstr(k->fingerprint, SCENARIO_PLACE_MARK) == NULL ||
-            strcmp(c->parts.items[k->runs.items[0].part].s->path,
-                   other->parts.items[of_other->runs.items[0].part].s->path) == 0);
+    return strcmp(k->compared_as, other->compared_as) == 0;
 }
 
-size_t runs_with_kind(const struct campaign *c, const struct campaign *owner, const struct kind *k)
+/* A run that has tested nothing is no failure of a build, and one run cannot show nondeterminism.
+ */
+static bool is_comparable(const struct kind *k)
 {
-    size_t runs = 0;
-    ARRAY_EACH (one, c->kinds) {
-        runs += kinds_are_alike(c, one, owner, k) ? one->runs.count : 0;
-    }
-    return runs;
+    return k->verdict > VERDICT_UNDECIDED && k->verdict != VERDICT_NONDETERMINISTIC;
+}
+
+/* A failure that has no name may share its identifier with an inherited one that has another cause.
+ */
+bool kind_needs_trial(const struct campaign *c, const struct kind *k)
+{
+    bool is_explained = k->known || k->match.bug != NULL;
+    return is_comparable(k) &&
+           !(is_explained &&
+             comparison_was_shown(&c->comparison, k->compared_as, kind_bug_name(k)));
+}
+
+static bool was_shown(const struct campaign *c, const struct trial *trial)
+{
+    return comparison_was_shown(&c->comparison, c->kinds.items[trial->kind].compared_as, NULL);
 }
 
 static const struct scenario *scenario_of(const struct campaign *c, const struct reproducer *r)
@@ -76,15 +88,19 @@ static const struct scenario *scenario_of(const struct campaign *c, const struct
     return r->recording != NULL ? r->recording : c->parts.items[r->from.part].s;
 }
 
-/* The seeds of one checkpoint group have the same start, so each round uses another group. */
-static uint64_t trial_seed(const struct campaign *c, const struct reproducer *r, uint64_t round)
-{
-    return c->options.seed_last + (round + 1) * MAX(scenario_of(c, r)->checkpoint.seeds, 1);
-}
-
 static struct reproducer *reproducer_of(const struct trial_job *job)
 {
     return &job->trial->reproducers.items[job->reproducer];
+}
+
+/* The seeds of one checkpoint group have the same start, so each round uses another group. Rounds
+ * of other campaigns and shards are added up with these, so they have other seeds too. */
+static uint64_t trial_seed(const struct campaign *c, const struct trial_job *job)
+{
+    uint64_t group =
+        (job->trial->earlier.rounds + job->round) * c->options.shards + c->options.shard;
+    return c->options.seed_last +
+           group * MAX(scenario_of(c, reproducer_of(job))->checkpoint.seeds, 1);
 }
 
 static bool is_at_step(const struct kind *k)
@@ -114,8 +130,8 @@ static void work_round(void *ctx, const struct pool_job *given, struct buf *out)
     const struct trial_runner *runner = ctx;
     const struct trial_job *job = &runner->jobs.items[given->tag];
     const struct reproducer *r = reproducer_of(job);
-    struct run *run = finished_run(runner, scenario_of(runner->c, r),
-                                   trial_seed(runner->c, r, job->round), job->side, r->cut_ns);
+    struct run *run = finished_run(runner, scenario_of(runner->c, r), trial_seed(runner->c, job),
+                                   job->side, r->cut_ns);
     const struct journal *journal = run_journal(run);
     bool is_early = journal->halted;
     ARRAY_EACH (f, journal->failures) {
@@ -242,6 +258,7 @@ static int run_batch(struct trial_runner *runner, bool is_baseline_only, pool_wo
             const struct trial_job *job = &runner->jobs.items[next];
             if (is_due(runner, job) && (job->side == BASELINE || !is_baseline_only)) {
                 err = pool_give(pool, &(struct pool_job){.tag = next});
+                runner->spent += work == work_record ? 2 : 1;
             }
             next++;
         }
@@ -308,25 +325,15 @@ static void take_recording(struct trial_runner *runner, struct trial_job *job,
 static bool is_shared_run(const struct campaign *c, const struct kind *k,
                           const struct failed_run *run)
 {
-    const struct campaign *baseline = c->baseline;
-    ARRAY_EACH (other, baseline->kinds) {
-        for (size_t i = 0; i < other->runs.count && kinds_are_alike(c, k, baseline, other); i++) {
-            const struct failed_run *there = &other->runs.items[i];
-            if (there->seed == run->seed && strcmp(baseline->parts.items[there->part].s->name,
-                                                   c->parts.items[run->part].s->name) == 0) {
-                return true;
-            }
-        }
-    }
-    return false;
+    return comparison_has_run(&c->comparison, c->parts.items[run->part].hash, run->seed,
+                              k->compared_as);
 }
 
-static void add_reproducer(struct trial_runner *runner, struct trial *trial,
+static void add_reproducer(struct trial_runner *runner, struct trial *trial, const struct kind *k,
                            const struct failed_run *run, bool is_shared)
 {
     struct campaign *c = runner->c;
     const struct scenario *s = c->parts.items[run->part].s;
-    const char *identifier = c->kinds.items[trial->kind].identifier;
     if (trial->reproducers.count < RECORDINGS_MAX && !run->crashed &&
         (scenario_draws_faults(s) || s->load_count > 0) &&
         target_can(c->options.target, HAS_VIRTUAL_TIME)) {
@@ -334,11 +341,12 @@ static void add_reproducer(struct trial_runner *runner, struct trial *trial,
             (struct trial_job){.trial = trial, .reproducer = trial->reproducers.count};
     }
     *ARRAY_PUSH(c->mem, trial->reproducers) =
-        (struct reproducer){.from = {run->part, run->seed},
+        (struct reproducer){.from = {run->part, run->seed, false},
+                            .bug = kind_bug_name(k),
                             .failing_seed = run->seed,
                             .cut_ns = INT64_MAX,
                             .is_shared = is_shared,
-                            .identifier = mem_strdup(c->mem, identifier, strlen(identifier))};
+                            .identifier = mem_strdup(c->mem, k->identifier, strlen(k->identifier))};
 }
 
 /* The order in which failed runs become reproducers. */
@@ -356,7 +364,9 @@ static bool is_chosen(const struct trial_runner *runner, const struct trial *tri
             return false;
         }
     }
-    return trial->reproducers.count <= RECORDINGS_MAX &&
+    /* A recording takes up to two runs, and most of the budget is for the rounds. */
+    bool is_affordable = trial->reproducers.count == 0 || 8 * runner->jobs.count < runner->budget;
+    return trial->reproducers.count <= RECORDINGS_MAX && is_affordable &&
            is_shared_run(c, &c->kinds.items[trial->kind], run) == choice.is_shared &&
            baseline_accepts(runner, c->parts.items[run->part].s);
 }
@@ -369,10 +379,10 @@ static void choose_reproducers(struct trial_runner *runner, struct trial *trial)
     const struct kind *first = &c->kinds.items[trial->kind];
     for (const struct choice *choice = choices; choice < choices + COUNT(choices); choice++) {
         ARRAY_EACH (k, c->kinds) {
-            for (size_t i = 0; i < k->runs.count && !k->known && kinds_are_alike(c, k, c, first);
-                 i++) {
+            bool takes_part = kinds_are_alike(k, first) && kind_needs_trial(c, k);
+            for (size_t i = 0; i < k->runs.count && takes_part; i++) {
                 if (is_chosen(runner, trial, &k->runs.items[i], *choice)) {
-                    add_reproducer(runner, trial, &k->runs.items[i], choice->is_shared);
+                    add_reproducer(runner, trial, k, &k->runs.items[i], choice->is_shared);
                 }
             }
         }
@@ -392,6 +402,7 @@ static void save_recording(struct campaign *c, struct trial *trial)
 {
     const struct reproducer *r = trial_best(trial);
     if (r == NULL || r->recording == NULL || trial->result == TEST_INHERITED ||
+        (trial->is_accepted && trial->result != TEST_REGRESSION) ||
         (mkdir(CAMPAIGN_FAILURES, 0777) != 0 && errno != EEXIST)) {
         return;
     }
@@ -441,6 +452,19 @@ static void take_end(struct trial_runner *runner, struct trial_job *job,
     }
 }
 
+static void observe_baseline(struct trial_runner *runner)
+{
+    struct campaign *c = runner->c;
+    ARRAY_EACH (job, runner->jobs) {
+        const struct reproducer *r = reproducer_of(job);
+        if (job->side == BASELINE && job->end == END_WITH) {
+            reference_observe(c, (struct resultdb_observation){
+                                     c->parts.items[r->from.part].hash, 0, RESULTDB_TRIAL,
+                                     c->kinds.items[job->trial->kind].compared_as, r->bug});
+        }
+    }
+}
+
 /* True if a reproducer may still turn out to have a cause that the baseline lacks. */
 static bool has_suspect(const struct trial *trial)
 {
@@ -455,7 +479,6 @@ static bool has_suspect(const struct trial *trial)
 static void count_round(const struct campaign *c, const struct trial_job jobs[SIDES])
 {
     struct trial *trial = jobs->trial;
-    const struct kind *k = &c->kinds.items[trial->kind];
     for (enum side side = TESTED; side < SIDES; side++) {
         if (trial->result != TEST_UNDECIDED ||
             (jobs[side].end != END_WITH && jobs[side].end != END_WITHOUT)) {
@@ -467,16 +490,10 @@ static void count_round(const struct campaign *c, const struct trial_job jobs[SI
     r->is_shared |= jobs[BASELINE].end == END_WITH;
     if (jobs[TESTED].end == END_WITH && jobs[BASELINE].end == END_WITHOUT) {
         r->failures++;
-        r->failing_seed = trial_seed(c, r, jobs->round);
+        r->failing_seed = trial_seed(c, jobs);
     }
     trial->result = sequential_test_add(&trial->test, jobs[TESTED].end == END_WITH,
                                         jobs[BASELINE].end == END_WITH);
-    /* The run that has revealed the failure does not count. */
-    if (trial->result == TEST_UNDECIDED &&
-        sequential_test_is_as_frequent(&trial->test, runs_with_kind(c, c, k) - 1,
-                                       runs_with_kind(c->baseline, c, k))) {
-        trial->result = TEST_INHERITED;
-    }
     if (trial->result == TEST_INHERITED && has_suspect(trial)) {
         trial->result = TEST_UNDECIDED;
     }
@@ -486,9 +503,9 @@ static bool is_same_run(const struct trial_job *a, const struct trial_job *b)
 {
     const struct reproducer *one = reproducer_of(a);
     const struct reproducer *two = reproducer_of(b);
-    return a->side == b->side && one->from.part == two->from.part &&
-           one->from.seed == two->from.seed && one->cut_ns == two->cut_ns &&
-           (one->recording == NULL) == (two->recording == NULL);
+    return a->side == b->side && a->trial->earlier.rounds == b->trial->earlier.rounds &&
+           one->from.part == two->from.part && one->from.seed == two->from.seed &&
+           one->cut_ns == two->cut_ns && (one->recording == NULL) == (two->recording == NULL);
 }
 
 /* Makes the job a twin of the last one since index `first` that is the same run. */
@@ -503,45 +520,59 @@ static void join_twin(struct trial_runner *runner, size_t first, size_t index)
     }
 }
 
+static bool gets_round(const struct trial_runner *runner, const struct trial *trial, uint64_t spent)
+{
+    const struct test_standing standing = {was_shown(runner->c, trial), trial->is_accepted};
+    return trial->result == TEST_UNDECIDED && trial->reproducers.count > 0 &&
+           sequential_test_continues(&trial->test, standing, spent, runner->budget);
+}
+
 /* Plans the rounds from `first` to before `end` of each undecided trial, round by round. */
 static void plan_batch(struct trial_runner *runner, uint64_t first, uint64_t end)
 {
     struct campaign *c = runner->c;
+    uint64_t spent = runner->spent;
     runner->jobs.count = 0;
+    runner->progress.kinds = 0;
     for (uint64_t round = first; round < end; round++) {
         size_t round_start = runner->jobs.count;
         for (struct trial *trial = c->trials.items; trial < c->trials.items + c->trials.count;
              trial++) {
-            for (enum side side = TESTED;
-                 side < SIDES && trial->result == TEST_UNDECIDED && trial->reproducers.count > 0;
-                 side++) {
+            if (!gets_round(runner, trial, spent)) {
+                continue;
+            }
+            for (enum side side = TESTED; side < SIDES; side++) {
                 *ARRAY_PUSH(c->mem, runner->jobs) =
                     (struct trial_job){.trial = trial,
                                        .reproducer = round % trial->reproducers.count,
                                        .round = round,
                                        .side = side};
                 join_twin(runner, round_start, runner->jobs.count - 1);
+                spent += !runner->jobs.items[runner->jobs.count - 1].is_twin;
             }
+            runner->progress.kinds += round == first;
         }
     }
-    runner->progress.kinds = runner->jobs.count / SIDES / (end - first);
     runner->progress.total =
         runner->progress.done + runner->progress.kinds * SIDES * (MAX(end, TEST_ROUNDS) - first);
 }
 
 /* If the baseline fails in each of the first rounds, the test says "inherited" whatever the tested
- * build does in them. */
-static void inherit_constant_failures(struct trial_runner *runner)
+ * build does in them. For an accepted failure, once is enough. */
+static void inherit_from_first_rounds(struct trial_runner *runner)
 {
     struct campaign *c = runner->c;
     for (struct trial *trial = c->trials.items; trial < c->trials.items + c->trials.count;
          trial++) {
+        uint64_t rounds = 0;
         uint64_t failures = 0;
         ARRAY_EACH (job, runner->jobs) {
+            rounds += job->trial == trial && job->side == BASELINE && job->end != END_MISSING;
             failures += job->trial == trial && job->side == BASELINE && job->end == END_WITH;
         }
-        if (failures == TEST_ROUNDS_MIN) {
-            trial->test.rounds = trial->test.baseline_failures = failures;
+        if (failures == TEST_ROUNDS_MIN || (failures > 0 && trial->is_accepted)) {
+            trial->test.rounds = rounds;
+            trial->test.baseline_failures = failures;
             trial->is_baseline_only = true;
             trial->result = TEST_INHERITED;
         }
@@ -563,9 +594,10 @@ static int run_rounds(struct trial_runner *runner)
         }
         if (first == 0) {
             err = run_batch(runner, true, work_round, take_end);
-            inherit_constant_failures(runner);
+            inherit_from_first_rounds(runner);
         }
         err = err == 0 ? run_batch(runner, false, work_round, take_end) : err;
+        observe_baseline(runner);
         for (size_t i = 0; i < runner->jobs.count; i += SIDES) {
             count_round(c, &runner->jobs.items[i]);
         }
@@ -578,52 +610,72 @@ static int run_rounds(struct trial_runner *runner)
 
 const struct trial *trial_of(const struct campaign *c, const struct kind *k)
 {
-    for (size_t i = 0; i < c->trials.count; i++) {
-        if (kinds_are_alike(c, &c->kinds.items[c->trials.items[i].kind], c, k)) {
+    for (size_t i = 0; i < c->trials.count && is_comparable(k); i++) {
+        if (kinds_are_alike(&c->kinds.items[c->trials.items[i].kind], k)) {
             return &c->trials.items[i];
         }
     }
     return NULL;
 }
 
-/* A run that has tested nothing is no failure of a build, and one run cannot show nondeterminism.
- */
-static bool is_comparable(const struct kind *k)
+static void begin_trial(const struct campaign *c, struct trial *trial)
 {
-    return !k->known && k->verdict > VERDICT_UNDECIDED && k->verdict != VERDICT_NONDETERMINISTIC;
+    const struct kind *first = &c->kinds.items[trial->kind];
+    uint64_t tests = c->trials.count * c->options.shards;
+    trial->is_accepted = true;
+    ARRAY_EACH (k, c->kinds) {
+        trial->is_accepted &= k->known || !kinds_are_alike(k, first);
+    }
+    trial->counts = comparison_sum(&c->comparison, first->compared_as);
+    trial->earlier = comparison_rounds(&c->comparison, first->compared_as);
+    trial->test = sequential_test_new(tests);
+    sequential_test_carry(&trial->test, trial->earlier.tested_only, trial->earlier.baseline_only);
+    if (c->baseline == c) {
+        trial->result = TEST_INHERITED;
+    } else if (comparison_has_increased(&c->comparison, first->compared_as, tests)) {
+        trial->result = TEST_REGRESSION;
+    }
 }
 
-static int decide(struct campaign *c, const struct target *baseline)
+static int run_trials(struct campaign *c)
 {
     struct trial_runner runner = {.c = c,
-                                  .targets = {c->options.target, baseline},
+                                  .targets = {c->options.target, c->options.baseline},
                                   .progress = {.comparing = true,
                                                .limit_ns = c->options.time_ns,
                                                .kinds = c->trials.count,
                                                .total = c->trials.count * SIDES * TEST_ROUNDS},
-                                  .started_ns = campaign_clock_ns()};
+                                  .started_ns = campaign_clock_ns(),
+                                  .budget = sequential_test_budget(c->done, c->stored_runs > 0)};
     for (size_t i = 0; i < c->trials.count; i++) {
-        c->trials.items[i].test = sequential_test_new(c->trials.count * c->options.shards);
-        choose_reproducers(&runner, &c->trials.items[i]);
+        if (c->trials.items[i].result == TEST_UNDECIDED) {
+            choose_reproducers(&runner, &c->trials.items[i]);
+        }
     }
-    int err = run_batch(&runner, false, work_record, take_recording);
+    int err = runner.jobs.count > 0 ? run_batch(&runner, false, work_record, take_recording) : 0;
     align_cuts(&runner);
     err = err == 0 ? run_rounds(&runner) : err;
     mem_free(c->mem, runner.jobs.items);
     return err;
 }
 
-int trials_run(struct campaign *c, const struct target *baseline)
+int trials_run(struct campaign *c)
 {
     for (size_t i = 0; i < c->kinds.count; i++) {
         if (is_comparable(&c->kinds.items[i]) && trial_of(c, &c->kinds.items[i]) == NULL) {
-            *ARRAY_PUSH(c->mem, c->trials) = (struct trial){
-                .kind = i, .result = c->baseline == c ? TEST_INHERITED : TEST_UNDECIDED};
+            *ARRAY_PUSH(c->mem, c->trials) = (struct trial){.kind = i};
         }
     }
-    int err = c->baseline != c && c->trials.count > 0 ? decide(c, baseline) : 0;
     for (size_t i = 0; i < c->trials.count; i++) {
-        save_recording(c, &c->trials.items[i]);
+        begin_trial(c, &c->trials.items[i]);
+    }
+    int err = run_trials(c);
+    for (struct trial *trial = c->trials.items; trial < c->trials.items + c->trials.count;
+         trial++) {
+        if (trial->result == TEST_UNDECIDED && err == 0) {
+            trial->result = sequential_test_end(&trial->test, was_shown(c, trial));
+        }
+        save_recording(c, trial);
     }
     for (struct kind *k = c->kinds.items; k < c->kinds.items + c->kinds.count; k++) {
         k->against_baseline = is_comparable(k) ? trial_of(c, k)->result : TEST_UNDECIDED;

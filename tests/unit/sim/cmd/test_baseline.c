@@ -66,8 +66,71 @@ static void test_a_more_frequent_failure_is_a_regression(void **state)
     assert_int_equal(shell("grep -q 't fails with 8 of 8 fresh seeds' r.xml"), 0);
     assert_int_equal(campaign("always", "--seeds 1..2 --baseline sim:store=seldom --json"), 1);
     assert_says("\"status\":\"regression\",\"trial\":{\"scenario\":\"t\"");
+}
+
+static void test_an_accepted_failure_is_a_regression_if_it_has_become_more_frequent(void **state)
+{
+    (void)state;
     assert_int_equal(
-        campaign("always", "--seeds 1..2 --baseline sim:store=never --known step/ctl/@write"), 0);
+        campaign("always", "--seeds 1..6 --baseline sim:store=never --known step/ctl/@write"), 1);
+    assert_says(
+        "regression: step/ctl/@write\n  in 6 of 6 runs on the tested build, and in 0 of 6 on");
+    assert_int_equal(
+        campaign("always", "--seeds 1..6 --baseline sim:store=always-too --known step/ctl/@write"),
+        0);
+}
+
+static void test_later_campaigns_use_the_runs_of_the_same_reference(void **state)
+{
+    (void)state;
+    const char *words =
+        "--baseline sim:store=reference --known step/ctl/@write --db r.db --json --seeds";
+    write_build("reference", 64);
+    assert_int_equal(
+        shell("%s campaign t.yaml --on sim:store=always-too %s 1..6", QUORATE_BIN, words), 0);
+    assert_says("\"identical\":false,\"runs\":6,\"stored_runs\":0,");
+    assert_int_equal(
+        shell("%s campaign t.yaml --on sim:store=always-too %s 2..5", QUORATE_BIN, words), 0);
+    assert_says("\"identical\":false,\"runs\":0,\"stored_runs\":6,");
+    assert_says("\"counts\":{\"failed\":4,\"runs\":4,\"baseline_failed\":6,\"baseline_runs\":6}");
+    write_build("reference", 0);
+    assert_int_equal(
+        shell("%s campaign t.yaml --on sim:store=always-too %s 1..6", QUORATE_BIN, words), 1);
+    assert_says("\"identical\":false,\"runs\":6,\"stored_runs\":0,");
+}
+
+#define SHARD "--baseline sim:store=always-too --known step/ctl/@write --seeds 1..8 --shard "
+
+/* Without the baseline's failures, the counts of one shard would be too small to decide. */
+static void test_merged_shards_are_compared_together(void **state)
+{
+    (void)state;
+    assert_int_equal(campaign("always", SHARD "1/2 --db s1.db"), 0);
+    assert_int_equal(campaign("always", SHARD "2/2 --db s2.db"), 0);
+    assert_int_equal(quorate("merge --verdict -o same.db s1.db s2.db"), 0);
+    assert_int_equal(
+        shell("cp same.db pooled.db && python3 -c 'import sqlite3; db = "
+              "sqlite3.connect(\"pooled.db\"); "
+              "db.execute(\"DELETE FROM reference_run WHERE length(failure)\"); db.commit()'"),
+        0);
+    assert_int_equal(quorate("merge --verdict -o pooled.db pooled.db"), 1);
+    assert_says(
+        "regression: step/ctl/@write in t\n    in 8 of 8 runs on the tested build, and in 0 of 8");
+    assert_int_equal(campaign("never", SHARD "2/2 --db other.db"), 0);
+    assert_int_equal(quorate("merge --verdict -o mixed.db s1.db other.db"), 8);
+    assert_says("shards 1 and 2 do not belong together: their binaries differ");
+    assert_int_equal(campaign("never", "--seeds 1..2 --shard 2/2 --db seeds.db"), 0);
+    assert_int_equal(quorate("merge --verdict -o apart.db s1.db seeds.db"), 8);
+    assert_says("do not belong together: their seeds differ");
+}
+
+static void test_a_timed_shard_with_an_inherited_failure_merges_as_a_pass(void **state)
+{
+    (void)state;
+    assert_int_equal(
+        campaign("always", "--seeds 1..100000 --time 1s --baseline sim:store=always --db timed.db"),
+        0);
+    assert_int_equal(quorate("merge --verdict -o timed-all.db timed.db"), 0);
 }
 
 static void test_the_recording_of_a_random_run_is_saved_and_fails_again(void **state)
@@ -159,10 +222,15 @@ static void test_a_failure_that_is_too_rare_to_decide_is_reported(void **state)
 {
     (void)state;
     assert_int_equal(
-        campaign("rarely", "--seeds 1..500 --max-failures 1 --baseline sim:store=never"), 125);
+        campaign("rarely", "--seeds 1..500 --max-failures 1 --baseline sim:store=never --db u.db"),
+        125);
     assert_says("undecided: step/ctl/@write");
     assert_says(" of 100 fresh seeds on the tested build, and 0 on the baseline");
     assert_says("it was seen only on the tested build");
+    assert_int_equal(quorate("merge --verdict -o undecided.db u.db"), 125);
+    assert_int_equal(campaign("always", "--seeds 600..600 --baseline sim:store=never --db u.db"),
+                     1);
+    assert_says("\n  of 100 earlier seeds, ");
 }
 
 static void test_open_failures_run_first_until_they_are_fixed_or_accepted(void **state)
@@ -232,6 +300,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_more_frequent_failure_is_a_regression),
+        cmocka_unit_test(test_an_accepted_failure_is_a_regression_if_it_has_become_more_frequent),
+        cmocka_unit_test(test_later_campaigns_use_the_runs_of_the_same_reference),
+        cmocka_unit_test(test_merged_shards_are_compared_together),
+        cmocka_unit_test(test_a_timed_shard_with_an_inherited_failure_merges_as_a_pass),
         cmocka_unit_test(test_the_recording_of_a_random_run_is_saved_and_fails_again),
         cmocka_unit_test(test_an_equally_frequent_failure_is_inherited),
         cmocka_unit_test(test_a_failure_of_some_seeds_runs_on_both_builds),

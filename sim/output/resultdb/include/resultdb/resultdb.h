@@ -59,7 +59,8 @@ enum resultdb_table {
 enum resultdb_kind {
     RESULTDB_NULL,
     RESULTDB_INT,
-    RESULTDB_TEXT
+    RESULTDB_TEXT,
+    RESULTDB_BLOB
 };
 
 struct resultdb_value {

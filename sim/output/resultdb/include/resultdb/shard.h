@@ -14,6 +14,10 @@ struct resultdb_shard {
     uint64_t shards;
     bool finished;
     const char *verdict;
+    /* From table `setup`; zeros if an earlier release wrote the row. */
+    uint64_t binaries;
+    uint64_t baseline;
+    bool has_tested_too_little;
     const char *missed_goals; /* when read: those that no shard has reached, as indented lines */
 };
 

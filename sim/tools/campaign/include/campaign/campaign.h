@@ -92,7 +92,13 @@ struct campaign_options {
     bool is_weighted;    /* true: the weights in CAMPAIGN_INCLUDE decide the order of the runs */
     bool only_summaries; /* true: failed runs of the simulator are not stored with all events */
     bool has_baseline;   /* the campaign keeps what the comparison needs */
+    /* With has_baseline: its server, NULL for the built-in one, and its app_commands.checksum. */
+    const struct target *baseline;
+    uint64_t baseline_files;
     bool repeats_open_failures; /* those of the results file run first */
+    bool
+        is_resumable; /* the results file keeps what `resumes` needs, until the campaign finishes */
+    bool resumes;     /* the runs of the same campaign, which was interrupted, are not done again */
     /* the part of the timeline whose figures the sink gets; 0 and 0: all of it */
     int64_t figures_from_ns;
     int64_t figures_to_ns;
@@ -161,10 +167,13 @@ enum verdict campaign_worst(const struct campaign *c);
 /* Returns the exit code of the program for that verdict. */
 int campaign_exit(const struct campaign *c);
 
+struct resultdb;
 struct resultdb_shard;
-/* Appends which shards of each campaign are missing or have failed, and returns the exit code of
- * the worst; a missing shard is unfinished. The shards are sorted by campaign and number. */
-int campaign_check_shards(const struct resultdb_shard *shards, size_t count, struct buf *out);
+/* Appends which shards of each campaign are missing, have failed or do not belong together, and
+ * returns the exit code of the worst campaign; a missing shard is unfinished. The shards are those
+ * of `store`, sorted by campaign and number. */
+int campaign_check_shards(struct resultdb *store, const struct resultdb_shard *shards, size_t count,
+                          struct buf *out);
 
 /* These append the summary, at most 100 columns wide except for commands. A digest, for a terminal,
  * has only the result and the failures. campaign_tell adds the labelled lines that scripts read,

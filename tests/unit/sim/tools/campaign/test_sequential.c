@@ -12,7 +12,6 @@
 #define TRIES 16000
 
 static bool is_correlated; /* the build with the lower rate fails only if the other one does */
-static bool tries_rare_rule;
 
 /* Returns how many of TRIES tests end with this result. The rates are in per cent. */
 static int count_results(uint64_t tested, uint64_t baseline, uint64_t tests, int rounds,
@@ -27,10 +26,6 @@ static int count_results(uint64_t tested, uint64_t baseline, uint64_t tests, int
             uint64_t first = rng_below(&rng, 100);
             uint64_t second = is_correlated ? first : rng_below(&rng, 100);
             result = sequential_test_add(&test, first < tested, second < baseline);
-            if (result == TEST_UNDECIDED && tries_rare_rule &&
-                sequential_test_is_as_frequent(&test, 0, 0)) {
-                result = TEST_INHERITED;
-            }
         }
         count += result == wanted;
     }
@@ -74,17 +69,18 @@ static void test_a_baseline_that_always_fails_decides_alone(void **state)
     }
 }
 
-static void test_the_rule_for_rare_failures_misses_at_most_one_in_eight(void **state)
+static void test_carried_rounds_count_like_new_ones(void **state)
 {
     (void)state;
-    tries_rare_rule = true;
-    for (uint64_t rate = 1; rate <= 4; rate++) {
-        assert_in_range(count_results(4 * rate, rate, 1, TEST_ROUNDS, TEST_INHERITED), 0,
-                        TRIES / 8);
-    }
-    assert_int_equal(count_results(1, 0, 1, 1000, TEST_INHERITED), 0);
-    assert_in_range(count_results(3, 3, 1, TEST_ROUNDS, TEST_INHERITED), TRIES / 2, TRIES);
-    tries_rare_rule = false;
+    struct sequential_test test = sequential_test_new(1);
+    sequential_test_carry(&test, 6, 0);
+    assert_int_equal(sequential_test_end(&test, true), TEST_UNDECIDED);
+    assert_int_equal(sequential_test_add(&test, true, false), TEST_UNDECIDED);
+    assert_int_equal(sequential_test_add(&test, true, false), TEST_REGRESSION);
+    test = sequential_test_new(1);
+    sequential_test_carry(&test, UINT64_MAX, UINT64_MAX);
+    assert_int_equal(sequential_test_end(&test, true), TEST_INHERITED);
+    assert_int_equal(sequential_test_end(&test, false), TEST_UNDECIDED);
 }
 
 static void test_frequent_failures_are_decided_within_the_default_rounds(void **state)
@@ -103,7 +99,7 @@ int main(void)
         cmocka_unit_test(test_a_fourfold_rate_is_seldom_inherited),
         cmocka_unit_test(test_a_constant_failure_is_seldom_inherited_from_half_of_the_runs),
         cmocka_unit_test(test_a_baseline_that_always_fails_decides_alone),
-        cmocka_unit_test(test_the_rule_for_rare_failures_misses_at_most_one_in_eight),
+        cmocka_unit_test(test_carried_rounds_count_like_new_ones),
         cmocka_unit_test(test_frequent_failures_are_decided_within_the_default_rounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

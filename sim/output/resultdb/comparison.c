@@ -1,0 +1,143 @@
+#include "resultdb/comparison.h"
+
+#include "impl.h"
+
+static struct resultdb_value number(uint64_t value)
+{
+    return resultdb_int((int64_t)value);
+}
+
+static uint64_t number_at(sqlite3_stmt *row, int column)
+{
+    return (uint64_t)sqlite3_column_int64(row, column);
+}
+
+int resultdb_reference_write(struct resultdb *store, uint64_t reference,
+                             const struct resultdb_observation *rows, size_t count)
+{
+    int err = resultdb_start_transaction(store);
+    for (const struct resultdb_observation *row = rows; row < rows + count && err == 0; row++) {
+        err = RESULTDB_EXECUTE(
+            store, "INSERT OR IGNORE INTO reference_run VALUES (?, ?, ?, ?, ?, ?)",
+            number(reference), number(row->scenario), number(row->seed), number(row->choice),
+            resultdb_text(row->failure), resultdb_text(row->bug));
+    }
+    return resultdb_end_transaction(store, err);
+}
+
+static int write_trial(struct resultdb *store, const struct resultdb_comparison *c,
+                       const struct resultdb_trial *t)
+{
+    int err = RESULTDB_EXECUTE(
+        store,
+        "DELETE FROM trial WHERE campaign <> ? AND reference = ? AND failure = ? AND "
+        "status = 'undecided' AND ? <> 'undecided'",
+        resultdb_text(c->campaign), number(c->reference), resultdb_text(t->failure),
+        resultdb_text(t->status));
+    return err != 0
+               ? err
+               : RESULTDB_EXECUTE(
+                     store, "INSERT INTO trial VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                     resultdb_text(c->campaign), number(c->shard), number(c->reference),
+                     resultdb_text(t->failure), number(t->rounds), number(t->tested_only),
+                     number(t->baseline_only), resultdb_text(t->status), number(t->is_accepted));
+}
+
+int resultdb_comparison_write(struct resultdb *store, const struct resultdb_comparison *c)
+{
+    static const char *const deletions[] = {
+        "DELETE FROM comparison WHERE campaign = ? AND shard = ?",
+        "DELETE FROM trial WHERE campaign = ? AND shard = ?"};
+    int err = resultdb_start_transaction(store);
+    for (size_t i = 0; i < 2 && err == 0; i++) {
+        err = RESULTDB_EXECUTE(store, deletions[i], resultdb_text(c->campaign), number(c->shard));
+    }
+    for (size_t i = 0; i < c->count_count && err == 0; i++) {
+        const struct resultdb_count *row = &c->counts[i];
+        err =
+            RESULTDB_EXECUTE(store, "INSERT INTO comparison VALUES (?, ?, ?, ?, ?, ?)",
+                             resultdb_text(c->campaign), number(c->shard), number(c->reference),
+                             number(row->scenario), resultdb_text(row->failure), number(row->runs));
+    }
+    for (size_t i = 0; i < c->trial_count && err == 0; i++) {
+        err = write_trial(store, c, &c->trials[i]);
+    }
+    return resultdb_end_transaction(store, err);
+}
+
+int resultdb_comparisons_copy(struct resultdb *store)
+{
+    return resultdb_sql(
+        store, "INSERT OR IGNORE INTO main.reference_run SELECT * FROM other.reference_run;"
+               "DELETE FROM main.comparison WHERE (campaign, shard) IN "
+               "(SELECT campaign, shard FROM other.comparison);"
+               "DELETE FROM main.trial WHERE (campaign, shard) IN "
+               "(SELECT campaign, shard FROM other.comparison);"
+               "INSERT INTO main.comparison SELECT * FROM other.comparison;"
+               "INSERT OR REPLACE INTO main.trial SELECT * FROM other.trial");
+}
+
+static void take_count(const void *ctx, sqlite3_stmt *row)
+{
+    const struct resultdb_comparison_reader *reader = ctx;
+    reader->count(reader->ctx,
+                  &(struct resultdb_count){number_at(row, 0), resultdb_column_text(row, 1),
+                                           number_at(row, 2)});
+}
+
+static void take_observation(const void *ctx, sqlite3_stmt *row)
+{
+    const struct resultdb_comparison_reader *reader = ctx;
+    reader->observation(reader->ctx,
+                        &(struct resultdb_observation){number_at(row, 0), number_at(row, 1),
+                                                       (enum resultdb_choice)number_at(row, 2),
+                                                       resultdb_column_text(row, 3),
+                                                       resultdb_column_text(row, 4)});
+}
+
+static void take_trial(const void *ctx, sqlite3_stmt *row)
+{
+    const struct resultdb_comparison_reader *reader = ctx;
+    reader->trial(reader->ctx,
+                  &(struct resultdb_trial){resultdb_column_text(row, 0), number_at(row, 1),
+                                           number_at(row, 2), number_at(row, 3),
+                                           resultdb_column_text(row, 4), number_at(row, 5) != 0},
+                  number_at(row, 6) != 0);
+}
+
+#define OBSERVATIONS "SELECT scenario, seed, choice, failure, bug FROM reference_run "
+#define TRIALS                                                                                   \
+    "SELECT failure, rounds, tested_only, baseline_only, status, accepted, campaign <> ?1 FROM " \
+    "trial "
+#define OF_SHARDS "reference IN (SELECT reference FROM comparison WHERE campaign = ?1)"
+
+int resultdb_reference_read(struct resultdb *store, uint64_t reference, const char *campaign,
+                            const struct resultdb_comparison_reader *reader)
+{
+    int err = RESULTDB_QUERY(store, OBSERVATIONS "WHERE reference = ?", take_observation, reader,
+                             number(reference));
+    return err != 0
+               ? err
+               : RESULTDB_QUERY(store,
+                                TRIALS "WHERE campaign <> ?1 AND reference = ?2 AND "
+                                       "status = 'undecided'",
+                                take_trial, reader, resultdb_text(campaign), number(reference));
+}
+
+int resultdb_comparison_read(struct resultdb *store, const char *campaign,
+                             const struct resultdb_comparison_reader *reader)
+{
+    const struct resultdb_value name = resultdb_text(campaign);
+    int err =
+        RESULTDB_QUERY(store, "SELECT scenario, failure, runs FROM comparison WHERE campaign = ?",
+                       take_count, reader, name);
+    err = err == 0 ? RESULTDB_QUERY(store, OBSERVATIONS "WHERE " OF_SHARDS, take_observation,
+                                    reader, name)
+                   : err;
+    return err != 0
+               ? err
+               : RESULTDB_QUERY(store,
+                                TRIALS "WHERE campaign = ?1 OR (status = 'undecided' AND " OF_SHARDS
+                                       ") ORDER BY failure",
+                                take_trial, reader, name);
+}

@@ -1,0 +1,213 @@
+/* Gives the verdict of campaigns whose shards were merged into one results file. */
+#include "base/each.h"
+#include "campaign/baseline.h"
+#include "impl.h"
+#include "resultdb/shard.h"
+
+struct merged_failure {
+    char *name;
+    bool is_regression; /* in some shard */
+    bool is_open;       /* some shard has left it undecided, and --known does not accept it */
+};
+
+/* The shards of one campaign. */
+struct merged {
+    const struct resultdb_shard *shards;
+    size_t count;
+    struct comparison comparison;
+    ARRAY(struct merged_failure) failures;
+    struct buf *out;
+    bool is_undecided; /* the campaign has a baseline, and would exit with BASELINE_UNTESTED */
+};
+
+static enum verdict worse(enum verdict a, enum verdict b)
+{
+    return a > b ? a : b;
+}
+
+static enum verdict verdict_of(const struct resultdb_shard *shard)
+{
+    for (int verdict = 0; verdict < VERDICT_COUNT; verdict++) {
+        if (strcmp(shard->verdict, verdict_name((enum verdict)verdict)) == 0) {
+            return (enum verdict)verdict;
+        }
+    }
+    return VERDICT_UNDECIDED;
+}
+
+/* Reports the shards from `first` to `last`, if there are any, as missing. */
+static enum verdict check_gap(uint64_t first, uint64_t last, uint64_t shards, struct buf *out)
+{
+    if (first > last) {
+        return VERDICT_PASS;
+    }
+    if (first == last) {
+        buf_printf(out, "  shard %llu of %llu is missing\n", (unsigned long long)first,
+                   (unsigned long long)shards);
+    } else {
+        buf_printf(out, "  shards %llu to %llu of %llu are missing\n", (unsigned long long)first,
+                   (unsigned long long)last, (unsigned long long)shards);
+    }
+    return VERDICT_UNFINISHED;
+}
+
+/* The comparison with a baseline
+ * ------------------------------------------------------------------*/
+
+static void take_count(void *ctx, const struct resultdb_count *row)
+{
+    comparison_count(&((struct merged *)ctx)->comparison, row);
+}
+
+static void take_observation(void *ctx, const struct resultdb_observation *row)
+{
+    (void)comparison_observe(&((struct merged *)ctx)->comparison, row);
+}
+
+/* The trials come sorted by their failure. */
+static void take_trial(void *ctx, const struct resultdb_trial *row, bool is_earlier)
+{
+    struct merged *m = ctx;
+    struct mem *mem = m->comparison.mem;
+    comparison_add_rounds(&m->comparison, row);
+    if (is_earlier) {
+        return;
+    }
+    if (m->failures.count == 0 ||
+        strcmp(m->failures.items[m->failures.count - 1].name, row->failure) != 0) {
+        ARRAY_PUSH(mem, m->failures)->name = mem_strdup(mem, row->failure, strlen(row->failure));
+    }
+    struct merged_failure *f = &m->failures.items[m->failures.count - 1];
+    f->is_regression |= strcmp(row->status, test_result_name(TEST_REGRESSION)) == 0;
+    f->is_open |= strcmp(row->status, test_result_name(TEST_UNDECIDED)) == 0 && !row->is_accepted;
+}
+
+static enum test_result result_of(const struct merged *m, const struct merged_failure *f)
+{
+    const struct earlier_rounds rounds = comparison_rounds(&m->comparison, f->name);
+    struct sequential_test test = sequential_test_new(m->failures.count);
+    sequential_test_carry(&test, rounds.tested_only, rounds.baseline_only);
+    if (f->is_regression || sequential_test_is_regression(&test) ||
+        comparison_has_increased(&m->comparison, f->name, m->failures.count)) {
+        return TEST_REGRESSION;
+    }
+    return f->is_open
+               ? sequential_test_end(&test, comparison_was_shown(&m->comparison, f->name, NULL))
+               : TEST_INHERITED;
+}
+
+/* Returns VERDICT_UNSAFE, which has the exit code of a regression, if there is one. */
+static enum verdict check_comparison(struct merged *m, struct resultdb *store)
+{
+    const struct resultdb_comparison_reader reader = {take_count, take_observation, take_trial, m};
+    enum verdict worst = VERDICT_PASS;
+    if (resultdb_comparison_read(store, m->shards->campaign, &reader) != 0) {
+        buf_printf(m->out, "  the comparison cannot be read: %s\n", resultdb_error(store));
+        worst = VERDICT_UNFINISHED;
+    }
+    ARRAY_EACH (f, m->failures) {
+        enum test_result result = result_of(m, f);
+        if (result != TEST_INHERITED) {
+            const struct failure_counts counts = comparison_sum(&m->comparison, f->name);
+            buf_printf(m->out, "  %s: %s\n  ", test_result_name(result), f->name);
+            baseline_tell_counts(&counts, m->out);
+        }
+        worst = result == TEST_REGRESSION ? VERDICT_UNSAFE : worst;
+        m->is_undecided |= result == TEST_UNDECIDED;
+        mem_free(m->comparison.mem, f->name);
+    }
+    return worst;
+}
+
+/* Campaigns
+ * -----------------------------------------------------------------------------------------*/
+
+static enum verdict check_shard(struct merged *m, const struct resultdb_shard *s)
+{
+    const struct resultdb_shard *first = m->shards;
+    enum verdict verdict = verdict_of(s);
+    if (s->baseline != 0 && verdict <= VERDICT_UNDECIDED) {
+        /* The failures that it has left undecided are decided for all shards together. */
+        verdict = s->finished ? VERDICT_PASS : VERDICT_UNFINISHED;
+    }
+    if (verdict_fails(verdict)) {
+        buf_printf(m->out, "  shard %llu of %llu: %s%s\n", (unsigned long long)s->shard,
+                   (unsigned long long)s->shards, verdict_name(verdict),
+                   s->finished ? "" : "; some of its runs are missing");
+    } else if (s->has_tested_too_little) {
+        buf_printf(m->out, "  shard %llu of %llu: its runs have tested too little\n",
+                   (unsigned long long)s->shard, (unsigned long long)s->shards);
+        m->is_undecided = true;
+    }
+    if (s->baseline != 0 && verdict > VERDICT_UNDECIDED) {
+        verdict = VERDICT_UNSAFE;
+    }
+    if (s->binaries != 0 && first->binaries != 0 &&
+        (s->binaries != first->binaries || s->baseline != first->baseline)) {
+        buf_printf(m->out, "  shards %llu and %llu do not belong together: their %s differ\n",
+                   (unsigned long long)first->shard, (unsigned long long)s->shard,
+                   s->binaries != first->binaries ? "binaries" : "baselines");
+        verdict = worse(verdict, VERDICT_UNFINISHED);
+    }
+    return verdict;
+}
+
+static enum verdict check_campaign(struct merged *m, struct resultdb *store)
+{
+    const struct resultdb_shard *first = m->shards;
+    enum verdict worst = VERDICT_PASS;
+    uint64_t next = 1;
+    buf_printf(m->out, "campaign %.8s, seeds %s, build %s: %zu of %llu shards\n", first->campaign,
+               first->seeds, first->build, m->count, (unsigned long long)first->shards);
+    for (const struct resultdb_shard *s = first; s < first + m->count; s++) {
+        worst = worse(worst, check_gap(next, s->shard - 1, s->shards, m->out));
+        worst = worse(worst, check_shard(m, s));
+        next = s->shard + 1;
+    }
+    if (*first->missed_goals != '\0' && m->count == first->shards && worst != VERDICT_UNFINISHED) {
+        buf_printf(m->out, "  the campaign tested too little; no run has seen:\n    %s\n",
+                   first->missed_goals);
+        m->is_undecided |= first->baseline != 0;
+        worst = worse(worst, first->baseline != 0 ? VERDICT_PASS : VERDICT_UNDECIDED);
+    }
+    worst = worse(worst, check_gap(next, first->shards, first->shards, m->out));
+    return worse(worst, check_comparison(m, store));
+}
+
+static const char *difference_between(const struct resultdb_shard *a,
+                                      const struct resultdb_shard *b)
+{
+    if (strcmp(a->build, b->build) != 0) {
+        return "builds of Quorate";
+    }
+    if (strcmp(a->seeds, b->seeds) != 0) {
+        return "seeds";
+    }
+    return a->shards != b->shards ? "numbers of shards" : "scenarios, server versions or flags";
+}
+
+int campaign_check_shards(struct resultdb *store, const struct resultdb_shard *shards, size_t count,
+                          struct buf *out)
+{
+    const struct resultdb_shard *incomplete = NULL;
+    enum verdict worst = VERDICT_PASS;
+    bool is_undecided = false;
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        while (end < count && strcmp(shards[end].campaign, shards[first].campaign) == 0) {
+            end++;
+        }
+        struct merged m = {.shards = shards + first, .count = end - first, .out = out};
+        comparison_init(&m.comparison, out->mem);
+        worst = worse(worst, check_campaign(&m, store));
+        is_undecided |= m.is_undecided;
+        if (m.count < m.shards->shards && incomplete != NULL) {
+            buf_printf(out,
+                       "  these shards and those of %.8s do not belong together: their %s differ\n",
+                       incomplete->campaign, difference_between(incomplete, m.shards));
+        }
+        incomplete = m.count < m.shards->shards ? m.shards : incomplete;
+        mem_free(out->mem, m.failures.items);
+        comparison_fini(&m.comparison);
+    }
+    return is_undecided && !verdict_fails(worst) ? BASELINE_UNTESTED : verdict_exit(worst);
+}

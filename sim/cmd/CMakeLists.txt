@@ -7,7 +7,7 @@ add_custom_target(build_id BYPRODUCTS ${build_header}
 add_library(cmd_wal STATIC cmd_wal.c wal_dir.c)
 target_include_directories(cmd_wal PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(cmd_wal PUBLIC storage raft base)
-add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c cmd_campaign.c cmd_merge.c cmd_replay.c
+add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c cmd_campaign.c cmd_merge.c cmd_prune.c cmd_replay.c
                replay_check.c command_warnings.c
                cmd_compare.c campaign_line.c gnuplot_files.c symptoms.c
                cmd_diff.c cmd_report.c cmd_history.c history_picture.c command.c help.c trace_printer.c saved_run.c twice.c file.c cpu_count.c

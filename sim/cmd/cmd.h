@@ -44,6 +44,9 @@ int cmd_read_file(const char *path, size_t max, struct buf *into) MUST_CHECK;
  * longer than max. */
 int cmd_read_text(const char *path, size_t max, struct buf *into) MUST_CHECK;
 
+/* Reads a number of bytes, which may end in KiB, MiB or GiB. */
+bool cmd_parse_size(const char *text, uint64_t *out);
+
 /* Returns how many processors this process may use, by its CPU affinity and the CPU limit of its
  * container; at least 1 and at most `max`. */
 size_t cmd_processors(size_t max);

@@ -339,30 +339,10 @@ static int take_seed(void *into, const char *value)
     return 0;
 }
 
-/* Parses a number of bytes, which may end in KiB, MiB or GiB. */
-static bool parse_size(const char *text, uint64_t *out)
-{
-    static const char *const units[] = {"KiB", "MiB", "GiB"};
-    struct slice number = slice_str(text);
-    unsigned shift = 0;
-    for (unsigned i = 0; i < 3; i++) {
-        if (number.len > 3 && memcmp(number.ptr + number.len - 3, units[i], 3) == 0) {
-            shift = 10 * (i + 1);
-            number.len -= 3;
-            break;
-        }
-    }
-    if (slice_to_u64(number, out) != 0 || *out > UINT64_MAX >> shift) {
-        return false;
-    }
-    *out <<= shift;
-    return true;
-}
-
 static int take_keep(void *into, const char *value)
 {
     struct running *c = into;
-    if (!parse_size(value, &c->keep_bytes)) {
+    if (!cmd_parse_size(value, &c->keep_bytes)) {
         cmd_say(
             stderr,
             "quorate: --keep-bytes must be a size, for instance 64MiB (0: no limit), not \"%s\"\n",

@@ -153,3 +153,22 @@ void cmd_say(FILE *to, const char *format, ...)
     print_formatted(to, format, args);
     va_end(args);
 }
+
+bool cmd_parse_size(const char *text, uint64_t *out)
+{
+    static const char *const units[] = {"KiB", "MiB", "GiB"};
+    struct slice number = slice_str(text);
+    unsigned shift = 0;
+    for (unsigned i = 0; i < 3; i++) {
+        if (number.len > 3 && memcmp(number.ptr + number.len - 3, units[i], 3) == 0) {
+            shift = 10 * (i + 1);
+            number.len -= 3;
+            break;
+        }
+    }
+    if (slice_to_u64(number, out) != 0 || *out > UINT64_MAX >> shift) {
+        return false;
+    }
+    *out <<= shift;
+    return true;
+}

@@ -31,6 +31,7 @@ static const struct command *const commands[] = {
     &command_campaign,
     &command_sweep,
     &command_merge,
+    &command_prune,
     &command_history_check,
     &command_wal_verify,
     &command_wal_dump,

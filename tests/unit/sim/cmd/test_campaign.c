@@ -196,6 +196,29 @@ static void test_shards_partition_the_campaign(void **state)
     assert_string_equal(rows("merged.db", ids), other);
 }
 
+static void test_pruning_removes_traces_and_then_runs_but_no_open_failure(void **state)
+{
+    (void)state;
+    const char *sql =
+        "SELECT count(*), sum(verdict = 'unmet'), (SELECT count(DISTINCT run) FROM event) FROM run";
+    assert_exit(7, "campaign files --seeds 1..7 --db p.db");
+    memcpy(other, rows("p.db", sql), sizeof(other));
+    assert_exit(0, "prune p.db");
+    assert_string_equal(rows("p.db", sql), other);
+    memcpy(other, rows("p.db", "SELECT id FROM run WHERE verdict = 'unmet' ORDER BY id"),
+           sizeof(other));
+    assert_exit(0, "prune p.db --size 1KiB");
+    assert_says("still larger than --size");
+    assert_string_equal(rows("p.db", "SELECT id FROM run ORDER BY id"), other);
+    assert_exit(0, "campaign files --seeds 1..7 --db p.db --known 'step/*,expect/*'");
+    assert_says("that had failed in p.db");
+    assert_exit(0, "report --campaign --db p.db -o pruned");
+    assert_exit(0, "prune p.db --size 1KiB");
+    assert_string_equal(rows("p.db", sql), "0||0|\n");
+    assert_exit(2, "prune absent.db");
+    assert_int_not_equal(access("absent.db", F_OK), 0);
+}
+
 static void test_later_runs_leave_a_stored_failure_whole(void **state)
 {
     static const char sql[] =
@@ -521,6 +544,7 @@ int main(void)
         cmocka_unit_test(test_failure_is_stored_without_db_option),
         cmocka_unit_test(test_shards_partition_the_campaign),
         cmocka_unit_test(test_later_runs_leave_a_stored_failure_whole),
+        cmocka_unit_test(test_pruning_removes_traces_and_then_runs_but_no_open_failure),
         cmocka_unit_test(test_merge_prefers_runs_with_all_events),
         cmocka_unit_test(test_limit_of_events_holds_for_each_run_and_its_replay),
         cmocka_unit_test(test_failures_are_listed_with_the_flags_that_their_seeds_drew),

@@ -1,6 +1,7 @@
 # GitHub Actions: a campaign with new seeds each night, and a short one with fixed seeds for each pull
 # request. Copy to .github/workflows/campaign.yml.
-# It runs your directory `scenarios`, and the shipped random faults against the last green build.
+# It runs your directory `scenarios`, and compares the shipped random faults with a reference build of etcd.
+# The reference is pinned: it changes only when you edit REFERENCE_VERSION.
 # Build Quorate's tarball with `./dev dist`, upload it to a place that the runner can read, and set the
 # repository variables QUORATE_URL and QUORATE_SHA256.
 # A failure is annotated at its line in the scenario, and a scenario that could not be run gets a warning.
@@ -44,16 +45,25 @@ jobs:
           tar -xzf quorate.tar.gz -C quorate --strip-components=1
           tar -xzf etcd.tar.gz -C etcd --strip-components=1
           printf '%s\n' "$PWD/quorate/bin" "$PWD/etcd" >>"$GITHUB_PATH"
+      - name: Install the reference
+        env:
+          REFERENCE_VERSION: v3.5.30 # a build that you trust, such as the last release
+          ETCD_RELEASES: https://github.com/etcd-io/etcd/releases/download
+        run: |
+          curl -fsSL -o reference.tar.gz "$ETCD_RELEASES/$REFERENCE_VERSION/etcd-$REFERENCE_VERSION-linux-amd64.tar.gz"
+          mkdir baseline
+          tar -xzf reference.tar.gz -C baseline --strip-components=1
       - name: Install gnuplot for the charts
         run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gnuplot-nox
-      # Yesterday's results, whose open failures run first, and the last green build of etcd.
+      # Earlier results: open failures, and the runs of the reference. Each branch has its own file, which begins as a
+      # copy of the default branch's.
       - uses: actions/cache/restore@v5
         with:
-          path: |
-            night.db
-            baseline/
-          key: campaign-${{ github.run_id }}
-          restore-keys: campaign-
+          path: night.db
+          key: campaign:${{ github.ref_name }}:${{ github.run_id }}
+          restore-keys: |
+            campaign:${{ github.ref_name }}:
+            campaign:${{ github.event.repository.default_branch }}:
       - name: Run the campaign
         run: |
           # Without SEEDS, each day has its own 1000 seeds.
@@ -64,28 +74,26 @@ jobs:
           status=0
           quorate campaign scenarios --on sim:etcd --seeds "$seeds" --time 25m \
               --annotate --known known-failures --db night.db --junit night.xml || status=$?
-          # Random faults also find etcd's own rare bugs, so the last green build decides what is red.
-          # Exit code 1 is a regression, and 125 a failure that could not be decided.
-          keep_build() { mkdir -p baseline && cp "$(dirname "$(command -v etcd)")"/etcd* baseline/; }
-          if [ ! -x baseline/etcd ]; then
-              echo "warning: the cache has no green build, so this one becomes the baseline and inherits all failures"
-              keep_build
+          # Random faults also find etcd's own rare bugs, so the reference decides what is red.
+          # Exit code 1 is a regression, and 125 a failure that is not decided yet.
+          compared=0
+          quorate campaign raft nightly --on sim:etcd --baseline sim:etcd=baseline/etcd --seeds "$seeds" --time 25m \
+              --known etcd-bugs --known known-failures --db night.db --junit random.xml || compared=$?
+          if [ "$compared" = 125 ]; then
+              echo "::warning::The comparison with the reference is undecided; the summary above lists why."
+              compared=0
           fi
-          quorate campaign nightly --on sim:etcd --baseline sim:etcd=baseline/etcd --seeds "$seeds" --time 25m \
-              --known known-failures --db night.db --junit random.xml || status=$?
-          [ "$status" != 0 ] || keep_build
+          [ "$status" != 0 ] || status=$compared
           exit "$status"
-      - name: Write the report
+      - name: Write the report, and prune the results
         if: ${{ !cancelled() }}
-        run: quorate report --campaign --db night.db -o night
+        run: quorate report --campaign --db night.db -o night && quorate prune night.db --size 50MiB
       - uses: actions/cache/save@v5
         if: ${{ !cancelled() }}
         with:
-          path: |
-            night.db
-            baseline/
-          key: campaign-${{ github.run_id }}
-      # The results file has each failed run whole: `quorate replay --db night.db RUN --trace`.
+          path: night.db
+          key: campaign:${{ github.ref_name }}:${{ github.run_id }}
+      # The results file has the open failures whole: `quorate replay --db night.db RUN --trace`.
       - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:

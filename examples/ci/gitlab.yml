@@ -1,7 +1,8 @@
 # GitLab CI: a campaign with new seeds each night, and a short one with fixed seeds for each merge
 # request. Copy to .gitlab-ci.yml, or include it there, and add a schedule under Build > Pipeline schedules.
-# It runs your directory `scenarios`, and the shipped random faults against the last green build.
-# Change the image to one with Quorate and etcd (../Containerfile), and use an x86-64 runner.
+# It runs your directory `scenarios`, and compares the shipped random faults with a reference build of etcd.
+# The reference is pinned: it changes only when you edit REFERENCE_VERSION.
+# Change the image to one with Quorate and etcd (../Containerfile) and with curl, and use an x86-64 runner.
 # A failure is annotated at its line in the scenario, and a scenario that could not be run gets a warning.
 # To accept a failure, add a line "SCENARIO IDENTIFIER" to the file known-failures, with the whole identifier that the
 # summary shows. The line "etcd-bugs" accepts all known bugs of your etcd version.
@@ -14,13 +15,25 @@ campaign:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       variables:
         SEEDS: 1..10
-  # Yesterday's results, whose open failures run first, and the last green build of etcd.
+  variables:
+    REFERENCE_VERSION: v3.5.30 # a build that you trust, such as the last release
+    ETCD_RELEASES: https://github.com/etcd-io/etcd/releases/download
+  # An undecided comparison is a warning.
+  allow_failure:
+    exit_codes: 125
+  # Earlier results: open failures, and the runs of the reference. Each branch has its own file, which begins as a copy
+  # of the default branch's.
   cache:
-    key: campaign
+    key: campaign-$CI_COMMIT_REF_SLUG
+    fallback_keys: [campaign-$CI_DEFAULT_BRANCH]
     when: always
     paths:
       - night.db
-      - baseline/
+  before_script:
+    - |
+      curl -fsSL -o reference.tar.gz "$ETCD_RELEASES/$REFERENCE_VERSION/etcd-$REFERENCE_VERSION-linux-amd64.tar.gz"
+      mkdir baseline
+      tar -xzf reference.tar.gz -C baseline --strip-components=1
   script:
     - |
       # Without SEEDS, each day has its own 1000 seeds.
@@ -31,20 +44,17 @@ campaign:
       status=0
       quorate campaign scenarios --on sim:etcd --seeds "$seeds" --time 25m \
           --annotate --known known-failures --db night.db --junit night.xml || status=$?
-      # Random faults also find etcd's own rare bugs, so the last green build decides what is red.
-      # Exit code 1 is a regression, and 125 a failure that could not be decided.
-      keep_build() { mkdir -p baseline && cp "$(dirname "$(command -v etcd)")"/etcd* baseline/; }
-      if [ ! -x baseline/etcd ]; then
-          echo "warning: the cache has no green build, so this one becomes the baseline and inherits all failures"
-          keep_build
-      fi
-      quorate campaign nightly --on sim:etcd --baseline sim:etcd=baseline/etcd --seeds "$seeds" --time 25m \
-          --known known-failures --db night.db --junit random.xml || status=$?
-      [ "$status" != 0 ] || keep_build
+      # Random faults also find etcd's own rare bugs, so the reference decides what is red.
+      # Exit code 1 is a regression, and 125 a failure that is not decided yet.
+      compared=0
+      quorate campaign raft nightly --on sim:etcd --baseline sim:etcd=baseline/etcd --seeds "$seeds" --time 25m \
+          --known etcd-bugs --known known-failures --db night.db --junit random.xml || compared=$?
+      [ "$status" != 0 ] || status=$compared
       exit "$status"
   after_script:
     - quorate report --campaign --db night.db -o night
-  # The results file has each failed run whole: `quorate replay --db night.db RUN --trace`.
+    - quorate prune night.db --size 50MiB
+  # The results file has the open failures whole: `quorate replay --db night.db RUN --trace`.
   artifacts:
     when: always
     expire_in: 2 weeks

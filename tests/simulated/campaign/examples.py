@@ -4,6 +4,7 @@
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -50,7 +51,10 @@ class Examples(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.write("scenarios/good.yaml", SCENARIO.format("good", "ok"))
         self.write("scenarios/worker.yaml", NEEDS_COMMAND)
-        self.write("nightly/short.yaml", SCENARIO.format("short", "ok"))  # in place of the shipped one
+        self.write("nightly/short.yaml", SCENARIO.format("short", "ok"))  # in place of the shipped ones
+        self.write("raft/brief.yaml", SCENARIO.format("brief", "ok"))
+        (self.folder / "baseline").mkdir()
+        (self.folder / "baseline/etcd").symlink_to(shutil.which("etcd"))
 
     def write(self, name, text):
         path = self.folder / name
@@ -74,14 +78,27 @@ class Examples(unittest.TestCase):
                 self.assertIn("on simulated etcd", self.check(code, script_of(name), SEEDS="1..2"))
             self.add_failure()
 
-    def test_ci_jobs_keep_the_last_green_build_and_inherit_its_failures(self):
+    def test_ci_jobs_inherit_the_failures_of_the_reference(self):
         self.write("nightly/bad.yaml", SCENARIO.format("inherited", "{contains: never}"))
         self.assertIn("inherited: step/ctl/@", self.check(0, script_of("ci/github.yml"), SEEDS="1..1"))
-        self.check(0, 'cmp baseline/etcd "$(command -v etcd)"; echo >>baseline/etcd')
-        self.add_failure()
-        (self.folder / "nightly/bad.yaml").unlink()
-        self.check(7, script_of("ci/gitlab.yml"), SEEDS="1..1")
-        self.check(1, 'cmp baseline/etcd "$(command -v etcd)"')
+
+    def test_ci_jobs_never_move_the_reference_and_only_warn_of_an_undecided_night(self):
+        self.write("bin/quorate", '#!/bin/sh\ncase $* in *--baseline*) exit "$RANDOM_CODE" ;; *) exit "$OWN_CODE" ;; esac\n')
+        (self.folder / "baseline/etcd").unlink()
+        self.write("baseline/etcd", "pinned")
+        for own, random, github, gitlab in (0, 0, 0, 0), (0, 1, 1, 1), (0, 125, 0, 125), (7, 125, 7, 7), (0, 128, 128, 128):
+            codes = {"OWN_CODE": str(own), "RANDOM_CODE": str(random)}
+            self.assertEqual("::warning::" in self.check(github, script_of("ci/github.yml"), **codes), random == 125)
+            self.check(gitlab, script_of("ci/gitlab.yml"), **codes)
+        self.assertEqual((self.folder / "baseline/etcd").read_text(), "pinned")
+
+    def test_ci_jobs_install_the_pinned_reference(self):
+        self.write("etcd-v1/etcd", "pinned")
+        self.check(0, "mkdir v1; tar -czf v1/etcd-v1-linux-amd64.tar.gz etcd-v1")
+        for name in "ci/github.yml", "ci/gitlab.yml":
+            shutil.rmtree(self.folder / "baseline")
+            self.check(0, script_of(name, "REFERENCE_VERSION"), REFERENCE_VERSION="v1", ETCD_RELEASES=self.folder.as_uri())
+            self.assertEqual((self.folder / "baseline/etcd").read_text(), "pinned")
 
     def test_scenario_that_was_not_run_gets_warnings(self):
         output = self.check(0, script_of("ci/github.yml"), SEEDS="1..1")

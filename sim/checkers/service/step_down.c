@@ -13,8 +13,10 @@ static bool leads_unheard(const struct service_checkers *checkers, size_t i)
 {
     const struct member_view *m = &checkers->journal->members[i];
     size_t heard = 0;
-    /* A member that stops answers no polls, so its role is not known. */
-    bool unseen = m->stopping && !journal_can(checkers->journal, SEES_EVENTS);
+    /* A member that stops answers no polls, so its role is not known. One that has applied its own
+     * removal stops by itself. */
+    bool stops = m->stopping || !config_has(&m->config, m->id);
+    bool unseen = stops && !journal_can(checkers->journal, SEES_EVENTS);
     if (!m->running || m->paused || unseen || m->role != OBS_LEADER || m->config.voter_count == 0) {
         return false;
     }

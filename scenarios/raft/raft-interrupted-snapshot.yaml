@@ -2,7 +2,7 @@ version: 1
 scenario: raft-interrupted-snapshot
 about: |
   A follower with a watcher needs a snapshot. It fails during or after the transfer, or the snapshot is lost.
-weight: 4
+weight: 2
 members: [n1, n2, n3]
 leader: n1
 machines: {sync: 5ms}

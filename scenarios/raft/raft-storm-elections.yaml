@@ -2,7 +2,7 @@ version: 1
 scenario: raft-storm-elections
 about: |
   Elections in quick succession, by partitions and lost messages alone. No process starts again, so a run is cheap.
-weight: 4
+weight: 2
 vary:
   kind:
     three: {members: 3, pre-vote: false}

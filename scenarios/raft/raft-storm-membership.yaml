@@ -2,7 +2,7 @@ version: 1
 scenario: raft-storm-membership
 about: |
   Membership changes in quick succession and two at once, while leaders change and members miss them.
-weight: 4
+weight: 2
 members: 3
 learners: [n4]
 machines: {latency: 8ms, sync: 8ms}

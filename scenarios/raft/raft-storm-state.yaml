@@ -3,7 +3,7 @@ scenario: raft-storm-state
 about: |
   Power failures and disk errors while entries span several sectors, keys are deleted, history is compacted and leases
   expire. A restart then has to repair its WAL and rebuild all of that.
-weight: 3
+weight: 2
 members: 3
 machines: {latency: 4ms, sync: 8ms}
 boot: quick

@@ -2,7 +2,7 @@ version: 1
 scenario: raft-storm
 about: |
   Many short faults of all kinds, aimed at the steps of Raft, with fast elections and frequent snapshots.
-weight: 4
+weight: 2
 members: 3
 learners: [n4]
 machines: {latency: 6ms, sync: 8ms}

@@ -85,8 +85,10 @@ bool trait_names(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
     if (rng_chance(rng, 500000) && !nemesis->journal->system->needs_tls_srv_records) {
         beginning_list_in_dns(nemesis);
     }
-    s->nemesis[NEMESIS_MEMBERSHIP].variants |=
-        nemesis->journal->given->nemesis[NEMESIS_MEMBERSHIP].variants & 1U << DRAW_MOVE;
+    if (!nemesis_has_rounds(nemesis)) {
+        s->nemesis[NEMESIS_MEMBERSHIP].variants |=
+            nemesis->journal->given->nemesis[NEMESIS_MEMBERSHIP].variants & 1U << DRAW_MOVE;
+    }
     return true;
 }
 

@@ -11,8 +11,8 @@
 #define SHORTEST_UNIT_NS (150 * MS_NS) /* for which `until` is the length of a run */
 #define STORE_UNIT_NS    (600 * MS_NS) /* the timeouts of a store are not known */
 #define SPARES           4
-#define FILL_UNITS       8 /* the time in which a client fills the WAL */
-#define FILL_ONE_IN      20
+#define FILL_UNITS       8  /* the time in which a client fills the WAL */
+#define HEAVY_ONE_IN     16 /* for each of the two heavy loads */
 
 #define URL_CHANGES      (1U << DRAW_MOVE | 1U << DRAW_OTHER_URL)
 #define PROMOTIONS       (1U << DRAW_PROMOTE | 1U << DRAW_RACE)
@@ -37,10 +37,21 @@ static const struct {
 };
 _Static_assert(COUNT(kinds) == NEMESIS_KINDS, "each kind of fault needs a weight, or a reason");
 
+static enum load_size draw_load_size(const struct nemesis *nemesis)
+{
+    size_t turn = draw_in_turn(nemesis, "load", HEAVY_ONE_IN);
+    if (turn == 0 && nemesis->journal->system->wal_segment_bytes != 0) {
+        return LOAD_FILLS_WAL;
+    }
+    return turn == 1 ? LOAD_FLOOD : LOAD_LIGHT;
+}
+
 size_t consensus_members(const struct nemesis *nemesis)
 {
     const struct scenario *s = nemesis->scenario;
     size_t count = (size_t)IN_TURN(nemesis, "voters", 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 4, 5);
+    count =
+        draw_load_size(nemesis) == LOAD_FILLS_WAL ? MIN(count, 2) : count; /* to save CPU time */
     count = nemesis->journal->system->needs_three_voters ? MAX(count, 3) : count;
     return MIN(MAX(count, s->listed_least), s->listed_count);
 }
@@ -63,16 +74,21 @@ static void draw_timeouts(struct nemesis *nemesis, struct rng *rng, struct scena
     nemesis->rounds.unit_ns = scenario_election_timeouts(s).high;
 }
 
-/* A short respite leaves the next attack a cluster that is still recovering. A long one outlasts
- * the oracle's bound, and the longest also the TTL of a lease. */
+/* A short respite leaves the next attack a cluster that is still recovering. Longer ones outlast
+ * the oracle's bound, the TTL of a lease, etcd's timeouts of 5 s, and its purging after 30 s. They
+ * take little CPU time, because clients are slower in them. */
 static void draw_lengths(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
     struct rounds *rounds = &nemesis->rounds;
     int64_t attack = ONE_OF(rng, 6, 8, 8, 12);
-    int64_t respite = IN_TURN(nemesis, "respite", 3, 3, 5, 12, 12, 12, 12, 22);
-    int64_t count = (s->until_ns / SHORTEST_UNIT_NS + respite / 2) / (attack + respite);
-    rounds->count = rounds->fills_wal ? 1 : (size_t)MIN(MAX(count, 1), ROUNDS_MAX);
-    rounds->first_ns = rounds->fills_wal ? FILL_UNITS * rounds->unit_ns : 0;
+    int64_t respite =
+        IN_TURN(nemesis, "respite", 3, 3, 3, 5, 5, 12, 12, 12, 12, 12, 22, 22, 22, 45, 45, 220);
+    respite = journal_can(nemesis->journal, HAS_ETCD_API) ? respite : MIN(respite, 45);
+    int64_t usual = MIN(respite, USUAL_RESPITE);
+    int64_t count = (s->until_ns / SHORTEST_UNIT_NS + usual / 2) / (attack + usual);
+    bool is_costly = rounds->load != LOAD_LIGHT || respite > 45;
+    rounds->count = is_costly ? 1 : (size_t)MIN(MAX(count, 1), ROUNDS_MAX);
+    rounds->first_ns = rounds->load == LOAD_FILLS_WAL ? FILL_UNITS * rounds->unit_ns : 0;
     nemesis->attack_ns = attack * rounds->unit_ns;
     nemesis->respite_ns = respite * rounds->unit_ns;
     s->until_ns =
@@ -168,8 +184,7 @@ static void draw_strict_check(struct nemesis *nemesis, struct scenario *s)
 void consensus_draw(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
     const struct system *system = nemesis->journal->system;
-    nemesis->rounds.fills_wal = system->wal_segment_bytes != 0 && s->listed_count <= 3 &&
-                                draw_in_turn(nemesis, "wal-rollover", FILL_ONE_IN) == 0;
+    nemesis->rounds.load = draw_load_size(nemesis);
     nemesis->voters_least = system->needs_three_voters ? 3 : (size_t)ONE_OF(rng, 1, 2, 3, 3);
     /* Most of these settings have little to do with consensus, and trying them takes CPU time. */
     s->configuration.is_random &= draw_in_turn(nemesis, "configuration", 4) == 0;
@@ -180,6 +195,9 @@ void consensus_draw(struct nemesis *nemesis, struct rng *rng, struct scenario *s
     draw_failpoints(nemesis, s);
     draw_strict_check(nemesis, s);
     consensus_draw_load(nemesis, rng, s);
+    if (nemesis->rounds.load == LOAD_FILLS_WAL) {
+        swarm_set_flag(nemesis, "max-wals", "1"); /* so that the full file is purged */
+    }
 }
 
 void consensus_finish(struct nemesis *nemesis, struct scenario *s)
@@ -188,7 +206,8 @@ void consensus_finish(struct nemesis *nemesis, struct scenario *s)
     bool is_wanted = (s->nemesis[NEMESIS_MEMBERSHIP].variants & PROMOTIONS) != 0 ||
                      draw_in_turn(nemesis, "learner", 4) == 0;
     bool is_possible = journal_can(journal, HAS_LEARNERS) && !s->cold && s->discovery == 0 &&
-                       s->member_count > s->listed_count && !nemesis->rounds.fills_wal;
+                       s->member_count > s->listed_count && nemesis->rounds.load != LOAD_FILLS_WAL;
+    s->boots_quickly = s->boots_quickly && !s->cold;
     if (is_wanted && is_possible) {
         s->members[s->listed_count].learner = true;
     }
@@ -199,7 +218,8 @@ void consensus_describe(const struct nemesis *nemesis, struct buf *out)
     const struct scenario *s = nemesis->scenario;
     size_t count = nemesis->rounds.count;
     buf_printf(out, " in %zu round%s", count, count == 1 ? "" : "s");
-    buf_add_str(out, nemesis->rounds.fills_wal ? ", with a WAL rollover" : "");
+    buf_add_str(out, nemesis->rounds.load == LOAD_FILLS_WAL ? ", with a WAL rollover" : "");
+    buf_add_str(out, nemesis->rounds.load == LOAD_FLOOD ? ", with a flood of writes" : "");
     buf_add_str(out, s->walk.present ? ", with a quorum walk" : "");
     buf_add_str(out, s->failpoints.chance_ppm != 0 ? ", with failpoints" : "");
 }

@@ -6,6 +6,7 @@
 #include "base/duration.h"
 
 #define GROUPS_MAX (4 + HOLD_KINDS)
+#define FLOOD_PUTS 700
 #define OTHER_PUTS 60 /* the other workloads take the CPU time of so many puts in a run */
 
 /* The workloads that take no part. */
@@ -24,6 +25,13 @@ static uint64_t other_workloads(const struct journal *journal)
     uint64_t set = (bit(LOAD_OPS) - 1) & ~left_out() & ~bit(LOAD_OP_PUT) & ~bit(LOAD_OP_GET);
     set &= journal_can(journal, HAS_ETCD_API) ? UINT64_MAX : workloads_with(WORK_ANY_STORE);
     return set & (journal_can(journal, HAS_CAS) ? UINT64_MAX : ~workloads_with(WORK_NEEDS_CAS));
+}
+
+/* Returns the election timeout, or as much more as the rounds are longer than usual. */
+static int64_t stretched_unit_ns(const struct nemesis *nemesis)
+{
+    int64_t unit_ns = nemesis->rounds.unit_ns;
+    return unit_ns * MAX(nemesis->respite_ns / unit_ns / USUAL_RESPITE, 1);
 }
 
 /* Adds a group that sends so many requests in each election timeout. */
@@ -47,14 +55,19 @@ static struct load_spec *add_group(struct nemesis *nemesis, const char *name, ui
 static int64_t draw_writing_ns(const struct nemesis *nemesis)
 {
     int64_t per_cent = IN_TURN(nemesis, "writing", 0, 0, 0, 0, 100, 70, 70, 30);
-    return nemesis->rounds.fills_wal ? 0 : nemesis->attack_ns / 100 * per_cent;
+    switch (nemesis->rounds.load) {
+    case LOAD_FILLS_WAL: return 0;
+    case LOAD_FLOOD: return 4 * nemesis->rounds.unit_ns;
+    case LOAD_LIGHT: break;
+    }
+    return nemesis->attack_ns / 100 * per_cent;
 }
 
 static void set_silences(const struct nemesis *nemesis, struct load_spec *load, int64_t writing_ns)
 {
     if (writing_ns > 0) {
         load->sending_ns = writing_ns;
-        load->silent_ns = nemesis->attack_ns + nemesis->respite_ns - writing_ns;
+        load->silent_ns = nemesis->scenario->until_ns / (int64_t)nemesis->rounds.count - writing_ns;
     }
 }
 
@@ -73,6 +86,11 @@ static void draw_writers(struct nemesis *nemesis, struct rng *rng, int64_t writi
     if (has_revisions && writing_ns > 0 && rate <= 4 && rng_chance(rng, 100000)) {
         load->value_max = 700000; /* one append has room for only a few of them */
     }
+    if (nemesis->rounds.load == LOAD_FLOOD) {
+        load->rate = has_revisions ? FLOOD_PUTS : FLOOD_PUTS / 4; /* a driver is slower */
+        load->rate_ns = writing_ns;
+        load->value_max = 20;
+    }
     load->timeout_ns *= ONE_OF(rng, 1, 1, 4);
     nemesis->has_large_values = true; /* so that no flag limits the size of requests */
     set_silences(nemesis, load, writing_ns);
@@ -84,6 +102,7 @@ static void draw_readers(struct nemesis *nemesis, struct rng *rng, int64_t writi
     struct load_spec *load = add_group(nemesis, "readers", (uint64_t)ONE_OF(rng, 1, 1, 2, 4));
     load->clients = (size_t)ONE_OF(rng, 1, 2, 3);
     load->keys = 1;
+    load->rate_ns = stretched_unit_ns(nemesis);
     load->mix[LOAD_OP_GET] = 2;
     load->mix[LOAD_OP_PUT] = !nemesis->journal->system->has_revisions && writing_ns == 0;
 }
@@ -136,6 +155,11 @@ static void draw_holders(struct nemesis *nemesis, struct rng *rng)
 void consensus_draw_load(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
     int64_t writing_ns = draw_writing_ns(nemesis);
+    bool has_quiet_periods = writing_ns > 0;
+    if (!has_quiet_periods && nemesis->respite_ns > 2 * USUAL_RESPITE * nemesis->rounds.unit_ns) {
+        /* The probe goes on writing. */
+        writing_ns = nemesis->rounds.first_ns + nemesis->attack_ns;
+    }
     s->loads = mem_zalloc(nemesis->mem, GROUPS_MAX, sizeof(s->loads[0]));
     draw_writers(nemesis, rng, writing_ns);
     draw_readers(nemesis, rng, writing_ns);
@@ -145,6 +169,6 @@ void consensus_draw_load(struct nemesis *nemesis, struct rng *rng, struct scenar
     }
     /* The oracle checks availability by probes. */
     if (s->probe.put_ns == 0 && s->probe.get_ns == 0) {
-        *(writing_ns == 0 ? &s->probe.put_ns : &s->probe.get_ns) = 2 * nemesis->rounds.unit_ns;
+        *(has_quiet_periods ? &s->probe.get_ns : &s->probe.put_ns) = 2 * stretched_unit_ns(nemesis);
     }
 }

@@ -7,9 +7,14 @@
 #include "rules/triggers.h"
 
 /* User and password of the operator who enables authentication. */
-#define OPERATOR     "root:" LOAD_ROOT_PASSWORD
+#define OPERATOR "root:" LOAD_ROOT_PASSWORD
 
-#define LEARNERS_MAX 2 /* maximum number of learners that a seed adds at the beginning */
+/* Parts of the paths in etcd's data directory. */
+#define FILES_OF_WAL       "wal"
+#define FILES_OF_DATABASE  "db"
+#define FILES_OF_SNAPSHOTS ".snap"
+
+#define LEARNERS_MAX       2 /* maximum number of learners that a seed adds at the beginning */
 
 /* The set of membership changes in which no member joins. */
 #define CHANGES_WITHOUT_JOIN                                                                       \
@@ -45,7 +50,8 @@ struct walk {
     size_t steps[SCENARIO_MEMBERS_MAX]; /* by which each of them is away */
 };
 
-#define ROUNDS_MAX 16
+#define ROUNDS_MAX    16
+#define USUAL_RESPITE 12 /* in election timeouts */
 
 /* The rounds of `swarm: consensus`. Each has an attack of attack_ns, and then a respite. */
 struct rounds {
@@ -57,10 +63,14 @@ struct rounds {
         uint32_t variants[NEMESIS_KINDS];
     } plan[ROUNDS_MAX];
     struct nemesis_spec all[NEMESIS_KINDS]; /* what the platform can do of each kind */
-    bool fills_wal;
+    enum load_size {
+        LOAD_LIGHT,
+        LOAD_FLOOD,    /* more writes than a leader may have in flight to one follower */
+        LOAD_FILLS_WAL /* so many bytes that the WAL rolls over */
+    } load;
     size_t begun; /* how many have begun */
     bool is_attacking;
-    size_t absent;            /* the member that is away for most of this attack */
+    uint64_t absent;          /* the set of members that are away for most of this attack */
     struct engine_event turn; /* the beginning or the end of an attack */
     struct engine_event restart_others;
     struct engine_event reconnect;
@@ -177,6 +187,9 @@ void walk_note_election(struct nemesis *nemesis);
 /* Has a crash, power failure or pause of one member wait for one of its next file operations, as
  * far as the platform can do that. */
 void wait_for_file_operation(struct nemesis *nemesis, size_t index, bool is_returning);
+/* Returns a part of the paths of the files that a fault hits; NULL: all. Only rounds choose among
+ * them, so that the rare operations on snapshots get faults, too. */
+const char *draw_files(struct nemesis *nemesis);
 /* Resets the member's connections, and so drops the messages that wait in them. */
 void reset_links_of(struct nemesis *nemesis, size_t member);
 /* Decides whether a fault of links is one for attack_messages. */
@@ -316,6 +329,8 @@ void aim_at_command(struct nemesis *nemesis);
 /* process.c */
 /* Draws a crash, a power failure or a pause: mostly of one member, sometimes of several or all. */
 void attack_members(struct nemesis *nemesis, struct attack *attack);
+/* Sends up to 100 writes at once to a member. It needs etcd's API. */
+void send_writes(struct nemesis *nemesis, size_t member, int64_t count, int64_t delay_ns);
 /* Sends writes to a leader that is cut off, so that its log grows beyond those of the others. */
 void send_burst(struct nemesis *nemesis, size_t leader);
 void attack_connections(struct nemesis *nemesis, struct attack *attack);
@@ -345,6 +360,9 @@ void change_endpoint(struct nemesis *nemesis, struct ctl_action *ctl);
 /* Draws the move of one of the members; `by_url`: also if it needs another peer URL. Returns the
  * last step; SIZE_MAX: that is not possible now. */
 size_t move_draw(struct nemesis *nemesis, uint64_t members, bool by_url);
+/* Stops the member now, and after this time gives it a new peer URL and starts it there. Returns
+ * false if that is not possible now. */
+bool move_slowly(struct nemesis *nemesis, size_t member, int64_t away_ns);
 /* The only membership changes of the run are moves and transfers. */
 bool trait_moves(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 

@@ -9,19 +9,29 @@ static const char *new_address(const struct nemesis *nemesis, size_t member)
     return journal_text(nemesis->journal, MOVED_PREFIX "%zu", member + 1);
 }
 
-static size_t draw_restart(struct nemesis *nemesis, size_t member, size_t after)
+static size_t draw_stop(struct nemesis *nemesis, size_t member, size_t after)
 {
     size_t stop;
-    size_t start;
     struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_STOP, &stop);
     nemesis_name(nemesis, &step->action.who, member);
     nemesis_after(nemesis, stop, after, 0);
-    step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_START, &start);
+    return stop;
+}
+
+static size_t draw_start(struct nemesis *nemesis, size_t member, size_t after)
+{
+    size_t start;
+    struct step *step = nemesis_step(nemesis, NEMESIS_MEMBERSHIP, ACTION_START, &start);
     nemesis_name(nemesis, &step->action.who, member);
     step->action.address = new_address(nemesis, member);
-    nemesis_after(nemesis, start, stop,
+    nemesis_after(nemesis, start, after,
                   nemesis_paced(nemesis, rng_range(&nemesis->rng, 0, 1500) * MS_NS));
     return start;
+}
+
+static size_t draw_restart(struct nemesis *nemesis, size_t member, size_t after)
+{
+    return draw_start(nemesis, member, draw_stop(nemesis, member, after));
 }
 
 static size_t draw_record(struct nemesis *nemesis, size_t member, size_t after)
@@ -115,6 +125,21 @@ size_t move_draw(struct nemesis *nemesis, uint64_t members, bool by_url)
     }
     nemesis->move.last = last != SIZE_MAX ? last : nemesis->move.last;
     return last;
+}
+
+bool move_slowly(struct nemesis *nemesis, size_t member, int64_t away_ns)
+{
+    if (nemesis->move.members != 0 || nemesis->scenario->members[member].dns_name != NULL ||
+        !nemesis->journal->members[member].published) {
+        return false;
+    }
+    size_t stop = draw_stop(nemesis, member, SIZE_MAX);
+    size_t update = draw_url(nemesis, member, stop);
+    nemesis_after(nemesis, update, stop, away_ns);
+    nemesis->move.member = member;
+    nemesis->move.members = bit(member);
+    nemesis->move.last = draw_start(nemesis, member, update);
+    return true;
 }
 
 bool trait_moves(struct nemesis *nemesis, struct rng *rng, struct scenario *s)

@@ -213,8 +213,10 @@ struct disk_fault draw_disk_fault(struct rng *rng, enum disk_fault_kind kind)
 }
 
 /* Lets any request that changes the disk fail, mostly an fsync, and some for lack of space. */
-static void widen_disk_error(struct rng *rng, struct disk_fault *fault)
+static void widen_disk_error(struct nemesis *nemesis, struct disk_fault *fault)
 {
+    struct rng *rng = &nemesis->rng;
+    fault->file = draw_files(nemesis);
     fault->op = (enum disk_op)ONE_OF(rng, DISK_SYNC, DISK_SYNC, DISK_SYNC, DISK_SYNC, DISK_WRITE,
                                      DISK_WRITE, fault->op, fault->op, DISK_SYNC_DIR, DISK_OPEN);
     fault->count = (uint64_t)ONE_OF(rng, 1, 1, FAULT_COUNT);
@@ -240,7 +242,7 @@ static void attack_disk(struct nemesis *nemesis, const struct attack *attack)
     step->action.disk.faults[kind] = (struct disk_fault_spec){
         .present = true, .at = spec->at, .fault = draw_disk_fault(&nemesis->rng, kind)};
     if (kind == DISK_FAULT_FAIL && nemesis_has_rounds(nemesis)) {
-        widen_disk_error(&nemesis->rng, &step->action.disk.faults[kind].fault);
+        widen_disk_error(nemesis, &step->action.disk.faults[kind].fault);
     }
     if (kind == DISK_FAULT_FAIL && !journal_can(nemesis->journal, CAN_FAULT_DISKS)) {
         step->action.disk.faults[kind].fault.op = DISK_SYNC;

@@ -225,28 +225,24 @@ static void hold(struct nemesis *nemesis, uint64_t others, size_t victim, bool i
     }
 }
 
-/* Sends up to 100 writes in one step, which needs etcd's API. */
-static void send_large_burst(struct nemesis *nemesis, size_t leader)
+void send_writes(struct nemesis *nemesis, size_t member, int64_t count, int64_t delay_ns)
 {
     size_t index;
-    long long count = ONE_OF(&nemesis->rng, 3, 12, 40, 100);
     struct step *step = nemesis_step(nemesis, NEMESIS_PARTITION, ACTION_CTL, &index);
-    scenario_step_calls(
-        nemesis->scenario, index,
-        journal_text(
-            nemesis->journal,
-            "{Put: {key: burst-%zu, value: x}, times: %lld, at-once: %lld, timeout: 200ms}",
-            index + 1, count, count),
-        nemesis->mem);
-    nemesis_name(nemesis, &step->action.ctl.via, leader);
-    nemesis_after(nemesis, index, SIZE_MAX, MS_NS);
+    const char *calls =
+        journal_text(nemesis->journal,
+                     "{Put: {key: burst-%zu, value: x}, times: %d, at-once: %d, timeout: 200ms}",
+                     index + 1, (int)count, (int)count);
+    scenario_step_calls(nemesis->scenario, index, calls, nemesis->mem);
+    nemesis_name(nemesis, &step->action.ctl.via, member);
+    nemesis_after(nemesis, index, SIZE_MAX, delay_ns);
 }
 
 void send_burst(struct nemesis *nemesis, size_t leader)
 {
     size_t index;
     if (nemesis_has_rounds(nemesis) && journal_can(nemesis->journal, HAS_ETCD_API)) {
-        send_large_burst(nemesis, leader);
+        send_writes(nemesis, leader, ONE_OF(&nemesis->rng, 3, 12, 40, 100), MS_NS);
         return;
     }
     for (int64_t left = rng_range(&nemesis->rng, 2, BURST_MAX); left > 0; left--) {

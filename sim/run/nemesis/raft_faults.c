@@ -8,6 +8,16 @@
 #define DELAYED_PPM \
     330000 /* share of the faults of messages that delay them, and do not drop them */
 
+const char *draw_files(struct nemesis *nemesis)
+{
+    static const char *const parts[] = {
+        NULL, NULL, NULL, FILES_OF_WAL, FILES_OF_DATABASE, FILES_OF_SNAPSHOTS};
+    if (!nemesis_has_rounds(nemesis) || !journal_can(nemesis->journal, HAS_ETCD_API)) {
+        return nemesis->journal->system->data_files;
+    }
+    return parts[rng_below(&nemesis->rng, COUNT(parts))];
+}
+
 void wait_for_file_operation(struct nemesis *nemesis, size_t index, bool is_returning)
 {
     /* With how many of them a member catches up after a restart. */
@@ -24,9 +34,10 @@ void wait_for_file_operation(struct nemesis *nemesis, size_t index, bool is_retu
         a->kind = a->kind == ACTION_PAUSE   ? ACTION_HOLD
                   : a->kind == ACTION_CRASH ? ACTION_CRASH_AT
                                             : ACTION_POWER_OFF_AT;
-        a->failpoint = (struct failpoint){.op = counts[row].op,
-                                          .file = nemesis->journal->system->data_files,
-                                          .nth = (uint64_t)nth};
+        const char *file = draw_files(nemesis);
+        /* Some of the files have fewer operations than all of them. */
+        nth = file != nemesis->journal->system->data_files ? (nth + 1) / 2 : nth;
+        a->failpoint = (struct failpoint){.op = counts[row].op, .file = file, .nth = (uint64_t)nth};
     } else if (a->kind == ACTION_CRASH || is_returning) {
         /* The built-in server makes several other calls for each one on a file. */
         a->kind = ACTION_TRAP;
@@ -71,6 +82,33 @@ bool attack_hits_messages(struct nemesis *nemesis)
            (!has_others || rng_chance(&nemesis->rng, 500000));
 }
 
+/* Also hits all types at once, and has delays of every magnitude. A short one reorders the messages
+ * of a cluster that goes on working, and a long one delivers them in a later term. */
+static void draw_any_fate(struct rng *rng, const struct nemesis_spec *spec, struct net_fault *fault)
+{
+    fault->messages = (uint32_t)draw_few(
+        rng, spec->worst.messages, (size_t)ONE_OF(rng, 1, 2, 3, MESSAGE_KINDS, MESSAGE_KINDS));
+    if (rng_chance(rng, 500000)) {
+        int64_t most_ms = MAX(spec->duration.high / MS_NS, 16);
+        fault->delay_max_ns = draw_magnitude(rng, most_ms / 16, most_ms) * MS_NS;
+        fault->delay_min_ns = rng_chance(rng, 300000) ? fault->delay_max_ns : 0;
+    } else {
+        fault->loss_ppm = (uint32_t)ONE_OF(rng, ALL_PPM / 5, ALL_PPM / 2, ALL_PPM, ALL_PPM);
+    }
+}
+
+static void draw_fate(struct rng *rng, const struct nemesis_spec *spec, struct net_fault *fault)
+{
+    fault->messages =
+        (uint32_t)draw_few(rng, spec->worst.messages, (size_t)ONE_OF(rng, 1, 1, 2, 3));
+    if (rng_chance(rng, DELAYED_PPM)) {
+        fault->delay_max_ns = rng_range(rng, 1, spec->duration.high / MS_NS + 1) * MS_NS;
+        fault->delay_min_ns = rng_chance(rng, 500000) ? fault->delay_max_ns : 0;
+    } else {
+        fault->loss_ppm = (uint32_t)ONE_OF(rng, ALL_PPM / 2, ALL_PPM, ALL_PPM, ALL_PPM);
+    }
+}
+
 void attack_messages(struct nemesis *nemesis, const struct attack *attack)
 {
     const struct nemesis_spec *spec = &nemesis->scenario->nemesis[NEMESIS_LINK];
@@ -86,16 +124,8 @@ void attack_messages(struct nemesis *nemesis, const struct attack *attack)
     bool everywhere = rng_chance(rng, 300000);
     struct step *step = everywhere ? add_link_step(nemesis, running, running, &index)
                                    : add_link_step(nemesis, victim, others, &index);
-    struct net_fault *fault = &step->action.link.fault;
     step->duration = spec->duration;
     step->action.link.both = !everywhere;
-    fault->messages =
-        (uint32_t)draw_few(rng, spec->worst.messages, (size_t)ONE_OF(rng, 1, 1, 2, 3));
-    if (rng_chance(rng, DELAYED_PPM)) {
-        fault->delay_max_ns = rng_range(rng, 1, spec->duration.high / MS_NS + 1) * MS_NS;
-        fault->delay_min_ns = rng_chance(rng, 500000) ? fault->delay_max_ns : 0;
-    } else {
-        fault->loss_ppm = (uint32_t)ONE_OF(rng, ALL_PPM / 2, ALL_PPM, ALL_PPM, ALL_PPM);
-    }
+    (nemesis_has_rounds(nemesis) ? draw_any_fate : draw_fate)(rng, spec, &step->action.link.fault);
     nemesis_after(nemesis, index, SIZE_MAX, 0);
 }

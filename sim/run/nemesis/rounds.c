@@ -1,6 +1,6 @@
 /* The rounds of `swarm: consensus`. Each has three parts, which are drawn independently:
  *
- *   the opening  may take one member away for most of the attack, so that it misses what follows;
+ *   the opening  may take a minority away for most of the attack, so that it misses what follows;
  *   the attack   injects the round's few kinds of faults, each at a pace and a length of its own;
  *   the closing  makes harm visible: a restart shows what is not durable, and a fault that lasts
  *                through the respite shows whether the remaining quorum can serve. */
@@ -60,7 +60,7 @@ static void append_to_wal(struct nemesis *nemesis, uint64_t values, int64_t dela
 static void on_restart_others(struct engine_event *event)
 {
     struct nemesis *nemesis = container_of(event, struct nemesis, rounds.restart_others);
-    uint64_t others = journal_running(nemesis->journal) & ~bit(nemesis->rounds.absent);
+    uint64_t others = journal_running(nemesis->journal) & ~nemesis->rounds.absent;
     if (may_act(nemesis) && others != 0) {
         restart_members(nemesis, ACTION_CRASH, others, SIZE_MAX, 0);
     }
@@ -69,8 +69,8 @@ static void on_restart_others(struct engine_event *event)
 static void on_reconnect(struct engine_event *event)
 {
     struct nemesis *nemesis = container_of(event, struct nemesis, rounds.reconnect);
-    if (may_act(nemesis)) {
-        reset_links_of(nemesis, nemesis->rounds.absent);
+    for (uint64_t left = nemesis->rounds.absent; left != 0 && may_act(nemesis); left &= left - 1) {
+        reset_links_of(nemesis, (size_t)__builtin_ctzll(left));
     }
 }
 
@@ -82,46 +82,98 @@ static bool needs_restart_to_compact(const struct nemesis *nemesis)
            target_ignores(target, slice_str("experimental-snapshot-catchup-entries"));
 }
 
-static void isolate(struct nemesis *nemesis, struct step *step, int64_t away_ns)
+static struct step *add_absence(struct nemesis *nemesis, enum action_kind how, int64_t away_ns)
 {
-    size_t absent = nemesis->rounds.absent;
-    step->action.partition = PARTITION_ISOLATE;
-    step->action.keep_clients = true;
-    step->action.group_count = 1;
-    step->action.groups = mem_zalloc(nemesis->mem, 1, sizeof(step->action.groups[0]));
-    nemesis_name(nemesis, &step->action.groups[0], absent);
-    if (absent == journal_leader(nemesis->journal) && rng_chance(&nemesis->rng, 700000)) {
-        send_burst(nemesis, absent);
+    size_t index;
+    struct step *step = nemesis_step(nemesis, NEMESIS_PARTITION, how, &index);
+    step->duration = between(away_ns, away_ns);
+    nemesis_after(nemesis, index, SIZE_MAX, 0);
+    return step;
+}
+
+/* Cuts the member off; in a larger cluster often with another, which it still reaches. */
+static void cut_off(struct nemesis *nemesis, size_t member, int64_t away_ns)
+{
+    struct rng *rng = &nemesis->rng;
+    uint64_t others = journal_running(nemesis->journal) & ~bit(member);
+    struct action *a = &add_absence(nemesis, ACTION_PARTITION, away_ns)->action;
+    if (__builtin_popcountll(others) >= 3 && rng_chance(rng, 500000)) {
+        /* The last member is the newest, and so most likely a learner. */
+        size_t newest = (size_t)(63 - __builtin_clzll(others));
+        nemesis->rounds.absent |=
+            bit(rng_chance(rng, 500000) ? newest : nemesis_pick(nemesis, others));
     }
-    /* Otherwise the messages that have waited in its connections arrive. */
-    if (can_inject(nemesis, NEMESIS_LINK) && rng_chance(&nemesis->rng, 700000)) {
+    a->partition = PARTITION_GROUPS;
+    a->keep_clients = true;
+    a->group_count = 2;
+    a->groups = mem_zalloc(nemesis->mem, 2, sizeof(a->groups[0]));
+    nemesis_name_all(nemesis, &a->groups[0], others & ~nemesis->rounds.absent);
+    nemesis_name_all(nemesis, &a->groups[1], nemesis->rounds.absent);
+    if (member == journal_leader(nemesis->journal) && rng_chance(rng, 800000)) {
+        send_burst(nemesis, member);
+    }
+    /* Otherwise the messages that have waited in the connections arrive. */
+    if (can_inject(nemesis, NEMESIS_LINK) && rng_chance(rng, 700000)) {
         set_after(nemesis, &nemesis->rounds.reconnect, away_ns - 2 * MS_NS);
     }
+}
+
+/* Pauses the thread that commits the member's database. The member goes on taking part in Raft, but
+ * applies no entries. */
+static void hold_state_machine(struct nemesis *nemesis, size_t member, int64_t away_ns)
+{
+    struct action *a = &add_absence(nemesis, ACTION_HOLD, away_ns)->action;
+    nemesis_name(nemesis, &a->who, member);
+    a->failpoint = (struct failpoint){.op = FILE_OP_SYNC, .file = FILES_OF_DATABASE, .nth = 1};
+}
+
+static bool members_move(const struct nemesis *nemesis)
+{
+    return can_inject(nemesis, NEMESIS_MEMBERSHIP) &&
+           (nemesis->rounds.all[NEMESIS_MEMBERSHIP].variants & 1U << DRAW_MOVE) != 0;
 }
 
 static void draw_absence(struct nemesis *nemesis)
 {
     struct rounds *rounds = &nemesis->rounds;
     struct rng *rng = &nemesis->rng;
-    uint64_t running = journal_running(nemesis->journal);
     size_t leader = journal_leader(nemesis->journal);
     int64_t away_ns = MAX(nemesis->attack_ns / 10 * ONE_OF(rng, 4, 6, 8, 12), 5 * rounds->unit_ns);
-    enum action_kind how = (enum action_kind)ONE_OF(rng, ACTION_CRASH, ACTION_PARTITION,
-                                                    ACTION_PARTITION, ACTION_PARTITION);
     bool leads = leader != SIZE_MAX && rng_chance(rng, 400000);
-    size_t index;
-    nemesis->target = rounds->absent = leads ? leader : nemesis_pick(nemesis, running);
-    struct step *step = nemesis_step(nemesis, NEMESIS_PARTITION, how, &index);
-    step->duration = between(away_ns, away_ns);
-    nemesis_after(nemesis, index, SIZE_MAX, 0);
-    if (how == ACTION_PARTITION) {
-        isolate(nemesis, step, away_ns);
+    size_t member = leads ? leader : nemesis_pick(nemesis, journal_running(nemesis->journal));
+    nemesis->target = member;
+    rounds->absent = bit(member);
+    bool can_hold = journal_can(nemesis->journal, HAS_FAILPOINTS) &&
+                    journal_can(nemesis->journal, HAS_ETCD_API);
+    int64_t fifths = rng_range(rng, 0, 4);
+    if (members_move(nemesis) && move_slowly(nemesis, member, away_ns + 2 * rounds->unit_ns)) {
+        nemesis->change = nemesis->move.last;
+    } else if (fifths == 0 && can_hold) {
+        hold_state_machine(nemesis, member, away_ns);
+    } else if (fifths <= 1) {
+        nemesis_name(nemesis, &add_absence(nemesis, ACTION_CRASH, away_ns)->action.who, member);
     } else {
-        nemesis_name(nemesis, &step->action.who, rounds->absent);
+        cut_off(nemesis, member, away_ns);
+    }
+    /* The others get enough writes for a snapshot, even if the clients send few. */
+    if (journal_can(nemesis->journal, HAS_ETCD_API) && rng_chance(rng, 500000)) {
+        size_t other = nemesis_pick(nemesis, journal_running(nemesis->journal) & ~rounds->absent);
+        send_writes(nemesis, other, ONE_OF(rng, 10, 24), away_ns - 2 * rounds->unit_ns);
     }
     if (rng_chance(rng, needs_restart_to_compact(nemesis) ? 700000 : 200000)) {
         set_after(nemesis, &rounds->restart_others, away_ns - rounds->unit_ns);
     }
+}
+
+static bool wants_absence(struct nemesis *nemesis)
+{
+    bool is_first = nemesis->rounds.begun == 1;
+    if (__builtin_popcountll(journal_running(nemesis->journal)) < 3 ||
+        nemesis->scenario->walk.present) {
+        return false;
+    }
+    return (is_first && (members_move(nemesis) || nemesis->rounds.load == LOAD_FLOOD)) ||
+           rng_chance(&nemesis->rng, 500000);
 }
 
 /* The attack ------------------------------------------------------------------------------------*/
@@ -183,10 +235,9 @@ static void begin_attack(struct nemesis *nemesis)
     if (!may_act(nemesis)) {
         return;
     }
-    if (rounds->fills_wal) {
+    if (rounds->load == LOAD_FILLS_WAL) {
         append_to_wal(nemesis, FILL_ROOM + 2, rng_range(&nemesis->rng, 0, rounds->unit_ns));
-    } else if (__builtin_popcountll(journal_running(nemesis->journal)) >= 3 &&
-               !nemesis->scenario->walk.present && rng_chance(&nemesis->rng, 450000)) {
+    } else if (wants_absence(nemesis)) {
         draw_absence(nemesis);
     }
 }
@@ -229,7 +280,7 @@ static void end_attack(struct nemesis *nemesis)
     for (enum nemesis_kind kind = 0; kind < NEMESIS_KINDS; kind++) {
         nemesis_set_pace(nemesis, kind, 0);
     }
-    if (may_act(nemesis) && (tenths < 2 || nemesis->rounds.fills_wal)) {
+    if (may_act(nemesis) && (tenths < 2 || nemesis->rounds.load == LOAD_FILLS_WAL)) {
         draw_restart(nemesis);
     } else if (may_act(nemesis) && tenths < 7) {
         draw_lasting_fault(nemesis);
@@ -261,7 +312,7 @@ void rounds_begin(struct nemesis *nemesis)
     rounds->turn = (struct engine_event){.run = on_turn, .kind = ENGINE_STEP};
     rounds->restart_others = (struct engine_event){.run = on_restart_others, .kind = ENGINE_STEP};
     rounds->reconnect = (struct engine_event){.run = on_reconnect, .kind = ENGINE_STEP};
-    if (rounds->fills_wal) {
+    if (rounds->load == LOAD_FILLS_WAL) {
         append_to_wal(
             nemesis, nemesis->journal->system->wal_segment_bytes / FILL_VALUE_BYTES - FILL_ROOM, 0);
     }

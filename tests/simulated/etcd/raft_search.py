@@ -11,15 +11,15 @@ import unittest
 QUORATE = os.path.abspath(sys.argv.pop(1))
 SIM, ETCD = "--on=sim", "--on=sim:etcd"
 INVALID = 2
-FAST = "boot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150}\n"
+FAST = "boot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150%s}\n"
 
 
 class Case(unittest.TestCase):
     def setUp(self):
         os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def scenario(self, text, members="[n1, n2, n3]"):
-        pathlib.Path("s.yaml").write_text(f"version: 1\nscenario: s\nmembers: {members}\n{FAST}{text}\n")
+    def scenario(self, text, members="[n1, n2, n3]", flags=""):
+        pathlib.Path("s.yaml").write_text(f"version: 1\nscenario: s\nmembers: {members}\n{FAST % flags}{text}\n")
         return "s.yaml"
 
     def quorate(self, *words, code=0):
@@ -120,6 +120,25 @@ class Walk(Case):
         self.assertGreater(self.recording(file, "--seed=2").count("for: "), 4)
         self.quorate("shrink", file, "--seed=2", "--jobs=1", "-o", "small.yaml")
         self.assertIn(pathlib.Path("small.yaml").read_text().count("\n  - {at: "), (1, 2, 3))
+
+
+class Swarm(Case):
+    def test_a_leader_that_commits_its_removal_before_it_serves_clients_is_not_blamed_for_staying(self):
+        file = self.scenario("""leader: n1
+probe: {put: 200ms}
+timeline:
+  - {at: 0s, ctl: put a 1}
+  - {at: 0s, link: all -> n1, messages: append-response, loss: 100%, for: 60ms}
+  - {at: 0s, link: "n2, n3 -> all", messages: pre-vote, loss: 100%, for: 700ms}
+  - {at: 10ms, ctl: "member remove ${n1.id} --command-timeout=100ms", via: n1}
+  - {at: 50ms, crash: n1, for: 10ms}
+  - {at: 70ms, when: change(n1), within: 2s, partition: {isolate: n1}, for: 1500ms}
+until: 2s""", flags=", strict-reconfig-check: false")
+        self.quorate("run", file, ETCD)
+
+    def test_recordings_reproduce_the_runs(self):
+        for seed in range(1, 9):
+            self.assertIn("the file reproduces the run", self.quorate("record", "raft-swarm", f"--seed={seed}", "-o", f"{seed}.yaml"))
 
 
 class Summary(Case):

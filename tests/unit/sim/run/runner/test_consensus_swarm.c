@@ -81,7 +81,7 @@ static void test_each_dozen_of_seeds_has_each_size_and_both_strict_settings(void
         assert_int_equal(voters, bit(6) - bit(1));
         assert_in_range(learners, 1, 11);
         assert_in_range(strict, 1, 4);
-        assert_in_range(quiet, 4, 8);
+        assert_in_range(quiet, 4, 11);
     }
 }
 
@@ -94,7 +94,7 @@ static void test_the_file_fixes_the_size_and_the_pace(void **state)
              HEAD "members: 3..4\nswarm: consensus\nuntil: 6s\nflags: {election-timeout: 1500}\n",
              seed);
         assert_in_range(f.run->s->listed_count, 3, 4);
-        assert_in_range(f.run->s->until_ns, 20 * 1500 * MS_NS, 60 * 1500 * MS_NS);
+        assert_in_range(f.run->s->until_ns, 9 * 1500 * MS_NS, 240 * 1500 * MS_NS);
         teardown(&f);
     }
 }

@@ -90,10 +90,18 @@ static void add_text(struct buf *out, const char *text)
     buf_add_str(out, text);
 }
 
-static void add_figures(struct buf *out, struct figures figures)
+/* The campaign knows only the groups of the given scenario. If the seed has picked others, only the
+ * figures of the cluster are added, which come first. */
+static void add_figures(struct buf *out, const struct journal *journal, struct figures figures)
 {
-    buf_add_u32(out, (uint32_t)figures.list.count);
-    buf_add(out, figures.list.items, figures.list.count * sizeof(struct figure));
+    bool has_given_groups = journal->s->load_count == journal->given->load_count;
+    size_t count = 0;
+    while (count < figures.list.count &&
+           (has_given_groups || figures.list.items[count].group == GROUP_CLUSTER)) {
+        count++;
+    }
+    buf_add_u32(out, (uint32_t)count);
+    buf_add(out, figures.list.items, count * sizeof(struct figure));
 }
 
 static void add_origins(const struct run *run, const struct run_summary *sum, struct buf *out)
@@ -176,8 +184,9 @@ void job_report(struct campaign *c, const struct pool_job *job, struct run *run,
     }
     buf_add_u32(out, (uint32_t)reason.len);
     buf_add_slice(out, buf_slice(&reason));
-    add_figures(out, figures);
-    add_figures(out, run_figures(run, c->options.figures_from_ns, c->options.figures_to_ns));
+    add_figures(out, run_journal(run), figures);
+    add_figures(out, run_journal(run),
+                run_figures(run, c->options.figures_from_ns, c->options.figures_to_ns));
     buf_add(out, run_probe_hits(run), probe_count() * sizeof(uint64_t));
 }
 

@@ -535,6 +535,12 @@ static int leave_folder(void **state)
     return system(command);
 }
 
+static void test_runs_with_drawn_groups_of_clients_are_stored(void **state)
+{
+    (void)state;
+    assert_int_equal(quorate("campaign raft-swarm --seeds 1..4 --jobs 1 --db drawn.db"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -560,6 +566,7 @@ int main(void)
         cmocka_unit_test(test_the_focus_of_runs_is_summed_up_and_stored),
         cmocka_unit_test(test_no_line_is_wider_than_100_columns),
         cmocka_unit_test(test_mistakes_are_refused_before_any_run),
+        cmocka_unit_test(test_runs_with_drawn_groups_of_clients_are_stored),
     };
     return cmocka_run_group_tests(tests, enter_folder, leave_folder);
 }

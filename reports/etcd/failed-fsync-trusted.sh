@@ -11,7 +11,7 @@ trap '{ kill -9 $pid; wait; } 2>/dev/null' EXIT
 start() {
     "$etcd" --data-dir disk/etcd --logger zap >log 2>&1 &
     pid=$!
-    timeout 60 sh -c 'until grep -q "ready to serve" log; do sleep 0.1; done' || { tail -n 3 log; exit 1; }
+    timeout 15 sh -c 'until grep -q "ready to serve" log; do sleep 0.1; done' || echo "etcd does not become ready."
 }
 call() { curl -s -m 5 "127.0.0.1:2379/v3/kv/$1" -d "$2"; }
 put() { call put "{\"key\": \"$(printf %s "$1" | base64)\", \"value\": \"$(head -c 10k /dev/urandom | base64 -w0)\"}"; }
@@ -39,8 +39,8 @@ for i in $(seq 10); do put "key$i" | grep -o '"revision":"[0-9]*"'; done | tail 
 sleep 0.3
 
 echo "3. The power fails: only what has reached the image remains."
-kill -STOP $pid && cp --sparse=always backing/image copy && kill -9 $pid
-wait $pid 2>/dev/null
+kill -STOP $pid && cp --sparse=always backing/image copy
+{ kill -9 $pid && wait $pid; } 2>/dev/null
 umount disk && mount -o loop copy disk || exit 2
 start
 grep -o '"commit-index":[0-9]*' log

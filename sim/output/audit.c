@@ -8,9 +8,13 @@ void write_audit(const struct journal *journal, struct buf *out)
     const struct {
         const char *words;
         uint64_t members;
-    } parts[] = {{"read the state of", audit->read},      {"could not read", audit->unread},
-                 {"read the database of", audit->stored}, {"called every RPC at", audit->exercised},
-                 {"restarted", audit->restarted},         {"shut down", audit->stopped}};
+    } parts[] = {{"read the state of", audit->read},
+                 {"could not read", audit->unread},
+                 {"read the database of", audit->stored},
+                 {"called every RPC at", audit->exercised},
+                 {"tested a quorum without", journal->examination.isolated},
+                 {"restarted", audit->restarted},
+                 {"shut down", audit->stopped}};
     const char *separator = "";
     for (size_t i = 0; i < COUNT(parts); i++) {
         if (parts[i].members == 0) {

@@ -1,12 +1,14 @@
 /* The phases that follow the timeline, in their order. */
 #include "phases/phases.h"
 #include "etcd/run.h"
+#include "phases/examination.h"
 #include "quorated/run.h"
 #include "store/run.h"
 #include "systems/systems.h"
 
 const struct phase phase_table[] = {
     {phase_read_expected_keys, BEFORE_END, NULL},
+    {phase_read_each_voter, BEFORE_END, NULL},
     {phase_settle, BEFORE_END, NULL},
     {etcd_sample_all_stacks, BEFORE_END, &etcd_system},
     {store_read_keys, BEFORE_END, &store_system},

@@ -23,6 +23,9 @@ struct facts *facts_new(struct journal *journal)
     oracle_track_init(&facts->leader.track, mem, 0, 0);
     facts->leader.track.least_ns = facts->limits.write_ns;
     facts->leader.now.leader = ORACLE_NOBODY;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        oracle->healthy_since_ns[i] = NOT_YET_NS;
+    }
     return facts;
 }
 
@@ -37,6 +40,9 @@ void facts_observed(struct facts *facts, const struct member_view *m, const stru
 {
     states_observed(facts, m, e);
     if (!facts_follow_leader(facts)) {
+        if (e->kind == OBS_ROLE) {
+            healthy_update(facts);
+        }
         return;
     }
     transfers_update(facts);
@@ -68,6 +74,7 @@ void facts_end_timeline(struct facts *facts)
     oracle_track_end(&facts->leader.track, journal->end_ns);
     oracle->predicted.mem = journal->mem;
     oracle_track_join(&oracle->predicted, &oracle->writes, &facts->leader.track);
+    healthy_end_timeline(facts);
     samples_doubt_unreached(journal);
     struct period transfer;
     for (size_t i = 0; facts_next_transfer(facts, &i, &transfer);) {

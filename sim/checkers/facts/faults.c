@@ -64,6 +64,20 @@ int64_t fault_silence_end_ns(const struct journal *journal, const struct fault *
     return end_ns + (backs_off ? end_ns - fault->from_ns + TCP_BACKOFF_FIRST_NS : 0);
 }
 
+int64_t faults_linger_until_ns(const struct facts *facts)
+{
+    const struct journal *journal = facts->journal;
+    int64_t until_ns = journal_now(journal);
+    ARRAY_EACH (fault, journal->faults) {
+        if (end_of(fault) != NOT_YET_NS) {
+            int64_t lag_ns = (fault->effects & DELAYS_MESSAGES) != 0 ? fault->lag_ns : 0;
+            lag_ns = lag_ns == ACTION_ENDLESS_LAG_NS ? facts->limits.request_timeout_ns : lag_ns;
+            until_ns = MAX(until_ns, fault_silence_end_ns(journal, fault) + lag_ns);
+        }
+    }
+    return until_ns;
+}
+
 bool facts_delayed(const struct facts *facts, int64_t from_ns, int64_t to_ns)
 {
     const struct journal *journal = facts->journal;
@@ -79,11 +93,12 @@ bool facts_delayed(const struct facts *facts, int64_t from_ns, int64_t to_ns)
     return false;
 }
 
-bool facts_streams_may_hang(const struct facts *facts, int64_t from_ns, int64_t to_ns)
+bool facts_streams_may_hang(const struct facts *facts, uint64_t members, int64_t from_ns,
+                            int64_t to_ns)
 {
     ARRAY_EACH (fault, facts->journal->faults) {
-        if ((fault->effects & SILENCES_HOST) != 0 && fault->from_ns <= to_ns &&
-            fault->from_ns + facts->limits.etcd_stream_ns > from_ns) {
+        if ((fault->effects & SILENCES_HOST) != 0 && (fault->victims & members) != 0 &&
+            fault->from_ns <= to_ns && fault->from_ns + facts->limits.etcd_stream_ns > from_ns) {
             return true;
         }
     }

@@ -33,15 +33,27 @@ struct address {
     size_t call;        /* its index */
 };
 
+/* The healthy quorums of the last healthy_update. */
+struct healthy_quorums {
+    struct oracle_quorums now;
+    int64_t since_ns[ORACLE_QUORUMS_MAX]; /* since when each has been one */
+    int64_t updated_ns;
+    uint64_t reached;        /* by the client */
+    struct periods demanded; /* one of them had to serve the client */
+};
+
 /* The state from which the facts are derived during the run. */
 struct following {
     struct oracle_view view;
     struct oracle_sum writes_sum; /* see oracle_input_sum */
     struct oracle_sum leader_sum;
+    struct healthy_quorums healthy;
     struct member_recovery recoveries[SCENARIO_MEMBERS_MAX];
-    size_t offices[SCENARIO_MEMBERS_MAX]; /* 1 + the index of its open office; 0: it has none */
+    size_t offices[SCENARIO_MEMBERS_MAX];  /* 1 + the index of its open office; 0: it has none */
+    index_t longest[SCENARIO_MEMBERS_MAX]; /* the most entries that each is known to have had */
     bool short_turns;
     struct periods unusual; /* a processor was slow; after facts_finish also: data was large */
+    struct periods large;   /* requests or responses were large; valid after facts_finish */
     struct periods lagging; /* a running member was not prompt */
     struct periods *cuts;   /* see cuts_of */
     uint64_t cut_to[SCENARIO_MEMBERS_MAX]; /* the members to which each could not send at last */
@@ -54,10 +66,12 @@ struct following {
     size_t calls_seen;       /* by addresses_update */
     size_t transfers_seen;   /* calls, by transfers_update */
     size_t transfer_call;    /* 1 + the index of the newest open MoveLeader; 0: none */
-    int64_t transfer_ns;     /* until then a leader may wait for a transfer to another member */
-    int64_t busy_ns;         /* the longest turn that a fault in force causes */
-    int64_t slow_until_ns;   /* when the last turn of an ended fault is over */
-    index_t grown;           /* the leader's last index at the newest moment of `growth` */
+    /* The target of that call, which it cannot make hand over; 0: several calls overlap. */
+    member_id_t transfer_target;
+    int64_t transfer_ns;   /* until then a leader may wait for a transfer to another member */
+    int64_t busy_ns;       /* the longest turn that a fault in force causes */
+    int64_t slow_until_ns; /* when the last turn of an ended fault is over */
+    index_t grown;         /* the leader's last index at the newest moment of `growth` */
 };
 
 /* oracle_input.c */
@@ -67,6 +81,12 @@ struct following {
  * no longer predicted. */
 void oracle_input_sum(struct facts *facts, struct oracle_track *track, struct oracle_sum *sum,
                       enum oracle_now (*ask)(const struct oracle_view *view));
+
+/* healthy_quorums.c */
+/* To be called when the view of the oracle or a role may have changed. */
+void healthy_update(struct facts *facts);
+/* Adds to the joined prediction the times in which some members had to serve. */
+void healthy_end_timeline(struct facts *facts);
 
 /* present_leader.c */
 void present_leader_observed(struct facts *facts, const struct member_view *m,
@@ -91,6 +111,8 @@ void addresses_finish(struct facts *facts);
 /* faults.c */
 /* Returns until when the connections of clients may stay silent because of a fault. */
 int64_t fault_silence_end_ns(const struct journal *journal, const struct fault *fault);
+/* Returns until when the faults that have ended may still delay messages; at least the present. */
+int64_t faults_linger_until_ns(const struct facts *facts);
 
 /* samples.c */
 /* Makes *may* of the predictions for the times in which clients reached none of the voters. */

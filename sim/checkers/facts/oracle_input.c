@@ -23,9 +23,10 @@ static void view_member(struct facts *facts, size_t i)
     o->disk_works = m->disk_is_working;
     o->published = m->published;
     o->reached = m->reached;
+    o->unused = m->left_out && !config_votes(&facts->journal->newest, m->id);
     o->replaying = m->replaying;
     o->fetching = m->fetching;
-    o->behind = !m->fetching && facts->journal->commit_max > m->applied + BEHIND_ENTRIES;
+    o->behind = !m->fetching && facts->journal->commit_max > member_reached(m) + BEHIND_ENTRIES;
     if (m->epoch == facts->journal->epoch) {
         o->config = m->config;
     } else {
@@ -147,6 +148,7 @@ void facts_survey(struct facts *facts)
     for (size_t i = 0; i < journal->member_count; i++) {
         view_member(facts, i);
     }
+    healthy_update(facts);
     enum oracle_now before = journal->oracle.writes.now;
     struct oracle_answer answer = oracle_predict(view, journal->oracle.writes.set);
     if (epochs_overlap(journal)) {

@@ -15,10 +15,17 @@ bool facts_ordinary(const struct facts *facts, int64_t from_ns, int64_t to_ns)
            !periods_meet(&facts->following->unusual, from_ns - facts->limits.catch_up_ns, to_ns);
 }
 
+bool facts_ordinary_data(const struct facts *facts, int64_t from_ns, int64_t to_ns)
+{
+    return !facts->following->short_turns &&
+           !periods_meet(&facts->following->large, from_ns - facts->limits.catch_up_ns, to_ns);
+}
+
 void ordinary_finish(struct facts *facts)
 {
     const struct call_log *log = &facts->journal->calls;
     struct periods *unusual = &facts->following->unusual;
+    struct periods *large = &facts->following->large;
     struct mem *mem = facts->journal->mem;
     ARRAY_EACH (call, log->calls) {
         size_t bytes = call_bytes_length(call->request);
@@ -28,14 +35,18 @@ void ordinary_finish(struct facts *facts)
             call->route->client->source != SOURCE_AUDIT &&
             (bytes > CALL_ORDINARY_BYTES || unread ||
              call_bytes_length(call->answer) > CALL_ORDINARY_BYTES)) {
-            periods_add(unusual, mem, call->queued_ns, call->end_ns);
+            periods_add(large, mem, call->queued_ns, call->end_ns);
         }
     }
     ARRAY_EACH (message, log->messages) {
         if (call_bytes_length(message->bytes) > CALL_ORDINARY_BYTES &&
             log->calls.items[message->call].route->client->source != SOURCE_AUDIT) {
-            periods_add(unusual, mem, message->at_ns - facts->limits.catch_up_ns, message->at_ns);
+            periods_add(large, mem, message->at_ns - facts->limits.catch_up_ns, message->at_ns);
         }
+    }
+    periods_order(large, mem);
+    ARRAY_EACH (p, *large) {
+        periods_add(unusual, mem, p->from_ns, p->to_ns);
     }
     periods_order(unusual, mem);
 }

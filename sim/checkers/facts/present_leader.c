@@ -112,7 +112,7 @@ static void await(struct facts *facts, const struct member_view *m, index_t inde
 static bool has_caught_up(struct facts *facts, const struct member_view *m)
 {
     struct member_recovery *note = &facts->following->recoveries[m->index];
-    while (note->caught < CATCH_UPS && m->applied >= note->awaited) {
+    while (note->caught < CATCH_UPS && member_reached(m) >= note->awaited) {
         note->caught++;
         note->awaited = facts->journal->commit_max;
     }
@@ -208,8 +208,9 @@ static void look_at_hand_overs(struct facts *facts)
         const struct member_view *m = &facts->journal->members[i];
         struct member_facts *known = &facts->members[i];
         known->had_disk_fault = m->running && (known->had_disk_fault || !m->disk_is_well);
+        bool seems_slow = m->paused || m->cpu_slow_ns > 0 || known->had_disk_fault;
         if (m->running &&
-            (m->paused || m->stopping || m->cpu_slow_ns > 0 || known->had_disk_fault)) {
+            (m->stopping || (seems_slow && facts->journal->system->hands_over_when_slow))) {
             known->transfer_term = m->term;
         }
     }
@@ -249,6 +250,8 @@ void facts_look(struct facts *facts, bool faults)
     const struct following *f = facts->following;
     if (faults) {
         look_at_links(facts);
+    } else {
+        healthy_update(facts); /* facts_survey does that after a fault */
     }
     transfers_update(facts);
     look_at_members(facts);

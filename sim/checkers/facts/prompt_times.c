@@ -56,14 +56,29 @@ void prompt_update(struct facts *facts)
     periods_note(&facts->following->lagging, journal->mem, journal_now(journal), lagging);
 }
 
+static void note_far_behind(struct facts *facts, const struct member_view *leader)
+{
+    struct journal *journal = facts->journal;
+    for (size_t i = 0; i < journal->member_count && journal_sees_elections(journal); i++) {
+        index_t longest = MAX(facts->following->longest[i], journal->members[i].acknowledged);
+        periods_note(&facts->members[i].far_behind, journal->mem, journal_now(journal),
+                     (longest + 1) * 10 < leader->commit * 9);
+    }
+}
+
 void prompt_observed(struct facts *facts, const struct member_view *m, const struct obs_event *e)
 {
     struct journal *journal = facts->journal;
     index_t *grown = &facts->following->grown;
     enum obs_kind grows = facts_are_polled(facts) ? OBS_COMMIT : OBS_APPEND;
     index_t last = facts_are_polled(facts) ? m->commit : m->last;
+    index_t *longest = &facts->following->longest[m->index];
+    *longest = MAX(*longest, last);
     if (m->role != OBS_LEADER) {
         return;
+    }
+    if (e->kind == OBS_COMMIT) {
+        note_far_behind(facts, m);
     }
     if (e->kind == OBS_CONFIG) {
         periods_add(&facts->changes, journal->mem, journal_now(journal), journal_now(journal));

@@ -7,16 +7,27 @@ static const struct oracle_sample *before(const struct journal *journal,
     return s > journal->oracle.samples.items ? s - 1 : NULL;
 }
 
+static uint64_t running_voters(const struct journal *journal, const struct oracle_sample *s)
+{
+    uint64_t voters = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        voters |= config_votes(&s->newest, s->ids[i]) ? bit(i) : 0;
+    }
+    return voters & s->running;
+}
+
 struct moment facts_at(const struct facts *facts, int64_t time_ns)
 {
     const struct oracle_sample *s = journal_sample_at(facts->journal, time_ns);
-    return s == NULL ? (struct moment){0}
-                     : (struct moment){.known = true,
-                                       .must = s->answer.set,
-                                       .running = s->running,
-                                       .published = s->published,
-                                       .voters = s->newest.voter_count,
-                                       .learners = s->newest.learner_count};
+    if (s == NULL) {
+        return (struct moment){0};
+    }
+    return (struct moment){.known = true,
+                           .must = s->answer.set & running_voters(facts->journal, s),
+                           .running = s->running,
+                           .published = s->published,
+                           .voters = s->newest.voter_count,
+                           .learners = s->newest.learner_count};
 }
 
 member_id_t facts_id_at(const struct facts *facts, size_t member, int64_t time_ns)
@@ -104,10 +115,7 @@ void samples_doubt_unreached(struct journal *journal)
     struct prediction *oracle = &journal->oracle;
     for (size_t i = 0; i < oracle->samples.count; i++) {
         const struct oracle_sample *s = &oracle->samples.items[i];
-        uint64_t voters = 0;
-        for (size_t k = 0; k < journal->member_count; k++) {
-            voters |= config_votes(&s->newest, s->ids[k]) ? bit(k) & s->running : 0;
-        }
+        uint64_t voters = running_voters(journal, s);
         if (voters != 0 && (voters & s->reached) == 0) {
             oracle_track_doubt(&oracle->predicted, s->time_ns,
                                i + 1 < oracle->samples.count ? s[1].time_ns : journal->end_ns);

@@ -1,5 +1,6 @@
 /* When leaders may have been handing over, according to the calls of MoveLeader. */
 #include "impl.h"
+#include "pb/rpc.pb-c.h"
 
 bool facts_next_transfer(const struct facts *facts, size_t *cursor, struct period *transfer)
 {
@@ -20,6 +21,17 @@ bool facts_next_transfer(const struct facts *facts, size_t *cursor, struct perio
     return false;
 }
 
+static member_id_t target_of_transfer(const struct facts *facts, const struct call *call)
+{
+    Etcdserverpb__MoveLeaderRequest *request = call_request(call, facts->journal->mem);
+    if (request == NULL) {
+        return 0;
+    }
+    member_id_t id = request->targetid;
+    pb_free(facts->journal->mem, &request->base);
+    return id;
+}
+
 void transfers_update(struct facts *facts)
 {
     const struct journal *journal = facts->journal;
@@ -30,6 +42,8 @@ void transfers_update(struct facts *facts)
     }
     for (; f->transfers_seen < journal->calls.calls.count; f->transfers_seen++) {
         if (calls[f->transfers_seen].method == METHOD_MOVE_LEADER) {
+            f->transfer_target =
+                f->transfer_call == 0 ? target_of_transfer(facts, &calls[f->transfers_seen]) : 0;
             f->transfer_call = f->transfers_seen + 1;
         }
     }
@@ -38,7 +52,8 @@ void transfers_update(struct facts *facts)
     }
     f->transfer_ns = journal_now(journal) + facts->limits.transfer_ns + facts->leader.delay_ns;
     for (size_t i = 0; i < journal->member_count; i++) {
-        if (journal->members[i].role == OBS_LEADER) {
+        if (journal->members[i].role == OBS_LEADER &&
+            journal->members[i].id != f->transfer_target) {
             facts->members[i].transfer_term = journal->members[i].term;
         }
     }

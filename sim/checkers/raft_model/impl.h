@@ -126,6 +126,8 @@ struct raft_process {
         PROCESS_BROKEN /* it has broken a rule */
     } phase;
 
+    bool is_doubtful;   /* its disk was RAFT_DISK_DOUBTFUL at the last look */
+    bool was_unchecked; /* the host has been told so */
     bool reported[RULE_COUNT];
     enum raft_circumstance circumstance; /* of the case at hand */
 

@@ -13,11 +13,24 @@ static const char *copy_text(struct mem *mem, const char *text)
     return text != NULL ? mem_strdup(mem, text, strlen(text)) : NULL;
 }
 
-/* Stops following a process whose disk has had a fault that it need not survive. */
+static void note_unchecked(struct raft_process *p)
+{
+    if (!p->was_unchecked) {
+        p->was_unchecked = true;
+        p->start.host->unchecked(p->start.data);
+    }
+}
+
+/* Looks at the disk, and stops following the process if that has lost or changed data. */
 static bool is_followed(struct raft_process *p)
 {
-    if (p->phase == PROCESS_FOLLOWED && !p->start.host->disk_is_sound(p->start.data)) {
-        p->phase = PROCESS_LOST;
+    if (p->phase == PROCESS_FOLLOWED) {
+        enum raft_disk disk = p->start.host->disk_state(p->start.data);
+        p->phase = disk == RAFT_DISK_DAMAGED ? PROCESS_LOST : p->phase;
+        p->is_doubtful = disk == RAFT_DISK_DOUBTFUL;
+    }
+    if (p->phase == PROCESS_LOST || p->is_doubtful) {
+        note_unchecked(p);
     }
     return p->phase == PROCESS_FOLLOWED;
 }
@@ -34,7 +47,7 @@ struct raft_process *raft_process_new(struct raft_model *model,
     p->start.wal_dir = copy_text(mem, start->wal_dir);
     wal_reader_init(&p->wal, mem, &p->start);
     wal_reader_init(&p->snapshot_reader, mem, &p->start);
-    if (start->skips_sync || !start->host->disk_is_sound(start->data)) {
+    if (start->skips_sync || start->host->disk_state(start->data) == RAFT_DISK_DAMAGED) {
         p->phase = PROCESS_LOST;
     } else {
         storage_boot(p);
@@ -96,7 +109,7 @@ const char *peer_name(const struct raft_process *p, member_id_t id)
 
 bool process_held(struct raft_process *p, enum rule_name rule)
 {
-    if (p->phase == PROCESS_FOLLOWED) {
+    if (p->phase == PROCESS_FOLLOWED && !p->is_doubtful) {
         p->start.host->count(p->start.data, rule, true);
     }
     return true;
@@ -109,7 +122,7 @@ void process_undecided(struct raft_process *p, enum rule_name rule)
 
 bool process_violated(struct raft_process *p, enum rule_name rule, const char *format, ...)
 {
-    if (!is_followed(p) || p->reported[rule]) {
+    if (!is_followed(p) || p->is_doubtful || p->reported[rule]) {
         return false;
     }
     struct buf text = {.mem = p->mem};
@@ -166,8 +179,7 @@ void raft_process_message(struct raft_process *p, int64_t now_ns, const struct e
     } else if (p->phase == PROCESS_FOLLOWED) {
         read_message(p, m);
     } else if (p->phase == PROCESS_LOST && sent) {
-        process_undecided(p, RULE_DURABLE_TRUE);
-        process_undecided(p, RULE_MESSAGE_JUSTIFIED);
+        note_unchecked(p);
     }
 }
 
@@ -175,8 +187,6 @@ void raft_process_synced(struct raft_process *p)
 {
     if (is_followed(p)) {
         storage_synced(p);
-    } else if (p->phase == PROCESS_LOST) {
-        process_undecided(p, RULE_RESTARTABLE);
     }
 }
 

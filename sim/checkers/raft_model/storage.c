@@ -331,7 +331,8 @@ void storage_synced(struct raft_process *p)
 {
     struct wal_record record;
     bool is_batch = false;
-    while (p->phase == PROCESS_FOLLOWED && wal_reader_next(&p->wal, true, &record)) {
+    /* The process cannot know that a doubtful disk has not kept what it wrote. */
+    while (p->phase == PROCESS_FOLLOWED && wal_reader_next(&p->wal, !p->is_doubtful, &record)) {
         const struct hard_state before = p->state;
         saved_record(p, &record);
         is_batch |= record.type == WAL_ENTRY || p->state.term != before.term;

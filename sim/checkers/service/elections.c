@@ -32,10 +32,14 @@ void elections_update(struct facts *facts)
         return;
     }
     bool electing = present == ORACLE_NEVER && oracle->writes.now != ORACLE_NEVER;
-    bool limited = oracle->writes.now == ORACLE_SOUND;
+    int64_t since_ns = oracle->writes.now == ORACLE_SOUND ? oracle->writes.since_ns : NOT_YET_NS;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        since_ns = MIN(since_ns, oracle->healthy_since_ns[i]);
+    }
+    bool limited = since_ns <= now_ns;
     /* The limit begins again whenever the conditions of *must* do. */
-    bool same = open && limited == (last->limit_ns != INT64_MAX) &&
-                (!limited || oracle->writes.since_ns <= last->from_ns);
+    bool same =
+        open && limited == (last->limit_ns != INT64_MAX) && (!limited || since_ns <= last->from_ns);
     if (open && !(electing && same)) {
         last->to_ns = now_ns;
         if (present != ORACLE_NEVER && last->limit_ns != INT64_MAX) {
@@ -56,5 +60,7 @@ void elections_update(struct facts *facts)
     }
     if (electing && last->limit_ns != INT64_MAX) {
         facts_due_at(facts, last->limit_ns + 1);
+    } else if (electing) {
+        facts_due_at(facts, since_ns);
     }
 }

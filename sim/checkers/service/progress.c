@@ -69,7 +69,8 @@ static bool has_to_catch_up(const struct service_checkers *checkers, const struc
     bool large_snapshot = may_need_snapshot &&
                           checkers->facts->members[leader->index].most_bytes > ORDINARY_STORE_BYTES;
     return deadline_applies(checkers->facts, RULE_CATCHES_UP, from_ns, journal_now(journal)) &&
-           has_live_streams(checkers->facts, RULE_CATCHES_UP, from_ns, journal_now(journal)) &&
+           has_live_streams(checkers->facts, RULE_CATCHES_UP, bit(m->index) | bit(leader->index),
+                            from_ns, journal_now(journal)) &&
            rule_needs(journal, RULE_CATCHES_UP, NEED_ORDINARY, !large_snapshot) &&
            rule_needs(journal, RULE_CATCHES_UP, NEED_ADDRESSES, journal->s->dns.count == 0);
 }
@@ -86,10 +87,10 @@ static void end_late(struct service_checkers *checkers, const struct member_view
         return;
     }
     fail(journal, RULE_CATCHES_UP, bit(m->index) | bit(leader->index),
-         stuck
-             ? journal_text(journal, "%s stays at entry %llu, and %llu is committed", m->spec->name,
-                            (unsigned long long)m->applied, (unsigned long long)journal->commit_max)
-             : journal_text(journal, "%s does not serve clients", m->spec->name),
+         stuck ? journal_text(journal, "%s stays at entry %llu, and %llu is committed",
+                              m->spec->name, (unsigned long long)member_reached(m),
+                              (unsigned long long)journal->commit_max)
+               : journal_text(journal, "%s does not serve clients", m->spec->name),
          journal_text(journal, "it has had no fault, and a link to the leader %s,",
                       leader->spec->name),
          stuck ? p->advanced_ns : p->closed_ns);
@@ -104,12 +105,12 @@ static void check_member(struct service_checkers *checkers, const struct member_
     int64_t now_ns = journal_now(journal);
     /* A polled member shows its entries only once it serves clients. */
     bool is_seen = m->published || !facts_are_polled(facts);
-    bool lags = is_seen && m->applied < journal->commit_max;
+    bool lags = is_seen && member_reached(m) < journal->commit_max;
     if (leader == NULL || !can_follow(facts, m, leader)) {
         p->follows = false;
         return;
     }
-    if (!p->follows || !lags || m->applied != p->applied) {
+    if (!p->follows || !lags || member_reached(m) != p->applied) {
         if (p->follows && p->lagged && !p->extended &&
             has_to_catch_up(checkers, m, leader, p->advanced_ns)) {
             rule_held(journal, RULE_CATCHES_UP);
@@ -118,7 +119,7 @@ static void check_member(struct service_checkers *checkers, const struct member_
         p->extended = false;
     }
     p->closed_ns = !p->follows || m->published || (is_seen && m->fetching) ? now_ns : p->closed_ns;
-    p->applied = m->applied;
+    p->applied = member_reached(m);
     p->follows = true;
     p->lagged = lags;
     int64_t limit_ns = journal->oracle.bound_ns;

@@ -55,9 +55,11 @@ bool may_have_handed_over(const struct facts *facts, size_t leader, term_t term)
     const struct journal *journal = facts->journal;
     const struct member_facts *note = &facts->members[leader];
     bool is_unseen = facts_are_polled(facts) && has_other_clients(journal);
-    return is_unseen || note->transfer_term == term || note->had_disk_fault ||
-           !config_votes(&journal->newest, journal->members[leader].id) ||
-           journal->oracle.timeouts.sync_ns * 2 > journal->oracle.timeouts.election_ns;
+    bool seems_slow = note->had_disk_fault ||
+                      journal->oracle.timeouts.sync_ns * 2 > journal->oracle.timeouts.election_ns;
+    return is_unseen || note->transfer_term == term ||
+           (seems_slow && journal->system->hands_over_when_slow) ||
+           !config_votes(&journal->newest, journal->members[leader].id);
 }
 
 static void check_follower(struct service_checkers *checkers, const struct member_view *m,

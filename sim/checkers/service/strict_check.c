@@ -290,6 +290,17 @@ static bool was_tracked(const struct change *c)
     return false;
 }
 
+/* True if the learner cannot have had nine tenths of the log of the leader that promoted it. */
+static bool was_far_behind(const struct change *c)
+{
+    size_t learner = journal_find_member(c->journal, c->about);
+    int64_t lag_ns = facts_view_lag_ns(c->facts);
+    return learner != SIZE_MAX && !c->journal->members[learner].copied &&
+           c->call->end_ns + lag_ns < c->journal->end_ns && was_tracked(c) &&
+           periods_cover(&c->facts->members[learner].far_behind, c->call->sent_ns,
+                         c->call->end_ns + lag_ns);
+}
+
 static const char *mistake_of(const struct change *c, int err)
 {
     if (err == ERR_ETCD_LEARNER_NOT_READY) {
@@ -360,6 +371,10 @@ static const char *mistake_of_call(const struct facts *facts, const struct call 
     if (err == 0 && call->method == METHOD_MEMBER_PROMOTE && !has_booted(&c, c.about) &&
         (facts_are_polled(facts) || was_tracked(&c))) {
         return "the promoted learner has never started";
+    }
+    if (err == 0 && call->method == METHOD_MEMBER_PROMOTE && journal->epochs.count == 1 &&
+        was_far_behind(&c)) {
+        return "the promoted learner had less than nine tenths of the leader's log";
     }
     if (!has_view_of_call(facts, RULE_STRICT_CHECK, call)) {
         return NULL;

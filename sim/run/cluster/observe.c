@@ -223,6 +223,10 @@ void member_message(struct observer *observer, const struct etcd_message *messag
                message->term > m->view->term) {
         observer->worked(observer, OBS_WORK_PRE_VOTE);
     }
+    if (sent && message->type == ETCD_APPEND_RESULT && !message->rejected &&
+        message->index > m->view->acknowledged) {
+        m->view->acknowledged = message->index;
+    }
     member_follow_message(m, message, sent);
     if (!etcd_message_is_for_client(message)) {
         invariants_message(epoch->places[m->index], engine->now_ns, engine->event, message, sent);

@@ -2,6 +2,7 @@
 #include "impl.h"
 #include "journal/halt.h"
 #include "journal/incident.h"
+#include "journal/rule_results.h"
 
 static struct invariants_place *place_of(const struct member *m)
 {
@@ -27,13 +28,15 @@ static bool survives(void *data, const char *path, uint64_t offset, uint64_t len
     return machine_disk_keeps(m->host, path, offset, len);
 }
 
-static bool has_sound_disk(void *data)
+static enum raft_disk state_of_disk(void *data)
 {
     const struct member *m = data;
     const struct disk_totals totals = machine_disk_totals(m->host);
-    return !m->view->on_damaged_disk && machine_disk_is(m->host, DISK_IS_SOUND) &&
-           totals.failures == m->disk_failed && totals.refusals == m->disk_refused &&
-           totals.losses == m->disk_losses;
+    if (m->view->on_damaged_disk || totals.misreads != m->disk_misread ||
+        totals.losses != m->disk_losses) {
+        return RAFT_DISK_DAMAGED;
+    }
+    return machine_disk_is(m->host, DISK_IS_SOUND) ? RAFT_DISK_SOUND : RAFT_DISK_DOUBTFUL;
 }
 
 static bool is_held(void *data)
@@ -58,6 +61,16 @@ static const char *name_of(void *data, member_id_t id)
 static void count_case(void *data, enum rule_name rule, bool held)
 {
     invariants_count(place_of(data), rule, held);
+}
+
+static void note_unchecked(void *data)
+{
+    const struct member *m = data;
+    for (enum rule_name rule = 0; rule < RULE_COUNT; rule++) {
+        if ((rule_at(rule)->needs & NEEDS_MODELLED) != 0) {
+            (void)rule_needs(m->cluster->journal, rule, NEED_MODELLED, false);
+        }
+    }
 }
 
 /* Returns the failure of the rule at this moment; NULL if the run has failed before. */
@@ -110,8 +123,9 @@ static void violated(void *data, enum rule_name rule, const char *text, enum raf
     }
 }
 
-static const struct raft_host host = {list_files, read_file, survives,   has_sound_disk,
-                                      is_held,    name_of,   count_case, violated};
+static const struct raft_host host = {list_files,    read_file,      survives,
+                                      state_of_disk, is_held,        name_of,
+                                      count_case,    note_unchecked, violated};
 
 void member_follow(struct member *m, struct raft_process_start start)
 {

@@ -144,8 +144,9 @@ bool members_have_joined(const struct timeline *t, uint64_t set)
     for (size_t i = 0; i < t->member_count && joined; i++) {
         const struct member_view *m = &t->journal->members[i];
         const struct member_view *l = &t->journal->members[leader];
+        bool has_fetched = !m->fetching || m->installed >= t->members[i].fetch_target;
         joined = (set & bit(i)) == 0 ||
-                 (m->running && m->published && !m->fetching && m->leader == l->id &&
+                 (m->running && m->published && has_fetched && m->leader == l->id &&
                   m->term == l->term && config_has(&m->config, m->id));
     }
     return joined;

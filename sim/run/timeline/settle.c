@@ -80,11 +80,17 @@ static bool omits_leases(const struct system *system, const struct target *targe
     return omits;
 }
 
-/* Reads all keys with their revisions, so that the checker of answers finds lost writes. */
+size_t settle_read_command(const struct timeline *t, const char **words)
+{
+    const char *all[SETTLE_READ_WORDS] = {"get", "", "--prefix", "--write-out=json", "--keys-only"};
+    memcpy(words, all, sizeof(all));
+    return SETTLE_READ_WORDS - omits_leases(t->journal->system, t->journal->options.target);
+}
+
 static void read_all(struct timeline *t)
 {
-    const char *words[] = {"get", "", "--prefix", "--write-out=json", "--keys-only"};
-    size_t count = omits_leases(t->journal->system, t->journal->options.target) ? 4 : 5;
+    const char *words[SETTLE_READ_WORDS];
+    size_t count = settle_read_command(t, words);
     command(t, journal_text(t->journal, "ledger-%zu", ++t->ledger_tries), words, count, on_read);
 }
 
@@ -254,19 +260,35 @@ static bool is_random(const struct timeline *t)
     return t->s->step_count > 0;
 }
 
-void settle_begin(struct timeline *t)
+/* While probes write, a distant member is always behind. */
+static bool ends_probes(const struct timeline *t)
+{
+    return t->member_count > 0 && (t->s->site_count > 0 || t->journal->system->settles_with_all);
+}
+
+bool settle_has_writers(const struct timeline *t)
+{
+    return journal_has_applications(t->journal) || (t->s->probe.put_ns != 0 && !ends_probes(t));
+}
+
+void settle_end_clients(struct timeline *t)
 {
     t->journal->phase = RUN_SETTLING;
     loads_end(t);
+    if (ends_probes(t)) {
+        probes_end(t);
+    }
+}
+
+void settle_begin(struct timeline *t)
+{
+    settle_end_clients(t);
     certificates_repair(t);
     instances_settle(t);
     if (t->member_count == 0) {
         t->journal->settle.done = true;
         t->journal->stopping = true;
         return;
-    }
-    if (t->s->site_count > 0 || t->journal->system->settles_with_all) {
-        probes_end(t); /* while they write, a distant member is always behind */
     }
     /* `every_config` is set because a voter may still need the vote of a removed member that was
      * killed before the others knew of its removal. */

@@ -11,6 +11,7 @@ const struct system quorated_system = {
     .imitates_etcd = true,
     .needs_old_links = true,
     .has_known_timeouts = true,
+    .hands_over_when_slow = true,
 
     .find_epoch_starts = check_find_epoch_starts,
 };

@@ -17,12 +17,15 @@ struct predictor {
     const struct oracle_view *view;
     uint64_t able;    /* running members with a working disk, as bits */
     uint64_t staying; /* the members in `able` that were not asked to stop, as bits */
+    uint64_t unused;
     /* for each running member: those in `able` to which it has two-way links, or that it is */
     uint64_t mesh[ORACLE_MEMBERS_MAX];
     const struct oracle_config *configs[ORACLE_MEMBERS_MAX + 1];
     /* for each configuration: its voters as bits, as far as their IDs are known */
     uint64_t voters[ORACLE_MEMBERS_MAX + 1];
     size_t config_count;
+    uint64_t always_voters; /* in every configuration */
+    uint64_t ever_voters;   /* in any of them */
 };
 
 static size_t bits(uint64_t set)
@@ -34,6 +37,7 @@ static void find_able(struct predictor *j)
 {
     const struct oracle_view *v = j->view;
     for (size_t i = 0; i < v->count; i++) {
+        j->unused |= v->members[i].unused ? bit(i) : 0;
         if (v->members[i].running && v->members[i].disk_works) {
             j->able |= bit(i);
             j->staying |= v->members[i].leaving ? 0 : bit(i);
@@ -74,8 +78,11 @@ static void add_config(struct predictor *j, const struct oracle_config *config)
     if (config->voter_count == 0) {
         return;
     }
+    uint64_t voters = voters_of(j->view, config);
+    j->always_voters = j->config_count == 0 ? voters : j->always_voters & voters;
+    j->ever_voters |= voters;
     j->configs[j->config_count] = config;
-    j->voters[j->config_count] = voters_of(j->view, config);
+    j->voters[j->config_count] = voters;
     j->config_count++;
 }
 
@@ -166,18 +173,14 @@ static bool set_is_quorum(const struct predictor *j, uint64_t set)
 
 static bool set_holds(const struct predictor *j, uint64_t set)
 {
-    uint64_t reached = reached_endpoints(j);
-    uint64_t always_voters = set;
+    uint64_t reached = reached_endpoints(j) & ~j->unused;
     if (set == 0 || (set & j->staying) != set || reached == 0 || (reached & set) != reached ||
         !set_is_quorum(j, set)) {
         return false;
     }
-    for (size_t c = 0; c < j->config_count; c++) {
-        always_voters &= j->voters[c];
-    }
     /* Learners refuse writes, so every member that the client reaches has to be a voter in all
      * possible configurations. */
-    if ((reached & always_voters) != reached) {
+    if ((reached & j->always_voters) != reached) {
         return false;
     }
     for (size_t i = 0; i < j->view->count; i++) {
@@ -249,6 +252,77 @@ bool oracle_set_is_quorum(const struct oracle_view *view, uint64_t set)
     find_configs(&j);
     return set_is_quorum(&j, set);
 }
+
+/* Healthy quorums -------------------------------------------------------------------------------*/
+
+static bool is_learner(const struct predictor *j, size_t member)
+{
+    const struct oracle_view *v = j->view;
+    for (size_t i = 0; i < v->newest.learner_count; i++) {
+        if (v->newest.learners[i] == v->members[member].id) {
+            return (j->ever_voters & bit(member)) == 0;
+        }
+    }
+    return false;
+}
+
+/* True if the member can send to the set, or a faulty link may still deliver what it has sent. */
+static bool is_heard(const struct oracle_view *v, size_t member, uint64_t set)
+{
+    const struct oracle_member *m = &v->members[member];
+    return (v->open[member] & set & (m->running ? UINT64_MAX : ~m->plain)) != 0;
+}
+
+static bool is_healthy_quorum(const struct predictor *j, uint64_t set)
+{
+    const struct oracle_view *v = j->view;
+    term_t term = 0;
+    uint64_t followed = 0;
+    if (!set_is_quorum(j, set)) {
+        return false;
+    }
+    for (size_t i = 0; i < v->count; i++) {
+        const struct oracle_member *m = &v->members[i];
+        if ((set & bit(i)) == 0) {
+            continue;
+        }
+        if ((set & ~bit(i) & ~(j->mesh[i] & m->plain)) != 0) {
+            return false;
+        }
+        term = m->term > term ? m->term : term;
+        followed |= m->follows;
+    }
+    for (size_t i = 0; i < v->count; i++) {
+        const struct oracle_member *m = &v->members[i];
+        bool disturbs =
+            m->term > term || (m->contends && m->term == term) || (followed & bit(i)) != 0;
+        if ((set & bit(i)) == 0 && disturbs && is_heard(v, i, set) && !is_learner(j, i)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void oracle_healthy_quorums(const struct oracle_view *view, struct oracle_quorums *quorums)
+{
+    struct predictor j = {.view = view};
+    find_able(&j);
+    find_configs(&j);
+    uint64_t healthy = j.staying & j.ever_voters;
+    for (size_t i = 0; i < view->count; i++) {
+        healthy &= view->members[i].impaired || view->members[i].behind ? ~bit(i) : UINT64_MAX;
+    }
+    bool tries_subsets = bits(healthy) <= ORACLE_SUBSET_VOTERS;
+    quorums->count = 0;
+    quorums->voting = j.always_voters;
+    for (uint64_t set = healthy; set != 0; set = tries_subsets ? (set - 1) & healthy : 0) {
+        if (is_healthy_quorum(&j, set)) {
+            quorums->sets[quorums->count++] = set;
+        }
+    }
+}
+
+/* Bounds ----------------------------------------------------------------------------------------*/
 
 bool oracle_elections_are_sure(const struct oracle_timeouts *t)
 {

@@ -116,7 +116,9 @@ static int64_t within(const struct oracle_span *span, int64_t time_ns)
     return time_ns < span->from_ns ? span->from_ns : time_ns > span->to_ns ? span->to_ns : time_ns;
 }
 
-void oracle_track_doubt(struct oracle_track *track, int64_t from_ns, int64_t to_ns)
+/* Gives the times in [from, to) the state `next`, if they have one in the set `states`. */
+static void replace(struct oracle_track *track, int64_t from_ns, int64_t to_ns, unsigned states,
+                    enum oracle_state next)
 {
     struct oracle_span *old = track->spans;
     size_t count = track->count;
@@ -126,10 +128,20 @@ void oracle_track_doubt(struct oracle_track *track, int64_t from_ns, int64_t to_
         const struct oracle_span *span = &old[i];
         add_span(track, span->from_ns, within(span, from_ns), span->state);
         add_span(track, within(span, from_ns), within(span, to_ns),
-                 span->state == ORACLE_MUST ? ORACLE_MAY : span->state);
+                 (states & 1U << span->state) != 0 ? next : span->state);
         add_span(track, within(span, to_ns), span->to_ns, span->state);
     }
     mem_free(track->mem, old);
+}
+
+void oracle_track_doubt(struct oracle_track *track, int64_t from_ns, int64_t to_ns)
+{
+    replace(track, from_ns, to_ns, 1U << ORACLE_MUST, ORACLE_MAY);
+}
+
+void oracle_track_demand(struct oracle_track *track, int64_t from_ns, int64_t to_ns)
+{
+    replace(track, from_ns, to_ns, 1U << ORACLE_MAY | 1U << ORACLE_ELECTING, ORACLE_MUST);
 }
 
 /* Returns the span that contains this time; NULL: none. */

@@ -56,4 +56,13 @@ struct audit_record {
     ARRAY(struct stack_sample) stacks;
 };
 
+/* What the examination (phases/examination.h) has done. */
+struct examination_record {
+    uint64_t read;   /* the voters that have served a read before the settle phase */
+    uint64_t silent; /* those that had to, and have not */
+    int64_t silent_until_ns;
+    size_t readers;    /* how many clients have read the keys one by one */
+    uint64_t isolated; /* the voters without which a quorum has served */
+};
+
 #endif

@@ -164,6 +164,7 @@ struct journal {
     ARRAY(struct row) rows;
     struct settle_record settle;
     struct audit_record audit;
+    struct examination_record examination;
 
     /* What the checkers have found. */
     struct prediction oracle;

@@ -54,6 +54,9 @@ struct member_view {
     member_id_t vote;
     index_t commit;
     index_t applied;
+    /* The last snapshot that a polled process has installed. etcd's applied index shows it only
+     * with the next entry. */
+    index_t installed;
     uint64_t state_hash;
     revision_t revision;
     /* the configuration that the process uses; no voters: it has reported none */
@@ -62,6 +65,8 @@ struct member_view {
     bool added;
     int64_t added_ns;
     index_t last; /* of its log */
+    /* etcd: the highest index that any of its processes has acknowledged to a leader */
+    index_t acknowledged;
     /* What is known of the member's disk. */
     bool wiped; /* true if the disk was replaced and the member has not served clients since */
     /* In place of `wiped`, with system.rejoins_after_wipe: the disk was emptied, and the member has
@@ -94,6 +99,12 @@ struct member_view {
     int64_t cpu_slow_ns; /* how long the slow processor is busy at most; 0: it is not slow */
     bool copied; /* true if this member and another one were started with the same directory */
 };
+
+/* Returns the index up to which the member has caught up, by entries or by a snapshot. */
+static inline index_t member_reached(const struct member_view *m)
+{
+    return m->installed > m->applied ? m->installed : m->applied;
+}
 
 struct config_change {
     int64_t time_ns;

@@ -38,7 +38,12 @@ struct prediction {
     struct oracle_track writes;
     struct oracle_track serializable;
     ARRAY(struct oracle_sample) samples;
-    /* `writes` joined with what the present leader can do; valid after the timeline */
+    /* For each voter: since when the oldest of its healthy quorums has been one; INT64_MAX: it is
+     * in none. The time lies in the future while an ended fault may still delay messages. Unlike
+     * the other fields, it is kept up to date after the timeline. */
+    int64_t healthy_since_ns[ORACLE_MEMBERS_MAX];
+    /* `writes` joined with what the present leader and the healthy quorums must do; valid after the
+     * timeline */
     struct oracle_track predicted;
     ARRAY(struct election) elections;
 };

@@ -66,6 +66,9 @@
     X(COMPARABLE, "comparable",                                                                \
       "the run shows the log, configuration or hash that the case needs",                      \
       "a log, configuration or hash to compare with was not known")                            \
+    X(MODELLED, "modelled-process",                                                            \
+      "on etcd, the member calls fsync, and its disk has no silent fault and no lost data",    \
+      "the model of Raft cannot check a member without fsync or with a silent disk fault")     \
     X(FRESH_VIEW, "fresh-view", "polling shows the member's state before and after the call",  \
       "a fault or a concurrent change hid a member's state from polling")                      \
     X(PROMPT_MEMBER, "prompt-member", "no fault or election affects the member or its leader", \

@@ -132,7 +132,9 @@ static void name_stall(struct journal *journal, struct failure *f)
 
 static void name_call(struct journal *journal, struct failure *f)
 {
-    if (f->row == rule_at(RULE_CATCHES_UP) && !is_match(&f->match)) {
+    bool may_lag = f->row == rule_at(RULE_CATCHES_UP) || f->row == rule_at(RULE_CALL_SERIES) ||
+                   f->row == rule_at(RULE_EXAMINED_READ);
+    if (may_lag && !is_match(&f->match)) {
         f->match = claim_failure(journal, SYMPTOM_LAGGING_MEMBER, f);
     }
     if (f->calls.failed != 0 && !is_match(&f->match)) {

@@ -184,6 +184,10 @@ static void note_line(struct journal *journal, size_t member, struct slice line)
 {
     struct slice message = log_after(line, "\"msg\":\"");
     note_slowness(journal, message);
+    if (slice_starts_with(message, "applied snapshot\"")) {
+        journal->members[member].installed =
+            number_after(message, "\"incoming-leader-snapshot-index\":");
+    }
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
         const char *error = lines[i].does != ENDS ? error_of(lines[i].kind) : NULL;
         if (!slice_starts_with(message, lines[i].message) ||

@@ -1,1 +1,1 @@
-quorate_module(etcd_api_run DEPS timeline)
+quorate_module(etcd_api_run DEPS phases)

@@ -1,6 +1,7 @@
 /* The order of the parts of the final audit. */
 #include "impl.h"
 #include "journal/command.h"
+#include "phases/examination.h"
 
 #define BATCH_INTERVAL_NS (100 * MS_NS) /* etcd's default */
 
@@ -126,6 +127,29 @@ static void keep_asked_stacks(struct auditing *a)
     }
 }
 
+/* The audit has read each member, so a single quorum is enough. */
+static void examine(struct auditing *a)
+{
+    struct timeline *t = a->host->timeline;
+    struct journal *journal = a->journal;
+    struct examination plan = {0};
+    examination_report_reads(a->host, journal->audit.read);
+    if (!auditing_goes_on(a) || a->stalled != 0 || journal->audit.state == NULL) {
+        return;
+    }
+    EACH_MEMBER (i, journal->audit.read) {
+        const struct member_view *m = &journal->members[i];
+        if (auditing_is_healthy(a, i)) {
+            const char *listed = member_state_find(journal->audit.state, STATE_MEMBER,
+                                                   state_name_of_id(a->mem, m->id));
+            const char *alone = journal_text(journal, STATE_VOTER " %s", settle_peer_url(t, m));
+            plan.voters |= bit(i);
+            plan.updatable |= strcmp(listed, alone) == 0 ? bit(i) : 0;
+        }
+    }
+    examine_quorums(a->host, &plan);
+}
+
 void final_audit(const struct phase_host *host, const struct inspector *inspector)
 {
     struct timeline *t = host->timeline;
@@ -159,6 +183,7 @@ void final_audit(const struct phase_host *host, const struct inspector *inspecto
     if (t->s->audit == AUDIT_STATE) {
         auditing_check_silent_members(&a);
         auditing_check_goroutines(&a);
+        examine(&a);
         return;
     }
     finish_moves(&a);
@@ -170,6 +195,8 @@ void final_audit(const struct phase_host *host, const struct inspector *inspecto
     auditing_check_gauges(&a);
     auditing_check_files(&a);
     keep_asked_stacks(&a);
+    examine(&a);
+    (void)platform_heal_links(t->platform, NULL);
     if (a.stalled == 0) {
         auditing_restart_one(&a);
     }

@@ -12,8 +12,7 @@ static bool has_fault_in_force(const struct journal *journal)
     return false;
 }
 
-/* True if the cluster lists the member where it listens, and nothing was done to its data. */
-static bool is_healthy(const struct auditing *a, size_t member)
+bool auditing_is_healthy(const struct auditing *a, size_t member)
 {
     const struct member *m = &a->cluster->members[member];
     const struct member_view *v = m->view;
@@ -36,7 +35,7 @@ static uint64_t silent_members(const struct auditing *a)
         return 0;
     }
     EACH_MEMBER (i, journal->audit.unread & ~a->limited) {
-        silent |= is_healthy(a, i) ? bit(i) : 0;
+        silent |= auditing_is_healthy(a, i) ? bit(i) : 0;
     }
     return silent;
 }

@@ -60,6 +60,7 @@ struct system {
     bool has_known_timeouts;     /* the deadlines of a leader follow from the members' flags */
     bool declares_recovery_time; /* which is the oracle's bound, and limits the settle phase */
     bool settles_with_all;       /* the settle phase heals every member, not only a quorum */
+    bool hands_over_when_slow;   /* a leader transfers its leadership if its disk seems slow */
     bool blocks_on_disk;         /* handlers, timers and heartbeats wait for disk writes */
     bool keeps_silent_streams;   /* only TCP's keep-alive ends a peer connection that is silent */
     bool ignores_clock_jumps;    /* leases rely on the monotonic clock, and do not notice a jump */

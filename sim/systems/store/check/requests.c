@@ -181,6 +181,8 @@ static size_t check_final_reads(struct store_history *h)
     const struct history_op *first = NULL;
     size_t first_read = 0;
     size_t lost = 0;
+    struct map counted; /* by key and result; the next leader reads each key again */
+    map_init(&counted, journal->mem);
     map_init(&writes.newest, journal->mem);
     map_init(&writes.writers, journal->mem);
     for (size_t i = 0; i < h->calls.count; i++) {
@@ -192,6 +194,11 @@ static size_t check_final_reads(struct store_history *h)
             continue;
         }
         const struct history_op *missed = write_missed_by(&writes, op);
+        uint64_t hash = hash_of(op->key, missed == NULL);
+        if (map_get(&counted, hash) != NULL) {
+            continue;
+        }
+        map_put(&counted, hash, h);
         if (missed == NULL) {
             rule_held(journal, RULE_STORE_DURABLE);
         } else if (lost++ == 0 || missed->call_ns < first->call_ns) {

@@ -4,8 +4,9 @@
 #include "base/hash.h"
 #include "journal/attempts.h"
 #include "journal/rule_results.h"
-#include "request.h"
+#include "phases/request.h"
 #include "scenario/driver.h"
+#include "store/run.h"
 
 #define KEYS_MAX 8
 
@@ -75,17 +76,17 @@ void store_retry_failed_keys(const struct phase_host *host)
 {
     struct timeline *t = host->timeline;
     struct key_uses uses = {0};
-    struct store_request *request = NULL;
+    struct final_request *request = NULL;
     collect(t->journal, &uses);
     for (size_t i = 0; i < KEYS_MAX && store_has_settled(t); i++) {
         const struct key_use *use = take_worst(&uses);
         if (use == NULL) {
             return;
         }
-        request = request != NULL ? request : store_request_new(t, "failed-key");
+        request = request != NULL ? request : final_request_new(t, "failed-key");
         request->key = use->key;
-        request->is_put = use->is_put;
-        if (!store_request_repeat(host, request, t->settle.set) && store_has_settled(t)) {
+        request->kind = use->is_put ? FINAL_WRITE : FINAL_READ;
+        if (!final_request_repeat(host, request, t->settle.set) && store_has_settled(t)) {
             report(t, use);
         }
     }

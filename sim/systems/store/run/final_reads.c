@@ -1,4 +1,5 @@
-/* Reads each key that has an acknowledged write, after the store has settled. */
+/* Reads each key that has an acknowledged write, after the store has settled and again under its
+ * next leader. */
 #include "base/each.h"
 #include "journal/call_parts.h"
 #include "journal/rule_results.h"
@@ -11,6 +12,7 @@
 
 struct final_reads {
     struct timeline *timeline;
+    uint64_t via;
     ARRAY(const char *) keys;
     size_t taken;
     size_t done;
@@ -66,7 +68,7 @@ static void on_read(struct task *task, void *data)
                journal_now(journal) + (reader->key != NULL ? RETRY_NS : 0));
 }
 
-/* Each reader uses the healed members in turn. */
+/* Each reader uses the members in turn. */
 static void read_next(struct engine_event *event)
 {
     struct key_reader *reader = container_of(event, struct key_reader, due);
@@ -78,7 +80,7 @@ static void read_next(struct engine_event *event)
     reader->key = reader->key != NULL ? reader->key : all->keys.items[all->taken++];
     do {
         reader->member = (reader->member + 1) % t->member_count;
-    } while ((t->settle.set & bit(reader->member)) == 0);
+    } while ((all->via & bit(reader->member)) == 0);
     const char *const words[] = {"get", "--", reader->key};
     const struct task_start start = {.args = words,
                                      .arg_count = 3,
@@ -88,18 +90,15 @@ static void read_next(struct engine_event *event)
     (void)cluster_start_command(&t->cluster, reader->task, bit(reader->member), start);
 }
 
-void store_read_keys(const struct phase_host *host)
+void store_read_keys_via(const struct phase_host *host, uint64_t via)
 {
     struct timeline *t = host->timeline;
     struct journal *journal = t->journal;
-    if (!journal->settle.done || t->settle.set == 0) {
-        return;
-    }
     struct final_reads *all = mem_alloc(t->mem, sizeof(*all));
-    *all = (struct final_reads){.timeline = t, .progress_ns = journal_now(journal)};
+    *all = (struct final_reads){.timeline = t, .via = via, .progress_ns = journal_now(journal)};
     collect_keys(all);
     for (size_t i = 0; i < READERS; i++) {
-        const char *name = journal_text(journal, "final.%zu", i + 1);
+        const char *name = journal_text(journal, "final.%zu", ++journal->examination.readers);
         all->readers[i] =
             (struct key_reader){.all = all,
                                 .task = task_new(t->client_host, name),
@@ -125,4 +124,12 @@ void store_read_keys(const struct phase_host *host)
         }
     }
     all->is_over = true;
+}
+
+void store_read_keys(const struct phase_host *host)
+{
+    const struct timeline *t = host->timeline;
+    if (t->journal->settle.done && t->settle.set != 0) {
+        store_read_keys_via(host, t->settle.set);
+    }
 }

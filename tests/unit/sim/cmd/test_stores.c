@@ -382,7 +382,7 @@ static void test_a_broken_driver_is_blamed_in_place_of_the_store(void **state)
 static void test_what_the_driver_does_not_offer_is_rejected(void **state)
 {
     (void)state;
-    prepare(DESCRIBES("", ""), LOAD("put: 1, get: 1", 2));
+    prepare(DESCRIBES("", ""), LOAD("put: 1, get: 1", 2) "settle: none\n");
     assert_run("none", 0, "verdict: pass");
     write_file("t.yaml",
                LOAD("txn: 1, watch: 1",

@@ -43,6 +43,10 @@ struct member_facts {
     struct periods installs; /* when it installed a snapshot */
     uint64_t most_bytes;     /* of its key space so far */
     ARRAY(struct prompt_time) prompt;
+    /* It was a voter in a set that had been a healthy quorum for the oracle's bound. */
+    struct periods must_serve;
+    /* It had less than nine tenths of what its leader had committed, as of the leader's commits. */
+    struct periods far_behind;
     struct periods absent; /* it had no process */
     struct periods closed; /* it served no clients */
     struct periods paused;

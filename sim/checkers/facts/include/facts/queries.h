@@ -16,8 +16,9 @@ bool facts_had(const struct facts *facts, unsigned effects, int64_t time_ns);
 int64_t facts_lag_ns(const struct facts *facts, int64_t time_ns);
 /* True if a fault may have made a message arrive late between these times. */
 bool facts_delayed(const struct facts *facts, int64_t from_ns, int64_t to_ns);
-/* The same, or a member has lost power less than etcd's stream timeout before. */
-bool facts_streams_may_hang(const struct facts *facts, int64_t from_ns, int64_t to_ns);
+/* The same, or one of these members has lost power less than etcd's stream timeout before. */
+bool facts_streams_may_hang(const struct facts *facts, uint64_t members, int64_t from_ns,
+                            int64_t to_ns);
 /* True if a fault may have delayed the bytes between a client and the member in this time. */
 bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);
 /* Returns since when the bytes can have waited that a member reads at this time: since the
@@ -110,6 +111,8 @@ bool facts_have_short_turns(const struct facts *facts);
 /* True if the work was ordinary in this time and the second before. Large requests and answers
  * count only after facts_finish: they delay the connections of clients, and not the members. */
 bool facts_ordinary(const struct facts *facts, int64_t from_ns, int64_t to_ns);
+/* The same without regard to slow processors. Only after facts_finish. */
+bool facts_ordinary_data(const struct facts *facts, int64_t from_ns, int64_t to_ns);
 
 /* lease_time.c; not for members that are polled */
 /* A lease that no client renews any more. */

@@ -32,6 +32,15 @@ enum raft_circumstance {
     RAFT_REPEATED_ROUND
 };
 
+enum raft_disk {
+    /* It reports each of its errors, so a process knows what is durable. */
+    RAFT_DISK_SOUND,
+    /* It ignores fsyncs, or has another silent fault. The process is followed, but not checked. */
+    RAFT_DISK_DOUBTFUL,
+    /* It has lost durable data, or has returned wrong bytes. The process is no longer followed. */
+    RAFT_DISK_DAMAGED
+};
+
 /* How the model sees a member's machine, and reports its cases. Each function gets `data` of
  * struct raft_process_start. */
 struct raft_host {
@@ -43,13 +52,14 @@ struct raft_host {
     size_t (*read)(void *data, const char *path, uint64_t offset, uint8_t *into, size_t len);
     /* True if a power failure now would keep these bytes. */
     bool (*survives)(void *data, const char *path, uint64_t offset, uint64_t len);
-    /* False if the disk has lost, changed or refused data since the process started. */
-    bool (*disk_is_sound)(void *data);
+    enum raft_disk (*disk_state)(void *data);
     /* True while a failpoint pauses one of the process's goroutines. */
     bool (*is_held)(void *data);
     const char *(*name)(void *data, member_id_t id);
     /* Counts a case that has held, or that the model could not decide. */
     void (*count)(void *data, enum rule_name rule, bool held);
+    /* Reports that events of the process are checked by no rule of the model. */
+    void (*unchecked)(void *data);
     /* Reports a violation. `text` continues a sentence that begins with the member's name. */
     void (*violated)(void *data, enum rule_name rule, const char *text,
                      enum raft_circumstance circumstance);

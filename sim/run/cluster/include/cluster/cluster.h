@@ -122,6 +122,7 @@ struct member {
     /* number of disk requests that had failed, or had read wrong bytes, when the member's process
      * was started */
     uint64_t disk_failed;
+    uint64_t disk_misread;
     uint64_t disk_refused;
     uint64_t disk_pages_lost;
     struct raft_process *followed; /* the model of its process; NULL: there is none */

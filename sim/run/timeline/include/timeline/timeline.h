@@ -274,6 +274,14 @@ bool keys_begin(struct timeline *t);
 
 /* settle.c */
 void settle_begin(struct timeline *t);
+/* The first part of settle_begin, which may come earlier. */
+void settle_end_clients(struct timeline *t);
+/* True if a probe or an application may go on writing after that. */
+bool settle_has_writers(const struct timeline *t);
+#define SETTLE_READ_WORDS 5
+/* Writes the command that reads all keys with their revisions, by which the checkers find lost
+ * writes. Returns the number of its words. */
+size_t settle_read_command(const struct timeline *t, const char **words);
 /* Returns the URL at which the member listens for its peers. */
 const char *settle_peer_url(struct timeline *t, const struct member_view *m);
 /* Starts a `member update` with that URL. `ended` may be NULL. */

@@ -54,9 +54,14 @@ static bool survives(void *data, const char *path, uint64_t offset, uint64_t len
     return offset + len <= file_at(data, path)->durable;
 }
 
-static bool disk_is_sound(void *data)
+static enum raft_disk disk_state(void *data)
 {
-    return !((struct member *)data)->disk_is_faulty;
+    return ((struct member *)data)->disk;
+}
+
+static void unchecked(void *data)
+{
+    ((struct member *)data)->was_unchecked = true;
 }
 
 static bool is_held(void *data)
@@ -84,8 +89,8 @@ static void violated(void *data, enum rule_name rule, const char *text, enum raf
     buf_printf(&m->violation, "%s: %s\n", rule_at(rule)->id, text);
 }
 
-static const struct raft_host host = {list_files, read_file, survives,   disk_is_sound,
-                                      is_held,    name_of,   count_case, violated};
+static const struct raft_host host = {list_files, read_file,  survives,  disk_state, is_held,
+                                      name_of,    count_case, unchecked, violated};
 
 /* Files
  * ------------------------------------------------------------------------------------------*/

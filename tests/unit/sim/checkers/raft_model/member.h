@@ -34,7 +34,8 @@ struct member {
     struct file *database;
     uint64_t transaction;
     int64_t now_ns;
-    bool disk_is_faulty;
+    enum raft_disk disk;
+    bool was_unchecked;
     bool is_held;
     struct rule_tally tally;
     struct buf violation;

@@ -211,18 +211,30 @@ static void test_a_forced_member_commits_the_removal_of_the_others_alone(void **
     assert_int_equal(m->tally.rules[RULE_COMMIT_QUORUM].held, 1);
 }
 
-static void test_a_member_on_a_faulty_disk_is_reported_as_unchecked(void **state)
+static void test_a_member_on_a_damaged_disk_is_reported_as_unchecked(void **state)
 {
     struct member *m = *state;
-    m->disk_is_faulty = true;
+    m->disk = RAFT_DISK_DAMAGED;
     save_entry(m, 6, 2);
     sync_wal(m);
-    m->disk_is_faulty = false;
+    m->disk = RAFT_DISK_SOUND;
     SENDS(m, 2, APPEND_RESULT, 2, .index = 9);
     expect_none(m);
-    evidence_note(&m->tally);
-    UNCHECKED(RULE_RESTARTABLE, NEEDS_COMPARABLE);
-    UNCHECKED(RULE_DURABLE_TRUE, NEEDS_COMPARABLE);
+    assert_true(m->was_unchecked);
+}
+
+static void test_a_member_is_checked_again_when_its_disk_no_longer_ignores_fsyncs(void **state)
+{
+    struct member *m = *state;
+    m->disk = RAFT_DISK_DOUBTFUL;
+    save_entry(m, 6, 2);
+    sync_wal(m);
+    expect_none(m);
+    assert_true(m->was_unchecked);
+    m->disk = RAFT_DISK_SOUND;
+    save_entry(m, 9, 2);
+    sync_wal(m);
+    assert_int_equal(m->tally.rules[RULE_RESTARTABLE].broken, 1);
 }
 
 int main(void)
@@ -243,7 +255,8 @@ int main(void)
         MEMBER_TEST(test_only_an_addition_that_etcd_may_reject_has_two_outcomes),
         MEMBER_TEST(test_a_restart_from_the_database_may_know_later_members),
         MEMBER_TEST(test_a_forced_member_commits_the_removal_of_the_others_alone),
-        MEMBER_TEST(test_a_member_on_a_faulty_disk_is_reported_as_unchecked),
+        MEMBER_TEST(test_a_member_on_a_damaged_disk_is_reported_as_unchecked),
+        MEMBER_TEST(test_a_member_is_checked_again_when_its_disk_no_longer_ignores_fsyncs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

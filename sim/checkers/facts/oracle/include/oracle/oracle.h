@@ -27,7 +27,8 @@
  * oracle_predict predicts without knowing the leader. Its *must* needs a long time without faults,
  * because an election may come first. oracle_present looks at the member that leads now: without
  * one, nothing is committed until the next election; with one, faults that do not affect its quorum
- * change nothing. The prediction for writes joins both. */
+ * change nothing. oracle_healthy_quorums finds the quorums that have to serve their own clients,
+ * whatever happens to the other members. The prediction for writes joins all three. */
 #ifndef ORACLE_ORACLE_H
 #define ORACLE_ORACLE_H
 
@@ -41,6 +42,9 @@
 
 #define ORACLE_MEMBERS_MAX 64
 #define ORACLE_NOBODY      SIZE_MAX
+/* Of more healthy voters, only the set of all is tried as a healthy quorum. */
+#define ORACLE_SUBSET_VOTERS 9
+#define ORACLE_QUORUMS_MAX   (1 << ORACLE_SUBSET_VOTERS)
 
 struct oracle_config {
     index_t index;
@@ -60,12 +64,20 @@ struct oracle_member {
     bool disk_works;
     bool published; /* true if the current process of the member serves clients */
     bool reached;   /* true if the client and the member have two-way links */
+    bool unused;    /* true if it stays a learner, so that the client sends it no writes */
     /* true if the member has not applied all entries that it knew as committed when it started */
     bool replaying;
     /* true if the member has not applied all entries that were committed when it started */
     bool fetching;
     /* true if the member lacks so many committed entries that it must first catch up */
     bool behind;
+    /* The following fields are only for oracle_healthy_quorums. */
+    bool impaired;  /* true if its disk, processor or data has a fault of unknown effect */
+    bool contends;  /* true if it leads or asks for votes, or if its role is not known */
+    term_t term;    /* 0: not known */
+    uint64_t plain; /* the members to which its links have no fault */
+    /* the member that it takes for its leader, as a bit; 0: none, or not known */
+    uint64_t follows;
     /* The following fields are only for oracle_present. */
     bool leads;    /* true if the member leads, and has committed an entry of its term */
     size_t leader; /* index of the member that leads the term of this one; ORACLE_NOBODY: unknown */
@@ -104,6 +116,23 @@ struct oracle_answer {
  * while it fulfils the conditions, because they have to hold for the same set until the bound is
  * reached. */
 struct oracle_answer oracle_predict(const struct oracle_view *view, uint64_t previous);
+
+/* A set of voters is a *healthy quorum* if
+ *   - it is a quorum in every possible configuration;
+ *   - its members run, are neither impaired nor behind, and were not asked to stop;
+ *   - the links between them have no fault;
+ *   - no member outside of it disturbs it. A voter does if its messages can arrive, and it has a
+ *     later term, contends for the present one, or is followed by a member of the set.
+ * So a member that is stalled or in an unknown state counts as down until it takes part in an
+ * election. A set that has been a healthy quorum for oracle_bound_ns has a leader, and its members
+ * in `voting` must serve the requests that they receive. */
+struct oracle_quorums {
+    uint64_t sets[ORACLE_QUORUMS_MAX]; /* in descending order */
+    size_t count;
+    uint64_t voting; /* the members that are voters in every possible configuration */
+};
+
+void oracle_healthy_quorums(const struct oracle_view *view, struct oracle_quorums *quorums);
 
 /* What the present leader can do. `writes` is
  *   ORACLE_NEVER   if no member leads that has committed an entry of its term and is connected to a
@@ -241,6 +270,8 @@ void oracle_track_join(struct oracle_track *track, const struct oracle_track *qu
                        const struct oracle_track *leader);
 /* Makes *may* of the times of *must* in [from, to) of an ended track. */
 void oracle_track_doubt(struct oracle_track *track, int64_t from_ns, int64_t to_ns);
+/* Makes *must* of the times in [from, to) of an ended track, except those of *cannot*. */
+void oracle_track_demand(struct oracle_track *track, int64_t from_ns, int64_t to_ns);
 /* Returns the prediction for the whole time from `from` to `to`, both included; ORACLE_MAY if it
  * changes in that time, or if oracle_track_move or oracle_track_break was called for a time in it.
  * Call oracle_track_end first. */

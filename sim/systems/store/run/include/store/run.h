@@ -22,6 +22,7 @@ size_t store_member_variables(const struct member *m, struct env_var *vars);
 
 /* final_reads.c */
 void store_read_keys(const struct phase_host *host);
+void store_read_keys_via(const struct phase_host *host, uint64_t via);
 
 /* control.c */
 void store_repeat_without_faults(const struct phase_host *host);

@@ -266,9 +266,75 @@ static void test_move_keeps_the_bound_but_requests_during_it_may_fail(void **sta
     mem_pool_free(pool);
 }
 
+/* Returns the healthy quorums, with one hexadecimal digit for each. */
+static uint64_t quorums_of(struct oracle_view v)
+{
+    struct oracle_quorums quorums;
+    uint64_t digits = 0;
+    oracle_healthy_quorums(&v, &quorums);
+    for (size_t i = 0; i < quorums.count; i++) {
+        digits = digits << 4 | quorums.sets[i];
+    }
+    return digits;
+}
+
+/* The first member leads in term 2. */
+static struct oracle_view led(size_t count)
+{
+    struct oracle_view v = healthy(count);
+    for (size_t i = 0; i < count; i++) {
+        v.members[i].plain = UINT64_MAX;
+        v.members[i].term = 2;
+        v.members[i].follows = 1;
+        v.members[i].contends = i == 0;
+    }
+    return v;
+}
+
+static void test_an_impaired_voter_counts_as_down_until_it_takes_part_in_an_election(void **state)
+{
+    (void)state;
+    struct oracle_view v = led(3);
+    assert_int_equal(quorums_of(v), 0x753);
+    v.members[2].impaired = true;
+    assert_int_equal(quorums_of(v), 0x3);
+    v.members[2].term = 3;
+    assert_int_equal(quorums_of(v), 0);
+    v.open[2] = 4;
+    assert_int_equal(quorums_of(v), 0x3);
+}
+
+static void test_an_impaired_leader_disturbs_until_it_is_replaced(void **state)
+{
+    (void)state;
+    struct oracle_view v = led(3);
+    v.members[0].impaired = true;
+    assert_int_equal(quorums_of(v), 0);
+    v.members[1].term = 3;
+    v.members[1].follows = 0;
+    assert_int_equal(quorums_of(v), 0);
+    v.members[2].follows = 0;
+    assert_int_equal(quorums_of(v), 0x6);
+}
+
+static void test_a_faulty_link_only_affects_the_quorums_that_need_it(void **state)
+{
+    (void)state;
+    struct oracle_view v = led(3);
+    v.members[0].plain = ~UINT64_C(4);
+    assert_int_equal(quorums_of(v), 0x3);
+    v.members[0].running = false; /* its heartbeats may still be under way */
+    assert_int_equal(quorums_of(v), 0);
+    v.members[0].plain = UINT64_MAX;
+    assert_int_equal(quorums_of(v), 0x6);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_an_impaired_voter_counts_as_down_until_it_takes_part_in_an_election),
+        cmocka_unit_test(test_an_impaired_leader_disturbs_until_it_is_replaced),
+        cmocka_unit_test(test_a_faulty_link_only_affects_the_quorums_that_need_it),
         cmocka_unit_test(test_a_healthy_cluster_must_serve),
         cmocka_unit_test(test_a_member_that_was_added_and_never_started_stalls_two),
         cmocka_unit_test(test_member_that_never_started_stalls_two_even_if_its_id_is_known),

@@ -1,0 +1,55 @@
+"""The checks stay on beside learners and disk faults, and on stores: service.py QUORATE [TEST]."""
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+QUORATE = os.path.abspath(sys.argv.pop(1))
+DRIVER = pathlib.Path(__file__).resolve().with_name("forgetful_store.py")
+HEAD = "version: 1\nscenario: s\nmembers: [n1, n2, n3]\n"
+FAST = "leader: n1\nboot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150%s}\n"
+
+
+class Case(unittest.TestCase):
+    def run_scenario(self, text, platform="sim:etcd", code=0):
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "s.yaml")
+        file.write_text(HEAD + text)
+        done = subprocess.run([QUORATE, "run", file, "--on", platform, "--verbose"], text=True, capture_output=True)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return " ".join(done.stdout.split())
+
+
+class Etcd(Case):
+    def test_writes_must_pass_beside_a_learner_and_a_stalled_disk(self):
+        said = self.run_scenario(FAST % "" + """learners: [n4]
+probe: {put: 200ms}
+timeline: [{at: 100ms, crash: n1}, {at: 100ms, disk: {member: n4, stall: true}, for: 3s}]
+until: 3s""")
+        self.assertGreaterEqual(int(re.search(r"predicted must (\d+)%", said)[1]), 60)
+
+    def test_an_idle_follower_has_caught_up_with_its_snapshot(self):
+        self.run_scenario(FAST % ", snapshot-count: 4, experimental-snapshot-catchup-entries: 2" + """timeline:
+  - {at: 0s, link: n1 -> n3, messages: append, loss: 100%, as: cut}
+  - {calls: {Put: {key: a}, times: 20}, via: n1}
+  - {after: 100ms, heal: cut}
+until: 3s""")
+
+    def test_a_member_that_the_model_cannot_check_is_reported(self):
+        said = self.run_scenario(FAST % "" + """timeline:
+  - {disk: {member: n3, lie: true}, as: lie}
+  - {ctl: put a 1}
+  - {heal: lie}""")
+        self.assertIn("because the model of Raft cannot check a member", said)
+
+
+class Store(Case):
+    def test_the_next_leader_of_a_store_has_to_return_every_key(self):
+        said = self.run_scenario("load: {clients: 1, mix: {put: 1}, rate: 5/s}\nuntil: 1s", f"sim:store={DRIVER}", 1)
+        self.assertIn("fingerprint: store/lost-write", said)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,153 @@
+/* A healthy quorum has to serve, whatever happens to the other members, and again in the
+ * examination at the end. The tests make members hang without the knowledge of the checkers. */
+#include "support/changed.h"
+
+#define HEAD      "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\n"
+#define FIVE      "version: 1\nscenario: t\nmembers: [n1, n2, n3, n4, n5]\nleader: n1\n"
+#define FAST      "flags: {heartbeat-interval: 30, election-timeout: 150}\n"
+#define LEARNER   "learners: [n4]\n"
+#define SLOW_DISK "{at: 0s, disk: {member: n5, slow: 50ms}}"
+#define LOAD      "load: {clients: 1, mix: {put: 1}, rate: 10/s, timeout: 100ms}\n"
+#define NO_SETTLE "settle: none\n"
+
+static struct node *node_at(struct run *run, size_t member)
+{
+    return simulated_node(run->timeline->members[member].node);
+}
+
+static void hang_all(struct engine_event *event)
+{
+    struct run *run = run_of(event);
+    for (size_t i = 0; i < run->journal->member_count; i++) {
+        if (run->journal->members[i].running) {
+            node_pause(node_at(run, i));
+        }
+    }
+}
+
+static void expect_election(const char *text, const char *fingerprint)
+{
+    play_changed(text, 1001 * MS_NS, hang_all, fingerprint);
+}
+
+#define CRASHES(steps) FAST NO_SETTLE LOAD "until: 4s\ntimeline: [{at: 1s, crash: n1}" steps "]\n"
+
+static void test_a_leader_is_demanded_beside_learners_and_faulty_voters(void **state)
+{
+    (void)state;
+    expect_election(HEAD LEARNER CRASHES(""), "oracle/must/election");
+    expect_election(FIVE CRASHES(", " SLOW_DISK), "oracle/must/election");
+    expect_election(FIVE CRASHES(", {at: 0s, link: n4 -> n5, loss: 20%}"), "oracle/must/election");
+    expect_election(HEAD CRASHES(", {at: 0s, link: n2 -> n3, loss: 20%}"), "");
+}
+
+static int64_t outage_ns;
+
+/* Makes it seem that the clients have given up each write in the last part of the timeline. */
+static void abandon_writes(struct engine_event *event)
+{
+    struct journal *journal = run_of(event)->journal;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        struct call *call = &journal->calls.calls.items[i];
+        if (call->method == METHOD_PUT && call->end == CALL_END_OK &&
+            call->sent_ns > journal_now(journal) - outage_ns) {
+            call->end = CALL_END_ABANDONED;
+            call->end_ns = call->sent_ns + 100 * MS_NS;
+            call->status = GRPC_DEADLINE_EXCEEDED;
+            call->answer = call_bytes_keep(&journal->calls, slice_str(err_text(ERR_DEADLINE)));
+        }
+    }
+}
+
+#define WRITES(steps)                                                                    \
+    FIVE FAST NO_SETTLE "load: {clients: 1, mix: {put: 1}, rate: 10/s, timeout: 100ms, " \
+                        "endpoints: [n2]}\nuntil: 4s\ntimeline: [" steps "]\n"
+
+static void test_clients_with_short_timeouts_have_to_be_served_too(void **state)
+{
+    (void)state;
+    outage_ns = 1500 * MS_NS;
+    play_changed(WRITES(SLOW_DISK), 3999 * MS_NS, abandon_writes, "oracle/must/call");
+    BROKEN(RULE_CALL_SERIES);
+    play_changed(WRITES("{at: 0s, disk: {member: n2, slow: 1ms}}"), 3999 * MS_NS, abandon_writes,
+                 "");
+    outage_ns = 400 * MS_NS;
+    play_changed(WRITES(SLOW_DISK), 3999 * MS_NS, abandon_writes, "");
+}
+
+static void resume_at_write(struct engine_event *event)
+{
+    struct run *run = run_of(event);
+    if (run->timeline->settle_tries > 0) {
+        node_resume(node_at(run, 2));
+    } else {
+        engine_set(run->engine, event, journal_now(run->journal) + 10 * MS_NS);
+    }
+}
+
+static void hang_until_write(struct engine_event *event)
+{
+    node_pause(node_at(run_of(event), 2));
+    event->run = resume_at_write;
+    resume_at_write(event);
+}
+
+#define RESTARTS HEAD FAST "until: 2s\ntimeline: [{at: 0s, crash: n3, for: 100ms}]\n"
+
+static void test_a_voter_has_to_serve_a_read_before_the_next_write(void **state)
+{
+    (void)state;
+    play_changed(RESTARTS, 1999 * MS_NS, hang_until_write, "audit/first-read");
+    BROKEN(RULE_EXAMINED_READ);
+    play_changed(RESTARTS "audit: none\n", 1999 * MS_NS, hang_until_write, "");
+}
+
+static void hang_when_isolated(struct engine_event *event)
+{
+    struct run *run = run_of(event);
+    const struct member_view *members = run->journal->members;
+    if ((members[0].open_to & members[1].open_to & members[2].open_to & 7) != 7) {
+        hang_all(event);
+    } else {
+        engine_set(run->engine, event, journal_now(run->journal) + MS_NS / 10);
+    }
+}
+
+static void test_a_bare_quorum_has_to_serve_at_the_end(void **state)
+{
+    (void)state;
+    play_changed(RESTARTS, 1999 * MS_NS, hang_when_isolated, "audit/bare/quorum");
+    BROKEN(RULE_EXAMINED_QUORUM);
+}
+
+static void test_the_examination_changes_no_metric(void **state)
+{
+    struct fixture with;
+    struct fixture without;
+    (void)state;
+    setup(&with, RESTARTS "load: {clients: 2, mix: {put: 1, get: 1}, rate: 20/s}\n", false);
+    setup(&without, RESTARTS "load: {clients: 2, mix: {put: 1, get: 1}, rate: 20/s}\naudit: none\n",
+          false);
+    go(&with);
+    go(&without);
+    assert_int_equal(with.run->journal->examination.read, 7);
+    assert_int_not_equal(with.run->journal->examination.isolated, 0);
+    const char *metrics = strstr(buf_cstr(&with.told), "\nfigures ");
+    assert_non_null(metrics);
+    size_t len = (size_t)(strstr(metrics, "\nlost ") - metrics);
+    assert_memory_equal(metrics, strstr(buf_cstr(&without.told), "\nfigures "), len);
+    teardown(&with);
+    teardown(&without);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_leader_is_demanded_beside_learners_and_faulty_voters),
+        cmocka_unit_test(test_clients_with_short_timeouts_have_to_be_served_too),
+        cmocka_unit_test(test_a_voter_has_to_serve_a_read_before_the_next_write),
+        cmocka_unit_test(test_a_bare_quorum_has_to_serve_at_the_end),
+        cmocka_unit_test(test_the_examination_changes_no_metric),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

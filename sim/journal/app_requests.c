@@ -81,6 +81,13 @@ static const char *member_at(const struct app_decoder *d, struct slice address)
 static const char *shown_error(const struct app_decoder *d, struct slice error)
 {
     struct buf text = {.mem = d->journal->mem};
+    /* An error of the JSON API is an object. */
+    ptrdiff_t at = slice_starts_with(error, "{") ? text_find(error, "\"message\":") : -1;
+    if (at >= 0) {
+        struct slice rest = slice_from(error, (size_t)at + strlen("\"message\":"));
+        (void)slice_cut(&rest, '"');
+        error = slice_cut(&rest, '"');
+    }
     text_printable(&text, slice_of(error.ptr, MIN(error.len, ERROR_BYTES)));
     const char *shown = journal_shared(d->journal, slice_str(buf_cstr(&text)));
     buf_fini(&text);

@@ -63,7 +63,8 @@ struct traffic {
     /* HTTP/1.1 */
     struct http_reader http[2];
     struct api_call call;
-    char status[4]; /* of the response that is being read */
+    char status[4];     /* of the response that is being read */
+    bool ends_by_close; /* likewise: it has no length */
     struct observed_call observed;
     /* HTTP/2 */
     size_t preface_left;

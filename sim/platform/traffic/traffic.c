@@ -26,6 +26,9 @@ struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t nod
 void traffic_free(struct traffic *t)
 {
     frames_free(t);
+    if (t->kind == TRAFFIC_HTTP1 && t->ends_by_close && t->held[1].len > 0) {
+        observed_json(t, true, false, buf_slice(&t->held[1]));
+    }
     observed_end(t, &t->observed, STREAM_BROKEN);
     if (t->tls != NULL) {
         tls_reader_fini(t->tls);
@@ -86,6 +89,14 @@ static void read_head(struct traffic *t, bool answer)
     }
 }
 
+/* A response to HTTP/1.0 has no chunks, so the body of a stream ends with its connection. */
+static bool lasts_until_close(const struct traffic *t)
+{
+    const struct http_reader *r = &t->http[1];
+    return r->state == HTTP_AT_END && t->call.types[1] != NULL && strcmp(t->status, "200") == 0 &&
+           http_reader_field(r, "content-length").len == 0;
+}
+
 static bool read_http(struct traffic *t, bool answer, struct slice bytes)
 {
     struct http_reader *r = &t->http[answer];
@@ -96,6 +107,11 @@ static bool read_http(struct traffic *t, bool answer, struct slice bytes)
     while ((part = http_reader_next(r, &bytes, &body)) > 0) {
         if (part == HTTP_HEAD) {
             read_head(t, answer);
+            if (answer && lasts_until_close(t)) {
+                t->ends_by_close = true;
+                r->state = HTTP_IN_BODY;
+                r->left = UINT64_MAX;
+            }
         } else if (part == HTTP_BODY) {
             buf_add(held, body.ptr, held->len <= most ? body.len : 0);
         }

@@ -51,6 +51,12 @@ class Metrics(Case):
             calls, outcome = json_run(self, "", start + script + "; sleep 99", more="until: 4s")
             self.assertEqual((calls["canceled_watches"], outcome["harms"].get("canceled_watches", 0)), (canceled,) * 2)
 
+    def test_a_stream_of_the_json_api_is_read_without_chunks(self):
+        post = "curl -s --http1.0 ${ETCDCTL_ENDPOINTS%%,*}/v3/lease"
+        line = f"""w={post}/grant -d '{{"ID": 7, "TTL": 60}}'; {post}/keepalive -d '{{"ID": 7}}'; sleep 99"""
+        calls, _ = json_run(self, "", line, more="until: 2s")
+        self.assertEqual((calls["calls_served"], calls["calls_failed"]), (2, 0))
+
     def test_expect_limits_each_metric(self):
         line = f"w={GET}; {GET} --rev=99; sleep 99"
         right = {"calls-served": 1, "calls-failed": 0, "calls-rejected": 1, "calls-in-faults": 0, "lost-leases": 0,

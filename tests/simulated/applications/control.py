@@ -63,6 +63,11 @@ class Steps(Case):
             ask 200 '' 'heal:'; quoratectl get a""")
         self.quorate("run", self.scenario("w: {exit: 0}", more="until: 9s\ncontrol: true"), "--app", "w=sh t.sh")
 
+    def test_a_step_may_name_a_site(self):
+        (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: [n1, n2, n3]\ncontrol: true\nuntil: 9s\n"
+                                         "sites: {east: [n1], west: [n2, n3]}")
+        script(self, "quoratectl get a; ask 200 '(n2, n3)' 'crash: west'", scenario="t.yaml")
+
     def test_a_recorded_scenario_leaves_the_steps_to_the_application(self):
         said = script(self, "ask 200 '' 'crash: n1'; until quoratectl put a 1; do sleep 1; done", "-o", "r.yaml",
                       command="record")

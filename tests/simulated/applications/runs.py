@@ -341,7 +341,7 @@ class Commands(Case):
                          "caveat .* before 1 of the 2 faults")
         self.assertNotRegex(self.quorate("run", "t.yaml", "--", "sh", "-c", "sleep 4; etcdctl get a"),
                             "caveat +the application")
-        stuck = ["--", "sh", "-c", "printf stuck-$((6 * 7)); sleep 99"]
+        stuck = ["--", "sh", "-c", "etcdctl get a; printf stuck-$((6 * 7)); sleep 99"]
         self.assertIn("stuck-42", self.quorate("run", "t.yaml", "--wait", "1s", *stuck, code=8))
         self.assertIn("stuck-42", self.quorate("run", "t.yaml", "--until", "1s", *stuck))
 

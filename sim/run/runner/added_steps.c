@@ -24,7 +24,15 @@ static void begin_file(const struct scenario *s, struct buf *file)
     }
     buf_add_str(file, s->site_count > 0 ? "]\nsites:\n" : "]\n");
     for (size_t i = 0; i < s->site_count; i++) {
-        buf_printf(file, "  %s: []\n", s->sites[i].name);
+        const char *separator = "";
+        buf_printf(file, "  %s: [", s->sites[i].name);
+        for (size_t k = 0; k < s->member_count; k++) {
+            if (s->members[k].site == i) {
+                buf_printf(file, "%s%s", separator, s->members[k].name);
+                separator = ", ";
+            }
+        }
+        buf_add_str(file, "]\n");
     }
     buf_add_str(file, s->app_count > 0 ? "apps:\n" : "");
     for (size_t i = 0; i < s->app_count; i++) {

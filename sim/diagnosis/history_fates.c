@@ -23,6 +23,20 @@ static const struct app_request *successor_of(const struct instance_view *instan
     return NULL;
 }
 
+/* Returns the last lost lease or ended watch, unless another one has followed it. */
+static const struct app_loss *lasting_loss(const struct instance_view *instance, bool of_leases,
+                                           int64_t until_ns)
+{
+    const struct app_loss *last = NULL;
+    ARRAY_EACH (loss, instance->requests.losses) {
+        if ((loss->kind == APP_LEASE_LOST) == of_leases && loss->time_ns < until_ns &&
+            (last == NULL || loss->time_ns > last->time_ns)) {
+            last = loss;
+        }
+    }
+    return last != NULL && successor_of(instance, last, until_ns) == NULL ? last : NULL;
+}
+
 struct fate fate_of(const struct instance_view *instance, int64_t until_ns)
 {
     const struct app_requests *all = &instance->requests;
@@ -43,15 +57,8 @@ struct fate fate_of(const struct instance_view *instance, int64_t until_ns)
             fate.overcome = r;
         }
     }
-    ARRAY_EACH (loss, all->losses) {
-        if (loss->kind == APP_LEASE_LOST && loss->time_ns <= until_ns &&
-            (fate.lease == NULL || loss->time_ns > fate.lease->time_ns)) {
-            fate.lease = loss;
-        }
-    }
-    if (fate.lease != NULL && successor_of(instance, fate.lease, until_ns) != NULL) {
-        fate.lease = NULL;
-    }
+    fate.lease = lasting_loss(instance, true, until_ns);
+    fate.watch = lasting_loss(instance, false, until_ns);
     return fate;
 }
 
@@ -119,7 +126,7 @@ static void add_losses(struct history *h, const struct instance_view *instance, 
     const struct app_loss *newest[LOSSES_SHOWN] = {NULL};
     size_t count = 0;
     ARRAY_EACH (loss, instance->requests.losses) {
-        if ((loss->kind == APP_LEASE_LOST) != of_leases || loss->time_ns > until_ns) {
+        if ((loss->kind == APP_LEASE_LOST) != of_leases || loss->time_ns >= until_ns) {
             continue;
         }
         count++;

@@ -50,13 +50,18 @@ static void tell_fate(struct inquiry *q, int64_t time_ns)
         o->why = inquiry_text(q, "%s; its lease had ended at %s, and it got no other", o->why,
                               inquiry_time(q, fate.lease->time_ns));
     }
+    if (fate.watch != NULL) {
+        from_ns = MIN(from_ns, fate.watch->time_ns);
+        o->why = inquiry_text(q, "%s; its last watch had ended at %s", o->why,
+                              inquiry_time(q, fate.watch->time_ns));
+    }
     if (fate.failed != NULL && fate.served != NULL) {
         from_ns = MIN(from_ns, fate.failed->sent_ns);
         o->why = inquiry_text(q, "%s; it was last served at %s, and %zu request%s failed since",
                               o->why, inquiry_time(q, fate.served->end_ns), fate.failures,
                               fate.failures == 1 ? "" : "s");
     }
-    if (fate.lease != NULL || (fate.failed != NULL && fate.served != NULL)) {
+    if (fate.lease != NULL || fate.watch != NULL || (fate.failed != NULL && fate.served != NULL)) {
         o->from_ns = o->acted_ns = from_ns;
     }
 }

@@ -172,6 +172,7 @@ struct fate {
     size_t failures;                    /* after that */
     const struct app_request *overcome; /* the last one that failed before it */
     const struct app_loss *lease;       /* the last one that it lost, unless it has got another */
+    const struct app_loss *watch;       /* likewise */
 };
 struct fate fate_of(const struct instance_view *instance, int64_t until_ns);
 

@@ -81,6 +81,7 @@ class Facts(Case):
             def one(): watch(1); sleep(3); print("bad")
             def two(): sleep(0.2); put("i/1")""")
         self.assertRegex(page, r"w\.1: a watch was closed .*; it created no other")
+        self.assertLess(self.interval(page)[0], 1)
 
     def test_a_list_that_is_cut_says_so(self):
         page = self.page("""

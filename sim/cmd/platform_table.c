@@ -33,7 +33,8 @@ void platform_table_markdown(struct buf *out)
                 "refused, with the line.\n"
                 "Random faults of that kind are not drawn, and [rules](rules.md#preconditions) "
                 "that need it are not judged;\n"
-                "the run names both.\n\n| ability |");
+                "the run names both, except for variants of a fault that `kinds` does not "
+                "name.\n\n| ability |");
     for (enum platform_kind p = 0; p < PLATFORM_KINDS; p++) {
         buf_printf(out, " `%s` |", names[p]);
     }

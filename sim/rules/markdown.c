@@ -10,7 +10,8 @@ static const char head[] =
     "Each case of a rule holds, is [excused](#excuses), or breaks the rule. A run that lacks one\n"
     "of the [preconditions](#preconditions) does not judge the rule, or some of its cases, and "
     "says so. MUST, CANNOT\n"
-    "and the bound are those of [the oracle](../concepts/runs.md#the-oracle). \"Thesis\" is Diego\n"
+    "and the bound are those of [the oracle](../reference/verdicts.md#the-oracle). \"Thesis\" is "
+    "Diego\n"
     "Ongaro's *Consensus: Bridging Theory and Practice*.\n";
 
 static void write_rule(const struct rule *rule, struct buf *out)

@@ -113,11 +113,11 @@ void goals_tell(const struct campaign *c, bool verbose, struct buf *out)
         buf_add_str(out,
                     "  the campaign tested too little: it needs more seeds, or other faults\n");
         buf_add_str(
-            out,
-            counts.missed_evidence > 0
-                ? "  if those do not help, the store or application may be unable to do this\n"
-                  "  docs/concepts/runs.md lists what counts, and how a scenario can allow less\n"
-                : "");
+            out, counts.missed_evidence > 0
+                     ? "  if those do not help, the store or application may be unable to do this\n"
+                       "  docs/reference/verdicts.md lists what counts, and how a scenario can "
+                       "allow less\n"
+                     : "");
     } else if (c->options.shards > 1 && counts.sometimes + counts.missed_evidence > 0) {
         buf_add_str(out, "  `quorate merge --verdict` judges these for all shards together\n");
     }

@@ -13,7 +13,7 @@ import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
-TABLE = re.findall(r"(?m)^\| (\*\*.*?) \| (.*?) \| (.*?) \|", (HERE.parents[2] / "docs/concepts/disk.md").read_text())
+TABLE = re.findall(r"(?m)^\| (\*\*.*?) \| (.*?) \| (.*?) \|", (HERE.parents[2] / "docs/reference/disk.md").read_text())
 ROUNDS = 32
 OUTCOMES = {"kept": {"kept"}, "may be lost": {"kept", "lost"}}
 # Replaces a file without an fsync of its content, and fails if it finds it empty.

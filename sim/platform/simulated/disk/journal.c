@@ -1,7 +1,7 @@
 /* The journal of a mounted disk. Changes of names, sizes and modes become durable in the order in
  * which they were made. A sync commits only as much as its file system has to, although a real one
  * commits whole transactions: another commit may have ended the transaction at just that place.
- * docs/concepts/disk.md has the sources. */
+ * docs/reference/disk.md has the sources. */
 #include "base/duration.h"
 #include "impl.h"
 

@@ -13,7 +13,7 @@
  *   replaced by other bytes. A created, renamed or removed name is pending until its directory is
  *   synced, and a power failure keeps or drops each such change. Nothing becomes durable with age.
  * - After disk_mount it has the page cache, journal and drive of Linux, with ext4 or XFS.
- *   docs/concepts/disk.md says what each system call guarantees there.
+ *   docs/reference/disk.md says what each system call guarantees there.
  *
  * Further faults are in disk/fault.h.
  *

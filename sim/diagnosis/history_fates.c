@@ -66,8 +66,6 @@ static void write_request(struct history *h, const struct app_request *r)
 {
     buf_printf(&h->text, "%s to %s", app_request_name(r), r->member);
     if (r->error != NULL) {
-        buf_add_str(&h->text, ", at ");
-        format_time(h->journal, r->end_ns, &h->text);
         buf_printf(&h->text, ": %s", r->error);
     }
 }
@@ -83,13 +81,11 @@ static void add_requests(struct history *h, const struct instance_view *instance
             buf_printf(&h->text, "%s was never served; its first request: ", instance->name);
         }
         write_request(h, fate.failed);
-        history_note(h, CLUE_FATE,
-                     fate.served != NULL ? MAX(fate.failed->sent_ns, fate.served->end_ns)
-                                         : fate.failed->sent_ns);
+        history_note(h, CLUE_FATE, fate.failed->end_ns);
     } else if (fate.overcome != NULL) {
         buf_printf(&h->text, "%s: last failed request: ", instance->name);
         write_request(h, fate.overcome);
-        history_note(h, CLUE_FATE, fate.overcome->sent_ns);
+        history_note(h, CLUE_FATE, fate.overcome->end_ns);
     }
     if (fate.served != NULL && fate.failed != NULL) {
         buf_printf(&h->text, "%s: last served request: ", instance->name);

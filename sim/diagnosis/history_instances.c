@@ -5,6 +5,7 @@
 #include "pb/rpc.pb-c.h"
 
 #define LINES_SHOWN  3 /* of each instance */
+#define OTHERS_SHOWN 3 /* instances, beside the one that has failed */
 #define CALLS_SHOWN  5
 #define WRITES_SHOWN 8 /* of other instances */
 
@@ -142,6 +143,7 @@ void history_add_instances(struct history *h)
     const struct scene *scene = h->scene;
     const struct subjects brief = h->brief;
     const char *first = scene->f->instance;
+    size_t others = 0;
     /* The values are often what an application gets wrong. */
     h->brief.few_values = false;
     h->brief.long_values = true;
@@ -149,10 +151,14 @@ void history_add_instances(struct history *h)
         const size_t instance = (size_t)__builtin_ctzll(rest);
         const char *name = h->journal->instances[instance].name;
         first = first != NULL ? first : name;
+        if (strcmp(name, first) != 0 && others++ >= OTHERS_SHOWN) {
+            continue;
+        }
         history_add_fate(h, &h->journal->instances[instance], shown_until_ns(scene, name));
         add_lines(h, instance, shown_until_ns(scene, name));
         add_calls(h, name, shown_until_ns(scene, name));
     }
+    history_leave_out(h, others - MIN(others, OTHERS_SHOWN), "further instances", NULL);
     if (scene->origin.instances != 0) {
         add_writes(h, first, shown_until_ns(scene, first));
     }

@@ -21,17 +21,35 @@ static const struct call *recent_failed_call(const struct inquiry *q, size_t cal
     return failed;
 }
 
-static bool others_wrote_its_keys(const struct inquiry *q)
+static bool may_write(const struct app_request *request)
 {
-    const struct failure *f = q->f;
-    const struct subjects keys = instance_last_keys(q->scene, f->instance, f->time_ns);
-    ARRAY_EACH (call, q->journal->instance_calls.calls) {
-        if (call->sent_ns <= f->time_ns && strcmp(call->route->client->name, f->instance) != 0 &&
-            instance_call_writes(q->scene, call, &keys)) {
-            return true;
+    return app_request_uses_data(request) && request->method != METHOD_RANGE &&
+           request->method != METHOD_WATCH;
+}
+
+/* Returns from when on other instances may have changed what this one sees, and adds them to those
+ * that are involved. INT64_MAX: none has. */
+static int64_t involve_writers(struct inquiry *q, int64_t time_ns)
+{
+    const struct journal *journal = q->journal;
+    int64_t first_ns = INT64_MAX;
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        const struct instance_view *other = &journal->instances[i];
+        if (!other->ever_started || strcmp(other->name, q->f->instance) == 0) {
+            continue;
         }
+        const bool is_unseen = other->reached_instance || other->requests.is_encrypted ||
+                               !journal_can(journal, HAS_VIRTUAL_TIME);
+        int64_t wrote_ns = is_unseen ? MIN(journal->zero_ns, time_ns) : INT64_MAX;
+        ARRAY_EACH (request, other->requests.list) {
+            if (may_write(request) && request->sent_ns <= time_ns) {
+                wrote_ns = MIN(wrote_ns, request->sent_ns);
+            }
+        }
+        q->origin.instances |= wrote_ns != INT64_MAX && i < SCENARIO_INSTANCES_MAX ? bit(i) : 0;
+        first_ns = MIN(first_ns, wrote_ns);
     }
-    return false;
+    return first_ns;
 }
 
 /* Adds what has gone wrong for the instance and was never put right, and begins the interval there.
@@ -80,11 +98,15 @@ void inquire_instance(struct inquiry *q)
         q->origin.why =
             inquiry_text(q, "%s after its %s at %s had failed", q->origin.why,
                          call_method_name(failed->method), inquiry_time(q, failed->sent_ns));
-    } else if (reports && others_wrote_its_keys(q)) {
-        q->origin.culprit = NULL;
-        q->origin.why = inquiry_text(
-            q, "%s reported it, but other instances also wrote the keys that it used", f->instance);
     } else if (q->origin.why != NULL) {
         tell_fate(q, time_ns);
+    }
+    const int64_t shared_ns = reports || awaits ? involve_writers(q, time_ns) : INT64_MAX;
+    if (shared_ns != INT64_MAX) {
+        q->origin.culprit = NULL;
+        q->origin.acted_ns = time_ns;
+        q->origin.from_ns = MIN(shared_ns, q->origin.from_ns != 0 ? q->origin.from_ns : time_ns);
+        q->origin.why = inquiry_text(q, "%s %s; the data that it saw may be another instance's",
+                                     f->instance, q->origin.why != NULL ? q->origin.why : "failed");
     }
 }

@@ -78,8 +78,7 @@ class Facts(Case):
 
     def test_a_watch_that_was_not_opened_again_is_listed(self):
         page = self.page("""
-            def one(): watch(1); sleep(3); print("bad")
-            def two(): sleep(0.2); put("i/1")""")
+            def one(): watch(0); sleep(3); print("bad")""")
         self.assertRegex(page, r"w\.1: a watch was closed .*; it created no other")
         self.assertLess(self.interval(page)[0], 1)
 

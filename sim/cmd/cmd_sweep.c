@@ -1,6 +1,8 @@
 /* `quorate sweep`: crashes a member at each call on a file that it makes during a step. It records
  * the run, counts the calls, and writes the recording with one case for each; then a campaign plays
  * that file. All cases are the same run up to their crash, so they are forked at the step. */
+#include <unistd.h>
+
 #include "base/duration.h"
 #include "build.h"
 #include "campaign_line.h"
@@ -150,6 +152,9 @@ static int play(struct sweep *w)
     if (campaign_ran(c) && w->json) {
         campaign_json(c, &out);
         cmd_json(&out);
+    } else if (campaign_ran(c) && isatty(STDOUT_FILENO) == 1) {
+        campaign_digest(c, &out);
+        cmd_show(stdout, &out);
     } else if (campaign_ran(c)) {
         campaign_tell(c, false, &out);
         cmd_show(stdout, &out);

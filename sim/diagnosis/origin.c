@@ -115,8 +115,8 @@ static void complete(struct inquiry *q)
                                                       : "the run does not show who caused it";
     }
     if (never_began(q->journal) && !journal_can(q->journal, SEES_EVENTS)) {
-        o->why = inquiry_text(
-            q, "%s; the run ended in its warm-up, and its times count back from there", o->why);
+        o->why = inquiry_text(q, "%s; the run ended at 0s, while the cluster was first starting",
+                              o->why);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "failure.h"
 #include "rules/explain.h"
 
+#include "base/macros.h"
 #include "base/text.h"
 #include "shipped/shipped.h"
 
@@ -10,7 +11,9 @@
 #define LAST_LINES    20
 #define VERDICT_LINES 4 /* that follow the page */
 #define SUMMARY_LEAST 5
-#define FATE_LINES    6 /* on a terminal, for what has happened to a failed instance */
+/* On a terminal: the lines for the failure of an instance, and more for what has happened to it. */
+#define INSTANCE_LINES 5
+#define FATE_LINES     4
 
 void page_text(const char *text, size_t indent, struct buf *out)
 {
@@ -117,10 +120,13 @@ static struct slice summary_of(const struct diagnosis *d, size_t room, size_t mo
     if (d->diverged.text != NULL) {
         page_divergence_briefly(d, &summary);
     } else {
-        add_checker_lines(d, room, &summary);
+        add_checker_lines(d, more > 0 ? MIN(room, INSTANCE_LINES) : room, &summary);
     }
     if (d->findings.meanwhile != NULL && *d->findings.meanwhile == '\0') {
         page_meanwhile("", &summary);
+    }
+    if (more > 0 && d->findings.events.count > 0) {
+        buf_add_str(&summary, "  what led to it\n");
     }
     page_top_ranks(d, shows_events(d->journal), room + more, &summary);
     return buf_slice(&summary);

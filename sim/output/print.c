@@ -466,6 +466,9 @@ static void print_concise(struct printing *t, const struct print_options *option
     if (!options->without_answer) {
         output_answer(journal->given, journal->failures.count > 0, t->out);
     }
+    if (!journal->system->has_revisions && journal->member_count > 0) {
+        print_list(t, "histories", journal->histories); /* the main check of a store */
+    }
     print_omissions(t);
     print_failure_page(journal, PAGE_CONCISE, t->out);
     buf_add_str(t->out, "outcome: ");

@@ -299,7 +299,7 @@ static void print_observed(struct printing *t, struct lanes *lanes)
 static void print_legend(struct printing *t, const struct lanes *lanes, enum lane_kind kind)
 {
     static const char *const titles[] = {
-        "", "instances: ", "their calls: ", "predicted writes: ", "most writes: "};
+        "", "instances: ", "their calls: ", "predicted writes: ", "observed writes: "};
     char step[32];
     duration_format(step, sizeof(step), lanes->step_ns);
     buf_clear(&t->scratch);

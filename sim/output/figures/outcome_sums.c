@@ -11,7 +11,8 @@ void outcome_sums_add(struct outcome_sums *sums, const struct run_outcome *o, co
         struct harm_sum *sum = &sums->harms[harm];
         sum->runs += o->harms[harm] > 0;
         if (o->harms[harm] > sum->amount) {
-            const bool is_by_recovery = (harm == HARM_LOST_WRITES || harm == HARM_LOST_CHANGES) &&
+            const bool is_by_recovery = (harm == HARM_LOST_WRITES || harm == HARM_LOST_CHANGES ||
+                                         harm == HARM_SPLIT_BRAIN) &&
                                         o->harms[HARM_UNSAFE] == 0;
             *sum = (struct harm_sum){sum->runs, o->harms[harm], scenario, seed, is_by_recovery};
         }
@@ -49,7 +50,7 @@ void outcome_sums_write_harms(const struct outcome_sums *sums, int indent, struc
         buf_printf(out, "%*s%llu run%s: %s", indent, "", (unsigned long long)sum->runs,
                    sum->runs == 1 ? "" : "s", sum->runs > 1 && sum->amount > 1 ? "at worst " : "");
         harm_write(harm, sum->amount, out);
-        buf_add_str(out, sum->is_by_recovery ? " by restoring or rebuilding the cluster" : "");
+        buf_add_str(out, sum->is_by_recovery ? " when a step restored or rebuilt the cluster" : "");
         buf_printf(out, " (%s%s%llu)\n", sum->scenario != NULL ? sum->scenario : "",
                    sum->scenario != NULL ? "/" : "seed ", (unsigned long long)sum->seed);
     }

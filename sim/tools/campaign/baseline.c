@@ -257,9 +257,10 @@ void baseline_tell_counts(const struct failure_counts *counts, struct buf *out)
                (unsigned long long)counts->baseline, (unsigned long long)counts->baseline_runs);
 }
 
-void baseline_tell_evidence(const struct campaign *c, const struct kind *k, struct buf *out)
+void baseline_tell_failure(const struct campaign *c, const struct kind *k, struct buf *out)
 {
     const struct trial *trial = trial_of(c, k);
+    buf_printf(out, "%s: %s\n", kind_status(c, k), k->identifier);
     if (trial == NULL) {
         buf_printf(out, "  a run with the verdict %s is not compared\n", verdict_name(k->verdict));
         return;
@@ -282,12 +283,6 @@ void baseline_tell_evidence(const struct campaign *c, const struct kind *k, stru
         add_reproducer(c, trial, out);
         buf_add_str(out, "\n");
     }
-}
-
-void baseline_tell_failure(const struct campaign *c, const struct kind *k, struct buf *out)
-{
-    buf_printf(out, "%s: %s\n", kind_status(c, k), k->identifier);
-    baseline_tell_evidence(c, k, out);
 }
 
 static void tell_counts(const struct campaign *c, struct buf *out)

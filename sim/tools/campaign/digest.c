@@ -8,11 +8,13 @@
 
 #define WIDTH  100
 #define INDENT 5
+#define LABEL  9 /* the columns of "culprit: " and the like */
 
 /* What a failure means for the campaign, in the order in which they are shown. */
 enum standing {
     ACCEPTED,
     INHERITED,
+    NO_RESULT, /* the run has the verdict undecided or unfinished */
     KNOWN_BUG,
     UNDECIDED,
     NEW,
@@ -25,16 +27,13 @@ static enum standing standing_of(const struct campaign *c, const struct kind *k)
     if (!kind_counts(k)) {
         return k->known ? ACCEPTED : INHERITED;
     }
+    if (k->verdict == VERDICT_UNDECIDED || k->verdict == VERDICT_UNFINISHED) {
+        return NO_RESULT;
+    }
     if (c->baseline != NULL) {
         return k->against_baseline == TEST_REGRESSION ? REGRESSION : UNDECIDED;
     }
     return k->match.bug != NULL ? KNOWN_BUG : NEW;
-}
-
-/* "New" needs something old beside it. */
-static bool knows_failures(const struct campaign *c)
-{
-    return c->options.known.len > 0 || (c->options.target != NULL && c->options.target->etcd);
 }
 
 /* One bug of etcd may have several fingerprints. */
@@ -72,17 +71,9 @@ static void add_paragraph(const char *text, size_t indent, struct buf *out)
 
 static void tell_heading(const struct campaign *c, struct buf *out)
 {
-    size_t begun = 0;
-    ARRAY_EACH (part, c->parts) {
-        begun += part->runs > 0;
-    }
     campaign_plural(c->done, "run", out);
     if (c->parts.count == 1) {
         buf_printf(out, " of %s", c->parts.items[0].s->name);
-    } else if (begun < c->parts.count) {
-        buf_printf(out, " of %zu of the %zu scenarios", begun, c->parts.count);
-    } else {
-        buf_printf(out, " of %zu scenarios", begun);
     }
     buf_printf(out, " on %s", output_server(c->options.target));
     if (c->options.shards > 1) {
@@ -91,13 +82,13 @@ static void tell_heading(const struct campaign *c, struct buf *out)
     }
     buf_add_str(out, "\n");
     repeats_tell(c, out);
+    unchecked_family_tell(c, out);
 }
 
 /* The user's own scenarios were written to be run, so each one that was not is named. */
 static void tell_omissions(const struct campaign *c, struct buf *out)
 {
     size_t shipped = 0;
-    size_t changed = 0;
     ARRAY_EACH (entry, c->not_run) {
         shipped += !entry->warns;
         if (entry->warns) {
@@ -108,33 +99,37 @@ static void tell_omissions(const struct campaign *c, struct buf *out)
         }
     }
     ARRAY_EACH (part, c->parts) {
-        if (part->not_done.list.count > 0 && shipped_contains(part->s->path)) {
-            changed++;
-        } else if (part->not_done.list.count > 0) {
+        if (part->not_done.list.count > 0 && !shipped_contains(part->s->path)) {
             buf_printf(out, "%s was not carried out as written:\n", part->s->name);
             not_done_sums_write(&part->not_done, "     ", out);
         }
     }
-    if (campaign_exit(c) != 0) {
-        return; /* the rest only qualifies a pass */
-    }
-    if (shipped > 0) {
+    if (shipped > 0 && campaign_exit(c) == 0) {
         campaign_plural(shipped, "shipped scenario", out);
         buf_add_str(out, " cannot run on this server or with these options (--verbose says why)\n");
     }
-    if (changed > 0) {
-        campaign_plural(changed, "shipped scenario", out);
-        buf_add_str(out, " ran without some fault or setting (--verbose says which)\n");
-    }
-    unchecked_family_tell(c, out);
 }
 
 static void tell_outcomes(const struct campaign *c, struct buf *out)
 {
-    if (c->outcomes.grades[GRADE_DEGRADED] + c->outcomes.grades[GRADE_BAD] > 0) {
-        buf_add_str(out, "\nWhat the faults did to clients, although no rule was broken:\n");
-        outcome_sums_write_harms(&c->outcomes, 2, out);
+    const struct harm_sum *worst = c->outcomes.harms;
+    struct failed_run run = {0};
+    if (c->outcomes.grades[GRADE_DEGRADED] + c->outcomes.grades[GRADE_BAD] == 0) {
+        return;
     }
+    buf_add_str(out, "\nThe faults had these effects on clients. None of them is a failure: no "
+                     "guarantee was broken.\n");
+    outcome_sums_write_harms(&c->outcomes, 2, out);
+    while (worst->runs == 0) {
+        worst++;
+    }
+    while (worst->scenario != NULL && worst->scenario != c->parts.items[run.part].s->name) {
+        run.part++;
+    }
+    run.seed = worst->seed;
+    buf_add_str(out, "In brackets is the worst run. To see the first one: ");
+    tell_command(c, &run, "", out);
+    buf_add_str(out, "\n");
 }
 
 /* The failures ----------------------------------------------------------------------------------*/
@@ -172,28 +167,43 @@ static void tell_known_bug(const struct kind *k, struct buf *out)
 
 static void tell_comparison(const struct campaign *c, const struct kind *k, struct buf *out)
 {
+    const struct trial *trial = trial_of(c, k);
     struct buf text = {.mem = c->mem};
-    baseline_tell_evidence(c, k, &text);
-    buf_printf(out, "%*scompared with the baseline:\n", INDENT, "");
-    for (struct slice rest = buf_slice(&text); rest.len > 0;) {
-        const struct slice line = slice_cut(&rest, '\n');
-        buf_printf(out, "%*s%.*s\n", INDENT, "", (int)line.len, (const char *)line.ptr);
+    if (trial == NULL) {
+        return;
     }
+    buf_printf(&text, "the baseline has it in %llu of ",
+               (unsigned long long)trial->counts.baseline);
+    campaign_plural(trial->counts.baseline_runs, "run", &text);
+    if (trial->test.rounds > 0 && !trial->is_baseline_only) {
+        buf_printf(&text,
+                   "; repeated with %llu further seeds, it appeared with %llu here, and with "
+                   "%llu on the baseline",
+                   (unsigned long long)trial->test.rounds,
+                   (unsigned long long)trial->test.tested_failures,
+                   (unsigned long long)trial->test.baseline_failures);
+    }
+    if (trial->result == TEST_UNDECIDED) {
+        buf_add_str(&text, trial->reproducers.count > 0
+                               ? "; a later campaign with the same --db continues the comparison"
+                               : "; it cannot run this scenario");
+    }
+    buf_printf(out, "%*s%s", INDENT, "", "compare: ");
+    text_wrap(out, buf_cstr(&text), INDENT + LABEL, WIDTH - INDENT - LABEL);
     buf_fini(&text);
 }
 
 static void tell_failure(const struct campaign *c, const struct kind *k, size_t runs,
                          struct buf *out)
 {
-    static const char *const labels[] = {[KNOWN_BUG] = "KNOWN BUG",
+    static const char *const labels[] = {[NO_RESULT] = "NO RESULT",
+                                         [KNOWN_BUG] = "KNOWN BUG",
                                          [UNDECIDED] = "NEW OR INHERITED",
                                          [NEW] = "NEW",
                                          [REGRESSION] = "REGRESSION"};
     const enum standing standing = standing_of(c, k);
     const struct failed_run *best = &k->runs.items[k->shortest];
-    buf_printf(out, "\n%s  %s  %s  (",
-               standing == NEW && !knows_failures(c) ? "FAIL" : labels[standing],
-               verdict_name(k->verdict), k->identifier);
+    buf_printf(out, "\n%s  %s  %s  (", labels[standing], verdict_name(k->verdict), k->identifier);
     campaign_number(runs, out);
     buf_add_str(out, " of ");
     campaign_plural(c->done, "run", out);
@@ -203,9 +213,11 @@ static void tell_failure(const struct campaign *c, const struct kind *k, size_t 
     } else {
         tell_reason(k->reason, &k->layout, k->rule, INDENT, out);
         bug_match_write(&k->match, INDENT, out);
+    }
+    if (k->match.bug == NULL && standing != NO_RESULT) {
         tell_origin(best, INDENT, out);
     }
-    if (c->baseline != NULL) {
+    if (c->baseline != NULL && standing != NO_RESULT) {
         tell_comparison(c, k, out);
     }
     if (standing == KNOWN_BUG) {
@@ -249,14 +261,14 @@ static void add_count(size_t count, const char *one, const char *several, struct
 
 static void tell_result(const struct campaign *c, const size_t counts[STANDINGS], struct buf *out)
 {
-    const bool says_new = knows_failures(c);
     struct buf text = {.mem = c->mem};
     add_count(counts[REGRESSION], "regression", "regressions", &text);
-    add_count(counts[NEW], says_new ? "new failure" : "failure",
-              says_new ? "new failures" : "failures", &text);
+    add_count(counts[NEW], "new failure", "new failures", &text);
     add_count(counts[UNDECIDED], "failure that may be new", "failures that may be new", &text);
     add_count(counts[KNOWN_BUG], "known bug", "known bugs", &text);
-    if (text.len == 0 && campaign_unfinished(c)) {
+    if (text.len == 0 && counts[NO_RESULT] > 0) {
+        buf_add_str(&text, "no result");
+    } else if (text.len == 0 && campaign_unfinished(c)) {
         buf_add_str(&text, "unfinished");
     } else if (text.len == 0 && c->baseline != NULL) {
         buf_add_str(&text,
@@ -264,7 +276,7 @@ static void tell_result(const struct campaign *c, const size_t counts[STANDINGS]
     } else if (text.len == 0 && campaign_exit(c) != 0) {
         buf_add_str(&text, "tested too little");
     } else if (text.len == 0) {
-        buf_add_str(&text, c->kinds.count > 0 ? "no new failure" : "no failure");
+        buf_add_str(&text, c->kinds.count > 0 ? "no new failure" : "worst: pass");
     }
     add_count(counts[INHERITED], "inherited", "inherited", &text);
     add_count(counts[ACCEPTED], "accepted", "accepted", &text);
@@ -277,7 +289,14 @@ static void tell_stop(const struct campaign *c, struct buf *out)
     if (campaign_unfinished(c)) {
         tell_stopped(c, out);
     } else if (c->done < c->total) {
+        size_t unbegun = 0;
+        ARRAY_EACH (part, c->parts) {
+            unbegun += part->runs == 0;
+        }
         tell_limit(c, out);
+        if (unbegun > 0 && campaign_exit(c) == 0) {
+            buf_printf(out, ", before %zu of the %zu scenarios had a run", unbegun, c->parts.count);
+        }
         buf_add_str(out, "\n");
     }
 }
@@ -313,7 +332,8 @@ void campaign_digest(const struct campaign *c, struct buf *out)
     if (c->options.rules) {
         rule_sums_write(&c->rules, out);
     }
-    if (goals_fail(c)) {
+    /* A failure of the runs themselves says better what was not tested. */
+    if (goals_fail(c) && c->failing == 0) {
         goals_tell(c, false, out);
     }
     if (c->baseline != NULL) {

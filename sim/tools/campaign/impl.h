@@ -517,8 +517,6 @@ void baseline_tell_counts(const struct failure_counts *counts, struct buf *out);
 void baseline_tell(const struct campaign *c, struct buf *out);
 /* Appends the result of the comparison for a failure. */
 void baseline_tell_failure(const struct campaign *c, const struct kind *k, struct buf *out);
-/* The same without its first line, which has the status and the identifier. */
-void baseline_tell_evidence(const struct campaign *c, const struct kind *k, struct buf *out);
 /* Appends what the baseline is, and why the comparison has no result if that is so. */
 void baseline_tell_result(const struct campaign *c, struct buf *out);
 void baseline_json(const struct campaign *c, struct json *j);

@@ -70,7 +70,7 @@ void situations_tell(const struct campaign *c, bool verbose, struct buf *out)
 
 void situations_tell_missed(const struct campaign *c, struct buf *out)
 {
-    const char *heading = "\nThe result does not cover these situations, which no run reached:\n";
+    const char *heading = "\nNo run reached these situations. More seeds or other scenarios may:\n";
     for (size_t i = 0; i < SITUATIONS && are_wanted(c, false); i++) {
         if (c->situations[i].runs == 0 && is_visible(c, i)) {
             buf_printf(out, "%s  %s\n", heading, rows[i].text);

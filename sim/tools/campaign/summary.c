@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "impl.h"
 #include "rules/explain.h"
+#include "rules/table.h"
 #include "shipped/shipped.h"
 
 #define SEEDS_MAX 8
@@ -201,7 +202,11 @@ void tell_reason(const char *reason, const struct reason_layout *parts, const st
 {
     const uint32_t last = reason_last_line(reason);
     const uint32_t detail = parts->law == 1 ? 2 : 1;
-    tell_line(reason, 0, indent, out);
+    /* The title of a violation of Raft's rules only repeats its fingerprint. */
+    if (parts->law != 1 || last < detail ||
+        strcmp(rule->subject, rule_at(RULE_ONE_LEADER)->subject) != 0) {
+        tell_line(reason, 0, indent, out);
+    }
     if (parts->expected != 0) {
         tell_line(reason, parts->expected, indent, out);
     }
@@ -209,7 +214,11 @@ void tell_reason(const char *reason, const struct reason_layout *parts, const st
         tell_line(reason, parts->got, indent, out);
     }
     if (parts->law == 1 || (parts->expected == 0 && parts->got == 0)) {
+        const struct slice line = reason_line(reason, detail);
         tell_line(reason, detail, indent, out);
+        if (parts->tail == 0 && line.len > 0 && line.ptr[line.len - 1] == ':') {
+            tell_line(reason, detail + 1, indent, out);
+        }
     }
     if (parts->tail != 0 && !slice_eq(reason_line(reason, detail), reason_line(reason, last))) {
         tell_line(reason, last, indent, out);

@@ -94,7 +94,7 @@ class Campaign(Case):
 
     def test_a_pass_is_short_and_ends_with_the_result(self):
         lines = on_terminal("campaign", "leader-crash", "--seeds=1..3").splitlines()
-        self.assertEqual(lines[-1], "exit 0 (no failure; 3 runs: 3 pass)")
+        self.assertEqual(lines[-1], "exit 0 (worst: pass; 3 runs: 3 pass)")
         self.assertLess(len(lines), 8, lines)
         for whole in in_pipe("campaign", "leader-crash", "--seeds=1"), on_terminal("campaign", "leader-crash", "--seeds=1", "--verbose"):
             self.assertRegex(whole, r"(?s)\n  oracle .*\n  settle .*\nexit 0 \(worst: pass; 1 run: 1 pass\)\n$")
@@ -125,11 +125,17 @@ class Campaign(Case):
         words = "campaign", "first.yaml", "raft", "--seeds=1", "--max-failures=1", "--jobs=1"
         for said in on_terminal(*words), in_pipe(*words):
             self.assertNotRegex(said, "raft-storm-elections|situations")
-        self.assertIn("situations, which no run reached", on_terminal("campaign", "raft-storm-elections", "--seeds=1"))
+        self.assertIn("No run reached these situations", on_terminal("campaign", "raft-storm-elections", "--seeds=1"))
 
     def test_writes_that_a_passing_run_lost_come_with_the_reason(self):
         said = on_terminal("campaign", "force-new-cluster-loses-writes", "--seeds=1")
-        self.assertRegex(said, r"(?s)lost by restoring or rebuilding the cluster.*exit 0 ")
+        self.assertRegex(said, r"(?s)lost when a step restored or rebuilt the cluster.*exit 0 ")
+        self.assertIn("outcome: bad", in_pipe(*shlex.split(re.search(r"first one: quorate (.*)", said)[1])))
+
+    def test_runs_that_tested_nothing_have_no_culprit_and_no_advice_to_try_more_seeds(self):
+        said = on_terminal("campaign", "test-suite", "--seeds=1..2", "--", "true")
+        self.assertRegex(said, r"(?s)\nNO RESULT  undecided .*never tried to connect.*\nexit 6 \(no result; ")
+        self.assertNotRegex(said, "culprit|more seeds")
 
     def test_a_family_of_checks_that_is_off_has_a_line(self):
         pathlib.Path("tls.yaml").write_text("version: 1\nscenario: tls\nmembers: 1\ntls: members\nuntil: 1s\n")

@@ -224,8 +224,8 @@ void tell_reason(const char *reason, const struct reason_layout *parts, const st
         tell_line(reason, last, indent, out);
     }
     if (parts->law != 0) {
-        buf_printf(out, "%*srule:    ", (int)indent, "");
-        text_wrap(out, rule->law, indent + strlen("rule:    "), 100 - indent - strlen("rule:    "));
+        buf_printf(out, "%*srule: ", (int)indent, "");
+        text_wrap(out, rule->law, indent + strlen("rule: "), 100 - indent - strlen("rule: "));
     }
 }
 

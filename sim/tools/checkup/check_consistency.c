@@ -135,7 +135,9 @@ static void check_data(struct cluster_state *s)
     advise(&f->advice,
            "Compare revisions and hashes again. Writes or a compaction in progress can make "
            "them differ for a moment; replace no member if they agree.");
-    advise_etcdctl(&f->advice, via, "endpoint hashkv --cluster -w json");
+    advise_asking_each(&f->advice, profile_available(p) | advice_bit(&f->advice, via), "hashes",
+                       "endpoint hashkv -w json");
+    advise_command(&f->advice, "echo \"$hashes\"");
     if (m != NULL) {
         advise_replacement(&f->advice, m);
     } else {
@@ -146,8 +148,7 @@ static void check_data(struct cluster_state *s)
     if (p->corrupt_alarm) {
         struct advice *a = &f->advice;
         advise(a, "Only when all hashes agree, clear the alarm.");
-        advise_command(a, "hashes=$(etcdctl --endpoints=%s endpoint hashkv --cluster)",
-                       advice_endpoint(a, via));
+        advise_asking_each(a, (1U << p->count) - 1, "hashes", "endpoint hashkv");
         advise_command(a, "[ \"$(echo \"$hashes\" | cut -d, -f2 | sort -u | wc -l)\" -eq 1 ]");
         advise_etcdctl(a, via, "alarm disarm");
         advise_ok(a);

@@ -16,6 +16,20 @@ uint32_t advice_serving_voters(const struct advice *a)
     return set != 0 ? set : advice_bit(a, profile_contact(p, NULL));
 }
 
+/* A member may not yet know the token of a login at another one, so each gets its own etcdctl. */
+void advise_asking_each(struct advice *a, uint32_t set, const char *variable, const char *words)
+{
+    const struct profile *p = a->profile;
+    struct buf commands = {.mem = p->mem};
+    for (size_t i = 0; i < p->total; i++) {
+        if ((set >> i & 1) != 0) {
+            buf_printf(&commands, "%setcdctl --endpoints=%s %s", commands.len > 0 ? " &&\n  " : "",
+                       advice_endpoint(a, &p->members[i]), words);
+        }
+    }
+    advise_command(a, "%s=$(%s)", variable, buf_cstr(&commands));
+}
+
 static void advise_comparison(struct advice *a)
 {
     const struct profile *p = a->profile;

@@ -76,19 +76,11 @@ static void request_promotion(struct advice *a, const struct profile_member *lea
 {
     const struct profile *p = a->profile;
     uint32_t voters = advice_serving_voters(a) & ~(learner != NULL ? advice_bit(a, learner) : 0);
-    struct buf endpoints = {.mem = p->mem};
     if (p->lacks_users || (voters & ~advice_bit(a, via)) == 0) {
         advise_etcdctl(a, via, "member promote %s", id);
         return;
     }
-    for (size_t i = 0; i < p->total; i++) {
-        if ((voters >> i & 1) != 0) {
-            buf_printf(&endpoints, "%s%s", endpoints.len > 0 ? "," : "",
-                       advice_endpoint(a, &p->members[i]));
-        }
-    }
-    advise_command(a, "voters=$(etcdctl --endpoints=%s endpoint status -w fields)",
-                   buf_cstr(&endpoints));
+    advise_asking_each(a, voters, "voters", "endpoint status -w fields");
     advise_command(
         a, "leader=$(echo \"$voters\" | awk -F '[\": ]+' '$2 == \"MemberID\" {id = \"#\" $3}\n"
            "  $2 == \"Leader\" {leads = \"#\" $3 == id}\n"

@@ -98,6 +98,8 @@ const char *advice_setting(const struct advice *a, const struct profile_member *
 #define COUNT_KEYS "get '' --prefix --keys-only --limit=1 -w fields"
 /* Returns the voters that serve after the steps so far. */
 uint32_t advice_serving_voters(const struct advice *a);
+/* Adds the command that sets a variable to what these members respond to the same request. */
+void advise_asking_each(struct advice *a, uint32_t set, const char *variable, const char *words);
 /* If the steps since the last condition have changed the cluster, adds one that compares the
  * revisions and the numbers of keys. To be called after the last step. */
 void advice_finish(struct advice *a);

@@ -6,18 +6,21 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <time.h>
 
+#include "base/duration.h"
 #include "base/encoding.h"
 #include "base/hash.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "checkup_files.h"
 #include "cmd.h"
+#include "log_files.h"
 
-#define TEXT_BYTES_MAX     ((size_t)32 << 20)
-#define SETTINGS_BYTES_MAX ((size_t)1 << 20)
-#define INPUTS_MAX         100
-#define ALL_BYTES_MAX      ((size_t)512 << 20)
+#define TEXT_BYTES_MAX ((size_t)32 << 20)
+#define LOG_PERCENT    20 /* of the lines; the rest may be a stack trace */
+#define INPUTS_MAX     100
+#define ALL_BYTES_MAX  ((size_t)512 << 20)
 
 enum kind {
     KIND_MEMBERS,
@@ -41,30 +44,10 @@ struct reading {
     struct profile *p;
     struct buf *why;
     size_t bytes;
+    size_t logs;
     ARRAY(struct input) inputs;
     ARRAY(const char *) members;
 };
-
-static int add_input(struct reading *r, struct input input)
-{
-    struct buf text = {.mem = r->p->mem};
-    if (r->inputs.count == INPUTS_MAX || r->bytes > ALL_BYTES_MAX) {
-        buf_printf(r->why, "%s: a checkup reads at most %d files and 512MiB", input.path,
-                   INPUTS_MAX);
-        return ERR_USAGE;
-    }
-    if (cmd_read_text(input.path, input.kind == KIND_SETTINGS ? SETTINGS_BYTES_MAX : TEXT_BYTES_MAX,
-                      &text) != 0) {
-        return ERR_USAGE;
-    }
-    r->bytes += text.len;
-    r->p->input_hash = hash64(text.ptr, text.len, r->p->input_hash);
-    /* A member list may be protobuf. */
-    input.text = input.kind == KIND_MEMBERS ? buf_slice(&text)
-                                            : text_without_colours(text.mem, buf_slice(&text));
-    *ARRAY_PUSH(r->p->mem, r->inputs) = input;
-    return 0;
-}
 
 /* Any part of the name between dots counts: metrics.txt and etcd.log do. */
 static enum kind kind_of(const char *file)
@@ -79,6 +62,131 @@ static enum kind kind_of(const char *file)
         }
     }
     return KIND_SETTINGS;
+}
+
+/* Turns the error of a collected file into a warning. */
+static int tolerate(struct reading *r, const struct input *input, int err)
+{
+    if (err == 0 || !input->collected) {
+        return err;
+    }
+    struct slice lines = buf_slice(r->why);
+    bool has_cure = input->kind == KIND_SETTINGS; /* in its further lines */
+    profile_warn(r->p, has_cure ? lines : text_line(&lines));
+    r->p->unread_files++;
+    buf_clear(r->why);
+    return 0;
+}
+
+/* The file could not be used, which a collected directory tolerates without a consequence. */
+static int ignore(struct reading *r, const struct input *input)
+{
+    if (!input->collected) {
+        return ERR_USAGE;
+    }
+    profile_warn(r->p, buf_slice(r->why));
+    buf_clear(r->why);
+    return 0;
+}
+
+static void keep_text(struct reading *r, struct input input, struct slice text)
+{
+    r->bytes += text.len;
+    r->p->input_hash = hash64(text.ptr, text.len, r->p->input_hash);
+    /* A member list may be protobuf. */
+    input.text = input.kind == KIND_MEMBERS ? text : text_without_colours(r->p->mem, text);
+    *ARRAY_PUSH(r->p->mem, r->inputs) = input;
+}
+
+/* `text` is the whole file. The output of `systemctl status` is both settings and a log. */
+static bool is_log(struct reading *r, const struct input *input, struct slice text)
+{
+    const char *slash = strrchr(input->path, '/');
+    unsigned likeness = log_likeness(r->p->mem, text);
+    struct buf why = {.mem = r->p->mem};
+    struct settings trial;
+    if (likeness >= LOG_PERCENT && text_find(text, "Loaded: ") < 0) {
+        return true;
+    }
+    settings_init(&trial, r->p->mem);
+    return (likeness > 0 || kind_of(slash != NULL ? slash + 1 : input->path) == KIND_LOG) &&
+           (settings_add(&trial, input->path, text, &why) != 0 ||
+            settings_finish(&trial, &why) != 0 || trial.list.count == 0);
+}
+
+static int read_log(struct reading *r, const struct input *input, struct log_input *in)
+{
+    struct profile *p = r->p;
+    if (p->logs == NULL) {
+        p->logs = mem_zalloc(p->mem, 1, sizeof(*p->logs));
+        p->logs->mem = p->mem;
+        p->logs->now_ns = time(NULL) * SEC_NS;
+    }
+    r->logs++;
+    log_begin_file(p->logs, input->path, input->member);
+    if (log_input_feed(in, p->logs) != 0) {
+        return ERR_USAGE;
+    }
+    p->input_hash = hash64_mix(p->input_hash, in->hash);
+    return log_end_file(p->logs, r->why) != 0 ? ignore(r, input) : 0;
+}
+
+/* A pipe can be read only once, so its beginning decides whether it has settings or a log. */
+static int add_settings_or_log(struct reading *r, struct input input, struct log_input *in)
+{
+    struct buf text = {.mem = r->p->mem};
+    struct buf why = {.mem = r->p->mem};
+    struct slice head = buf_slice(&in->head);
+    struct text_place place;
+    if (log_input_unpacker(in) != NULL) {
+        buf_printf(r->why, "%s is packed; pass the output of `%s`, as a file or as -", input.path,
+                   log_input_unpacker(in));
+        return ignore(r, &input);
+    }
+    if (input.kind == KIND_LOG) {
+        return read_log(r, &input, in);
+    }
+    if (head.len == LOG_HEAD_BYTES) {
+        if (log_likeness(r->p->mem, head) >= 2) {
+            return read_log(r, &input, in);
+        }
+        buf_printf(r->why, "%s: longer than %zu bytes, and no log; pass a backup as --backup",
+                   input.path, LOG_HEAD_BYTES - 2);
+        return ignore(r, &input);
+    }
+    if (text_decode(head, &text, &place, &why) != 0) {
+        buf_clear(&text);
+        buf_add_slice(&text, head);
+    }
+    if (is_log(r, &input, buf_slice(&text))) {
+        return read_log(r, &input, in);
+    }
+    keep_text(r, input, buf_slice(&text));
+    return 0;
+}
+
+static int add_input(struct reading *r, struct input input)
+{
+    struct buf text = {.mem = r->p->mem};
+    struct log_input in;
+    if (r->inputs.count == INPUTS_MAX || r->bytes > ALL_BYTES_MAX) {
+        buf_printf(r->why, "%s: a checkup reads at most %d files and 512MiB besides logs",
+                   input.path, INPUTS_MAX);
+        return ERR_USAGE;
+    }
+    if (input.kind != KIND_SETTINGS && input.kind != KIND_LOG) {
+        if (cmd_read_text(input.path, TEXT_BYTES_MAX, &text) != 0) {
+            return ERR_USAGE;
+        }
+        keep_text(r, input, buf_slice(&text));
+        return 0;
+    }
+    if (log_input_open(&in, input.path, r->p->mem) != 0) {
+        return ERR_USAGE;
+    }
+    int err = add_settings_or_log(r, input, &in);
+    log_input_close(&in);
+    return err;
 }
 
 /* Compose fills in its file with the variables of this one, so it is read first. */
@@ -111,10 +219,10 @@ static int add_entry(struct reading *r, const char *dir, const char *name, const
     const char *reason = NULL;
     if (!exists || !S_ISREG(status.st_mode)) {
         reason = "it is not a regular file";
-    } else if ((size_t)status.st_size >
-               (kind == KIND_SETTINGS ? SETTINGS_BYTES_MAX : TEXT_BYTES_MAX)) {
-        reason = "it is too large; pass a backup as --backup, and only the end of a log";
-    } else if (member == NULL && (kind == KIND_LOG || kind == KIND_DF || kind == KIND_REVISION)) {
+    } else if (kind != KIND_SETTINGS && kind != KIND_LOG &&
+               (size_t)status.st_size > TEXT_BYTES_MAX) {
+        reason = "it is too large";
+    } else if (member == NULL && (kind == KIND_DF || kind == KIND_REVISION)) {
         reason = "it belongs in the subdirectory of its member";
     } else if (status.st_size > 0) {
         return add_input(
@@ -132,7 +240,7 @@ static int add_entry(struct reading *r, const char *dir, const char *name, const
 static int add_directory(struct reading *r, const char *dir, const char *member)
 {
     struct dirent **entries = NULL;
-    size_t before = r->inputs.count;
+    size_t before = r->inputs.count + r->logs;
     int count = scandir(dir, &entries, NULL, alphasort);
     int err = 0;
     for (int i = 0; i < count; i++) {
@@ -140,7 +248,7 @@ static int add_directory(struct reading *r, const char *dir, const char *member)
         free(entries[i]);
     }
     free(entries);
-    if (count < 0 || (err == 0 && member == NULL && r->inputs.count == before)) {
+    if (count < 0 || (err == 0 && member == NULL && r->inputs.count + r->logs == before)) {
         buf_printf(r->why, "%s: it has no readable file; see `quorate checkup --help`", dir);
         return ERR_USAGE;
     }
@@ -162,20 +270,6 @@ static int add_paths(struct reading *r, const struct checkup_paths *paths, enum 
         }
     }
     return err;
-}
-
-/* Turns the error of a collected file into a warning. */
-static int tolerate(struct reading *r, const struct input *input, int err)
-{
-    if (err == 0 || !input->collected) {
-        return err;
-    }
-    struct slice lines = buf_slice(r->why);
-    bool has_cure = input->kind == KIND_SETTINGS; /* in its further lines */
-    profile_warn(r->p, has_cure ? lines : text_line(&lines));
-    r->p->unread_files++;
-    buf_clear(r->why);
-    return 0;
 }
 
 /* Returns an empty text if the member has no metrics. */
@@ -301,7 +395,6 @@ static int read_member(struct reading *r, const char *name)
             continue;
         }
         switch (input->kind) {
-        case KIND_LOG: profile_take_log(r->p, m, input->path, input->text); break;
         case KIND_DF: profile_take_df(r->p, m, input->path, input->text); break;
         case KIND_REVISION: profile_take_revision(r->p, m, input->path, input->text); break;
         case KIND_METRICS:

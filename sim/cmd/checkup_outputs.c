@@ -1,11 +1,15 @@
 #define _DEFAULT_SOURCE
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/duration.h"
 #include "base/text.h"
 #include "checkup_files.h"
 #include "gnuplot_files.h"
+#include "report/page.h"
+#include "report/report.h"
 
 #define OWN_BYTES_MAX ((size_t)16 << 20)
 
@@ -67,10 +71,61 @@ int checkup_write_scenarios(const struct checkup *c, struct buf *why)
     return err;
 }
 
+static void remove_file(const struct drawing *d, const char *name)
+{
+    struct buf path = {.mem = d->mem};
+    buf_printf(&path, "%s/%s", d->dir, name);
+    (void)unlink(buf_cstr(&path));
+}
+
+/* gnuplot works in a new directory, so that it replaces no file of the user. */
+static int draw_chart(const struct checkup *c, const struct buf *script, struct buf *svg)
+{
+    struct buf dir = {.mem = c->mem};
+    buf_printf(&dir, "%s/.chart-XXXXXX", c->dir);
+    struct drawing d = {.dir = mkdtemp(mem_strdup(c->mem, (const char *)dir.ptr, dir.len)),
+                        .mem = c->mem,
+                        .why = {.mem = c->mem}};
+    if (d.dir == NULL) {
+        return ERR_IO;
+    }
+    int err = drawing_write(&d, "chart", ".gp", script);
+    err = err == 0 ? report_draw(d.dir, "chart.gp", &d.why) : err;
+    if (err != 0) {
+        cmd_warn_lines(&d.why);
+    }
+    err = err == 0 ? drawing_read_svg(&d, "chart", svg) : err;
+    remove_file(&d, "chart.gp");
+    remove_file(&d, "chart.svg");
+    (void)rmdir(d.dir);
+    return err;
+}
+
+static void draw_charts(const struct checkup *c, struct buf *html)
+{
+    struct buf script = {.mem = c->mem};
+    for (size_t i = 0; checkup_chart(c, i, &script); i++) {
+        struct buf svg = {.mem = c->mem};
+        if (draw_chart(c, &script, &svg) != 0) {
+            buf_add_str(html, "<p class=\"quiet\">The chart needs a working gnuplot (Debian: "
+                              "gnuplot-nox).</p>\n");
+            return;
+        }
+        buf_add_str(html, "<figure>");
+        page_svg(html, buf_slice(&svg));
+        buf_add_str(html, "<figcaption>A lane is blank where no log shows the role. A candidate is "
+                          "any member that knows no leader, and a paused leader has logged that "
+                          "it sent no heartbeats.</figcaption></figure>\n");
+        buf_clear(&script);
+    }
+}
+
 int checkup_write_report(const struct checkup *c, const struct buf *json)
 {
     struct buf page = {.mem = c->mem};
-    checkup_page(c, time(NULL) * SEC_NS, &page);
+    struct buf charts = {.mem = c->mem};
+    draw_charts(c, &charts);
+    checkup_page(c, time(NULL) * SEC_NS, &charts, &page);
     int err = write_file(c, "index", ".html", &page);
     return err == 0 ? write_file(c, "checkup", ".json", json) : err;
 }

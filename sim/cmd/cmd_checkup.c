@@ -432,13 +432,15 @@ const struct command command_checkup = {
             "Each input is optional, and nothing connects to your cluster.\n\n"
             "FILE has the settings of one member: a manifest, a systemd unit, an environment\n"
             "file, or the configuration of etcd, kubeadm, Talos, k3s or RKE2. It may also be\n"
-            "Patroni's configuration.\n\n"
+            "Patroni's configuration, or a log of etcd of any size (- is standard input).\n"
+            "Logs are merged into an account of leaders, outages, restarts and alarms.\n\n"
             "DIR has the file `status`, and a subdirectory named after each member with its\n"
             "settings and the files `members`, `metrics`, `log` and `df` (of `df -PTk DATA_DIR`).",
     .options = options,
     .exits = exits,
     .examples =
         "quorate checkup cluster/ --only state\n"
+        "quorate checkup m1.log m2.log m3.log --only state\n"
         "quorate checkup etcd.yaml --members members.txt --status status.txt --metrics m1.txt\n"
         "quorate checkup etcd.service etcd.env patroni.yml --backup snapshot.db --sites a+b,c",
     .run = run};

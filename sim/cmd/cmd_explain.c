@@ -10,8 +10,6 @@
 #include "rules/explain.h"
 #include "symptoms.h"
 
-#define LOG_BYTES_MAX ((size_t)64 << 20)
-
 struct explaining {
     bool json;
     bool markdown;
@@ -73,12 +71,18 @@ static int explain_platforms(const struct explaining *e, const char *name, struc
 static int explain_message(const struct explaining *e, const char *name, struct buf *out)
 {
     struct buf text = {.mem = out->mem};
+    bool is_log = false;
     if (strcmp(name, "-") != 0) {
         buf_add_str(&text, name);
-    } else if (cmd_read_text(name, LOG_BYTES_MAX, &text) != 0) {
+    } else if (symptoms_read_log(name, &text, &is_log) != 0) {
         return EXIT_INVALID;
     }
-    if (!symptoms_explain(buf_slice(&text), e->json, out)) {
+    bool has_lead = symptoms_explain(buf_slice(&text), e->json, out);
+    if (!has_lead && is_log) {
+        buf_add_str(out, e->json ? "{\"questions\":[]}\n"
+                                 : "The log has no known symptom. `quorate checkup FILE...` merges "
+                                   "the logs of all members.\n");
+    } else if (!has_lead) {
         cmd_say(
             stderr,
             "quorate: no rule, fingerprint, excuse, caveat, precondition or bug of etcd is named "
@@ -170,7 +174,7 @@ static const struct option options[] = {
     {.name = NULL}};
 
 static const struct exit_code exits[] = {
-    {EXIT_PASS, "NAME was explained"},
+    {EXIT_PASS, "NAME was explained, or the log has no known symptom"},
     {EXIT_INVALID, "NAME is unknown, or an error in the command"},
     {0, NULL}};
 

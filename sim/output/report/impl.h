@@ -22,6 +22,7 @@
  *   failures.c   the failures of all runs, with links to their pages
  *   bugs.c       the known bugs of etcd that runs had
  *   campaign.c   the page about all runs
+ *   member_chart.c  the figure for the members of a checkup's logs
  *   strips.c     a picture of distributions, for comparisons
  *
  * Memory comes from the file's pool and is freed with it, not piece by piece. */
@@ -287,6 +288,8 @@ struct hold_row {
 
 struct report {
     struct mem *mem;
+    bool is_of_logs;     /* see member_chart.h; it is about no run */
+    int64_t midnight_ns; /* with is_of_logs: the time since 1970 from which its times count */
     int64_t number;
     struct summary sum;
     struct stored_outcome outcome;

@@ -380,11 +380,14 @@ void chart_init(struct layout *f, const struct report *r)
     marks_wrong_answer(r, &f->calls);
     marks_violations(r, &f->violations);
     f->top = *r->sum.reason != '\0' ? 108 : 88;
+    f->top = r->is_of_logs ? 48 : f->top;
     f->y = f->top;
     lay_instances(f);
     lay_holders(f);
     if (r->lanes.count > 0) {
         lay_lanes(f);
+    }
+    if (r->lanes.count > 0 && !r->is_of_logs) {
         lay_counts(f);
         lay_bands(f);
     } else {
@@ -392,10 +395,10 @@ void chart_init(struct layout *f, const struct report *r)
         f->unit = 1;
     }
     lay_clients(f);
-    lay_marks(f, "Faults and starts", &f->faults);
+    lay_marks(f, r->is_of_logs ? "Events" : "Faults and starts", &f->faults);
     lay_marks(f, "Commands", &f->commands);
     lay_marks(f, "Contradicting calls", &f->calls);
-    lay_marks(f, "Violations", &f->violations);
+    lay_marks(f, r->is_of_logs ? "Without a leader" : "Violations", &f->violations);
     f->axis = f->y + 6;
     f->y = f->axis + 40;
     chart_put(&f->small, CHART_LEFT - 24, f->axis + 14, r->sum.clock);

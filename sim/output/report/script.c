@@ -47,6 +47,18 @@ void tick_words(struct buf *out, int64_t at_ns)
     buf_add(out, text, len);
 }
 
+/* Appends the part of a date and time in which ticks of this step differ. */
+static void tick_clock(struct buf *out, int64_t wall_ns, int64_t step)
+{
+    char text[40];
+    time_format(text, sizeof(text), wall_ns);
+    if (step >= 60 * MIN_NS) {
+        buf_printf(out, "%.5s %.5s", text + strlen("2026-"), text + strlen("2026-01-02T"));
+    } else {
+        buf_printf(out, "%.*s", step < SEC_NS ? 10 : 8, text + strlen("2026-01-02T"));
+    }
+}
+
 static void write_ticks(const struct layout *f, struct buf *out)
 {
     const struct report *r = f->r;
@@ -56,7 +68,11 @@ static void write_ticks(const struct layout *f, struct buf *out)
     for (at = at < r->from_ns ? at + step : at; at <= r->to_ns; at += step) {
         text_seconds(out, at);
         buf_add_u8(out, '\t');
-        tick_words(out, at);
+        if (r->is_of_logs) {
+            tick_clock(out, r->midnight_ns + at, step);
+        } else {
+            tick_words(out, at);
+        }
         buf_add_u8(out, '\n');
     }
     buf_add_str(out, "EOD\n");
@@ -160,6 +176,12 @@ static void write_title(const struct layout *f, int64_t badge_width, struct buf 
     chart_put(&block, 16, 26, text_fit(f->r->mem, s->id, 21, CHART_RIGHT - 40 - badge_width));
     write_block(out, "title", "x, y, text", &block);
     buf_clear(&block);
+    if (f->r->is_of_logs) {
+        write_block(out, "subtitle", "x, y, text", &block);
+        write_block(out, "reason", "x, y, text", &block);
+        write_block(out, "badge", "x, y, text", &block);
+        return;
+    }
     if (s->real) {
         buf_printf(&text, "real processes of %s    seed %lld", s->server, (long long)s->seed);
     } else {
@@ -193,6 +215,7 @@ static void write_title(const struct layout *f, int64_t badge_width, struct buf 
 
 static void write_settings(const struct layout *f, int64_t badge_width, struct buf *out)
 {
+    buf_printf(out, "kinds = '%s'\n", f->r->is_of_logs ? "svg" : "svg png");
     buf_printf(out, "width = %d; left = %d; right = %d\n", CHART_WIDTH, CHART_LEFT, CHART_RIGHT);
     buf_printf(out, "height = %lld; top = %lld; axis = %lld\n", (long long)f->y, (long long)f->top,
                (long long)f->axis);
@@ -239,8 +262,7 @@ static const char plot_text[] =
     "unset border; unset tics; unset key; unset colorbox\n"
     "set lmargin at screen 0; set rmargin at screen 1\n"
     "set tmargin at screen 1; set bmargin at screen 0\n"
-    "set xrange [0:width]; set yrange [height:0]\n\n" TEXT_FUNCTIONS
-    "do for [kind in 'svg png'] {\n"
+    "set xrange [0:width]; set yrange [height:0]\n\n" TEXT_FUNCTIONS "do for [kind in kinds] {\n"
     "    if (kind eq 'svg') {\n"
     "        set terminal svg size width,height fixed noenhanced font 'sans-serif,12' "
     "background '#FFFFFF'\n"

@@ -67,13 +67,13 @@ bool cause_is_own_certificate(const struct profile *p, const struct profile_memb
 static const char *evidence_of(const struct profile *p, const struct profile_member *m,
                                enum log_sign sign)
 {
-    const char *evidence =
-        rejection_of(p, m, sign) != NULL ? rejection_of(p, m, sign) : m->log.evidence[sign];
-    bool is_rejected = m->log.evidence[SIGN_CERTIFICATE_INVALID] != NULL;
-    if (sign == SIGN_CERTIFICATE_EXPIRED && (is_rejected || m->health != HEALTH_DOWN)) {
-        for (size_t i = 0; i < p->total && evidence == NULL; i++) {
-            evidence = p->members[i].log.evidence[sign];
-        }
+    const char *evidence = rejection_of(p, m, sign);
+    bool is_of_certificate = sign == SIGN_CERTIFICATE_EXPIRED || sign == SIGN_CERTIFICATE_INVALID;
+    /* A member that rejects the certificates of its peers loses its leader, but goes on running. */
+    bool runs =
+        m->health != HEALTH_DOWN || (m->log.source != NULL && m->log.source->phase == LOG_STARTING);
+    if (evidence == NULL && (!is_of_certificate || runs || m->log.is_rejected)) {
+        evidence = m->log.evidence[sign];
     }
     return evidence == NULL && m->status.sign == sign ? m->status.evidence : evidence;
 }
@@ -171,6 +171,10 @@ const char *cause_title(const struct profile *p, const struct profile_member *m)
                                          [HEALTH_FOREIGN] = "belongs to another cluster"};
     bool is_cut_off = m->health == HEALTH_NO_LEADER && p->has_leader;
     const char *state = is_cut_off ? "is cut off from the leader" : states[m->health];
+    if (m->health == HEALTH_DOWN && !m->status.failed && m->log.source != NULL &&
+        m->log.source->phase == LOG_FAILED) {
+        state = "has exited with an error";
+    }
     if (cause_of(p, m) == NULL) {
         return checkup_words(p->mem, "%s %s", m->name, state);
     }

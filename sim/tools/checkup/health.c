@@ -129,7 +129,9 @@ static enum health health_of(const struct profile *p, const struct profile_membe
     if (m->health == HEALTH_UNSTARTED) {
         return HEALTH_UNSTARTED;
     }
-    return missed || m->status.failed || m->log.fatal != SIGN_NONE ? HEALTH_DOWN : HEALTH_UNKNOWN;
+    bool has_failed =
+        m->log.fatal != SIGN_NONE || (m->log.source != NULL && m->log.source->phase == LOG_FAILED);
+    return missed || m->status.failed || has_failed ? HEALTH_DOWN : HEALTH_UNKNOWN;
 }
 
 /* Clients are simulated beside the first available member that has metrics. */

@@ -93,7 +93,10 @@ void profile_assign_failures(struct profile *p);
 /* machine.c */
 /* Returns what a line says, and the known words that say it in *message. */
 enum log_sign log_sign_of(struct slice line, const char **message);
-void log_scan(struct mem *mem, const char *path, struct slice text, struct member_log *log);
+/* Reads the end of log->source. */
+void log_scan(const struct profile *p, struct member_log *log);
+/* member_logs.c: merges p->logs, and gives each member its own. */
+void profile_take_logs(struct profile *p);
 /* old_addresses.c: sets the `old_address` of the members that have moved. */
 void profile_find_old_addresses(struct profile *p);
 /* Returns the ID from the member list, or else from the member's log; 0: it is unknown. */

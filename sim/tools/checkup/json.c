@@ -148,6 +148,7 @@ void checkup_json(const struct checkup *c, int exit_code, struct buf *out)
     text_field(&j, "server", c->target != NULL ? c->target->version : NULL);
     json_key_i64(&j, "exit", exit_code);
     json_state(c->state, &j);
+    history_json(c->profile, &j);
     json_inputs(c->profile, &j);
     json_key_array(&j, "answers");
     for (size_t i = 0; i < c->count; i++) {

@@ -1,19 +1,24 @@
-/* Reads a member's log, and what `df` and `snapshot status` say about its data. A log can contain
- * keys and values, so only the messages of the table below and the addresses of peers are ever
- * shown. */
+/* Reads the end of a member's log, and what `df` and `snapshot status` say about its data. A log
+ * can contain keys and values, so only the messages of the table below and the addresses of peers
+ * are ever shown. */
 #define _GNU_SOURCE
 #include "impl.h"
 
-/* Only the end of a log describes the present. */
-#define LOG_TAIL_BYTES ((size_t)1 << 20)
-/* etcd repeats its warnings for as long as their cause lasts. */
+/* etcd repeats its warnings for as long as their cause lasts. Lines count if a log has no times. */
+#define RECENT_NS    (15 * MIN_NS)
 #define RECENT_LINES 200
+/* After a fatal error, etcd logs for at most this time. */
+#define EXIT_NS MIN_NS
 
 /* The first row that matches a line counts. */
 static const struct {
     enum log_sign sign;
     const char *message;
 } messages[] = {
+    /* These lines quote a client's keys. */
+    {SIGN_NONE, "took too long"},
+    {SIGN_NONE, "trace["},
+    {SIGN_NONE, "request stats"},
     {SIGN_DISK_FULL, "no space left on device"},
     {SIGN_DISK_FULL, "disk quota exceeded"},
     {SIGN_DISK_BROKEN, "read-only file system"},
@@ -73,54 +78,24 @@ static bool has(struct slice line, const char *part)
     return line.len > 0 && memmem(line.ptr, line.len, part, strlen(part)) != NULL;
 }
 
-#define DIGITS          "0123456789"
-#define HEX_DIGITS      DIGITS "abcdef"
-#define HOST_CHARACTERS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-_:[]"
-#define VALUE_BYTES_MAX 100
-
-/* Returns the `characters` that follow the first label that the line has, after the punctuation of
- * JSON or of etcd's older format; empty: there are none. `labels` ends with NULL. */
-static struct slice value_after(struct slice line, const char *const *labels,
-                                const char *characters)
-{
-    for (; *labels != NULL; labels++) {
-        const uint8_t *at =
-            line.len > 0 ? memmem(line.ptr, line.len, *labels, strlen(*labels)) : NULL;
-        if (at == NULL) {
-            continue;
-        }
-        struct slice rest = slice_from(line, (size_t)(at - line.ptr) + strlen(*labels));
-        size_t len = 0;
-        while (rest.len > 0 && rest.ptr[0] != '\0' && strchr("\\\": ", rest.ptr[0]) != NULL) {
-            rest = slice_from(rest, 1);
-        }
-        while (len < MIN(rest.len, VALUE_BYTES_MAX) && rest.ptr[len] != '\0' &&
-               strchr(characters, rest.ptr[len]) != NULL) {
-            len++;
-        }
-        return slice_of(rest.ptr, len);
-    }
-    return slice_str("");
-}
-
-#define LABELS(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define HOST_CHARACTERS LOG_NAME_CHARACTERS ":[]"
 
 /* Notes who the member is, and how far its Raft log reaches. */
 static void scan_progress(struct mem *mem, struct slice line, struct member_log *log)
 {
     uint64_t number = 0;
     struct slice version =
-        value_after(line, LABELS("etcd Version: ", "\"etcd-version"), DIGITS ".");
+        log_value(line, LOG_LABELS("etcd Version: ", "\"etcd-version"), LOG_DIGITS ".");
     if (slice_starts_with(version, "3.")) {
         log->version = mem_strdup(mem, (const char *)version.ptr, version.len);
     }
     if (slice_hex_to_u64(
-            value_after(line, LABELS("\"local-member-id", "restarting member "), HEX_DIGITS),
+            log_value(line, LOG_LABELS("\"local-member-id", "restarting member "), LOG_HEX_DIGITS),
             &number) == 0) {
         log->member_id = number;
     }
     if (has(line, "restarting ") &&
-        slice_to_u64(value_after(line, LABELS("commit-index", "at commit index"), DIGITS),
+        slice_to_u64(log_value(line, LOG_LABELS("commit-index", "at commit index"), LOG_DIGITS),
                      &number) == 0) {
         log->commit_index = number;
         log->has_advanced = false;
@@ -133,18 +108,20 @@ static void scan_progress(struct mem *mem, struct slice line, struct member_log 
 }
 
 /* Keeps the last failure for each peer. `row` is that of the line in `messages`. */
-static void scan_dial(struct mem *mem, struct slice line, size_t number, size_t row,
+static void scan_dial(struct mem *mem, const struct tail_line *logged, size_t row,
                       struct member_log *log)
 {
-    struct failed_dial dial = {.line = number};
-    struct slice id = value_after(
-        line, LABELS("\"remote-peer-id", "\"peer-id", "health check for peer ", "failed to dial "),
-        HEX_DIGITS);
+    struct failed_dial dial = {.line = logged->number, .time_ns = logged->time_ns};
+    struct slice line = logged->text;
+    struct slice id = log_value(
+        line,
+        LOG_LABELS("\"remote-peer-id", "\"peer-id", "health check for peer ", "failed to dial "),
+        LOG_HEX_DIGITS);
     if (slice_hex_to_u64(id, &dial.peer_id) != 0 || dial.peer_id == 0) {
         return;
     }
     struct slice address =
-        value_after(line, LABELS("dial tcp: lookup ", "dial tcp "), HOST_CHARACTERS);
+        log_value(line, LOG_LABELS("dial tcp: lookup ", "dial tcp "), HOST_CHARACTERS);
     address.len -= address.len > 0 && address.ptr[address.len - 1] == ':';
     if (address.len > 0) {
         dial.address = mem_strdup(mem, (const char *)address.ptr, address.len);
@@ -181,56 +158,94 @@ enum log_sign log_sign_of(struct slice line, const char **message)
     return row < COUNT(messages) ? messages[row].sign : SIGN_NONE;
 }
 
-void log_scan(struct mem *mem, const char *path, struct slice text, struct member_log *log)
+/* A rejected connection may be any client's, and says nothing about the member. */
+static bool is_about_peer(struct slice line)
 {
-    struct {
-        size_t line;
-        const char *message;
-    } last[SIGNS] = {{0}};
-    size_t number = 0;
-    log->path = path;
-    while (text.len > 0) {
-        struct slice line = text_line(&text);
-        number++;
-        if (text.len > LOG_TAIL_BYTES) {
-            continue;
-        }
-        /* This start succeeded, so the earlier troubles are over. */
-        if (has(line, "ready to serve client requests")) {
-            memset(last, 0, sizeof(last));
-            log->fatal = SIGN_NONE;
-            log->has_served = true;
-        } else if (has(line, "etcd Version: ") || has(line, "starting an etcd server")) {
-            log->has_served = false;
-        }
-        size_t i = row_of(line);
-        scan_progress(mem, line, log);
-        scan_dial(mem, line, number, i, log);
-        if (i < COUNT(messages) && messages[i].sign != SIGN_NONE) {
-            enum log_sign sign = messages[i].sign;
-            last[sign].line = number;
-            last[sign].message = messages[i].message + strspn(messages[i].message, ": ");
-            log->fatal = sign < SIGN_FATAL_END ? sign : log->fatal;
-        }
+    return has(line, "peer-id\"") || has(line, "on peer endpoint") || has(line, "with peer ") ||
+           has(line, "for peer ") || has(line, "failed to dial ") || has(line, "reach the peer");
+}
+
+struct sighting {
+    struct tail_line line;
+    const char *message;
+};
+
+static void scan_line(struct mem *mem, const struct tail_line *line, struct member_log *log,
+                      struct sighting *last)
+{
+    struct slice text = line->text;
+    /* This start succeeded, so the earlier troubles are over. */
+    if (has(text, "ready to serve client requests")) {
+        memset(last, 0, SIGNS * sizeof(last[0]));
+        log->fatal = SIGN_NONE;
+        log->has_served = true;
+    } else if (has(text, "etcd Version: ") || has(text, "starting an etcd server")) {
+        log->has_served = false;
     }
-    for (size_t i = log->dials.count; i-- > 0;) {
-        if (log->dials.items[i].line + RECENT_LINES <= number) {
-            log->dials.items[i] = log->dials.items[--log->dials.count];
+    size_t row = row_of(text);
+    enum log_sign sign = row < COUNT(messages) ? messages[row].sign : SIGN_NONE;
+    scan_progress(mem, text, log);
+    scan_dial(mem, line, row, log);
+    if (sign == SIGN_CERTIFICATE_EXPIRED || sign == SIGN_CERTIFICATE_INVALID) {
+        if (!is_about_peer(text)) {
+            return;
         }
+        log->is_rejected = has(text, "remote error");
     }
-    for (enum log_sign sign = 0; sign < SIGNS; sign++) {
-        bool is_current = sign == log->fatal || last[sign].line + RECENT_LINES > number;
-        if (last[sign].line > 0 && is_current) {
-            log->evidence[sign] =
-                checkup_words(mem, "%s:%zu says \"%s\"", path, last[sign].line, last[sign].message);
-        }
+    if (sign != SIGN_NONE) {
+        const char *message = messages[row].message;
+        last[sign] = (struct sighting){*line, message + strspn(message, ": ")};
+        log->fatal = sign < SIGN_FATAL_END ? sign : log->fatal;
     }
 }
 
-void profile_take_log(struct profile *p, struct profile_member *m, const char *path,
-                      struct slice text)
+/* Returns the latest time that the files show, by the clock of this log. */
+static int64_t present_of(const struct profile *p, const struct log_source *source)
 {
-    log_scan(p->mem, path, text, &m->log);
+    int64_t now_ns = source->clock == LOG_CLOCK_EXACT ? p->collected_ns : LOG_NO_TIME;
+    for (size_t i = 0; i < p->logs->source_count; i++) {
+        if (p->logs->sources[i].clock == source->clock) {
+            now_ns = MAX(now_ns, p->logs->sources[i].last_ns);
+        }
+    }
+    return now_ns;
+}
+
+static bool is_recent(uint64_t number, int64_t time_ns, uint64_t last_number, int64_t now_ns)
+{
+    return time_ns != LOG_NO_TIME ? time_ns + RECENT_NS >= now_ns
+                                  : number + RECENT_LINES > last_number;
+}
+
+void log_scan(const struct profile *p, struct member_log *log)
+{
+    struct sighting last[SIGNS] = {0};
+    struct tail_line line = {0};
+    int64_t now_ns = present_of(p, log->source);
+    log->path = log->source->path;
+    for (size_t at = 0; log_tail_next(log->source, &at, &line);) {
+        scan_line(p->mem, &line, log, last);
+    }
+    for (size_t i = log->dials.count; i-- > 0;) {
+        const struct failed_dial *dial = &log->dials.items[i];
+        if (!is_recent(dial->line, dial->time_ns, line.number, now_ns)) {
+            log->dials.items[i] = log->dials.items[--log->dials.count];
+        }
+    }
+    /* An error that etcd has outlived did not end it. One that did may be of any age. */
+    int64_t fatal_ns = last[log->fatal].line.time_ns;
+    if (fatal_ns != LOG_NO_TIME && fatal_ns + EXIT_NS < log->source->alive_ns) {
+        log->fatal = SIGN_NONE;
+    }
+    for (enum log_sign sign = 0; sign < SIGNS; sign++) {
+        const struct tail_line *seen = &last[sign].line;
+        if (seen->number > 0 &&
+            (sign == log->fatal || is_recent(seen->number, seen->time_ns, line.number, now_ns))) {
+            log->evidence[sign] =
+                checkup_words(p->mem, "%s:%llu says \"%s\"", log->path,
+                              (unsigned long long)seen->number, last[sign].message);
+        }
+    }
 }
 
 void profile_take_df(struct profile *p, struct profile_member *m, const char *path,
@@ -260,8 +275,8 @@ static bool read_revision(struct slice line, uint64_t *revision)
 {
     uint64_t hash = 0;
     char separator = slice_starts_with(line, "|") ? '|' : ',';
-    if (slice_to_u64(value_after(line, LABELS("\"revision\"", "\"Revision\""), DIGITS), revision) ==
-        0) {
+    if (slice_to_u64(log_value(line, LOG_LABELS("\"revision\"", "\"Revision\""), LOG_DIGITS),
+                     revision) == 0) {
         return true;
     }
     line = separator == '|' ? slice_from(line, 1) : line;

@@ -159,6 +159,7 @@ struct profile_member *profile_identify(struct profile *p, const char *name,
         m->client_urls = resolved_setting(settings, "advertise-client-urls");
     }
     m->settings = settings;
+    m->directory = name;
     return m;
 }
 

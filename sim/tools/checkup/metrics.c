@@ -308,6 +308,7 @@ static void take_rates(struct reading *r)
     }
     uint64_t seconds = MAX(whole(collected - started), 1);
     r->m->metrics.uptime_s = seconds;
+    p->collected_ns = MAX(p->collected_ns, (int64_t)MIN(collected, 4e9) * SEC_NS);
     if (seconds >= 120 && puts >= 0 && ranges >= 0) {
         uint64_t reads = (whole(ranges) + seconds / 2) / seconds;
         p->writes_per_second = (whole(puts) + seconds / 2) / seconds;

@@ -368,7 +368,7 @@ static const char *cluster_name(const struct profile *p)
     return buf_cstr(&out);
 }
 
-void checkup_page(const struct checkup *c, int64_t now_ns, struct buf *out)
+void checkup_page(const struct checkup *c, int64_t now_ns, const struct buf *drawn, struct buf *out)
 {
     const struct profile *p = c->profile;
     char date[40];
@@ -386,6 +386,7 @@ void checkup_page(const struct checkup *c, int64_t now_ns, struct buf *out)
     for (size_t i = 0; i < c->state->findings.count; i++) {
         write_finding(&c->state->findings.items[i], out);
     }
+    history_page(p, drawn, out);
     if (c->count > 0) {
         write_answers(c, out);
     }

@@ -10,6 +10,7 @@
 #define SUMMARY_ADVICE_LINES 11
 /* A present state of at most so many lines is its own summary. */
 #define STATE_LINES 20
+#define LOG_EVENTS  20
 
 static void add_paragraph(struct buf *out, const char *lead, const char *text)
 {
@@ -139,6 +140,7 @@ void cluster_state_tell(const struct cluster_state *s, const char *page, struct 
             add_steps(out, f, page);
         }
     }
+    history_tell(s->profile, findings_first_open(s) != NULL ? LOG_EVENTS / 2 : LOG_EVENTS, out);
     buf_add_str(out, "\n");
 }
 

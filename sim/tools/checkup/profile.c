@@ -167,10 +167,16 @@ static void assume_members(struct profile *p, const struct settings *settings)
     /* A status lacks the members that were not asked, whereas metrics show all peers. */
     bool saw_all = p->count > 2 || (p->count == 2 && p->metrics_count > 0) ||
                    (first->metrics.present && first->leads);
+    size_t logged = 0;
+    for (size_t i = 0; i < p->history.member_count && p->history.knows_voters; i++) {
+        logged += p->history.members[i].is_voter;
+    }
     const struct {
         size_t count;
         const char *source;
     } guesses[] = {
+        {profile_member_responds(first) || logged > PROFILE_MEMBERS_MAX ? 0 : logged,
+         "as at the end of the logs"},
         {saw_all ? p->count : 0, "as in the status or the metrics, which can show former members"},
         {p->backup.voters, "as in the backup"},
         {settings->members, "one for each node with the role etcd"},
@@ -394,6 +400,9 @@ int profile_finish(struct profile *p, const struct settings *settings, const cha
     p->settings = choose_settings(p, settings);
     p->kubernetes = p->kubernetes || p->settings->kubernetes;
     p->election_ms = election_ms_of(resolved_setting(p->settings, "election-timeout"));
+    if (p->logs != NULL) {
+        profile_take_logs(p);
+    }
     for (size_t i = 0; i < p->total; i++) {
         profile_add_peers(p, &p->members[i]);
     }

@@ -459,8 +459,9 @@ static const struct {
 static const char *obstacle(const struct checkup *c)
 {
     static const enum state_check beyond[] = {
-        CHECK_FORCE_FLAG, CHECK_SPLIT_BRAIN, CHECK_NO_QUORUM,  CHECK_CORRUPT,
-        CHECK_NO_SPACE,   CHECK_BROKEN_LINK, CHECK_BAD_BACKUP, CHECK_NO_STATUS};
+        CHECK_FORCE_FLAG,     CHECK_SPLIT_BRAIN, CHECK_NO_QUORUM,  CHECK_CORRUPT,
+        CHECK_NO_SPACE,       CHECK_BROKEN_LINK, CHECK_BAD_BACKUP, CHECK_NO_STATUS,
+        CHECK_LEADERLESS_LOG, CHECK_LOGGED_ALARM};
     for (size_t i = 0; i < COUNT(beyond); i++) {
         const struct state_finding *f = findings_of_check(c->state, beyond[i]);
         if (f != NULL) {

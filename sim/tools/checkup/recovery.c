@@ -69,10 +69,11 @@ static void save(const struct rebuilding *r)
     advise_ok(a);
 }
 
-/* Without a version in the files, the tool says whether it can bump the revision. */
+/* Without an exact version in the files, the tool says whether it can bump the revision. */
 static void set_bump(const struct rebuilding *r)
 {
-    if (r->a->profile->version != NULL) {
+    const char *version = r->a->profile->version;
+    if (version != NULL && strchr(version, '.') != strrchr(version, '.')) {
         advise_command(r->a, "bump=%s", r->bumps ? BUMP : "");
         return;
     }

@@ -133,6 +133,13 @@ const char *findings_headline(const struct cluster_state *s)
     if (s->profile->unread_files > 0) {
         return "Cannot tell: some files could not be read.";
     }
+    const char *outages = history_outages(s->profile);
+    if (outages != NULL) {
+        return checkup_words(s->mem, "%s, but %s.",
+                             findings_show_health(s) ? "The cluster is healthy now"
+                                                     : "Cannot tell whether all members are up now",
+                             outages);
+    }
     return findings_show_health(s)
                ? "The cluster is healthy."
                : "Cannot tell: the files do not show whether all members are up.";
@@ -248,6 +255,7 @@ void cluster_state_assess(struct cluster_state *s, const struct profile *profile
     assess_space(s);
     assess_performance(s);
     assess_settings(s);
+    assess_logs(s);
     sort_stable(s->findings.items, s->findings.count, sizeof(s->findings.items[0]), by_urgency,
                 NULL, s->mem);
     for (size_t i = 0; i < s->findings.count; i++) {

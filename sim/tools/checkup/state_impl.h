@@ -31,12 +31,22 @@ void assess_consistency(struct cluster_state *s);
 void assess_space(struct cluster_state *s);
 void assess_performance(struct cluster_state *s);
 void assess_settings(struct cluster_state *s);
+void assess_logs(struct cluster_state *s);
+/* Returns "the logs show 2 times without a leader, ..."; NULL: they show none. */
+const char *history_outages(const struct profile *p);
 /* True if the database is nearly full, and a compaction and a defragmentation may free space. */
 bool space_is_reclaimable(const struct profile *p);
 bool disk_lacks_room(const struct profile_member *m);
 bool disk_is_slow(const struct profile_member *m);
 /* Returns an available follower whose disk is known to be fast; NULL: there is none. */
 const struct profile_member *fast_follower(const struct profile *p);
+
+/* log_account.c: without a log that has times, the first two append nothing. */
+struct json;
+/* Lists at most so many events. */
+void history_tell(const struct profile *p, size_t most, struct buf *out);
+void history_page(const struct profile *p, const struct buf *charts, struct buf *out);
+void history_json(const struct profile *p, struct json *j);
 
 /* causes.c */
 /* Returns why a member is unavailable, such as "m3 is down: its disk is full". */

@@ -152,6 +152,7 @@ static void note_error(struct reading *r, struct slice line)
             checkup_words(r->p->mem, "%s:%zu says \"%s\"", r->path, r->line, message);
     }
     if (slice_starts_with(line, "{")) {
+        r->p->collected_ns = MAX(r->p->collected_ns, log_time_of(r->p->mem, line));
         return; /* this attempt may have been repeated */
     }
     failure->is_learner = has(line, "not supported for learner");

@@ -125,7 +125,11 @@ int checkup_exit(const struct checkup *c);
 /* Appends what follows the present state. */
 void checkup_tell(const struct checkup *c, struct buf *out);
 void checkup_json(const struct checkup *c, int exit_code, struct buf *out);
-/* `now_ns` counts from 1970. */
-void checkup_page(const struct checkup *c, int64_t now_ns, struct buf *out);
+/* Appends the gnuplot script for a chart of the logs, which writes chart.svg. They count from 0.
+ * Returns false if there are no more. */
+bool checkup_chart(const struct checkup *c, size_t number, struct buf *script);
+/* `now_ns` counts from 1970. `drawn` is the HTML of those charts. */
+void checkup_page(const struct checkup *c, int64_t now_ns, const struct buf *drawn,
+                  struct buf *out);
 
 #endif

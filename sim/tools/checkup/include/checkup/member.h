@@ -2,6 +2,7 @@
 #ifndef CHECKUP_MEMBER_H
 #define CHECKUP_MEMBER_H
 
+#include "logs/history.h"
 #include "settings/settings.h"
 
 #define PROFILE_MEMBERS_MAX 9 /* voters */
@@ -55,9 +56,11 @@ struct failed_dial {
     enum log_sign sign;  /* about the peer's certificate, or SIGN_NONE */
     const char *message; /* of that sign */
     size_t line;
+    int64_t time_ns;
 };
 
 struct member_log {
+    const struct log_source *source;
     const char *path;
     const char *version;
     uint64_t member_id;
@@ -65,6 +68,7 @@ struct member_log {
     bool has_advanced;     /* it has had a leader since, so its commit index may be higher */
     ARRAY(struct failed_dial) dials;
     bool has_served;     /* since its last start */
+    bool is_rejected;    /* its last error about a certificate is a peer's verdict on its own */
     enum log_sign fatal; /* why its last start ended */
     /* Where the log has each sign; NULL: not recently. */
     const char *evidence[SIGNS];
@@ -132,7 +136,8 @@ struct member_disk {
 
 struct profile_member {
     const char *name;
-    bool lacks_name; /* `name` is only a label for people, such as its URL or ID */
+    bool lacks_name;       /* `name` is only a label for people, such as its URL or ID */
+    const char *directory; /* the name of its collected one */
     uint64_t id;
     uint64_t running_id; /* the ID that its process reports, if that is another one */
     const char *peer_urls;

@@ -79,6 +79,9 @@ struct profile {
     const char *readable_path;  /* its absolute path, if its keys are to enter the runs */
     struct database backup;
     struct flag_list flags;
+    struct log_reader *logs; /* the caller has read them before profile_finish; NULL: none */
+    struct log_history history;
+    int64_t collected_ns; /* the latest time in a status or in metrics */
 };
 
 void profile_note(struct profile *p, const char *source, const char *format, ...)
@@ -99,8 +102,6 @@ int profile_take_members(struct profile *p, const char *path, struct slice text,
  * `metrics` empty. */
 struct profile_member *profile_identify(struct profile *p, const char *name,
                                         const struct settings *settings, struct slice metrics);
-void profile_take_log(struct profile *p, struct profile_member *m, const char *path,
-                      struct slice text);
 void profile_take_df(struct profile *p, struct profile_member *m, const char *path,
                      struct slice text);
 /* `text` is the output of `snapshot status` for its database, or the word "gone". */

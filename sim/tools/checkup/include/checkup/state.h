@@ -47,6 +47,8 @@ struct advice {
     X(NO_SPACE, "no-space", "quota")               \
     X(MEMBER_DOWN, "member-down", "no-fault")      \
     X(NO_STATUS, "no-status", "")                  \
+    X(LEADERLESS_LOG, "leaderless-log", "")        \
+    X(LOGGED_ALARM, "logged-alarm", "")            \
     X(CLIENT_ACCESS, "client-access", "")          \
     X(BROKEN_LINK, "broken-link", "")              \
     X(VOLATILE_DATA, "volatile-data", "power-cut") \
@@ -69,6 +71,7 @@ struct advice {
     X(LEADER_CHANGES, "leader-changes", "")        \
     X(FAILED_PROPOSALS, "failed-proposals", "")    \
     X(OLD_VERSION, "old-version", "known-bugs")    \
+    X(PAST_OUTAGE, "past-outage", "")              \
     X(CLOCK_SKEW, "clock-skew", "")                \
     X(BACKUP_ALARM, "backup-alarm", "no-fault")    \
     X(SLOW_WATCHERS, "slow-watchers", "")          \

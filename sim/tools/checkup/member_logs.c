@@ -1,0 +1,124 @@
+/* Gives each member its log. */
+#include "impl.h"
+
+static bool has_other_label(const struct log_reader *r, const struct log_source *s)
+{
+    for (size_t i = 0; i < r->source_count; i++) {
+        const struct log_source *other = &r->sources[i];
+        if (other->path == s->path && other->id != 0 && strcmp(other->label, s->label) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_same_text(const char *a, const char *b)
+{
+    return a != NULL && b != NULL && *a != '\0' && strcmp(a, b) == 0;
+}
+
+/* True if `s` describes the present better than `other`, which may be NULL. */
+static bool is_later(const struct log_source *s, const struct log_source *other)
+{
+    return other == NULL || (s->path == other->path && s->first_ns < other->last_ns
+                                 ? s->is_current && !other->is_current
+                                 : s->last_ns > other->last_ns);
+}
+
+/* Returns NULL if no member of the profile is known to have written it. */
+static struct profile_member *author_of(struct profile *p, const struct log_source *s)
+{
+    bool is_by_directory = s->directory != NULL && !has_other_label(p->logs, s);
+    struct profile_member *m = is_by_directory ? NULL : profile_member_by_id(p, s->id);
+    for (size_t i = 0; i < p->total && m == NULL; i++) {
+        const struct log_source *own = p->members[i].log.source;
+        bool continues = own != NULL && (is_same_text(own->label, s->label) ||
+                                         (own->path == s->path && s->id == 0 && *s->label == '\0'));
+        if (is_by_directory ? p->members[i].directory == s->directory
+                            : continues || is_same_text(p->members[i].name, s->name)) {
+            m = &p->members[i];
+        }
+    }
+    return m;
+}
+
+static const struct log_member *in_history(const struct profile *p, uint64_t id)
+{
+    for (size_t i = 0; i < p->history.member_count && id != 0; i++) {
+        if (p->history.members[i].id == id) {
+            return &p->history.members[i];
+        }
+    }
+    return NULL;
+}
+
+/* Logs add voters only where no other file says who the members are. */
+static bool is_further_voter(const struct profile *p, const struct log_source *s,
+                             bool knows_members)
+{
+    const struct log_member *known = in_history(p, s->id);
+    bool has_voter_log = false;
+    for (size_t i = 0; i < p->history.member_count; i++) {
+        has_voter_log |= p->history.members[i].has_log && p->history.members[i].is_voter;
+    }
+    if (s->clock == LOG_CLOCK_NONE || p->listed || p->total == PROFILE_MEMBERS_MAX ||
+        (known != NULL && !known->is_voter && has_voter_log)) {
+        return false;
+    }
+    return !knows_members || (s->id != 0 && p->failed_endpoints.count > 0);
+}
+
+static void note_source(struct profile *p, const struct log_source *s)
+{
+    static const char *const clocks[] = {
+        [LOG_CLOCK_NONE] = " without times",
+        [LOG_CLOCK_YEARLESS] = "; its times have no year and no zone, and are taken for the last "
+                               "twelve months in UTC",
+        [LOG_CLOCK_LOCAL] = "; its times have no zone, and are taken for UTC",
+        [LOG_CLOCK_EXACT] = ""};
+    profile_note(p, s->path, "%llu lines of a log%s%s%s", (unsigned long long)s->lines,
+                 *s->label != '\0' ? " from " : "", s->label, clocks[s->clock]);
+}
+
+static void name_history(struct profile *p, struct profile_member *m)
+{
+    for (size_t i = 0; i < p->history.member_count; i++) {
+        struct log_member *known = &p->history.members[i];
+        if (known->id != 0 && known->id == profile_member_id(m) && m->name != NULL &&
+            !m->lacks_name) {
+            known->name = m->name;
+        }
+    }
+}
+
+void profile_take_logs(struct profile *p)
+{
+    struct log_reader *r = p->logs;
+    bool knows_members = p->total > 0 || p->failed_endpoints.count > 0;
+    log_history_make(&p->history, r, p->election_ms * MS_NS);
+    for (size_t i = 0; i < r->source_count; i++) {
+        const struct log_source *s = &r->sources[i];
+        struct profile_member *m = author_of(p, s);
+        if (m == NULL && is_further_voter(p, s, knows_members)) {
+            m = profile_add_member(p, MEMBERSHIP_VOTER);
+            m->id = s->id;
+            m->name = s->name != NULL || *s->label == '\0' ? s->name : s->label;
+            m->lacks_name = s->name == NULL;
+        }
+        if (m != NULL && is_later(s, m->log.source)) {
+            m->log.source = s;
+            m->id = !knows_members && s->id != 0 ? s->id : m->id;
+        }
+        note_source(p, s);
+    }
+    for (size_t i = 0; i < p->total; i++) {
+        if (p->members[i].log.source != NULL) {
+            log_scan(p, &p->members[i].log);
+        }
+        name_history(p, &p->members[i]);
+    }
+    if (r->overflowed) {
+        profile_note(p, PROFILE_WARNING, "only the first %d logs and %d member IDs were read",
+                     LOG_SOURCES_MAX, LOG_MEMBERS_MAX);
+    }
+}

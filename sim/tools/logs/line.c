@@ -1,0 +1,265 @@
+/* Takes a line apart. Any number of these prefixes can stand before etcd's own text:
+ *
+ *   Jan 02 10:00:00 host etcd[7]:     journalctl and syslog, also with a full date
+ *   2026-01-02T10:00:00.1Z            kubectl and docker with --timestamps; CRI adds "stderr F"
+ *   [pod/etcd-a/etcd]                 kubectl with --prefix
+ *   etcd-1  |                         Compose
+ *   10.0.0.1:                         talosctl
+ *
+ * Docker's log files and `journalctl -o json` quote the line in JSON. etcd's own forms are:
+ *
+ *   {"level":"info","ts":"TIME","msg":"MESSAGE",FIELDS}
+ *   TIME <tab> info <tab> file.go:1 <tab> MESSAGE <tab> {FIELDS}
+ *   TIME I | package: MESSAGE         under systemd, only MESSAGE
+ *   raftTIME INFO: MESSAGE */
+#define _GNU_SOURCE
+#include "impl.h"
+
+#define PREFIXES_MAX    6
+#define VALUE_BYTES_MAX 100
+
+struct slice line_front(struct slice text, const char *characters)
+{
+    size_t len = 0;
+    while (len < MIN(text.len, VALUE_BYTES_MAX) && text.ptr[len] != '\0' &&
+           strchr(characters, text.ptr[len]) != NULL) {
+        len++;
+    }
+    return slice_of(text.ptr, len);
+}
+
+/* Sets *rest to what follows the label and its punctuation. */
+static bool find_label(struct slice line, const char *label, struct slice *rest)
+{
+    const uint8_t *at = line.len > 0 ? memmem(line.ptr, line.len, label, strlen(label)) : NULL;
+    if (at != NULL) {
+        *rest = slice_from(line, (size_t)(at - line.ptr) + strlen(label));
+        *rest = slice_from(*rest, line_front(*rest, "\\\": ").len);
+    }
+    return at != NULL;
+}
+
+struct slice log_value(struct slice line, const char *const *labels, const char *characters)
+{
+    struct slice rest = {0};
+    while (*labels != NULL && !find_label(line, *labels, &rest)) {
+        labels++;
+    }
+    return line_front(rest, characters);
+}
+
+static void skip_blanks(struct slice *text)
+{
+    while (skip(text, " ") || skip(text, "\t") || skip(text, "\xc2\xa0")) {
+    }
+}
+
+/* Copies a JSON string from after its first quote. Only ASCII matters in a message. */
+static struct slice unquote(struct slice text, struct buf *out)
+{
+    buf_clear(out);
+    uint8_t *to = buf_reserve(out, text.len + 1);
+    for (size_t i = 0; i < text.len && text.ptr[i] != '"'; i++) {
+        uint64_t c = text.ptr[i];
+        if (c == '\\' && i + 1 < text.len) {
+            c = text.ptr[++i];
+            if (c == 'u' && i + 4 < text.len &&
+                slice_hex_to_u64(slice_of(text.ptr + i + 1, 4), &c) == 0) {
+                i += 4;
+            } else if (c == 't' || c == 'n' || c == 'r') {
+                c = c == 't' ? '\t' : ' ';
+            }
+        }
+        to[out->len++] = c < 0x100 ? (uint8_t)c : '?';
+    }
+    return buf_slice(out);
+}
+
+static void note_program(struct parsed_line *line, struct slice program)
+{
+    line->is_of_system = slice_eq_str(program, "systemd") || slice_eq_str(program, "kernel") ||
+                         slice_starts_with(program, "systemd-");
+}
+
+/* Returns the line that a line of JSON quotes, or else the text itself. */
+static struct slice unwrap(struct slice text, struct buf *unquoted, struct parsed_line *line)
+{
+    struct slice rest = text;
+    struct slice time;
+    if (!slice_starts_with(text, "{") || slice_starts_with(text, "{\"level\"")) {
+        return text;
+    }
+    if (skip(&rest, "{\"log\":\"")) {
+        if (find_label(text, "\",\"time\"", &time)) {
+            (void)timestamp_take(&time, 0, &line->outer);
+        }
+        return unquote(rest, unquoted);
+    }
+    if (!timestamp_of_number(log_value(text, LOG_LABELS("\"__REALTIME_TIMESTAMP\""), LOG_DIGITS),
+                             &line->outer) ||
+        !find_label(text, "\"MESSAGE\"", &rest)) {
+        return text;
+    }
+    line->label = log_value(text, LOG_LABELS("\"_HOSTNAME\""), LOG_NAME_CHARACTERS);
+    note_program(line, log_value(text, LOG_LABELS("\"SYSLOG_IDENTIFIER\""), LOG_NAME_CHARACTERS));
+    return unquote(rest, unquoted);
+}
+
+/* Takes "HOST PROGRAM[PID]: ". `only_with_pid` is for places where other words could match. */
+static bool take_journal_source(struct slice *text, bool only_with_pid, struct parsed_line *line)
+{
+    struct slice host = line_front(*text, LOG_NAME_CHARACTERS);
+    struct slice rest = slice_from(*text, host.len);
+    struct slice program = skip(&rest, " ") ? line_front(rest, LOG_NAME_CHARACTERS "/@") : host;
+    rest = slice_from(rest, program.ptr != host.ptr ? program.len : 0);
+    bool has_pid = skip(&rest, "[");
+    rest = slice_from(rest, has_pid ? line_front(rest, LOG_DIGITS).len : 0);
+    if (program.len == 0 || line_front(program, LOG_DIGITS).len > 0 ||
+        !skip(&rest, has_pid ? "]:" : ":") ||
+        (!has_pid && (only_with_pid || program.ptr == host.ptr))) {
+        return false;
+    }
+    line->label = program.ptr != host.ptr ? host : line->label;
+    note_program(line, program);
+    *text = rest;
+    return true;
+}
+
+/* Takes a prefix that names a pod, a service or a node. */
+static bool take_label(struct slice *text, struct parsed_line *line)
+{
+    struct slice rest = *text;
+    bool is_pod = skip(&rest, "[pod/");
+    struct slice label = line_front(rest, LOG_NAME_CHARACTERS "@");
+    rest = slice_from(rest, label.len);
+    if (is_pod) {
+        (void)slice_cut(&rest, ']');
+    } else if (label.len == 0 ||
+               (line_front(label, LOG_DIGITS ".").len < label.len &&
+                !slice_starts_with(rest, ": {\"")) ||
+               !skip(&rest, ": ")) {
+        skip_blanks(&rest);
+        if (label.len < 2 || !skip(&rest, "|")) {
+            return false;
+        }
+    }
+    line->label = label;
+    *text = rest;
+    return true;
+}
+
+static void parse_json(struct slice text, struct parsed_line *line)
+{
+    struct slice rest;
+    if (find_label(text, "\"ts\"", &rest) || find_label(text, "\"time\"", &rest)) {
+        if (!timestamp_take(&rest, 0, &line->inner)) {
+            (void)timestamp_of_number(line_front(rest, LOG_DIGITS "."), &line->inner);
+        }
+    }
+    if (find_label(text, "\"level\"", &rest)) {
+        line->is_fatal = slice_starts_with(rest, "fatal") || slice_starts_with(rest, "panic");
+        line->is_of_etcd = find_label(text, "\"msg\"", &line->message);
+    }
+}
+
+/* Takes the level that follows etcd's own time. Returns false if there is none. */
+static bool take_level(struct slice *text, struct parsed_line *line)
+{
+    static const char *const words[] = {"info", "warn", "error", "debug", "fatal", "panic"};
+    struct slice rest = slice_from(*text, 1);
+    if (text->len > 0 && line_front(*text, "CEWNIDT").len == 1 && skip(&rest, " | ")) {
+        line->is_fatal = text->ptr[0] == 'C';
+        *text = rest;
+        return true;
+    }
+    if (skip(text, "INFO: ") || skip(text, "WARN: ") || skip(text, "ERROR: ")) {
+        return true;
+    }
+    for (size_t i = 0; i < COUNT(words); i++) {
+        rest = *text;
+        if (skip(&rest, words[i]) && line_front(rest, " \t").len > 0) {
+            ptrdiff_t caller = text_find(rest, ".go:");
+            line->is_fatal = slice_starts_with(*text, "fatal") || slice_starts_with(*text, "panic");
+            *text = slice_from(rest, caller >= 0 ? (size_t)caller : 0);
+            *text = slice_from(*text, line_front(*text, ".go:" LOG_DIGITS).len);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns false at the first text that is no prefix. */
+static bool take_prefix(struct slice *text, int64_t now_ns, struct parsed_line *line)
+{
+    struct slice rest = *text;
+    struct timestamp time;
+    if (rest.len == 0 || rest.ptr[0] == '{') {
+        return false;
+    }
+    if (skip(text, "> ") || skip(text, "stderr F") || skip(text, "stdout F")) {
+        return true;
+    }
+    /* `journalctl -o short-full` begins with the day of the week. */
+    if (!skip(&rest, "raft") && rest.len > 5 && rest.ptr[3] == ' ' && rest.ptr[4] == '2' &&
+        rest.ptr[5] == '0' && line_front(slice_from(rest, 4), LOG_DIGITS).len == 4) {
+        rest = slice_from(rest, 4);
+    }
+    if (!timestamp_take(&rest, now_ns, &time)) {
+        return take_label(text, line) || take_journal_source(text, true, line);
+    }
+    skip_blanks(&rest);
+    if (take_level(&rest, line)) {
+        line->inner = time;
+        line->is_of_etcd = true;
+        line->message = rest;
+        return false;
+    }
+    line->outer = line->outer.clock > time.clock ? line->outer : time;
+    struct slice zone = line_front(rest, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    struct slice after_zone = slice_from(rest, zone.len + 1);
+    if (!take_journal_source(&rest, false, line) && zone.len >= 3 &&
+        take_journal_source(&after_zone, true, line)) {
+        rest = after_zone;
+    }
+    *text = rest;
+    return true;
+}
+
+/* Skips the Go package, as in "etcdserver/membership: ". */
+static void skip_package(struct slice *message)
+{
+    struct slice rest =
+        slice_from(*message, line_front(*message, "abcdefghijklmnopqrstuvwxyz23/").len);
+    if (!slice_starts_with(*message, "panic") && skip(&rest, ": ")) {
+        *message = rest;
+    }
+}
+
+int64_t log_time_of(struct mem *mem, struct slice text)
+{
+    struct buf unquoted = {.mem = mem};
+    struct parsed_line line;
+    line_parse(text, 0, &unquoted, &line);
+    buf_fini(&unquoted);
+    return line.inner.clock == LOG_CLOCK_EXACT ? line.inner.ns : LOG_NO_TIME;
+}
+
+void line_parse(struct slice text, int64_t now_ns, struct buf *unquoted, struct parsed_line *line)
+{
+    *line = (struct parsed_line){0};
+    skip_blanks(&text);
+    text = unwrap(text, unquoted, line);
+    for (int i = 0; i < PREFIXES_MAX && take_prefix(&text, now_ns, line); i++) {
+        skip_blanks(&text);
+    }
+    line->body = text;
+    if (slice_starts_with(text, "{")) {
+        parse_json(text, line);
+        return;
+    }
+    line->message = line->is_of_etcd ? line->message : text;
+    skip_blanks(&line->message);
+    line->is_fatal |=
+        slice_starts_with(text, "panic: ") || slice_starts_with(text, "fatal error: ");
+    skip_package(&line->message);
+}

@@ -1,0 +1,321 @@
+"""What `quorate checkup` and `explain -` read in logs: checkup_logs.py QUORATE [TEST].
+
+checkup_logs.py QUORATE --compare RESULTS.db... compares the checkup with the truth of runs on sim:etcd that have
+crashes, pauses and partitions, one in each file."""
+import datetime
+import gzip
+import json
+import pathlib
+import re
+import shutil
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import unittest
+
+QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+IDS = {"ann": "a1", "bob": "b2", "cy": "c3"}
+START = datetime.datetime(2026, 1, 2, 10, tzinfo=datetime.timezone.utc)
+HEALTHY = "version: 1\nscenario: logs\nmembers: 3\nprobe: {put: 2s}\naudit: none\n"
+
+
+def seconds(text):
+    return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
+
+
+def at(second):
+    return START + datetime.timedelta(seconds=second)
+
+
+def zap(name, second, message, /, **fields):
+    return json.dumps({"level": "info", "ts": at(second).strftime("%Y-%m-%dT%H:%M:%S.%fZ"), "msg": message, **fields},
+                      separators=(",", ":"))
+
+
+def text(name, second, message):
+    return f"{at(second):%Y-%m-%d %H:%M:%S.%f} I | raft: {message}"
+
+
+def bare(name, second, message):
+    return message
+
+
+def outage(name):
+    """Returns (second, message) of a member. ann leads, and is cut off from 60s on; bob is elected at 75s."""
+    me = IDS[name]
+    lines = [(0, f"{me} became candidate at term 2"), (0, f"{me} became leader at term 2")] if name == "ann" else []
+    lines.append((0, f"raft.node: {me} elected leader a1 at term 2"))
+    if name == "ann":
+        lines.append((61, "a1 became follower at term 2"))
+    lines.append((61, f"raft.node: {me} lost leader a1 at term 2"))
+    lines += [(second, f"{me} became pre-candidate at term 2") for second in range(61, 75)]
+    if name == "bob":
+        lines += [(75, "b2 became candidate at term 3"), (75, "b2 received MsgVoteResp from c3 at term 3"),
+                  (75, "b2 became leader at term 3")]
+    else:
+        lines.append((75, f"{me} [logterm: 2, index: 9, vote: 0] cast MsgVote for b2 [logterm: 2, index: 9] at term 3"))
+    return lines + [(75, f"raft.node: {me} elected leader b2 at term 3"), (200, "compacted")]
+
+
+class Run:
+    """The logs of a simulated run, and when it had no leader that a running quorum could reach."""
+
+    def __init__(self, path):
+        db = sqlite3.connect(path)
+        self.logs, self.offset = {}, 0
+        for ns, node, line in db.execute("select time_ns, node, text from event where kind = 'log'"):
+            self.logs[node] = self.logs.get(node, "") + line + "\n"
+            if match := re.match(r'(?:{"level":"\w+","ts":")?(\d{4}-\d\d-\d\d)[T ]([\d:.]{12})', line):
+                self.offset = max(self.offset, seconds(f"{match[1]}T{match[2]}Z") - ns / 1e9)
+        self.roles = db.execute("select time_ns, member, role, term from role").fetchall()
+        [self.settle] = db.execute("select from_ns from fault where kind = 'settle'").fetchone()
+        [titles] = db.execute("select * from artifact where name = 'fault-titles'").fetchall()
+        self.faults = [(title, target, begin, self.settle if end is None else end) for (kind, target, begin, end), title in
+                       zip(db.execute("select kind, target, from_ns, to_ns from fault order by n"), titles[-1].split("\n"))
+                       if kind in ("partition", "link", "pause")]
+        [figure] = db.execute("select * from figure where name = 'time_without_leader_ns'").fetchall()
+        self.figure = figure[-1] / 1e9
+        self.lives = db.execute("select time_ns, node, kind from event where kind in ('start', 'end')").fetchall()
+        [self.end] = db.execute("select max(time_ns) from event").fetchone()
+        db.close()
+
+    def cut_links(self, title, groups, ns):
+        others = sorted(set(self.logs) - set(groups[0]))
+        if "ring" in title:
+            ring = groups[0]
+            return {(a, b) for i, a in enumerate(ring) for k, b in enumerate(ring) if 1 < abs(i - k) < len(ring) - 1}
+        if "bridged" in title:
+            others = [member for member in others if member in self.running(ns)]
+            groups = [others[:len(others) // 2], others[len(others) // 2:]]
+        elif len(groups) == 1:
+            groups = [groups[0], others]
+        return {(a, b) for one in groups for other in groups if one is not other for a in one for b in other}
+
+    def running(self, ns):
+        return {node for node, kind in {node: kind for time, node, kind in self.lives if time <= ns}.items()
+                if kind == "start" and node in self.logs}
+
+    def has_leader(self, ns):
+        roles = {member: (role, term) for time, member, role, term in self.roles if time <= ns}
+        running = self.running(ns)
+        cut = set()
+        for title, target, begin, end in self.faults:
+            if begin <= ns < end and title.startswith("pause"):
+                # A crash ends a pause, and so does the end of another pause of the same member.
+                resumed = [node for time, node, _ in self.lives if begin < time <= ns]
+                resumed += [other[1] for other in self.faults if other[0].startswith("pause") and begin < other[3] <= ns]
+                running -= set(re.findall(r"n\d", target)) - set(re.findall(r"n\d", " ".join(resumed)))
+            elif begin <= ns < end:
+                cut |= self.cut_links(title, [re.findall(r"n\d", group) for group in target.split("|")], begin)
+        return any(role == "leader" and leader in running and
+                   2 * sum(roles.get(m, ("", 0))[1] <= term and (leader, m) not in cut for m in running) > len(self.logs)
+                   for leader, (role, term) in roles.items())
+
+    def outages(self):
+        first = min(ns for ns, _, role, _ in self.roles if role == "leader")
+        times = {row[0] for row in self.roles + self.lives} | {ns for fault in self.faults for ns in fault[2:]}
+        found, begin = [], None
+        for ns in sorted(ns for ns in times if ns >= first):
+            if begin is None and not self.has_leader(ns):
+                begin = ns
+            elif begin is not None and self.has_leader(ns):
+                found.append((begin, ns))
+                begin = None
+        found += [(begin, self.end)] if begin is not None else []
+        total = sum(max(0, min(end, self.settle) - max(begin, 0)) for begin, end in found) / 1e9
+        assert abs(total - self.figure) < 0.1, f"{total}s without a leader, but the run has measured {self.figure}s"
+        return [(begin / 1e9 + self.offset, end / 1e9 + self.offset) for begin, end in found]
+
+    def compare(self):
+        """Returns the true outages over two election timeouts, those of them that are missed, the reported ones, and
+        those of them that do not end in a true one or begin over a second before it. The simulator learns that a leader
+        has stepped down only from its next message. Raft's lines in the text format have whole seconds."""
+        with tempfile.TemporaryDirectory() as directory:
+            for name, log in self.logs.items():
+                pathlib.Path(directory, name).write_text(log)
+            done = subprocess.run([QUORATE, "checkup", *self.logs, "--only", "state", "--json", "--dry-run"], cwd=directory,
+                                  capture_output=True, check=True)
+        said = [(seconds(e["from"]), seconds(e["to"])) for e in json.loads(done.stdout)["logs"]["events"] if e["kind"] == "no-leader"]
+        slack = 1 if "raft20" in self.logs["n1"] else 0.02
+        true = self.outages()
+        long = [(a, b) for a, b in true if b - a > 2]
+        return (long, [(a, b) for a, b in long if not any(c <= b + slack and a <= d + slack for c, d in said)],
+                said, [(c, d) for c, d in said if not any(a - 1 <= c and a - slack <= d <= b + slack for a, b in true)])
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.dir = pathlib.Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.dir)
+
+    def quorate(self, *words, stdin=""):
+        return subprocess.run([QUORATE, *words], cwd=self.dir, text=True, capture_output=True, input=stdin)
+
+    def checkup(self, files, *words):
+        for name, content in files.items():
+            (self.dir / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.dir / name).write_bytes(content if isinstance(content, bytes) else content.encode())
+        return self.quorate("checkup", *dict.fromkeys(name.split("/")[0] for name in files), "--only", "state", *words)
+
+    def result(self, files):
+        done = self.checkup(files, "--json", "--dry-run")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return json.loads(done.stdout)
+
+    def events(self, files, *kinds):
+        return [(seconds(e["from"]) - START.timestamp(), e["text"]) for e in self.result(files)["logs"]["events"] if e["kind"] in kinds]
+
+    def logs(self, form=zap, prefix=lambda name, second: "", edit=lambda name, lines: lines):
+        return {name: "".join(prefix(name, second) + form(name, second, message) + "\n" for second, message in edit(name, outage(name)))
+                for name in IDS}
+
+
+class Forms(Case):
+    def assert_outage(self, files):
+        self.assertEqual([(second % 3600, words) for second, words in self.events(files, "no-leader", "gap", "clock-offset")],
+                         [(61, "no leader for at least 14.0s")])
+
+    def test_each_format_behind_each_prefix(self):
+        timed = (lambda n, s: f"{at(s):%b %d %H:%M:%S} {n} etcd[7]: ", lambda n, s: f"{at(s):%Y-%m-%dT%H:%M:%S}+0000 {n} etcd[7]: ",
+                 lambda n, s: f"{at(s):%a %Y-%m-%d %H:%M:%S} UTC {n} etcd[7]: ", lambda n, s: f"{at(s):%Y-%m-%dT%H:%M:%S.%f}000Z stderr F ",
+                 lambda n, s: f"[pod/etcd-{n}/etcd] {at(s):%Y-%m-%dT%H:%M:%S.%f}000Z ")
+        untimed = lambda n, s: "", lambda n, s: f"\x1b[36m{n}-1  |\x1b[0m ", lambda n, s: f"10.0.0.{len(n) + ord(n[0])}: "
+        others = (lambda n, s, m: f"raft{at(s):%Y/%m/%d %H:%M:%S} INFO: {m}",
+                  lambda n, s, m: f"{at(s + 7200):%Y-%m-%dT%H:%M:%S.%f}+0200\tinfo\traft/raft.go:1\t{m}",
+                  lambda n, s, m: json.dumps({"log": zap(n, s, m) + "\n", "stream": "stderr"}, separators=(",", ":")),
+                  lambda n, s, m: json.dumps({"MESSAGE": m, "__REALTIME_TIMESTAMP": f"{at(s).timestamp():.0f}000000"}))
+        for form, prefix in [(form, prefix) for form in (zap, text) for prefix in timed + untimed] + \
+                [(bare, prefix) for prefix in timed] + [(form, untimed[0]) for form in others]:
+            with self.subTest(line=prefix("ann", 0) + form("ann", 0, "message")):
+                self.assert_outage(self.logs(form, prefix))
+
+    def test_one_file_with_all_members(self):
+        self.assert_outage({"all": "".join(self.logs().values())})
+        lines = "".join(self.logs(prefix=lambda name, second: f"{name}-1 | ").values()).splitlines(True)
+        self.assert_outage({"all": "".join(sorted(lines, key=lambda line: line.split('"ts"')[1][:30]))})
+
+    def test_encodings_overlapping_files_and_standard_input(self):
+        logs = self.logs()
+        self.assert_outage({"ann": logs["ann"].replace("\n", "\r\n").encode("utf-16"), "bob": "$ kubectl logs\n" + logs["bob"],
+                            "cy": logs["cy"], "cy.1": "".join(logs["cy"].splitlines(True)[:9])})
+        self.assertIn("1 time without a leader", self.quorate("checkup", "-", "--only", "state", stdin="".join(logs.values())).stdout)
+
+    def test_a_file_that_cannot_be_used_gets_the_cause(self):
+        log = self.logs()["ann"]
+        for content, cause in ((gzip.compress(log.encode()), "zcat"), ("".join(reversed(log.splitlines(True))), "tac"),
+                               ("Jan 02 10:00:00 a kubelet[1]: started\n", "no line of etcd"), (self.logs(bare)["ann"], "with a time")):
+            done = self.checkup({"etcd.log": content})
+            self.assertEqual((done.returncode, cause in done.stderr), (2, True), done.stderr)
+
+    def test_too_many_events_cost_the_oldest(self):
+        log = "".join(zap("ann", second, "restarting local member") + "\n" for second in range(60000))
+        logs = self.result({"ann": log})["logs"]
+        self.assertIn("left out", logs["overview"])
+        self.assertEqual(seconds(logs["events"][-1]["from"]), at(59999).timestamp())
+
+
+class Statements(Case):
+    def test_a_healed_outage_is_in_the_first_line_and_on_the_page(self):
+        files = {f"c/{name}/log": log for name, log in self.logs().items()}
+        files["c/status"] = "".join(f"{name}:2379, {id}, 3.5.30, 25 kB, {str(id == 'b2').lower()}, false, 3, 9, 9,\n" for name, id in IDS.items())
+        files["c/members"] = "".join(f"{id}, started, {name}, http://{name}:2380, http://{name}:2379, false\n" for name, id in IDS.items())
+        done = self.checkup(files)
+        self.assertEqual((done.returncode, done.stdout.splitlines()[0]),
+                         (0, "The cluster is healthy now, but the logs show 1 time without a leader, of at least 14.0s."))
+        self.assertRegex((self.dir / "checkup/index.html").read_text(), r"(?s)<svg.*leader, term 3.*</svg>.*bob leads in term 3")
+
+    def test_one_log_shows_only_that_its_member_knew_no_leader(self):
+        self.assertEqual(self.events({"cy": self.logs()["cy"]}, "no-leader", "member-without-leader"), [(61, "c3 knows no leader for 14.0s")])
+
+    def test_short_pasted_logs(self):
+        self.assertEqual(self.events({"paste": "```\n" + zap("cy", 0, "raft.node: c3 lost leader a1 at term 2") + "\n" +
+                                      zap("cy", 1, "c3 became candidate at term 3") + '\n{"level":"in'}, "member-without-leader"),
+                         [(0, "c3 knows no leader for 1.0s; no log shows the end")])
+        journal = ("$ journalctl -u etcd\n-- Reboot --\n2026-01-02T10:00:00Z cy etcd[7]: etcd Version: 3.4.23\n"
+                   "2026-01-02T10:00:01Z cy systemd[1]: etcd.service: Main process exited, code=exited, status=1/FAILURE\n")
+        self.assertEqual(self.events({"paste": journal}, "error-exit"), [(1, "cy exits with an error")])
+
+    def test_logs_that_end_without_a_leader_are_a_reason_to_act(self):
+        logs = self.logs(edit=lambda name, lines: [line for line in lines if line[0] < 75])
+        for files, title in (logs, "the logs end without a leader"), ({"cy": logs["cy"]}, "the log of c3 ends without a leader"):
+            done = self.checkup(files)
+            self.assertEqual((done.returncode, title in done.stdout.splitlines()[0]), (7, True), done.stdout)
+
+    def test_a_wrong_clock_is_named_and_invents_nothing(self):
+        for shift, words in (3600, "1h00m ahead of"), (-30, "30.0s behind"):
+            logs = self.logs(edit=lambda name, lines: [(s + shift * (name == "cy"), m) for s, m in lines])
+            self.assertEqual(self.events(logs, "no-leader"), [(61, "no leader for at least 14.0s")])
+            self.assertIn(f"the clock of c3 is at least {words}", self.events(logs, "clock-offset")[0][1])
+
+    def test_a_gap_is_named(self):
+        for kept in (lambda second: not 60 < second < 100), (lambda second: second < 30), (lambda second: second > 70):
+            logs = self.logs(edit=lambda name, lines: [line for line in lines if name != "cy" or kept(line[0])])
+            self.assertRegex(str(self.events(logs, "gap")), r"^[^(]*\([^(]*the log of c3[^(]*$")
+
+    def test_each_kind_of_event_in_both_formats(self):
+        rows = [("removed member d4 from cluster 7", "removed member", {"removed-remote-peer-id": "d4"}, "d4 is removed"),
+                ("added member e5 [http://e:2380] to cluster 7", "added member", {"added-peer-id": "e5"}, "e5 is added"),
+                ("alarm NOSPACE raised by peer a1", "alarm raised", {"alarm": "NOSPACE"}, "NOSPACE alarm for 1.0s"),
+                ("alarm disarmed memberID:1 alarm:NOSPACE", "alarm disarmed", {"alarm": "NOSPACE"}, None),
+                ("sync duration of 2.5s, expected less than 1s", "slow fdatasync", {"took": "2.5s"}, "a1 has a slow fsync of 2.5s"),
+                ("peer b2 became inactive", "peer became inactive", {"peer-id": "b2"}, "a1 cannot reach b2 for 1.0s"),
+                ("peer b2 became active", "peer became active", {"peer-id": "b2"}, None),
+                ("restarting member a1 in cluster 7", "restarting local member", {"local-member-id": "a1"}, "a1 restarts"),
+                ("added member b2 [http://b:2380] to cluster 7", "added member", {"added-peer-id": "b2"}, None)]
+        for log in ([text("ann", i, row[0]) for i, row in enumerate(rows)], [zap("ann", i, row[1], **row[2]) for i, row in enumerate(rows)]):
+            self.assertEqual([e["text"] for e in self.result({"log": "\n".join(log)})["logs"]["events"]], [row[3] for row in rows if row[3]])
+
+    def test_keys_and_names_in_a_log_stay_text(self):
+        log = self.logs()["ann"] + zap("ann", 201, "starting an etcd server", name="<b>`id`$(id)") + "\n" + zap(
+            "ann", 202, "apply request took too long", request='key:"a1 became leader at term 9: crc mismatch <b>"')
+        done = self.checkup({"<b>.log": log})
+        self.assertNotRegex(done.stdout + (self.dir / "checkup/index.html").read_text(), r"term 9|corrupt\b.*crc|<b>|\$\(id")
+        self.assertEqual(done.returncode, 0)
+
+    def test_a_cause_has_to_be_of_that_member_and_that_time(self):
+        expired = "x509: certificate has expired or is not yet valid"
+        files = {"c/members": "".join(f"{id}, started, {name}, http://{name}:2380, http://{name}:2379, false\n" for name, id in IDS.items()),
+                 "c/status": "ann:2379, a1, 3.5.30, 25 kB, true, false, 2, 9, 9,\nFailed to get the status of endpoint cy:2379 (timeout)\n"}
+        for name, message, fields, age, cause in (
+                ("ann", "prober detected unhealthy status", {"remote-peer-id": "c3", "error": expired}, 10, "has expired"),
+                ("ann", "prober detected unhealthy status", {"remote-peer-id": "c3", "error": expired}, 7200, None),
+                ("cy", "prober detected unhealthy status", {"remote-peer-id": "b2", "error": expired}, 10, None),
+                ("cy", "rejected connection", {"error": expired}, 10, None),
+                ("cy", "failed to save", {"error": "no space left on device"}, 1, "disk is full"),
+                ("cy", "failed to save", {"error": "no space left on device"}, 7200, None)):
+            logs = {"c/ann/log": "", "c/cy/log": "", f"c/{name}/log": zap(name, 0, message, **fields) + "\n" + zap(name, age, "compacted")}
+            self.assertRegex(self.result({**files, **logs})["state"]["headline"], f"cy is unreachable{': .*' + cause if cause else ''}\\.$")
+
+
+class Truth(Case):
+    def simulate(self, scenario):
+        (self.dir / "s.yaml").write_text(scenario)
+        done = self.quorate("run", "s.yaml", "--on", "sim:etcd", "--db", "run.db")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return Run(self.dir / "run.db")
+
+    def test_each_long_time_without_a_leader_is_reported_and_no_other(self):
+        steps = ("{at: 1s, crash: [n1, n2], for: 4s}, {at: 9s, partition: [[n1], [n2], [n3]], for: 4s}, "
+                 "{at: 19s, pause: [n1, n2, n3], for: 4s}, {at: 27s, crash: [n1, n2, n3], for: 3s}")
+        long, missed, _, invented = self.simulate(f"{HEALTHY}timeline: [{steps}]\nuntil: 35s\n").compare()
+        self.assertEqual((len(long), missed, invented), (4, [], []))
+
+    def test_a_healthy_cluster_has_no_finding_and_no_lead(self):
+        logs = self.simulate(HEALTHY + "until: 3s\n").logs
+        self.assertEqual(self.result(logs)["state"]["findings"], [])
+        for log in logs.values():
+            self.assertEqual(json.loads(self.quorate("explain", "-", "--json", stdin=log).stdout), {"questions": []})
+        slow = logs["n1"] + zap("n1", 0, "slow fdatasync")
+        self.assertEqual([q["name"] for q in json.loads(self.quorate("explain", "-", "--json", stdin=slow).stdout)["questions"]], ["slow-disk"])
+
+
+if sys.argv[1:2] == ["--compare"]:
+    results = {path: Run(path).compare() for path in sys.argv[2:]}
+    for path, (_, missed, _, invented) in results.items():
+        if missed or invented:
+            print(f"{path}: missed {missed}, invented {invented}")
+    print("true outages over 2s: {}, missed: {}; reported: {}, invented: {}".format(
+        *(sum(len(result[i]) for result in results.values()) for i in range(4))))
+else:
+    unittest.main()

@@ -58,6 +58,12 @@ def run_limited(words: list[str], seconds: float, folder: str) -> tuple[dict[str
             raise ValueError(f"{shlex.join(words)} has printed no summary:\n{errors.read().decode()[-2000:]}") from error
 
 
+def switched_off(word: str) -> str:
+    """Returns a word of a command, with another name in place of a bug's. It has the same length, because that changes the run."""
+    variable, _, name = word.partition("=")
+    return f"{variable}={'x' * len(name)}" if variable == etcd_build.VARIABLE else word
+
+
 class Score:
     def __init__(self, options: argparse.Namespace, etcd: pathlib.Path) -> None:
         self.options = options
@@ -66,8 +72,7 @@ class Score:
 
     def fails_unchanged(self, failure: dict[str, Any], folder: str) -> bool:
         """True if the same run has this failure with all bugs switched off."""
-        words = [f"{etcd_build.VARIABLE}=none" if word.startswith(f"{etcd_build.VARIABLE}=") else word
-                 for word in shlex.split(failure["command"])[1:]]
+        words = [switched_off(word) for word in shlex.split(failure["command"])[1:]]
         done = subprocess.run([self.quorate, *words, "--json"], cwd=folder, capture_output=True, text=True, check=False)
         return json.dumps(failure["fingerprint"]) in done.stdout
 

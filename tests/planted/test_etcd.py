@@ -11,6 +11,7 @@ import unittest
 
 import etcd_bugs
 import etcd_build
+import etcd_score
 
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve().parents[1]
 # These trigger within the first runs, whatever the seeds draw. The model of Raft has to name their cause.
@@ -38,6 +39,10 @@ class Etcd(unittest.TestCase):
         for row in rows:
             self.assertIn(RULES[row["name"]], row["reasons"])
             self.assertIn("a failure ended the run early", again(row["command"]))
+
+    def test_the_control_of_a_failure_is_the_same_run_without_the_bug(self):
+        self.assertEqual([etcd_score.switched_off(word) for word in ("--env", "PLANTED_BUG=vote-not", "--seed=1")],
+                         ["--env", "PLANTED_BUG=xxxxxxxx", "--seed=1"])
 
     def test_an_unknown_bug_is_refused_with_the_names(self):
         done = mutants("vote")

@@ -118,9 +118,10 @@ struct checked_member {
     term_t unheard_term;
     /* since when it is removed and could learn that from the leader; NOT_YET_NS: it is not */
     int64_t removed_ns;
-    bool seldom_pings;   /* at that time */
-    bool end_extended;   /* it has outlived the oracle's bound for that reason */
-    bool has_campaigned; /* since its process started */
+    bool seldom_pings;       /* at that time */
+    bool end_extended;       /* it has outlived the oracle's bound for that reason */
+    bool has_campaigned;     /* since its process started */
+    struct period campaigns; /* from the first of them until the last one ended */
     bool is_pre_candidate;
     term_t asked_term; /* by its last pre-vote */
     bool may_have_won; /* it has since been seen only as a follower without a leader in that term */

@@ -62,6 +62,30 @@ bool may_have_handed_over(const struct facts *facts, size_t leader, term_t term)
            !config_votes(&journal->newest, journal->members[leader].id);
 }
 
+/* True if a fault may have held back a request for a vote of the member, or its answer. */
+static bool may_get_late_answer(const struct service_checkers *checkers,
+                                const struct member_view *m)
+{
+    const struct checked_member *note = &checkers->notes[m->index];
+    const struct facts *facts = checkers->facts;
+    int64_t ended_ns = MIN(note->campaigns.to_ns, journal_now(checkers->journal));
+    return note->has_campaigned &&
+           facts_meet(facts, ~(unsigned)STARTS_MEMBER,
+                      note->campaigns.from_ns - facts->limits.etcd_stream_ns,
+                      ended_ns + facts->limits.steady_ns);
+}
+
+static void note_campaign(struct checked_member *note, const struct member_view *m, int64_t now_ns)
+{
+    if (m->role == OBS_PRE_CANDIDATE || m->role == OBS_CANDIDATE) {
+        note->campaigns =
+            (struct period){note->has_campaigned ? note->campaigns.from_ns : now_ns, NOT_YET_NS};
+        note->has_campaigned = true;
+    } else if (note->campaigns.to_ns == NOT_YET_NS) {
+        note->campaigns.to_ns = now_ns;
+    }
+}
+
 static void check_follower(struct service_checkers *checkers, const struct member_view *m,
                            const struct prompt_time *time)
 {
@@ -75,7 +99,7 @@ static void check_follower(struct service_checkers *checkers, const struct membe
     } else if (campaigns) {
         fail(checkers->journal, m, time, "campaign",
              "campaigns although no fault delays its heartbeats");
-    } else if (checkers->notes[m->index].has_campaigned) {
+    } else if (may_get_late_answer(checkers, m)) {
         rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_FORMER_CANDIDATE);
     } else {
         fail(checkers->journal, m, time, "term",
@@ -113,8 +137,7 @@ void stable_leader_observed(struct service_checkers *checkers, const struct memb
                !has_unseen_reason(checkers->facts, m)) {
         fail(checkers->journal, m, time, "step-down", "steps down although a quorum answers it");
     }
-    note->has_campaigned =
-        note->has_campaigned || m->role == OBS_PRE_CANDIDATE || m->role == OBS_CANDIDATE;
+    note_campaign(note, m, journal_now(checkers->journal));
 }
 
 void check_stable_leaders(const struct facts *facts)

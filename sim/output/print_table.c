@@ -241,7 +241,8 @@ static const char *loud(enum oracle_state state)
     return names[state];
 }
 
-static void print_prediction(struct printing *t, const struct row *row, enum oracle_state before)
+static void print_prediction(struct printing *t, const struct row *row, enum oracle_state before,
+                             enum oracle_state after)
 {
     const struct journal *journal = t->journal;
     const struct oracle_sample *sample = &journal->oracle.samples.items[row->sample];
@@ -256,8 +257,7 @@ static void print_prediction(struct printing *t, const struct row *row, enum ora
         buf_printf(&text, "writes: %s -> MUST by ", loud(before));
         format_time(journal, row->time_ns + journal->oracle.bound_ns, &text);
     } else {
-        buf_printf(&text, "writes: %s -> %s", loud(before),
-                   sample->answer.writes == ORACLE_NEVER ? "CANNOT" : "MAY");
+        buf_printf(&text, "writes: %s -> %s", loud(before), loud(after));
         format_quorum(journal, sample, &why);
     }
     buf_clear(&t->scratch);
@@ -407,7 +407,7 @@ void print_rows(struct printing *t)
             if (row->time_ns > journal->zero_ns && after != state &&
                 (t->story || !is_brief(journal, i))) {
                 if (!t->concise || after == ORACLE_CANNOT) {
-                    print_prediction(t, row, state);
+                    print_prediction(t, row, state, after);
                 }
                 state = after;
             }

@@ -29,6 +29,9 @@ struct search {
     struct journal *journal;
     struct periods transfers;
     bool has_hosts;
+    /* The members whose stall was reported, until they serve again. A known bug may explain that
+     * stall, and must not hide a later one. */
+    uint64_t stalled[KIND_OTHER];
     struct series series[SCENARIO_MEMBERS_MAX][KIND_OTHER][DUTIES];
 };
 
@@ -74,6 +77,19 @@ static bool had_duty(const struct search *s, size_t member, enum duty duty, int6
     }
     return prompt_during(s->facts, member, from_ns, to_ns) != NULL &&
            !periods_meet(&known->learner, from_ns, to_ns);
+}
+
+/* True if `oracle/served` or `call/prompt` checks this call by itself. */
+static bool has_own_deadline(const struct search *s, const struct call *call, size_t member)
+{
+    const struct prediction *oracle = &s->journal->oracle;
+    int64_t due_ns = call->sent_ns + s->facts->limits.prompt_ns;
+    if (call->end_ns > due_ns && prompt_during(s->facts, member, call->sent_ns, due_ns) != NULL) {
+        return true;
+    }
+    due_ns = call->sent_ns + oracle->bound_ns;
+    return call->route->client->source == SOURCE_PROBE && call->end_ns >= due_ns &&
+           oracle_track_during(&oracle->writes, call->sent_ns, due_ns) == ORACLE_MUST;
 }
 
 static int64_t limit_of(const struct search *s, enum call_kind kind, enum duty duty)
@@ -131,7 +147,7 @@ static bool add_failed(struct search *s, const struct call *call, size_t member,
 {
     struct series *series = &s->series[member][kind][duty];
     int64_t due_ns = call->sent_ns + s->facts->limits.write_ns;
-    if (!had_duty(s, member, duty, call->sent_ns, due_ns) ||
+    if (!had_duty(s, member, duty, call->sent_ns, due_ns) || has_own_deadline(s, call, member) ||
         !is_checked(s, call, member, duty, due_ns)) {
         return false;
     }
@@ -143,29 +159,29 @@ static bool add_failed(struct search *s, const struct call *call, size_t member,
            due_ns - series->first->sent_ns >= limit_of(s, kind, duty);
 }
 
-/* Returns false after a failure. */
-static bool check_call(struct search *s, const struct call *call, size_t member)
+static void check_call(struct search *s, const struct call *call, size_t member)
 {
     enum call_kind kind = kind_of(s, call, member);
     if (kind == KIND_OTHER) {
-        return true;
+        return;
     }
     struct series *series = s->series[member][kind];
     if (was_served(s, call)) {
         series[DUTY_QUORUM].count = series[DUTY_PROMPT].count = 0;
+        s->stalled[kind] &= ~bit(member);
         if (had_duty(s, member, DUTY_QUORUM, call->sent_ns, call->end_ns) ||
             had_duty(s, member, DUTY_PROMPT, call->sent_ns, call->end_ns)) {
             rule_held(s->journal, RULE_CALL_SERIES);
         }
-        return true;
+        return;
     }
     for (enum duty duty = 0; duty < DUTIES && has_failed(s, call); duty++) {
-        if (add_failed(s, call, member, kind, duty)) {
+        bool is_reported = ((s->stalled[KIND_WRITE] | s->stalled[KIND_READ]) & bit(member)) != 0;
+        if (!is_reported && add_failed(s, call, member, kind, duty)) {
             fail(s->journal, &series[duty], call, member);
-            return false;
+            s->stalled[kind] |= bit(member);
         }
     }
-    return true;
 }
 
 void check_failing_calls(const struct facts *facts)
@@ -182,8 +198,8 @@ void check_failing_calls(const struct facts *facts)
         bool counts = call->sent_ns < journal->end_ns &&
                       call->route->client->source <= SOURCE_COMMAND && !call->route->proxied;
         size_t member = counts ? member_of(journal, call) : SIZE_MAX;
-        if (member != SIZE_MAX && !check_call(&s, call, member)) {
-            return;
+        if (member != SIZE_MAX) {
+            check_call(&s, call, member);
         }
     }
 }

@@ -108,7 +108,8 @@ static void name_stall(struct journal *journal, struct failure *f)
 {
     bool settles = f->row == rule_at(RULE_SETTLE);
     bool is_step = f->row == rule_at(RULE_STEP);
-    int64_t to_ns = settles || f->time_ns < journal->end_ns ? f->time_ns : journal->end_ns;
+    bool is_final = settles || f->row == rule_at(RULE_EXAMINED_QUORUM);
+    int64_t to_ns = is_final || f->time_ns < journal->end_ns ? f->time_ns : journal->end_ns;
     int64_t from_ns = to_ns - STALL_NS;
     if (settles && journal->split != NULL &&
         (revisions_differ(journal) || split_raised_alarm(journal))) {
@@ -175,7 +176,8 @@ void etcd_name_failures(struct journal *journal, size_t first)
         } else if (f->row == rule_at(RULE_LEADER_VOTES) || f->row == rule_at(RULE_COMMIT_QUORUM)) {
             name_fatal(journal, SYMPTOM_NO_QUORUM, f);
         } else if (f->row == rule_at(RULE_SETTLE) || f->row == rule_at(RULE_SERVED) ||
-                   f->row == rule_at(RULE_ELECTION_ENDS) || f->row == rule_at(RULE_STEP)) {
+                   f->row == rule_at(RULE_ELECTION_ENDS) || f->row == rule_at(RULE_STEP) ||
+                   f->row == rule_at(RULE_CALL_SERIES) || f->row == rule_at(RULE_EXAMINED_QUORUM)) {
             name_stall(journal, f);
         } else if (f->row == rule_at(RULE_TOOL_HANG)) {
             const struct bug_match match = claim_failure(journal, SYMPTOM_TOOL_HANG, f);

@@ -96,10 +96,10 @@ class LargeProgram(Case):
 
 
 class Dqlite(Case):
-    def test_it_fails_over_without_losing_a_write(self):
+    def test_it_keeps_large_values_through_a_torn_write(self):
         self.example("stores/dqlite")
         self.start(["./build"], 0)
-        self.assertIn("1 election", self.quorate("run", "stores/leader-crash", *ON))
+        self.assertRegex(self.quorate("run", "stores/situations/torn-wal", *ON), r"\d{3} keys were read at the end")
 
 
 class Nats(Case):

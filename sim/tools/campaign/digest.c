@@ -220,7 +220,7 @@ static void tell_failure(const struct campaign *c, const struct kind *k, size_t 
     if (c->baseline != NULL && standing != NO_RESULT) {
         tell_comparison(c, k, out);
     }
-    if (standing == KNOWN_BUG) {
+    if (k->match.bug != NULL && standing == KNOWN_BUG) {
         buf_printf(out, "%*saccept:  add --known %s, or --known " CAMPAIGN_ETCD_BUGS " for all\n",
                    INDENT, "", k->match.bug->name);
     }

@@ -221,7 +221,8 @@ void tell_reason(const char *reason, const struct reason_layout *parts, const st
         }
     }
     if (parts->tail != 0 && !slice_eq(reason_line(reason, detail), reason_line(reason, last))) {
-        tell_line(reason, last, indent, out);
+        buf_printf(out, "%*sits last line:\n", (int)indent, "");
+        tell_line(reason, last, indent + 2, out);
     }
     if (parts->law != 0) {
         buf_printf(out, "%*srule: ", (int)indent, "");

@@ -98,7 +98,9 @@ static void draw_lengths(struct nemesis *nemesis, struct rng *rng, struct scenar
 static uint32_t draw_variants(struct rng *rng, enum nemesis_kind kind, uint32_t all)
 {
     if (kind != NEMESIS_MEMBERSHIP) {
-        return (uint32_t)draw_few(rng, all, (size_t)ONE_OF(rng, 1, 2, 2, 3));
+        /* Errors are one variant of disk faults, but each operation on each file has its own. */
+        uint32_t errors = kind == NEMESIS_DISK ? all & 1U << DISK_FAULT_FAIL : 0;
+        return errors | (uint32_t)draw_few(rng, all, (size_t)ONE_OF(rng, 1, 2, 2, 3));
     }
     /* Many changes are possible only after another. A transfer is the cheapest election. */
     uint32_t few = (uint32_t)draw_few(rng, all, (size_t)ONE_OF(rng, 2, 3, 4, 5));

@@ -218,7 +218,7 @@ static void widen_disk_error(struct nemesis *nemesis, struct disk_fault *fault)
     struct rng *rng = &nemesis->rng;
     fault->file = draw_files(nemesis);
     fault->op = (enum disk_op)ONE_OF(rng, DISK_SYNC, DISK_SYNC, DISK_SYNC, DISK_SYNC, DISK_WRITE,
-                                     DISK_WRITE, fault->op, fault->op, DISK_SYNC_DIR, DISK_OPEN);
+                                     DISK_WRITE, DISK_SYNC, fault->op, DISK_SYNC_DIR, DISK_OPEN);
     fault->count = (uint64_t)ONE_OF(rng, 1, 1, FAULT_COUNT);
     fault->err = fault->op == DISK_WRITE && rng_chance(rng, 500000) ? ERR_NO_SPACE : ERR_IO;
 }
@@ -243,6 +243,9 @@ static void attack_disk(struct nemesis *nemesis, const struct attack *attack)
         .present = true, .at = spec->at, .fault = draw_disk_fault(&nemesis->rng, kind)};
     if (kind == DISK_FAULT_FAIL && nemesis_has_rounds(nemesis)) {
         widen_disk_error(nemesis, &step->action.disk.faults[kind].fault);
+        /* An error has to wait for its operation. */
+        step->duration.low = MAX(step->duration.low, 3 * nemesis->rounds.unit_ns);
+        step->duration.high = MAX(step->duration.high, step->duration.low);
     }
     if (kind == DISK_FAULT_FAIL && !journal_can(nemesis->journal, CAN_FAULT_DISKS)) {
         step->action.disk.faults[kind].fault.op = DISK_SYNC;

@@ -182,7 +182,7 @@ static void complete_member(struct completing *c, size_t member)
         }
         if (e->kind == EVENT_START && e->until_ns != LOG_NO_TIME) {
             struct log_event gone = *e;
-            int64_t gone_ns = exit.ns != LOG_NO_TIME ? e->until_ns : exit_time(c, e);
+            int64_t gone_ns = exit.ns != LOG_NO_TIME ? MAX(e->until_ns, exit.ns) : exit_time(c, e);
             gone.value = gone_ns < e->ns ? EXIT_SEEN_BY_PEERS : EXIT_UNLOGGED;
             gone.value = exit.ns != LOG_NO_TIME ? exit.value : gone.value;
             imply(c, &gone, EVENT_EXIT, gone_ns);
@@ -281,6 +281,9 @@ static void end_missing(struct collecting *c, size_t observer, size_t peer, int6
 static void collect_link(struct collecting *c, const struct log_event *e)
 {
     uint64_t observer = member_bit(e->member);
+    if ((c->changed[EVENT_REMOVED - EVENT_ADDED] & (observer | member_bit(e->peer))) != 0) {
+        return;
+    }
     if (e->kind == EVENT_PEER_BACK) {
         c->connected[e->peer] |= observer;
         end_missing(c, e->member, e->peer, e->ns, true);

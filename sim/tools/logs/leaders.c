@@ -330,8 +330,7 @@ static void take(struct tracing *t, const struct log_event *e)
 static void note_alone(struct tracing *t, size_t member)
 {
     struct view *v = &t->views[member];
-    struct log_fact *alone = v->alone != NO_FACT ? &t->alone.items[v->alone] : NULL;
-    bool continues = alone != NULL && alone->to_ns + DOUBT_NS >= t->now_ns;
+    bool continues = v->alone != NO_FACT && t->alone.items[v->alone].to_ns + DOUBT_NS >= t->now_ns;
     if (v->role == LOG_ROLE_WAITING || v->role == LOG_ROLE_CANDIDATE) {
         if (!continues) {
             v->alone = t->alone.count;
@@ -342,7 +341,8 @@ static void note_alone(struct tracing *t, size_t member)
                                                                  .to_ns = t->now_ns,
                                                                  .is_open = true};
         }
-    } else if (alone != NULL && v->role >= LOG_ROLE_FOLLOWER) {
+    } else if (v->alone != NO_FACT && v->role >= LOG_ROLE_FOLLOWER) {
+        struct log_fact *alone = &t->alone.items[v->alone];
         alone->is_open = false;
         /* A new member waits for the others until the first election. */
         if (t->is_founding && t->reign == t->first_reign && alone->number == 0 &&
@@ -373,9 +373,10 @@ static void advance(struct tracing *t, int64_t to_ns)
         enum log_role role =
             v->is_stalled && v->role == LOG_ROLE_LEADER ? LOG_ROLE_STALLED : v->role;
         uint64_t term = role == LOG_ROLE_LEADER ? v->term : 0;
-        struct log_span *last = m->spans.count > 0 ? &m->spans.items[m->spans.count - 1] : NULL;
-        if (last != NULL && last->role == role && last->term == term) {
-            last->to_ns = to_ns;
+        size_t last = m->spans.count - 1;
+        if (m->spans.count > 0 && m->spans.items[last].role == role &&
+            m->spans.items[last].term == term) {
+            m->spans.items[last].to_ns = to_ns;
         } else {
             *ARRAY_PUSH(t->h->mem, m->spans) = (struct log_span){t->now_ns, to_ns, role, term};
         }

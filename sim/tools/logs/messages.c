@@ -137,8 +137,7 @@ static void take_start(const struct taking *t)
         s->start_stage != STAGE_NONE &&
         (t->detail > s->start_stage || (t->detail == STAGE_FLAGS && s->start_stage == STAGE_FLAGS));
     if (!continues) {
-        reader_add(t->r, s, EVENT_START, LOG_NOBODY)->until_ns =
-            s->phase >= LOG_STOPPING ? s->alive_ns : s->before_burst_ns;
+        reader_add(t->r, s, EVENT_START, LOG_NOBODY)->until_ns = s->before_burst_ns;
         s->starts++;
         s->phase = LOG_STARTING;
         s->voters = 0;

@@ -71,7 +71,9 @@ static const char *pattern_of(const struct log_history *h, const struct log_fact
     case FACT_SLOW_FSYNC:
         return fact->number == 1 ? "{M} has a slow fsync of {A}"
                                  : "{M} has {N} slow fsyncs in {L}, the slowest {A}";
-    case FACT_UNREACHABLE: return "{O} cannot reach {M} for {L}";
+    case FACT_UNREACHABLE:
+        return fact->to_ns - fact->from_ns >= MS_NS ? "{O} cannot reach {M} for {L}"
+                                                    : "{O} cannot reach {M}";
     case FACT_CLOCK_OFFSET:
         return fact->amount_ns > 0 ? "the clock of {M} is at least {A} ahead of {O}"
                                    : "the clock of {M} is at least {A} behind {O}";

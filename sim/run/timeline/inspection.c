@@ -40,6 +40,7 @@ struct task *inspection_start(struct timeline *t, const char *command)
     struct app_process *process = mem_zalloc(t->mem, 1, sizeof(*process));
     struct buf line = {.mem = t->mem};
     process->timeline = t;
+    process->is_undecoded = true; /* it is no application of the run */
     process->view = mem_zalloc(t->mem, 1, sizeof(*process->view));
     process->task = task_new(t->client_host, "--exec");
     add_tools_to_path(target, &line);

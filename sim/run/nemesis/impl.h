@@ -74,6 +74,7 @@ struct rounds {
     struct engine_event turn; /* the beginning or the end of an attack */
     struct engine_event restart_others;
     struct engine_event reconnect;
+    struct engine_event move;
 };
 
 struct method_count {
@@ -360,9 +361,12 @@ void change_endpoint(struct nemesis *nemesis, struct ctl_action *ctl);
 /* Draws the move of one of the members; `by_url`: also if it needs another peer URL. Returns the
  * last step; SIZE_MAX: that is not possible now. */
 size_t move_draw(struct nemesis *nemesis, uint64_t members, bool by_url);
-/* Stops the member now, and after this time gives it a new peer URL and starts it there. Returns
- * false if that is not possible now. */
+/* Stops the member now, and after this time gives it a new peer URL. move_continue starts it there.
+ * Returns false if that is not possible now. */
 bool move_slowly(struct nemesis *nemesis, size_t member, int64_t away_ns);
+/* Repeats the `member update` of the last move until it succeeds, and then starts the member at its
+ * new address. */
+void move_continue(struct nemesis *nemesis);
 /* The only membership changes of the run are moves and transfers. */
 bool trait_moves(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 

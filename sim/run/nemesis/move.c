@@ -138,8 +138,18 @@ bool move_slowly(struct nemesis *nemesis, size_t member, int64_t away_ns)
     nemesis_after(nemesis, update, stop, away_ns);
     nemesis->move.member = member;
     nemesis->move.members = bit(member);
-    nemesis->move.last = draw_start(nemesis, member, update);
+    nemesis->move.last = update;
     return true;
+}
+
+void move_continue(struct nemesis *nemesis)
+{
+    if (nemesis->move.members == 0 || nemesis_is_pending(nemesis, nemesis->move.last) ||
+        nemesis->scenario->members[nemesis->move.member].dns_name != NULL) {
+        return;
+    }
+    size_t last = draw_repetition(nemesis);
+    nemesis->move.last = last != SIZE_MAX ? last : nemesis->move.last;
 }
 
 bool trait_moves(struct nemesis *nemesis, struct rng *rng, struct scenario *s)

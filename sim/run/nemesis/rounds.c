@@ -133,6 +133,18 @@ static bool members_move(const struct nemesis *nemesis)
            (nemesis->rounds.all[NEMESIS_MEMBERSHIP].variants & 1U << DRAW_MOVE) != 0;
 }
 
+/* A member whose move is left half done could never get a snapshot. */
+static void on_move(struct engine_event *event)
+{
+    struct nemesis *nemesis = container_of(event, struct nemesis, rounds.move);
+    if (may_act(nemesis)) {
+        move_continue(nemesis);
+    }
+    if (nemesis->journal->phase == RUN_TIMELINE) {
+        set_after(nemesis, event, nemesis->rounds.unit_ns);
+    }
+}
+
 static void draw_absence(struct nemesis *nemesis)
 {
     struct rounds *rounds = &nemesis->rounds;
@@ -315,6 +327,10 @@ void rounds_begin(struct nemesis *nemesis)
     if (rounds->load == LOAD_FILLS_WAL) {
         append_to_wal(
             nemesis, nemesis->journal->system->wal_segment_bytes / FILL_VALUE_BYTES - FILL_ROOM, 0);
+    }
+    if (members_move(nemesis)) {
+        rounds->move = (struct engine_event){.run = on_move, .kind = ENGINE_STEP};
+        set_after(nemesis, &rounds->move, rounds->unit_ns);
     }
     set_after(nemesis, &rounds->turn, rounds->first_ns + 1);
 }

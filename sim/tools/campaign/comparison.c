@@ -46,7 +46,7 @@ static void add(struct comparison *c, enum subject subject, const char *failure,
 {
     uintptr_t sum = get(c, subject, failure, part) + amount;
     if (sum != 0) {
-        (void)map_put(&c->numbers, key_of(subject, failure, part), (void *)sum); /* NOLINT */
+        (void)map_put(&c->numbers, key_of(subject, failure, part), (void *)sum);
     }
 }
 

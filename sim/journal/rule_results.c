@@ -2,6 +2,7 @@
 #include "journal/rule_results.h"
 
 #include "base/assert.h"
+#include "base/each.h"
 #include "journal/halt.h"
 #include "journal/place.h"
 #include "rules/sums.h"
@@ -217,6 +218,21 @@ static bool is_repetition(const struct failure *failure, const struct failure *l
     return false;
 }
 
+/* True if a known bug explains each earlier violation of the same rule of Raft, but not this one.
+ */
+static bool has_new_cause(struct journal *journal, const struct failure *failure)
+{
+    if (failure->violation == NULL || journal->system->recognise == NULL) {
+        return false;
+    }
+    ARRAY_EACH (earlier, journal->deferred) {
+        if (earlier->row == failure->row && !journal_explains(journal, earlier)) {
+            return false;
+        }
+    }
+    return failure->row->deferred && !journal_explains(journal, failure);
+}
+
 /* Adds the failure to its list, unless it only repeats an entry while the run continues. */
 static struct failure *record_failure(struct journal *journal, const struct failure *failure,
                                       bool deferred)
@@ -224,7 +240,8 @@ static struct failure *record_failure(struct journal *journal, const struct fail
     struct failure *entry;
     if (journal->phase != RUN_OVER &&
         (is_repetition(failure, journal->failures.items, journal->failures.count) ||
-         is_repetition(failure, journal->deferred.items, journal->deferred.count))) {
+         is_repetition(failure, journal->deferred.items, journal->deferred.count)) &&
+        !has_new_cause(journal, failure)) {
         journal->tally.rules[rule_number(failure->row)].broken--;
         entry = &journal->repeated;
     } else if (deferred) {

@@ -154,8 +154,9 @@ struct invariants {
     int64_t now_ns;
     uint64_t event;
     enum obs_kind kind;
-    size_t actor;   /* index of its place */
-    uint64_t about; /* its place, and those for which place_name was called */
+    size_t actor;        /* index of its place */
+    uint64_t about;      /* its place, and those for which place_name was called */
+    bool is_unexplained; /* while invariants_report has a violation that cannot be a known bug */
 };
 
 struct member *invariants_member_find(const struct invariants *c, member_id_t id);

@@ -250,7 +250,7 @@ static enum obs_kind kind_of(enum rule_name rule)
 }
 
 void invariants_report(struct invariants_place *place, int64_t now_ns, uint64_t event,
-                       enum rule_name rule, const char *text)
+                       enum rule_name rule, const char *text, bool may_be_known)
 {
     struct invariants *c = place->invariants;
     c->now_ns = now_ns;
@@ -259,5 +259,7 @@ void invariants_report(struct invariants_place *place, int64_t now_ns, uint64_t 
     c->about = bit(c->actor);
     c->kind = kind_of(rule);
     c->tested[rule]++;
-    violate(c, rule, "%s %s", place->name, text);
+    c->is_unexplained = !may_be_known;
+    violate(c, rule, "%s %s", place->name, text)->may_be_known = may_be_known;
+    c->is_unexplained = false;
 }

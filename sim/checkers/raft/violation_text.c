@@ -55,7 +55,8 @@ struct invariants_violation *violate(struct invariants *c, enum rule_name rule, 
 {
     /* The run goes on after a deferred rule, whose repetitions must leave room for others. */
     for (size_t i = 0; c->messages != NULL && invariants_violation(c, i) != NULL; i++) {
-        if (c->violations[i].rule == rule_at(rule) && rule_at(rule)->deferred) {
+        if (c->violations[i].rule == rule_at(rule) && rule_at(rule)->deferred &&
+            !(c->is_unexplained && c->violations[i].may_be_known)) {
             return &c->violations[INVARIANTS_VIOLATIONS_MAX];
         }
     }

@@ -122,7 +122,8 @@ void process_undecided(struct raft_process *p, enum rule_name rule)
 
 bool process_violated(struct raft_process *p, enum rule_name rule, const char *format, ...)
 {
-    if (!is_followed(p) || p->is_doubtful || p->reported[rule]) {
+    enum raft_circumstance seen = p->has_overwritten_tail ? RAFT_OVERWRITTEN_TAIL : p->circumstance;
+    if (!is_followed(p) || p->is_doubtful || (p->reported[rule] && seen != RAFT_NOTHING_ELSE)) {
         return false;
     }
     struct buf text = {.mem = p->mem};
@@ -130,7 +131,6 @@ bool process_violated(struct raft_process *p, enum rule_name rule, const char *f
     va_start(args, format);
     buf_vprintf(&text, format, args);
     va_end(args);
-    enum raft_circumstance seen = p->has_overwritten_tail ? RAFT_OVERWRITTEN_TAIL : p->circumstance;
     p->reported[rule] = true;
     p->phase = seen == RAFT_NOTHING_ELSE ? PROCESS_BROKEN : p->phase;
     p->start.host->violated(p->start.data, rule, buf_cstr(&text), seen);

@@ -56,11 +56,15 @@ static void adopt_members(struct raft_process *p, const struct config *config)
 static void demand_file(struct raft_process *p, struct entry_id snapshot, const char *name)
 {
     enum file_state state = snap_file_state(&p->start, p->mem, name);
+    if (state == FILE_UNSYNCED_NAME && p->start.restarts_from_database) {
+        p->circumstance = RAFT_UNSYNCED_NAME;
+    }
     DEMAND(p, RULE_RESTARTABLE, state == FILE_DURABLE,
            "has synced a WAL that restarts from the snapshot at entry %llu, but the file %s %s "
            "(thesis 5.1)",
            U(snapshot.index), name,
            state == FILE_MISSING ? "is missing" : "would not survive a power failure");
+    p->circumstance = RAFT_NOTHING_ELSE;
 }
 
 /* To be called before entries are replaced by an entry or a snapshot. */

@@ -114,6 +114,9 @@ enum file_state snap_file_state(const struct raft_process_start *start, struct m
     struct buf path = {.mem = mem};
     buf_printf(&path, "%s/member/snap/%s", start->data_dir, name);
     start->host->list(start->data, buf_cstr(&path), visit_snap_file, &state);
+    if (state == FILE_UNSYNCED && start->host->is_synced(start->data, buf_cstr(&path))) {
+        state = FILE_UNSYNCED_NAME;
+    }
     buf_fini(&path);
     return state;
 }

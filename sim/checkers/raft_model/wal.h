@@ -42,6 +42,7 @@ bool wal_reader_next(struct wal_reader *r, bool durable, struct wal_record *reco
 enum file_state {
     FILE_MISSING,
     FILE_UNSYNCED,
+    FILE_UNSYNCED_NAME, /* its contents are durable */
     FILE_DURABLE
 };
 

@@ -331,6 +331,11 @@ static struct disk_totals sim_disk_totals(const struct machine *machine)
                                 .losses = counts->false_syncs_lost + counts->damage_kept};
 }
 
+static bool sim_disk_has_synced(const struct machine *machine, const char *path)
+{
+    return disk_is_synced(disk_of(machine), path);
+}
+
 static bool sim_disk_keeps(const struct machine *machine, const char *path, uint64_t offset,
                            uint64_t len)
 {
@@ -441,6 +446,7 @@ static const struct platform_ops driver = {
     .disk_heal = sim_disk_heal,
     .disk_is = sim_disk_is,
     .disk_totals = sim_disk_totals,
+    .disk_has_synced = sim_disk_has_synced,
     .disk_keeps = sim_disk_keeps,
     .disk_read = sim_disk_read,
     .disk_visit = sim_disk_visit,

@@ -28,6 +28,12 @@ static bool survives(void *data, const char *path, uint64_t offset, uint64_t len
     return machine_disk_keeps(m->host, path, offset, len);
 }
 
+static bool is_synced(void *data, const char *path)
+{
+    const struct member *m = data;
+    return machine_disk_has_synced(m->host, path);
+}
+
 static enum raft_disk state_of_disk(void *data)
 {
     const struct member *m = data;
@@ -112,20 +118,24 @@ static void violated(void *data, enum rule_name rule, const char *text, enum raf
 {
     struct member *m = data;
     const struct engine *engine = m->cluster->platform->engine;
+    static const enum incident_kind incidents[] = {[RAFT_OVERWRITTEN_TAIL] =
+                                                       INCIDENT_OVERWRITTEN_TAIL,
+                                                   [RAFT_REPEATED_ROUND] = INCIDENT_REPEATED_ROUND,
+                                                   [RAFT_UNSYNCED_NAME] = INCIDENT_UNSYNCED_NAME};
     if (seen != RAFT_NOTHING_ELSE) {
-        note_incident(m, seen == RAFT_OVERWRITTEN_TAIL ? INCIDENT_OVERWRITTEN_TAIL
-                                                       : INCIDENT_REPEATED_ROUND);
+        note_incident(m, incidents[seen]);
     }
-    invariants_report(place_of(m), engine->now_ns, engine->event, rule, text);
+    invariants_report(place_of(m), engine->now_ns, engine->event, rule, text,
+                      seen != RAFT_NOTHING_ELSE);
     member_pass_violations(m);
     if (ends_run(m->cluster->journal, rule)) {
         journal_halt(m->cluster->journal);
     }
 }
 
-static const struct raft_host host = {list_files,    read_file,      survives,
-                                      state_of_disk, is_held,        name_of,
-                                      count_case,    note_unchecked, violated};
+static const struct raft_host host = {list_files,     read_file, survives, is_synced,
+                                      state_of_disk,  is_held,   name_of,  count_case,
+                                      note_unchecked, violated};
 
 void member_follow(struct member *m, struct raft_process_start start)
 {

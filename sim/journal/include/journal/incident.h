@@ -57,6 +57,7 @@
     X(OLD_DATABASE, "old-database", "starts with its snapshot's database beside its own")     \
     X(OVERWRITTEN_TAIL, "overwritten-tail", "has overwritten entries after its snapshot")     \
     X(REPEATED_ROUND, "repeated-round", "has begun the heartbeats of a read a second time")   \
+    X(UNSYNCED_NAME, "unsynced-name", "relies on a received database without a durable name") \
     X(REPEATED_READ, "repeated-read", "gets a request for a read index a second time")        \
     /* From the faults and roles in the journal; the checkers add these. */                   \
     X(PAUSE, "pause", "is paused")                                                            \

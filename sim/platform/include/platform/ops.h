@@ -51,6 +51,7 @@ struct platform_ops {
     void (*slow_cpu)(struct machine *machine, int64_t busy_ns);
     const struct failpoint_ops *failpoints; /* see failpoints.h */
     void (*trap)(struct task *task, const char *probe, uint64_t n);
+    bool (*disk_has_synced)(const struct machine *machine, const char *path);
     bool (*disk_keeps)(const struct machine *machine, const char *path, uint64_t offset,
                        uint64_t len);
     size_t (*disk_read)(const struct machine *machine, const char *path, uint64_t offset,

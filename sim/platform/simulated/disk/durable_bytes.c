@@ -28,6 +28,12 @@ static bool survives(const struct inode *file, uint64_t offset, uint64_t len, bo
     return offset <= size && len <= size - offset && !cache_has_failed(file, offset, len);
 }
 
+bool disk_is_synced(const struct disk *disk, const char *path)
+{
+    const struct inode *inode = names_find(disk, path);
+    return inode != NULL && !inode->is_directory && survives(inode, 0, inode->size, false);
+}
+
 bool disk_survives(const struct disk *disk, const char *path, uint64_t offset, uint64_t len)
 {
     const struct inode *inode = names_find_certain(disk, path, true);

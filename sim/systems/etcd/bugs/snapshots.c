@@ -84,7 +84,40 @@ static struct bug_match older_snapshot(const struct bug *bug, struct journal *jo
                                    (unsigned long long)saved->number));
 }
 
+/* The member has lost its power after it relied on the name, and lacks that file since. */
+static struct bug_match missing_database(const struct bug *bug, struct journal *journal,
+                                         const struct symptom *s)
+{
+    const struct incidents *all = journal->incidents;
+    size_t member = s->process->member;
+    const struct incident *name =
+        incident_during(all, INCIDENT_UNSYNCED_NAME, member, INT64_MIN, s->process->from_ns);
+    bool fits =
+        name != NULL && mentions(s->failure->details, "failed to find database snapshot file") &&
+        incident_during(all, INCIDENT_POWER_OFF, member, name->from_ns, s->process->from_ns) !=
+            NULL;
+    return fits ? match_exit(bug, journal, s,
+                             "lacks the database of its snapshot, whose name was not durable when "
+                             "it lost its power")
+                : NO_MATCH;
+}
+
 static const struct bug rows[] = {
+    {.name = "received-snapshot-lost",
+     .issue = 22340,
+     .pull = 22314,
+     .since = {"3.8.0"},
+     .what = "a follower records a snapshot in its WAL before the name of its database is durable, "
+             "and never starts "
+             "again after a power failure in between",
+     .scenario = "etcd-received-snapshot-lost",
+     .needs_votes = true,
+     .evidence = "the contents of the .snap.db file are durable and only its name is not; or the "
+                 "member has then lost its "
+                 "power, and exits because that file is missing",
+     .needs = WITH_SEVERAL_MEMBERS,
+     .claims = CLAIMS({.signature = {"durable/restartable", .during = {INCIDENT_UNSYNCED_NAME, 0}}},
+                      {.symptoms = SYMPTOM_EXIT, .recognise = missing_database})},
     {.name = "old-database-returns",
      .since = {"3.5.0"},
      .what = "after a power failure that undoes the rename of a snapshot's database, a follower "

@@ -39,6 +39,7 @@ struct invariants_violation {
         uint64_t hashes[2];
         unsigned parts; /* that differ: a bit for each obs_state_part, then one for the alarms */
     } states;
+    bool may_be_known; /* see invariants_report */
 };
 
 /* maximum number of violations that are kept; further ones are only counted */
@@ -69,10 +70,12 @@ void invariants_message(struct invariants_place *place, int64_t now_ns, uint64_t
                         const struct etcd_message *m, bool sent);
 void invariants_polled(struct invariants_place *place, const struct obs_event *obs);
 /* Record a case of the model that follows such a member (raft_model/raft_model.h): one that has
- * held or was not decided, or a violation, whose `text` follows the member's name. */
+ * held or was not decided, or a violation, whose `text` follows the member's name. A rule is
+ * reported once, but after a report that `may_be_known` as a bug of etcd, so is the first one that
+ * may not. */
 void invariants_count(struct invariants_place *place, enum rule_name rule, bool held);
 void invariants_report(struct invariants_place *place, int64_t now_ns, uint64_t event,
-                       enum rule_name rule, const char *text);
+                       enum rule_name rule, const char *text, bool may_be_known);
 /* To be called when the process on this machine has ended, cleanly or not. */
 void invariants_ended(struct invariants_place *place);
 /* To be called when the disk was emptied, or damaged in a way that its member cannot detect. The

@@ -29,7 +29,9 @@ enum raft_circumstance {
      * process has saved no entry yet. */
     RAFT_OVERWRITTEN_TAIL,
     /* After the request for this read, the leader has begun the round of an earlier read again. */
-    RAFT_REPEATED_ROUND
+    RAFT_REPEATED_ROUND,
+    /* The contents of a received database are durable, and only its name is not. */
+    RAFT_UNSYNCED_NAME
 };
 
 enum raft_disk {
@@ -52,6 +54,8 @@ struct raft_host {
     size_t (*read)(void *data, const char *path, uint64_t offset, uint8_t *into, size_t len);
     /* True if a power failure now would keep these bytes. */
     bool (*survives)(void *data, const char *path, uint64_t offset, uint64_t len);
+    /* True if all bytes of the file are durable, even if its name is not. */
+    bool (*is_synced)(void *data, const char *path);
     enum raft_disk (*disk_state)(void *data);
     /* True while a failpoint pauses one of the process's goroutines. */
     bool (*is_held)(void *data);

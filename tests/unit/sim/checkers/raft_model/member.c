@@ -33,7 +33,8 @@ static void list_files(void *data, const char *path,
     const struct member *m = data;
     for (const struct file *f = m->files; f < m->files + m->file_count; f++) {
         if (slice_starts_with(slice_str(f->path), path)) {
-            visit(context, strrchr(f->path, '/') + 1, f->durable == f->bytes.len);
+            visit(context, strrchr(f->path, '/') + 1,
+                  f->durable == f->bytes.len && !f->has_unsynced_name);
         }
     }
 }
@@ -52,6 +53,11 @@ static size_t read_file(void *data, const char *path, uint64_t offset, uint8_t *
 static bool survives(void *data, const char *path, uint64_t offset, uint64_t len)
 {
     return offset + len <= file_at(data, path)->durable;
+}
+
+static bool is_synced(void *data, const char *path)
+{
+    return file_at(data, path)->durable == file_at(data, path)->bytes.len;
 }
 
 static enum raft_disk disk_state(void *data)
@@ -89,8 +95,8 @@ static void violated(void *data, enum rule_name rule, const char *text, enum raf
     buf_printf(&m->violation, "%s: %s\n", rule_at(rule)->id, text);
 }
 
-static const struct raft_host host = {list_files, read_file,  survives,  disk_state, is_held,
-                                      name_of,    count_case, unchecked, violated};
+static const struct raft_host host = {list_files, read_file, survives,   is_synced, disk_state,
+                                      is_held,    name_of,   count_case, unchecked, violated};
 
 /* Files
  * ------------------------------------------------------------------------------------------*/
@@ -173,6 +179,15 @@ struct slice members_of(struct member *m, const char *voters)
         add_number(&state, 1, (uint64_t)(*voters - '0'));
     }
     return buf_slice(&state);
+}
+
+void record_snapshot(struct member *m, index_t index, term_t term, const char *voters)
+{
+    struct buf record = {.mem = m->mem};
+    add_number(&record, 1, index);
+    add_number(&record, 2, term);
+    add_bytes(&record, 3, members_of(m, voters));
+    save_record(m, 5, record);
 }
 
 void save_snapshot(struct member *m, index_t index, term_t term, const char *voters)

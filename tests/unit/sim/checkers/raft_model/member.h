@@ -27,6 +27,7 @@ struct member {
         const char *path;
         struct buf bytes;
         size_t durable;
+        bool has_unsynced_name;
     } files[16];
     size_t file_count;
     struct file *segment;
@@ -58,6 +59,8 @@ void save_change(struct member *m, index_t index, term_t term, int type, member_
                  const char *json);
 /* Also writes a durable .snap file. Each voter is a digit. */
 void save_snapshot(struct member *m, index_t index, term_t term, const char *voters);
+/* The same as etcd's main branch does it: only in the WAL. */
+void record_snapshot(struct member *m, index_t index, term_t term, const char *voters);
 /* Writes a durable transaction; the first has the meta page 1, the second the meta page 0. */
 void commit_database(struct member *m, index_t applied);
 void begin_segment(struct member *m);

@@ -194,6 +194,39 @@ static void test_a_restart_from_the_database_may_know_later_members(void **state
     expect_violation(m, RULE_CONF_SAME, "at entry 4");
 }
 
+static void test_a_received_snapshot_without_a_snap_file_has_its_members_in_the_wal(void **state)
+{
+    struct member *m = *state;
+    m->start.restarts_from_database = true;
+    restart(m);
+    (void)add_file(m, "data/member/snap/0000000000000009.snap.db");
+    READS(m, 2, SNAPSHOT, 2, .index = 9, .log_term = 2);
+    record_snapshot(m, 9, 2, "124");
+    save_entry(m, 10, 2);
+    READS(m, 2, HEARTBEAT, 2, .commit = 10);
+    save_state(m, 2, 0, 10);
+    sync_wal(m);
+    expect_none(m);
+    assert_int_equal(raft_process_snapshot(m->process), 9);
+    record_snapshot(m, 10, 2, "123");
+    sync_wal(m);
+    expect_violation(m, RULE_CONF_SAME, "members n1, n2, n3, but its log implies n1, n2, n4");
+}
+
+static void test_a_received_database_with_only_an_unsynced_name_is_told_apart(void **state)
+{
+    struct member *m = *state;
+    m->start.restarts_from_database = true;
+    restart(m);
+    struct file *database = receive_snapshot(m);
+    database->durable = database->bytes.len;
+    database->has_unsynced_name = true;
+    save_state(m, 2, 0, 9);
+    sync_wal(m);
+    expect_violation(m, RULE_RESTARTABLE, "9.snap.db would not survive a power failure");
+    assert_int_equal(m->circumstance, RAFT_UNSYNCED_NAME);
+}
+
 static void test_a_forced_member_commits_the_removal_of_the_others_alone(void **state)
 {
     struct member *m = *state;
@@ -254,6 +287,8 @@ int main(void)
         MEMBER_TEST(test_a_pre_vote_does_not_raise_the_term),
         MEMBER_TEST(test_only_an_addition_that_etcd_may_reject_has_two_outcomes),
         MEMBER_TEST(test_a_restart_from_the_database_may_know_later_members),
+        MEMBER_TEST(test_a_received_snapshot_without_a_snap_file_has_its_members_in_the_wal),
+        MEMBER_TEST(test_a_received_database_with_only_an_unsynced_name_is_told_apart),
         MEMBER_TEST(test_a_forced_member_commits_the_removal_of_the_others_alone),
         MEMBER_TEST(test_a_member_on_a_damaged_disk_is_reported_as_unchecked),
         MEMBER_TEST(test_a_member_is_checked_again_when_its_disk_no_longer_ignores_fsyncs),

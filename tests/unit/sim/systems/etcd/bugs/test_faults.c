@@ -109,6 +109,40 @@ KNOWN(only_a_failed_commit_explains_an_early_snapshot, "failed-fsync-trusted", "
     journal_add_deferred(journal);
 }
 
+KNOWN(only_the_name_of_a_received_database_is_not_durable, "received-snapshot-lost",
+      "3.8.0-alpha.0")
+{
+    model_sees(INCIDENT_UNSYNCED_NAME, wrong ? 1 : 0);
+    fails_with(RULE_RESTARTABLE, (struct breach){.text = "", .members = bit(0)});
+    journal_add_deferred(journal);
+}
+
+KNOWN(received_database_is_missing_after_a_power_failure, "received-snapshot-lost", "3.8.0-alpha.0")
+{
+    model_sees(INCIDENT_UNSYNCED_NAME, 0);
+    suffers(0, wrong ? 0 : SILENCES_HOST, now);
+    restarts(0);
+    at(S(1));
+    exits("panic: failed to find database snapshot file (snap: snapshot file doesn't exist)");
+}
+
+static void test_a_known_violation_does_not_hide_a_later_one_of_the_same_member(void **state)
+{
+    (void)state;
+    static const struct invariants_violation violation;
+    const struct breach breach = {.text = "", .members = bit(0), .violation = &violation};
+    begin("etcd 3.8.0-alpha.0");
+    for (size_t i = 0; i < 4; i++) {
+        at(S(1) + S((int64_t)i));
+        if (i < 2) {
+            model_sees(INCIDENT_UNSYNCED_NAME, 0);
+        }
+        fails_with(RULE_RESTARTABLE, breach);
+        assert_int_equal(journal->deferred.count, i < 2 ? 1 : 2);
+    }
+    mem_pool_free(pool);
+}
+
 KNOWN(overwritten_entries_explain_no_vote_without_fsync, "overwritten-entries-return", "3.5.30")
 {
     model_sees(INCIDENT_OVERWRITTEN_TAIL, 0);
@@ -639,6 +673,9 @@ int main(void)
         cmocka_unit_test(test_lost_pages_explain_nothing_if_the_member_ignored_the_error),
         cmocka_unit_test(test_lost_pages_explain_nothing_if_no_process_has_read_them),
         cmocka_unit_test(test_only_a_failed_commit_explains_an_early_snapshot),
+        cmocka_unit_test(test_only_the_name_of_a_received_database_is_not_durable),
+        cmocka_unit_test(test_received_database_is_missing_after_a_power_failure),
+        cmocka_unit_test(test_a_known_violation_does_not_hide_a_later_one_of_the_same_member),
         cmocka_unit_test(test_overwritten_entries_explain_no_vote_without_fsync),
         cmocka_unit_test(test_one_late_read_state_does_not_block_the_leader),
         cmocka_unit_test(test_leader_that_sends_heartbeats_is_not_blocked),

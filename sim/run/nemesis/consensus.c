@@ -62,7 +62,7 @@ static void draw_timeouts(struct nemesis *nemesis, struct rng *rng, struct scena
     long long election_ms = ONE_OF(rng, 150, 150, 150, 250);
     s->latency_max_ns = ONE_OF(rng, 450 * US_NS, 2 * MS_NS, 4 * MS_NS, 8 * MS_NS);
     s->sync_max_ns = ONE_OF(rng, MS_NS, 4 * MS_NS, 8 * MS_NS, 16 * MS_NS);
-    if (!journal_can(journal, HAS_ETCD_API)) {
+    if (!journal->system->takes_flags) {
         nemesis->rounds.unit_ns = STORE_UNIT_NS;
         return;
     }
@@ -83,7 +83,7 @@ static void draw_lengths(struct nemesis *nemesis, struct rng *rng, struct scenar
     int64_t attack = ONE_OF(rng, 6, 8, 8, 12);
     int64_t respite =
         IN_TURN(nemesis, "respite", 3, 3, 3, 5, 5, 12, 12, 12, 12, 12, 22, 22, 22, 45, 45, 220);
-    respite = journal_can(nemesis->journal, HAS_ETCD_API) ? respite : MIN(respite, 45);
+    respite = nemesis->journal->system->takes_flags ? respite : MIN(respite, 45);
     int64_t usual = MIN(respite, USUAL_RESPITE);
     int64_t count = (s->until_ns / SHORTEST_UNIT_NS + usual / 2) / (attack + usual);
     bool is_costly = rounds->load != LOAD_LIGHT || respite > 45;
@@ -159,7 +159,7 @@ static void draw_walk(struct nemesis *nemesis, struct rng *rng, struct scenario 
 static void draw_failpoints(struct nemesis *nemesis, struct scenario *s)
 {
     const struct journal *journal = nemesis->journal;
-    if (journal_can(journal, CAN_DRAW_FAILPOINTS) && journal_can(journal, HAS_ETCD_API) &&
+    if (journal_can(journal, CAN_DRAW_FAILPOINTS) && journal->system->has_known_layout &&
         draw_in_turn(nemesis, "failpoints", 12) == 0) {
         s->failpoints = (struct failpoint_draws){
             .at = s->walk.at,
@@ -175,7 +175,7 @@ static void draw_failpoints(struct nemesis *nemesis, struct scenario *s)
 static void draw_strict_check(struct nemesis *nemesis, struct scenario *s)
 {
     bool is_strict = draw_in_turn(nemesis, "strict-reconfig-check", 5) == 0;
-    if (journal_can(nemesis->journal, HAS_ETCD_API)) {
+    if (nemesis->journal->system->takes_flags) {
         swarm_set_flag(nemesis, "strict-reconfig-check", is_strict ? "true" : "false");
         swarm_set_flag(nemesis, "max-learners", "3");
         swarm_set_flag(nemesis, "bcrypt-cost", "4");

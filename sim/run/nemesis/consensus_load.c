@@ -23,11 +23,11 @@ static uint64_t left_out(void)
 static uint64_t other_workloads(const struct journal *journal)
 {
     uint64_t set = (bit(LOAD_OPS) - 1) & ~left_out() & ~bit(LOAD_OP_PUT) & ~bit(LOAD_OP_GET);
-    set &= journal_can(journal, HAS_ETCD_API) ? UINT64_MAX : workloads_with(WORK_ANY_STORE);
+    set &= journal->system->has_grpc_clients ? UINT64_MAX : workloads_with(WORK_ANY_STORE);
     return set & (journal_can(journal, HAS_CAS) ? UINT64_MAX : ~workloads_with(WORK_NEEDS_CAS));
 }
 
-/* Returns the election timeout, or as much more as the rounds are longer than usual. */
+/* Returns the election timeout, scaled up if the pauses between rounds are longer than usual. */
 static int64_t stretched_unit_ns(const struct nemesis *nemesis)
 {
     int64_t unit_ns = nemesis->rounds.unit_ns;
@@ -164,7 +164,7 @@ void consensus_draw_load(struct nemesis *nemesis, struct rng *rng, struct scenar
     draw_writers(nemesis, rng, writing_ns);
     draw_readers(nemesis, rng, writing_ns);
     draw_others(nemesis, rng, writing_ns);
-    if (journal_can(nemesis->journal, HAS_ETCD_API)) {
+    if (nemesis->journal->system->has_grpc_clients) {
         draw_holders(nemesis, rng);
     }
     /* The oracle checks availability by probes. */

@@ -241,7 +241,7 @@ void send_writes(struct nemesis *nemesis, size_t member, int64_t count, int64_t 
 void send_burst(struct nemesis *nemesis, size_t leader)
 {
     size_t index;
-    if (nemesis_has_rounds(nemesis) && journal_can(nemesis->journal, HAS_ETCD_API)) {
+    if (nemesis_has_rounds(nemesis) && nemesis->journal->system->has_grpc_clients) {
         send_writes(nemesis, leader, ONE_OF(&nemesis->rng, 3, 12, 40, 100), MS_NS);
         return;
     }

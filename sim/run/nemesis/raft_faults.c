@@ -12,7 +12,7 @@ const char *draw_files(struct nemesis *nemesis)
 {
     static const char *const parts[] = {
         NULL, NULL, NULL, FILES_OF_WAL, FILES_OF_DATABASE, FILES_OF_SNAPSHOTS};
-    if (!nemesis_has_rounds(nemesis) || !journal_can(nemesis->journal, HAS_ETCD_API)) {
+    if (!nemesis_has_rounds(nemesis) || !nemesis->journal->system->has_known_layout) {
         return nemesis->journal->system->data_files;
     }
     return parts[rng_below(&nemesis->rng, COUNT(parts))];

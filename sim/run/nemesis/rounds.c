@@ -150,13 +150,14 @@ static void draw_absence(struct nemesis *nemesis)
     struct rounds *rounds = &nemesis->rounds;
     struct rng *rng = &nemesis->rng;
     size_t leader = journal_leader(nemesis->journal);
-    int64_t away_ns = MAX(nemesis->attack_ns / 10 * ONE_OF(rng, 4, 6, 8, 12), 5 * rounds->unit_ns);
+    int64_t tenths = ONE_OF(rng, 4, 6, 8, 12);
+    int64_t away_ns = MAX(nemesis->attack_ns / 10 * tenths, 5 * rounds->unit_ns);
     bool leads = leader != SIZE_MAX && rng_chance(rng, 400000);
     size_t member = leads ? leader : nemesis_pick(nemesis, journal_running(nemesis->journal));
     nemesis->target = member;
     rounds->absent = bit(member);
-    bool can_hold = journal_can(nemesis->journal, HAS_FAILPOINTS) &&
-                    journal_can(nemesis->journal, HAS_ETCD_API);
+    bool can_hold =
+        journal_can(nemesis->journal, HAS_FAILPOINTS) && nemesis->journal->system->has_known_layout;
     int64_t fifths = rng_range(rng, 0, 4);
     if (members_move(nemesis) && move_slowly(nemesis, member, away_ns + 2 * rounds->unit_ns)) {
         nemesis->change = nemesis->move.last;
@@ -168,7 +169,7 @@ static void draw_absence(struct nemesis *nemesis)
         cut_off(nemesis, member, away_ns);
     }
     /* The others get enough writes for a snapshot, even if the clients send few. */
-    if (journal_can(nemesis->journal, HAS_ETCD_API) && rng_chance(rng, 500000)) {
+    if (nemesis->journal->system->has_grpc_clients && rng_chance(rng, 500000)) {
         size_t other = nemesis_pick(nemesis, journal_running(nemesis->journal) & ~rounds->absent);
         send_writes(nemesis, other, ONE_OF(rng, 10, 24), away_ns - 2 * rounds->unit_ns);
     }

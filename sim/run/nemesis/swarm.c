@@ -135,7 +135,7 @@ static void draw_swarm(struct nemesis *nemesis, struct rng *rng, struct scenario
     }
     traits_draw(nemesis, &traits);
     avoid_requests(nemesis);
-    if (journal_can(nemesis->journal, HAS_ETCD_API)) {
+    if (nemesis->journal->system->takes_flags) {
         flags_draw(nemesis);
     }
     const struct scenario *written = nemesis->journal->given;

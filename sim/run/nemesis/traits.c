@@ -14,6 +14,7 @@ struct trait {
     const char *name;
     uint32_t one_in; /* of so many runs has the trait */
     uint64_t needs;  /* the bit of an ability that it needs; 0: none */
+    bool needs_grpc; /* it changes how clients connect, which a store leaves to its driver */
     /* Changes the run's scenario. Returns false, without a change, if the trait does not fit it. */
     bool (*draw)(struct nemesis *nemesis, struct rng *rng, struct scenario *s);
 };
@@ -179,21 +180,15 @@ static const struct trait traits[] = {
     {.name = "restart-of-all", .one_in = 4, .draw = draw_restart_of_all},
     {.name = "stop-of-leader", .one_in = 6, .needs = BIT(SEES_EVENTS), .draw = draw_stop_of_leader},
     {.name = "probes", .one_in = 5, .draw = draw_probes},
-    {.name = "client-timeout",
-     .one_in = 3,
-     .needs = BIT(HAS_ETCD_API),
-     .draw = draw_client_timeout},
-    {.name = "fresh-sessions",
-     .one_in = 12,
-     .needs = BIT(HAS_ETCD_API),
-     .draw = draw_fresh_sessions},
+    {.name = "client-timeout", .one_in = 3, .needs_grpc = true, .draw = draw_client_timeout},
+    {.name = "fresh-sessions", .one_in = 12, .needs_grpc = true, .draw = draw_fresh_sessions},
     {.name = "narrow-links", .one_in = 8, .needs = BIT(HAS_CHEAP_RUNS), .draw = draw_narrow_links},
     {.name = "same-target", .one_in = 2, .draw = draw_same_target},
     {.name = "fault-pairs", .one_in = 2, .draw = draw_fault_pairs},
     {.name = "slow-turns", .one_in = 6, .needs = BIT(HAS_EXTENSIONS), .draw = draw_slow_turns},
     {.name = "tcp-backoff", .one_in = 8, .draw = draw_tcp_backoff},
-    {.name = "balancers", .one_in = 4, .needs = BIT(HAS_ETCD_API), .draw = trait_balancers},
-    {.name = "retries", .one_in = 10, .needs = BIT(HAS_ETCD_API), .draw = trait_retries},
+    {.name = "balancers", .one_in = 4, .needs_grpc = true, .draw = trait_balancers},
+    {.name = "retries", .one_in = 10, .needs_grpc = true, .draw = trait_retries},
     {.name = "ipv6", .one_in = 12, .needs = BIT(HAS_IPV6), .draw = trait_ipv6},
     {.name = "names", .one_in = 12, .needs = BIT(HAS_DNS), .draw = trait_names},
     {.name = "discovery", .one_in = 20, .needs = BIT(HAS_DISCOVERY), .draw = trait_discovery},
@@ -210,8 +205,9 @@ void traits_draw(struct nemesis *nemesis, struct buf *names)
 {
     for (const struct trait *t = traits; t < traits + sizeof(traits) / sizeof(traits[0]); t++) {
         struct rng rng = rng_stream(nemesis->journal->options.seed, t->name, 0);
-        bool possible =
-            t->needs == 0 || journal_can(nemesis->journal, (enum ability)__builtin_ctzll(t->needs));
+        bool possible = (t->needs == 0 ||
+                         journal_can(nemesis->journal, (enum ability)__builtin_ctzll(t->needs))) &&
+                        (!t->needs_grpc || nemesis->journal->system->has_grpc_clients);
         if (possible && rng_below(&rng, t->one_in) == 0 &&
             t->draw(nemesis, &rng, nemesis->scenario)) {
             buf_printf(names, "%s%s", names->len > 0 ? ", " : "", t->name);

@@ -38,7 +38,7 @@ static int lose_response(struct run *run, struct app_process *process, const cha
     if (strcmp(keys, LOSE_RESPONSE) != 0) {
         return respond(q, STATUS_INVALID, "send the word " LOSE_RESPONSE " alone\n");
     }
-    if (journal_clients_have_tls(run->journal) || !journal_can(run->journal, HAS_ETCD_API)) {
+    if (journal_clients_have_tls(run->journal) || !run->journal->system->has_grpc_clients) {
         return respond(q, STATUS_NOT_DONE, LOSE_RESPONSE " needs etcd's API without TLS\n");
     }
     process->task->loses_response = true;
@@ -118,8 +118,9 @@ void control_take(struct run *run, struct app_process *process, struct task_ques
     if (process->view->asked_steps++ < INSTANCE_LINES_KEPT) {
         bool is_refused = q->status != STATUS_PENDING && q->status != STATUS_DONE;
         journal_add_row(run->journal, is_refused ? ROW_PLAIN : ROW_STORY, process->view->name,
-                        journal_text(run->journal, "asks%s for `%s`", is_refused ? " in vain" : "",
-                                     app_shown(run->timeline, buf_slice(&line))));
+                        journal_text(run->journal, "asks for `%s`%s",
+                                     app_shown(run->timeline, buf_slice(&line)),
+                                     is_refused ? ", which is refused" : ""));
     }
     buf_fini(&line);
 }

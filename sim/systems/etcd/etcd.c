@@ -24,6 +24,10 @@ const struct system etcd_system = {
     .tools = &etcd_tools,
 
     .has_revisions = true,
+    .has_grpc_clients = true,
+    .takes_flags = true,
+    .has_known_layout = true,
+    .has_modelled_wal = true,
     .has_peer_http = true,
     .has_offline_defrag = true,
     .has_random_options = true,

@@ -7,6 +7,9 @@ const struct system quorated_system = {
     .ctl = "quoratectl",
 
     .has_revisions = true,
+    .has_grpc_clients = true,
+    .takes_flags = true,
+    .has_known_layout = true,
     .has_feature_levels = true,
     .imitates_etcd = true,
     .needs_old_links = true,

@@ -36,6 +36,8 @@ struct system {
     /* API and data */
     bool has_revisions;       /* a revision orders all writes, and one request reads all keys */
     bool has_only_keys;       /* no leases, users or alarms */
+    bool has_grpc_clients;    /* clients and `calls` connect to it directly, not through a driver */
+    bool takes_flags;         /* a run can set its timeouts and limits */
     bool has_feature_levels;  /* it refuses new kinds of requests until all members have served */
     bool has_peer_http;       /* clients can send HTTP requests to the peer port */
     bool has_offline_defrag;  /* a tool defragments the data directory of a stopped member */
@@ -66,10 +68,12 @@ struct system {
     bool ignores_clock_jumps;    /* leases rely on the monotonic clock, and do not notice a jump */
 
     /* Starts, exits and storage */
-    const char *no_fsync_flag;  /* the flag with which a member never calls fsync; NULL: none */
-    bool serves_after_replay;   /* a member responds only after it has applied its WAL */
-    bool persists_revision;     /* the database on disk soon has each revision that was served */
-    bool loads_ca_once;         /* it loads its CA bundle only at startup */
+    const char *no_fsync_flag; /* the flag with which a member never calls fsync; NULL: none */
+    bool has_known_layout;    /* faults can aim at its WAL, database, snapshots and state machine */
+    bool has_modelled_wal;    /* in the simulator, the model of Raft follows its WAL */
+    bool serves_after_replay; /* a member responds only after it has applied its WAL */
+    bool persists_revision;   /* the database on disk soon has each revision that was served */
+    bool loads_ca_once;       /* it loads its CA bundle only at startup */
     bool needs_long_retention;  /* it panics if a start outlasts --auto-compaction-retention */
     bool needs_zeroed_tears;    /* a torn write that is not zeros counts as corruption */
     bool has_unknown_errors;    /* the messages with which a member exits are not known */

@@ -48,7 +48,7 @@ class Members(Case):
         said = self.quorate("run", file, *SIMULATED, "--twice")
         self.assertRegex(said, r"0\.0\d\d  oracle +writes: MAY -> CANNOT")
         self.assertRegex(said, r"4\.000  oracle +writes: CANNOT ->")
-        self.assertIn("Raft's messages cannot be read", said)
+        self.assertIn("Raft messages are not checked, because peers use TLS", said)
 
     def test_settle_phase_restarts_members_that_trust_different_authorities(self):
         file = self.scenario("trust: {member: n2, authorities: new}", "restart: n2", "after: 1s", members=2)

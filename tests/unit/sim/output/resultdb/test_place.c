@@ -192,7 +192,13 @@ static void test_replacing_a_run_reads_no_rows_of_other_runs(void **state)
 
 static void write_shard(struct resultdb *store, bool finished, const char *verdict, bool overrules)
 {
-    const struct resultdb_shard shard = {"c", "1..2", "x", 1, 1, finished, verdict, NULL};
+    const struct resultdb_shard shard = {.campaign = "c",
+                                         .seeds = "1..2",
+                                         .build = "x",
+                                         .shard = 1,
+                                         .shards = 1,
+                                         .finished = finished,
+                                         .verdict = verdict};
     assert_int_equal(resultdb_shard_write(store, &shard, overrules), 0);
 }
 

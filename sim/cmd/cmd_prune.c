@@ -26,7 +26,8 @@ static void tell(const char *path, uint64_t limit_bytes, const struct resultdb_p
             (unsigned long long)pruned->traces, (unsigned long long)pruned->runs,
             (unsigned long long)pruned->open_runs);
     if (pruned->bytes > limit_bytes) {
-        cmd_warn("%s is still larger than --size, for its open failures and its newest campaigns",
+        cmd_warn("%s is still larger than --size, because open failures and the newest campaigns "
+                 "are always kept",
                  path);
     }
 }

@@ -27,10 +27,14 @@ int resultdb_shard_write(struct resultdb *store, const struct resultdb_shard *sh
                                        resultdb_int(shard->has_tested_too_little));
 }
 
+/* As in the table `shard`, an unfinished attempt does not replace an earlier one. */
 int resultdb_setups_copy(struct resultdb *store)
 {
     return resultdb_sql(
-        store, "INSERT OR REPLACE INTO main.setup SELECT * FROM other.setup ORDER BY rowid");
+        store,
+        "INSERT OR REPLACE INTO main.setup SELECT * FROM other.setup "
+        "WHERE (campaign, shard) IN (SELECT campaign, shard FROM other.shard WHERE finished) "
+        "OR (campaign, shard) NOT IN (SELECT campaign, shard FROM main.setup) ORDER BY rowid");
 }
 
 #define ANY_REACHED " ON CONFLICT DO UPDATE SET reached = reached OR excluded.reached"

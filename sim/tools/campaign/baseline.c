@@ -274,7 +274,7 @@ void baseline_tell_failure(const struct campaign *c, const struct kind *k, struc
         baseline_tell_counts(&trial->counts, out);
     }
     if (trial->result == TEST_UNDECIDED && trial->reproducers.count > 0) {
-        buf_printf(out, "  %s; a later campaign with the same --db continues the trial\n",
+        buf_printf(out, "  %s; a campaign with other seeds and the same --db continues it\n",
                    was_shown ? "the baseline has had it too"
                              : "it was seen only on the tested build");
     }

@@ -185,7 +185,7 @@ static void tell_comparison(const struct campaign *c, const struct kind *k, stru
     }
     if (trial->result == TEST_UNDECIDED) {
         buf_add_str(&text, trial->reproducers.count > 0
-                               ? "; a later campaign with the same --db continues the comparison"
+                               ? "; a campaign with other seeds and the same --db continues this"
                                : "; it cannot run this scenario");
     }
     buf_printf(out, "%*s%s", INDENT, "", "compare: ");

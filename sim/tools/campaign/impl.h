@@ -163,7 +163,7 @@ struct failed_run {
 struct run_key {
     size_t part;
     uint64_t seed;
-    bool is_sample; /* it was not chosen because its seed has failed before */
+    bool is_sample; /* its seed is one of --seeds, so it counts whether or not it failed before */
 };
 
 /* A scenario that has a failure on the tested build: the recording of a run, or a part itself. */

@@ -64,7 +64,7 @@ uint64_t reference_hash_setup(const struct campaign *c, const struct target *tar
     return hash;
 }
 
-/* The accepted failures belong to it, because they decide which others of a run are listed. */
+/* --known is part of the hash, because it decides which further failures of a run are listed. */
 static uint64_t reference_of(const struct campaign *c)
 {
     uint64_t hash = reference_hash_setup(c, c->options.baseline, c->options.baseline_files);

@@ -44,7 +44,7 @@ static void add_open(void *ctx, const char *scenario, uint64_t seed)
          * file has them, because the files of shards are usually separate. */
         bool is_planned = index < c->seeds;
         bool is_ours = !is_planned || (index + part) % c->options.shards == c->options.shard - 1;
-        const struct run_key run = {part, seed, false};
+        const struct run_key run = {part, seed, is_planned};
         if (is_ours && strcmp(c->parts.items[part].s->name, scenario) == 0 &&
             !repeats_are_planned(c, run)) {
             plan_open_failure(c, run);

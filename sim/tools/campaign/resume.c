@@ -145,6 +145,7 @@ static void restore(void *ctx, struct slice record)
     p.number = read_u64(&r);
     struct run_key run = {.part = read_u64(&r)};
     run.seed = read_u64(&r);
+    run.is_sample = run.seed - c->options.seed_first < c->seeds;
     int64_t used_ns = (int64_t)read_u64(&r);
     if (!r.failed && hash == hash64(plain.ptr, plain.len, 0) && run.part < c->parts.count &&
         !repeats_are_planned(c, run) && read_result(c, &r, &p.result)) {

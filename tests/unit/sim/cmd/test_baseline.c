@@ -80,6 +80,16 @@ static void test_an_accepted_failure_is_a_regression_if_it_has_become_more_frequ
         0);
 }
 
+static void test_a_repeated_campaign_counts_the_seeds_that_had_failed(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(
+            campaign("always", "--seeds 1..6 --baseline sim:store=never --db again.db"), 1);
+        assert_says("in 6 of 6 runs on the tested build");
+    }
+}
+
 static void test_later_campaigns_use_the_runs_of_the_same_reference(void **state)
 {
     (void)state;
@@ -301,6 +311,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_more_frequent_failure_is_a_regression),
         cmocka_unit_test(test_an_accepted_failure_is_a_regression_if_it_has_become_more_frequent),
+        cmocka_unit_test(test_a_repeated_campaign_counts_the_seeds_that_had_failed),
         cmocka_unit_test(test_later_campaigns_use_the_runs_of_the_same_reference),
         cmocka_unit_test(test_merged_shards_are_compared_together),
         cmocka_unit_test(test_a_timed_shard_with_an_inherited_failure_merges_as_a_pass),

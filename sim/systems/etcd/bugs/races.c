@@ -60,16 +60,16 @@ static int64_t unblocked_ns(const struct journal *journal, size_t member, int64_
 }
 
 /* Matches if one of the members was a leader that sent no heartbeat from this time until its Raft
- * loop was unblocked. */
+ * loop was unblocked, and if the symptom had ended soon after that. */
 static struct bug_match match_blocked_leader(const struct bug *bug, struct journal *journal,
-                                             uint64_t members, int64_t time_ns)
+                                             uint64_t members, int64_t time_ns, int64_t ended_ns)
 {
     for (size_t m = 0; m < journal->member_count; m++) {
         bool leads =
             incident_during(journal->incidents, INCIDENT_LEADER, m, time_ns, time_ns) != NULL;
         int64_t until_ns =
             (members & bit(m)) != 0 && leads ? unblocked_ns(journal, m, time_ns) : INT64_MAX;
-        bool is_silent = until_ns != INT64_MAX;
+        bool is_silent = until_ns != INT64_MAX && ended_ns <= until_ns + SEC_NS / 2;
         ARRAY_EACH (sent_ns, journal->members[m].worked_ns[OBS_WORK_HEARTBEAT]) {
             is_silent &= *sent_ns <= time_ns || *sent_ns >= until_ns - MS_NS;
         }
@@ -90,14 +90,15 @@ static struct bug_match blocked_leader(const struct bug *bug, struct journal *jo
 {
     const struct failure *f = s->failure;
     if (f->row == rule_at(RULE_FLAG) && strcmp(f->place, "heartbeat-interval") == 0) {
-        return match_blocked_leader(bug, journal, f->members, f->origin.from_ns);
+        return match_blocked_leader(bug, journal, f->members, f->origin.from_ns, f->origin.from_ns);
     }
     if (f->row == rule_at(RULE_STABLE_LEADER) && strcmp(f->place, "campaign") == 0) {
-        return match_blocked_leader(bug, journal, f->members, f->time_ns);
+        return match_blocked_leader(bug, journal, f->members, f->time_ns, f->time_ns);
     }
     if (f->row == rule_at(RULE_CALL_PROMPT) && f->calls.failed != 0) {
         const struct call *call = call_at(journal, f->calls.failed - 1);
-        return match_blocked_leader(bug, journal, UINT64_MAX, call->sent_ns);
+        return match_blocked_leader(bug, journal, UINT64_MAX, call->sent_ns,
+                                    call->end_ns != NEVER_NS ? call->end_ns : INT64_MAX);
     }
     return NO_MATCH;
 }

@@ -48,6 +48,19 @@ ISOLATED(follower_forwards_a_promotion_without_the_token, "follower-cannot-promo
     last_call_fails(RULE_CALL_PROMPT);
 }
 
+KNOWN(late_call_ends_when_the_leader_is_unblocked, "late-read-states-block-raft", "3.5.30")
+{
+    taps_messages();
+    becomes(0, OBS_LEADER, 0xa);
+    at(S(1));
+    ask(METHOD_PUT, "'key':'YQ=='");
+    at(now + 900 * MS_NS);
+    logs(0, "timed out sending read state", "");
+    at(now + (wrong ? S(4) : 200 * MS_NS));
+    journal->calls.calls.items[journal->calls.calls.count - 1].end_ns = now;
+    last_call_fails(RULE_CALL_PROMPT);
+}
+
 static void leader_takes_the_learner(void)
 {
     at(now + MS_NS);
@@ -77,6 +90,7 @@ int main(void)
         cmocka_unit_test(test_unix_socket_is_left_by_a_crash),
         cmocka_unit_test(test_member_restarts_during_a_downgrade),
         cmocka_unit_test(test_follower_forwards_a_promotion_without_the_token),
+        cmocka_unit_test(test_late_call_ends_when_the_leader_is_unblocked),
         cmocka_unit_test(test_learner_is_promoted_before_raft_knows_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -101,7 +101,7 @@ static void on_line(struct log_reader *reader, const struct log_source *s, struc
         hold(c, &held->of_start, line);
         return;
     }
-    if (s->phase == LOG_STOPPING) {
+    if (s->phase == LOG_STOPPING && text_find(line, "panic") < 0) {
         return;
     }
     if (s->phase == LOG_RUNNING) {

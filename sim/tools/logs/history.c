@@ -53,8 +53,33 @@ static const char *name_of(const struct log_source *s)
     return s->id != 0 ? NULL : slash != NULL ? slash + 1 : s->path;
 }
 
+static void drop_label(struct log_reader *r, const char *label)
+{
+    for (size_t i = 0; i < r->source_count; i++) {
+        if (strcmp(r->sources[i].label, label) == 0) {
+            r->sources[i].label = "";
+        }
+    }
+}
+
+/* A label that two members have at the same time names neither. Containers on different hosts often
+ * have the same one. */
+static void drop_shared_labels(struct log_reader *r)
+{
+    for (const struct log_source *a = r->sources; a < r->sources + r->source_count; a++) {
+        for (const struct log_source *b = r->sources; b < a; b++) {
+            bool are_two_members = a->id != 0 && b->id != 0 && a->id != b->id && a->file != b->file;
+            bool overlap = a->first_ns < b->last_ns && b->first_ns < a->last_ns;
+            if (are_two_members && overlap && is_same_name(a->label, b->label)) {
+                drop_label(r, a->label);
+            }
+        }
+    }
+}
+
 static void gather_members(struct log_history *h, struct log_reader *r)
 {
+    drop_shared_labels(r);
     for (size_t i = 0; i < r->source_count; i++) {
         struct log_source *s = &r->sources[i];
         bool has_times = s->clock != LOG_CLOCK_NONE && s->last_ns > r->cut_ns;

@@ -381,6 +381,9 @@ int log_end_file(struct log_reader *r, struct buf *why)
         take_line(r, buf_slice(&r->line));
         buf_clear(&r->line);
     }
+    if (r->overflowed && r->file.source == NO_SOURCE) {
+        return 0; /* the caller reports that there are too many logs */
+    }
     bool is_reversed = r->file.backward_steps > 2 * r->file.forward_steps + 2;
     if (r->file.is_of_etcd && !is_reversed) {
         return 0;

@@ -176,6 +176,11 @@ class Forms(Case):
         self.assertEqual([(second % 3600, words) for second, words in self.events(files, "no-leader", "gap", "clock-offset")],
                          [(61, "no leader for at least 14.0s")])
 
+    def test_members_whose_containers_have_the_same_label_stay_apart(self):
+        labelled = self.logs(prefix=lambda name, second: "etcd-1  | ")
+        self.assertEqual(self.events(labelled, "leader"), self.events(self.logs(), "leader"))
+        self.assertEqual(len({text.split()[0] for _, text in self.events(labelled, "leader")}), 2)
+
     def test_each_format_behind_each_prefix(self):
         timed = (lambda n, s: f"{at(s):%b %d %H:%M:%S} {n} etcd[7]: ", lambda n, s: f"{at(s):%Y-%m-%dT%H:%M:%S}+0000 {n} etcd[7]: ",
                  lambda n, s: f"{at(s):%a %Y-%m-%d %H:%M:%S} UTC {n} etcd[7]: ", lambda n, s: f"{at(s):%Y-%m-%dT%H:%M:%S.%f}000Z stderr F ",

@@ -135,8 +135,9 @@ static void check_data(struct cluster_state *s)
     advise(&f->advice,
            "Compare revisions and hashes again. Writes or a compaction in progress can make "
            "them differ for a moment; replace no member if they agree.");
-    advise_asking_each(&f->advice, profile_available(p) | advice_bit(&f->advice, via), "hashes",
-                       "endpoint hashkv -w json");
+    uint32_t suspect = m != NULL ? advice_bit(&f->advice, m) : 0;
+    advise_asking_each(&f->advice, profile_available(p) | advice_bit(&f->advice, via) | suspect,
+                       "hashes", "endpoint hashkv -w json");
     advise_command(&f->advice, "echo \"$hashes\"");
     if (m != NULL) {
         advise_replacement(&f->advice, m);
@@ -147,7 +148,9 @@ static void check_data(struct cluster_state *s)
     }
     if (p->corrupt_alarm) {
         struct advice *a = &f->advice;
-        advise(a, "Only when all hashes agree, clear the alarm.");
+        advise(a, "Only when these are all voters and their hashes agree, clear the alarm.");
+        advise_command(a, "members=$(etcdctl --endpoints=%s member list)", advice_endpoint(a, via));
+        advise_command(a, "[ \"$(echo \"$members\" | grep -vc ', true$')\" -eq %zu ]", p->count);
         advise_asking_each(a, (1U << p->count) - 1, "hashes", "endpoint hashkv");
         advise_command(a, "[ \"$(echo \"$hashes\" | cut -d, -f2 | sort -u | wc -l)\" -eq 1 ]");
         advise_etcdctl(a, via, "alarm disarm");

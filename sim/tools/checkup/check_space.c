@@ -72,7 +72,7 @@ static enum filling filling_of(const struct profile *p, const struct profile_mem
         return FILLED_BY_FREE_PAGES;
     }
     /* A few revisions can be most of the bytes, and many can be few, so their number tells nothing
-     * unless there is none to compact. Our own compaction keeps one. */
+     * unless there is none to compact. The advised compaction leaves one old revision. */
     bool has_no_history = m->compacted > 1 && m->revision > 0 && m->revision <= m->compacted + 1;
     return has_no_history && m->used_bytes > 0 ? FILLED_BY_KEYS : FILLED_BY_UNKNOWN;
 }

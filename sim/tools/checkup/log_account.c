@@ -201,7 +201,7 @@ void history_tell(const struct profile *p, size_t most, struct buf *out)
         text_wrap(out, fact_words(h, *fact), out->len - start, WIDTH - (out->len - start));
     }
     if (list.count < h->facts.count) {
-        buf_printf(out, "  and %zu shorter or lesser events, on the page and in checkup.json\n",
+        buf_printf(out, "  and %zu less important events, on the page and in checkup.json\n",
                    h->facts.count - list.count);
     }
 }
@@ -230,7 +230,7 @@ void history_page(const struct profile *p, const struct buf *charts, struct buf 
     }
     buf_add_str(out, "</table></div>\n");
     if (list.count < h->facts.count) {
-        buf_printf(out, "<p class=\"quiet\">checkup.json has %zu shorter or lesser events.</p>\n",
+        buf_printf(out, "<p class=\"quiet\">checkup.json has %zu less important events.</p>\n",
                    h->facts.count - list.count);
     }
 }

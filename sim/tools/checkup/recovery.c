@@ -73,7 +73,7 @@ static void save(const struct rebuilding *r)
 static void set_bump(const struct rebuilding *r)
 {
     const char *version = r->a->profile->version;
-    if (version != NULL && strchr(version, '.') != strrchr(version, '.')) {
+    if (!r->bumps || (version != NULL && strchr(version, '.') != strrchr(version, '.'))) {
         advise_command(r->a, "bump=%s", r->bumps ? BUMP : "");
         return;
     }
@@ -221,7 +221,8 @@ static void rebuild_managed(const struct rebuilding *r)
 static enum source source_of(const struct advice *a, const struct profile_member *m,
                              bool from_backup)
 {
-    /* A learner rejects `snapshot save`, and a login needs a quorum. No distribution has one. */
+    /* A learner rejects `snapshot save`, and a login needs a quorum. Distributions that manage etcd
+     * do not enable its authentication. */
     bool needs_no_login = a->profile->lacks_users || advice_is_managed(a);
     bool responds = needs_no_login && m->role == MEMBERSHIP_VOTER && !profile_member_is_silent(m) &&
                     (m->status.present || !m->status.failed);

@@ -272,6 +272,9 @@ void ctl_do(struct timeline *t, size_t index)
                             : cluster_start_command(&t->cluster, st->node, via, start))) {
         st->node = NULL;
         st->record->got = obstacle != NULL ? obstacle : "its host has no power";
+        if (t->s->steps[index].is_asked) {
+            step_skip(t, index); /* so that the application gets a response */
+        }
         step_conclude(t, index);
     }
 }

@@ -444,7 +444,7 @@ void nemesis_read(struct parser *p, const struct tree *t)
     }
 }
 
-/* What the kinds that have no variants do at worst. */
+/* The most severe parameters of link, clock and CPU faults. */
 static const char *const worst_of_all[NEMESIS_KINDS] = {
     [NEMESIS_LINK] = "loss: 30%, delay: 0ms..200ms, duplicate: 30%, reorder: 20%, rate: 64KiB/s, "
                      "reset: true, hang: true, clients: true, messages: all",

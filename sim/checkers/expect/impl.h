@@ -28,7 +28,7 @@ void fail_unserved(struct journal *journal, const char *kind, struct position at
 void check_application_leaders(struct journal *journal, const struct app_spec *app);
 
 /* app_evidence.c */
-/* Makes a run without other failures undecided, because its faults cannot have had an effect. */
+/* Makes a run undecided, because its faults cannot have had an effect. */
 void fail_unmet(struct journal *journal, const char *text, const char *why);
 void check_application_evidence(struct journal *journal);
 /* True if the seed has chosen faults, so that only a campaign can require them to meet something.

@@ -66,7 +66,8 @@ struct following {
     size_t calls_seen;       /* by addresses_update */
     size_t transfers_seen;   /* calls, by transfers_update */
     size_t transfer_call;    /* 1 + the index of the newest open MoveLeader; 0: none */
-    /* The target of that call, which it cannot make hand over; 0: several calls overlap. */
+    /* The target of that call. If it leads already, it has no reason to step down. 0: several calls
+     * overlap. */
     member_id_t transfer_target;
     int64_t transfer_ns;   /* until then a leader may wait for a transfer to another member */
     int64_t busy_ns;       /* the longest turn that a fault in force causes */

@@ -45,7 +45,7 @@ struct member_facts {
     ARRAY(struct prompt_time) prompt;
     /* It was a voter in a set that had been a healthy quorum for the oracle's bound. */
     struct periods must_serve;
-    /* It had less than nine tenths of what its leader had committed, as of the leader's commits. */
+    /* Its log was shorter than 90% of the leader's commit index; updated at each commit. */
     struct periods far_behind;
     struct periods absent; /* it had no process */
     struct periods closed; /* it served no clients */

@@ -16,7 +16,8 @@ bool facts_had(const struct facts *facts, unsigned effects, int64_t time_ns);
 int64_t facts_lag_ns(const struct facts *facts, int64_t time_ns);
 /* True if a fault may have made a message arrive late between these times. */
 bool facts_delayed(const struct facts *facts, int64_t from_ns, int64_t to_ns);
-/* The same, or one of these members has lost power less than etcd's stream timeout before. */
+/* True if a fault may have delayed a message, or if one of these members has lost power less than
+ * etcd's stream timeout before. */
 bool facts_streams_may_hang(const struct facts *facts, uint64_t members, int64_t from_ns,
                             int64_t to_ns);
 /* True if a fault may have delayed the bytes between a client and the member in this time. */

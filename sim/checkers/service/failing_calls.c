@@ -175,6 +175,10 @@ static void check_call(struct search *s, const struct call *call, size_t member)
         }
         return;
     }
+    /* A client learns only with its next call that a power failure has ended its connection. */
+    if (call->dialled_ns < facts_started_ns(s->facts, member, call->sent_ns)) {
+        return;
+    }
     for (enum duty duty = 0; duty < DUTIES && has_failed(s, call); duty++) {
         bool is_reported = ((s->stalled[KIND_WRITE] | s->stalled[KIND_READ]) & bit(member)) != 0;
         if (!is_reported && add_failed(s, call, member, kind, duty)) {

@@ -97,8 +97,7 @@ static struct bug_match blocked_leader(const struct bug *bug, struct journal *jo
     }
     if (f->row == rule_at(RULE_CALL_PROMPT) && f->calls.failed != 0) {
         const struct call *call = call_at(journal, f->calls.failed - 1);
-        return match_blocked_leader(bug, journal, UINT64_MAX, call->sent_ns,
-                                    call->end_ns != NEVER_NS ? call->end_ns : INT64_MAX);
+        return match_blocked_leader(bug, journal, UINT64_MAX, call->sent_ns, call->end_ns);
     }
     return NO_MATCH;
 }

@@ -16,7 +16,8 @@ PROGRAM, QUORATECTL = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
 NEMESIS = pathlib.Path(__file__).resolve().parents[2] / "sim/run/nemesis"
 
 # These flags only set how much a member does or keeps at once; no guarantee depends on them.
-SIZES = {"max-append-entries", "wal-segment-bytes", "log-memory-bytes", "max-turn-keys", "compaction-batch-limit"}
+SIZES = {"max-append-entries", "wal-segment-bytes", "log-memory-bytes", "max-turn-keys", "compaction-batch-limit",
+         "max-wals", "bcrypt-cost", "max-learners"}
 
 
 def steps(*lines):

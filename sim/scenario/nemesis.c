@@ -446,8 +446,8 @@ void nemesis_read(struct parser *p, const struct tree *t)
 
 /* The most severe parameters of link, clock and CPU faults. */
 static const char *const worst_of_all[NEMESIS_KINDS] = {
-    [NEMESIS_LINK] = "loss: 30%, delay: 0ms..200ms, duplicate: 30%, reorder: 20%, rate: 64KiB/s, "
-                     "reset: true, hang: true, clients: true, messages: all",
+    [NEMESIS_LINK] = ("loss: 30%, delay: 0ms..200ms, duplicate: 30%, reorder: 20%, rate: 64KiB/s, "
+                      "reset: true, hang: true, clients: true, messages: all"),
     [NEMESIS_CLOCK] = "offset: 10m, drift: 500ppm, jump: 10s, forward: 2s",
     [NEMESIS_CPU] = "slow: 20ms",
 };

@@ -129,6 +129,7 @@ static const char *known_or_variable(const struct advice *a, const struct profil
     if (value != NULL && *value != '\0') {
         return advice_quoted(a, value);
     }
+    ASSERT(m->name != NULL);
     const char *scheme = strstr(m->name, "://");
     return checkup_words(mem, "\"${%s_%s:?}\"", variable_name(mem, what),
                          variable_name(mem, scheme != NULL ? scheme + strlen("://") : m->name));

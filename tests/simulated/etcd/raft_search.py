@@ -8,6 +8,7 @@ import sys
 import tempfile
 import unittest
 
+SCENARIOS = pathlib.Path(__file__).resolve().parents[3] / "scenarios"
 QUORATE = os.path.abspath(sys.argv.pop(1))
 SIM, ETCD = "--on=sim", "--on=sim:etcd"
 INVALID = 2
@@ -85,8 +86,11 @@ timeline:
             self.assertEqual((reached["truncation"], reached["snapshot"], reached["change"]), (1, 0, 0))
 
     def test_a_fault_hits_a_file_operation_of_the_member_that_receives_a_snapshot(self):
+        # Only the timeline matters here. After such a fault, etcd 3.5 can fail the audit's first read.
+        text = (SCENARIOS / "raft/raft-interrupted-snapshot.yaml").read_text()
+        pathlib.Path("interrupted.yaml").write_text(text + "audit: none\n")
         for seed in range(1, 9):
-            recorded = self.recording("raft-interrupted-snapshot", ETCD, f"--seed={seed}")
+            recorded = self.recording("interrupted.yaml", ETCD, f"--seed={seed}")
             if re.search(r"when: \"?snapshot\(n3\).*power-off: \{member: n3, op:", recorded):
                 break
         self.assertEqual(self.situations("recorded.yaml", ETCD, f"--seeds={seed}..{seed}")["interrupted-snapshot"], 1)

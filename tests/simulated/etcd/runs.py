@@ -468,7 +468,7 @@ class Faults(Case):
         file = self.scenario('ctl: "member add n3 --learner --peer-urls=${n3.peer}", expect: ok', "start: n3",
                              "after: 2s, crash: n2", 'ctl: "member remove ${n3.id} --command-timeout=100ms", via: n2',
                              "start: n2", "after: 3s, ctl: put a 1, via: n1, expect: ok", "after: 1s",
-                             members="[n1, n2]", head="leader: n1")
+                             members="[n1, n2]", head="leader: n1\naudit: none")  # the audit ends with a write
         self.quorate("run", file, *ON, "--db", "r.db")
         leader, learner = (re.search(r"applied +(\d+)", self.quorate("replay", "--db", "r.db", "--state", name))[1]
                            for name in ("n1", "n3"))

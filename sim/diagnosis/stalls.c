@@ -1,4 +1,4 @@
-/* Explains a lack of progress: what each member waits for, and who does not do its part.
+/* Explains a lack of progress: what each member waits for, and which member fails to send it.
  *
  * The member that a client waits for is often waiting itself. So the Raft messages decide where the
  * run has them (stall_messages.c), and otherwise the states of the members. */

@@ -157,7 +157,7 @@ void consensus_draw_load(struct nemesis *nemesis, struct rng *rng, struct scenar
     int64_t writing_ns = draw_writing_ns(nemesis);
     bool has_quiet_periods = writing_ns > 0;
     if (!has_quiet_periods && nemesis->respite_ns > 2 * USUAL_RESPITE * nemesis->rounds.unit_ns) {
-        /* The probe goes on writing. */
+        /* The probe keeps writing. */
         writing_ns = nemesis->rounds.first_ns + nemesis->attack_ns;
     }
     s->loads = mem_zalloc(nemesis->mem, GROUPS_MAX, sizeof(s->loads[0]));

@@ -332,7 +332,7 @@ void campaign_digest(const struct campaign *c, struct buf *out)
     if (c->options.rules) {
         rule_sums_write(&c->rules, out);
     }
-    /* A failure of the runs themselves says better what was not tested. */
+    /* If runs have failed, their failures already say what was not tested. */
     if (goals_fail(c) && c->failing == 0) {
         goals_tell(c, false, out);
     }

@@ -69,7 +69,7 @@ static const char *evidence_of(const struct profile *p, const struct profile_mem
 {
     const char *evidence = rejection_of(p, m, sign);
     bool is_of_certificate = sign == SIGN_CERTIFICATE_EXPIRED || sign == SIGN_CERTIFICATE_INVALID;
-    /* A member that rejects the certificates of its peers loses its leader, but goes on running. */
+    /* A member that rejects the certificates of its peers loses its leader, but keeps running. */
     bool runs =
         m->health != HEALTH_DOWN || (m->log.source != NULL && m->log.source->phase == LOG_STARTING);
     if (evidence == NULL && (!is_of_certificate || runs || m->log.is_rejected)) {

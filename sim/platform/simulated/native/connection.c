@@ -54,7 +54,7 @@ static void update_closing(struct connection *connection)
 
 /* Receiving ------------------------------------------------------------------------------------ */
 
-/* Shows the tap the bytes that it withholds. Returns true if it goes on doing so. */
+/* Passes the withheld bytes to the tap. Returns true if the tap still withholds them. */
 static bool is_withheld(struct connection *connection)
 {
     struct native_connection *tapped = &connection->tapped;

@@ -240,6 +240,7 @@ CREATE TABLE IF NOT EXISTS trial ( -- the result for each failure that a shard h
     baseline_only INTEGER NOT NULL, -- of these: only the baseline had it
     status       TEXT NOT NULL,    -- regression, inherited or undecided
     accepted     INTEGER NOT NULL, -- 1: --known accepts it in all runs
+    explained    INTEGER NOT NULL, -- 1: in each run it is accepted, or has the name of a known bug
     UNIQUE (campaign, shard, failure) -- a repeated shard replaces the one before
 );
 

@@ -36,11 +36,12 @@ static int write_trial(struct resultdb *store, const struct resultdb_comparison 
         resultdb_text(t->status));
     return err != 0
                ? err
-               : RESULTDB_EXECUTE(
-                     store, "INSERT INTO trial VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                     resultdb_text(c->campaign), number(c->shard), number(c->reference),
-                     resultdb_text(t->failure), number(t->rounds), number(t->tested_only),
-                     number(t->baseline_only), resultdb_text(t->status), number(t->is_accepted));
+               : RESULTDB_EXECUTE(store, "INSERT INTO trial VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                                  resultdb_text(c->campaign), number(c->shard),
+                                  number(c->reference), resultdb_text(t->failure),
+                                  number(t->rounds), number(t->tested_only),
+                                  number(t->baseline_only), resultdb_text(t->status),
+                                  number(t->is_accepted), number(t->is_explained));
 }
 
 int resultdb_comparison_write(struct resultdb *store, const struct resultdb_comparison *c)
@@ -101,14 +102,15 @@ static void take_trial(const void *ctx, sqlite3_stmt *row)
     reader->trial(reader->ctx,
                   &(struct resultdb_trial){resultdb_column_text(row, 0), number_at(row, 1),
                                            number_at(row, 2), number_at(row, 3),
-                                           resultdb_column_text(row, 4), number_at(row, 5) != 0},
-                  number_at(row, 6) != 0);
+                                           resultdb_column_text(row, 4), number_at(row, 5) != 0,
+                                           number_at(row, 6) != 0},
+                  number_at(row, 7) != 0);
 }
 
 #define OBSERVATIONS "SELECT scenario, seed, choice, failure, bug FROM reference_run "
-#define TRIALS                                                                                   \
-    "SELECT failure, rounds, tested_only, baseline_only, status, accepted, campaign <> ?1 FROM " \
-    "trial "
+#define TRIALS                                                                          \
+    "SELECT failure, rounds, tested_only, baseline_only, status, accepted, explained, " \
+    "campaign <> ?1 FROM trial "
 #define OF_SHARDS "reference IN (SELECT reference FROM comparison WHERE campaign = ?1)"
 
 int resultdb_reference_read(struct resultdb *store, uint64_t reference, const char *campaign,

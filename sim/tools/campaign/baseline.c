@@ -257,6 +257,16 @@ void baseline_tell_counts(const struct failure_counts *counts, struct buf *out)
                (unsigned long long)counts->baseline, (unsigned long long)counts->baseline_runs);
 }
 
+static const char *standing_words(const struct campaign *c, const struct kind *k)
+{
+    if (comparison_was_shown(&c->comparison, k->compared_as, kind_bug_name(k))) {
+        return "the baseline has had it too";
+    }
+    return comparison_was_shown(&c->comparison, k->compared_as, NULL)
+               ? "on the baseline it had another cause"
+               : "it was seen only on the tested build";
+}
+
 void baseline_tell_failure(const struct campaign *c, const struct kind *k, struct buf *out)
 {
     const struct trial *trial = trial_of(c, k);
@@ -265,7 +275,6 @@ void baseline_tell_failure(const struct campaign *c, const struct kind *k, struc
         buf_printf(out, "  a run with the verdict %s is not compared\n", verdict_name(k->verdict));
         return;
     }
-    bool was_shown = comparison_was_shown(&c->comparison, k->compared_as, NULL);
     if (trial->test.rounds > 0) {
         tell_rates(c, trial, out);
     } else if (trial->reproducers.count == 0 && trial->result == TEST_UNDECIDED) {
@@ -275,8 +284,7 @@ void baseline_tell_failure(const struct campaign *c, const struct kind *k, struc
     }
     if (trial->result == TEST_UNDECIDED && trial->reproducers.count > 0) {
         buf_printf(out, "  %s; a campaign with other seeds and the same --db continues it\n",
-                   was_shown ? "the baseline has had it too"
-                             : "it was seen only on the tested build");
+                   standing_words(c, k));
     }
     if (trial->result != TEST_INHERITED) {
         buf_add_str(out, "  ");

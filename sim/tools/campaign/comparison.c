@@ -174,6 +174,13 @@ bool comparison_was_shown(const struct comparison *c, const char *failure, const
            0;
 }
 
+struct test_standing comparison_standing(const struct comparison *c, const char *failure,
+                                         bool is_accepted, bool is_explained)
+{
+    return (struct test_standing){comparison_was_shown(c, failure, is_explained ? NULL : ""),
+                                  is_accepted, is_explained};
+}
+
 uint64_t comparison_named_runs(const struct comparison *c, const char *failure, const char *bug)
 {
     return get(c, NAMED_RUNS, failure, hash_text(bug));

@@ -9,6 +9,7 @@
 #include "base/map.h"
 #include "counts.h"
 #include "resultdb/comparison.h"
+#include "sequential_test.h"
 
 /* The rounds of a failure's trials in other campaigns or shards. */
 struct earlier_rounds {
@@ -43,6 +44,10 @@ bool comparison_has_increased(const struct comparison *c, const char *failure, u
 
 /* True if the baseline has had the failure anywhere, and if `bug` is not NULL, under that name. */
 bool comparison_was_shown(const struct comparison *c, const char *failure, const char *bug);
+/* A failure that nothing explains counts as shown only if the baseline has had it without a name. A
+ * known bug with the same identifier says nothing about it. */
+struct test_standing comparison_standing(const struct comparison *c, const char *failure,
+                                         bool is_accepted, bool is_explained);
 /* Returns how many runs of the baseline had it under that name, without those of trials. */
 uint64_t comparison_named_runs(const struct comparison *c, const char *failure, const char *bug);
 /* True if the baseline has had the failure with this seed; with "", if it has run the seed. */

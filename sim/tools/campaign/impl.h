@@ -183,6 +183,7 @@ struct reproducer {
 struct trial {
     size_t kind;                  /* the first one with this failure */
     bool is_accepted;             /* by --known, in all runs */
+    bool is_explained;            /* accepted or named as a known bug, in all runs */
     struct failure_counts counts; /* of sampled runs; the baseline's include earlier campaigns */
     struct earlier_rounds earlier;
     ARRAY(struct reproducer) reproducers; /* none: the counts decide alone */

@@ -6,8 +6,9 @@
 
 struct merged_failure {
     char *name;
-    bool is_regression; /* in some shard */
-    bool is_open;       /* some shard has left it undecided, and --known does not accept it */
+    bool is_regression;  /* in some shard */
+    bool is_open;        /* some shard has left it undecided, and --known does not accept it */
+    bool is_unexplained; /* in some shard */
 };
 
 /* The shards of one campaign. */
@@ -80,6 +81,7 @@ static void take_trial(void *ctx, const struct resultdb_trial *row, bool is_earl
     struct merged_failure *f = &m->failures.items[m->failures.count - 1];
     f->is_regression |= strcmp(row->status, test_result_name(TEST_REGRESSION)) == 0;
     f->is_open |= strcmp(row->status, test_result_name(TEST_UNDECIDED)) == 0 && !row->is_accepted;
+    f->is_unexplained |= !row->is_explained;
 }
 
 static enum test_result result_of(const struct merged *m, const struct merged_failure *f)
@@ -87,13 +89,14 @@ static enum test_result result_of(const struct merged *m, const struct merged_fa
     const struct earlier_rounds rounds = comparison_rounds(&m->comparison, f->name);
     struct sequential_test test = sequential_test_new(m->failures.count);
     sequential_test_carry(&test, rounds.tested_only, rounds.baseline_only);
+    test.rounds = rounds.rounds;
     if (f->is_regression || sequential_test_is_regression(&test) ||
         comparison_has_increased(&m->comparison, f->name, m->failures.count)) {
         return TEST_REGRESSION;
     }
-    return f->is_open
-               ? sequential_test_end(&test, comparison_was_shown(&m->comparison, f->name, NULL))
-               : TEST_INHERITED;
+    return f->is_open ? sequential_test_end(&test, comparison_standing(&m->comparison, f->name,
+                                                                       false, !f->is_unexplained))
+                      : TEST_INHERITED;
 }
 
 /* Returns VERDICT_UNSAFE, which has the exit code of a regression, if there is one. */

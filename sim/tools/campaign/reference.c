@@ -245,7 +245,8 @@ int reference_save(struct campaign *c)
                                     trial->test.tested_only,
                                     trial->test.baseline_only,
                                     test_result_name(trial->result),
-                                    trial->is_accepted};
+                                    trial->is_accepted,
+                                    trial->is_explained};
     }
     err = resultdb_comparison_write(
         c->store, &(struct resultdb_comparison){

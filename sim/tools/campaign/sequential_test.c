@@ -100,8 +100,8 @@ uint64_t sequential_test_budget(uint64_t runs, bool is_later)
     return is_later ? MAX(runs / LATER_SHARE, TEST_ROUNDS) : MAX(runs, UINT64_C(2) * TEST_ROUNDS);
 }
 
-/* A failure that the baseline has shown is inherited if its test ends undecided, so it leaves half
- * of the budget to the others. */
+/* A failure that the baseline has shown is inherited if its test ends undecided, so after its first
+ * rounds it leaves half of the budget to the others. */
 bool sequential_test_continues(const struct sequential_test *test, struct test_standing standing,
                                uint64_t spent, uint64_t budget)
 {
@@ -109,14 +109,18 @@ bool sequential_test_continues(const struct sequential_test *test, struct test_s
         return true;
     }
     if (standing.was_shown) {
-        return !standing.is_accepted && test->rounds < TEST_ROUNDS && spent < budget / 2;
+        return !standing.is_accepted && test->rounds < TEST_ROUNDS &&
+               spent < (test->rounds < TEST_ROUNDS_MIN ? budget : budget / 2);
     }
     return spent < budget;
 }
 
-enum test_result sequential_test_end(const struct sequential_test *test, bool was_shown)
+enum test_result sequential_test_end(const struct sequential_test *test,
+                                     struct test_standing standing)
 {
-    return was_shown && !is_suspicious(test) ? TEST_INHERITED : TEST_UNDECIDED;
+    bool was_tested = standing.is_explained || test->rounds >= TEST_ROUNDS_MIN;
+    return standing.was_shown && was_tested && !is_suspicious(test) ? TEST_INHERITED
+                                                                    : TEST_UNDECIDED;
 }
 
 const char *test_result_name(enum test_result result)

@@ -49,14 +49,16 @@ bool sequential_test_is_regression(const struct sequential_test *test);
  * file had runs of the baseline. */
 uint64_t sequential_test_budget(uint64_t runs, bool is_later);
 struct test_standing {
-    bool was_shown;   /* the baseline has had the failure somewhere */
-    bool is_accepted; /* by --known */
+    bool was_shown;    /* the baseline has had the failure somewhere; see comparison_standing */
+    bool is_accepted;  /* by --known */
+    bool is_explained; /* each of its runs is accepted, or has the name of a known bug */
 };
 /* True if an undecided test gets another round, when so much of the budget is spent. */
 bool sequential_test_continues(const struct sequential_test *test, struct test_standing standing,
                                uint64_t spent, uint64_t budget);
 /* Returns the result of an undecided test that gets no further rounds. */
-enum test_result sequential_test_end(const struct sequential_test *test, bool was_shown);
+enum test_result sequential_test_end(const struct sequential_test *test,
+                                     struct test_standing standing);
 const char *test_result_name(enum test_result result);
 
 #endif

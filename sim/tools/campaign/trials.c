@@ -68,19 +68,24 @@ static bool is_comparable(const struct kind *k)
     return k->verdict > VERDICT_UNDECIDED && k->verdict != VERDICT_NONDETERMINISTIC;
 }
 
+static bool is_explained(const struct kind *k)
+{
+    return k->known || k->match.bug != NULL;
+}
+
 /* A failure that has no name may share its identifier with an inherited one that has another cause.
  */
 bool kind_needs_trial(const struct campaign *c, const struct kind *k)
 {
-    bool is_explained = k->known || k->match.bug != NULL;
     return is_comparable(k) &&
-           !(is_explained &&
+           !(is_explained(k) &&
              comparison_was_shown(&c->comparison, k->compared_as, kind_bug_name(k)));
 }
 
-static bool was_shown(const struct campaign *c, const struct trial *trial)
+static struct test_standing standing_of(const struct campaign *c, const struct trial *trial)
 {
-    return comparison_was_shown(&c->comparison, c->kinds.items[trial->kind].compared_as, NULL);
+    return comparison_standing(&c->comparison, c->kinds.items[trial->kind].compared_as,
+                               trial->is_accepted, trial->is_explained);
 }
 
 static const struct scenario *scenario_of(const struct campaign *c, const struct reproducer *r)
@@ -522,7 +527,7 @@ static void join_twin(struct trial_runner *runner, size_t first, size_t index)
 
 static bool gets_round(const struct trial_runner *runner, const struct trial *trial, uint64_t spent)
 {
-    const struct test_standing standing = {was_shown(runner->c, trial), trial->is_accepted};
+    const struct test_standing standing = standing_of(runner->c, trial);
     return trial->result == TEST_UNDECIDED && trial->reproducers.count > 0 &&
            sequential_test_continues(&trial->test, standing, spent, runner->budget);
 }
@@ -622,9 +627,10 @@ static void begin_trial(const struct campaign *c, struct trial *trial)
 {
     const struct kind *first = &c->kinds.items[trial->kind];
     uint64_t tests = c->trials.count * c->options.shards;
-    trial->is_accepted = true;
+    trial->is_accepted = trial->is_explained = true;
     ARRAY_EACH (k, c->kinds) {
         trial->is_accepted &= k->known || !kinds_are_alike(k, first);
+        trial->is_explained &= is_explained(k) || !kinds_are_alike(k, first);
     }
     trial->counts = comparison_sum(&c->comparison, first->compared_as);
     trial->earlier = comparison_rounds(&c->comparison, first->compared_as);
@@ -673,7 +679,7 @@ int trials_run(struct campaign *c)
     for (struct trial *trial = c->trials.items; trial < c->trials.items + c->trials.count;
          trial++) {
         if (trial->result == TEST_UNDECIDED && err == 0) {
-            trial->result = sequential_test_end(&trial->test, was_shown(c, trial));
+            trial->result = sequential_test_end(&trial->test, standing_of(c, trial));
         }
         save_recording(c, trial);
     }

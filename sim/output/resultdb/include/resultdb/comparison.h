@@ -36,6 +36,7 @@ struct resultdb_trial {
     uint64_t baseline_only;
     const char *status; /* regression, inherited or undecided */
     bool is_accepted;
+    bool is_explained;
 };
 
 /* One shard's comparison. */

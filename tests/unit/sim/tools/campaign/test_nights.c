@@ -123,7 +123,7 @@ static void run_night(struct failure *all, bool is_later, struct totals *totals)
             continue;
         }
         if (f->result == TEST_UNDECIDED) {
-            f->result = sequential_test_end(&f->test, f->standing.was_shown);
+            f->result = sequential_test_end(&f->test, f->standing);
         }
         f->carried[0] = f->result == TEST_UNDECIDED ? f->carried[0] + f->test.tested_only : 0;
         f->carried[1] = f->result == TEST_UNDECIDED ? f->carried[1] + f->test.baseline_only : 0;
@@ -152,7 +152,7 @@ static struct totals simulate(const char *title, int references, int nights, siz
             all[i].ppm[0] = all[i].ppm[1] = i < 4   ? MILLION / 60
                                             : i < 9 ? MILLION / 120
                                                     : MILLION / 2000;
-            all[i].standing.is_accepted = i < 19;
+            all[i].standing.is_accepted = all[i].standing.is_explained = i < 19;
         }
         all[changed].ppm[0] = ppm;
         for (int night = 0; night < nights; night++) {

@@ -134,6 +134,32 @@ static void test_merged_shards_are_compared_together(void **state)
     assert_says("do not belong together: their seeds differ");
 }
 
+#define LONG_SHARD \
+    "--baseline sim:store=always-too --known step/ctl/@write --seeds 1..9999 --shard "
+
+static void test_a_killed_shard_fails_the_merge_until_it_is_resumed(void **state)
+{
+    (void)state;
+    write_file("kill.py", "import sqlite3, subprocess, sys, time\n"
+                          "campaign = subprocess.Popen(sys.argv[1:])\n"
+                          "db = sqlite3.connect('k2.db', timeout=60)\n"
+                          "while not db.execute('SELECT * FROM progress').fetchall():\n"
+                          "    assert campaign.poll() is None\n"
+                          "    time.sleep(0.05)\n"
+                          "campaign.kill()\n"
+                          "campaign.wait()\n");
+    assert_int_equal(campaign("always", LONG_SHARD "1/2 --time 100ms --db k1.db"), 0);
+    assert_int_equal(shell("cp k1.db k2.db && python3 kill.py %s campaign t.yaml --jobs 1 "
+                           "--on sim:store=always " LONG_SHARD "2/2 --time 10m --db k2.db",
+                           QUORATE_BIN),
+                     0);
+    assert_int_equal(quorate("merge --verdict -o killed.db k1.db k2.db"), 8);
+    assert_says("shard 2 of 2: unfinished; some of its runs are missing");
+    assert_int_equal(campaign("always", LONG_SHARD "2/2 --time 100ms --db k2.db --resume"), 0);
+    assert_says("resumed after ");
+    assert_int_equal(quorate("merge --verdict -o killed.db k2.db"), 0);
+}
+
 static void test_a_timed_shard_with_an_inherited_failure_merges_as_a_pass(void **state)
 {
     (void)state;
@@ -314,6 +340,7 @@ int main(void)
         cmocka_unit_test(test_a_repeated_campaign_counts_the_seeds_that_had_failed),
         cmocka_unit_test(test_later_campaigns_use_the_runs_of_the_same_reference),
         cmocka_unit_test(test_merged_shards_are_compared_together),
+        cmocka_unit_test(test_a_killed_shard_fails_the_merge_until_it_is_resumed),
         cmocka_unit_test(test_a_timed_shard_with_an_inherited_failure_merges_as_a_pass),
         cmocka_unit_test(test_the_recording_of_a_random_run_is_saved_and_fails_again),
         cmocka_unit_test(test_an_equally_frequent_failure_is_inherited),

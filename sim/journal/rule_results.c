@@ -290,6 +290,35 @@ struct failure *rule_broken(struct journal *journal, enum rule_name rule, struct
     return record_failure(journal, failure, deferred);
 }
 
+/* True if the list has a failure of the rule that no known bug explains. */
+static bool has_unexplained(struct journal *journal, enum rule_name rule, bool deferred)
+{
+    for (size_t i = 0; i < (deferred ? journal->deferred.count : journal->failures.count); i++) {
+        const struct failure *f =
+            deferred ? &journal->deferred.items[i] : &journal->failures.items[i];
+        if (f->row == rule_at(rule) && !journal_explains(journal, f)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void rule_broken_once(struct journal *journal, enum rule_name rule, struct breach breach)
+{
+    bool is_first = !rule_has_failed(journal, rule);
+    if (has_unexplained(journal, rule, false) || has_unexplained(journal, rule, true)) {
+        return;
+    }
+    size_t failures = journal->failures.count;
+    size_t deferred = journal->deferred.count;
+    const struct failure *failure = rule_broken(journal, rule, breach);
+    if (!is_first && journal_explains(journal, failure)) {
+        journal->failures.count = failures;
+        journal->deferred.count = deferred;
+        journal->tally.rules[rule].broken -= failure != &journal->repeated;
+    }
+}
+
 void rule_broken_instead(struct journal *journal, struct failure *failure, enum rule_name rule,
                          const char *preface)
 {

@@ -71,15 +71,32 @@ void invariants_polled(struct invariants_place *place, const struct obs_event *o
     }
 }
 
+/* Returns the bit of the member's place; 0: it has sent nothing. */
+static uint64_t place_bit(const struct messages *all, member_id_t id)
+{
+    for (size_t i = all->senders.count; i-- > 0;) {
+        if (all->senders.items[i]->id == id) {
+            return UINT64_C(1) << all->senders.items[i]->place->index;
+        }
+    }
+    return 0;
+}
+
+static bool has_granted(const struct election *e, member_id_t voter)
+{
+    bool granted = voter == e->leader->id; /* the only voter sends no request */
+    for (size_t k = 0; k < e->votes.count && !granted; k++) {
+        granted =
+            e->votes.items[k].voter->id == voter && e->votes.items[k].candidate == e->leader->id;
+    }
+    return granted;
+}
+
 static size_t votes_in(const struct voter_set *set, const struct election *e, struct buf *names)
 {
     size_t count = 0;
     for (size_t i = 0; i < set->count; i++) {
-        bool granted = set->ids[i] == e->leader->id; /* the only voter sends no request */
-        for (size_t k = 0; k < e->votes.count && !granted; k++) {
-            granted = e->votes.items[k].voter->id == set->ids[i] &&
-                      e->votes.items[k].candidate == e->leader->id;
-        }
+        bool granted = has_granted(e, set->ids[i]);
         count += granted;
         if (names != NULL) {
             buf_printf(names, "%s%s: %s", i == 0 ? "" : ", ",
@@ -120,10 +137,14 @@ void sender_count_votes(struct invariants *c, struct sender *s)
     }
     struct buf names = {.mem = all->mem};
     size_t count = votes_in(with_leader, e, &names);
-    violate(c, RULE_LEADER_VOTES, "%s leads in term %llu with %zu votes of a quorum of %zu (%s)",
-            s->place->name, (unsigned long long)e->term, count, with_leader->count / 2 + 1,
-            buf_cstr(&names))
-        ->margin = 2 * (int)count - (int)with_leader->count;
+    struct invariants_violation *v =
+        violate(c, RULE_LEADER_VOTES,
+                "%s leads in term %llu with %zu votes of a quorum of %zu (%s)", s->place->name,
+                (unsigned long long)e->term, count, with_leader->count / 2 + 1, buf_cstr(&names));
+    v->margin = 2 * (int)count - (int)with_leader->count;
+    for (size_t i = 0; i < with_leader->count; i++) {
+        v->agreed |= has_granted(e, with_leader->ids[i]) ? place_bit(all, with_leader->ids[i]) : 0;
+    }
 }
 
 /* Until the open commit is decided, later ones are not counted. */
@@ -159,17 +180,22 @@ void sender_count_holders(struct invariants *c, struct sender *s, const struct e
     if (open->index != 0 && s->process.applied >= open->index && c->messages->configs.count > 0) {
         const struct voter_set *set = &c->messages->configs.items[s->process.config];
         int margin = 0;
+        uint64_t agreed = 0;
         struct buf names = {.mem = c->messages->mem};
         for (size_t k = 0; k < set->count; k++) {
             margin += has_voter(&open->holders, set->ids[k]) ? 1 : -1;
+            agreed |=
+                has_voter(&open->holders, set->ids[k]) ? place_bit(c->messages, set->ids[k]) : 0;
             buf_printf(&names, "%s%s: %s", k == 0 ? "" : ", ", sender_name(c, set->ids[k]),
                        has_voter(&open->holders, set->ids[k]) ? "yes" : "no");
         }
         c->actor = s->place->index;
-        violate(c, RULE_COMMIT_QUORUM,
-                "%s has committed entry %llu before a quorum had acknowledged it (%s)",
-                s->place->name, (unsigned long long)open->index, buf_cstr(&names))
-            ->margin = margin;
+        struct invariants_violation *v =
+            violate(c, RULE_COMMIT_QUORUM,
+                    "%s has committed entry %llu before a quorum had acknowledged it (%s)",
+                    s->place->name, (unsigned long long)open->index, buf_cstr(&names));
+        v->margin = margin;
+        v->agreed = agreed;
         open->index = 0;
     }
 }

@@ -213,12 +213,16 @@ static void fail(struct journal *journal, const struct call *call, size_t member
         journal_text(journal, "%s: %s sent at %s, %s at %s", call->route->client->name,
                      call_method_name(call->method), failure_time(journal, call->sent_ns),
                      time_ns < call->end_ns ? "due" : "refused", failure_time(journal, time_ns));
-    rule_broken(journal, rule,
-                (struct breach){.what = first,
-                                .details = text,
-                                .members = bit(member),
-                                .op = op_of_call(journal, call),
-                                .call = call});
+    const struct breach breach = {.what = first,
+                                  .details = text,
+                                  .members = bit(member),
+                                  .op = op_of_call(journal, call),
+                                  .call = call};
+    if (rule == RULE_CALL_PROMPT) {
+        rule_broken(journal, rule, breach); /* see repeats_until_ns */
+    } else {
+        rule_broken_once(journal, rule, breach);
+    }
 }
 
 static bool was_refused_for_leader(struct waiting *w, const struct call *call, size_t member)
@@ -237,8 +241,7 @@ static bool was_refused_for_leader(struct waiting *w, const struct call *call, s
 static void check_running(struct waiting *w, const struct call *call, size_t member,
                           enum rule_name rule, int64_t due_ns, const char *what)
 {
-    if (rule_has_failed(w->journal, rule) || !has_run(w, member, call->sent_ns, due_ns) ||
-        !is_checked(w, call, member, rule, due_ns) ||
+    if (!has_run(w, member, call->sent_ns, due_ns) || !is_checked(w, call, member, rule, due_ns) ||
         !is_free_of_disk(w->facts, rule, member, call->sent_ns, due_ns)) {
         return;
     }

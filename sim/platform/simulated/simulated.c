@@ -328,6 +328,7 @@ static struct disk_totals sim_disk_totals(const struct machine *machine)
                                 .refusals = counts->refused,
                                 .failed_pages = counts->failed_pages,
                                 .failed_pages_lost = counts->failed_pages_lost,
+                                .names_lost = counts->names_dropped,
                                 .losses = counts->false_syncs_lost + counts->damage_kept};
 }
 

@@ -107,11 +107,13 @@ static bool ends_run(struct journal *journal, enum rule_name rule)
 static void note_incident(const struct member *m, enum incident_kind kind)
 {
     struct journal *journal = m->cluster->journal;
+    index_t snapshot = kind == INCIDENT_UNSYNCED_NAME ? member_wal_snapshot(m) : 0;
     *PUSH(journal, *journal->incidents) = (struct incident){.kind = kind,
                                                             .member = m->index,
                                                             .name = m->spec->name,
                                                             .from_ns = journal_now(journal),
-                                                            .to_ns = journal_now(journal)};
+                                                            .to_ns = journal_now(journal),
+                                                            .number = snapshot};
 }
 
 static void violated(void *data, enum rule_name rule, const char *text, enum raft_circumstance seen)

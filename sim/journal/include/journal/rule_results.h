@@ -69,6 +69,9 @@ void rules_add(struct journal *journal, const struct rule_tally *tally, const ch
 /* Records a failure. The run continues if it can, so that this failure hides no other one. The rule
  * must apply. The result is valid until the next failure. */
 struct failure *rule_broken(struct journal *journal, enum rule_name rule, struct breach breach);
+/* The same for a checker whose later failures would repeat its first. It records that one, and if a
+ * known bug explains it, also the first that none explains. Only after the run. */
+void rule_broken_once(struct journal *journal, enum rule_name rule, struct breach breach);
 /* Makes a failure one of another rule, and puts the lines of `preface` before its text. */
 void rule_broken_instead(struct journal *journal, struct failure *failure, enum rule_name rule,
                          const char *preface);

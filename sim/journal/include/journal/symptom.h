@@ -30,12 +30,13 @@ enum symptom_kind {
     SYMPTOM_STORED_MEMBER = 1 << 15,     /* member, difference, member_id: its database is wrong */
     SYMPTOM_NESTED_OVER_QUOTA = 1 << 16, /* member, call, flat_cost without nested transactions */
     SYMPTOM_GAP_AFTER_RESUMING = 1 << 17, /* op: its client got `next` instead of `missed` */
+    SYMPTOM_OLD_EVENT = 1 << 18,          /* op: the client library passed on `next` out of order */
 
     /* Where members can have begun to differ. All have `divergence`. */
-    SYMPTOM_DIVERGENCE = 1 << 18,
-    SYMPTOM_RIVAL_CALL = 1 << 19,    /* the divergence has another call than `first_choice` */
-    SYMPTOM_PROCESS_START = 1 << 20, /* facts, process; the divergence may not be `found` */
-    SYMPTOM_PROCESS_END = 1 << 21,   /* the same */
+    SYMPTOM_DIVERGENCE = 1 << 19,
+    SYMPTOM_RIVAL_CALL = 1 << 20,    /* the divergence has another call than `first_choice` */
+    SYMPTOM_PROCESS_START = 1 << 21, /* facts, process; the divergence may not be `found` */
+    SYMPTOM_PROCESS_END = 1 << 22,   /* the same */
 };
 
 struct symptom {

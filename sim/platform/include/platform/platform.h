@@ -326,6 +326,7 @@ struct disk_totals {
     uint64_t losses;            /* durable changes that are lost or damaged for good */
     uint64_t failed_pages;      /* pages of failed fsyncs that only the page cache has now */
     uint64_t failed_pages_lost; /* those that a power failure has dropped */
+    uint64_t names_lost;        /* changes of directories that a power failure has undone */
 };
 
 #define DISK_ALL_FAULTS 0

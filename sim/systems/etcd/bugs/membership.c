@@ -221,7 +221,7 @@ static int64_t updated_as_learner_ns(struct journal *journal, member_id_t id, in
 {
     int64_t updated_ns = NEVER_NS;
     ARRAY_EACH (call, journal->calls.calls) {
-        bool updates = call->method == METHOD_MEMBER_UPDATE;
+        bool updates = call->method == METHOD_MEMBER_UPDATE && !call_is_refused(call);
         bool promotes = call->method == METHOD_MEMBER_PROMOTE && call->end == CALL_END_OK;
         if ((!updates && !promotes) || call->sent_ns > until_ns || target_of(journal, call) != id) {
             continue;
@@ -247,7 +247,7 @@ static struct bug_match match_updated_learner(const struct bug *bug, struct jour
         int64_t updated_ns = updated_as_learner_ns(journal, m->id, f->time_ns);
         if (updated_ns != NEVER_NS && was_listed_as_voter(journal, m->id, f->time_ns)) {
             learner = i;
-            majority++; /* it was not asked for its vote */
+            majority += (f->violation->agreed & bit(i)) != 0 ? -1 : 1;
             evidence = journal_text(journal,
                                     "the learner %s is listed as a voter since its MemberUpdate of "
                                     "%s, and was not promoted",
@@ -259,6 +259,73 @@ static struct bug_match match_updated_learner(const struct bug *bug, struct jour
             incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, INT64_MIN, f->time_ns);
         return etcd_match(journal, bug, leader != NULL ? leader->member : learner, f->time_ns,
                           evidence);
+    }
+    return NO_MATCH;
+}
+
+/* True if a member that is no learner runs, and has links to a quorum of such members. */
+static bool has_quorum_without(const struct journal *journal, const struct oracle_sample *sample,
+                               uint64_t learners)
+{
+    uint64_t voters = 0;
+    size_t count = sample->newest.voter_count - (size_t)__builtin_popcountll(learners);
+    for (size_t i = 0; i < journal->member_count; i++) {
+        voters |= config_votes(&sample->newest, sample->ids[i]) ? bit(i) : 0;
+    }
+    voters &= sample->running & ~learners;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        uint64_t linked = bit(i);
+        for (size_t k = 0; k < journal->member_count; k++) {
+            linked |=
+                (sample->open[i] & bit(k)) != 0 && (sample->open[k] & bit(i)) != 0 ? bit(k) : 0;
+        }
+        if ((voters & bit(i)) != 0 && (size_t)__builtin_popcountll(linked & voters) > count / 2) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the members that are listed as voters only because they were updated as learners. */
+static uint64_t updated_learners(struct journal *journal, const struct oracle_sample *sample)
+{
+    uint64_t learners = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        member_id_t id = sample->ids[i];
+        if (config_votes(&sample->newest, id) &&
+            updated_as_learner_ns(journal, id, sample->time_ns) != NEVER_NS) {
+            learners |= bit(i);
+        }
+    }
+    return learners;
+}
+
+/* The oracle also takes the voters from the list of members. The true voters must have had a quorum
+ * during the request, which the listed ones lacked. */
+static struct bug_match served_without_learner(const struct bug *bug, struct journal *journal,
+                                               const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    if (f->row != rule_at(RULE_CANNOT) ||
+        strcmp(f->place, scenario_service_name(SERVICE_SERIALIZABLE)) == 0) {
+        return NO_MATCH;
+    }
+    const struct oracle_sample *end = journal->oracle.samples.items + journal->oracle.samples.count;
+    ARRAY_EACH (sample, journal->oracle.samples) {
+        bool is_during = sample->time_ns <= f->calls.until_ns &&
+                         (sample + 1 == end || sample[1].time_ns > f->calls.from_ns);
+        uint64_t learners = is_during ? updated_learners(journal, sample) : 0;
+        if (learners != 0 && has_quorum_without(journal, sample, learners) &&
+            !has_quorum_without(journal, sample, 0)) {
+            size_t voter = (size_t)__builtin_ctzll(sample->running & ~learners);
+            return etcd_match(
+                journal, bug, voter, sample->time_ns,
+                journal_text(journal,
+                             "the learner %s is listed as a voter since a MemberUpdate, and the "
+                             "other voters had a quorum at %s",
+                             name_of_member(journal, (size_t)__builtin_ctzll(learners)),
+                             etcd_seconds(journal, MAX(sample->time_ns, f->calls.from_ns))));
+        }
     }
     return NO_MATCH;
 }
@@ -410,7 +477,8 @@ static const struct bug rows[] = {
      .evidence = "a leader has a quorum of the listed voters only without those that were updated "
                  "as learners and never promoted",
      .avoided_by = AVOIDING(LEARNER_UPDATE),
-     .claims = CLAIMS({.symptoms = SYMPTOM_NO_QUORUM, .recognise = match_updated_learner})},
+     .claims = CLAIMS({.symptoms = SYMPTOM_NO_QUORUM, .recognise = match_updated_learner},
+                      {.symptoms = SYMPTOM_FAILURE, .recognise = served_without_learner})},
     {.name = "unstarted-learner-promoted",
      .pull = 15097,
      .fixed = {"3.4.24", "3.5.7"},

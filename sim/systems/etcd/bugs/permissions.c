@@ -76,21 +76,48 @@ static bool answered_as_root(const struct bug *bug, struct verifier *a, struct d
     return d->is_exclusive && applied_unchecked(bug, a, d);
 }
 
+/* True if the user of the call is root, or certainly has that role. */
+static bool is_of_root(struct verifier *a, const struct call *call)
+{
+    const char *user = call->route->user;
+    int64_t granted_ns = NEVER_NS;
+    if (user == NULL || strcmp(user, "root") == 0) {
+        return user != NULL;
+    }
+    ARRAY_EACH (other, a->log->calls) {
+        if (other->method == METHOD_USER_GRANT_ROLE && other->end == CALL_END_OK &&
+            other->end_ns < call->sent_ns) {
+            const Etcdserverpb__AuthUserGrantRoleRequest *grant = call_request(other, a->scratch);
+            bool fits = strcmp(grant->role, "root") == 0 && strcmp(grant->user, user) == 0;
+            granted_ns = fits ? other->sent_ns : granted_ns;
+        }
+    }
+    ARRAY_EACH (other, a->log->calls) {
+        bool may_revoke = other->method == METHOD_USER_REVOKE_ROLE ||
+                          other->method == METHOD_USER_DELETE ||
+                          other->method == METHOD_ROLE_DELETE;
+        if (may_revoke && other->sent_ns <= call->end_ns &&
+            (other->end != CALL_END_OK || other->end_ns >= granted_ns)) {
+            return false;
+        }
+    }
+    return granted_ns != NEVER_NS;
+}
+
 /* True if only some members may have applied this change of users or roles, by this time. */
 static bool is_applied_by_some(const struct bug *bug, struct verifier *a,
                                const struct exchange *change, int64_t time_ns)
 {
     const struct incidents *all = a->facts->incidents;
     const struct call *call = change->call;
-    if (call->sent_ns > time_ns ||
-        (call->route->user != NULL && strcmp(call->route->user, "root") == 0)) {
+    if (call->sent_ns > time_ns) {
         return false;
     }
     const struct incident *alarm =
         incident_during(all, INCIDENT_ALARM, SIZE_MAX, call->sent_ns, call->end_ns);
     const struct incident *checks =
         alarm != NULL ? incident_checks_again(all, SIZE_MAX, call->sent_ns, time_ns) : NULL;
-    return checks != NULL && checks->member != alarm->member &&
+    return checks != NULL && checks->member != alarm->member && !is_of_root(a, call) &&
            verifier_allows(
                a, bug, alarm->member, alarm->from_ns,
                "users or roles can differ: the %s of %s at %s met an alarm on %s, which "
@@ -179,6 +206,11 @@ static struct responses_split *unchecked_write(const struct bug *bug, struct jou
         !may_have_enabled_auth(journal, call->end_ns)) {
         return NULL;
     }
+    /* The member that lacks the write may have its database from the one that has refused it. */
+    if (incident_during(all, INCIDENT_REFUSES_USER, SIZE_MAX, call->sent_ns, proven_ns(d)) ==
+        NULL) {
+        return NULL;
+    }
     const struct call *change = unchecked_change(journal, d, call);
     call = change != NULL ? change : call;
     user = call->route->user;
@@ -243,7 +275,8 @@ static const struct bug rows[] = {
      .scenario = "etcd-alarm-skips-permissions",
      .evidence =
          "a member that had logged an alarm carried out a request as if its user were root; for a "
-         "divergence, the other member had restarted or got a snapshot since that alarm",
+         "divergence, the other member had restarted or got a snapshot since that alarm, and a "
+         "member has logged a refusal",
      .impact = IMPACT_DIVERGES,
      .needs = WITH_AUTH,
      .avoided_by = AVOIDING(ALARM_WITH_AUTH),

@@ -84,18 +84,22 @@ static struct bug_match older_snapshot(const struct bug *bug, struct journal *jo
                                    (unsigned long long)saved->number));
 }
 
-/* The member has lost its power after it relied on the name, and lacks that file since. */
+/* The member restarts from the snapshot whose database had no durable name, and a power failure has
+ * undone names since. */
 static struct bug_match missing_database(const struct bug *bug, struct journal *journal,
                                          const struct symptom *s)
 {
     const struct incidents *all = journal->incidents;
-    size_t member = s->process->member;
+    const struct incident *process = s->process;
+    size_t member = process->member;
     const struct incident *name =
-        incident_during(all, INCIDENT_UNSYNCED_NAME, member, INT64_MIN, s->process->from_ns);
+        incident_during(all, INCIDENT_UNSYNCED_NAME, member, INT64_MIN, process->from_ns);
+    const struct incident *taken =
+        incident_during(all, INCIDENT_BOOT_SNAPSHOT, member, process->from_ns, process->to_ns);
     bool fits =
-        name != NULL && mentions(s->failure->details, "failed to find database snapshot file") &&
-        incident_during(all, INCIDENT_POWER_OFF, member, name->from_ns, s->process->from_ns) !=
-            NULL;
+        name != NULL && taken != NULL && taken->number == name->number &&
+        mentions(s->failure->details, "failed to find database snapshot file") &&
+        incident_during(all, INCIDENT_LOST_NAMES, member, name->from_ns, process->from_ns) != NULL;
     return fits ? match_exit(bug, journal, s,
                              "lacks the database of its snapshot, whose name was not durable when "
                              "it lost its power")
@@ -114,7 +118,7 @@ static const struct bug rows[] = {
      .needs_votes = true,
      .evidence = "the contents of the .snap.db file are durable and only its name is not; or the "
                  "member has then lost its "
-                 "power, and exits because that file is missing",
+                 "power and the name, and exits because that file is missing",
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.signature = {"durable/restartable", .during = {INCIDENT_UNSYNCED_NAME, 0}}},
                       {.symptoms = SYMPTOM_EXIT, .recognise = missing_database})},

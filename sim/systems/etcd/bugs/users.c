@@ -43,6 +43,23 @@ static bool has_old_password(const struct bug *bug, struct verifier *a, struct d
                verifier_seconds(a, call->sent_ns));
 }
 
+static bool is_right_without_root_role(struct verifier *a, struct permission_query q)
+{
+    Etcdserverpb__AuthUserRevokeRoleRequest revoke =
+        ETCDSERVERPB__AUTH_USER_REVOKE_ROLE_REQUEST__INIT;
+    if (q.auth == NULL) {
+        return false;
+    }
+    revoke.name = (char *)(uintptr_t)q.x->call->route->user;
+    revoke.role = "root";
+    struct model_auth old = *q.auth;
+    old.enabled = false; /* or else the user root keeps its role */
+    (void)model_auth_apply(&old, a->scratch, NULL, &revoke, NULL);
+    old.enabled = true;
+    old.changes = q.auth->changes;
+    return permission_query_agrees(a, &q, &old);
+}
+
 /* The old record may also be that from before the user got the role root. */
 static bool lacks_new_root_role(const struct bug *bug, struct verifier *a, struct deviation *d)
 {
@@ -57,7 +74,8 @@ static bool lacks_new_root_role(const struct bug *bug, struct verifier *a, struc
             continue;
         }
         const Etcdserverpb__AuthUserGrantRoleRequest *grant = call_request(change, a->scratch);
-        if (strcmp(grant->role, "root") == 0 && strcmp(grant->user, call->route->user) == 0) {
+        if (strcmp(grant->role, "root") == 0 && strcmp(grant->user, call->route->user) == 0 &&
+            is_right_without_root_role(a, *q)) {
             return verifier_allows(
                 a, bug, verifier_member(a, q->x), call->end_ns,
                 "the user was denied at %s, as is right without the role root that "

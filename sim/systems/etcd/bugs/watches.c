@@ -72,6 +72,16 @@ static bool progress_out_of_order(const struct bug *bug, struct verifier *a, str
                   (long long)w->through);
 }
 
+static bool has_shown(const struct journal *journal, const struct bug *bug)
+{
+    ARRAY_EACH (f, journal->failures) {
+        if (f->match.bug == bug) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The run has shown the bug, and the client has got a notification of that kind between the
  * revision that it has missed and the next one that it got. */
 static struct bug_match resumed_after_wrong_progress(const struct bug *bug, struct journal *journal,
@@ -81,10 +91,7 @@ static struct bug_match resumed_after_wrong_progress(const struct bug *bug, stru
     revision_t missed = s->missed;
     revision_t next = s->next;
     const struct call_log *log = &journal->calls;
-    bool has_bug = false;
-    for (size_t i = 0; i < journal->failures.count; i++) {
-        has_bug = has_bug || journal->failures.items[i].match.bug == bug;
-    }
+    bool has_bug = has_shown(journal, bug);
     for (size_t i = 0; i < log->messages.count && has_bug; i++) {
         const struct call_message *m = &log->messages.items[i];
         const struct call *call = &log->calls.items[m->call];
@@ -103,6 +110,71 @@ static struct bug_match resumed_after_wrong_progress(const struct bug *bug, stru
         }
     }
     return NO_MATCH;
+}
+
+/* Returns when a response of the stream went back to this revision; NEVER_NS: none did. `last` is
+ * the revision before the start of its watch. */
+static int64_t went_back_ns(struct journal *journal, const struct call *stream, revision_t revision,
+                            revision_t last)
+{
+    const struct call_log *log = &journal->calls;
+    int64_t at_ns = NEVER_NS;
+    for (size_t i = 0; i < log->messages.count && at_ns == NEVER_NS; i++) {
+        const struct call_message *m = &log->messages.items[i];
+        if (!m->received || &log->calls.items[m->call] != stream) {
+            continue;
+        }
+        Etcdserverpb__WatchResponse *response = call_message_unpack(log, m, journal->mem);
+        for (size_t k = 0; response != NULL && k < response->n_events; k++) {
+            revision_t sent = response->events[k]->kv->mod_revision;
+            at_ns = sent == revision && sent <= last && k == 0 ? m->at_ns : at_ns;
+            last = sent;
+        }
+        pb_free(journal->mem, (ProtobufCMessage *)response);
+    }
+    return at_ns;
+}
+
+/* The run has shown the bug, and a member has sent this old event to this client after a snapshot:
+ * for the second time, or else below the start of the watch. */
+static struct bug_match passed_on(const struct bug *bug, struct journal *journal,
+                                  const struct symptom *s, bool is_below_start)
+{
+    if (!has_shown(journal, bug)) {
+        return NO_MATCH;
+    }
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->method != METHOD_WATCH || call->sent_ns < s->op->call_ns ||
+            call->sent_ns > s->op->return_ns ||
+            strcmp(call->route->client->name, s->op->client) != 0) {
+            continue;
+        }
+        Etcdserverpb__WatchRequest *request = call_request(call, journal->mem);
+        bool creates = request->request_union_case ==
+                       ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST;
+        revision_t start = creates ? request->create_request->start_revision : 0;
+        pb_free(journal->mem, &request->base);
+        size_t member = call_responder(journal, call);
+        int64_t at_ns = went_back_ns(journal, call, s->next, start - 1);
+        if (at_ns != NEVER_NS && member != SIZE_MAX && (s->next < start) == is_below_start &&
+            incident_during(journal->incidents, INCIDENT_SNAPSHOT, member, call->sent_ns, at_ns) !=
+                NULL) {
+            return etcd_match(journal, bug, member, at_ns, "");
+        }
+    }
+    return NO_MATCH;
+}
+
+static struct bug_match passed_on_repeated_event(const struct bug *bug, struct journal *journal,
+                                                 const struct symptom *s)
+{
+    return passed_on(bug, journal, s, false);
+}
+
+static struct bug_match passed_on_early_event(const struct bug *bug, struct journal *journal,
+                                              const struct symptom *s)
+{
+    return passed_on(bug, journal, s, true);
 }
 
 static bool progress_below_start(const struct bug *bug, struct verifier *a, struct deviation *d)
@@ -420,8 +492,9 @@ static const struct bug rows[] = {
                  "before the event",
      .needs = WITH_WATCHES,
      .avoided_by = AVOIDING(FUTURE_WATCH),
-     .claims = CLAIMS(
-         {.deviation = DEVIATION_STRAY_EVENT, .allows = old_event_after_snapshot, .rank = 2})},
+     .claims =
+         CLAIMS({.deviation = DEVIATION_STRAY_EVENT, .allows = old_event_after_snapshot, .rank = 2},
+                {.symptoms = SYMPTOM_OLD_EVENT, .recognise = passed_on_early_event})},
     {.name = "watch-goes-back",
      .issue = 15271,
      .fixed = {"3.4.25", "3.5.8"},
@@ -434,7 +507,8 @@ static const struct bug rows[] = {
      .likely_with = WITH_WATCHES,
      .claims =
          CLAIMS({.deviation = DEVIATION_STRAY_EVENT, .allows = repeated_after_snapshot, .rank = 1},
-                {.deviation = DEVIATION_NEEDLESS_CANCELLATION, .allows = canceled_after_snapshot})},
+                {.deviation = DEVIATION_NEEDLESS_CANCELLATION, .allows = canceled_after_snapshot},
+                {.symptoms = SYMPTOM_OLD_EVENT, .recognise = passed_on_repeated_event})},
     {.name = "watch-from-now-gets-old-event",
      .since = {"3.4.38", "3.5.22", "3.6.2"},
      .what =

@@ -90,6 +90,7 @@ static const struct {
     {"granted a role to a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
     {"revoked a role from a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
     {"changed a password of a user\"", INCIDENT_USER_CHANGED, MOMENT, USER},
+    {"failed to apply request\"", INCIDENT_REFUSES_USER, MOMENT, NULL},
     {"failed to apply request\"", INCIDENT_DENIES, MOMENT, "username:\\\""},
     {"failed to apply request\"", INCIDENT_OLD_LOGIN, MOMENT, "username:\\\""},
     {"removed member\"", INCIDENT_REMOVED, BEGINS, "\"removed-remote-peer-id\":\""},
@@ -153,6 +154,7 @@ static const char *error_of(enum incident_kind kind)
     switch (kind) {
     case INCIDENT_DENIES: return "auth: permission denied";
     case INCIDENT_OLD_LOGIN: return "auth: revision in header is old";
+    case INCIDENT_REFUSES_USER: return "\"error\":\"auth: ";
     case INCIDENT_HEALTH_DENIED: return "auth: ";
     case INCIDENT_HAS_LEARNER: return ") learners=(";
     case INCIDENT_NO_VOTERS: return "\"commit-index\":0";

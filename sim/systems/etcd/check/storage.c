@@ -25,15 +25,15 @@ conclude(const struct inspection *s, enum rule_name rule, bool holds, const char
 {
     if (holds) {
         rule_held(s->journal, rule);
-    } else if (!rule_has_failed(s->journal, rule)) {
+    } else {
         struct buf text = {.mem = s->journal->mem};
         va_list args;
         buf_printf(&text, "%s ", s->journal->members[s->member].spec->name);
         va_start(args, format);
         buf_vprintf(&text, format, args);
         va_end(args);
-        rule_broken(s->journal, rule,
-                    (struct breach){.what = buf_cstr(&text), .members = bit(s->member)});
+        rule_broken_once(s->journal, rule,
+                         (struct breach){.what = buf_cstr(&text), .members = bit(s->member)});
     }
 }
 

@@ -100,11 +100,12 @@ static const char *mistake_in(const struct resumed *r, const struct op *op, stru
     for (int64_t last = 0; last <= through;) {
         int64_t revision = report.len > 0 ? take_number(&report) : through + 1;
         int64_t missed = event_within(r, prefix, last < first ? first : last + 1, revision - 1);
-        if (revision <= last) {
+        /* In both cases, the run may already have failed for a known bug that explains it. */
+        const struct symptom old = {SYMPTOM_OLD_EVENT, .op = op, .next = revision};
+        if (revision <= last && etcd_claim(r->journal, &old).bug == NULL) {
             return journal_text(r->journal, "has received revision %lld after revision %lld",
                                 (long long)revision, (long long)last);
         }
-        /* The run has already failed for a known bug that explains the gap. */
         const struct symptom symptom = {SYMPTOM_GAP_AFTER_RESUMING, .op = op, .missed = missed,
                                         .next = revision};
         if (missed != 0 && etcd_claim(r->journal, &symptom).bug == NULL) {

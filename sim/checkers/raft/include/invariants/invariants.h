@@ -32,6 +32,7 @@ struct invariants_violation {
     uint64_t members;  /* that it is about: a bit for the index of each place */
     size_t actor;      /* index of the place whose event or message broke the rule */
     int margin;        /* of a quorum in etcd's messages: the voters that agreed, less the others */
+    uint64_t agreed;   /* those voters, like `members` */
     /* Of different states after one entry: that of the reporting member, and the earlier one. */
     struct invariants_states {
         index_t index;

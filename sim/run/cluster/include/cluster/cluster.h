@@ -125,6 +125,7 @@ struct member {
     uint64_t disk_misread;
     uint64_t disk_refused;
     uint64_t disk_pages_lost;
+    uint64_t disk_names_lost;
     struct raft_process *followed; /* the model of its process; NULL: there is none */
 };
 

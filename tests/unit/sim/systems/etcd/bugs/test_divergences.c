@@ -105,7 +105,7 @@ KNOWN(refused_transaction_is_applied_at_a_restart, "refused-transaction-applied"
     shows(0, 9, 3);
 }
 
-KNOWN(restarted_member_refuses_a_write_of_an_alarm, "alarm-skips-permissions", "3.5.30")
+static void loses_a_write_of_an_alarm(size_t restarted, const char *error)
 {
     ok(METHOD_AUTH_ENABLE, "", 1, "");
     ok(METHOD_PUT, A, 2, "");
@@ -113,9 +113,21 @@ KNOWN(restarted_member_refuses_a_write_of_an_alarm, "alarm-skips-permissions", "
     shows(1, 10, 2);
     logs(0, "alarm raised", "");
     at(S(1));
-    restarts(wrong ? 2 : 1);
+    restarts(restarted);
     ok(METHOD_DELETE_RANGE, A, 3, "'deleted':1");
+    at(now);
+    logs(1, "failed to apply request", journal_text(journal, ",\"error\":\"%s\"", error));
     lags(1, 0, 2);
+}
+
+KNOWN(restarted_member_refuses_a_write_of_an_alarm, "alarm-skips-permissions", "3.5.30")
+{
+    loses_a_write_of_an_alarm(wrong ? 2 : 1, "auth: user name is empty");
+}
+
+KNOWN(an_alarm_explains_no_write_that_is_lost_otherwise, "alarm-skips-permissions", "3.5.30")
+{
+    loses_a_write_of_an_alarm(1, wrong ? "lease not found" : "auth: permission denied");
 }
 
 KNOWN(disarming_one_alarm_lifts_the_other, "alarm-lifts-other-alarm", "3.5.30")
@@ -241,6 +253,31 @@ KNOWN(leader_has_a_quorum_without_the_updated_learner, "update-forgets-learner",
     leads_with(1, wrong ? 3 : 2);
 }
 
+KNOWN(the_updated_learner_is_no_part_of_a_quorum, "update-forgets-learner", "3.5.30")
+{
+    static struct invariants_violation violation;
+    updates_learner();
+    at(S(5));
+    violation = (struct invariants_violation){.agreed = bit(0) | (wrong ? bit(2) : bit(1))};
+    fails_with(RULE_LEADER_VOTES, (struct breach){.violation = &violation});
+}
+
+/* A fourth voter is listed, and has never started. */
+KNOWN(true_voters_serve_without_the_updated_learner, "update-forgets-learner", "3.5.30")
+{
+    updates_learner();
+    at(S(5));
+    *PUSH(journal, journal->oracle.samples) =
+        (struct oracle_sample){.time_ns = now,
+                               .newest = {.voters = {0xa, 0xb, 0xc, 0xd}, .voter_count = 4},
+                               .running = bit(0) | (wrong ? bit(2) : bit(1)),
+                               .ids = {0xa, 0xb, 0xc},
+                               .open = {7, 7, 7}};
+    const struct op op = {.client = "c", .call_ns = S(6), .return_ns = S(7)};
+    at(S(8));
+    fails_with(RULE_CANNOT, (struct breach){.place = "writes", .op = &op});
+}
+
 KNOWN(polls_differ_just_before_a_refused_transaction, "refused-transaction-applied", "3.5.30")
 {
     lags(0, 1, 1);
@@ -295,6 +332,39 @@ static void test_only_a_wrong_notification_explains_a_gap_of_the_client_library(
     mem_pool_free(pool);
 }
 
+#define EVENT(revision) "'events':[{'kv':{" A ",'mod_revision':" #revision "}}]"
+
+/* A watch from revision 3 gets the events 3 and 4, and then an older one. */
+static bool explains_old_event(const char *name, bool has_snapshot, const char *old,
+                               revision_t next)
+{
+    begin("etcd 3.4.23");
+    ok(METHOD_WATCH, "'create_request':{" A ",'start_revision':3}", 1, "'created':true");
+    answer(METHOD_WATCH, 3, EVENT(3));
+    answer(METHOD_WATCH, 4, EVENT(4));
+    at(now);
+    logs(has_snapshot ? 0 : 1, "restoring mvcc store", "");
+    answer(METHOD_WATCH, 9, old);
+    const struct op op = {.client = "c", .return_ns = now};
+    const struct symptom symptom = {SYMPTOM_OLD_EVENT, .op = &op, .next = next};
+    assert_null(etcd_claim(journal, &symptom).bug);
+    PUSH(journal, journal->failures)->match.bug = bug_named(name);
+    bool explains = etcd_claim(journal, &symptom).bug == bug_named(name);
+    mem_pool_free(pool);
+    return explains;
+}
+
+static void test_a_client_passes_on_only_the_old_events_that_follow_a_snapshot(void **state)
+{
+    (void)state;
+    assert_true(explains_old_event("watch-goes-back", true, EVENT(3), 3));
+    assert_false(explains_old_event("watch-goes-back", false, EVENT(3), 3));
+    assert_false(explains_old_event("watch-goes-back", true, EVENT(3), 4));
+    assert_false(explains_old_event("watch-goes-back", true, EVENT(2), 2));
+    assert_true(explains_old_event("watch-from-future-gets-old-events", true, EVENT(2), 2));
+    assert_false(explains_old_event("watch-from-future-gets-old-events", true, EVENT(3), 3));
+}
+
 KNOWN(false_alarm_is_not_logged, "false-corrupt-alarm", "3.7.1")
 {
     logs(1, "compact tree index", ",\"revision\":44");
@@ -317,6 +387,7 @@ int main(void)
         cmocka_unit_test(test_denied_transaction_is_applied_and_revisions_meet_again),
         cmocka_unit_test(test_refused_transaction_is_applied_at_a_restart),
         cmocka_unit_test(test_restarted_member_refuses_a_write_of_an_alarm),
+        cmocka_unit_test(test_an_alarm_explains_no_write_that_is_lost_otherwise),
         cmocka_unit_test(test_disarming_one_alarm_lifts_the_other),
         cmocka_unit_test(test_disarming_lifts_an_alarm_that_the_member_has_loaded),
         cmocka_unit_test(test_alarm_is_lifted_for_the_later_of_two_writes),
@@ -325,11 +396,14 @@ int main(void)
         cmocka_unit_test(test_one_member_denies_a_write_by_an_old_record),
         cmocka_unit_test(test_updated_learner_is_listed_as_a_voter),
         cmocka_unit_test(test_leader_has_a_quorum_without_the_updated_learner),
+        cmocka_unit_test(test_the_updated_learner_is_no_part_of_a_quorum),
+        cmocka_unit_test(test_true_voters_serve_without_the_updated_learner),
         cmocka_unit_test(test_polls_differ_just_before_a_refused_transaction),
         cmocka_unit_test(test_forced_member_discards_an_applied_entry),
         cmocka_unit_test(test_revision_goes_back_after_a_compaction),
         cmocka_unit_test(test_only_member_loses_its_last_write),
         cmocka_unit_test(test_only_a_wrong_notification_explains_a_gap_of_the_client_library),
+        cmocka_unit_test(test_a_client_passes_on_only_the_old_events_that_follow_a_snapshot),
         cmocka_unit_test(test_false_alarm_is_not_logged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -117,13 +117,47 @@ KNOWN(only_the_name_of_a_received_database_is_not_durable, "received-snapshot-lo
     journal_add_deferred(journal);
 }
 
-KNOWN(received_database_is_missing_after_a_power_failure, "received-snapshot-lost", "3.8.0-alpha.0")
+static void lacks_database(bool loses_names, const char *snapshot)
 {
     model_sees(INCIDENT_UNSYNCED_NAME, 0);
-    suffers(0, wrong ? 0 : SILENCES_HOST, now);
+    journal->incidents->items[journal->incidents->count - 1].number = 30;
+    suffers(0, SILENCES_HOST, now);
     restarts(0);
+    if (loses_names) {
+        model_sees(INCIDENT_LOST_NAMES, 0);
+    }
+    logs(0, "constructed a snapshot from WAL record", snapshot);
     at(S(1));
     exits("panic: failed to find database snapshot file (snap: snapshot file doesn't exist)");
+}
+
+KNOWN(received_database_is_missing_after_a_power_failure, "received-snapshot-lost", "3.8.0-alpha.0")
+{
+    lacks_database(!wrong, ",\"snapshot-index\":30");
+}
+
+KNOWN(an_unsynced_name_explains_no_other_missing_database, "received-snapshot-lost",
+      "3.8.0-alpha.0")
+{
+    lacks_database(true, wrong ? ",\"snapshot-index\":60" : ",\"snapshot-index\":30");
+}
+
+static void test_a_known_failure_does_not_end_the_check_of_its_rule(void **state)
+{
+    (void)state;
+    begin("etcd 3.8.0-alpha.0");
+    journal->phase = RUN_OVER;
+    for (size_t i = 0; i < 4; i++) {
+        at(S(1) + S((int64_t)i));
+        taps_messages();
+        if (i < 2) {
+            model_sees(INCIDENT_UNSYNCED_NAME, 0);
+        }
+        rule_broken_once(journal, RULE_RESTARTABLE, (struct breach){.text = "", .members = bit(0)});
+        assert_int_equal(journal->deferred.count, i < 2 ? 1 : 2);
+        assert_int_equal(journal->tally.rules[RULE_RESTARTABLE].broken, journal->deferred.count);
+    }
+    mem_pool_free(pool);
 }
 
 static void test_a_known_violation_does_not_hide_a_later_one_of_the_same_member(void **state)
@@ -675,6 +709,8 @@ int main(void)
         cmocka_unit_test(test_only_a_failed_commit_explains_an_early_snapshot),
         cmocka_unit_test(test_only_the_name_of_a_received_database_is_not_durable),
         cmocka_unit_test(test_received_database_is_missing_after_a_power_failure),
+        cmocka_unit_test(test_an_unsynced_name_explains_no_other_missing_database),
+        cmocka_unit_test(test_a_known_failure_does_not_end_the_check_of_its_rule),
         cmocka_unit_test(test_a_known_violation_does_not_hide_a_later_one_of_the_same_member),
         cmocka_unit_test(test_overwritten_entries_explain_no_vote_without_fsync),
         cmocka_unit_test(test_one_late_read_state_does_not_block_the_leader),

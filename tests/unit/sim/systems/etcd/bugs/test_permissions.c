@@ -101,6 +101,45 @@ KNOWN(root_lacks_its_new_role, "old-password-works", "3.5.30", "auth/refused")
     refuse(METHOD_ROLE_ADD, "'name':'r'", ERR_ETCD_DENIED);
 }
 
+KNOWN(another_role_permits_what_the_new_one_does, "old-password-works", "3.5.30", "auth/refused")
+{
+    ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
+    ok(METHOD_ROLE_GRANT_PERMISSION,
+       wrong ? "'name':'r','perm':{" A "}" : "'name':'r','perm':{" B "}", 1, "");
+    enable_auth();
+    ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
+    user = "root";
+    ok(METHOD_USER_ADD, "'name':'u','password':'p'", 1, "");
+    ok(METHOD_USER_GRANT_ROLE, "'user':'u','role':'r'", 1, "");
+    ok(METHOD_USER_GRANT_ROLE, "'user':'u','role':'root'", 1, "");
+    ok(METHOD_AUTHENTICATE, "'name':'u','password':'p'", 1, "'token':'t'");
+    user = "u";
+    refuse(METHOD_RANGE, A, ERR_ETCD_DENIED);
+}
+
+/* The change has the same effect with and without a check. */
+static void change_of_an_administrator_during_an_alarm(void)
+{
+    ok(METHOD_USER_ADD, "'name':'u','password':'p'", 1, "");
+    ok(METHOD_USER_GRANT_ROLE, "'user':'u','role':'root'", 1, "");
+    enable_auth();
+    runs(1, incidents.items[0].version, 0);
+    happens(INCIDENT_ALARM, 1, 1, INT64_MAX);
+    runs(0, incidents.items[0].version, now);
+    ok(METHOD_AUTHENTICATE, "'name':'u','password':'p'", 1, "'token':'t'");
+    user = "u";
+    ok(METHOD_ROLE_ADD, "'name':'r'", 1, "");
+    user = NULL;
+    ok(METHOD_RANGE, A, 1, "");
+}
+
+static void test_a_permitted_change_during_an_alarm_explains_nothing(void **state)
+{
+    (void)state;
+    check_history(change_of_an_administrator_during_an_alarm, "etcd 3.5.30", false);
+    assert_finding(0, "auth/permitted", "");
+}
+
 /* n1 issues the token, and the following calls go to another endpoint. */
 static void issue(const char *response)
 {
@@ -236,6 +275,8 @@ int main(void)
         cmocka_unit_test(test_deleted_user_still_has_no_password),
         cmocka_unit_test(test_deleted_user_is_found_beside_an_open_disable),
         cmocka_unit_test(test_root_lacks_its_new_role),
+        cmocka_unit_test(test_another_role_permits_what_the_new_one_does),
+        cmocka_unit_test(test_a_permitted_change_during_an_alarm_explains_nothing),
         cmocka_unit_test(test_token_is_rejected_only_while_it_is_new),
         cmocka_unit_test(test_new_token_is_not_signed),
         cmocka_unit_test(test_new_token_is_not_rejected_by_its_issuer),

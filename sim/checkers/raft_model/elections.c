@@ -47,16 +47,6 @@ static bool log_is_settled(struct raft_process *p, term_t term)
     return p->state.term == term && log_last(&p->log).term != 0;
 }
 
-static bool may_both_vote(const struct raft_process *p, member_id_t other, index_t floor)
-{
-    const struct config_point *at = log_point(&p->log, floor);
-    while (at < log_points_end(&p->log) && (config_roles(&at->config, p->id) &
-                                            config_roles(&at->config, other) & ROLE_VOTER) == 0) {
-        at++;
-    }
-    return at < log_points_end(&p->log);
-}
-
 /* etcdraft.tla, Timeout and RequestVote. */
 void elections_sent_request(struct raft_process *p, const struct etcd_message *m)
 {

@@ -49,6 +49,9 @@ struct exchange {
     uint64_t contexts[ROUNDS_REMEMBERED]; /* of the newest rounds, the last one first */
     uint64_t repeated_at;  /* when one of these was last sent again after another one */
     uint64_t confirmed_at; /* sent_at of the newest round with a response */
+    /* Of the last heartbeat on a stream: when it left, and the last durable entry of the leader. */
+    int64_t heartbeat_ns;
+    index_t last_at_heartbeat;
 };
 
 /* An append or snapshot that the process has read. */
@@ -199,6 +202,8 @@ struct quorum_question {
 bool quorum_agrees(const struct quorum_question *q, index_t floor);
 /* Writes "n1: yes, n2: no" for the voters at that index. */
 const char *quorum_words(const struct quorum_question *q, index_t index, struct buf *out);
+/* True if any configuration from the index `floor` on has the process and the other as voters. */
+bool may_both_vote(const struct raft_process *p, member_id_t other, index_t floor);
 /* Checks the members that a snapshot names. `verb` is what the process does with it. */
 void snapshot_check_members(struct raft_process *p, const char *verb, index_t index,
                             const struct config *named);
@@ -226,7 +231,7 @@ void elections_won(struct raft_process *p, struct term_view *t, const struct etc
 void follower_read(struct raft_process *p, const struct etcd_message *m);
 void follower_sent(struct raft_process *p, const struct etcd_message *m);
 void leader_read(struct raft_process *p, const struct etcd_message *m);
-void leader_sent(struct raft_process *p, const struct etcd_message *m);
+void leader_sent(struct raft_process *p, int64_t now_ns, const struct etcd_message *m);
 void silence_read(struct raft_process *p, const struct etcd_message *m);
 void silence_sent(struct raft_process *p, int64_t now_ns, const struct etcd_message *m);
 

@@ -1,10 +1,14 @@
-/* Checks what a process sends as a leader: entries, commit indexes, snapshots and read indexes. */
+/* Checks what a process sends as a leader: entries, commit indexes, snapshots, read indexes and
+ * leadership transfers. */
+#include "base/duration.h"
 #include "base/fmt.h"
 #include "impl.h"
 
 /* When this many requests for a read index are known, the older half is forgotten. */
 #define READS_MAX          1024
 #define COMMIT_PLACE_BYTES 32
+/* Messages that a stream sends within this time may have been queued together. */
+#define SAME_BATCH_NS (2 * MS_NS)
 
 static void read_request(struct raft_process *p, const struct etcd_message *m)
 {
@@ -163,7 +167,43 @@ static void check_commit(struct raft_process *p, const struct etcd_message *m, i
     }
 }
 
-void leader_sent(struct raft_process *p, const struct etcd_message *m)
+static void note_heartbeat(struct raft_process *p, struct term_view *t, int64_t now_ns,
+                           const struct etcd_message *m)
+{
+    if (m->on_stream && p->state.term == m->term) {
+        struct exchange *x = exchange_with(p, t, m->to);
+        x->heartbeat_ns = now_ns;
+        x->last_at_heartbeat = p->log.last;
+    }
+}
+
+/* A leader that has given a transfer up appends entries again, and the message may have waited that
+ * long. But it was not queued yet when the stream sent an earlier batch, so Raft has made it with
+ * at least the entries that were durable then. */
+static void check_transfer(struct raft_process *p, const struct term_view *t, int64_t now_ns,
+                           const struct etcd_message *m)
+{
+    const struct exchange *x = exchange_of(t, m->to);
+    index_t floor = campaign_floor(t);
+    struct buf words = {.mem = p->mem};
+    if (p->state.term == m->term && log_knows_configs(&p->log, floor)) {
+        DEMAND(p, RULE_MESSAGE_JUSTIFIED, may_both_vote(p, m->to, floor),
+               "sends MsgTimeoutNow to %s in term %llu, but its log does not make that a voter; at "
+               "entry %llu the members are %s (thesis 3.10 and 4.2.1)",
+               peer_name(p, m->to), U(m->term), U(floor),
+               members_words(p, &log_point(&p->log, floor)->config, &words));
+    }
+    if (!m->on_stream || x->heartbeat_ns == 0 || now_ns - x->heartbeat_ns < SAME_BATCH_NS) {
+        process_undecided(p, RULE_MESSAGE_JUSTIFIED);
+        return;
+    }
+    DEMAND(p, RULE_MESSAGE_JUSTIFIED, x->match >= x->last_at_heartbeat,
+           "sends MsgTimeoutNow to %s, which has acknowledged entry %llu in term %llu, but its own "
+           "log had entry %llu before (thesis 3.10, step 2)",
+           peer_name(p, m->to), U(x->match), U(m->term), U(x->last_at_heartbeat));
+}
+
+void leader_sent(struct raft_process *p, int64_t now_ns, const struct etcd_message *m)
 {
     struct term_view *t = term_view(p, m->term);
     struct config named;
@@ -182,6 +222,7 @@ void leader_sent(struct raft_process *p, const struct etcd_message *m)
         check_commit(p, m, m->commit);
         break;
     case ETCD_HEARTBEAT:
+        note_heartbeat(p, t, now_ns, m);
         check_heartbeat(p, t, m);
         check_commit(p, m, m->commit);
         break;
@@ -195,6 +236,7 @@ void leader_sent(struct raft_process *p, const struct etcd_message *m)
         check_read_index(p, t, m);
         check_commit(p, m, m->index);
         break;
+    case ETCD_TIMEOUT_NOW: check_transfer(p, t, now_ns, m); break;
     default: break;
     }
 }

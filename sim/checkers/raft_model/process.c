@@ -160,7 +160,7 @@ static void sent_message(struct raft_process *p, int64_t now_ns, const struct et
     case ETCD_HEARTBEAT:
     case ETCD_SNAPSHOT:
     case ETCD_TIMEOUT_NOW:
-    case ETCD_READ_INDEX_RESULT: leader_sent(p, m); break;
+    case ETCD_READ_INDEX_RESULT: leader_sent(p, now_ns, m); break;
     case ETCD_PROPOSAL:
     case ETCD_READ_INDEX: break;
     }

@@ -12,6 +12,16 @@ bool quorum_agrees(const struct quorum_question *q, index_t floor)
     return false;
 }
 
+bool may_both_vote(const struct raft_process *p, member_id_t other, index_t floor)
+{
+    const struct config_point *at = log_point(&p->log, floor);
+    while (at < log_points_end(&p->log) && (config_roles(&at->config, p->id) &
+                                            config_roles(&at->config, other) & ROLE_VOTER) == 0) {
+        at++;
+    }
+    return at < log_points_end(&p->log);
+}
+
 const char *quorum_words(const struct quorum_question *q, index_t index, struct buf *out)
 {
     const struct config *config = &log_point(&q->process->log, index)->config;

@@ -172,6 +172,14 @@ static void check_entry(struct raft_process *p, struct entry_id entry)
                "%llu (etcdraft.tla, ConflictAppendEntriesRequest)",
                U(entry.index), U(entry.term), U(p->state.commit));
     }
+    /* Up to what it has acknowledged, its log is that of the leader, so no append conflicts. */
+    if (entry.index <= p->log.last && p->highest_term == p->state.term) {
+        index_t acknowledged = term_view(p, p->state.term)->acknowledged;
+        DEMAND(p, RULE_DURABLE_TRUE, entry.index >= acknowledged,
+               "drops the entries after %llu from its WAL, although it has acknowledged entry %llu "
+               "to the leader of its term %llu (etcdraft.tla, AppendEntriesAlreadyDone)",
+               U(entry.index), U(acknowledged), U(p->state.term));
+    }
     struct term_view *t = term_view(p, entry.term);
     t->first = t->first == 0 ? entry.index : t->first;
     t->last = entry.index;

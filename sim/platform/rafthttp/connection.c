@@ -82,6 +82,7 @@ static int read_messages(struct rafthttp_connection *c, enum rafthttp_side sende
     int result = 0;
     while ((result = frame_reader_next(frames, &body)) > 0) {
         frames->message.cluster = c->cluster;
+        frames->message.on_stream = sender != RAFTHTTP_DIALLER;
         /* A heartbeat without a sender only keeps the connection alive. */
         if (frames->message.from != 0 && etcd_message_name(&frames->message) != NULL) {
             c->found(c->data, sender, &frames->message);

@@ -47,6 +47,7 @@ struct etcd_message {
     uint64_t context;
     struct slice members; /* the raftpb.ConfState of a snapshot; only valid during the callback */
     bool rejected;
+    bool on_stream; /* it has kept its order with the others there; false: it had its own request */
 };
 
 /* Returns etcd's name for the type, such as "MsgApp"; NULL: enum etcd_message_type lacks it. */

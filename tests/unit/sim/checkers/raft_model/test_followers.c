@@ -17,6 +17,36 @@ static void test_a_vote_is_durable_before_it_is_sent(void **state)
     expect_violation(m, RULE_DURABLE_TRUE, "its durable WAL has term 4");
 }
 
+static void acknowledge_entries_5_and_6(struct member *m)
+{
+    READS(m, 2, APPEND, 2, .previous = 4, .previous_term = 2, .index = 6, .log_term = 2);
+    save_entry(m, 5, 2);
+    save_entry(m, 6, 2);
+    sync_wal(m);
+    SENDS(m, 2, APPEND_RESULT, 2, .index = 6);
+}
+
+static void test_a_repeated_append_removes_no_acknowledged_entry(void **state)
+{
+    struct member *m = *state;
+    acknowledge_entries_5_and_6(m);
+    READS(m, 2, APPEND, 2, .previous = 4, .previous_term = 2, .index = 5, .log_term = 2);
+    save_entry(m, 5, 2);
+    sync_wal(m);
+    expect_violation(m, RULE_DURABLE_TRUE, "drops the entries after 5");
+}
+
+static void test_a_later_leader_may_remove_acknowledged_entries(void **state)
+{
+    struct member *m = *state;
+    acknowledge_entries_5_and_6(m);
+    READS(m, 3, APPEND, 3, .previous = 4, .previous_term = 2, .index = 5, .log_term = 3);
+    save_entry(m, 5, 3);
+    save_state(m, 3, 0, 4);
+    sync_wal(m);
+    expect_none(m);
+}
+
 static void test_a_vote_may_leave_after_a_later_term_was_saved(void **state)
 {
     struct member *m = *state;
@@ -192,6 +222,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         MEMBER_TEST(test_a_vote_is_durable_before_it_is_sent),
+        MEMBER_TEST(test_a_repeated_append_removes_no_acknowledged_entry),
+        MEMBER_TEST(test_a_later_leader_may_remove_acknowledged_entries),
         MEMBER_TEST(test_a_vote_may_leave_after_a_later_term_was_saved),
         MEMBER_TEST(test_a_response_to_a_candidate_follows_from_the_logs),
         MEMBER_TEST(test_a_restarted_member_campaigns_with_the_log_of_its_wal),

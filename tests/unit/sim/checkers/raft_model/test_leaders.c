@@ -19,6 +19,38 @@ static void test_a_leader_has_read_the_votes_of_a_quorum(void **state)
     expect_violation(m, RULE_LEADER_VOTES, "n1: yes, n2: no, n3: no");
 }
 
+static void test_leadership_goes_only_to_a_voter(void **state)
+{
+    struct member *m = *state;
+    win_term_3(m, 5);
+    save_change(m, 6, 3, ADD_LEARNER, 4, NULL);
+    sync_wal(m);
+    SENDS(m, 2, TIMEOUT_NOW, 3, .on_stream = true);
+    expect_none(m);
+    SENDS(m, 4, TIMEOUT_NOW, 3, .on_stream = true);
+    expect_violation(m, RULE_MESSAGE_JUSTIFIED, "to n4 in term 3, but its log does not make");
+}
+
+static void test_leadership_goes_only_to_a_member_that_has_caught_up(void **state)
+{
+    struct member *m = *state;
+    win_term_3(m, 5);
+    READS(m, 2, APPEND_RESULT, 3, .index = 5);
+    m->now_ns += ELECTION_NS;
+    SENDS(m, 2, HEARTBEAT, 3, .on_stream = true);
+    SENDS(m, 3, HEARTBEAT, 3, .on_stream = true);
+    /* These may have waited since before entries were appended. */
+    SENDS(m, 3, TIMEOUT_NOW, 3, .on_stream = true);
+    save_entry(m, 6, 3);
+    sync_wal(m);
+    m->now_ns += ELECTION_NS;
+    SENDS(m, 2, TIMEOUT_NOW, 3, .on_stream = true);
+    SENDS(m, 3, TIMEOUT_NOW, 3, .on_stream = false);
+    expect_none(m);
+    SENDS(m, 3, TIMEOUT_NOW, 3, .on_stream = true);
+    expect_violation(m, RULE_MESSAGE_JUSTIFIED, "entry 0 in term 3, but its own log had entry 5");
+}
+
 static void test_a_learner_does_not_count_for_a_commit(void **state)
 {
     struct member *m = *state;
@@ -173,6 +205,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         MEMBER_TEST(test_a_leader_has_read_the_votes_of_a_quorum),
+        MEMBER_TEST(test_leadership_goes_only_to_a_voter),
+        MEMBER_TEST(test_leadership_goes_only_to_a_member_that_has_caught_up),
         MEMBER_TEST(test_a_learner_does_not_count_for_a_commit),
         MEMBER_TEST(test_a_leader_counts_itself_only_with_a_durable_entry),
         MEMBER_TEST(test_an_applied_configuration_replaces_the_earlier_one),

@@ -121,7 +121,8 @@ static void note_received(struct timeline *t, const struct member *m, const stru
     struct raft_progress *own = &t->progress[m->index];
     if (e->type == ETCD_APPEND) {
         note_append(t, m, e);
-    } else if (e->type == ETCD_SNAPSHOT && e->index > own->commit) {
+    } else if (e->type == ETCD_SNAPSHOT && e->index > MIN(own->commit, own->acknowledged)) {
+        /* A snapshot that was not acknowledged may have been lost in a crash. */
         own->last = e->index;
         own->last_term = e->log_term;
         protocol_event(t, m, AIM_SNAPSHOT);

@@ -49,7 +49,7 @@ static enum load_size draw_load_size(const struct nemesis *nemesis)
 size_t consensus_members(const struct nemesis *nemesis)
 {
     const struct scenario *s = nemesis->scenario;
-    size_t count = (size_t)IN_TURN(nemesis, "voters", 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 4, 5);
+    size_t count = (size_t)IN_TURN(nemesis, "voters", 1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4, 5);
     count =
         draw_load_size(nemesis) == LOAD_FILLS_WAL ? MIN(count, 2) : count; /* to save CPU time */
     count = nemesis->journal->system->needs_three_voters ? MAX(count, 3) : count;
@@ -135,6 +135,9 @@ static void draw_plan(struct nemesis *nemesis, struct rng *rng, struct scenario 
     }
     for (struct round *round = rounds->plan; round < rounds->plan + rounds->count; round++) {
         round->kinds = draw_weighted(rng, weights, NEMESIS_KINDS, (size_t)ONE_OF(rng, 2, 3, 3, 4));
+        if (s->listed_count <= 2 && weights[NEMESIS_MEMBERSHIP] != 0) {
+            round->kinds |= bit(NEMESIS_MEMBERSHIP); /* here each change alters who is needed */
+        }
         for (enum nemesis_kind i = 0; i < NEMESIS_KINDS; i++) {
             round->variants[i] = draw_variants(rng, i, rounds->all[i].variants);
             if ((round->kinds & bit(i)) != 0) {
@@ -187,7 +190,8 @@ void consensus_draw(struct nemesis *nemesis, struct rng *rng, struct scenario *s
 {
     const struct system *system = nemesis->journal->system;
     nemesis->rounds.load = draw_load_size(nemesis);
-    nemesis->voters_least = system->needs_three_voters ? 3 : (size_t)ONE_OF(rng, 1, 2, 3, 3);
+    size_t least = s->listed_count <= 2 ? 1 : (size_t)ONE_OF(rng, 1, 2, 3, 3);
+    nemesis->voters_least = system->needs_three_voters ? 3 : least;
     /* Most of these settings have little to do with consensus, and trying them takes CPU time. */
     s->configuration.is_random &= draw_in_turn(nemesis, "configuration", 4) == 0;
     draw_timeouts(nemesis, rng, s);

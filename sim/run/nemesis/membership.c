@@ -264,6 +264,7 @@ static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
     uint64_t victims = removable(nemesis);
     size_t leader = journal_leader(nemesis->journal);
     bool full = newest->voter_count >= VOTERS_MAX;
+    uint64_t updatable = others | (nemesis_avoids(nemesis, AVOID_LEARNER_UPDATE) ? 0 : learners);
     switch (change) {
     case DRAW_ADD:
     case DRAW_ADD_LEARNER:
@@ -282,7 +283,7 @@ static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
                                             SIZE_MAX, 0);
     case DRAW_RACE: return learners == 0 ? SIZE_MAX : draw_race(nemesis, learners);
     case DRAW_OTHER_URL: {
-        others = (others | learners) & ~nemesis->move.members;
+        others = updatable & ~nemesis->move.members;
         if (!journal_can(nemesis->journal, HAS_EXTENSIONS)) {
             journal_not_done(nemesis->journal, NOT_DONE_NOT_DRAWN, 0,
                              "other-url: this platform lacks this random change");
@@ -295,10 +296,9 @@ static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
         bool more = rng_chance(&nemesis->rng, 666667);
         return draw_update(nemesis, nemesis_target(nemesis, others), more);
     }
-    case DRAW_MOVE: return move_draw(nemesis, others | learners, can_change_urls(nemesis));
+    case DRAW_MOVE: return move_draw(nemesis, updatable, can_change_urls(nemesis));
     case DRAW_UPDATE:
-        learners = nemesis_avoids(nemesis, AVOID_LEARNER_UPDATE) ? 0 : learners;
-        others = (others | learners | mistaken(nemesis)) & ~nemesis->move.members;
+        others = (updatable | mistaken(nemesis)) & ~nemesis->move.members;
         return others == 0 ? SIZE_MAX
                            : draw_update(nemesis, nemesis_target(nemesis, others), false);
     case DRAW_REMOVE_LEADER:
@@ -319,7 +319,7 @@ static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
     case DRAW_REPLACE:
         return others == 0 ? SIZE_MAX : draw_replacement(nemesis, nemesis_target(nemesis, others));
     case DRAW_TRANSFER:
-        others |= rng_chance(&nemesis->rng, MISTAKE_PPM) ? learners : 0;
+        others = rng_chance(&nemesis->rng, MISTAKE_PPM) && learners != 0 ? learners : others;
         return others == 0 ? SIZE_MAX
                            : draw_command(nemesis, "move-leader", nemesis_target(nemesis, others),
                                           SIZE_MAX, 0);

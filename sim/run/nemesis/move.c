@@ -129,8 +129,11 @@ size_t move_draw(struct nemesis *nemesis, uint64_t members, bool by_url)
 
 bool move_slowly(struct nemesis *nemesis, size_t member, int64_t away_ns)
 {
+    const struct member_view *view = &nemesis->journal->members[member];
+    bool is_avoided = nemesis_avoids(nemesis, AVOID_LEARNER_UPDATE) &&
+                      !config_votes(&nemesis->journal->newest, view->id);
     if (nemesis->move.members != 0 || nemesis->scenario->members[member].dns_name != NULL ||
-        !nemesis->journal->members[member].published) {
+        !view->published || is_avoided) {
         return false;
     }
     size_t stop = draw_stop(nemesis, member, SIZE_MAX);

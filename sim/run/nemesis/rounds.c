@@ -151,7 +151,7 @@ static void draw_absence(struct nemesis *nemesis)
     struct rng *rng = &nemesis->rng;
     size_t leader = journal_leader(nemesis->journal);
     int64_t tenths = ONE_OF(rng, 4, 6, 8, 12);
-    int64_t away_ns = MAX(nemesis->attack_ns / 10 * tenths, 5 * rounds->unit_ns);
+    int64_t away_ns = MAX(nemesis->attack_ns / 10 * tenths, 7 * rounds->unit_ns);
     bool leads = leader != SIZE_MAX && rng_chance(rng, 400000);
     size_t member = leads ? leader : nemesis_pick(nemesis, journal_running(nemesis->journal));
     nemesis->target = member;
@@ -168,13 +168,14 @@ static void draw_absence(struct nemesis *nemesis)
     } else {
         cut_off(nemesis, member, away_ns);
     }
-    /* The others get enough writes for a snapshot, even if the clients send few. */
+    /* The others get enough writes for a snapshot, even if the clients send few. They are done with
+     * those and with their restart before the member returns, so no new entry helps it catch up. */
     if (nemesis->journal->system->has_grpc_clients && rng_chance(rng, 500000)) {
         size_t other = nemesis_pick(nemesis, journal_running(nemesis->journal) & ~rounds->absent);
-        send_writes(nemesis, other, ONE_OF(rng, 10, 24), away_ns - 2 * rounds->unit_ns);
+        send_writes(nemesis, other, ONE_OF(rng, 10, 24), away_ns - 4 * rounds->unit_ns);
     }
     if (rng_chance(rng, needs_restart_to_compact(nemesis) ? 700000 : 200000)) {
-        set_after(nemesis, &rounds->restart_others, away_ns - rounds->unit_ns);
+        set_after(nemesis, &rounds->restart_others, away_ns - 3 * rounds->unit_ns);
     }
 }
 

@@ -2,6 +2,9 @@
 #include "evidence.h"
 #include "journal/call_parts.h"
 
+/* For so long a member can wait on a stream that a fault has broken. */
+#define STREAM_TIMEOUT_NS (5 * SEC_NS)
+
 static int64_t election_timeout_ms(const struct journal *journal, size_t member)
 {
     const char *text =
@@ -159,6 +162,24 @@ static struct bug_match match_removed_id(const struct bug *bug, struct journal *
     return NO_MATCH;
 }
 
+/* True if the other member has restarted since the request, or a fault of links or of one of the
+ * two can have kept the commit from it while the removed one ran. */
+static bool may_have_lost_commit(const struct journal *journal, size_t removed, size_t other,
+                                 int64_t sent_ns, int64_t to_ns)
+{
+    const struct incidents *all = journal->incidents;
+    const struct incident *gone = incident_during(all, INCIDENT_PROCESS, removed, INT64_MIN, to_ns);
+    ARRAY_EACH (fault, journal->faults) {
+        bool is_near = fault->victims == 0 || (fault->victims & (bit(removed) | bit(other))) != 0;
+        bool is_recent =
+            fault->to_ns == NEVER_NS || fault->to_ns >= sent_ns - fault->lag_ns - STREAM_TIMEOUT_NS;
+        if (gone != NULL && is_near && is_recent && fault->from_ns <= gone->to_ns) {
+            return true;
+        }
+    }
+    return incident_during(all, INCIDENT_PROCESS, other, to_ns, to_ns)->from_ns > sent_ns;
+}
+
 static struct bug_match match_pair(const struct bug *bug, struct journal *journal,
                                    const struct symptom *s)
 {
@@ -179,7 +200,8 @@ static struct bug_match match_pair(const struct bug *bug, struct journal *journa
             !knows_removal(all, other, id, to_ns) &&
             incident_during(all, INCIDENT_PROCESS, removed, to_ns, to_ns) == NULL &&
             incident_during(all, INCIDENT_PROCESS, other, to_ns, to_ns) != NULL &&
-            incident_during(all, INCIDENT_LEADER, other, call->sent_ns + STALL_NS, to_ns) == NULL) {
+            incident_during(all, INCIDENT_LEADER, other, call->sent_ns + STALL_NS, to_ns) == NULL &&
+            may_have_lost_commit(journal, removed, other, call->sent_ns, to_ns)) {
             return etcd_match(journal, bug, other, to_ns,
                               journal_text(journal,
                                            "%s, one of two voters, was removed at %s and has "
@@ -450,7 +472,8 @@ static const struct bug rows[] = {
              "so no leader is elected again",
      .scenario = "etcd-one-of-two-removed",
      .evidence = "one of two voters was being removed and does not run; the other has not applied "
-                 "the removal since its start, and has not led",
+                 "the removal since its start, and has not led; it has restarted, or a fault can "
+                 "have kept the commit from it",
      .needs = WITH_AT_MOST_TWO_VOTERS,
      .endangers = OPERATION_REMOVE_ONE_OF_TWO,
      .claims = CLAIMS({.symptoms = STALLS, .recognise = match_pair, .rank = 3})},

@@ -623,6 +623,19 @@ KNOWN(one_of_two_voters_is_removed, "one-of-two-removed", "3.5.30")
 {
     PUSH(journal, journal->configs)->config =
         (struct oracle_config){.voters = {0xa, 0xb, 0xc}, .voter_count = wrong ? 3 : 2};
+    suffers(1, PAUSES_MEMBER, S(2));
+    ok(METHOD_MEMBER_REMOVE, "'ID':10", 0, "");
+    at(S(1));
+    incidents_note_end(journal, 0);
+    at(S(20));
+    fails(RULE_SETTLE, "");
+}
+
+KNOWN(only_a_fault_keeps_the_removal_from_the_other_voter, "one-of-two-removed", "3.5.30")
+{
+    PUSH(journal, journal->configs)->config =
+        (struct oracle_config){.voters = {0xa, 0xb}, .voter_count = 2};
+    suffers(wrong ? 2 : 1, PAUSES_MEMBER, S(2));
     ok(METHOD_MEMBER_REMOVE, "'ID':10", 0, "");
     at(S(1));
     incidents_note_end(journal, 0);
@@ -744,6 +757,7 @@ int main(void)
         cmocka_unit_test(test_leader_waits_for_a_paused_member),
         cmocka_unit_test(test_corruption_check_asks_another_cluster),
         cmocka_unit_test(test_one_of_two_voters_is_removed),
+        cmocka_unit_test(test_only_a_fault_keeps_the_removal_from_the_other_voter),
         cmocka_unit_test(test_remaining_voter_has_lost_the_removal),
         cmocka_unit_test(test_read_error_is_called_an_invalid_database),
         cmocka_unit_test(test_new_database_is_torn),

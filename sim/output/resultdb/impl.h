@@ -95,6 +95,8 @@ int resultdb_goals_copy(struct resultdb *store);
 int resultdb_setups_copy(struct resultdb *store);
 /* comparison.c: likewise; the comparison of a shard replaces an earlier one. */
 int resultdb_comparisons_copy(struct resultdb *store);
+/* Adds the column `explained` if an earlier build has made the table `trial`. */
+int resultdb_trials_upgrade(struct resultdb *store);
 /* Notes the campaigns of these shards for resultdb_shards_merged. */
 int resultdb_shards_note(struct resultdb *store);
 /* libraries.c: writes a run's row of table `library`; returns resultdb_run.changed_libraries. */

@@ -86,6 +86,7 @@ static int prepare_file(struct resultdb *store)
     err = err == 0 && version != RESULTDB_VERSION ? ERR_FORMAT : err;
     /* Adds the tables and indexes that a file of an earlier release lacks. */
     err = err == 0 ? resultdb_sql(store, resultdb_schema) : err;
+    err = err == 0 ? resultdb_trials_upgrade(store) : err;
     return err == 0 ? add_indexes(store) : err;
 }
 

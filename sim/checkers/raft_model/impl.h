@@ -107,12 +107,14 @@ enum request_kind {
 /* A member, across terms. */
 struct peer {
     member_id_t id;
-    int streams; /* on which the process can send to it */
+    int streams;            /* on which the process can send to it */
+    int64_t rival_until_ns; /* until when Raft may not have seen its last message as a leader */
     struct open_request {
         term_t term;     /* 0: there is none */
         term_t own_term; /* the durable term when it was read */
         bool is_transfer;
-        int rounds; /* of other messages to the member since, each well after the one before */
+        bool has_rival; /* a response to another leader may replace a rejection of this request */
+        int rounds;     /* of other messages to the member since, each well after the one before */
         int64_t round_ns;
     } requests[REQUEST_KINDS];
 };
@@ -232,7 +234,7 @@ void follower_read(struct raft_process *p, const struct etcd_message *m);
 void follower_sent(struct raft_process *p, const struct etcd_message *m);
 void leader_read(struct raft_process *p, const struct etcd_message *m);
 void leader_sent(struct raft_process *p, int64_t now_ns, const struct etcd_message *m);
-void silence_read(struct raft_process *p, const struct etcd_message *m);
+void silence_read(struct raft_process *p, int64_t now_ns, const struct etcd_message *m);
 void silence_sent(struct raft_process *p, int64_t now_ns, const struct etcd_message *m);
 
 #endif

@@ -137,14 +137,14 @@ bool process_violated(struct raft_process *p, enum rule_name rule, const char *f
     return false;
 }
 
-static void read_message(struct raft_process *p, const struct etcd_message *m)
+static void read_message(struct raft_process *p, int64_t now_ns, const struct etcd_message *m)
 {
     p->highest_term = MAX(p->highest_term, etcd_message_own_term(m));
     elections_read(p, m);
     follower_read(p, m);
     leader_read(p, m);
     commits_read(p, m);
-    silence_read(p, m);
+    silence_read(p, now_ns, m);
 }
 
 static void sent_message(struct raft_process *p, int64_t now_ns, const struct etcd_message *m)
@@ -177,7 +177,7 @@ void raft_process_message(struct raft_process *p, int64_t now_ns, const struct e
     if (p->phase == PROCESS_FOLLOWED && sent) {
         sent_message(p, now_ns, m);
     } else if (p->phase == PROCESS_FOLLOWED) {
-        read_message(p, m);
+        read_message(p, now_ns, m);
     } else if (p->phase == PROCESS_LOST && sent) {
         note_unchecked(p);
     }

@@ -41,36 +41,57 @@ static void drop_other_appends(struct raft_process *p, member_id_t leader)
     for (size_t i = 0; i < p->peers.count; i++) {
         if (p->peers.items[i].id != leader) {
             p->peers.items[i].requests[REQUEST_APPEND].term = 0;
+            p->peers.items[i].requests[REQUEST_HEARTBEAT].has_rival = true;
         }
     }
 }
 
-void silence_read(struct raft_process *p, const struct etcd_message *m)
+/* True if a message of another leader was read so recently that Raft may still see it last. */
+static bool has_recent_rival(const struct raft_process *p, int64_t now_ns, member_id_t leader)
 {
+    ARRAY_EACH (peer, p->peers) {
+        if (peer->id != leader && now_ns < peer->rival_until_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void silence_read(struct raft_process *p, int64_t now_ns, const struct etcd_message *m)
+{
+    struct peer *peer = peer_of(p, m->from);
     if (etcd_message_is_of_leader(m)) {
         drop_other_appends(p, m->from);
+        peer->rival_until_ns = now_ns + p->start.election_ns / 2;
     }
-    struct peer *peer = peer_of(p, m->from);
     if (peer->streams == 0 || m->to != p->id || m->cluster != p->cluster) {
         return;
     }
     for (size_t kind = 0; kind < REQUEST_KINDS; kind++) {
         if (m->type == types[kind].request && m->term > peer->requests[kind].term) {
-            peer->requests[kind] = (struct open_request){
-                .term = m->term, .own_term = p->state.term, .is_transfer = m->context != 0};
+            peer->requests[kind] =
+                (struct open_request){.term = m->term,
+                                      .own_term = p->state.term,
+                                      .is_transfer = m->context != 0,
+                                      .has_rival = has_recent_rival(p, now_ns, m->from)};
         }
     }
 }
 
-/* A member ignores a request of an earlier term, and a candidate while it may have a leader (thesis
- * 3.3 and 4.2.3). */
+/* A member ignores a candidate while it may have a leader (thesis 4.2.3). It rejects a request of
+ * an earlier term, so that the sender learns the present one (thesis 3.3). etcd omits that only for
+ * votes: such a candidate times out, and its next request has a later term or is a pre-vote. */
 static bool may_ignore(const struct raft_process *p, enum request_kind kind,
                        const struct open_request *request)
 {
-    if (MAX(p->state.term, p->highest_term) > request->term) {
+    bool may_be_stale = MAX(p->state.term, p->highest_term) > request->term;
+    if (kind == REQUEST_APPEND || kind == REQUEST_HEARTBEAT) {
+        return may_be_stale && request->has_rival;
+    }
+    if (kind == REQUEST_VOTE && may_be_stale) {
         return true;
     }
-    if ((kind != REQUEST_VOTE && kind != REQUEST_PRE_VOTE) || request->is_transfer) {
+    if (request->is_transfer) {
         return false;
     }
     for (size_t i = p->terms.count; i-- > 0 && p->terms.items[i]->term >= request->own_term;) {
@@ -106,6 +127,14 @@ static void count_round(struct raft_process *p, int64_t now_ns, member_id_t from
     request->term = 0;
 }
 
+/* A heartbeat of an earlier term is rejected like an append. */
+static bool responds_to(const struct etcd_message *m, enum request_kind kind,
+                        const struct open_request *request)
+{
+    return m->type == types[kind].response ||
+           (kind == REQUEST_HEARTBEAT && m->type == ETCD_APPEND_RESULT && m->term > request->term);
+}
+
 void silence_sent(struct raft_process *p, int64_t now_ns, const struct etcd_message *m)
 {
     if (m->type == ETCD_APPEND_RESULT) {
@@ -117,7 +146,7 @@ void silence_sent(struct raft_process *p, int64_t now_ns, const struct etcd_mess
     struct peer *peer = peer_of(p, m->to);
     for (size_t kind = 0; kind < REQUEST_KINDS; kind++) {
         struct open_request *request = &peer->requests[kind];
-        if (request->term != 0 && m->type == types[kind].response) {
+        if (request->term != 0 && responds_to(m, (enum request_kind)kind, request)) {
             request->term = 0;
             process_held(p, RULE_MESSAGE_ANSWERED);
         } else if (request->term != 0) {

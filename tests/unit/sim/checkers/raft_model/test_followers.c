@@ -218,6 +218,58 @@ static void test_a_failpoint_explains_silence_only_while_it_holds(void **state)
     expect_violation(m, RULE_MESSAGE_ANSWERED, "MsgVote");
 }
 
+/* The member campaigns in term 4, and goes on asking member 2. */
+static void enter_term_4(struct member *m)
+{
+    raft_process_stream(m->process, 2, true);
+    save_state(m, 4, 1, 4);
+    sync_wal(m);
+    m->now_ns += ELECTION_NS;
+}
+
+static void ask_for_pre_votes(struct member *m)
+{
+    for (int i = 0; i < 3; i++) {
+        SENDS(m, 2, PRE_VOTE, 5, .index = 4, .log_term = 2);
+        m->now_ns += ELECTION_NS;
+    }
+}
+
+static void test_requests_of_an_earlier_term_are_rejected(void **state)
+{
+    struct member *m = *state;
+    enter_term_4(m);
+    READS(m, 2, HEARTBEAT, 2, .commit = 0);
+    READS(m, 2, PRE_VOTE, 3, .index = 4, .log_term = 2);
+    READS(m, 2, VOTE, 3, .index = 4, .log_term = 2);
+    SENDS(m, 2, APPEND_RESULT, 4, .index = 0);
+    SENDS(m, 2, PRE_VOTE_RESULT, 4, .rejected = true);
+    ask_for_pre_votes(m);
+    expect_none(m);
+
+    READS(m, 2, HEARTBEAT, 2, .commit = 0);
+    ask_for_pre_votes(m);
+    expect_violation(m, RULE_MESSAGE_ANSWERED, "has read MsgHeartbeat of n2 in term 2");
+
+    enter_term_4(m);
+    READS(m, 2, PRE_VOTE, 3, .index = 4, .log_term = 2);
+    ask_for_pre_votes(m);
+    expect_violation(m, RULE_MESSAGE_ANSWERED, "has read MsgPreVote of n2 in term 3");
+}
+
+static void test_a_response_to_another_leader_may_replace_a_rejection(void **state)
+{
+    struct member *m = *state;
+    enter_term_4(m);
+    READS(m, 2, HEARTBEAT, 2, .commit = 0);
+    READS(m, 3, HEARTBEAT, 3, .commit = 0);
+    ask_for_pre_votes(m);
+    READS(m, 3, HEARTBEAT, 3, .commit = 0);
+    READS(m, 2, HEARTBEAT, 2, .commit = 0);
+    ask_for_pre_votes(m);
+    expect_none(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +287,8 @@ int main(void)
         MEMBER_TEST(test_a_member_with_a_leader_may_ignore_a_candidate),
         MEMBER_TEST(test_a_response_may_be_lost_with_its_stream),
         MEMBER_TEST(test_a_failpoint_explains_silence_only_while_it_holds),
+        MEMBER_TEST(test_requests_of_an_earlier_term_are_rejected),
+        MEMBER_TEST(test_a_response_to_another_leader_may_replace_a_rejection),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

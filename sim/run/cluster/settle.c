@@ -325,6 +325,10 @@ static void heal(struct settle *s, uint64_t before)
         if (added && m->view->running && m->view->role == OBS_LEADER) {
             s->cluster->journal->settle.leader_healed_ns = cluster_now(s->cluster);
         }
+        if (m->view->running && !m->view->stopping && m->has_both_addresses &&
+            !m->listens_on_both) {
+            member_crash(m);
+        }
         bool planned = m->start_ns != NOT_PLANNED_NS;
         if (!m->view->running &&
             (planned ? added : config_has(&s->cluster->journal->newest, m->view->id))) {

@@ -254,6 +254,9 @@ void metrics_begin(struct timeline *t); /* metrics.c */
 /* Returns the observer with which the program of a client has to be started. */
 struct observer *client_observer(struct load_client *client);
 
+/* unfinished_moves.c */
+void moves_find_unfinished(struct timeline *t);
+
 /* settle.c */
 /* Returns in how many ns all these leases must have ended after the timeline, if the leader stays.
  * 0: they have; INT64_MAX: there is no leader. */

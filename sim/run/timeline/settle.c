@@ -284,6 +284,7 @@ void settle_begin(struct timeline *t)
 {
     settle_end_clients(t);
     certificates_repair(t);
+    moves_find_unfinished(t);
     instances_settle(t);
     if (t->member_count == 0) {
         t->journal->settle.done = true;

@@ -61,6 +61,8 @@ struct member {
     struct task *node;
     /* address on which the member listens for other members; NULL: that of its URLs */
     const char *address;
+    bool has_both_addresses;     /* its later processes also listen on the address of its URLs */
+    bool listens_on_both;        /* its last process does */
     const struct target *server; /* the unmodified program that it runs; NULL: the first */
     const char *data;            /* path of the member's data directory */
     /* ID that the newest `member add` of the member's URL has given; 0: the URL was not added */

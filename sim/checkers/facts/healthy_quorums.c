@@ -14,15 +14,15 @@ static void view_member(struct facts *facts, size_t i)
     const struct member_view *m = &journal->members[i];
     struct oracle_member *o = &facts->following->view.members[i];
     uint64_t misaddressed = facts->following->misaddressed;
-    o->impaired = is_impaired(m);
+    /* No snapshot reaches a misaddressed member, so it may be unable to catch up. */
+    o->impaired = is_impaired(m) || ((misaddressed & bit(i)) != 0 && !o->prompt);
     o->plain = (misaddressed & bit(i)) != 0 ? m->plain_to & ~misaddressed : m->plain_to;
-    o->contends = true;
-    o->term = 0;
+    o->contends = m->role == OBS_LEADER;
+    o->term = m->term;
     o->follows = 0;
     if (journal_sees_elections(journal)) {
         size_t leader = m->leader != 0 ? journal_find_member(journal, m->leader) : SIZE_MAX;
         o->contends = m->role == OBS_LEADER || m->role == OBS_CANDIDATE;
-        o->term = m->term;
         o->follows = leader != SIZE_MAX ? bit(leader) : 0;
     }
 }
@@ -65,7 +65,7 @@ static void record_all(struct facts *facts)
 {
     struct healthy_quorums *h = &facts->following->healthy;
     int64_t now_ns = journal_now(facts->journal);
-    if (!facts_follow_leader(facts)) {
+    if (facts->journal->phase != RUN_BOOTING && facts->journal->phase != RUN_TIMELINE) {
         return;
     }
     for (size_t i = 0; i < facts->journal->member_count; i++) {
@@ -105,6 +105,7 @@ void healthy_update(struct facts *facts)
     struct oracle_quorums next;
     record_all(facts);
     f->healthy.reached = 0;
+    f->view.hides_campaigns = !journal_sees_elections(journal);
     for (size_t i = 0; i < journal->member_count; i++) {
         view_member(facts, i);
         f->healthy.reached |= journal->members[i].reached ? bit(i) : 0;

@@ -278,6 +278,7 @@ static bool is_healthy_quorum(const struct predictor *j, uint64_t set)
     const struct oracle_view *v = j->view;
     term_t term = 0;
     uint64_t followed = 0;
+    bool has_leader = false;
     if (!set_is_quorum(j, set)) {
         return false;
     }
@@ -291,11 +292,13 @@ static bool is_healthy_quorum(const struct predictor *j, uint64_t set)
         }
         term = m->term > term ? m->term : term;
         followed |= m->follows;
+        has_leader = has_leader || m->contends;
     }
     for (size_t i = 0; i < v->count; i++) {
         const struct oracle_member *m = &v->members[i];
-        bool disturbs =
-            m->term > term || (m->contends && m->term == term) || (followed & bit(i)) != 0;
+        bool disturbs = m->term > term || (m->contends && m->term == term) ||
+                        (followed & bit(i)) != 0 ||
+                        (v->hides_campaigns && (!has_leader || m->contends));
         if ((set & bit(i)) == 0 && disturbs && is_heard(v, i, set) && !is_learner(j, i)) {
             return false;
         }

@@ -4,6 +4,7 @@
 #include "base/each.h"
 #include "facts/facts.h"
 #include "facts/failure_details.h"
+#include "facts/queries.h"
 #include "facts/requests.h"
 #include "journal/call_parts.h"
 #include "journal/rule_results.h"
@@ -12,6 +13,7 @@
 #include "systems/checker.h"
 
 #define FAILED_PROBES 3
+#define PATIENCE_NS   SEC_NS /* within which a driver should respond */
 /* Polls may miss a new leader for so many writes, or for so long. */
 #define LEADERLESS_WRITES 8
 #define LEADERLESS_NS     (4 * SEC_NS)
@@ -225,6 +227,16 @@ static bool has_certain_quorum(const struct journal *journal, const struct op *o
     return true;
 }
 
+static void fail_recovery(struct journal *journal, const char *details, const struct op *op,
+                          int64_t since_ns)
+{
+    const char *what = journal_text(journal, "the store did not recover within %llds",
+                                    (long long)(journal->oracle.bound_ns / SEC_NS));
+    rule_broken(
+        journal, RULE_STORE_RECOVERS,
+        (struct breach){.what = what, .details = details, .op = op, .origin.from_ns = since_ns});
+}
+
 /* The oracle says MUST when a quorum has been free of faults for the driver's recovery time. */
 static void check_recovery_of(struct journal *journal, enum service service, const char *name)
 {
@@ -249,15 +261,65 @@ static void check_recovery_of(struct journal *journal, enum service service, con
         } else if (failing_since_ns == NEVER_NS) {
             failing_since_ns = op->call_ns;
         } else if (must && op->call_ns > failing_since_ns + bound_ns && ++failed == FAILED_PROBES) {
-            rule_broken(journal, RULE_STORE_RECOVERS,
-                        (struct breach){
-                            .what = journal_text(journal, "the store did not recover within %llds",
-                                                 (long long)(bound_ns / SEC_NS)),
-                            .details = journal_text(
-                                journal, "no %s has succeeded since %ss; the last error: %s", name,
-                                failure_time(journal, failing_since_ns), op->result),
-                            .op = op,
-                            .origin.from_ns = failing_since_ns});
+            const char *details =
+                journal_text(journal, "no %s has succeeded since %ss; the last error: %s", name,
+                             failure_time(journal, failing_since_ns), op->result);
+            fail_recovery(journal, details, op, failing_since_ns);
+            return;
+        }
+    }
+}
+
+/* True if the call went to a voter of a quorum that had been healthy for the recovery time, on a
+ * connection without a fault. */
+static bool had_to_succeed(const struct facts *facts, const struct call *call, size_t member)
+{
+    int64_t since_ns = call->sent_ns - facts_lag_ns(facts, call->end_ns);
+    return periods_cover(&facts->members[member].must_serve, call->sent_ns,
+                         call->end_ns + facts->journal->platform.slack_ns) &&
+           call->dialled_ns >= facts_started_ns(facts, member, call->sent_ns) &&
+           !facts_client_fault(facts, member, since_ns, call->end_ns);
+}
+
+/* A healthy quorum has to serve its own clients, whatever faults the other members have. */
+static void check_healthy_quorums(const struct facts *facts, bool of_reads)
+{
+    struct journal *journal = facts->journal;
+    int64_t bound_ns = journal->oracle.bound_ns;
+    int64_t failing_since_ns = NEVER_NS;
+    int64_t counted_since_ns = NEVER_NS;
+    size_t failed = 0;
+    ARRAY_EACH (call, journal->calls.calls) {
+        bool is_of_kind = of_reads ? call->method == METHOD_RANGE
+                                   : call->method == METHOD_PUT || call->method == METHOD_TXN;
+        if (!is_of_kind || call->end_ns > journal->end_ns || call->sent_order == CALL_NONE) {
+            continue;
+        }
+        if (call->end == CALL_END_OK) {
+            failing_since_ns = NEVER_NS;
+            failed = 0;
+            continue;
+        }
+        bool has_waited =
+            call->end == CALL_END_ERROR || call->end_ns - call->sent_ns >= PATIENCE_NS;
+        if (!has_waited || call->route->client->source > SOURCE_PROBE) {
+            continue;
+        }
+        size_t member = member_of(journal, call);
+        failing_since_ns = failing_since_ns != NEVER_NS ? failing_since_ns : call->sent_ns;
+        if (call->sent_ns <= failing_since_ns + bound_ns || !had_to_succeed(facts, call, member)) {
+            continue;
+        }
+        counted_since_ns = failed++ == 0 ? call->sent_ns : counted_since_ns;
+        if (failed >= FAILED_PROBES && call->sent_ns - counted_since_ns >= PATIENCE_NS) {
+            const char *details = journal_text(
+                journal,
+                "no %s has succeeded since %ss, although %s is in a quorum without faults; the "
+                "last "
+                "error: %s",
+                of_reads ? "read" : "write", failure_time(journal, failing_since_ns),
+                journal->members[member].spec->name, (const char *)error_of(journal, call).ptr);
+            fail_recovery(journal, details, op_of_call(journal, call), failing_since_ns);
             return;
         }
     }
@@ -265,8 +327,16 @@ static void check_recovery_of(struct journal *journal, enum service service, con
 
 void check_store_recovery(const struct facts *facts)
 {
-    check_recovery_of(facts->journal, SERVICE_WRITES, "write");
-    if (!rule_has_failed(facts->journal, RULE_STORE_RECOVERS)) {
-        check_recovery_of(facts->journal, SERVICE_LINEARIZABLE, "read");
+    struct journal *journal = facts->journal;
+    const struct driver_record *driver = journal->system_state;
+    check_recovery_of(journal, SERVICE_WRITES, "write");
+    if (!rule_has_failed(journal, RULE_STORE_RECOVERS)) {
+        check_recovery_of(journal, SERVICE_LINEARIZABLE, "read");
+    }
+    if (!rule_has_failed(journal, RULE_STORE_RECOVERS) && !driver->has_unknown_voters) {
+        check_healthy_quorums(facts, false);
+    }
+    if (!rule_has_failed(journal, RULE_STORE_RECOVERS) && !driver->has_unknown_voters) {
+        check_healthy_quorums(facts, true);
     }
 }

@@ -73,7 +73,7 @@ struct oracle_member {
     bool behind;
     /* The following fields are only for oracle_healthy_quorums. */
     bool impaired;  /* true if its disk, processor or data has a fault of unknown effect */
-    bool contends;  /* true if it leads or asks for votes, or if its role is not known */
+    bool contends;  /* true if it leads, or is seen to ask for votes */
     term_t term;    /* 0: not known */
     uint64_t plain; /* the members to which its links have no fault */
     /* the member that it takes for its leader, as a bit; 0: none, or not known */
@@ -92,6 +92,9 @@ struct oracle_view {
     size_t count;
     struct oracle_config newest; /* the newest configuration that was ever active on any member */
     bool pre_vote;
+    /* true if roles are only polled, so that any member may campaign or lead unseen. Then only
+     * leaders contend. */
+    bool hides_campaigns;
     /* bit b of open[a] is set if member a can send to member b */
     uint64_t open[ORACLE_MEMBERS_MAX];
 };
@@ -122,7 +125,8 @@ struct oracle_answer oracle_predict(const struct oracle_view *view, uint64_t pre
  *   - its members run, are neither impaired nor behind, and were not asked to stop;
  *   - the links between them have no fault;
  *   - no member outside of it disturbs it. A voter does if its messages can arrive, and it has a
- *     later term, contends for the present one, or is followed by a member of the set.
+ *     later term, contends for the present one, or is followed by a member of the set. With
+ *     `hides_campaigns`, it also does unless the set has the only leader.
  * So a member that is stalled or in an unknown state counts as down until it takes part in an
  * election. A set that has been a healthy quorum for oracle_bound_ns has a leader, and its members
  * in `voting` must serve the requests that they receive. */

@@ -329,12 +329,26 @@ static void test_a_faulty_link_only_affects_the_quorums_that_need_it(void **stat
     assert_int_equal(quorums_of(v), 0x6);
 }
 
+static void test_with_polled_roles_a_quorum_needs_the_leader_or_has_to_be_alone(void **state)
+{
+    (void)state;
+    struct oracle_view v = led(3);
+    v.hides_campaigns = true;
+    v.members[2].impaired = true;
+    assert_int_equal(quorums_of(v), 0x3);
+    v.members[0].contends = false;
+    assert_int_equal(quorums_of(v), 0);
+    v.open[2] = 4;
+    assert_int_equal(quorums_of(v), 0x3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_impaired_voter_counts_as_down_until_it_takes_part_in_an_election),
         cmocka_unit_test(test_an_impaired_leader_disturbs_until_it_is_replaced),
         cmocka_unit_test(test_a_faulty_link_only_affects_the_quorums_that_need_it),
+        cmocka_unit_test(test_with_polled_roles_a_quorum_needs_the_leader_or_has_to_be_alone),
         cmocka_unit_test(test_a_healthy_cluster_must_serve),
         cmocka_unit_test(test_a_member_that_was_added_and_never_started_stalls_two),
         cmocka_unit_test(test_member_that_never_started_stalls_two_even_if_its_id_is_known),

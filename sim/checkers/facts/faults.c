@@ -78,10 +78,34 @@ int64_t faults_linger_until_ns(const struct facts *facts)
     return until_ns;
 }
 
-bool facts_delayed(const struct facts *facts, int64_t from_ns, int64_t to_ns)
+/* True if the fault may affect a link between the two sets, in either direction. */
+static bool lies_between(const struct fault *fault, uint64_t some, uint64_t others)
+{
+    const uint64_t *ends = fault->link_ends;
+    return ((ends[0] & some) != 0 && (ends[1] & others) != 0) ||
+           ((ends[1] & some) != 0 && (ends[0] & others) != 0);
+}
+
+bool facts_link_fault(const struct facts *facts, size_t a, size_t b, int64_t from_ns, int64_t to_ns)
+{
+    bool was_cut = links_were_cut(facts, a, b, from_ns, to_ns);
+    ARRAY_EACH (fault, facts->journal->faults) {
+        if (lies_between(fault, bit(a), bit(b)) &&
+            meets(fault, DELAYS_MESSAGES | (was_cut ? CUTS_LINKS : 0), from_ns, to_ns)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool facts_delayed(const struct facts *facts, size_t member, uint64_t others, int64_t from_ns,
+                   int64_t to_ns)
 {
     const struct journal *journal = facts->journal;
     ARRAY_EACH (fault, journal->faults) {
+        if (!lies_between(fault, bit(member), others)) {
+            continue;
+        }
         /* Such a cut keeps messages, which arrive after its end. */
         bool holds = (fault->effects & CUTS_LINKS) != 0 &&
                      ((fault->effects & DELAYS_MESSAGES) != 0 || journal->s->tcp_backoff);
@@ -93,16 +117,17 @@ bool facts_delayed(const struct facts *facts, int64_t from_ns, int64_t to_ns)
     return false;
 }
 
-bool facts_streams_may_hang(const struct facts *facts, uint64_t members, int64_t from_ns,
+bool facts_streams_may_hang(const struct facts *facts, size_t a, size_t b, int64_t from_ns,
                             int64_t to_ns)
 {
+    uint64_t members = bit(a) | bit(b);
     ARRAY_EACH (fault, facts->journal->faults) {
         if ((fault->effects & SILENCES_HOST) != 0 && (fault->victims & members) != 0 &&
             fault->from_ns <= to_ns && fault->from_ns + facts->limits.etcd_stream_ns > from_ns) {
             return true;
         }
     }
-    return facts_delayed(facts, from_ns, to_ns);
+    return facts_delayed(facts, a, bit(b), from_ns, to_ns);
 }
 
 bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)

@@ -133,6 +133,8 @@ bool requests_exceed_streams(const struct journal *journal);
 
 /* links.c */
 void links_survey(struct facts *facts);
+/* True if one of the two could not send to the other at some moment between the times. */
+bool links_were_cut(const struct facts *facts, size_t a, size_t b, int64_t from_ns, int64_t to_ns);
 
 /* states.c */
 void states_survey(struct facts *facts);

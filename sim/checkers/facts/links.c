@@ -26,6 +26,12 @@ void links_survey(struct facts *facts)
     }
 }
 
+bool links_were_cut(const struct facts *facts, size_t a, size_t b, int64_t from_ns, int64_t to_ns)
+{
+    return periods_meet(cuts_of(facts, a, b), from_ns, to_ns) ||
+           periods_meet(cuts_of(facts, b, a), from_ns, to_ns);
+}
+
 /* Returns after how long a member drops a link that has been silent since this time. */
 static int64_t silence_ns(const struct facts *facts, int64_t from_ns)
 {

@@ -58,9 +58,13 @@ static bool was_served(const struct search *s, const struct call *call)
             load_outcome_of(error_of(s->journal, call)) == LOAD_REFUSED);
 }
 
+/* A busy machine can slow real processes down, so their clients have to wait longer. */
 static bool has_failed(const struct search *s, const struct call *call)
 {
-    bool has_waited = call->end_ns - call->sent_ns >= s->facts->limits.write_ns;
+    const struct limits *limits = &s->facts->limits;
+    int64_t least_ns =
+        journal_can(s->journal, HAS_VIRTUAL_TIME) ? limits->write_ns : limits->local_ns;
+    bool has_waited = call->end_ns - call->sent_ns >= least_ns;
     return call->end == CALL_END_ERROR ||
            (has_waited && (call->end == CALL_END_ABANDONED || call->end == CALL_END_NONE));
 }
@@ -110,8 +114,11 @@ static bool is_checked(const struct search *s, const struct call *call, size_t m
         call->method == METHOD_RANGE && facts->members[member].most_bytes > ORDINARY_STORE_BYTES;
     bool has_own_host = s->has_hosts && call->route->client->source == SOURCE_COMMAND;
     int64_t since_ns = call->sent_ns - facts_lag_ns(facts, due_ns);
-    bool may_be_delayed = has_own_host || facts_client_fault(facts, member, since_ns, due_ns) ||
-                          (duty == DUTY_PROMPT && facts_delayed(facts, call->sent_ns, due_ns));
+    const struct prompt_time *time =
+        duty == DUTY_PROMPT ? prompt_during(facts, member, call->sent_ns, due_ns) : NULL;
+    bool may_be_delayed =
+        has_own_host || facts_client_fault(facts, member, since_ns, due_ns) ||
+        (time != NULL && facts_delayed(facts, time->leader, UINT64_MAX, call->sent_ns, due_ns));
     /* No processor of a healthy quorum is slow. */
     bool is_ordinary = duty == DUTY_QUORUM ? facts_ordinary_data(facts, call->sent_ns, due_ns)
                                            : facts_ordinary(facts, call->sent_ns, due_ns);

@@ -55,7 +55,7 @@ static bool may_await_transfer(const struct service_checkers *checkers, const st
     unsigned own = PAUSES_MEMBER | SLOWS_MEMBER | STRAINS_DISK;
     bool is_unseen = !journal_can(checkers->journal, SEES_STORAGE);
     return (is_unseen || checkers->notes[leader->index].upkeep.snapshot >= m->applied) &&
-           (facts_meet(facts, CUTS_LINKS | DELAYS_MESSAGES, from_ns, NOT_YET_NS) ||
+           (facts_link_fault(facts, m->index, leader->index, from_ns, NOT_YET_NS) ||
             facts_hit(facts, m->index, own, from_ns, NOT_YET_NS) ||
             facts_hit(facts, leader->index, own, from_ns, NOT_YET_NS));
 }
@@ -69,8 +69,8 @@ static bool has_to_catch_up(const struct service_checkers *checkers, const struc
     bool large_snapshot = may_need_snapshot &&
                           checkers->facts->members[leader->index].most_bytes > ORDINARY_STORE_BYTES;
     return deadline_applies(checkers->facts, RULE_CATCHES_UP, from_ns, journal_now(journal)) &&
-           has_live_streams(checkers->facts, RULE_CATCHES_UP, bit(m->index) | bit(leader->index),
-                            from_ns, journal_now(journal)) &&
+           has_live_streams(checkers->facts, RULE_CATCHES_UP, m->index, leader->index, from_ns,
+                            journal_now(journal)) &&
            rule_needs(journal, RULE_CATCHES_UP, NEED_ORDINARY, !large_snapshot) &&
            rule_needs(journal, RULE_CATCHES_UP, NEED_ADDRESSES, journal->s->dns.count == 0);
 }

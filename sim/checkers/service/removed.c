@@ -48,7 +48,7 @@ static bool has_to_end(const struct facts *facts, const struct member_view *m, s
 {
     struct journal *journal = facts->journal;
     return deadline_applies(facts, RULE_REMOVED_ENDS, from_ns, journal_now(journal)) &&
-           has_live_streams(facts, RULE_REMOVED_ENDS, bit(m->index) | bit(leader), from_ns,
+           has_live_streams(facts, RULE_REMOVED_ENDS, m->index, leader, from_ns,
                             journal_now(journal)) &&
            rule_needs(journal, RULE_REMOVED_ENDS, NEED_ADDRESSES,
                       knows_address(facts, m, &journal->members[leader]));

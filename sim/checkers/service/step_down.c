@@ -34,12 +34,12 @@ static bool has_to_step_down(const struct facts *facts, size_t leader, int64_t f
                              int64_t to_ns)
 {
     struct journal *journal = facts->journal;
-    bool slow = facts_meet(facts, SLOWS_MEMBER, from_ns - facts->limits.catch_up_ns, to_ns);
+    bool slow = facts_hit(facts, leader, SLOWS_MEMBER, from_ns - facts->limits.catch_up_ns, to_ns);
     return rule_applies(journal, RULE_CHECK_QUORUM) &&
            rule_needs(journal, RULE_CHECK_QUORUM, NEED_ORDINARY, !slow) &&
            is_free_of_disk(facts, RULE_CHECK_QUORUM, leader, from_ns, to_ns) &&
            rule_needs(journal, RULE_CHECK_QUORUM, NEED_SOUND_LINKS,
-                      !facts_delayed(facts, from_ns, to_ns));
+                      !facts_delayed(facts, leader, UINT64_MAX, from_ns, to_ns));
 }
 
 void step_down_end(struct service_checkers *checkers, const struct member_view *m)

@@ -126,6 +126,7 @@ static void note_fault(struct cluster *cluster)
         struct fault *fault =
             journal_add_fault(journal, "certificates", "certificate", names_of(cluster, refused));
         fault->effects = CUTS_LINKS;
+        fault->link_ends[0] = fault->link_ends[1] = UINT64_MAX;
         fault->client_links = client_links;
         tls->fault = journal->faults.count - 1;
     }

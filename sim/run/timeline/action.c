@@ -338,6 +338,12 @@ static void do_network(struct timeline *t, size_t index)
         partition ? network_partition(t, index, label) : network_link(t, index, label);
     struct fault *fault = note_fault(t, index, target);
     fault->client_links = network_client_links(t, a);
+    if (partition) {
+        fault->link_ends[0] = fault->link_ends[1] = UINT64_MAX;
+    } else if (!a->link.clients) {
+        fault->link_ends[0] = whos_placed(t, &a->groups[0]);
+        fault->link_ends[1] = whos_placed(t, &a->groups[1]);
+    }
     if (groups_have_roles(a)) {
         fault->title = journal_text(t->journal, "%s (%s)", fault->title, target);
     }

@@ -190,6 +190,7 @@ struct fault {
     int64_t from_ns;
     int64_t to_ns;         /* when the fault ended; NEVER_NS: not yet */
     uint64_t client_links; /* the members whose links to clients it may affect */
+    uint64_t link_ends[2]; /* it affects only the links between these two sets of members */
     bool once;             /* true if it happens in a moment and has no end, as a jump of a clock */
     unsigned effects;      /* a set of enum effect */
     uint64_t victims;      /* the members that it hits; 0 for a fault of links */

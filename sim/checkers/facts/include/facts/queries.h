@@ -14,11 +14,16 @@ bool facts_hit(const struct facts *facts, size_t member, unsigned effects, int64
 bool facts_had(const struct facts *facts, unsigned effects, int64_t time_ns);
 /* Returns for how long after its end a fault that has begun by this time can delay messages. */
 int64_t facts_lag_ns(const struct facts *facts, int64_t time_ns);
-/* True if a fault may have made a message arrive late between these times. */
-bool facts_delayed(const struct facts *facts, int64_t from_ns, int64_t to_ns);
-/* True if a fault may have delayed a message, or if one of these members has lost power less than
- * etcd's stream timeout before. */
-bool facts_streams_may_hang(const struct facts *facts, uint64_t members, int64_t from_ns,
+/* True if a fault cut or impaired the link between two members at some moment between the times. */
+bool facts_link_fault(const struct facts *facts, size_t a, size_t b, int64_t from_ns,
+                      int64_t to_ns);
+/* True if a fault may have made a message between the member and one of `others` arrive late
+ * between these times. */
+bool facts_delayed(const struct facts *facts, size_t member, uint64_t others, int64_t from_ns,
+                   int64_t to_ns);
+/* True if a fault may have delayed a message between the two members, or if one of them has lost
+ * power less than etcd's stream timeout before. */
+bool facts_streams_may_hang(const struct facts *facts, size_t a, size_t b, int64_t from_ns,
                             int64_t to_ns);
 /* True if a fault may have delayed the bytes between a client and the member in this time. */
 bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);

@@ -16,6 +16,23 @@ import etcd_score
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve().parents[1]
 # These trigger within the first runs, whatever the seeds draw. The model of Raft has to name their cause.
 RULES = {"vote-not-synced": "durable: true", "response-before-fsync": "durable: true", "heartbeat-commits-tail": "commit: heartbeat"}
+# n3 gets a snapshot, and nobody writes afterwards. etcd 3.4 drops entries only at a restart.
+IDLE_SNAPSHOT = """version: 1
+scenario: idle
+members: [n1, n2, n3]
+leader: n1
+boot: quick
+flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 4, experimental-snapshot-catchup-entries: 2}
+load: {clients: 1, mix: {get: 1}, rate: 10/s, timeout: 200ms, endpoints: [n3]}
+timeline:
+  - {at: 0s, partition: {isolate: n3}, as: cut}
+  - {calls: {Put: {key: a}, times: 20}, via: n1}
+  - {after: 300ms, crash: [n1, n2], for: 5ms}
+  - {after: 1s, link: n3 <-> all, reset: true, for: 1ms}
+  - {after: 5ms, heal: cut}
+until: 5s
+settle: 5s
+"""
 
 
 def mutants(*words):
@@ -39,6 +56,17 @@ class Etcd(unittest.TestCase):
         for row in rows:
             self.assertIn(RULES[row["name"]], row["reasons"])
             self.assertIn("a failure ended the run early", again(row["command"]))
+
+    def test_reads_that_hang_until_the_next_write_break_two_rules(self):
+        program = json.loads(mutants("--no-run").stdout)["program"]
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "idle.yaml")
+        file.write_text(IDLE_SNAPSHOT)
+        command = f"quorate run {file} --on sim:etcd={program} --env "
+        bug = "PLANTED_BUG=snapshot-wakes-no-reads"
+        said = again(command + bug)
+        self.assertIn("fingerprint: audit/first-read", said)
+        self.assertIn("oracle/must/call", said)
+        self.assertIn("verdict: pass", again(command + etcd_score.switched_off(bug)))
 
     def test_the_control_of_a_failure_is_the_same_run_without_the_bug(self):
         self.assertEqual([etcd_score.switched_off(word) for word in ("--env", "PLANTED_BUG=vote-not", "--seed=1")],

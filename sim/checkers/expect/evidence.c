@@ -209,7 +209,9 @@ static bool has_changed(const struct journal *journal, enum call_method method)
 {
     const struct oracle_config *newest = NULL;
     ARRAY_EACH (change, journal->configs) {
-        if (newest != NULL && change->config.index <= newest->index) {
+        bool is_examined = journal->examination.removal_ns != 0 &&
+                           change->time_ns >= journal->examination.removal_ns;
+        if (is_examined || (newest != NULL && change->config.index <= newest->index)) {
             continue;
         }
         if (newest != NULL && change->time_ns >= journal->zero_ns &&

@@ -7,7 +7,7 @@
 
 #define LABEL        "bare-quorum"
 #define FAILOVER_KEY "failover" /* of the quorums without the leader */
-#define LOOK_NS      (100 * MS_NS)
+#define LOOK_NS      (20 * MS_NS)
 #define UNUSED_KEY   "quorate-examination"
 
 static size_t count_of(uint64_t set)
@@ -161,11 +161,13 @@ static void fail(const struct examiner *e)
     static const char *const nouns[] = {[FINAL_WRITE] = "write",
                                         [FINAL_READ] = "read",
                                         [FINAL_READ_ALL] = "read",
-                                        [FINAL_CHANGE] = "membership change"};
+                                        [FINAL_CHANGE] = "membership change",
+                                        [FINAL_REMOVE] = "removal of an isolated voter"};
     struct journal *journal = e->journal;
     struct driver_record *driver = e->timeline->platform->driver_record;
     uint64_t others = e->plan->voters & ~e->quorum;
     int64_t limit_ns = final_request_limit_ns(e->timeline);
+    bool is_change = e->request->kind == FINAL_CHANGE || e->request->kind == FINAL_REMOVE;
     struct buf text = {.mem = journal->mem};
     if (others != 0) {
         buf_printf(&text, "with %s cut off, ", names_of(journal, others));
@@ -173,9 +175,13 @@ static void fail(const struct examiner *e)
     buf_printf(&text, "the quorum %s served no %s within %llds\n", names_of(journal, e->quorum),
                nouns[e->request->kind],
                (long long)((driver != NULL ? journal->oracle.bound_ns : limit_ns) / SEC_NS));
-    buf_printf(&text, "the faults of the timeline had ended; %s",
-               (e->quorum & e->leader) == 0 ? "can the cluster replace its leader?"
-                                            : "has a member never recovered?");
+    buf_add_str(&text, "the faults of the timeline had ended; ");
+    if (is_change) {
+        buf_add_str(&text, "is an earlier change still pending?");
+    } else {
+        buf_add_str(&text, (e->quorum & e->leader) == 0 ? "can the cluster replace its leader?"
+                                                        : "has a member never recovered?");
+    }
     if (driver != NULL) {
         buf_add_str(&text, buf_cstr(&driver->last_error));
     } else if (e->request->error != NULL) {
@@ -186,26 +192,33 @@ static void fail(const struct examiner *e)
         .why = "any member of this quorum may be the one that does not take part"};
     rule_broken(journal, rule_of(journal),
                 (struct breach){.text = buf_cstr(&text),
-                                .place = e->request->kind == FINAL_CHANGE ? "change" : "quorum",
+                                .place = is_change ? "change" : "quorum",
                                 .members = e->quorum,
                                 .origin = origin});
 }
 
-/* Repeats the request until it succeeds, or fails the run. */
-static void require(struct examiner *e, enum final_kind kind, uint64_t via)
+/* Repeats the request until it succeeds, or fails the run. Its limit begins at `since_ns`. */
+static void require_since(struct examiner *e, enum final_kind kind, uint64_t via, int64_t since_ns)
 {
     struct journal *journal = e->journal;
     if (e->is_over) {
         return;
     }
     e->request->kind = kind;
-    e->is_over = !final_request_repeat(e->host, e->request, via);
+    final_request_begin(e->request, via);
+    e->is_over =
+        !final_request_await(e->host, e->request, since_ns + final_request_limit_ns(e->timeline));
     if (!e->is_over) {
         rule_held(journal, rule_of(journal));
     } else if (goes_on(e->timeline) && (journal->system->settles_with_all ||
                                         (e->quorum & ~had_to_serve(e->timeline)) == 0)) {
         fail(e);
     }
+}
+
+static void require(struct examiner *e, enum final_kind kind, uint64_t via)
+{
+    require_since(e, kind, via, journal_now(e->journal));
 }
 
 static uint64_t leaders_of_quorum(const struct examiner *e)
@@ -238,7 +251,20 @@ static bool await_leader(const struct examiner *e)
     return true;
 }
 
-static void examine_quorum(struct examiner *e, uint64_t quorum)
+/* Removes the former leader, or else another isolated voter. */
+static void remove_isolated(struct examiner *e, uint64_t isolated)
+{
+    struct journal *journal = e->journal;
+    const struct member_view *m =
+        &journal->members[__builtin_ctzll((isolated & e->leader) != 0 ? e->leader : isolated)];
+    journal_add_row(journal, ROW_STORY, "settle",
+                    journal_text(journal, "removes %s", m->spec->name));
+    journal->examination.removal_ns = journal_now(journal);
+    e->request->removed = m->id;
+    require(e, FINAL_REMOVE, e->quorum);
+}
+
+static void examine_quorum(struct examiner *e, uint64_t quorum, bool is_last)
 {
     struct journal *journal = e->journal;
     const struct examination *plan = e->plan;
@@ -251,7 +277,13 @@ static void examine_quorum(struct examiner *e, uint64_t quorum)
             journal_text(journal, "isolates %s for a write and a read", names_of(journal, others)));
         isolate_rest(e->timeline, quorum);
         e->request->key = plan->read_keys == NULL ? UNUSED_KEY : is_failover ? FAILOVER_KEY : LABEL;
-        require(e, FINAL_WRITE, quorum);
+        int64_t isolated_ns = journal_now(journal);
+        /* A write that a follower forwards to the isolated leader would only wait for its timeout.
+         */
+        if (journal_sees_elections(journal)) {
+            (void)await_leader(e);
+        }
+        require_since(e, FINAL_WRITE, quorum, isolated_ns);
         require(e, plan->read_keys == NULL ? FINAL_READ_ALL : FINAL_READ,
                 plan->read_keys == NULL ? receivers(e) : quorum);
     }
@@ -262,6 +294,9 @@ static void examine_quorum(struct examiner *e, uint64_t quorum)
     }
     if ((receivers(e) & plan->updatable) != 0) {
         require(e, FINAL_CHANGE, receivers(e) & plan->updatable);
+    }
+    if (!e->is_over && is_last && plan->removes) {
+        remove_isolated(e, others);
     }
     if (!e->is_over) { /* a failure is shown with the links as they were */
         journal->examination.isolated |= others;
@@ -287,8 +322,8 @@ static void examine_in_turn(struct examiner *e)
     uint64_t quorum = fill(e->leader, voters, e->size);
     uint64_t always_in = voters;
     while (always_in != 0 && !e->is_over) {
-        examine_quorum(e, quorum);
         always_in &= quorum;
+        examine_quorum(e, quorum, always_in == 0);
         uint64_t left_out = fill(0, always_in != e->leader ? always_in & ~e->leader : e->leader, 1);
         uint64_t others = voters & ~left_out;
         quorum = fill(
@@ -334,7 +369,7 @@ void examine_quorums(const struct phase_host *host, const struct examination *gi
     }
     e.request = final_request_new(t, LABEL);
     if (!plan.isolates_each) {
-        examine_quorum(&e, pick_quorum(&e));
+        examine_quorum(&e, pick_quorum(&e), true);
     } else if (count_of(plan.voters) > e.size) { /* else the settle phase has needed all */
         examine_in_turn(&e);
     }

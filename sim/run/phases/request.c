@@ -11,7 +11,9 @@ static void on_response(struct task *task, void *data)
 {
     struct final_request *request = data;
     struct journal *journal = request->timeline->journal;
-    if (request->via != 0 && (task->exit_code == 0 || request->is_single)) {
+    /* A removal is refused if an earlier attempt has taken effect. */
+    bool is_gone = request->kind == FINAL_REMOVE && !config_has(&journal->newest, request->removed);
+    if (request->via != 0 && (task->exit_code == 0 || request->is_single || is_gone)) {
         request->via = 0;
         journal->stopping = true;
     } else if (request->via != 0) {
@@ -46,6 +48,11 @@ static size_t write_command(const struct final_request *request, const char **wo
         words[count++] = "update";
         words[count++] = journal_text(journal, "%llx", (unsigned long long)m->id);
         words[count++] = journal_text(journal, "--peer-urls=%s", settle_peer_url(t, m));
+        break;
+    case FINAL_REMOVE:
+        words[count++] = "member";
+        words[count++] = "remove";
+        words[count++] = journal_text(journal, "%llx", (unsigned long long)request->removed);
         break;
     }
     return count;

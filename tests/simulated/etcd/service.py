@@ -8,16 +8,17 @@ import tempfile
 import unittest
 
 QUORATE = os.path.abspath(sys.argv.pop(1))
-DRIVER = pathlib.Path(__file__).resolve().with_name("forgetful_store.py")
+DRIVER = pathlib.Path(__file__).resolve().with_name("broken_store.py")
 HEAD = "version: 1\nscenario: s\nmembers: [n1, n2, n3]\n"
+WRITES = "load: {clients: 1, mix: {put: 1}, rate: 5/s}\n"
 FAST = "leader: n1\nboot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150%s}\n"
 
 
 class Case(unittest.TestCase):
-    def run_scenario(self, text, platform="sim:etcd", code=0):
+    def run_scenario(self, text, platform="sim:etcd", code=0, more=()):
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "s.yaml")
         file.write_text(HEAD + text)
-        done = subprocess.run([QUORATE, "run", file, "--on", platform, "--verbose"], text=True, capture_output=True)
+        done = subprocess.run([QUORATE, "run", file, "--on", platform, "--verbose", *more], text=True, capture_output=True)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return " ".join(done.stdout.split())
 
@@ -44,11 +45,33 @@ until: 3s""")
   - {heal: lie}""")
         self.assertIn("because the model of Raft cannot check a member", said)
 
+    def test_a_member_whose_move_is_unfinished_gets_its_snapshot_in_the_settle_phase(self):
+        said = self.run_scenario(FAST % ", snapshot-count: 4, experimental-snapshot-catchup-entries: 2" + """timeline:
+  - {at: 0s, stop: n3}
+  - {calls: {Put: {key: a}, times: 20}, via: n1}
+  - {after: 300ms, crash: [n1, n2]}
+  - {start: {member: n3, address: 10.0.1.3}}
+  - {ctl: "member update ${n3.id} --peer-urls=http://10.0.1.3:2380 --command-timeout=100ms", via: n1}
+  - {start: n1}
+until: 1s""")
+        self.assertIn("final test on the quorum n1, n3", said)
+
 
 class Store(Case):
+    def run_store(self, defect, text, code):
+        return self.run_scenario(text, f"sim:store={DRIVER}", code, ("--env", f"DEFECT={defect}"))
+
     def test_the_next_leader_of_a_store_has_to_return_every_key(self):
-        said = self.run_scenario("load: {clients: 1, mix: {put: 1}, rate: 5/s}\nuntil: 1s", f"sim:store={DRIVER}", 1)
+        said = self.run_store("drops", WRITES + "until: 1s", 1)
         self.assertIn("fingerprint: store/lost-write", said)
+
+    def test_the_last_leader_of_a_store_has_to_remove_an_isolated_voter(self):
+        said = self.run_store("no-changes", WRITES + "until: 1s", 3)
+        self.assertIn("fingerprint: store/recovery/change", said)
+
+    def test_a_store_has_to_serve_beside_a_lossy_link(self):
+        text = WRITES + "timeline: [{at: 500ms, link: n1 -> n3, delay: 200ms..300ms, loss: 10%}]\nsettle: none\nuntil: 5s"
+        self.assertIn("is in a quorum without faults", self.run_store("needs-all", text, 3))
 
 
 if __name__ == "__main__":

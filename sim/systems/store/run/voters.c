@@ -57,8 +57,10 @@ void store_test_voters(const struct phase_host *host)
         }
     }
     if (store_has_settled(t) && !t->platform->driver_record->has_unknown_voters) {
-        examine_quorums(host, &(struct examination){.voters = voters,
-                                                    .isolates_each = true,
-                                                    .read_keys = store_read_keys_via});
+        examine_quorums(host, &(struct examination){
+                                  .voters = voters,
+                                  .isolates_each = true,
+                                  .removes = journal->options.target->driver->offers[DRIVER_REMOVE],
+                                  .read_keys = store_read_keys_via});
     }
 }

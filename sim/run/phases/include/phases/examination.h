@@ -3,7 +3,8 @@
  *
  *   1. Before any write or restart, each voter of a healthy quorum serves a read.
  *   2. Voters are isolated. A bare quorum of the others serves a write, and returns all keys.
- *   3. The last leader carries out a membership change, if one exists that changes nothing.
+ *   3. The last leader carries out a membership change: an update that changes nothing, or else
+ *      the removal of an isolated voter, with which the run ends.
  *
  * Steps 2 and 3 follow all that metrics, expectations and applications can see. */
 #ifndef PHASES_EXAMINATION_H
@@ -23,6 +24,7 @@ struct examination {
     /* true: each voter is left out of one quorum; false: the seed picks a single quorum */
     bool isolates_each;
     uint64_t updatable; /* the voters whose only peer URL is settle_peer_url */
+    bool removes;       /* with isolates_each: the last quorum removes a voter outside of it */
     /* Reads all keys under a new leader, if no single request does. NULL: one does. */
     void (*read_keys)(const struct phase_host *host, uint64_t via);
 };

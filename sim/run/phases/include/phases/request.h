@@ -9,7 +9,8 @@ enum final_kind {
     FINAL_WRITE, /* where the system has deletions, it deletes a key that does not exist */
     FINAL_READ,
     FINAL_READ_ALL,
-    FINAL_CHANGE /* gives the member that receives it the peer URL that it has */
+    FINAL_CHANGE, /* gives the member that receives it the peer URL that it has */
+    FINAL_REMOVE
 };
 
 struct final_request {
@@ -19,9 +20,10 @@ struct final_request {
     struct engine_event due;
     enum final_kind kind;
     const char *key;
-    bool is_single; /* it is over after its first attempt */
-    uint64_t via;   /* the members that get the attempts in turn; 0: it is over */
-    size_t member;  /* that got the last attempt */
+    member_id_t removed; /* for FINAL_REMOVE */
+    bool is_single;      /* it is over after its first attempt */
+    uint64_t via;        /* the members that get the attempts in turn; 0: it is over */
+    size_t member;       /* that got the last attempt */
     size_t attempts;
     size_t failures;
     const char *error; /* of the last attempt that has failed; NULL: none has */

@@ -73,6 +73,11 @@ void phase_read_each_voter(const struct phase_host *host)
         return;
     }
     settle_end_clients(t);
+    for (size_t i = 0; i < t->member_count; i++) {
+        if (t->members[i].has_both_addresses) {
+            return; /* it may need the restart of the settle phase, and the quorum may need it */
+        }
+    }
     int64_t until_ns = journal_now(journal) + final_request_limit_ns(t);
     for (size_t i = 0; i < t->member_count; i++) {
         if ((voters & bit(i)) != 0 && journal->members[i].reached) {

@@ -275,6 +275,7 @@ void settle_end_clients(struct timeline *t)
 {
     t->journal->phase = RUN_SETTLING;
     loads_end(t);
+    moves_find_unfinished(t);
     if (ends_probes(t)) {
         probes_end(t);
     }
@@ -284,7 +285,6 @@ void settle_begin(struct timeline *t)
 {
     settle_end_clients(t);
     certificates_repair(t);
-    moves_find_unfinished(t);
     instances_settle(t);
     if (t->member_count == 0) {
         t->journal->settle.done = true;

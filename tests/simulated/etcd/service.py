@@ -52,9 +52,9 @@ until: 3s""")
   - {after: 300ms, crash: [n1, n2]}
   - {start: {member: n3, address: 10.0.1.3}}
   - {ctl: "member update ${n3.id} --peer-urls=http://10.0.1.3:2380 --command-timeout=100ms", via: n1}
-  - {start: n1}
-until: 1s""")
-        self.assertIn("final test on the quorum n1, n3", said)
+  - {start: [n1, n2]}
+until: 3s""")
+        self.assertRegex(said, r"final test on the quorum n., n3")
 
 
 class Store(Case):

@@ -1,6 +1,7 @@
 /* Why a client has lost a connection, or was told that its member stops. The cause has to hit that
  * member, and that connection. */
 #include "impl.h"
+#include "journal/incident.h"
 
 /* True if the member has answered a call that was sent to it after the first time, by the second.
  */
@@ -26,6 +27,15 @@ static int64_t next_begin_ns(const struct periods *p, int64_t from_ns)
     return next < p->count ? p->items[next].from_ns : NOT_YET_NS;
 }
 
+/* A member can learn of its removal from a peer before a poll shows it. */
+static bool knew_its_removal(const struct facts *facts, size_t member, int64_t time_ns)
+{
+    const struct journal *journal = facts->journal;
+    return incident_during(journal->incidents, INCIDENT_LEAVING, member, time_ns, time_ns) !=
+               NULL &&
+           removal_was_requested(journal, facts_id_at(facts, member, time_ns));
+}
+
 bool member_was_ending(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
 {
     const struct member_facts *m = &facts->members[member];
@@ -35,7 +45,8 @@ bool member_was_ending(const struct facts *facts, size_t member, int64_t from_ns
     int64_t down_ns = next_begin_ns(&m->down, from_ns);
     int64_t absent_ns = next_begin_ns(&m->absent, from_ns);
     int64_t exit_ns = down_ns < absent_ns ? down_ns : absent_ns;
-    if (exit_ns <= due_ns || periods_meet(&m->leaving, from_ns, to_ns)) {
+    if (exit_ns <= due_ns || periods_meet(&m->leaving, from_ns, to_ns) ||
+        knew_its_removal(facts, member, to_ns)) {
         return true;
     }
     bool delayed = periods_meet(&m->bad_disk, from_ns, due_ns) ||

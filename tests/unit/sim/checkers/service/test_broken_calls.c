@@ -4,6 +4,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "journal/incident.h"
 
 struct forgery {
     enum call_method method;
@@ -15,6 +16,7 @@ struct forgery {
 static struct forgery forgery;
 static const char *flags = "";
 static bool is_slow_reader;
+static bool logs_removal;  /* true if n2 has logged its own removal before the changed call */
 static int64_t dialled_ns; /* of the timeline, for the changed call; 0: it keeps its connection */
 static bool has_caveat;    /* true if the last run has named an exempted call */
 
@@ -35,6 +37,13 @@ static void forge(struct engine_event *event)
     call->resumed_ns = is_slow_reader ? INT64_MAX : 0;
     call->status = (uint8_t)forgery.status;
     call->answer = call_bytes_keep(log, slice_str(forgery.error));
+    if (logs_removal) {
+        *PUSH(journal, *journal->incidents) = (struct incident){.kind = INCIDENT_LEAVING,
+                                                                .member = 1,
+                                                                .name = "n2",
+                                                                .from_ns = call->sent_ns,
+                                                                .to_ns = INT64_MAX};
+    }
 }
 
 /* n2 gets the calls from 3 s on. `rule` is NULL if the run has to pass. */
@@ -191,6 +200,15 @@ static void test_a_member_says_that_it_stops_only_if_it_does(void **state)
     expect("{at: 1s, restart: n2}", stopped, "keeps the connections");
     expect("{at: 3005ms, restart: n2}", stopped, NULL);
     assert_false(has_caveat);
+    /* The removal is requested in time, and the run sees it only later. */
+    const char *removes = "{at: 2900ms, disk: {member: n1, stall: true}, for: 2s}, "
+                          "{at: 2900ms, disk: {member: n3, stall: true}, for: 2s}, "
+                          "{at: 2950ms, ctl: 'member remove ${n2.id}', via: n1}";
+    expect(removes, stopped, "keeps the connections");
+    logs_removal = true;
+    expect(removes, stopped, NULL);
+    expect("", stopped, "keeps the connections");
+    logs_removal = false;
 }
 
 static void test_a_ping_may_be_missed_only_after_a_long_fault_or_with_a_short_timeout(void **state)

@@ -33,7 +33,8 @@ static int weight_of(const struct log_fact *fact)
     case FACT_ADDED:
     case FACT_REMOVED: return 4;
     case FACT_NO_LEADER:
-    case FACT_KNOWS_NO_LEADER: return 3;
+    case FACT_KNOWS_NO_LEADER:
+    case FACT_STALLED: return 3;
     case FACT_GAP:
     case FACT_EXIT:
     case FACT_LEADER: return 2;
@@ -134,6 +135,7 @@ static void write_counts(const struct log_history *h, struct buf *out)
         const char *words;
     } groups[] = {{FACT_NO_LEADER, FACT_NO_LEADER, "times without a leader"},
                   {FACT_KNOWS_NO_LEADER, FACT_KNOWS_NO_LEADER, "members without a leader"},
+                  {FACT_STALLED, FACT_STALLED, "stalled leaders"},
                   {FACT_RESTART, FACT_RESTART, "restarts"},
                   {FACT_EXIT, FACT_EXIT, "exits with an error"},
                   {FACT_ADDED, FACT_UPDATED, "membership changes"},

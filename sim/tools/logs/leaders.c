@@ -51,6 +51,7 @@ struct tracing {
     int64_t transfer_ns; /* the last one */
     ARRAY(struct log_fact) outages;
     ARRAY(struct log_fact) alone;
+    ARRAY(struct log_fact) stalls;
 };
 
 static bool is_covered(const struct tracing *t, size_t member)
@@ -353,6 +354,19 @@ static void note_alone(struct tracing *t, size_t member)
     }
 }
 
+/* The followers of a stalled leader may elect another. If their logs are missing or have ended,
+ * only the stall is certain. */
+static void note_stall(struct tracing *t, int64_t to_ns)
+{
+    struct log_fact *last = t->stalls.count > 0 ? &t->stalls.items[t->stalls.count - 1] : NULL;
+    if (last != NULL && last->member == t->leader && last->to_ns == t->now_ns) {
+        last->to_ns = to_ns;
+    } else {
+        *ARRAY_PUSH(t->h->mem, t->stalls) = (struct log_fact){
+            .kind = FACT_STALLED, .member = t->leader, .from_ns = t->now_ns, .to_ns = to_ns};
+    }
+}
+
 /* Lets the present roles last until the next event. */
 static void advance(struct tracing *t, int64_t to_ns)
 {
@@ -366,6 +380,8 @@ static void advance(struct tracing *t, int64_t to_ns)
     } else if (verdict == LED) {
         end_outage(t, true);
         t->h->facts.items[t->reign].to_ns = to_ns;
+    } else if (t->leader != LOG_NOBODY && t->views[t->leader].is_stalled) {
+        note_stall(t, to_ns);
     }
     for (size_t i = 0; i < t->h->member_count; i++) {
         struct log_member *m = &t->h->members[i];
@@ -436,6 +452,11 @@ void leaders_trace(struct log_history *h, const struct log_reader *r)
     end_outage(t, false);
     ARRAY_EACH (outage, t->outages) {
         *ARRAY_PUSH(h->mem, h->facts) = *outage;
+    }
+    ARRAY_EACH (stall, t->stalls) {
+        if (stall->to_ns - stall->from_ns > h->election_ns) {
+            *ARRAY_PUSH(h->mem, h->facts) = *stall;
+        }
     }
     add_members_alone(t);
     for (size_t i = 0; i < h->member_count; i++) {

@@ -58,6 +58,9 @@ static const char *pattern_of(const struct log_history *h, const struct log_fact
     case FACT_LEADER: return fact->number > 0 ? "{M} leads in term {N}" : "{M} leads";
     case FACT_KNOWS_NO_LEADER:
         return fact->to_ns > fact->from_ns ? "{M} knows no leader for {L}" : "{M} knows no leader";
+    case FACT_STALLED:
+        return "the leader {M} sends no heartbeats for {L}; the logs do not show whether another "
+               "member takes over";
     case FACT_START: return "{M} starts without data";
     case FACT_RESTART: return "{M} restarts";
     case FACT_STOP: return "{M} is stopped by a signal";

@@ -38,6 +38,7 @@ struct log_member {
     X(NO_LEADER, "no-leader")                   \
     X(LEADER, "leader")                         \
     X(KNOWS_NO_LEADER, "member-without-leader") \
+    X(STALLED, "stalled-leader")                \
     X(START, "start")                           \
     X(RESTART, "restart")                       \
     X(STOP, "stop")                             \

@@ -13,7 +13,9 @@ struct checkup_paths {
 };
 
 struct checkup_inputs {
-    struct checkup_paths operands; /* settings, Patroni's configuration, or a directory with all */
+    /* Logs, settings, Patroni's configuration, or a directory with all. */
+    const char *const *operands;
+    size_t operand_count;
     struct checkup_paths metrics;
     struct checkup_paths statuses;
     const char *members;

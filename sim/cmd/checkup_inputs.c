@@ -255,18 +255,17 @@ static int add_directory(struct reading *r, const char *dir, const char *member)
     return err;
 }
 
-static int add_paths(struct reading *r, const struct checkup_paths *paths, enum kind kind)
+static int add_paths(struct reading *r, const char *const *paths, size_t count, enum kind kind)
 {
     int err = 0;
-    for (size_t i = 0; i < paths->count && err == 0; i++) {
+    for (size_t i = 0; i < count && err == 0; i++) {
         struct stat status;
-        if (kind == KIND_SETTINGS && stat(paths->items[i], &status) == 0 &&
-            S_ISDIR(status.st_mode)) {
-            const char *path = realpath(paths->items[i], mem_alloc(r->p->mem, PATH_MAX));
+        if (kind == KIND_SETTINGS && stat(paths[i], &status) == 0 && S_ISDIR(status.st_mode)) {
+            const char *path = realpath(paths[i], mem_alloc(r->p->mem, PATH_MAX));
             r->p->directory = path != NULL && path[1] != '\0' ? strrchr(path, '/') + 1 : NULL;
-            err = add_directory(r, paths->items[i], NULL);
+            err = add_directory(r, paths[i], NULL);
         } else {
-            err = add_input(r, (struct input){.kind = kind, .path = paths->items[i]});
+            err = add_input(r, (struct input){.kind = kind, .path = paths[i]});
         }
     }
     return err;
@@ -434,15 +433,14 @@ int checkup_read_inputs(const struct checkup_inputs *inputs, struct profile *p, 
 {
     struct reading r = {.p = p, .why = why};
     struct settings *settings = mem_alloc(p->mem, sizeof(*settings));
-    const struct checkup_paths members = {{inputs->members}, inputs->members != NULL ? 1 : 0};
     if (inputs->backup_keys && inputs->backup == NULL) {
         buf_add_str(why, "--backup-keys needs --backup");
         return ERR_USAGE;
     }
-    if (add_paths(&r, &inputs->operands, KIND_SETTINGS) != 0 ||
-        add_paths(&r, &members, KIND_MEMBERS) != 0 ||
-        add_paths(&r, &inputs->statuses, KIND_STATUS) != 0 ||
-        add_paths(&r, &inputs->metrics, KIND_METRICS) != 0 ||
+    if (add_paths(&r, inputs->operands, inputs->operand_count, KIND_SETTINGS) != 0 ||
+        add_paths(&r, &inputs->members, inputs->members != NULL ? 1 : 0, KIND_MEMBERS) != 0 ||
+        add_paths(&r, inputs->statuses.items, inputs->statuses.count, KIND_STATUS) != 0 ||
+        add_paths(&r, inputs->metrics.items, inputs->metrics.count, KIND_METRICS) != 0 ||
         read_settings(&r, NULL, settings) != 0 || read_observations(&r) != 0) {
         return ERR_USAGE;
     }

@@ -325,9 +325,8 @@ static int run(const struct command *command, int count, char **words)
                          .why.mem = mem,
                          .profile.mem = mem};
     int paths = command_parse(command, &c, count, words);
-    for (int i = 0; i < paths; i++) {
-        c.inputs.operands.items[c.inputs.operands.count++] = words[i];
-    }
+    c.inputs.operands = (const char *const *)words;
+    c.inputs.operand_count = paths > 0 ? (size_t)paths : 0;
     int code = paths >= 0 && checkup_read_inputs(&c.inputs, &c.profile, &c.why) == 0 ? go(&c)
                                                                                      : EXIT_INVALID;
     if (c.why.len > 0) {
@@ -426,7 +425,7 @@ const struct command command_checkup = {
     .name = "checkup",
     .summary = "diagnose your cluster from its files, and simulate common failures",
     .operands = "[DIR | FILE...]",
-    .operands_max = CHECKUP_FILES_MAX,
+    .operands_max = SIZE_MAX,
     .text = "Says what is wrong with the cluster now, with the commands that fix it. Then it\n"
             "simulates failures and maintenance from that state, if an etcd is installed.\n"
             "Each input is optional, and nothing connects to your cluster.\n\n"

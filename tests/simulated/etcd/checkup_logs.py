@@ -63,9 +63,11 @@ class Run:
 
     def __init__(self, path):
         db = sqlite3.connect(path)
-        self.logs, self.offset = {}, 0
+        self.logs, self.offset, self.step_downs = {}, 0, []
         for ns, node, line in db.execute("select time_ns, node, text from event where kind = 'log'"):
             self.logs[node] = self.logs.get(node, "") + line + "\n"
+            if "stepped down to follower since quorum is not active" in line:
+                self.step_downs.append((ns, node))
             if match := re.match(r'(?:{"level":"\w+","ts":")?(\d{4}-\d\d-\d\d)[T ]([\d:.]{12})', line):
                 self.offset = max(self.offset, seconds(f"{match[1]}T{match[2]}Z") - ns / 1e9)
         self.roles = db.execute("select time_ns, member, role, term from role").fetchall()
@@ -96,8 +98,15 @@ class Run:
         return {node for node, kind in {node: kind for time, node, kind in self.lives if time <= ns}.items()
                 if kind == "start" and node in self.logs}
 
-    def has_leader(self, ns):
-        roles = {member: (role, term) for time, member, role, term in self.roles if time <= ns}
+    def exact_roles(self):
+        """A leader that steps down for lack of a quorum sends no message, so the run sees its new role only at the next
+        poll. These roles have the simulator's time of the step-down itself."""
+        rows = [(ns, node, "follower", [row for row in self.roles if row[0] <= ns and row[1] == node][-1][3])
+                for ns, node in self.step_downs]
+        return sorted(self.roles + rows, key=lambda row: row[0])
+
+    def has_leader(self, rows, ns):
+        roles = {member: (role, term) for time, member, role, term in rows if time <= ns}
         running = self.running(ns)
         cut = set()
         for title, target, begin, end in self.faults:
@@ -112,36 +121,46 @@ class Run:
                    2 * sum(roles.get(m, ("", 0))[1] <= term and (leader, m) not in cut for m in running) > len(self.logs)
                    for leader, (role, term) in roles.items())
 
-    def outages(self):
-        first = min(ns for ns, _, role, _ in self.roles if role == "leader")
-        times = {row[0] for row in self.roles + self.lives} | {ns for fault in self.faults for ns in fault[2:]}
+    def leaderless(self, roles):
+        first = min(ns for ns, _, role, _ in roles if role == "leader")
+        times = {row[0] for row in roles + self.lives} | {ns for fault in self.faults for ns in fault[2:]}
         found, begin = [], None
         for ns in sorted(ns for ns in times if ns >= first):
-            if begin is None and not self.has_leader(ns):
+            if begin is None and not self.has_leader(roles, ns):
                 begin = ns
-            elif begin is not None and self.has_leader(ns):
+            elif begin is not None and self.has_leader(roles, ns):
                 found.append((begin, ns))
                 begin = None
-        found += [(begin, self.end)] if begin is not None else []
-        total = sum(max(0, min(end, self.settle) - max(begin, 0)) for begin, end in found) / 1e9
+        return found + ([(begin, self.end)] if begin is not None else [])
+
+    def outages(self):
+        total = sum(max(0, min(end, self.settle) - max(begin, 0)) for begin, end in self.leaderless(self.roles)) / 1e9
         assert abs(total - self.figure) < 0.1, f"{total}s without a leader, but the run has measured {self.figure}s"
-        return [(begin / 1e9 + self.offset, end / 1e9 + self.offset) for begin, end in found]
+        return [(begin / 1e9 + self.offset, end / 1e9 + self.offset) for begin, end in self.leaderless(self.exact_roles())]
 
     def compare(self):
-        """Returns the true outages over two election timeouts, those of them that are missed, the reported ones, and
-        those of them that do not end in a true one or begin over a second before it. The simulator learns that a leader
-        has stepped down only from its next message. Raft's lines in the text format have whole seconds."""
+        """Returns the true outages over two election timeouts, those of them that are missed, those that are reported
+        only as a stalled leader, the reported outages, and those of them that do not lie within a true one. In the text
+        format, the times of Raft's lines are rounded down to whole seconds."""
         with tempfile.TemporaryDirectory() as directory:
             for name, log in self.logs.items():
                 pathlib.Path(directory, name).write_text(log)
             done = subprocess.run([QUORATE, "checkup", *self.logs, "--only", "state", "--json", "--dry-run"], cwd=directory,
                                   capture_output=True, check=True)
-        said = [(seconds(e["from"]), seconds(e["to"])) for e in json.loads(done.stdout)["logs"]["events"] if e["kind"] == "no-leader"]
-        slack = 1 if "raft20" in self.logs["n1"] else 0.02
+        events = json.loads(done.stdout)["logs"]["events"]
+        said, stalls = ([(seconds(e["from"]), seconds(e["to"])) for e in events if e["kind"] == kind]
+                        for kind in ("no-leader", "stalled-leader"))
+        late = 0.02
+        early = 1 if "raft20" in self.logs["n1"] else late
+
+        def outside(outages, reports):
+            return [(a, b) for a, b in outages if not any(c <= b + late and a <= d + early for c, d in reports)]
+
         true = self.outages()
         long = [(a, b) for a, b in true if b - a > 2]
-        return (long, [(a, b) for a, b in long if not any(c <= b + slack and a <= d + slack for c, d in said)],
-                said, [(c, d) for c, d in said if not any(a - 1 <= c and a - slack <= d <= b + slack for a, b in true)])
+        missed = outside(long, said + stalls)
+        return (long, missed, [outage for outage in outside(long, said) if outage not in missed],
+                said, [(c, d) for c, d in said if not any(a - early <= c and d <= b + late for a, b in true)])
 
 
 class Case(unittest.TestCase):
@@ -213,6 +232,13 @@ class Forms(Case):
             done = self.checkup({"etcd.log": content})
             self.assertEqual((done.returncode, cause in done.stderr), (2, True), done.stderr)
 
+    def test_more_than_32_logs_give_a_warning_and_the_events_of_the_first_ones(self):
+        files = {f"{name}.{i}": log for i in range(11) for name, log in self.logs().items()}
+        self.assert_outage(files)
+        self.assertIn("only the first 32 logs", self.checkup(files).stderr)
+        del files["cy.10"]
+        self.assertNotIn("only the first", self.checkup(files).stderr)
+
     def test_too_many_events_cost_the_oldest(self):
         log = "".join(zap("ann", second, "restarting local member") + "\n" for second in range(60000))
         logs = self.result({"ann": log})["logs"]
@@ -232,6 +258,15 @@ class Statements(Case):
 
     def test_one_log_shows_only_that_its_member_knew_no_leader(self):
         self.assertEqual(self.events({"cy": self.logs()["cy"]}, "no-leader", "member-without-leader"), [(61, "c3 knows no leader for 14.0s")])
+
+    def test_a_stalled_leader_is_reported_even_if_the_logs_of_its_followers_end_before(self):
+        logs = self.logs(edit=lambda name, lines: [line for line in lines if line[0] == 0])
+        logs["ann"] += 2 * (zap("ann", 30, "leader failed to send out heartbeat on time", **{"exceeded-duration": "4.5s"}) + "\n")
+        for files in logs, {"ann": logs["ann"]}:
+            self.assertEqual(self.events(files, "no-leader", "stalled-leader"), [
+                (25.5, "the leader a1 sends no heartbeats for 4.5s; the logs do not show whether another member takes over")])
+        longer = {name: log + zap(name, 40, "compacted") for name, log in logs.items()}
+        self.assertEqual(self.events(longer, "no-leader", "stalled-leader"), [(25.5, "no leader for at least 4.5s")])
 
     def test_short_pasted_logs(self):
         self.assertEqual(self.events({"paste": "```\n" + zap("cy", 0, "raft.node: c3 lost leader a1 at term 2") + "\n" +
@@ -278,6 +313,13 @@ class Statements(Case):
         self.assertNotRegex(done.stdout + (self.dir / "checkup/index.html").read_text(), r"term 9|corrupt\b.*crc|<b>|\$\(id")
         self.assertEqual(done.returncode, 0)
 
+    def test_a_panic_during_a_shutdown_is_a_lead_and_other_errors_then_are_none(self):
+        log = self.logs(edit=lambda name, lines: [(0, "compacted"), (1, "received signal; shutting down")])["ann"]
+        error = "tocommit(9) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?"
+        for line, has_lead in (zap("ann", 2, "failed to close", error=error), False), (f"panic: {error}", True):
+            done = self.quorate("explain", "-", "--json", stdin=log + line)
+            self.assertEqual(bool(json.loads(done.stdout)["questions"]), has_lead, line)
+
     def test_a_cause_has_to_be_of_that_member_and_that_time(self):
         expired = "x509: certificate has expired or is not yet valid"
         files = {"c/members": "".join(f"{id}, started, {name}, http://{name}:2380, http://{name}:2379, false\n" for name, id in IDS.items()),
@@ -303,8 +345,8 @@ class Truth(Case):
     def test_each_long_time_without_a_leader_is_reported_and_no_other(self):
         steps = ("{at: 1s, crash: [n1, n2], for: 4s}, {at: 9s, partition: [[n1], [n2], [n3]], for: 4s}, "
                  "{at: 19s, pause: [n1, n2, n3], for: 4s}, {at: 27s, crash: [n1, n2, n3], for: 3s}")
-        long, missed, _, invented = self.simulate(f"{HEALTHY}timeline: [{steps}]\nuntil: 35s\n").compare()
-        self.assertEqual((len(long), missed, invented), (4, [], []))
+        long, missed, stalls, _, invented = self.simulate(f"{HEALTHY}timeline: [{steps}]\nuntil: 35s\n").compare()
+        self.assertEqual((len(long), missed, stalls, invented), (4, [], [], []))
 
     def test_a_healthy_cluster_has_no_finding_and_no_lead(self):
         logs = self.simulate(HEALTHY + "until: 3s\n").logs
@@ -317,10 +359,10 @@ class Truth(Case):
 
 if sys.argv[1:2] == ["--compare"]:
     results = {path: Run(path).compare() for path in sys.argv[2:]}
-    for path, (_, missed, _, invented) in results.items():
+    for path, (_, missed, _, _, invented) in results.items():
         if missed or invented:
             print(f"{path}: missed {missed}, invented {invented}")
-    print("true outages over 2s: {}, missed: {}; reported: {}, invented: {}".format(
-        *(sum(len(result[i]) for result in results.values()) for i in range(4))))
+    print("true outages over 2s: {}, missed: {}, only as a stalled leader: {}; reported: {}, invented: {}".format(
+        *(sum(len(result[i]) for result in results.values()) for i in range(5))))
 else:
     unittest.main()

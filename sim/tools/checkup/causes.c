@@ -253,6 +253,16 @@ void cause_advise_certificates(struct advice *a, const struct profile_member *m)
                            files[i]);
         }
     }
+    bool by_kubeadm = a->profile->settings->launcher == LAUNCHER_KUBELET;
+    advise(a, "On %s, %s.%s", m->name, causes[sign_of(a->profile, m)].fix,
+           by_kubeadm ? " With kubeadm, see `kubeadm certs check-expiration` and `kubeadm certs "
+                        "renew NAME`."
+                      : "");
+    /* This fails until the certificates are replaced, and the user stops at a step that fails. */
+    if ((files[0] != NULL && authorities[0] != NULL) ||
+        (files[1] != NULL && authorities[1] != NULL)) {
+        advise(a, "On %s, check that its CA accepts the certificates.", m->name);
+    }
     for (size_t i = 0; i < COUNT(files); i++) {
         bool repeats = i == 1 && count == 1 && is_same_file(authorities[0], authorities[1]);
         if (files[i] != NULL && authorities[i] != NULL && !repeats) {
@@ -260,11 +270,6 @@ void cause_advise_certificates(struct advice *a, const struct profile_member *m)
                            files[i], files[i]);
         }
     }
-    bool by_kubeadm = a->profile->settings->launcher == LAUNCHER_KUBELET;
-    advise(a, "On %s, %s.%s", m->name, causes[sign_of(a->profile, m)].fix,
-           by_kubeadm ? " With kubeadm, see `kubeadm certs check-expiration` and `kubeadm certs "
-                        "renew NAME`."
-                      : "");
 }
 
 void cause_advise(struct advice *a, const struct profile_member *m)

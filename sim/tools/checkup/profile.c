@@ -174,15 +174,15 @@ static void assume_members(struct profile *p, const struct settings *settings)
     const struct {
         size_t count;
         const char *source;
-    } guesses[] = {
-        {profile_member_responds(first) || logged > PROFILE_MEMBERS_MAX ? 0 : logged,
-         "as at the end of the logs"},
-        {saw_all ? p->count : 0, "as in the status or the metrics, which can show former members"},
-        {p->backup.voters, "as in the backup"},
-        {settings->members, "one for each node with the role etcd"},
-        {initial, "as in initial-cluster, which lacks members that joined later"},
-        {is_alone(settings) ? 1 : 0, "because the settings name no other member"},
-        {MAX(p->count, 3), "as is usual"}};
+    } guesses[] = {{profile_member_responds(first) || logged > PROFILE_MEMBERS_MAX ? 0 : logged,
+                    "as at the end of the logs"},
+                   {saw_all ? p->count : 0,
+                    "as in the status, metrics or logs, which can show former members"},
+                   {p->backup.voters, "as in the backup"},
+                   {settings->members, "one for each node with the role etcd"},
+                   {initial, "as in initial-cluster, which lacks members that joined later"},
+                   {is_alone(settings) ? 1 : 0, "because the settings name no other member"},
+                   {MAX(p->count, 3), "as is usual"}};
     size_t best = 0;
     while (guesses[best].count < MAX(p->count, 1)) {
         best++;

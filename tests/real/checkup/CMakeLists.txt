@@ -1,6 +1,6 @@
 quorate_python_tests(advice.py real)
 # CI can afford only these of the variants; `variants` runs them all.
-foreach(case tls+password:Quorum tls+password:Learners status:Quorum password+status:Replacement)
+foreach(case tls+password:Quorum tls+password:Learners password+status:Replacement)
     string(REPLACE ":" ";" words ${case})
     string(MAKE_C_IDENTIFIER ${case} name)
     string(TOLOWER advice.${name} name)

@@ -18,6 +18,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 COLLECT = HERE.parents[2] / "examples/checkup/collect"
 TOOLS = "etcdctl etcdutl systemctl awk cat chmod chown cp cut diff flock grep install ls mkdir mktemp mv rm sync touch"
 CHANGES = "^mv|^systemctl (start|stop)|member (add|remove|promote|update)|compaction|disarm|snapshot (save|restore)"
+# Further threads of etcd and etcdctl would mostly spin.
+os.environ["GOMAXPROCS"] = "1"
 
 
 def free_urls(count):
@@ -33,7 +35,7 @@ class Case(unittest.TestCase):
     has_units = True  # otherwise the steps describe in words how to stop and start etcd
     has_wal_dirs = False
     # These describe the machine on which the test runs.
-    accepted = "disk-latency,peer-latency,leader-changes,clock-skew,volatile-data"
+    accepted = "disk-latency,peer-latency,timeouts,leader-changes,clock-skew,volatile-data"
 
     def setUp(self):
         self.dir = pathlib.Path(tempfile.mkdtemp())
@@ -89,19 +91,26 @@ class Case(unittest.TestCase):
     def runs(self, name):
         return name in self.processes and self.processes[name].poll() is None
 
-    def start(self, name):
-        if self.runs(name):
-            return
+    def write_settings(self, name):
+        """Returns the member's command line."""
         command = ["etcd", *(f"--{flag}={value}" for flag, value in self.flags[name].items())]
         file, start = (f"{name}.service", "[Service]\nExecStart=") if self.has_units else ("command", "")
         (self.dir / "files" / name / file).write_text(start + " ".join(command))
-        with open(self.dir / "files" / name / "log", "a") as log:
-            self.processes[name] = subprocess.Popen(command, stderr=log)
+        return command
+
+    def start(self, name):
+        if not self.runs(name):
+            with open(self.dir / "files" / name / "log", "a") as log:
+                self.processes[name] = subprocess.Popen(self.write_settings(name), stderr=log)
 
     def stop(self, name):
         if self.runs(name):
             self.processes[name].kill()
             self.processes[name].wait()
+
+    def restart(self, name):
+        self.stop(name)
+        self.start(name)
 
     def wipe(self, name):
         self.stop(name)
@@ -153,9 +162,9 @@ class Case(unittest.TestCase):
         pass
 
     def with_names(self, text):
-        """Without other files than a status, members are called by their URLs."""
+        """Without other files than a status, members are called by their URLs. The value of a flag stays."""
         for name, url in self.urls.items():
-            text = re.sub(re.escape(url) + r"\b", name, text)
+            text = re.sub(rf"(?<!=){re.escape(url)}\b", name, text)
         return text
 
     def findings(self, *words):
@@ -206,9 +215,9 @@ class Case(unittest.TestCase):
             self.flags[match[1]][match[2]] = match[3]
             if match[4]:
                 self.flags[match[1]]["initial-cluster"] = self.printed
-        elif match := re.match(r"On every member, set `--(.*)=(.*)`", text):
+        elif text.startswith("On every member, set"):
             for flags in self.flags.values():
-                flags[match[1]] = match[2]
+                flags.update(re.findall(r"`--(.*?)=(.*?)`", text))
         elif match := re.match(r"On (\w+), make that directory its data-dir", text):
             self.flags[match[1]]["data-dir"] = self.variables["NEW_DATA_DIR"]
         elif text.startswith("Start it with an empty data directory"):
@@ -233,6 +242,16 @@ class Case(unittest.TestCase):
         files = [*self.dir.glob("*/member*/snap/db"), *self.dir.glob("backup.db")]
         self.assertTrue(any(all(key.encode() in data for key in self.keys) for data in map(pathlib.Path.read_bytes, files)), why)
 
+    def run_step(self, step):
+        """Repeats the commands only if the step says so."""
+        deadline = time.monotonic() + 120
+        while (done := self.run_with_failure(step["commands"], SOUND="yes")[0]).returncode != 0:
+            why = f"{step['text']}\n{step['commands']}\n{done.stdout}{done.stderr}"
+            self.assertRegex(step["text"], "until|only when|while it is behind", why)
+            self.assertLess(time.monotonic(), deadline, why)
+            time.sleep(1)
+        self.note_settings(done.stdout)
+
     def follow_once(self, steps):
         for tool in (self.dir / "tools").iterdir():
             if tool.name != "systemctl":
@@ -242,21 +261,14 @@ class Case(unittest.TestCase):
             if match := re.match(r"Look up the ID of (\w+)", step["text"]):
                 self.variables["MEMBER_ID"] = self.ids[match[1]]
             if step["text"].startswith("Restart the changed members"):
-                for name in self.urls:
-                    self.stop(name)
-                    self.start(name)
-                    self.etcdctl(name, "alarm list")
-            if not step["commands"]:
+                for name in sorted(self.urls, key=self.leader().__eq__):
+                    self.restart(name)
+                    self.run_step(step)
+            elif step["commands"]:
+                self.run_step(step)
+                self.assert_safe(bootstrapping, step["text"])
+            else:
                 self.assertTrue(self.do_by_hand(step["text"]), step["text"])
-                continue
-            deadline = time.monotonic() + 120
-            while (done := self.run_with_failure(step["commands"], SOUND="yes")[0]).returncode != 0:
-                why = f"{step['text']}\n{step['commands']}\n{done.stdout}{done.stderr}"
-                self.assertRegex(step["text"], "until|only when|while it is behind", why)
-                self.assertLess(time.monotonic(), deadline, why)
-                time.sleep(1)
-            self.note_settings(done.stdout)
-            self.assert_safe(bootstrapping, step["text"])
 
     def follow(self, steps):
         """Each command fails once. The operator then repeats that step, or all steps if the command changes something.

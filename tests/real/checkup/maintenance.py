@@ -1,0 +1,139 @@
+"""The shorter procedures that `checkup` prints work on real etcd. CI does not run these tests; `variants` does:
+maintenance.py QUORATE [--with=tls+password+status] [TEST]."""
+import json
+import re
+import unittest
+
+from operating import VARIANT, Case
+
+
+class Return(Case):
+    def test_a_stopped_member_and_then_a_stopped_quorum_return_with_their_data(self):
+        self.stop("cy")
+        self.put("ann")
+        self.follow_once(self.steps("cy is unreachable"))
+        self.assert_has_keys("cy")
+        self.stop("bob")
+        self.stop("cy")
+        self.follow_once(self.steps("the quorum is lost"))
+        self.assert_cured()
+
+
+class Certificate(Case):
+    """It needs --with=tls."""
+
+    def issue(self, days):
+        self.wait_for("openssl req -new -key tls.key -subj /O=cy -addext subjectAltName=IP:127.0.0.1 | "
+                      f"openssl x509 -req -CA tls.crt -CAkey tls.key -copy_extensions copy -days {days} -out cy.crt")
+
+    def do_by_hand(self, text):
+        if "renew each expired certificate" in text:
+            self.issue(days=1)
+        return super().do_by_hand(text)
+
+    def test_an_expired_certificate_is_renewed(self):
+        self.issue(days=0)
+        self.wait_for("! openssl verify -CAfile tls.crt cy.crt")
+        self.variables["CERT_FILE"] = str(self.dir / "cy.crt")
+        # A member that its peers reject never serves clients, so only logs show why.
+        self.flags["cy"]["cert-file" if "status" in VARIANT else "peer-cert-file"] = self.variables["CERT_FILE"]
+        self.restart("cy")
+        if "status" in VARIANT:
+            self.etcdctl("cy", "endpoint status 2>&1 | grep 'certificate has expired'")
+        else:
+            self.wait_for("grep -E '(prober|health check).*certificate has expired' files/ann/log")
+        self.follow_once(self.steps("a TLS certificate has expired"))
+        self.assert_cured()
+
+
+class Settings(Case):
+    def test_different_timeouts_and_a_shared_client_url_are_corrected(self):
+        self.flags["cy"]["election-timeout"] = 1500
+        self.restart("cy")
+        self.put("cy")
+        self.accepted = Case.accepted.replace("timeouts,", "")
+        self.follow_once(self.steps("election timeout"))
+        self.assertEqual({flags["election-timeout"] for flags in self.flags.values()}, {self.flags["ann"]["election-timeout"]})
+        self.accepted = Case.accepted
+        self.flags["cy"]["advertise-client-urls"] = self.urls["bob"]
+        self.restart("cy")
+        self.put("cy")
+        self.follow_once(self.steps("the advertised client URL of"))
+        self.assert_cured()
+
+
+class Forced(Case):
+    names = "ann", "bob"
+    accepted = Case.accepted + ",voter-count"
+
+    def do_by_hand(self, text):
+        if "remove the flag" in text:
+            del self.flags["ann"]["force-new-cluster"]
+        return super().do_by_hand(text)
+
+    def test_a_member_that_force_new_cluster_has_dropped_rejoins(self):
+        self.stop("bob")
+        self.flags["ann"]["force-new-cluster"] = "true"
+        self.restart("ann")
+        self.put("ann")
+        steps = self.steps("--force-new-cluster is still set on ann")
+        self.do_by_hand(steps[0]["text"])
+        self.follow_once(steps)
+        self.write_settings("ann")
+        self.follow_once(self.steps("bob is not in the member list"))
+        self.assert_has_keys("bob")
+
+
+class Retirement(Case):
+    names = "ann", "bob", "cy", "di"
+
+    def test_one_of_four_voters_is_removed(self):
+        steps = self.steps("the number of voters is even", "Or retire")
+        self.follow_once(steps)
+        retired = re.match(r"Remove (\w+)", steps[0]["text"])[1]
+        del self.urls[retired]
+        members = self.etcdctl(next(iter(self.urls)), "member list")
+        self.assertEqual(sorted(row.split(", ")[2] for row in members.splitlines()), sorted(self.urls))
+
+
+class Reported(Case):
+    """etcd cannot be brought into these states quickly, so the status of cy is edited."""
+    edit = None
+
+    def edit_files(self):
+        file = self.dir / "files/status"
+        rows = [row for line in file.read_text().splitlines() for row in json.loads(line)]
+        for row in rows:
+            if self.edit is not None:
+                self.edit(row.get("Status") or row["HashKV"], row["Endpoint"] == self.urls["cy"])
+        file.write_text("".join(json.dumps([row for row in rows if kind in row], separators=(",", ":")) + "\n"
+                                for kind in ("Status", "HashKV")))
+
+    def follow_edited(self, title, edit):
+        self.edit = edit
+        steps = self.steps(title)
+        self.edit = None
+        self.follow_once(steps)
+
+    def test_a_member_that_is_older_or_behind_or_has_other_data(self):
+        def older(response, is_cy):
+            if is_cy and "version" in response:
+                response["version"] = re.sub(r"\d+$", lambda patch: str(int(patch[0]) - 1), response["version"])
+
+        def behind(response, is_cy):
+            if not is_cy and "raftIndex" in response:
+                response["raftIndex"] = response["raftAppliedIndex"] = 9000
+
+        def different(response, is_cy):
+            if is_cy and "hash" in response:
+                response["hash"] ^= 1
+
+        self.follow_edited("mixed versions", older)
+        if self.leader() == "cy":
+            self.wait_for(f"etcdctl --endpoints={self.urls['cy']},{self.urls['ann']} move-leader {self.ids['ann']}")
+        self.follow_edited("entries behind", behind)
+        self.follow_edited("cy has other data than the majority", different)
+        self.assert_cured()
+
+
+unittest.main()

@@ -164,8 +164,8 @@ void advise_recovery_from_newest(struct advice *a)
     }
     newest = newest_of(p, responding);
     if (newest != NULL && !is_behind(p, newest, set)) {
-        advise_if(a, "Only if the data of %s is lost for good, go on without that search:",
-                  profile_names(p, rivals_of(p, newest, set)));
+        advise_if(a, "Only if the data of %s is lost for good, rebuild the cluster from %s:",
+                  profile_names(p, rivals_of(p, newest, set)), newest->name);
         advise_recovery(a, newest, false);
     }
 }

@@ -29,11 +29,25 @@ static void say(struct buf *out, const char *html, const char *text)
     xml_escape(out, slice_str(text != NULL ? text : ""));
 }
 
+/* Words between backticks become code. */
+static void say_with_code(struct buf *out, const char *html, const char *text)
+{
+    buf_add_str(out, html);
+    for (struct slice rest = slice_str(text); rest.len > 0;) {
+        xml_escape(out, slice_cut(&rest, '`'));
+        if (rest.len > 0) {
+            buf_add_str(out, "<code>");
+            xml_escape(out, slice_cut(&rest, '`'));
+            buf_add_str(out, "</code>");
+        }
+    }
+}
+
 static void write_advice(const struct advice *a, struct buf *out)
 {
     bool has_condition = false;
     if (a->has_checks) {
-        say(out, "<p class=\"quiet\">", ADVICE_RULE);
+        say_with_code(out, "<p class=\"quiet\">", ADVICE_RULE);
         buf_add_str(out, "</p>\n");
     }
     buf_add_str(out, "<ol>\n");
@@ -47,15 +61,7 @@ static void write_advice(const struct advice *a, struct buf *out)
             has_condition = true;
             continue;
         }
-        buf_add_str(out, "<li>");
-        for (struct slice rest = slice_str(step->text); rest.len > 0;) {
-            xml_escape(out, slice_cut(&rest, '`'));
-            if (rest.len > 0) {
-                buf_add_str(out, "<code>");
-                xml_escape(out, slice_cut(&rest, '`'));
-                buf_add_str(out, "</code>");
-            }
-        }
+        say_with_code(out, "<li>", step->text);
         if (step->commands.len > 0) {
             say(out, "<pre style=\"padding:6px 10px;margin:4px 0 8px\">",
                 buf_cstr(&step->commands));
@@ -114,7 +120,7 @@ static void write_finding(struct state_finding *f, struct buf *out)
     page_badge(out, grade, finding_label(f));
     say(out, " <strong>", f->title);
     say(out, "</strong> <span class=\"quiet\">[", finding_name(f));
-    say(out, "]</span></p><p>", buf_cstr(&f->detail));
+    say_with_code(out, "]</span></p><p>", buf_cstr(&f->detail));
     buf_add_str(out, "</p>\n");
     if (f->advice.steps.count > 0) {
         write_advice(&f->advice, out);

@@ -11,7 +11,16 @@ import unittest
 from operating import QUORATE, VARIANT, Case
 
 
+def hide_free_pages(files):
+    """So few large writes can leave much of the file free, which a defragmentation alone would cure for a moment."""
+    for file in files / "status", *files.glob("*/metrics"):
+        file.write_text(re.sub(r',"dbSizeInUse":\d+|(?m:^etcd_mvcc_db_total_size_in_use.*)', "", file.read_text()))
+
+
 class Space(Case):
+    def edit_files(self):
+        hide_free_pages(self.dir / "files")
+
     def test_old_revisions_are_compacted_away(self):
         etcdctl = f"etcdctl --endpoints={self.urls['ann']}"
         self.wait_for(f"while printf %0100000d 0 | {etcdctl} put big; do :; done; {etcdctl} alarm list | grep NOSPACE")
@@ -23,9 +32,7 @@ class Quota(Case):
     names = ("ann",)
 
     def edit_files(self):
-        """So few large writes leave much of the file free, which a defragmentation would cure for a moment."""
-        for file in self.dir / "files/status", self.dir / "files/ann/metrics":
-            file.write_text(re.sub(r',"dbSizeInUse":\d+|(?m:^etcd_mvcc_db_total_size_in_use.*)', "", file.read_text()))
+        hide_free_pages(self.dir / "files")
 
     def test_the_quota_is_raised_if_a_compaction_frees_nothing(self):
         etcdctl = f"etcdctl --endpoints={self.urls['ann']}"

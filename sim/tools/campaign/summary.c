@@ -1,4 +1,4 @@
-/* The summary of a campaign for a pipe or --verbose: all its labelled lines, then the failures. */
+/* The summary of a campaign for a pipe or --verbose. Scripts read its tables and labelled lines. */
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/each.h"
@@ -11,6 +11,7 @@
 #include "rules/table.h"
 #include "shipped/shipped.h"
 
+#define ROWS_MAX  12 /* with more scenarios than this, the table omits those that passed */
 #define SEEDS_MAX 8
 
 void campaign_number(uint64_t n, struct buf *out)
@@ -124,33 +125,27 @@ static void tell_row(const struct campaign *c, const struct part *part, struct b
     buf_fini(&cell);
 }
 
-/* Without `verbose`, a scenario has a row only if a run of it has not passed. */
 static void tell_table(const struct campaign *c, bool verbose, struct buf *out)
 {
-    struct buf rows = {.mem = c->mem};
-    size_t passed = 0;
-    size_t unbegun = 0;
+    const bool lists_all = verbose || c->parts.count <= ROWS_MAX;
+    size_t hidden = 0;
+    buf_printf(out, "\n  %-32s %7s %6s", "scenario", "runs", "pass");
+    for (size_t i = 0; i < COLUMNS; i++) {
+        if (column_shown(c, i)) {
+            buf_printf(out, " %s", columns[i].title);
+        }
+    }
+    buf_printf(out, " %8s %8s\n", "slowest", "steps");
     ARRAY_EACH (part, c->parts) {
-        if (verbose || part->verdicts[VERDICT_PASS] < part->runs) {
-            tell_row(c, part, &rows);
+        if (lists_all || part->runs == 0 || part->verdicts[VERDICT_PASS] < part->runs) {
+            tell_row(c, part, out);
         } else {
-            *(part->runs > 0 ? &passed : &unbegun) += 1;
+            hidden++;
         }
     }
-    if (rows.len > 0) {
-        buf_printf(out, "\n  %-32s %7s %6s", "scenario", "runs", "pass");
-        for (size_t i = 0; i < COLUMNS; i++) {
-            if (column_shown(c, i)) {
-                buf_printf(out, " %s", columns[i].title);
-            }
-        }
-        buf_printf(out, " %8s %8s\n%s", "slowest", "steps", buf_cstr(&rows));
+    if (hidden > 0) {
+        buf_printf(out, "  ... %zu more, all pass (--verbose lists them)\n", hidden);
     }
-    if (unbegun > 0 || (passed > 0 && rows.len > 0)) {
-        buf_printf(out, "  not listed: %zu that passed, %zu without a run (--verbose lists them)\n",
-                   passed, unbegun);
-    }
-    buf_fini(&rows);
 }
 
 /* The list of failures --------------------------------------------------------------------------*/
@@ -609,13 +604,15 @@ void tell_exit(const struct campaign *c, const char *result, struct buf *out)
 
 static void tell_worst(const struct campaign *c, struct buf *out)
 {
-    char text[96];
+    char text[32];
     bool has_accepted = false;
     ARRAY_EACH (k, c->kinds) {
         has_accepted |= k->known && k->verdict > campaign_worst(c);
     }
-    fmt(text, sizeof(text), "worst: %s%s", verdict_name(campaign_worst(c)),
-        has_accepted ? "; accepted failures do not count" : "");
+    if (has_accepted) {
+        buf_add_str(out, "the worst verdict leaves out the failures that --known accepts\n");
+    }
+    fmt(text, sizeof(text), "worst: %s", verdict_name(campaign_worst(c)));
     tell_exit(c, text, out);
 }
 
@@ -663,20 +660,15 @@ void campaign_tell(struct campaign *c, bool verbose, struct buf *out)
     unchecked_family_tell(c, out);
     overview_tell(c, order, count, out);
     tell_table(c, verbose, out);
-    if (verbose) {
-        focus_tell(c, out);
-    }
+    focus_tell(c, out);
     buf_add_str(out, "\noutcomes: ");
     outcome_sums_write_grades(&c->outcomes, out);
     buf_add_str(out, "\n");
     outcome_sums_write_harms(&c->outcomes, 2, out);
     tell_worth(c, verbose, out);
     goals_tell(c, verbose, out);
-    /* What the runs have not reached qualifies a pass, but not a failure. */
-    if (verbose || campaign_exit(c) == 0) {
-        situations_tell(c, verbose, out);
-        functions_tell(c, verbose, out);
-    }
+    situations_tell(c, verbose, out);
+    functions_tell(c, verbose, out);
     if (c->options.rules) {
         rule_sums_write(&c->rules, out);
     }

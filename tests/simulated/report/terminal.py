@@ -113,7 +113,7 @@ class Campaign(Case):
         self.write("old", "a")
         words = "campaign", "old.yaml", "--seeds=1", "--known=step/*"
         self.assertIn("exit 0 (no new failure, 1 accepted; 1 run: 1 unmet)", on_terminal(*words))
-        self.assertIn("exit 0 (worst: pass; accepted failures do not count; 1 run: 1 unmet)", in_pipe(*words))
+        self.assertIn("the failures that --known accepts\nexit 0 (worst: pass; 1 run: 1 unmet)\n", in_pipe(*words))
 
     def test_the_sentence_of_a_failure_is_not_cut(self):
         self.write("long", self.LONG)
@@ -123,9 +123,15 @@ class Campaign(Case):
     def test_scenarios_without_a_run_and_missed_situations_do_not_precede_a_failure(self):
         self.write("first", "a")
         words = "campaign", "first.yaml", "raft", "--seeds=1", "--max-failures=1", "--jobs=1"
-        for said in on_terminal(*words), in_pipe(*words):
-            self.assertNotRegex(said, "raft-storm-elections|situations")
+        self.assertNotRegex(on_terminal(*words), "raft-storm-elections|situations")
         self.assertIn("No run reached these situations", on_terminal("campaign", "raft-storm-elections", "--seeds=1"))
+
+    def test_a_pipe_has_the_tables_that_scripts_read_whatever_the_result(self):
+        self.write("first", "a")
+        said = in_pipe("campaign", "leader-crash", "nightly", "first.yaml", "raft-storm-elections", "--seeds=1", "--jobs=1")
+        for row in r"leader-crash +1 +1 ", r"first +1 +0 ", r"focus +runs ":
+            self.assertRegex(said, r"\n  " + row)
+        self.assertRegex(said, r"\nhard situations: ")
 
     def test_writes_that_a_passing_run_lost_come_with_the_reason(self):
         said = on_terminal("campaign", "force-new-cluster-loses-writes", "--seeds=1")

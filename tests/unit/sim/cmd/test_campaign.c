@@ -451,7 +451,7 @@ static void test_the_focus_of_runs_is_summed_up_and_stored(void **state)
     (void)state;
     write_file("focus.yaml", "version: 1\nscenario: focus\nmembers: 1\nswarm: {calm: 1}\n"
                              "load: {rate: 10/s}\nuntil: 4s\n");
-    assert_exit(0, "campaign focus.yaml --seeds 1..3 --db focus.db --verbose");
+    assert_exit(0, "campaign focus.yaml --seeds 1..3 --db focus.db");
     assert_says("\n  calm           3       0       100% ");
     assert_null(strstr(output, "\n  storm "));
     assert_exit(0, "campaign focus.yaml --seeds 1..3 --json");

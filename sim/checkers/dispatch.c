@@ -87,5 +87,5 @@ void checkers_run(struct checkers *checkers)
     journal_recognise(journal, named);
     journal_join_failures(journal);
     rules_end(journal);
-    stalls_explain(journal);
+    stalls_name_causes(journal);
 }

@@ -66,6 +66,12 @@ const struct diagnosis *diagnosis_of(const struct journal *journal, const struct
     return kept->diagnosis;
 }
 
+const char *diagnosis_reason(const struct journal *journal)
+{
+    const struct failure *worst = journal_worst_failure(journal);
+    return worst != NULL ? diagnosis_of(journal, worst)->text : "";
+}
+
 void diagnoses_free(struct journal *journal)
 {
     for (size_t i = 0; i < journal->failures.count; i++) {

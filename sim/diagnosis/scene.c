@@ -286,8 +286,11 @@ void scene_set_origin(struct scene *scene)
 
 struct scene scene_of(const struct journal *journal, const struct failure *f, struct mem *mem)
 {
+    struct buf unnamed = {.mem = mem};
     struct buf text = {.mem = mem};
-    format_names(journal, f->text, &text);
+    buf_add_str(&unnamed, f->text);
+    stall_write_site(journal, f, &unnamed);
+    format_names(journal, buf_cstr(&unnamed), &text);
     struct scene scene = {.journal = journal,
                           .mem = mem,
                           .f = f,

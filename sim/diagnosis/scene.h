@@ -191,8 +191,10 @@ void scene_write_faults(const struct scene *scene, struct buf *out);
 void scene_pick_causes(const struct scene *scene, struct findings *findings);
 void scene_pick_requests(const struct scene *scene, struct findings *findings);
 
-/* stalls.c, for recorded runs */
-/* Narrows the scene to the members that make no progress. */
+/* stalls.c */
+/* For a stall, appends lines with the call that got no response, and where the members waited. */
+void stall_write_site(const struct journal *journal, const struct failure *f, struct buf *out);
+/* Narrows the scene to the members that make no progress. It needs a recorded run. */
 struct member_reasons scene_reasons(struct scene *scene);
 
 #endif

@@ -12,12 +12,48 @@ static const struct journal *journal_at_failure(const struct scene *scene)
     return moment != NULL ? journal_at_moment(scene->journal, moment, scene->mem) : scene->journal;
 }
 
-/* What the members wait for ---------------------------------------------------------------------*/
-
 static const char *name_of(const struct journal *journal, size_t member)
 {
     return journal->members[member].spec->name;
 }
+
+/* The unanswered call and the stacks ------------------------------------------------------------*/
+
+static void write_stacks(const struct journal *journal, uint64_t members, int64_t time_ns,
+                         struct buf *out)
+{
+    const char *last = "";
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct stack_sample *sample =
+            (members & bit(i)) != 0 ? stack_sample_near(journal, i, time_ns) : NULL;
+        if (sample != NULL && *sample->text != '\0') {
+            buf_printf(out, "\ngoroutines of %s at ", name_of(journal, i));
+            format_time(journal, sample->time_ns, out);
+            buf_printf(out, "s:%s", strcmp(sample->text, last) == 0 ? " the same" : sample->text);
+            last = sample->text;
+        }
+    }
+}
+
+void stall_write_site(const struct journal *journal, const struct failure *f, struct buf *out)
+{
+    if (!failure_is_stall(f)) {
+        return;
+    }
+    const struct stall_site site = stall_site_of(journal, f);
+    const uint64_t asked = site.call != NULL ? call_member_set(journal, site.call) : 0;
+    if (f->calls.failed == 0 && asked != 0) {
+        buf_printf(out, "\n%s did not complete the %s sent at ",
+                   name_of(journal, (size_t)__builtin_ctzll(asked)),
+                   call_method_name(site.call->method));
+        format_time(journal, site.call->sent_ns, out);
+        buf_add_str(out, "s");
+    }
+    write_stacks(journal, site.members, site.time_ns, out);
+    write_stacks(journal, ~site.members, site.time_ns, out); /* the cause may be at the leader */
+}
+
+/* What the members wait for ---------------------------------------------------------------------*/
 
 static bool is_connected(const struct journal *journal, size_t a, size_t b)
 {
@@ -392,9 +428,31 @@ static void inquire_members(struct inquiry *q)
     }
 }
 
+/* After the faults, each voter of a store has to serve, and then a quorum without the other
+ * members. Returns false if the failure is of neither test. */
+static bool inquire_final_test(struct inquiry *q)
+{
+    const struct failure *f = q->f;
+    if (f->row != rule_at(RULE_EXAMINED_QUORUM) && f->row != rule_at(RULE_STORE_RECOVERS)) {
+        return false;
+    }
+    if (strcmp(f->place, "member") == 0) {
+        inquiry_blame(q, (size_t)__builtin_ctzll(f->members),
+                      "serves no client, although the cluster has recovered");
+    } else if (strcmp(f->place, "quorum") == 0 || strcmp(f->place, "change") == 0) {
+        q->origin.why = "any member of this quorum may be the one that does not take part";
+    } else {
+        return false;
+    }
+    return true;
+}
+
 void inquire_stall(struct inquiry *q)
 {
     const struct journal *journal = q->journal;
+    if (inquire_final_test(q)) {
+        return;
+    }
     q->origin.to_ns = q->scene->failed_ns;
     int64_t from_ns = q->origin.from_ns != 0 ? q->origin.from_ns : q->scene->from_ns;
     if (q->f->row == rule_at(RULE_SETTLE)) {

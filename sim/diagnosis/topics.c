@@ -21,7 +21,7 @@ static const struct topic topics[] = {
      {CLUE_READER, CLUE_COMPACTIONS, CLUE_RESTARTS, CLUE_SENT, CLUE_STREAM, CLUE_WRITES, CLUE_LEASE,
       CLUE_HOLDER},
      0},
-    {"audit/responds", SEARCH_STALL, {AUDIT_CLUES}, 0},
+    {"audit/responds audit/bare", SEARCH_STALL, {AUDIT_CLUES}, 0},
     {"audit/agree audit/database audit/restart", SEARCH_AUDIT, {AUDIT_CLUES}, 0},
     {"audit/goroutine audit/gauge audit/temporary-file", SEARCH_LEAK, {AUDIT_CLUES}, 0},
     {"audit/", SEARCH_CALL, {AUDIT_CLUES}, 0},

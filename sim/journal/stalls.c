@@ -1,6 +1,7 @@
 #include "journal/stalls.h"
 
 #include "base/each.h"
+#include "base/macros.h"
 #include "rules/table.h"
 
 /* A sample from further away says nothing about a failure. */
@@ -36,9 +37,8 @@ static const struct call *unanswered_call(const struct journal *journal, const s
     return NULL;
 }
 
-/* Returns the sample that is nearest to a time, or NULL. */
-static const struct stack_sample *sample_near(const struct journal *journal, size_t member,
-                                              int64_t time_ns)
+const struct stack_sample *stack_sample_near(const struct journal *journal, size_t member,
+                                             int64_t time_ns)
 {
     const struct stack_sample *best = NULL;
     int64_t best_ns = NEAR_NS;
@@ -53,74 +53,50 @@ static const struct stack_sample *sample_near(const struct journal *journal, siz
     return best;
 }
 
-static void add_stacks(const struct journal *journal, uint64_t members, int64_t time_ns,
-                       struct buf *out)
+bool failure_is_stall(const struct failure *f)
 {
-    const char *last = "";
-    for (size_t i = 0; i < journal->member_count; i++) {
-        const struct stack_sample *sample =
-            (members & bit(i)) != 0 ? sample_near(journal, i, time_ns) : NULL;
-        if (sample != NULL && *sample->text != '\0') {
-            buf_printf(out, "\ngoroutines of %s at ", journal->members[i].spec->name);
-            format_time(journal, sample->time_ns, out);
-            buf_printf(out, "s:%s", strcmp(sample->text, last) == 0 ? " the same" : sample->text);
-            last = sample->text;
-        }
-    }
+    return f->verdict == VERDICT_STALLED && f->layout.tail == 0;
 }
 
-/* Returns the most suspicious function of any member; between equals, one of `members`. Without a
- * leader every request waits, so that does not tell why an election has failed. */
-static const char *stuck_function(const struct journal *journal, const struct failure *f,
-                                  uint64_t members, int64_t time_ns)
+struct stall_site stall_site_of(const struct journal *journal, const struct failure *f)
 {
+    const struct call *call = f->calls.failed != 0
+                                  ? &journal->calls.calls.items[f->calls.failed - 1]
+                                  : unanswered_call(journal, f);
+    if (call == NULL) {
+        return (struct stall_site){.members = f->members, .time_ns = f->time_ns};
+    }
+    return (struct stall_site){call, f->members | call_member_set(journal, call),
+                               MIN(call->end_ns, f->time_ns)};
+}
+
+/* Returns the most suspicious function of any member; between equals, one of the site. Without a
+ * leader every request waits, so that does not tell why an election has failed. */
+static const char *stuck_function(const struct journal *journal, const struct failure *f)
+{
+    const struct stall_site site = stall_site_of(journal, f);
     const bool is_election =
         f->row == rule_at(RULE_ELECTION_ENDS) || f->row == rule_at(RULE_STABLE_LEADER) ||
         f->row == rule_at(RULE_CHECK_QUORUM) || f->row == rule_at(RULE_TRANSFER);
     const struct stack_sample *best = NULL;
     for (size_t i = 0; i < journal->member_count; i++) {
-        const struct stack_sample *sample = sample_near(journal, i, time_ns);
+        const struct stack_sample *sample = stack_sample_near(journal, i, site.time_ns);
         if (sample != NULL && sample->stuck_function != NULL &&
             !(is_election && sample->rank == STALL_RANK_WAITS_FOR_RAFT) &&
             (best == NULL || sample->rank < best->rank ||
-             (sample->rank == best->rank && (members & bit(i)) != 0))) {
+             (sample->rank == best->rank && (site.members & bit(i)) != 0))) {
             best = sample;
         }
     }
     return best != NULL ? best->stuck_function : "no-stuck-goroutine";
 }
 
-static void explain(struct journal *journal, struct failure *f)
+void stalls_name_causes(struct journal *journal)
 {
-    struct buf text = {.mem = journal->mem};
-    const struct call *call = f->calls.failed != 0
-                                  ? &journal->calls.calls.items[f->calls.failed - 1]
-                                  : unanswered_call(journal, f);
-    uint64_t asked = call != NULL ? call_member_set(journal, call) : 0;
-    uint64_t members = f->members | asked;
-    int64_t time_ns = call != NULL && call->end_ns < f->time_ns ? call->end_ns : f->time_ns;
-    if (f->calls.failed == 0 && asked != 0) {
-        buf_printf(&text, "\n%s did not complete the %s sent at ",
-                   journal->members[__builtin_ctzll(asked)].spec->name,
-                   call_method_name(call->method));
-        format_time(journal, call->sent_ns, &text);
-        buf_add_str(&text, "s");
-    }
-    add_stacks(journal, members, time_ns, &text);
-    add_stacks(journal, ~members, time_ns, &text); /* the cause may be at the leader */
-    if (journal->audit.stacks.count > 0) {
-        f->cause = failure_cause_named(slice_str(stuck_function(journal, f, members, time_ns)));
-    }
-    f->text = journal_text(journal, "%s%s", f->text, buf_cstr(&text));
-    buf_fini(&text);
-}
-
-void stalls_explain(struct journal *journal)
-{
-    for (size_t i = 0; i < journal->failures.count; i++) {
+    for (size_t i = 0; i < journal->failures.count && journal->audit.stacks.count > 0; i++) {
         struct failure *f = &journal->failures.items[i];
-        if (f->verdict == VERDICT_STALLED && f->layout.tail == 0) {
-            explain(journal, f);
+        if (failure_is_stall(f)) {
+            f->cause = failure_cause_named(slice_str(stuck_function(journal, f)));
         }
     }
 }

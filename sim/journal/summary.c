@@ -128,11 +128,3 @@ struct run_summary journal_summary(const struct journal *journal)
     }
     return sum;
 }
-
-void journal_reason(const struct journal *journal, struct buf *out)
-{
-    const struct failure *worst = journal_worst_failure(journal);
-    if (worst != NULL) {
-        format_names(journal, worst->text, out);
-    }
-}

@@ -33,3 +33,8 @@ void output_listed_origin(const struct journal *journal, const struct run_failur
     json_init(&j, json);
     json_origin(journal, d->failure, &j);
 }
+
+const char *output_listed_reason(const struct journal *journal, const struct run_failure *listed)
+{
+    return diagnosis_of(journal, failure_of(journal, listed))->text;
+}

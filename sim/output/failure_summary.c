@@ -95,16 +95,12 @@ static void add_numbered(size_t number, const char *text, struct buf *out)
  * how many lines were appended. */
 static size_t add_reason(struct journal *journal, size_t number, struct buf *out)
 {
-    struct buf reason;
     size_t lines = 0;
-    buf_init(&reason, journal->mem);
-    journal_reason(journal, &reason);
-    for (const char *at = buf_cstr(&reason); *at != '\0' && lines < REASON_LINES; lines++) {
+    for (const char *at = diagnosis_reason(journal); *at != '\0' && lines < REASON_LINES; lines++) {
         size_t len = strcspn(at, "\n");
         add_numbered(number + lines, journal_text(journal, "%.*s", (int)len, at), out);
         at += len + (at[len] == '\n' ? 1 : 0);
     }
-    buf_fini(&reason);
     return lines;
 }
 

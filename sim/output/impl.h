@@ -3,6 +3,7 @@
 #define OUTPUT_IMPL_H
 
 #include "base/text.h"
+#include "diagnosis/diagnosis.h"
 #include "journal/journal.h"
 #include "output/output.h"
 

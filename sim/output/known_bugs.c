@@ -53,10 +53,7 @@ void json_failures(const struct journal *journal, const struct run_summary *sum,
         run_identifier(f->fingerprint, &f->cause, &text);
         json_key_str(j, "identifier", buf_slice(&text));
         json_key_cstr(j, "rule", f->rule->id);
-        json_key(j, "reason");
-        buf_clear(&text);
-        format_names(journal, f->reason, &text);
-        json_str(j, buf_slice(&text));
+        json_key_cstr(j, "reason", diagnosis_of(journal, failure_of(journal, f))->text);
         bug_match_json(&f->match, j);
         json_origin(journal, failure_of(journal, f), j);
         json_object_end(j);

@@ -596,10 +596,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_key_cstr(&j, "verdict", verdict_name(sum.verdict));
     json_key_cstr(&j, "fingerprint", sum.fingerprint);
     json_key_cstr(&j, "rule", sum.rule != NULL ? sum.rule->id : "");
-    json_key(&j, "reason");
-    format_names(journal, sum.reason, &text);
-    json_str(&j, buf_slice(&text));
-    buf_clear(&text);
+    json_key_cstr(&j, "reason", diagnosis_reason(journal));
     buf_printf(&text, "%016llx", (unsigned long long)sum.trace_hash);
     json_key_str(&j, "trace_hash", buf_slice(&text));
     json_key_u64(&j, "events", sum.events);

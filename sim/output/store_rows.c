@@ -267,7 +267,7 @@ static void save_failures(struct saving *s)
         RESULTDB_ROW(s->store, RESULTDB_VIOLATION, resultdb_int(s->number),
                      resultdb_int((int64_t)i + 1), time_value(s, f->time_ns),
                      resultdb_text(f->checker), resultdb_text(f->rule), resultdb_text(f->place),
-                     resultdb_text(rendered(s, f->text)));
+                     resultdb_text(diagnosis_of(s->journal, f)->text));
     }
 }
 
@@ -434,7 +434,7 @@ void run_save_summary(const struct scenario *sc, uint64_t seed, const char *buil
 static void save_run(struct saving *s, const char *build)
 {
     struct run_summary sum = journal_summary(s->journal);
-    sum.reason = rendered(s, sum.reason);
+    sum.reason = diagnosis_reason(s->journal);
     run_save_summary(s->journal->s, s->journal->options.seed, build, &sum, true, s->store,
                      s->number);
     struct figures figures = figures_of_run(s->journal);

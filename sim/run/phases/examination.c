@@ -192,14 +192,11 @@ static void fail(const struct examiner *e)
     } else if (e->request->error != NULL) {
         buf_printf(&text, "\nthe last error: %s", e->request->error);
     }
-    const struct failure_origin origin = {
-        .from_ns = journal_now(journal) - limit_ns,
-        .why = "any member of this quorum may be the one that does not take part"};
     rule_broken(journal, rule_of(journal),
                 (struct breach){.text = buf_cstr(&text),
                                 .place = is_change ? "change" : "quorum",
                                 .members = e->quorum,
-                                .origin = origin});
+                                .origin.from_ns = journal_now(journal) - limit_ns});
 }
 
 /* Repeats the request until it succeeds, or fails the run. Its limit begins at `since_ns`. */

@@ -1,4 +1,5 @@
 /* The results of a finished run, all of which come from its journal. */
+#include "diagnosis/diagnosis.h"
 #include "run.h"
 #include "simulated/inspection.h"
 
@@ -48,7 +49,7 @@ bool run_is_idle(const struct run *run)
 
 void run_reason(const struct run *run, struct buf *out)
 {
-    journal_reason(run->journal, out);
+    buf_add_str(out, diagnosis_reason(run->journal));
 }
 
 bool run_tell_state(const struct run *run, const char *member, struct buf *out)

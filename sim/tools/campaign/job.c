@@ -169,7 +169,7 @@ void job_report(struct campaign *c, const struct pool_job *job, struct run *run,
     for (size_t i = 0; i < sum.further_count + sum.secondary_count; i++) {
         buf_add(out, &sum.further[i], sizeof(sum.further[i]));
         add_text(out, sum.further[i].fingerprint);
-        add_text(out, sum.further[i].reason);
+        add_text(out, output_listed_reason(run_journal(run), &sum.further[i]));
     }
     add_origins(run, &sum, out);
     buf_clear(&reason);

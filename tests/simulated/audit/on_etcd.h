@@ -4,6 +4,7 @@
 
 #include "base/each.h"
 #include "base/fmt.h"
+#include "diagnosis/diagnosis.h"
 #include "support/broken_etcd.h"
 #include "support/told.h"
 
@@ -47,7 +48,8 @@ static inline void assert_failure(struct fixture *f, const char *fingerprint, co
 {
     ARRAY_EACH (failure, f->run->journal->failures) {
         if (slice_starts_with(slice_str(failure->checker), fingerprint) &&
-            strstr(failure->text, words) != NULL && failure->match.bug == NULL) {
+            strstr(diagnosis_of(f->run->journal, failure)->text, words) != NULL &&
+            failure->match.bug == NULL) {
             return;
         }
     }

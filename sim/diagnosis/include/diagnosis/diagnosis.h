@@ -97,7 +97,7 @@ struct findings {
 struct diagnosis {
     const struct journal *journal;
     const struct failure *failure;
-    const char *text;  /* of the failure, with the names of members */
+    const char *text;  /* the checker's, with the names of members, and the stacks of a stall */
     int64_t failed_ns; /* when the rule was broken, which a checker may notice later */
     uint64_t event;    /* of that time */
     struct subjects subjects;
@@ -117,6 +117,8 @@ struct diagnosis {
 /* `f` is one of the failures of a finished run. The result is valid until diagnoses_free, or until
  * the journal gets another failure. */
 const struct diagnosis *diagnosis_of(const struct journal *journal, const struct failure *f);
+/* Returns the text of the worst failure; "" if the run has none. */
+const char *diagnosis_reason(const struct journal *journal);
 void diagnoses_free(struct journal *journal);
 
 #endif

@@ -358,6 +358,5 @@ void format_expected(const struct step_expect *e, struct buf *out);
 
 /* summary.c */
 struct run_summary journal_summary(const struct journal *journal);
-void journal_reason(const struct journal *journal, struct buf *out);
 
 #endif

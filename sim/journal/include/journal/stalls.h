@@ -1,5 +1,5 @@
-/* Tells for each stall which call got no response from which member, and where the members waited
- * if their stacks were sampled. */
+/* Finds the call and the sampled stacks that belong to a stall. The function in which a member is
+ * stuck becomes a part of the failure's identifier; sim/diagnosis describes the rest. */
 #ifndef JOURNAL_STALLS_H
 #define JOURNAL_STALLS_H
 
@@ -15,7 +15,20 @@
 uint64_t call_member_set(const struct journal *journal, const struct call *call);
 /* True if the call was sent, and has waited long without any response. */
 bool call_is_slow(const struct call *call);
-/* Completes the texts of all stalls. To be called after the checkers. */
-void stalls_explain(struct journal *journal);
+
+struct stall_site {
+    const struct call *call; /* that got no response in time; may be NULL */
+    uint64_t members;        /* that the failure names, and the one that got the call */
+    int64_t time_ns;         /* at which their stacks matter */
+};
+
+/* False for a stall whose text ends with the output of a program. */
+bool failure_is_stall(const struct failure *f);
+struct stall_site stall_site_of(const struct journal *journal, const struct failure *f);
+/* Returns the sample that is nearest to a time; NULL if none is near enough. */
+const struct stack_sample *stack_sample_near(const struct journal *journal, size_t member,
+                                             int64_t time_ns);
+/* Sets the `cause` of all stalls. To be called after the checkers. */
+void stalls_name_causes(struct journal *journal);
 
 #endif

@@ -10,5 +10,7 @@ struct journal;
  * wrapping them, and the JSON member "origin" with its key. */
 void output_listed_origin(const struct journal *journal, const struct run_failure *listed,
                           struct buf *lines, struct buf *json);
+/* Returns its text, which lives as long as the journal. */
+const char *output_listed_reason(const struct journal *journal, const struct run_failure *listed);
 
 #endif

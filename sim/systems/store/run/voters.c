@@ -15,24 +15,23 @@ static void require(const struct phase_host *host, struct final_request *request
     if (!store_has_settled(t)) {
         return;
     }
-    const struct failure_origin origin = {
-        .from_ns = journal_now(journal),
-        .culprit = journal->members[member].spec->name,
-        .why = "serves no client, although the cluster has recovered"};
+    const int64_t from_ns = journal_now(journal);
     request->kind = kind;
     if (final_request_repeat(host, request, bit(member))) {
         rule_held(journal, RULE_STORE_RECOVERS);
     } else if (store_has_settled(t)) {
-        const char *text =
-            journal_text(journal,
-                         "%s served no %s within %llds\n"
-                         "the faults of the timeline had ended; has a member never recovered?%s",
-                         origin.culprit, kind == FINAL_WRITE ? "write" : "read",
-                         (long long)(journal->oracle.bound_ns / SEC_NS),
-                         buf_cstr(&t->platform->driver_record->last_error));
+        const char *text = journal_text(
+            journal,
+            "%s served no %s within %llds\n"
+            "the faults of the timeline had ended; has a member never recovered?%s",
+            journal->members[member].spec->name, kind == FINAL_WRITE ? "write" : "read",
+            (long long)(journal->oracle.bound_ns / SEC_NS),
+            buf_cstr(&t->platform->driver_record->last_error));
         rule_broken(journal, RULE_STORE_RECOVERS,
-                    (struct breach){
-                        .text = text, .place = "member", .members = bit(member), .origin = origin});
+                    (struct breach){.text = text,
+                                    .place = "member",
+                                    .members = bit(member),
+                                    .origin.from_ns = from_ns});
     }
 }
 

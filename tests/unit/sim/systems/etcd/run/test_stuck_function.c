@@ -23,7 +23,7 @@ static void assert_cause(enum rule_name rule, const char *stacks, const char *ex
         .text = "", .stuck_function = function.len > 0 ? buf_cstr(&function) : NULL, .rank = rank};
     fails(RULE_SETTLE, "stalled");
     journal->failures.items->row = rule_at(rule);
-    stalls_explain(journal);
+    stalls_name_causes(journal);
     assert_string_equal(journal->failures.items->cause.name, expected);
     mem_pool_free(pool);
 }

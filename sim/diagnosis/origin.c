@@ -128,6 +128,12 @@ void scene_find_origin(struct scene *scene)
     scene->origin = q.origin;
 }
 
+/* Without a culprit, the run shows only when progress was missing. The cause may be much older. */
+static bool is_only_symptom(const struct scene *scene)
+{
+    return scene->f->verdict == VERDICT_STALLED && scene->origin.culprit == NULL;
+}
+
 static void write_interval(const struct scene *scene, struct buf *out)
 {
     const struct failure_origin *o = &scene->origin;
@@ -142,6 +148,7 @@ static void write_interval(const struct scene *scene, struct buf *out)
     }
     const bool is_early = o->to_ns < scene->journal->zero_ns || never_began(scene->journal);
     buf_add_str(out, is_early ? ", in the warm-up" : "");
+    buf_add_str(out, is_only_symptom(scene) ? " (the stall; its cause is not dated)" : "");
 }
 
 static void write_involved(const struct scene *scene, struct buf *out)
@@ -186,6 +193,7 @@ static const char *words_of(const struct scene *scene,
 void scene_tell_origin(const struct scene *scene, struct diagnosis *d)
 {
     d->origin = scene->origin;
+    d->is_only_symptom = is_only_symptom(scene);
     d->when = words_of(scene, write_interval);
     d->involved = words_of(scene, write_involved);
     d->culprit = words_of(scene, write_culprit);

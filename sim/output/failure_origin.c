@@ -9,6 +9,7 @@ void json_origin(const struct journal *journal, const struct failure *f, struct 
     json_key_object(j, "origin");
     json_key_i64(j, "from_ns", journal_time(journal, d->origin.from_ns));
     json_key_i64(j, "to_ns", journal_time(journal, d->origin.to_ns));
+    json_key_bool(j, "only_symptom", d->is_only_symptom);
     json_key(j, "culprit");
     if (d->origin.culprit != NULL) {
         json_cstr(j, d->origin.culprit);

@@ -76,7 +76,7 @@ static void test_a_stall_is_dated_by_the_first_ignored_requests(void **state)
     }
     repeat(s, "n2", "n3", (struct etcd_message){.type = ETCD_HEARTBEAT}, true); /* it has ended */
     assert_culprit(s, "n3, which read");
-    assert_told(&s->f, "\nwhen:    from 1.000s to 1.200s");
+    assert_told(&s->f, "\nwhen:    from 1.000s to 1.200s\n");
 }
 
 static void test_a_voter_that_ignores_requests_of_a_past_term_is_not_blamed(void **state)
@@ -104,6 +104,7 @@ static void test_a_voter_that_no_request_reaches_is_not_blamed(void **state)
 {
     repeat(*state, "n2", "n3", (struct etcd_message){.type = ETCD_VOTE}, false);
     assert_culprit(*state, "no single member");
+    assert_told(&((struct stall *)*state)->f, "s (the stall; its cause is not dated)\nculprit: ");
 }
 
 static void test_a_voter_that_refuses_without_campaigning_is_blamed(void **state)

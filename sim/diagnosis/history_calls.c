@@ -1,4 +1,5 @@
 /* Chooses the calls that belong to a failure. */
+#include "base/macros.h"
 #include "history.h"
 #include "journal/call_parts.h"
 #include "journal/responder.h"
@@ -305,9 +306,18 @@ static void add_refusals(struct history *h)
     h->room[CLUE_COMPACTIONS] |= has_error(h, first, ERR_ETCD_CORRUPT) ? 2 : 0;
 }
 
+/* Returns true if the list lacks room for the call, but would have had it at first. */
+static bool is_cut_off(const struct history *empty, const struct call *call)
+{
+    const enum clue clue = clue_of_call(empty, call);
+    return empty->room[clue] > 0 && clue != CLUE_SERVED; /* which means only the last write */
+}
+
 static void add_calls(struct history *h)
 {
     const struct call_log *log = &h->journal->calls;
+    const struct history empty = *h;
+    size_t cut = 0;
     size_t searched = 0;
     for (uint32_t i = (uint32_t)log->calls.count; i-- > 0;) {
         const struct call *call = &log->calls.items[i];
@@ -319,14 +329,22 @@ static void add_calls(struct history *h)
             if (history_wants(h, CLUE_CLIENT, call->queued_ns) &&
                 scene_is_of_client(h->scene, call)) {
                 add_call(h, i, CLUE_CLIENT, NULL);
+            } else {
+                cut += history_wants(&empty, CLUE_CLIENT, call->queued_ns) &&
+                       scene_is_of_client(h->scene, call);
             }
         } else if (call->sent_ns <= h->scene->time_ns && searched++ < CALLS_SEARCHED) {
             clue = clue_of_call(h, call);
             if (h->room[clue] > 0) {
                 add_call(h, i, clue, NULL);
+            } else {
+                cut += is_cut_off(&empty, call);
             }
         }
     }
+    history_leave_out(h, cut, "earlier calls of these kinds", NULL);
+    history_leave_out(h, searched - MIN(searched, CALLS_SEARCHED), "calls that were not searched",
+                      NULL);
 }
 
 void history_add_calls(struct history *h)

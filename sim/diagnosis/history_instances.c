@@ -117,14 +117,14 @@ static void add_writes(struct history *h, const char *name, int64_t until_ns)
     const struct call_log *log = &h->journal->instance_calls;
     const struct subjects keys = instance_last_keys(h->scene, name, until_ns);
     size_t count = 0;
-    for (size_t i = log->calls.count; i-- > 0 && count < WRITES_SHOWN;) {
+    for (size_t i = log->calls.count; i-- > 0;) {
         const struct call *call = &log->calls.items[i];
         if (call->sent_ns <= until_ns && !is_listed(h, call) &&
-            instance_call_writes(h->scene, call, &keys)) {
+            instance_call_writes(h->scene, call, &keys) && count++ < WRITES_SHOWN) {
             add_call(h, call, until_ns);
-            count++;
         }
     }
+    history_leave_out(h, count - MIN(count, WRITES_SHOWN), "earlier writes to the keys", name);
 }
 
 /* An instance that has reported the failure is followed up to its report, others until the culprit

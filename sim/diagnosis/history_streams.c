@@ -77,10 +77,13 @@ static enum clue clue_of_message(const struct history *h, const struct call_mess
 static void add_messages(struct history *h)
 {
     const struct call_log *log = &h->journal->calls;
+    const struct history empty = *h;
     size_t ended_at = SIZE_MAX;
+    size_t cut = 0;
     for (size_t i = log->messages.count; i-- > 0;) {
         const struct call_message *m = &log->messages.items[i];
-        enum clue clue = m->at_ns <= h->scene->time_ns ? clue_of_message(h, m) : CLUE_END_OF_LIST;
+        enum clue clue =
+            m->at_ns <= h->scene->time_ns ? clue_of_message(&empty, m) : CLUE_END_OF_LIST;
         if (history_wants(h, clue, m->at_ns)) {
             bool ended = history_add_message(h, m, clue)->routine;
             /* Of a series of answers for an ended lease only the first is listed. */
@@ -90,8 +93,11 @@ static void add_messages(struct history *h)
                 h->room[clue]++;
             }
             ended_at = ended ? h->items.count : SIZE_MAX;
+        } else {
+            cut += empty.room[clue] > 0;
         }
     }
+    history_leave_out(h, cut, "earlier messages of these streams", NULL);
 }
 
 static void add_reader(struct history *h)

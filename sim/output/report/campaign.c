@@ -181,9 +181,9 @@ int report_campaign(struct report_file *file, struct buf *out, struct buf *why)
     buf_add_str(out, "</code></p>\n");
     failures_write_comparison(file, out);
     struct buf outcomes = {.mem = file->mem};
-    const struct outcome_sums sums = outcomes_write_table(file, &outcomes);
-    write_totals(file, outcome_sums_grade(&sums), out);
-    outcomes_write_totals(file, &sums, out);
+    const struct graded_runs runs = outcomes_write_table(file, &outcomes);
+    write_totals(file, outcome_sums_grade(&runs.sums), out);
+    outcomes_write_totals(file, &runs, out);
     int err = failures_write(file, out, why);
     buf_add_slice(out, buf_slice(&outcomes));
     for (size_t i = 0; i < sizeof(queries) / sizeof(queries[0]) && err == 0; i++) {

@@ -6,6 +6,10 @@
 
 #define ROWS_SHOWN      200
 #define OF_NEWEST_BUILD "run IN newest_run "
+/* The runs that have failed, but only in ways that do not count. */
+#define TOLERATED_RUNS                                                                \
+    "(SELECT run FROM tested_failure GROUP BY run HAVING min(status IN ('accepted', " \
+    "'inherited')))"
 
 static const char *column(struct mem *mem, sqlite3_stmt *query, int index)
 {
@@ -67,16 +71,28 @@ void outcome_read(struct report_file *file, struct report *r)
     if (o->lines.len == 0) {
         add_caveat_kinds(file, r->number, &o->lines);
     }
+    query = ask(file,
+                "SELECT max(status) FROM tested_failure WHERE run = ? "
+                "GROUP BY run HAVING min(status IN ('accepted', 'inherited'))",
+                r->number);
+    while (next(query)) {
+        o->tolerated = column(r->mem, query, 0);
+    }
     query = ask(file, "SELECT text FROM artifact WHERE run = ? AND name = 'remarks'", r->number);
     while (next(query)) {
         buf_add_str(&o->lines, column(r->mem, query, 0));
     }
 }
 
+enum grade outcome_colour(const struct stored_outcome *o)
+{
+    return o->tolerated != NULL ? GRADE_UNKNOWN : o->grade;
+}
+
 void outcome_write_section(const struct report *r, struct buf *out)
 {
-    buf_printf(
-        out, "<section class=\"outcome is-%s\"><p><strong>Outcome: ", grade_name(r->outcome.grade));
+    buf_printf(out, "<section class=\"outcome is-%s\"><p><strong>Outcome: ",
+               grade_name(outcome_colour(&r->outcome)));
     xml_escape(out, slice_str(r->outcome.summary));
     buf_add_str(out, "</strong></p>\n<dl>\n");
     for (struct slice rest = buf_slice(&r->outcome.lines); rest.len > 0;) {
@@ -91,39 +107,68 @@ void outcome_write_section(const struct report *r, struct buf *out)
 }
 
 /* A row for each run of the newest build, with a column for each harm. Scenarios with worse
- * outcomes come first. The fourth column marks the last run of a scenario on a server. */
-static const char all_runs[] = "SELECT scenario, server, seed, run = max(run) OVER part"
+ * outcomes come first. The fourth column marks the last run of a scenario on a server, and the
+ * fifth those whose failures do not count. */
+static const char all_runs[] =
+    "SELECT scenario, server, seed, run = max(run) OVER part, run IN " TOLERATED_RUNS
 #define X(NAME, name, ...) ", min(harms ->> '" name "', 1 << 60)"
-    HARMS(X)
+        HARMS(X)
 #undef X
-        " FROM run JOIN outcome USING (run) WHERE json_valid(harms) AND " OF_NEWEST_BUILD
-        "WINDOW part AS (PARTITION BY scenario, server) "
-        "ORDER BY max(instr('good unknown degraded bad', grade)) OVER part DESC, scenario, server, "
-        "run";
+            " FROM run JOIN outcome USING (run) WHERE json_valid(harms) AND " OF_NEWEST_BUILD
+            "WINDOW part AS (PARTITION BY scenario, server) "
+            "ORDER BY max(instr('good unknown degraded bad', grade)) OVER part DESC, scenario, "
+            "server, "
+            "run";
 
-static void write_row(sqlite3_stmt *query, const struct outcome_sums *sums, struct buf *out)
+static void add_run(struct graded_runs *runs, const struct run_outcome *o, sqlite3_stmt *query)
+{
+    outcome_sums_add(&runs->sums, o, NULL, (uint64_t)sqlite3_column_int64(query, 2));
+    if (sqlite3_column_int(query, 4) != 0) {
+        outcome_sums_add(&runs->tolerated, o, NULL, 0);
+    }
+}
+
+/* Accepted and inherited failures get grey badges of their own. */
+static void write_grades(const struct graded_runs *runs, struct buf *out)
+{
+    struct outcome_sums counted = runs->sums;
+    for (enum grade grade = 0; grade < GRADES; grade++) {
+        counted.grades[grade] -= runs->tolerated.grades[grade];
+    }
+    page_grades(out, &counted);
+    for (enum grade grade = 0; grade < GRADES; grade++) {
+        if (runs->tolerated.grades[grade] > 0) {
+            buf_printf(out, "<span class=\"badge unknown\">%llu %s, accepted or inherited</span> ",
+                       (unsigned long long)runs->tolerated.grades[grade], grade_name(grade));
+        }
+    }
+}
+
+static void write_row(sqlite3_stmt *query, const struct graded_runs *runs, struct buf *out)
 {
     buf_add_str(out, "<tr><td><code>");
     xml_escape(out, slice_str(column(out->mem, query, 0)));
     buf_add_str(out, "</code></td><td class=\"w\">");
     xml_escape(out, slice_str(column(out->mem, query, 1)));
+    buf_add_str(out, "</td><td>");
+    write_grades(runs, out);
     buf_add_str(out, "</td>");
-    page_outcome_cells(out, sums);
+    page_harms_cell(out, &runs->sums);
     buf_add_str(out, "</tr>\n");
 }
 
-struct outcome_sums outcomes_write_table(struct report_file *file, struct buf *out)
+struct graded_runs outcomes_write_table(struct report_file *file, struct buf *out)
 {
-    struct outcome_sums all = {0};
-    struct outcome_sums sums = {0};
+    struct graded_runs all = {0};
+    struct graded_runs part = {0};
     size_t rows = 0;
     for (sqlite3_stmt *query = ask(file, all_runs, 0); next(query);) {
         struct run_outcome o = {0};
         for (int harm = 0; harm < HARM_KINDS; harm++) {
-            o.harms[harm] = sqlite3_column_int64(query, 4 + harm);
+            o.harms[harm] = sqlite3_column_int64(query, 5 + harm);
         }
-        outcome_sums_add(&all, &o, NULL, 0);
-        outcome_sums_add(&sums, &o, NULL, (uint64_t)sqlite3_column_int64(query, 2));
+        add_run(&all, &o, query);
+        add_run(&part, &o, query);
         if (sqlite3_column_int(query, 3) == 0) {
             continue;
         }
@@ -134,9 +179,9 @@ struct outcome_sums outcomes_write_table(struct report_file *file, struct buf *o
                              "<th>outcomes</th><th>harm</th></tr>\n");
         }
         if (rows++ < ROWS_SHOWN) {
-            write_row(query, &sums, out);
+            write_row(query, &part, out);
         }
-        sums = (struct outcome_sums){0};
+        part = (struct graded_runs){0};
     }
     buf_add_str(out, rows > 0 ? "</table></div>\n" : "");
     if (rows > ROWS_SHOWN) {
@@ -145,7 +190,7 @@ struct outcome_sums outcomes_write_table(struct report_file *file, struct buf *o
     return all;
 }
 
-void outcomes_write_totals(struct report_file *file, const struct outcome_sums *sums,
+void outcomes_write_totals(struct report_file *file, const struct graded_runs *runs,
                            struct buf *out)
 {
     static const char sql[] =
@@ -158,7 +203,7 @@ void outcomes_write_totals(struct report_file *file, const struct outcome_sums *
     }
     if (out->len > start) {
         buf_add_str(out, "<br>");
-        page_grades(out, sums);
+        write_grades(runs, out);
         buf_add_str(out, "</p>\n");
     }
 }

@@ -146,6 +146,7 @@ static void write_wrong_answer(struct page *p)
 static void write_head(struct page *p)
 {
     const struct summary *s = &p->r->sum;
+    const struct stored_outcome *o = &p->r->outcome;
     struct buf title;
     buf_init(&title, p->r->mem);
     buf_printf(&title, "%s: %s", s->id, s->verdict);
@@ -153,11 +154,18 @@ static void write_head(struct page *p)
     raw(p, "<h1>");
     say(p, s->id);
     raw(p, " ");
-    page_badge(p->out, page_verdict_grade(s->verdict, p->r->outcome.grade), s->verdict);
+    buf_clear(&title);
+    buf_add_str(&title, s->verdict);
+    if (o->tolerated != NULL) {
+        buf_printf(&title, ", %s", o->tolerated);
+    }
+    page_badge(p->out,
+               o->tolerated != NULL ? GRADE_UNKNOWN : page_verdict_grade(s->verdict, o->grade),
+               buf_cstr(&title));
     raw(p, " ");
     buf_clear(&title);
-    buf_printf(&title, "outcome: %s", grade_name(p->r->outcome.grade));
-    page_badge(p->out, p->r->outcome.grade, buf_cstr(&title));
+    buf_printf(&title, "outcome: %s", grade_name(o->grade));
+    page_badge(p->out, outcome_colour(o), buf_cstr(&title));
     raw(p, "</h1>\n<p class=\"quiet\">");
     raw(p, s->real ? "on real processes of " : s->unmodified ? "on simulated " : "on ");
     say(p, s->server);
@@ -169,7 +177,7 @@ static void write_head(struct page *p)
     }
     buf_printf(p->out, "seed %lld</p>\n", (long long)s->seed);
     if (*s->reason != '\0') {
-        raw(p, "<div class=\"why\">");
+        raw(p, o->tolerated != NULL ? "<div class=\"why tolerated\">" : "<div class=\"why\">");
         page_reason(p->r, reason_of(p->r), p->out);
         raw(p, "\n<span class=\"quiet\">fingerprint ");
         say(p, s->fingerprint);

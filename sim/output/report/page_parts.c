@@ -103,13 +103,11 @@ void page_grades(struct buf *out, const struct outcome_sums *sums)
     }
 }
 
-void page_outcome_cells(struct buf *out, const struct outcome_sums *sums)
+void page_harms_cell(struct buf *out, const struct outcome_sums *sums)
 {
     struct buf harms = {.mem = out->mem};
     outcome_sums_write_harms(sums, 0, &harms);
-    buf_add_str(out, "<td>");
-    page_grades(out, sums);
-    buf_add_str(out, "</td><td class=\"harms\">");
+    buf_add_str(out, "<td class=\"harms\">");
     xml_escape(out, buf_slice(&harms));
     buf_add_str(out, "</td>");
     buf_fini(&harms);

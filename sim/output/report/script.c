@@ -226,9 +226,10 @@ static void write_settings(const struct layout *f, int64_t badge_width, struct b
     buf_printf(out, "\n# voters: y of none, pixels of one\nzero = %lld; unit = %lld\n",
                (long long)f->zero, (long long)f->unit);
     buf_printf(out, "badge_width = %lld; badge_colour = 0x%s\n", (long long)badge_width,
-               verdict_is_failure(f->r->sum.verdict) ? "D55E00"
-               : f->r->outcome.grade == GRADE_GOOD   ? "009E73"
-                                                     : "5F6368");
+               f->r->outcome.tolerated != NULL         ? "5F6368"
+               : verdict_is_failure(f->r->sum.verdict) ? "D55E00"
+               : f->r->outcome.grade == GRADE_GOOD     ? "009E73"
+                                                       : "5F6368");
     buf_printf(out, "# dotted lines at faults and starts: only while they are few\nguides = %d\n",
                f->faults.items.count <= GUIDES_MAX ? 1 : 0);
     buf_add_str(

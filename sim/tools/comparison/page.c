@@ -28,7 +28,10 @@ static void write_side(const struct side *side, struct buf *out)
         }
     }
     buf_add_str(out, "</td>");
-    page_outcome_cells(out, &side->outcomes);
+    buf_add_str(out, "<td>");
+    page_grades(out, &side->outcomes);
+    buf_add_str(out, "</td>");
+    page_harms_cell(out, &side->outcomes);
     buf_add_str(out, "</tr>\n");
     buf_fini(&text);
 }

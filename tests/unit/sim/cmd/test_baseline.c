@@ -212,7 +212,10 @@ static void test_an_equally_frequent_failure_is_inherited(void **state)
         0);
     assert_says("<code>inherited</code>");
     assert_int_equal(shell("grep -q 'Compared with the baseline.*no regression' i/index.html"), 0);
-    assert_int_equal(shell("grep -q 'badge bad\">[0-9 ]*unmet' i/index.html"), 1);
+    assert_int_equal(shell("grep -q 'badge bad\"' i/index.html i/run-*/index.html"), 1);
+    assert_int_equal(shell("grep -q 'unknown\">unmet, inherited<' i/run-*/index.html"), 0);
+    assert_int_equal(shell("grep -q '>1 [a-z]*, accepted or inherited</span> </td>' i/index.html"),
+                     0);
     assert_int_equal(campaign("always", "--seeds 1..1 --baseline sim:store=always"), 0);
     assert_says("the same build, so these are the same runs");
     assert_says("both           1         1  step/ctl/@write\n\ninherited: step/ctl/@write");

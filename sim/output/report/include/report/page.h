@@ -17,8 +17,8 @@ void page_badge(struct buf *out, enum grade grade, const char *text);
 void page_svg(struct buf *out, struct slice svg);
 /* Writes a label for each grade that some runs have, with their number. */
 void page_grades(struct buf *out, const struct outcome_sums *sums);
-/* Writes two cells of a table: the grades of some runs, and their harms. */
-void page_outcome_cells(struct buf *out, const struct outcome_sums *sums);
+/* Writes a cell of a table with what the runs did to clients. */
+void page_harms_cell(struct buf *out, const struct outcome_sums *sums);
 /* Returns the colour of a verdict. A pass is green only if the outcome is good. */
 enum grade page_verdict_grade(const char *verdict, enum grade outcome);
 

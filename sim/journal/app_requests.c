@@ -81,13 +81,6 @@ static const char *member_at(const struct app_decoder *d, struct slice address)
 static const char *shown_error(const struct app_decoder *d, struct slice error)
 {
     struct buf text = {.mem = d->journal->mem};
-    /* An error of the JSON API is an object. */
-    ptrdiff_t at = slice_starts_with(error, "{") ? text_find(error, "\"message\":") : -1;
-    if (at >= 0) {
-        struct slice rest = slice_from(error, (size_t)at + strlen("\"message\":"));
-        (void)slice_cut(&rest, '"');
-        error = slice_cut(&rest, '"');
-    }
     text_printable(&text, slice_of(error.ptr, MIN(error.len, ERROR_BYTES)));
     const char *shown = journal_shared(d->journal, slice_str(buf_cstr(&text)));
     buf_fini(&text);
@@ -314,20 +307,11 @@ static void begin_call(struct app_decoder *d, const struct client_event *event)
 
 static enum app_result result_of(const struct client_event *event)
 {
-    struct call call = {.end = CALL_END_ERROR, .status = (uint8_t)event->status};
+    const struct call call = {.end = CALL_END_ERROR, .status = (uint8_t)event->status};
     /* A response of the JSON API that is too large to convert comes as an error. */
     if (event->status == GRPC_OK || slice_starts_with(event->bytes, "{\"header\"") ||
         slice_starts_with(event->bytes, "{\"result\"")) {
         return APP_SERVED;
-    }
-    /* The JSON API has the status in the body of its error. */
-    ptrdiff_t at = event->status == GRPC_UNKNOWN ? text_find(event->bytes, "code\":") : -1;
-    if (at >= 0) {
-        struct slice rest = text_trim(slice_from(event->bytes, (size_t)at + strlen("code\":")));
-        call.status = 0;
-        for (size_t i = 0; i < MIN(rest.len, 2) && rest.ptr[i] >= '0' && rest.ptr[i] <= '9'; i++) {
-            call.status = (uint8_t)(call.status * 10 + rest.ptr[i] - '0');
-        }
     }
     return call_is_refused(&call) ? APP_REJECTED : APP_FAILED;
 }

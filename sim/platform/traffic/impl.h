@@ -97,6 +97,8 @@ void api_call_find(struct api_call *call, struct slice path);
 /* Appends the encoded message; returns false if the text is an error or malformed. */
 bool message_of_json(const ProtobufCMessageDescriptor *type, struct slice text, uint64_t values_max,
                      struct buf *out);
+/* Appends the message of an error of the JSON API, or else the text itself. Returns its status. */
+enum grpc_status error_of_json(struct slice text, struct buf *out);
 /* These append the fields of a message, such as `key="a" lease=7`. */
 void words_of_protobuf(const ProtobufCMessageDescriptor *type, struct slice bytes, struct buf *out);
 void words_of_json(const ProtobufCMessageDescriptor *type, struct slice text, struct buf *out);

@@ -1,7 +1,9 @@
 /* Finds the method of a path, and writes messages in words. */
+#include <json-c/json.h>
 #include <strings.h>
 
 #include "base/fmt.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
 #include "pb/election.pb-c.h"
@@ -167,11 +169,58 @@ bool message_of_json(const ProtobufCMessageDescriptor *type, struct slice text, 
     return is_message;
 }
 
+/* Returns the object at the front of the text, for json_object_put; NULL: there is none. */
+static struct json_object *small_object(struct slice text, struct mem *mem)
+{
+    struct buf copy = {.mem = mem};
+    struct slice value;
+    struct json_object *tree = NULL;
+    if (pb_json_check(text, VALUES_MAX, &value, &copy) == 0) {
+        /* The default hash function would ask the system for a random number. */
+        json_global_set_string_hash(JSON_C_STR_HASH_PERLLIKE);
+        buf_add_slice(&copy, value);
+        tree = json_tokener_parse(buf_cstr(&copy));
+    }
+    buf_fini(&copy);
+    return tree;
+}
+
+/* Returns NULL if `object` is none, or has no member of this name and type. */
+static struct json_object *member_of(struct json_object *object, const char *name,
+                                     enum json_type type)
+{
+    struct json_object *member = NULL;
+    return json_object_object_get_ex(object, name, &member) && json_object_is_type(member, type)
+               ? member
+               : NULL;
+}
+
+enum grpc_status error_of_json(struct slice text, struct buf *out)
+{
+    text = slice_of(text.ptr, MIN(text.len, MESSAGE_BYTES_MAX));
+    struct json_object *tree = small_object(text, out->mem);
+    /* A stream wraps its error, and up to etcd 3.5 calls the status `grpc_code`. */
+    struct json_object *wrapped = member_of(tree, "error", json_type_object);
+    struct json_object *error = wrapped != NULL ? wrapped : tree;
+    struct json_object *message = member_of(error, "message", json_type_string);
+    struct json_object *code = member_of(error, "grpc_code", json_type_int);
+    const int status =
+        json_object_get_int(code != NULL ? code : member_of(error, "code", json_type_int));
+    buf_add_slice(out, message != NULL ? slice_str(json_object_get_string(message)) : text);
+    json_object_put(tree);
+    return status > GRPC_OK && status <= GRPC_UNAUTHENTICATED ? (enum grpc_status)status
+                                                              : GRPC_UNKNOWN;
+}
+
 void words_of_json(const ProtobufCMessageDescriptor *type, struct slice text, struct buf *out)
 {
     struct buf bytes = {.mem = out->mem};
     if (message_of_json(type, text, VALUES_MAX, &bytes)) {
         words_of_protobuf(type, buf_slice(&bytes), out);
+    } else if (slice_starts_with(text, "{\"error\"")) {
+        buf_add_str(out, "error: ");
+        (void)error_of_json(text, out);
+        out->len = MIN(out->len, WORDS_BYTES);
     } else {
         text = unwrapped(text);
         buf_add(out, text.ptr, text.len < WORDS_BYTES ? text.len : WORDS_BYTES);

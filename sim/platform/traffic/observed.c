@@ -206,8 +206,7 @@ void observed_json(struct traffic *t, bool answer, bool is_error, struct slice b
     if (is_message || !answer) {
         observed_message(t, call, answer, is_message ? buf_slice(&bytes) : slice_str(""));
     } else {
-        call->status = GRPC_UNKNOWN;
-        buf_add(&call->error, body.ptr, MIN(body.len, MESSAGE_BYTES_MAX));
+        call->status = error_of_json(body, &call->error);
     }
     if (answer && (!is_message || !is_stream(call->method))) {
         observed_end(t, call, STREAM_FINISHED);

@@ -1,8 +1,11 @@
 /* Tells the protocols apart, and reads HTTP/1.1. */
 #include "base/fmt.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "engine/engine.h"
 #include "impl.h"
+
+#define ERROR_BYTES 200 /* in a line of the trace */
 
 struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t node,
                             const char *member)
@@ -63,7 +66,8 @@ static void tell_body(struct traffic *t, bool answer)
     struct buf words = {.mem = t->mem};
     if (answer && !slice_eq_str(status, "200")) {
         buf_printf(&words, "HTTP %.*s ", (int)status.len, (const char *)status.ptr);
-        buf_add(&words, body.ptr, body.len < 200 ? body.len : 200);
+        (void)error_of_json(body, &words);
+        words.len = MIN(words.len, ERROR_BYTES);
     } else if (t->held[answer].len > MESSAGE_BYTES_MAX) {
         buf_add_str(&words, "(a long message)");
     } else if (t->call.types[answer] != NULL && engine_traced(t->engine)) {

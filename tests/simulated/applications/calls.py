@@ -57,6 +57,18 @@ class Metrics(Case):
         calls, _ = json_run(self, "", line, more="until: 2s")
         self.assertEqual((calls["calls_served"], calls["calls_failed"]), (2, 0))
 
+    def test_an_error_of_the_json_api_has_its_status_and_its_message(self):
+        post = "curl -s ${ETCDCTL_ENDPOINTS%%,*}/v3"
+        line = (f"""w={post}/kv/put -d '{{"key": "YQ=="}}'; {post}/kv/put -d '{{"key": "YQ==", "lease": 7}}'; sleep 5; """
+                f"""{post}/watch -H 'Grpc-Metadata-hasleader: true' -d '{{"create_request": {{"key": "YQ=="}}}}'; sleep 99""")
+        file = self.scenario("w: {endpoints: n1}", "at: 1s, crash: [n2, n3]", members=MEMBERS, more="until: 8s")
+        for platform in "sim", "sim:etcd":
+            self.quorate("run", file, "--on", platform, "--app", line, "--db", f"{platform}.db")
+            replay = "replay", "--db", f"{platform}.db", "--app", line
+            said = self.quorate(*replay, "--calls", "--only", "w.1")
+            self.assertRegex(said, r"(?s)-> refused: etcdserver: requested lease not found\n.*: etcdserver: no leader\n")
+            self.assertNotIn('"message"', said + self.quorate(*replay, "--kinds", "answer"))
+
     def test_expect_limits_each_metric(self):
         line = f"w={GET}; {GET} --rev=99; sleep 99"
         right = {"calls-served": 1, "calls-failed": 0, "calls-rejected": 1, "calls-in-faults": 0, "lost-leases": 0,

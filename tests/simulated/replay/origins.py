@@ -212,7 +212,7 @@ class CallsOfApplications(Case):
         self.assertEqual((put["client"], put["method"], put["end"]), ("w.1", "Put", "ok"))
         self.assertIn('Put {key: "job", value: "1"}', self.quorate(*replay, "--call", str(put["call"])))
         self.assertRegex(self.quorate(*replay, "--method", "Range", "--only", "w.1"),
-                         r'(?s)Range {key: "web"}\n.*-> revision .*Range {}\n.*-> error: .*key is not provided')
+                         r'(?s)Range {key: "web"}\n.*-> revision .*Range {}\n.*-> [a-z ]+: etcdserver: key is not provided\n')
         everything = self.quorate(*replay, "--calls")
         self.assertRegex(everything, r"(?s)probe-put to .*w\.1 to n\d: LeaseGrant.*probe-put to ")
         self.assertNotIn("secret", everything)

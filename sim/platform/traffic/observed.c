@@ -2,6 +2,7 @@
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "client/event.h"
+#include "engine/engine.h"
 #include "env/observer.h"
 #include "impl.h"
 
@@ -190,6 +191,15 @@ void observed_end(struct traffic *t, struct observed_call *call, enum stream_end
     *call = (struct observed_call){.token.mem = mem, .error.mem = mem, .response.mem = mem};
 }
 
+/* Converting a large response costs more than the member's work on it. Unless the run is traced,
+ * the listener only needs to know that it has come, and the TTL of a new lease. */
+static bool is_content_unneeded(const struct traffic *t, struct slice response)
+{
+    const struct observed_call *call = &t->observed;
+    return !engine_traced(t->engine) && !is_stream(call->method) && !call->loses_response &&
+           call->method != &client_lease_grant && slice_starts_with(response, "{\"header\"");
+}
+
 void observed_json(struct traffic *t, bool answer, bool is_error, struct slice body)
 {
     struct observed_call *call = &t->observed;
@@ -202,7 +212,8 @@ void observed_json(struct traffic *t, bool answer, bool is_error, struct slice b
         return;
     }
     bool is_message =
-        !is_error && message_of_json(t->call.types[answer], body, JSON_VALUES_MAX, &bytes);
+        !is_error && ((answer && is_content_unneeded(t, body)) ||
+                      message_of_json(t->call.types[answer], body, JSON_VALUES_MAX, &bytes));
     if (is_message || !answer) {
         observed_message(t, call, answer, is_message ? buf_slice(&bytes) : slice_str(""));
     } else {

@@ -23,7 +23,8 @@ void traffic_observe(struct traffic *traffic, struct observer *observer, const c
 /* Like traffic_observe, for the calls that the trace shows: with the JSON API and all services but
  * Auth, and without tokens. Any other response with an HTTP status of 2xx or 4xx is a CLIENT_NOTE
  * whose `bytes` is the path, and whose `status` is GRPC_OK for the former. So is the server's part
- * of a handshake of TLS, with an empty path. */
+ * of a handshake of TLS, with an empty path. Without a trace, a unary response of the JSON API may
+ * be reported as an empty message, except that of LeaseGrant. */
 void traffic_listen(struct traffic *traffic, struct observer *observer, const char *endpoint);
 
 enum traffic_loss {

@@ -82,6 +82,10 @@ static int conclude(struct run *run, size_t index, struct task_question *q)
                    ? STATUS_PENDING
                    : respond(q, STATUS_NOT_DONE, "the timeline has ended; raise `until`\n");
     }
+    if (record->fired_ns == NEVER_NS && record->op != SIZE_MAX) {
+        buf_printf(q->response, "the command cannot start: %s\n", record->got);
+        return STATUS_NOT_DONE;
+    }
     if (record->fired_ns == NEVER_NS && step->trigger.kind == TRIGGER_WHEN) {
         return respond(q, STATUS_NOT_DONE,
                        "the condition was not true in time, or the step then had no target\n");

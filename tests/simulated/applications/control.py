@@ -51,6 +51,14 @@ class Steps(Case):
             quoratectl put a 1""", "--json"))
         self.assertEqual(run["outcome"]["leaderless_ns"], 0)
 
+    def test_a_command_that_cannot_start_gets_an_error_at_once(self):
+        script(self, """ask 200 '' 'power-off: n1'
+            before=$(date +%s)
+            ask 409 'cannot start: its host has no power' 'ctl: get a, host: n1'
+            [ $(($(date +%s) - before)) -le 1 ]
+            ask 200 '' 'start: n1'
+            until quoratectl put a 1; do sleep 1; done""")
+
     def test_the_scenario_has_to_allow_it(self):
         (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: 1\nuntil: 2s")
         script(self, """[ -z "${QUORATE_CONTROL:-}" ]; ask 403 'control: true' 'crash: n1'; quoratectl put a 1""",

@@ -66,7 +66,7 @@ class Metrics(Case):
             self.quorate("run", file, "--on", platform, "--app", line, "--db", f"{platform}.db")
             replay = "replay", "--db", f"{platform}.db", "--app", line
             said = self.quorate(*replay, "--calls", "--only", "w.1")
-            self.assertRegex(said, r"(?s)-> refused: etcdserver: requested lease not found\n.*: etcdserver: no leader\n")
+            self.assertRegex(said, r"(?s)-> error: etcdserver: requested lease not found\n.*: etcdserver: no leader\n")
             self.assertNotIn('"message"', said + self.quorate(*replay, "--kinds", "answer"))
 
     def test_expect_limits_each_metric(self):

@@ -1,6 +1,7 @@
 """How much faster than real time the simulator runs three instances of the Python worker in examples/leader, and
 how much CPU time the metrics of their calls add, against the same build with QUORATE_NO_APP_METRICS."""
 
+import math
 import os
 import resource
 import statistics
@@ -13,7 +14,7 @@ EXAMPLE = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.a
 TIMELINE_SECONDS = 40
 LEAST = 20  # times faster than real time, on sim
 METRICS_MOST = 1.05  # times the CPU time without them
-PAIRS = 15
+PAIRS = 20
 
 
 def cpu_seconds():
@@ -32,23 +33,37 @@ def run(quorate, platform, seed):
     return wall, cpu
 
 
-def campaign_seconds(quorate, work, more_variables):
-    cpu = cpu_seconds()
-    subprocess.run([quorate, "campaign", os.path.join(EXAMPLE, "one-leader.yaml"), "--seeds", "1..2", "--jobs", "1",
-                    "--app", f"worker=python3 {EXAMPLE}/corrected.py"], cwd=work, stdout=subprocess.DEVNULL, check=True,
-                   env={**os.environ, **more_variables})
-    return cpu_seconds() - cpu
+def start_campaign(quorate, work, seed, more_variables):
+    return subprocess.Popen([quorate, "campaign", os.path.join(EXAMPLE, "one-leader.yaml"), "--seeds", str(seed), "--jobs", "1",
+                             "--app", f"worker=exec {sys.executable} -B {EXAMPLE}/corrected.py"], cwd=work,
+                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                            env={**os.environ, **more_variables},
+                            preexec_fn=lambda: os.sched_setaffinity(0, {max(os.sched_getaffinity(0))}))
+
+
+def seconds_of(process):
+    before = cpu_seconds()
+    if process.wait() != 0:
+        sys.exit(f"this campaign fails: {process.args}")
+    return cpu_seconds() - before
+
+
+def ratio_of_pair(quorate, work, seed):
+    """Other load changes the CPU time of a run by a third, through caches and clock rates. So both runs share one core at the
+    same time, where it slows them alike."""
+    variables = {"with": {}, "without": {"QUORATE_NO_APP_METRICS": "1"}}
+    processes = {side: start_campaign(quorate, work, seed, variables[side]) for side in sorted(variables, reverse=seed % 2 == 0)}
+    return seconds_of(processes["with"]) / seconds_of(processes["without"])
 
 
 def metrics_cost(quorate):
     """On the built-in server, where the application's share of the CPU time is largest."""
     with tempfile.TemporaryDirectory() as work:
-        ratios = [campaign_seconds(quorate, work, {}) / campaign_seconds(quorate, work, {"QUORATE_NO_APP_METRICS": "1"})
-                  for _ in range(PAIRS)]
-    ratio = statistics.median(ratios)
-    print(f"  CPU time with the metrics of calls, times that without: {ratio:.3f} (at most {METRICS_MOST}; "
-          f"{min(ratios):.2f} to {max(ratios):.2f} in {PAIRS} pairs)")
-    if ratio > METRICS_MOST:
+        logarithms = [math.log(ratio_of_pair(quorate, work, seed)) for seed in range(1, PAIRS + 1)]
+    mean, error = statistics.mean(logarithms), 2 * statistics.stdev(logarithms) / math.sqrt(PAIRS)
+    print(f"  CPU time with the metrics of calls, times that without: {math.exp(mean):.3f} (at most {METRICS_MOST}; "
+          f"95 % interval of {PAIRS} pairs: {math.exp(mean - error):.3f} to {math.exp(mean + error):.3f})")
+    if math.exp(mean) > METRICS_MOST:
         sys.exit("the metrics of applications cost too much CPU time")
 
 

@@ -98,6 +98,11 @@ static void test_a_leader_without_a_quorum_is_excused_only_by_the_delays_of_that
     UNCHECKED(RULE_CHECK_QUORUM, NEEDS_SOUND_LINKS);
     expect(CUT_OFF("{at: 3s, cpu: {member: n1, slow: 1s}}"), bit(0), "", "not judged");
     UNCHECKED(RULE_CHECK_QUORUM, NEEDS_ORDINARY);
+    /* The faults of other members and of their links do not matter. */
+    expect(CUT_OFF("{at: 0s, link: n2 -> n3, delay: 50ms, loss: 1%}"), bit(0),
+           "election/check-quorum", "n1 leads");
+    expect(CUT_OFF("{at: 3s, cpu: {member: n2, slow: 1ms}}"), bit(0), "election/check-quorum",
+           "n1 leads");
 }
 
 static void test_a_removed_member_must_end_once_it_reaches_the_leader(void **state)
@@ -150,6 +155,8 @@ static void test_a_transfer_must_succeed_only_if_its_target_has_no_fault(void **
          "]\n"
     expect(TRANSFER(""), bit(2), "oracle/must/transfer", "the leader did not hand over");
     BROKEN(RULE_TRANSFER);
+    expect(TRANSFER("") "machines: {sync: 60ms}\n", bit(2), "oracle/must/transfer",
+           "the leader did not hand over");
     expect(TRANSFER(", {at: 1500ms, ctl: member remove 1234}"), bit(2), "", "verdict: pass");
     UNCHECKED(RULE_TRANSFER, NEEDS_LONE_REQUEST);
     expect(TRANSFER(", {at: 2400ms, crash: n3}"), bit(2), "", "verdict: pass");

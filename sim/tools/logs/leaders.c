@@ -358,9 +358,10 @@ static void note_alone(struct tracing *t, size_t member)
  * only the stall is certain. */
 static void note_stall(struct tracing *t, int64_t to_ns)
 {
-    struct log_fact *last = t->stalls.count > 0 ? &t->stalls.items[t->stalls.count - 1] : NULL;
-    if (last != NULL && last->member == t->leader && last->to_ns == t->now_ns) {
-        last->to_ns = to_ns;
+    size_t last = t->stalls.count - 1;
+    if (t->stalls.count > 0 && t->stalls.items[last].member == t->leader &&
+        t->stalls.items[last].to_ns == t->now_ns) {
+        t->stalls.items[last].to_ns = to_ns;
     } else {
         *ARRAY_PUSH(t->h->mem, t->stalls) = (struct log_fact){
             .kind = FACT_STALLED, .member = t->leader, .from_ns = t->now_ns, .to_ns = to_ns};

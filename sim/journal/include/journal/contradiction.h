@@ -16,8 +16,9 @@ struct objection {
         size_t len;
     } keys[OBJECTION_KEYS]; /* that it is about; longer ones are left out */
     size_t key_count;
-    int64_t lease; /* 0: none */
-    int error;     /* if negative: the one that the model expects */
+    int64_t lease;  /* 0: none */
+    int64_t missed; /* the revision of an event that a watch lacks; 0: none */
+    int error;      /* if negative: the one that the model expects */
 };
 
 void objection_add_key(struct objection *objection, struct slice key);

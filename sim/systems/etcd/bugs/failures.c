@@ -205,6 +205,7 @@ bool etcd_has_signature(struct journal *journal, const struct responses_finding 
     struct failure f = {.row = finding->rule,
                         .checker = rule_fingerprint(finding->rule),
                         .time_ns = call->end != CALL_END_NONE ? call->end_ns : journal_now(journal),
+                        .objection = finding->objection,
                         .calls.failed = finding->call + 1,
                         .calls.earlier = finding->witness != CALL_NONE ? finding->witness + 1 : 0};
     name_by_signature(journal, &f);

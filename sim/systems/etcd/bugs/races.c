@@ -85,10 +85,65 @@ static struct bug_match match_blocked_leader(const struct bug *bug, struct journ
     return NO_MATCH;
 }
 
-static struct bug_match blocked_leader(const struct bug *bug, struct journal *journal,
+/* Returns when the stream got an event of this revision or a later one; or else when it or the
+ * timeline ended. */
+static int64_t delivered_ns(struct journal *journal, uint32_t stream, revision_t revision)
+{
+    int64_t until_ns = MIN(call_at(journal, stream)->end_ns, journal->end_ns);
+    ARRAY_EACH (m, journal->calls.messages) {
+        if (m->call != stream || !m->received || m->at_ns >= until_ns) {
+            continue;
+        }
+        Etcdserverpb__WatchResponse *response =
+            call_message_unpack(&journal->calls, m, journal->mem);
+        size_t count = response != NULL ? response->n_events : 0;
+        if (count > 0 && response->events[count - 1]->kv->mod_revision >= revision) {
+            until_ns = m->at_ns;
+        }
+        pb_free(journal->mem, (ProtobufCMessage *)response);
+    }
+    return until_ns;
+}
+
+/* Returns when a poll first showed the revision; INT64_MAX: never. SIZE_MAX is any member. */
+static int64_t reached_ns(const struct journal *journal, size_t member, revision_t revision)
+{
+    ARRAY_EACH (poll, journal->polls) {
+        if ((member == SIZE_MAX || poll->member == member) && poll->revision >= revision) {
+            return poll->time_ns;
+        }
+    }
+    return INT64_MAX;
+}
+
+/* Matches if the member of the watch applied the missing revision only when its Raft loop was
+ * unblocked, and if the silence had ended soon after that. */
+static struct bug_match match_blocked_watch(const struct bug *bug, struct journal *journal,
+                                            uint32_t stream, revision_t missed)
+{
+    size_t member = call_responder(journal, call_at(journal, stream));
+    int64_t due_ns = reached_ns(journal, SIZE_MAX, missed);
+    int64_t until_ns = due_ns != INT64_MAX ? unblocked_ns(journal, member, due_ns) : INT64_MAX;
+    int64_t applied_ns = reached_ns(journal, member, missed);
+    if (until_ns == INT64_MAX || applied_ns < until_ns || applied_ns > until_ns + SEC_NS / 2 ||
+        delivered_ns(journal, stream, missed) > until_ns + SEC_NS / 2) {
+        return NO_MATCH;
+    }
+    return etcd_match(journal, bug, member, due_ns,
+                      journal_text(journal,
+                                   "%s lagged from %s until %s, when it got rid of late "
+                                   "responses to ReadIndex",
+                                   name_of_member(journal, member), etcd_seconds(journal, due_ns),
+                                   etcd_seconds(journal, until_ns)));
+}
+
+static struct bug_match blocked_member(const struct bug *bug, struct journal *journal,
                                        const struct symptom *s)
 {
     const struct failure *f = s->failure;
+    if (f->row == rule_at(RULE_WATCH_SILENT) && f->objection != NULL && f->objection->missed != 0) {
+        return match_blocked_watch(bug, journal, f->calls.failed - 1, f->objection->missed);
+    }
     if (f->row == rule_at(RULE_FLAG) && strcmp(f->place, "heartbeat-interval") == 0) {
         return match_blocked_leader(bug, journal, f->members, f->origin.from_ns, f->origin.from_ns);
     }
@@ -169,10 +224,10 @@ static const struct bug rows[] = {
      .evidence =
          "a member has logged \"timed out sending read state\" while the request waited; or a "
          "leader has sent no heartbeat until it logged that, or discarded two late responses at "
-         "once",
-     .unnamed = "the wait of a follower that a later read ends",
+         "once; or the member of a silent watch has lacked the revision until then",
+     .unnamed = "the wait of a call at a follower that a later read ends",
      .claims = CLAIMS({.signature = {"oracle/must/call", .during = {INCIDENT_READ_STATE_WAITS, 0}}},
-                      {.symptoms = SYMPTOM_FAILURE, .recognise = blocked_leader},
+                      {.symptoms = SYMPTOM_FAILURE, .recognise = blocked_member},
                       {.signature = {"step/ctl", .of_any_member = true,
                                      .during = {INCIDENT_READ_STATE_WAITS, 50 * MS_NS}}})},
     {.name = "first-boot-interrupted",

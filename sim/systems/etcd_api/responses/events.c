@@ -7,6 +7,7 @@
 static void fail_missing(struct verifier *a, const struct watcher *w, enum rule_name rule,
                          const struct model_version *change, const struct exchange *witness)
 {
+    a->objection.missed = change->revision;
     verifier_fail(a, rule, w->stream, witness, "the watch %s %s the %s of %s at revision %lld%s",
                   fields_text(a->scratch, w->request),
                   rule == RULE_WATCH_WHOLE

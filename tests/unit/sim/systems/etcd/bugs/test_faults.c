@@ -211,6 +211,24 @@ KNOWN(leader_that_sends_heartbeats_is_not_blocked, "late-read-states-block-raft"
         wrong ? now - 50 * MS_NS : now;
 }
 
+KNOWN(watch_waits_only_for_what_its_blocked_member_lacks, "late-read-states-block-raft", "3.5.30")
+{
+    ok(METHOD_WATCH, "'create_request':{" A "}", 1, "'created':true");
+    answer(METHOD_WATCH, 2, "'events':[{'kv':{" A ",'mod_revision':2}}]");
+    at(now);
+    static const struct objection objection = {.missed = 3};
+    shows(1, 9, 3);
+    shows(0, 8, wrong ? 3 : 2);
+    at(now + 600 * MS_NS);
+    for (int i = 0; i < 2; i++) {
+        logs(0, "ignored out-of-date read index response; local node", "");
+    }
+    shows(0, 9, 3);
+    answer(METHOD_WATCH, 3, "'events':[{'kv':{" A ",'mod_revision':3}}]");
+    fails_with(RULE_WATCH_SILENT,
+               (struct breach){.call = journal->calls.calls.items, .objection = &objection});
+}
+
 KNOWN(lock_waits_for_a_stream_with_refused_watches, "refused-watches-block-locks", "3.7.1")
 {
     *PUSH(journal, journal->audit.stacks) = (struct stack_sample){
@@ -728,6 +746,7 @@ int main(void)
         cmocka_unit_test(test_overwritten_entries_explain_no_vote_without_fsync),
         cmocka_unit_test(test_one_late_read_state_does_not_block_the_leader),
         cmocka_unit_test(test_leader_that_sends_heartbeats_is_not_blocked),
+        cmocka_unit_test(test_watch_waits_only_for_what_its_blocked_member_lacks),
         cmocka_unit_test(test_lock_waits_for_a_stream_with_refused_watches),
         cmocka_unit_test(test_added_voter_also_waits_for_a_peer_that_was_removed_since),
         cmocka_unit_test(test_added_voter_publishes_late_after_its_wait),

@@ -26,6 +26,33 @@ static bool has_lost_rename(const struct journal *journal, const struct incident
     return false;
 }
 
+/* Returns the size of the quorum that the member had last shown by this time; 0: none. */
+static size_t quorum_at(const struct journal *journal, size_t member, int64_t time_ns)
+{
+    size_t quorum = 0;
+    ARRAY_EACH (change, journal->configs) {
+        if (change->member == member && change->time_ns <= time_ns) {
+            quorum = oracle_quorum(change->config.voter_count);
+        }
+    }
+    return quorum;
+}
+
+/* True if the member has won an election or committed with too few others, and if
+ * its old database has a smaller quorum than the snapshot. */
+static bool used_old_quorum(const struct journal *journal, const struct failure *f,
+                            const struct incident *start)
+{
+    const struct incidents *all = journal->incidents;
+    size_t m = start->member;
+    const struct incident *install =
+        incident_during(all, INCIDENT_INSTALLING, m, INT64_MIN, start->from_ns);
+    size_t old = install != NULL ? quorum_at(journal, m, install->from_ns) : 0;
+    return (f->row == rule_at(RULE_LEADER_VOTES) || f->row == rule_at(RULE_COMMIT_QUORUM)) &&
+           f->violation != NULL && f->violation->actor == m && old > 0 &&
+           old < quorum_at(journal, m, start->from_ns);
+}
+
 /* Since etcd 3.7 a restart takes the members from the database. The old one stays until the member
  * installs another snapshot. */
 static struct bug_match old_members(const struct bug *bug, struct journal *journal,
@@ -36,7 +63,8 @@ static struct bug_match old_members(const struct bug *bug, struct journal *journ
     bool is_about_members = f->row == rule_at(RULE_CONF_SAME) ||
                             slice_starts_with(slice_str(f->checker), "audit/agree/member");
     ARRAY_EACH (it, *all) {
-        if (is_about_members && it->kind == INCIDENT_OLD_DATABASE && it->from_ns <= f->time_ns &&
+        if (it->kind == INCIDENT_OLD_DATABASE && it->from_ns <= f->time_ns &&
+            (is_about_members || used_old_quorum(journal, f, it)) &&
             (f->members & bit(it->member)) != 0 && has_lost_rename(journal, it) &&
             etcd_minor(incident_version(all, it->member, it->from_ns)) >= 7 &&
             incident_during(all, INCIDENT_SNAPSHOT, it->member, it->from_ns, f->time_ns) == NULL) {
@@ -131,7 +159,7 @@ static const struct bug rows[] = {
      .evidence =
          "after a snapshot and a power failure, the member starts with a database that has the "
          "snapshot's index while its .snap.db file still exists, and it then has fewer "
-         "revisions or other members, or panics about an unknown member",
+         "revisions, other members or their smaller quorum, or panics about an unknown member",
      .unnamed = "other effects of missing members, users or leases",
      .impact = IMPACT_DIVERGES,
      .needs = WITH_SEVERAL_MEMBERS,

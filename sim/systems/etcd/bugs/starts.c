@@ -105,6 +105,23 @@ static struct bug_match match_second_voter(const struct bug *bug, struct journal
     return NO_MATCH;
 }
 
+/* The wait has to cover all the time that the first read after the timeline gets. */
+static struct bug_match second_voter_delays_read(const struct bug *bug, struct journal *journal,
+                                                 const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    if (f->row != rule_at(RULE_EXAMINED_READ)) {
+        return NO_MATCH;
+    }
+    const int64_t first_ns = f->origin.from_ns + STALL_NS;
+    const struct symptom first = {SYMPTOM_OUTAGE, f, .from_ns = f->origin.from_ns,
+                                  .to_ns = first_ns};
+    const struct symptom last = {SYMPTOM_OUTAGE, f, .from_ns = f->time_ns - STALL_NS,
+                                 .to_ns = f->time_ns};
+    const struct bug_match at_first = match_second_voter(bug, journal, &first);
+    return is_match(&at_first) ? match_second_voter(bug, journal, &last) : NO_MATCH;
+}
+
 /* A member responds to its peers only after its own check. Its first attempt to publish its name
  * can then time out too. */
 static struct bug_match match_initial_check(const struct bug *bug, struct journal *journal,
@@ -400,7 +417,8 @@ static const struct bug rows[] = {
                  "for 4 s or more, at most 8 s for each peer; it waits for a peer's response, the "
                  "other voters are no quorum, and no member leads",
      .claims = CLAIMS(
-         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_second_voter, .rank = 7})},
+         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_second_voter, .rank = 7},
+         {.symptoms = SYMPTOM_LAGGING_MEMBER, .recognise = second_voter_delays_read, .rank = 7})},
     {.name = "initial-check-waits",
      .hazard = true,
      .what = "with the initial corruption check, members that restart together start 7 s late for "

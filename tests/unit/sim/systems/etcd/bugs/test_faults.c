@@ -240,6 +240,19 @@ KNOWN(lock_waits_for_a_stream_with_refused_watches, "refused-watches-block-locks
                (struct breach){.text = "", .place = "Lock", .members = bit(0)});
 }
 
+KNOWN(added_voter_explains_only_a_read_that_it_delays_throughout, "second-voter-waits", "3.7.1")
+{
+    journal->newest = (struct oracle_config){.voter_count = 4};
+    PUSH(journal, journal->configs)->config = journal->newest;
+    journal->members[1].added = true;
+    journal->oracle.timeouts.election_ns = S(1);
+    at(wrong ? S(10) : 0);
+    logs(1, "opened backend db", "");
+    at(S(21));
+    fails_with(RULE_EXAMINED_READ, (struct breach){.members = bit(0), .origin.from_ns = S(1)});
+    journal_add_deferred(journal);
+}
+
 KNOWN(added_voter_also_waits_for_a_peer_that_was_removed_since, "second-voter-waits", "3.7.1")
 {
     journal->newest = (struct oracle_config){.voter_count = 2};
@@ -748,6 +761,7 @@ int main(void)
         cmocka_unit_test(test_leader_that_sends_heartbeats_is_not_blocked),
         cmocka_unit_test(test_watch_waits_only_for_what_its_blocked_member_lacks),
         cmocka_unit_test(test_lock_waits_for_a_stream_with_refused_watches),
+        cmocka_unit_test(test_added_voter_explains_only_a_read_that_it_delays_throughout),
         cmocka_unit_test(test_added_voter_also_waits_for_a_peer_that_was_removed_since),
         cmocka_unit_test(test_added_voter_publishes_late_after_its_wait),
         cmocka_unit_test(test_repeated_round_confirms_another_read),

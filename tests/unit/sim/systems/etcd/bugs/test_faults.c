@@ -240,7 +240,7 @@ KNOWN(lock_waits_for_a_stream_with_refused_watches, "refused-watches-block-locks
                (struct breach){.text = "", .place = "Lock", .members = bit(0)});
 }
 
-KNOWN(added_voter_explains_only_a_read_that_it_delays_throughout, "second-voter-waits", "3.7.1")
+ISOLATED(added_voter_explains_only_a_read_that_it_delays_throughout, "second-voter-waits", "3.7.1")
 {
     journal->newest = (struct oracle_config){.voter_count = 4};
     PUSH(journal, journal->configs)->config = journal->newest;

@@ -1,5 +1,6 @@
 #include "phases/examination.h"
 
+#include "journal/not_done.h"
 #include "journal/past_roles.h"
 #include "journal/rule_results.h"
 #include "phases/request.h"
@@ -199,6 +200,14 @@ static void fail(const struct examiner *e)
                                 .origin.from_ns = journal_now(journal) - limit_ns});
 }
 
+/* True if a store has declined to shrink below three voters, with which it need not work. */
+static bool keeps_three_voters(const struct examiner *e)
+{
+    return e->request->kind == FINAL_REMOVE && e->journal->system->needs_three_voters &&
+           e->journal->newest.voter_count <= 3 && e->request->error != NULL &&
+           strstr(e->request->error, DRIVER_FAILED) != NULL;
+}
+
 /* Repeats the request until it succeeds, or fails the run. Its limit begins at `since_ns`. */
 static void require_since(struct examiner *e, enum final_kind kind, uint64_t via, int64_t since_ns)
 {
@@ -212,6 +221,10 @@ static void require_since(struct examiner *e, enum final_kind kind, uint64_t via
         !final_request_await(e->host, e->request, since_ns + final_request_limit_ns(e->timeline));
     if (!e->is_over) {
         rule_held(journal, rule_of(journal));
+    } else if (keeps_three_voters(e)) {
+        e->is_over = false;
+        journal_not_done(journal, NOT_DONE_LIMITED, 0,
+                         "the final membership change: the store refuses to go below three voters");
     } else if (goes_on(e->timeline) && (journal->system->settles_with_all ||
                                         (e->quorum & ~had_to_serve(e->timeline)) == 0)) {
         fail(e);

@@ -5,7 +5,8 @@ The first member that reaches a majority leads. Members exchange their keys with
 
     drops       followers drop the writes of `load`
     needs-all   a write fails unless all members get it
-    no-changes  every removal of a member fails
+    no-changes  every removal of a member times out
+    keeps-three no defect: the store refuses to shrink
 """
 import _thread
 import json
@@ -58,7 +59,8 @@ def handle(request):
     if not leads:
         return {"result": "failed", "error": "not the leader"}
     if op == "remove":  # only the end of a run asks for it, so the member can stay
-        return {"result": "failed", "error": "another change is pending"} if DEFECT == "no-changes" else {}
+        return {"no-changes": {"result": "unknown", "error": "timed out"},
+                "keeps-three": {"result": "failed", "error": "too few voters"}}.get(DEFECT, {})
     if op == "get":
         return {"value": data.get(request["key"], [0, None])[1]}
     data[request["key"]] = [time.time(), request["value"]]

@@ -69,6 +69,9 @@ class Store(Case):
         said = self.run_store("no-changes", WRITES + "until: 1s", 3)
         self.assertIn("fingerprint: store/recovery/change", said)
 
+    def test_a_store_may_refuse_to_shrink_below_three_voters(self):
+        self.assertIn("refuses to go below three", self.run_store("keeps-three", WRITES + "until: 1s", 0))
+
     def test_a_store_has_to_serve_beside_a_lossy_link(self):
         text = WRITES + "timeline: [{at: 500ms, link: n1 -> n3, delay: 200ms..300ms, loss: 10%}]\nsettle: none\nuntil: 5s"
         self.assertIn("is in a quorum without faults", self.run_store("needs-all", text, 3))

@@ -88,6 +88,8 @@ static void draw_writers(struct nemesis *nemesis, struct rng *rng, int64_t writi
     }
     if (nemesis->rounds.load == LOAD_FLOOD) {
         load->rate = has_revisions ? FLOOD_PUTS : FLOOD_PUTS / 4; /* a driver is slower */
+        /* A slow store would work off the queue for seconds, and serve no other client. */
+        load->open = has_revisions;
         load->rate_ns = writing_ns;
         load->value_max = 20;
     }

@@ -11,10 +11,12 @@ static struct bug_match claim_failure(struct journal *journal, enum symptom_kind
 
 static void name_by_signature(struct journal *journal, struct failure *f)
 {
-    if (is_match(&f->match)) {
+    if (f->match.bug != NULL) {
         return;
     }
-    f->match = claim_failure(journal, SYMPTOM_FAILURE, f);
+    /* A bug that the version has replaces one that the failure only resembles. */
+    const struct bug_match match = claim_failure(journal, SYMPTOM_FAILURE, f);
+    f->match = match.bug != NULL || !is_match(&f->match) ? match : f->match;
     /* The run continues after an exit, and a history is checked again without the response. */
     bool hides_nothing = f->exited != NULL || f->is_left_out;
     if (f->match.bug != NULL && !hides_nothing) {

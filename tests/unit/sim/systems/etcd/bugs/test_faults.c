@@ -327,6 +327,22 @@ KNOWN(rejected_update_is_applied_at_a_restart, "rejected-update-applied", "3.7.1
     journal->failures.items->checker = "audit/agree/member";
 }
 
+static void test_a_bug_of_the_version_replaces_a_resemblance(void **state)
+{
+    (void)state;
+    for (int has_cause = 0; has_cause < 2; has_cause++) {
+        wrong = !has_cause;
+        begin("etcd 3.7.1");
+        rejected_update_is_applied_at_a_restart();
+        struct bug_match *match = &journal->failures.items->match;
+        match->resembles = bug_named("member-change-not-stored");
+        journal_recognise(journal, 0);
+        assert_ptr_equal(match->bug, has_cause ? bug_named("rejected-update-applied") : NULL);
+        assert_int_equal(match->resembles != NULL, !has_cause);
+        mem_pool_free(pool);
+    }
+}
+
 KNOWN(added_voter_asks_a_member_with_an_old_list, "join-asks-stale-member", "3.7.1")
 {
     journal->newest = (struct oracle_config){.voters = {0xa, 0xb}, .voter_count = 2};
@@ -767,6 +783,7 @@ int main(void)
         cmocka_unit_test(test_repeated_round_confirms_another_read),
         cmocka_unit_test(test_member_restarts_from_an_older_snapshot),
         cmocka_unit_test(test_rejected_update_is_applied_at_a_restart),
+        cmocka_unit_test(test_a_bug_of_the_version_replaces_a_resemblance),
         cmocka_unit_test(test_added_voter_asks_a_member_with_an_old_list),
         cmocka_unit_test(test_compactor_runs_before_the_start),
         cmocka_unit_test(test_log_is_damaged_after_a_failed_write),

@@ -47,6 +47,7 @@ static void polled_config(struct messages *all, struct sender *s, const struct o
     }
     while (!same_voters(&set, &all->configs.items[s->process.config])) {
         s->process.config++;
+        s->process.shown_at_config = s->process.shown;
     }
 }
 
@@ -62,6 +63,11 @@ void invariants_polled(struct invariants_place *place, const struct obs_event *o
     const struct election *e = s->process.uncounted;
     if (obs->kind == OBS_APPLY) {
         s->process.applied = obs->apply.index;
+        /* When etcd applies a change, Raft may have committed a further batch with the old quorum.
+         * Polls show all of its commits as soon as they show one of its entries applied. */
+        if (obs->apply.index > s->process.shown_at_config) {
+            s->process.binding_config = s->process.config;
+        }
     }
     if (obs->kind == OBS_CONFIG) {
         polled_config(place->invariants->messages, s, obs);
@@ -156,7 +162,7 @@ void sender_count_holders(struct invariants *c, struct sender *s, const struct e
         /* An append may leave after the next configuration was shown. Before the first poll it
          * comes from the member's log, without a commit index. */
         if (e->commit > s->process.shown && s->process.applied != 0) {
-            s->process.commit_config = s->process.config;
+            s->process.commit_config = s->process.binding_config;
         }
         *open = (struct open_commit){.index = e->commit, .holders = {{s->id}, 1}};
         for (size_t i = e->matches.count; i-- > 0 && open->holders.count <= MEMBERS_MAX;) {

@@ -69,6 +69,8 @@ struct sender {
          * process that has just started may use any. */
         size_t config;
         size_t campaign_config;
+        size_t binding_config;   /* likewise for a commit beyond `shown` */
+        index_t shown_at_config; /* `shown` when polling first showed `config` */
         /* It has won this election, and no configuration that is known so far explains that. */
         const struct election *uncounted;
         bool polled_since; /* polling has shown its configuration after that election */

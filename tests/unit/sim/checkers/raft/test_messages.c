@@ -230,10 +230,15 @@ static void test_a_commit_needs_a_quorum_of_a_configuration_that_polling_shows(v
     append(t, 1, 2, 2, 6, 5);
     acknowledge(t, 3, 1, 2, 6);
     append(t, 1, 2, 2, 6, 6);
-    acknowledge(t, 2, 1, 2, 6); /* too late */
-    expect_none(t);
     show(t, 1, 6, "124");
     append(t, 1, 2, 2, 7, 6);
+    expect_none(t); /* Raft may have committed entry 6 before the change was applied */
+    acknowledge(t, 3, 1, 2, 7);
+    append(t, 1, 2, 2, 7, 7);
+    acknowledge(t, 2, 1, 2, 7); /* too late */
+    expect_none(t);
+    show(t, 1, 7, "124");
+    append(t, 1, 2, 2, 8, 7);
     expect_rule(t, RULE_COMMIT_QUORUM);
 }
 

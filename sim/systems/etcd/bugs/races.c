@@ -172,10 +172,12 @@ static const struct bug rows[] = {
     {.name = "removed-member-panics",
      .what = "a removed member panics at a read while it stops",
      .scenario = "etcd-removed-member-panics",
-     .evidence = "the member has logged that it stops for its removal, and a read finds no "
-                 "transaction of the database",
+     .evidence = "the member has logged that it stops for its removal, and a read or a "
+                 "defragmentation finds no open transaction of the database",
      .claims = CLAIMS(
          {.signature = {"node/exit/nil-pointer-in-bbolt.", .texts = {".UnsafeRange", ".rangeKeys"},
+                        .during = {INCIDENT_LEAVING, 0}}},
+         {.signature = {"node/exit/failed-to-commit-tx-tx-closed", .texts = {".Defragment"},
                         .during = {INCIDENT_LEAVING, 0}}})},
     {.name = "defragment-overwrites-snapshot",
      .issue = 20271,

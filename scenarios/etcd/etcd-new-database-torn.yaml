@@ -1,8 +1,9 @@
 version: 1
 scenario: etcd-new-database-torn
 about: |
-  bbolt creates a database under its final name, with one write of four pages. A power failure before the fsync keeps
-  only some of them. The member has no data yet, but panics on that file at every later start.
+  bbolt creates a database under its final name, with one write of four pages. A power failure before the fsync
+  leaves an invalid file. The member has no data yet, but panics on that file at every later start. Real ext4 leaves a
+  file of zeros, which few seeds give. So this scenario forces a torn write, as the reporter of etcd's issue 16596 did.
 members: [n1, n2, n3]
 boot: cold
 timeline:

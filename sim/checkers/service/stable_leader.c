@@ -93,8 +93,12 @@ static void check_follower(struct service_checkers *checkers, const struct membe
     if (!campaigns && (m->term <= time->term || m->leader != 0)) {
         return;
     }
-    if (m->role != OBS_PRE_CANDIDATE &&
-        may_have_handed_over(checkers->facts, time->leader, time->term)) {
+    /* A leader falls silent when it applies its removal, which its polls may never show. */
+    bool has_removed_leader =
+        !config_votes(&m->config, checkers->journal->members[time->leader].id) &&
+        removal_was_requested(checkers->journal, checkers->journal->members[time->leader].id);
+    if (has_removed_leader || (m->role != OBS_PRE_CANDIDATE &&
+                               may_have_handed_over(checkers->facts, time->leader, time->term))) {
         rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_HAND_OVER);
     } else if (campaigns) {
         fail(checkers->journal, m, time, "campaign",

@@ -200,7 +200,8 @@ static void fail(const struct examiner *e)
                                 .origin.from_ns = journal_now(journal) - limit_ns});
 }
 
-/* True if a store has declined to shrink below three voters, with which it need not work. */
+/* True if a store has refused to shrink below three voters. It need not work with fewer, and its
+ * response does not show whether that is the reason. */
 static bool keeps_three_voters(const struct examiner *e)
 {
     return e->request->kind == FINAL_REMOVE && e->journal->system->needs_three_voters &&
@@ -223,8 +224,9 @@ static void require_since(struct examiner *e, enum final_kind kind, uint64_t via
         rule_held(journal, rule_of(journal));
     } else if (keeps_three_voters(e)) {
         e->is_over = false;
-        journal_not_done(journal, NOT_DONE_LIMITED, 0,
-                         "the final membership change: the store refuses to go below three voters");
+        journal_not_done(
+            journal, NOT_DONE_LIMITED, 0,
+            "the final membership change: the removal of one of three voters is refused");
     } else if (goes_on(e->timeline) && (journal->system->settles_with_all ||
                                         (e->quorum & ~had_to_serve(e->timeline)) == 0)) {
         fail(e);
@@ -277,6 +279,7 @@ static void remove_isolated(struct examiner *e, uint64_t isolated)
     journal->examination.removal_ns = journal_now(journal);
     e->request->removed = m->id;
     require(e, FINAL_REMOVE, e->quorum);
+    require(e, FINAL_WRITE, e->quorum); /* a store may list a change that it has not committed */
 }
 
 static void examine_quorum(struct examiner *e, uint64_t quorum, bool is_last)

@@ -100,8 +100,8 @@ uint64_t sequential_test_budget(uint64_t runs, bool is_later)
     return is_later ? MAX(runs / LATER_SHARE, TEST_ROUNDS) : MAX(runs, UINT64_C(2) * TEST_ROUNDS);
 }
 
-/* A failure that the baseline has shown is inherited if its test ends undecided, so after its first
- * rounds it leaves half of the budget to the others. */
+/* A failure that the baseline has shown can be inherited if its test ends undecided, so after its
+ * first rounds it leaves half of the budget to the others. */
 bool sequential_test_continues(const struct sequential_test *test, struct test_standing standing,
                                uint64_t spent, uint64_t budget)
 {

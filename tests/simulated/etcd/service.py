@@ -70,7 +70,7 @@ class Store(Case):
         self.assertIn("fingerprint: store/recovery/change", said)
 
     def test_a_store_may_refuse_to_shrink_below_three_voters(self):
-        self.assertIn("refuses to go below three", self.run_store("keeps-three", WRITES + "until: 1s", 0))
+        self.assertIn("one of three voters", self.run_store("keeps-three", WRITES + "until: 1s", 0))
 
     def test_a_store_has_to_serve_beside_a_lossy_link(self):
         text = WRITES + "timeline: [{at: 500ms, link: n1 -> n3, delay: 200ms..300ms, loss: 10%}]\nsettle: none\nuntil: 5s"

@@ -222,6 +222,11 @@ void configuration_draw(struct nemesis *nemesis)
     }
     pick_flags(nemesis);
     pick_options(nemesis);
+    /* etcd 3.4 has this default only for the flag, and does not start from a file without it. */
+    if (configuration_has(&s->configuration, OPTION_CONFIG_FILE) &&
+        swarm_has_flag(s, "auto-compaction-retention")) {
+        swarm_set_flag(nemesis, "auto-compaction-mode", "periodic");
+    }
     if (has_free_peer_urls(s)) {
         pick_peer_urls(nemesis);
     }

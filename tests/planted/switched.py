@@ -111,7 +111,8 @@ class Switched(unittest.TestCase):
         for file in NEMESIS.glob("*.c"):
             drawn.update(re.findall(r'swarm_(?:set|has)_flag\(\w+, "([a-z-]+)"', file.read_text()))
         drawn = {name for name in drawn if name.removeprefix("experimental-") not in SIZES}
-        self.assertEqual(drawn, {*FLAGS, "discovery-srv"})
+        # The compaction mode is only set to its default, which a configuration file of etcd 3.4 has to name.
+        self.assertEqual(drawn, {*FLAGS, "discovery-srv", "auto-compaction-mode"})
 
     def test_an_ignored_flag_is_found(self):
         for name, (flags, rest, fingerprint) in FLAGS.items():

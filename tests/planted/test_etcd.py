@@ -58,7 +58,7 @@ class Etcd(unittest.TestCase):
             self.assertIn("a failure ended the run early", again(row["command"]))
 
     def test_reads_that_hang_until_the_next_write_break_two_rules(self):
-        program = json.loads(mutants("--no-run").stdout)["program"]
+        program = json.loads(mutants("--keep", BUILD / "planted-etcd", "--no-run").stdout)["program"]
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "idle.yaml")
         file.write_text(IDLE_SNAPSHOT)
         command = f"quorate run {file} --on sim:etcd={program} --env "

@@ -136,7 +136,7 @@ static void draw_plan(struct nemesis *nemesis, struct rng *rng, struct scenario 
     for (struct round *round = rounds->plan; round < rounds->plan + rounds->count; round++) {
         round->kinds = draw_weighted(rng, weights, NEMESIS_KINDS, (size_t)ONE_OF(rng, 2, 3, 3, 4));
         if (s->listed_count <= 2 && weights[NEMESIS_MEMBERSHIP] != 0) {
-            round->kinds |= bit(NEMESIS_MEMBERSHIP); /* here each change alters who is needed */
+            round->kinds |= bit(NEMESIS_MEMBERSHIP); /* the riskiest size for a change */
         }
         for (enum nemesis_kind i = 0; i < NEMESIS_KINDS; i++) {
             round->variants[i] = draw_variants(rng, i, rounds->all[i].variants);

@@ -218,7 +218,7 @@ static void test_a_failpoint_explains_silence_only_while_it_holds(void **state)
     expect_violation(m, RULE_MESSAGE_ANSWERED, "MsgVote");
 }
 
-/* The member campaigns in term 4, and goes on asking member 2. */
+/* The member campaigns in term 4, and keeps sending messages to member 2. */
 static void enter_term_4(struct member *m)
 {
     raft_process_stream(m->process, 2, true);

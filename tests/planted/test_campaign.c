@@ -81,7 +81,7 @@ static void test_a_run_that_ends_its_process_is_aborted_and_the_campaign_goes_on
                      3);
 }
 
-static void test_member_that_depends_on_addresses_is_nondeterministic(void **state)
+static void test_member_that_reads_the_real_clock_is_nondeterministic(void **state)
 {
     (void)state;
     int code = run("moody", "campaign " SCENARIOS "/cold-boot.yaml --seeds 1..2 --db moody.db");
@@ -100,7 +100,7 @@ int main(void)
         cmocka_unit_test(test_acknowledging_before_a_quorum_has_it_is_unsafe),
         cmocka_unit_test(test_leader_that_never_steps_down_is_reported),
         cmocka_unit_test(test_a_run_that_ends_its_process_is_aborted_and_the_campaign_goes_on),
-        cmocka_unit_test(test_member_that_depends_on_addresses_is_nondeterministic),
+        cmocka_unit_test(test_member_that_reads_the_real_clock_is_nondeterministic),
     };
     return cmocka_run_group_tests(tests, enter_folder, leave_folder);
 }

@@ -1,4 +1,4 @@
-/* The known bugs by which members of etcd exit or stall. */
+/* The known bugs by which members of etcd exit or stall, except those in test_disks.c. */
 #include "journals.h"
 
 static void set_flag(struct flag_list *flags, const char *name, const char *value)
@@ -11,178 +11,6 @@ KNOWN(last_voter_is_removed, "last-voter-removed", "3.5.30")
 {
     set_flag(&scenario.flags, "strict-reconfig-check", wrong ? "true" : "false");
     exits("panic: removed all voters");
-}
-
-KNOWN(member_campaigns_with_overwritten_entries, "overwritten-entries-return", "3.5.30")
-{
-    model_sees(INCIDENT_OVERWRITTEN_TAIL, wrong ? 1 : 0);
-    fails_with(RULE_DURABLE_KEPT, (struct breach){.text = "", .members = bit(0)});
-    journal_add_deferred(journal);
-}
-
-/* Only the last failure is kept, because the test reads the first one. */
-static void keep_last_failure(void)
-{
-    journal_add_deferred(journal);
-    journal_recognise(journal, 0);
-    journal->failures.items[0] = journal->failures.items[journal->failures.count - 1];
-    journal->failures.count = 1;
-}
-
-static void elects_by_a_wrong_vote(bool do_members_catch_up)
-{
-    shows(2, 13, 5);
-    model_sees(INCIDENT_OVERWRITTEN_TAIL, 0);
-    fails_with(RULE_LEADER_COMPLETE, (struct breach){.text = "", .members = bit(1)});
-    at(S(1));
-    for (size_t i = 0; i < 3; i++) {
-        shows(i, do_members_catch_up ? 20 : 13, 5);
-    }
-    at(S(9));
-}
-
-KNOWN(wrong_vote_explains_a_lost_write_but_no_wrong_permission, "overwritten-entries-return",
-      "3.5.30")
-{
-    elects_by_a_wrong_vote(true);
-    fails(wrong ? RULE_AUTH_PERMITTED : RULE_LOST_WRITE, "");
-    keep_last_failure();
-}
-
-KNOWN(wrong_vote_explains_a_stall_until_the_members_catch_up, "overwritten-entries-return",
-      "3.5.30")
-{
-    elects_by_a_wrong_vote(wrong);
-    fails(RULE_LEASE_LATE, "");
-    keep_last_failure();
-}
-
-static void starts_after_failed_fsync(uint64_t lost_pages)
-{
-    restarts(0);
-    *PUSH(journal, *journal->incidents) =
-        (struct incident){INCIDENT_FAILED_PAGES, 0, "n1", now, INT64_MAX, NULL, lost_pages};
-}
-
-static void meets_io_error(const char *message)
-{
-    logs(0, message, ",\"error\":\"input/output error\"");
-}
-
-static void loses_pages(void)
-{
-    meets_io_error("failed to save Raft hard state and entries");
-    starts_after_failed_fsync(0);
-    shows(0, 40, 30);
-    at(S(1));
-    starts_after_failed_fsync(3);
-    at(S(2));
-}
-
-KNOWN(lost_pages_explain_nothing_if_the_member_ignored_the_error, "failed-fsync-trusted", "3.5.30")
-{
-    meets_io_error("failed to save Raft hard state and entries");
-    at(wrong ? S(1) : MS_NS);
-    starts_after_failed_fsync(0);
-    starts_after_failed_fsync(3);
-    fails(RULE_LEASE_LATE, "");
-    keep_last_failure();
-}
-
-KNOWN(lost_pages_explain_nothing_if_no_process_has_read_them, "failed-fsync-trusted", "3.5.30")
-{
-    meets_io_error("failed to save Raft hard state and entries");
-    if (!wrong) {
-        starts_after_failed_fsync(0);
-    }
-    starts_after_failed_fsync(3);
-    fails(RULE_LEASE_LATE, "");
-    keep_last_failure();
-}
-
-KNOWN(only_a_failed_commit_explains_an_early_snapshot, "failed-fsync-trusted", "3.5.30")
-{
-    meets_io_error(wrong ? "failed to save Raft hard state and entries" : "failed to commit tx");
-    starts_after_failed_fsync(0);
-    taps_messages();
-    fails_with(RULE_SNAPSHOT_COVERED, (struct breach){.text = "", .members = bit(0)});
-    journal_add_deferred(journal);
-}
-
-KNOWN(only_the_name_of_a_received_database_is_not_durable, "received-snapshot-lost",
-      "3.8.0-alpha.0")
-{
-    model_sees(INCIDENT_UNSYNCED_NAME, wrong ? 1 : 0);
-    fails_with(RULE_RESTARTABLE, (struct breach){.text = "", .members = bit(0)});
-    journal_add_deferred(journal);
-}
-
-static void lacks_database(bool loses_names, const char *snapshot)
-{
-    model_sees(INCIDENT_UNSYNCED_NAME, 0);
-    journal->incidents->items[journal->incidents->count - 1].number = 30;
-    suffers(0, SILENCES_HOST, now);
-    restarts(0);
-    if (loses_names) {
-        model_sees(INCIDENT_LOST_NAMES, 0);
-    }
-    logs(0, "constructed a snapshot from WAL record", snapshot);
-    at(S(1));
-    exits("panic: failed to find database snapshot file (snap: snapshot file doesn't exist)");
-}
-
-KNOWN(received_database_is_missing_after_a_power_failure, "received-snapshot-lost", "3.8.0-alpha.0")
-{
-    lacks_database(!wrong, ",\"snapshot-index\":30");
-}
-
-KNOWN(an_unsynced_name_explains_no_other_missing_database, "received-snapshot-lost",
-      "3.8.0-alpha.0")
-{
-    lacks_database(true, wrong ? ",\"snapshot-index\":60" : ",\"snapshot-index\":30");
-}
-
-static void test_a_known_failure_does_not_end_the_check_of_its_rule(void **state)
-{
-    (void)state;
-    begin("etcd 3.8.0-alpha.0");
-    journal->phase = RUN_OVER;
-    for (size_t i = 0; i < 4; i++) {
-        at(S(1) + S((int64_t)i));
-        taps_messages();
-        if (i < 2) {
-            model_sees(INCIDENT_UNSYNCED_NAME, 0);
-        }
-        rule_broken_once(journal, RULE_RESTARTABLE, (struct breach){.text = "", .members = bit(0)});
-        assert_int_equal(journal->deferred.count, i < 2 ? 1 : 2);
-        assert_int_equal(journal->tally.rules[RULE_RESTARTABLE].broken, journal->deferred.count);
-    }
-    mem_pool_free(pool);
-}
-
-static void test_a_known_violation_does_not_hide_a_later_one_of_the_same_member(void **state)
-{
-    (void)state;
-    static const struct invariants_violation violation;
-    const struct breach breach = {.text = "", .members = bit(0), .violation = &violation};
-    begin("etcd 3.8.0-alpha.0");
-    for (size_t i = 0; i < 4; i++) {
-        at(S(1) + S((int64_t)i));
-        if (i < 2) {
-            model_sees(INCIDENT_UNSYNCED_NAME, 0);
-        }
-        fails_with(RULE_RESTARTABLE, breach);
-        assert_int_equal(journal->deferred.count, i < 2 ? 1 : 2);
-    }
-    mem_pool_free(pool);
-}
-
-KNOWN(overwritten_entries_explain_no_vote_without_fsync, "overwritten-entries-return", "3.5.30")
-{
-    model_sees(INCIDENT_OVERWRITTEN_TAIL, 0);
-    fails_with(wrong ? RULE_DURABLE_TRUE : RULE_VOTE_UP_TO_DATE,
-               (struct breach){.text = "", .members = bit(0)});
-    journal_add_deferred(journal);
 }
 
 static void follower_campaigns_before_a_read(int discarded)
@@ -280,41 +108,12 @@ KNOWN(added_voter_publishes_late_after_its_wait, "second-voter-waits", "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(lost_pages_explain_a_stall_until_the_member_catches_up, "failed-fsync-trusted", "3.5.30")
-{
-    loses_pages();
-    shows(0, wrong ? 41 : 15, 10);
-    at(S(30));
-    fails(RULE_LEASE_LATE, "");
-    keep_last_failure();
-}
-
-KNOWN(lost_pages_explain_a_lost_write_only_after_an_election, "failed-fsync-trusted", "3.5.30")
-{
-    loses_pages();
-    *PUSH(journal, journal->roles) =
-        (struct role_change){.time_ns = now, .role = wrong ? OBS_FOLLOWER : OBS_LEADER};
-    shows(0, 41, 10);
-    at(S(30));
-    fails(RULE_LOST_WRITE, "");
-    keep_last_failure();
-}
-
 KNOWN(repeated_round_confirms_another_read, "stale-read", "3.5.16")
 {
     model_sees(INCIDENT_REPEATED_ROUND, 0);
     at(wrong ? MS_NS : 0);
     fails_with(RULE_READ_INDEX, (struct breach){.text = "", .members = bit(0)});
     journal_add_deferred(journal);
-}
-
-KNOWN(member_restarts_from_an_older_snapshot, "older-snapshot-saved-last", "3.7.1")
-{
-    logs(0, "applied incoming Raft snapshot", ",\"snapshot-index\":94");
-    restarts(0);
-    logs(0, "constructed a snapshot from WAL record",
-         wrong ? ",\"snapshot-index\":94" : ",\"snapshot-index\":21");
-    exits("panic: state.commit 94 is out of range [21, 34]");
 }
 
 KNOWN(rejected_update_is_applied_at_a_restart, "rejected-update-applied", "3.7.1")
@@ -358,27 +157,6 @@ KNOWN(compactor_runs_before_the_start, "compactor-before-start", "3.5.30")
 {
     shows(wrong ? 0 : 1, 5, 1);
     exits("panic: nil pointer dereference\n  in v3compactor.Periodic.Run");
-}
-
-KNOWN(log_is_damaged_after_a_failed_write, "log-damaged-after-failed-write", "3.5.30")
-{
-    logs(0, "failed to save Raft hard state and entries", "");
-    at(S(1));
-    restarts(0);
-    shows(wrong ? 0 : 1, 5, 1);
-    restarts(0);
-    exits("walpb: crc mismatch");
-}
-
-KNOWN(verification_fails_after_a_crash, "verification-fails-after-crash", "3.5.30")
-{
-    if (wrong) {
-        logs(0, "received signal; shutting down", "");
-    }
-    at(S(1));
-    restarts(0);
-    at(S(2));
-    exits("backend.ConsistentIndex (28) must be <= WAL.HardState.commit (27)");
 }
 
 KNOWN(write_waits_behind_a_late_read_state, "late-read-states-block-raft", "3.7.1")
@@ -500,40 +278,6 @@ static void test_a_failed_health_check_needs_a_denied_read_and_a_change_of_users
                          causes == 3 ? bug_named("health-fails-during-auth-change") : NULL);
         mem_pool_free(pool);
     }
-}
-
-static void copy_of_the_database_stays(void)
-{
-    logs(0, "starting defragment", "");
-    if (wrong) {
-        logs(0, "finished defragment", "");
-    }
-    at(S(1));
-    restarts(0);
-    fails_with(RULE_AUDIT_FILES, (struct breach){.place = "db.tmp", .members = bit(0)});
-}
-
-static void power_failure_undoes_the_renaming(void)
-{
-    logs(wrong ? 1 : 0, "starting defragment", "");
-    logs(wrong ? 1 : 0, "finished defragment", "");
-    at(S(1));
-    suffers(0, SILENCES_HOST, S(1));
-    restarts(0);
-    fails_with(RULE_AUDIT_FILES, (struct breach){.place = "db.tmp", .members = bit(0)});
-}
-
-static void test_a_copy_of_the_database_stays_only_after_a_crash_and_since_3_7(void **state)
-{
-    (void)state;
-    wrong = false;
-    assert_non_null(match_of(power_failure_undoes_the_renaming, "etcd 3.7.1").bug);
-    assert_ptr_equal(match_of(copy_of_the_database_stays, "etcd 3.7.1").bug,
-                     bug_named("defragment-crash-leaves-file"));
-    assert_null(match_of(copy_of_the_database_stays, "etcd 3.6.14").bug);
-    wrong = true;
-    assert_null(match_of(copy_of_the_database_stays, "etcd 3.7.1").bug);
-    assert_null(match_of(power_failure_undoes_the_renaming, "etcd 3.7.1").bug);
 }
 
 static int64_t waited_ns;
@@ -703,48 +447,6 @@ KNOWN(remaining_voter_has_lost_the_removal, "one-of-two-removed", "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
-KNOWN(read_error_is_called_an_invalid_database, "read-error-called-invalid-database", "3.4.23")
-{
-    journal->members[0].disk_has_failed = true;
-    exits("panic: failed to open database (error: invalid database)");
-    if (!wrong) {
-        *PUSH(journal, journal->polls) = (struct applied_poll){.time_ns = now + S(1), .member = 0};
-    }
-}
-
-KNOWN(new_database_is_torn, "new-database-torn", "3.5.30")
-{
-    if (wrong) {
-        logs(0, "opened backend db", "");
-    }
-    at(now + MS_NS);
-    suffers(0, SILENCES_HOST, now + MS_NS);
-    restarts(0);
-    exits("panic: failed to open database (error: invalid database)");
-}
-
-KNOWN(defragmentation_fails, "failed-defragmentation-panics", "3.5.16")
-{
-    journal->members[0].disk_has_failed = true;
-    logs(0, "starting defragment", "");
-    logs(0, wrong ? "finished defragment" : "failed to defragment", "");
-    at(S(1));
-    exits("panic: nil pointer dereference\n  in backend.batchTx.unsafePut");
-}
-
-KNOWN(log_is_lost, "lost-log-panics", "3.5.30")
-{
-    journal->members[0].wiped = !wrong;
-    exits("panic: tocommit(9) is out of range [lastIndex(8)]\n  in raft.raftLog.commitTo");
-}
-
-KNOWN(database_is_damaged, "damaged-database-crashes", "3.5.30")
-{
-    journal->members[0].db_is_damaged = !wrong;
-    journal->members[0].disk_is_damaged = true;
-    exits("fatal error: fault\n  in bbolt.Cursor.search");
-}
-
 KNOWN(second_voter_starts_late, "second-voter-waits", "3.5.30")
 {
     journal->members[1].added = true;
@@ -759,20 +461,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_last_voter_is_removed),
-        cmocka_unit_test(test_member_campaigns_with_overwritten_entries),
-        cmocka_unit_test(test_wrong_vote_explains_a_lost_write_but_no_wrong_permission),
-        cmocka_unit_test(test_wrong_vote_explains_a_stall_until_the_members_catch_up),
-        cmocka_unit_test(test_lost_pages_explain_a_stall_until_the_member_catches_up),
-        cmocka_unit_test(test_lost_pages_explain_a_lost_write_only_after_an_election),
-        cmocka_unit_test(test_lost_pages_explain_nothing_if_the_member_ignored_the_error),
-        cmocka_unit_test(test_lost_pages_explain_nothing_if_no_process_has_read_them),
-        cmocka_unit_test(test_only_a_failed_commit_explains_an_early_snapshot),
-        cmocka_unit_test(test_only_the_name_of_a_received_database_is_not_durable),
-        cmocka_unit_test(test_received_database_is_missing_after_a_power_failure),
-        cmocka_unit_test(test_an_unsynced_name_explains_no_other_missing_database),
-        cmocka_unit_test(test_a_known_failure_does_not_end_the_check_of_its_rule),
-        cmocka_unit_test(test_a_known_violation_does_not_hide_a_later_one_of_the_same_member),
-        cmocka_unit_test(test_overwritten_entries_explain_no_vote_without_fsync),
         cmocka_unit_test(test_one_late_read_state_does_not_block_the_leader),
         cmocka_unit_test(test_leader_that_sends_heartbeats_is_not_blocked),
         cmocka_unit_test(test_watch_waits_only_for_what_its_blocked_member_lacks),
@@ -781,13 +469,10 @@ int main(void)
         cmocka_unit_test(test_added_voter_also_waits_for_a_peer_that_was_removed_since),
         cmocka_unit_test(test_added_voter_publishes_late_after_its_wait),
         cmocka_unit_test(test_repeated_round_confirms_another_read),
-        cmocka_unit_test(test_member_restarts_from_an_older_snapshot),
         cmocka_unit_test(test_rejected_update_is_applied_at_a_restart),
         cmocka_unit_test(test_a_bug_of_the_version_replaces_a_resemblance),
         cmocka_unit_test(test_added_voter_asks_a_member_with_an_old_list),
         cmocka_unit_test(test_compactor_runs_before_the_start),
-        cmocka_unit_test(test_log_is_damaged_after_a_failed_write),
-        cmocka_unit_test(test_verification_fails_after_a_crash),
         cmocka_unit_test(test_write_waits_behind_a_late_read_state),
         cmocka_unit_test(test_shorter_timeout_prevents_an_election),
         cmocka_unit_test(test_member_with_a_removed_id_never_serves),
@@ -798,7 +483,6 @@ int main(void)
         cmocka_unit_test(test_leader_without_a_quorum_begins_transfers),
         cmocka_unit_test(test_members_that_have_installed_a_snapshot_do_not_count_as_starting),
         cmocka_unit_test(test_a_failed_health_check_needs_a_denied_read_and_a_change_of_users),
-        cmocka_unit_test(test_a_copy_of_the_database_stays_only_after_a_crash_and_since_3_7),
         cmocka_unit_test(test_a_second_voter_that_is_stuck_elsewhere_is_no_known_bug),
         cmocka_unit_test(test_added_members_that_wait_for_a_quorum_are_no_regression),
         cmocka_unit_test(test_a_forced_start_explains_a_stored_member_only_after_a_discard),
@@ -809,11 +493,6 @@ int main(void)
         cmocka_unit_test(test_one_of_two_voters_is_removed),
         cmocka_unit_test(test_only_a_fault_keeps_the_removal_from_the_other_voter),
         cmocka_unit_test(test_remaining_voter_has_lost_the_removal),
-        cmocka_unit_test(test_read_error_is_called_an_invalid_database),
-        cmocka_unit_test(test_new_database_is_torn),
-        cmocka_unit_test(test_defragmentation_fails),
-        cmocka_unit_test(test_log_is_lost),
-        cmocka_unit_test(test_database_is_damaged),
         cmocka_unit_test(test_second_voter_starts_late),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -61,8 +61,7 @@ static void visit_below(const struct visitor *v, const struct inode *inode, cons
     for (size_t i = 0; i < inode->entry_count; i++) {
         const struct entry *entry = inode->entries[i];
         if (entry->now != NULL) {
-            visit_below(v, entry->now, entry->name,
-                        named && entry->pending == 0 && entry->now == entry->durable);
+            visit_below(v, entry->now, entry->name, named && names_is_certain(entry));
         }
     }
 }

@@ -100,6 +100,8 @@ struct entry {
     struct inode *durable;
     uint32_t pending;    /* number of changes of this name that are not durable */
     uint32_t false_sync; /* how many of the pending changes a false sync claimed to have written */
+    uint32_t lost;       /* how many of them a failed sync has dropped for good */
+    uint32_t superseded; /* how many of the lost ones precede a later change */
 };
 
 struct inode {
@@ -445,6 +447,8 @@ struct inode *names_find_certain(const struct disk *disk, const char *path, bool
  * malformed. */
 int names_parent(const struct disk *disk, const char *path, struct inode **dir, char *name);
 struct entry *names_entry(struct inode *dir, const char *name, bool create);
+/* True if no power failure can change what the name refers to. */
+bool names_is_certain(const struct entry *entry);
 /* Gives a new file or directory a durable name, which has to be free. */
 void names_add_durable(struct inode *dir, const char *name, struct inode *inode);
 /* Lets the name refer to `to` (NULL: removes the name). Readers see the change at once; it becomes

@@ -215,16 +215,22 @@ static struct inode *bound_durable(const struct entry *entry)
     return entry->durable;
 }
 
+bool names_is_certain(const struct entry *entry)
+{
+    return entry->pending == entry->superseded && entry->now == entry->durable;
+}
+
 static struct inode *bound_certainly(const struct entry *entry)
 {
-    return entry->pending == 0 && entry->now == entry->durable ? entry->durable : NULL;
+    return names_is_certain(entry) ? entry->durable : NULL;
 }
 
 /* Returns what the name would durably refer to if no sync had been a false one; NULL if another
  * change of it is pending. */
 static struct inode *bound_trustingly(const struct entry *entry)
 {
-    bool false_sync = entry->false_sync > 0 && entry->false_sync == entry->pending;
+    bool false_sync =
+        entry->false_sync > 0 && entry->false_sync == entry->pending - entry->superseded;
     return false_sync ? entry->now : bound_certainly(entry);
 }
 
@@ -295,6 +301,7 @@ static void change_add(struct name_change *change, struct inode *dir, const char
     change->binding[i].entry = entry;
     change->binding[i].to = to;
     entry->pending++;
+    entry->superseded = entry->lost;
     set_visible(entry, to);
 }
 
@@ -317,6 +324,8 @@ static void change_end(struct disk *disk, struct name_change *change, bool durab
         }
         entry->pending--;
         entry->false_sync -= change->false_sync != 0;
+        entry->lost -= change->lost;
+        entry->superseded -= change->lost && entry->superseded > 0;
         entry_tidy(dir, entry);
         if (to != NULL) {
             inode_release(to);
@@ -444,8 +453,13 @@ void names_lose(struct disk *disk, struct inode *dir, uint64_t serial)
 {
     list_each (it, &disk->names) {
         struct name_change *change = container_of(it, struct name_change, link);
-        if (change->serial <= serial && change->false_sync == 0 && change_touches(change, dir)) {
-            change->lost = true;
+        if (change->serial > serial || change->false_sync != 0 || change->lost ||
+            !change_touches(change, dir)) {
+            continue;
+        }
+        change->lost = true;
+        for (size_t i = 0; i < change->count; i++) {
+            change->binding[i].entry->lost++;
         }
     }
 }

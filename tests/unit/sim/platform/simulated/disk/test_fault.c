@@ -276,6 +276,25 @@ static void test_later_sync_makes_data_of_a_false_sync_durable(void **state)
     assert_int_equal(disk_counts(f->disk)->false_syncs_lost, 0);
 }
 
+static void test_a_name_whose_sync_failed_is_durable_only_after_it_is_given_again(void **state)
+{
+    struct fixture *f = *state;
+    fate(f, 1000000, 0, 1000000);
+    assert_int_equal(write_and_sync(f, open_file(f, "name"), 0, "old"), 0);
+    (void)begin(f, (struct disk_fault){
+                       .kind = DISK_FAULT_FAIL, .op = DISK_SYNC_DIR, .err = ERR_IO, .count = 1});
+    assert_int_equal(on_path(f, DISK_SYNC_DIR, "/", NULL), ERR_IO);
+    assert_int_equal(on_path(f, DISK_SYNC_DIR, "/", NULL), 0);
+    assert_false(disk_survives(f->disk, "name", 0, 3));
+    assert_int_equal(write_and_sync(f, open_file(f, "copy"), 0, "new"), 0);
+    assert_int_equal(on_path(f, DISK_RENAME, "copy", "name"), 0);
+    assert_false(disk_survives(f->disk, "name", 0, 3));
+    assert_int_equal(on_path(f, DISK_SYNC_DIR, "/", NULL), 0);
+    assert_true(disk_survives(f->disk, "name", 0, 3));
+    power_cycle(f);
+    expect_read(f, "name", "new");
+}
+
 static void test_fault_fails_a_number_of_requests_of_the_named_file(void **state)
 {
     struct fixture *f = *state;
@@ -573,6 +592,7 @@ int main(void)
         CASE(test_false_sync_makes_nothing_durable),
         CASE(test_end_of_false_syncs_writes_their_data),
         CASE(test_later_sync_makes_data_of_a_false_sync_durable),
+        CASE(test_a_name_whose_sync_failed_is_durable_only_after_it_is_given_again),
         CASE(test_fault_fails_a_number_of_requests_of_the_named_file),
         CASE(test_short_reads_return_all_bytes_in_a_loop),
         CASE(test_flipped_read_does_not_change_durable_bytes),

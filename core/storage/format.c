@@ -131,7 +131,11 @@
  * Records before the last mark are durable. Records after it were readable, but may not be durable:
  * after a crash of the process they may be only in the page cache, and after a failed sync they may
  * never be written. So a boot writes the bytes after the mark again, in place, together with its
- * BOOT record, and syncs them, before the log is used. */
+ * BOOT record, and syncs them, before the log is used.
+ *
+ * The same holds for a name: after a failed sync of the directory, a later one may succeed without
+ * it. A second batch proves that the segment's name was synced. Without one, the boot copies the
+ * segment to spare.tmp and renames that to the segment's name. */
 /* clang-format on */
 #include "format.h"
 

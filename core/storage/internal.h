@@ -262,6 +262,9 @@ void storage_open_failed(struct storage *s, int err);
 void storage_ready(struct storage *s);
 /* Syncs the log's directory and every directory above it. */
 void storage_sync_dirs(struct storage *s, void (*after)(struct storage *, int));
+/* Makes the name of the last segment durable even if an earlier sync of its directory has failed.
+ * To be called after the BOOT record is written. */
+void storage_renew_name(struct storage *s, void (*after)(struct storage *, int));
 void storage_drop_opening(struct storage *s);
 
 /* Prepares the first batch, which begins at the tail of the log. */

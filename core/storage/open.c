@@ -32,6 +32,7 @@ static void write_boot(struct storage *s);
 static void write_boot_bytes(struct storage *s, int status);
 static void boot_written(struct storage *s, int status);
 static void dirs_synced(struct storage *s, int status);
+static void name_renewed(struct storage *s, int status);
 static void place_noted(struct storage *s, int status);
 
 void storage_open(struct storage *s)
@@ -461,6 +462,13 @@ static void boot_written(struct storage *s, int status)
 static void dirs_synced(struct storage *s, int status)
 {
     if (!stumbled(s, status, "sync the directories of", s->path)) {
+        storage_renew_name(s, name_renewed);
+    }
+}
+
+static void name_renewed(struct storage *s, int status)
+{
+    if (!stumbled(s, status, "renew the name of", s->path)) {
         storage_place_note(s, place_noted);
     }
 }

@@ -491,7 +491,8 @@ static void test_every_operation_of_a_boot_may_fail(void **state)
         m.disk.fail_op = op;
         m.disk.fail_err = ERR_IO;
         flat_settle(&m.disk);
-        bool failed = m.disk.fail_op == -1;
+        /* The only file that this boot closes is the one that a copy has replaced. */
+        bool failed = m.disk.fail_op == -1 && op != FLAT_CLOSE;
         assert_int_equal(m.status, failed ? ERR_IO : 0);
         m.disk.fail_op = -1;
         stop_cleanly();
@@ -502,6 +503,26 @@ static void test_every_operation_of_a_boot_may_fail(void **state)
         flat_fini(&m.disk);
         flat_init(&m.disk, 1);
     }
+}
+
+static void test_a_boot_without_space_for_a_copy_keeps_the_segment(void **state)
+{
+    (void)state;
+    boot_fresh();
+    stop_cleanly();
+    start();
+    m.disk.fail_op = FLAT_RENAME;
+    m.disk.fail_err = ERR_NO_SPACE;
+    flat_settle(&m.disk);
+    assert_int_equal(m.disk.fail_op, -1);
+    assert_int_equal(m.status, 0);
+    persist(1, 1, 2, 0);
+    storage_flush(m.storage);
+    flat_settle(&m.disk);
+    stop_cleanly();
+    boot_again();
+    assert_int_equal(m.last, 2);
+    stop_cleanly();
 }
 
 static void test_closing_at_any_moment_ends_clean(void **state)
@@ -691,6 +712,7 @@ int main(void)
         unit(test_unknown_files_and_etcds_directory_are_refused),
         unit(test_corruption_is_reported_with_file_and_offset),
         unit(test_every_operation_of_a_boot_may_fail),
+        unit(test_a_boot_without_space_for_a_copy_keeps_the_segment),
         unit(test_closing_at_any_moment_ends_clean),
         unit(test_no_acknowledged_entry_is_lost_by_a_crash_at_any_operation),
         unit(test_torn_tail_is_truncated_at_any_byte),

@@ -68,7 +68,9 @@ static void on_step(struct env_timer *timer)
     bool more = mvcc_compact_step(server->mvcc, server->config.compact_batch);
     if (more && !mvcc_compact_held(server->mvcc)) {
         PROBE("server.compaction_in_pieces");
-        env_timer_set(server->env, timer, env_now_ns(server->env) + STEP_PAUSE_NS);
+        /* The initial corruption check waits for this work, and no client is served before it. */
+        int64_t pause_ns = corruption_is_checked(server) ? STEP_PAUSE_NS : 1;
+        env_timer_set(server->env, timer, env_now_ns(server->env) + pause_ns);
     }
     answer_done(server);
 }

@@ -55,8 +55,7 @@ static void check_alarm(struct naming *n, const struct call *call, member_id_t i
 {
     struct journal *journal = n->journal;
     size_t member = journal_find_ever(journal, id);
-    if (rule_has_failed(journal, RULE_ALARM_MEMBER) ||
-        map_put(&n->checked, hash64_mix(id, (uint64_t)type), n) != NULL ||
+    if (map_put(&n->checked, hash64_mix(id, (uint64_t)type), n) != NULL ||
         was_raised(n->facts, id, type, call->end_ns) || !rule_applies(journal, RULE_ALARM_MEMBER) ||
         !rule_needs(journal, RULE_ALARM_MEMBER, NEED_SOUND_DISK,
                     !facts_had(n->facts, DAMAGES_DATA, call->end_ns))) {

@@ -115,6 +115,15 @@ class Independence(Case):
         run = self.run_json(self.scenario("members: 1\nsettle: 0s", "at: 0s, ctl: put a 1"))
         self.assertEqual((run["verdict"], run["outcome"]["lost_writes"]), ("pass", None))
 
+    def test_a_snapshot_is_not_due_before_its_entries_are_applied(self):
+        """While its removal is pending, a member is polled for the index that Raft has handed over."""
+        puts = "at: 0s, calls: {Put: {key: a}, times: 100, at-once: 100}, via: n1"
+        file = self.scenario("members: [n1, n2]\nleader: n1\nboot: quick\nmachines: {sync: 30ms}\nuntil: 5s\n"
+                             "flags: {snapshot-count: 1, backend-batch-limit: 1, strict-reconfig-check: false}",
+                             "at: 0s, link: n1 -> n2, messages: append, loss: 100%, for: 500ms", puts, puts,
+                             "at: 300ms, ctl: 'member remove ${n1.id}', via: n1")
+        self.assertEqual(fingerprints(self.run_json(file, ETCD), "stalled"), set())
+
     def test_raft_may_drop_one_of_two_membership_changes_more_than_once(self):
         removals = [f"at: {at}, ctl: member remove {member} --command-timeout=3s, via: n1"
                     for at in ("0s", "6s") for member in (1234, 1235)]

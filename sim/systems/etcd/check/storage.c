@@ -68,12 +68,19 @@ static const struct file_listing *listing_at(const struct inspection *s, int64_t
 
 /* Snapshots and purging -------------------------------------------------------------------------*/
 
+/* False if the member has applied more writes between the listings than it got entries. Then it
+ * had not applied all entries of the earlier listing yet. */
+static bool was_up_to_date(const struct file_listing *then, const struct file_listing *now)
+{
+    return now->revision - then->revision <= (int64_t)now->applied - (int64_t)then->applied;
+}
+
 static void check_snapshots(const struct inspection *s, const struct file_listing *now)
 {
     const struct file_listing *then = listing_at(s, now->time_ns - s->facts->limits.upkeep_ns);
     const struct file_listing *start =
         listing_at(s, facts_started_ns(s->facts, s->member, now->time_ns));
-    if (then->applied / 2 >= s->snapshot_count &&
+    if (then->applied / 2 >= s->snapshot_count && was_up_to_date(then, now) &&
         had_time(s, RULE_SNAPSHOTS, then->time_ns, now->time_ns) &&
         deadline_applies(s->facts, RULE_SNAPSHOTS, then->time_ns, now->time_ns)) {
         conclude(s, RULE_SNAPSHOTS, now->snapshot + 2 * s->snapshot_count > then->applied,

@@ -91,7 +91,9 @@ void etcd_list_files(const struct member *m, bool at_once)
         m->view->storage = mem_zalloc(journal->mem, 1, sizeof(struct member_storage));
     }
     struct member_storage *storage = m->view->storage;
-    struct lister l = {.now = {.time_ns = journal_now(journal), .applied = m->view->applied}};
+    struct lister l = {.now = {.time_ns = journal_now(journal),
+                               .applied = m->view->applied,
+                               .revision = m->view->revision}};
     if (storage->listings.count > 0) {
         l.before = storage->listings.items[storage->listings.count - 1];
     }

@@ -78,19 +78,11 @@ int64_t faults_linger_until_ns(const struct facts *facts)
     return until_ns;
 }
 
-/* True if the fault may affect a link between the two sets, in either direction. */
-static bool lies_between(const struct fault *fault, uint64_t some, uint64_t others)
-{
-    const uint64_t *ends = fault->link_ends;
-    return ((ends[0] & some) != 0 && (ends[1] & others) != 0) ||
-           ((ends[1] & some) != 0 && (ends[0] & others) != 0);
-}
-
 bool facts_link_fault(const struct facts *facts, size_t a, size_t b, int64_t from_ns, int64_t to_ns)
 {
     bool was_cut = links_were_cut(facts, a, b, from_ns, to_ns);
     ARRAY_EACH (fault, facts->journal->faults) {
-        if (lies_between(fault, bit(a), bit(b)) &&
+        if (fault_lies_between(fault, bit(a), bit(b)) &&
             meets(fault, DELAYS_MESSAGES | (was_cut ? CUTS_LINKS : 0), from_ns, to_ns)) {
             return true;
         }
@@ -103,7 +95,7 @@ bool facts_delayed(const struct facts *facts, size_t member, uint64_t others, in
 {
     const struct journal *journal = facts->journal;
     ARRAY_EACH (fault, journal->faults) {
-        if (!lies_between(fault, bit(member), others)) {
+        if (!fault_lies_between(fault, bit(member), others)) {
             continue;
         }
         /* Such a cut keeps messages, which arrive after its end. */

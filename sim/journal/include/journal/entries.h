@@ -198,6 +198,14 @@ struct fault {
     const char *function;  /* of its failpoint; NULL: none */
 };
 
+/* True if the fault may affect a link between the two sets, in either direction. */
+static inline bool fault_lies_between(const struct fault *fault, uint64_t some, uint64_t others)
+{
+    const uint64_t *ends = fault->link_ends;
+    return ((ends[0] & some) != 0 && (ends[1] & others) != 0) ||
+           ((ends[1] & some) != 0 && (ends[0] & others) != 0);
+}
+
 /* False for the start of a process and for the settle phase, which are listed with the faults. */
 static inline bool fault_harms(const struct fault *fault)
 {

@@ -162,15 +162,17 @@ static struct bug_match match_removed_id(const struct bug *bug, struct journal *
     return NO_MATCH;
 }
 
-/* True if the other member has restarted since the request, or a fault of links or of one of the
- * two can have kept the commit from it while the removed one ran. */
+/* True if the other member has restarted since the request, or a fault of one of the two or of
+ * their link can have kept the commit from it while the removed one ran. */
 static bool may_have_lost_commit(const struct journal *journal, size_t removed, size_t other,
                                  int64_t sent_ns, int64_t to_ns)
 {
     const struct incidents *all = journal->incidents;
     const struct incident *gone = incident_during(all, INCIDENT_PROCESS, removed, INT64_MIN, to_ns);
     ARRAY_EACH (fault, journal->faults) {
-        bool is_near = fault->victims == 0 || (fault->victims & (bit(removed) | bit(other))) != 0;
+        bool hits_one = (fault->victims & (bit(removed) | bit(other))) != 0 &&
+                        (fault->effects & ~(unsigned)STARTS_MEMBER) != 0;
+        bool is_near = hits_one || fault_lies_between(fault, bit(removed), bit(other));
         bool is_recent =
             fault->to_ns == NEVER_NS || fault->to_ns >= sent_ns - fault->lag_ns - STREAM_TIMEOUT_NS;
         if (gone != NULL && is_near && is_recent && fault->from_ns <= gone->to_ns) {

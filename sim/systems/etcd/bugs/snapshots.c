@@ -26,31 +26,38 @@ static bool has_lost_rename(const struct journal *journal, const struct incident
     return false;
 }
 
-/* Returns the size of the quorum that the member had last shown by this time; 0: none. */
-static size_t quorum_at(const struct journal *journal, size_t member, int64_t time_ns)
+/* Returns the configuration that the member had last shown by this time; NULL: none. */
+static const struct oracle_config *config_at(const struct journal *journal, size_t member,
+                                             int64_t time_ns)
 {
-    size_t quorum = 0;
+    const struct oracle_config *config = NULL;
     ARRAY_EACH (change, journal->configs) {
         if (change->member == member && change->time_ns <= time_ns) {
-            quorum = oracle_quorum(change->config.voter_count);
+            config = &change->config;
         }
     }
-    return quorum;
+    return config;
 }
 
-/* True if the member has won an election or committed with too few others, and if
- * its old database has a smaller quorum than the snapshot. */
+/* True if the member has won an election or committed with too few others, who are a quorum of the
+ * voters in its old database. */
 static bool used_old_quorum(const struct journal *journal, const struct failure *f,
                             const struct incident *start)
 {
-    const struct incidents *all = journal->incidents;
     size_t m = start->member;
     const struct incident *install =
-        incident_during(all, INCIDENT_INSTALLING, m, INT64_MIN, start->from_ns);
-    size_t old = install != NULL ? quorum_at(journal, m, install->from_ns) : 0;
-    return (f->row == rule_at(RULE_LEADER_VOTES) || f->row == rule_at(RULE_COMMIT_QUORUM)) &&
-           f->violation != NULL && f->violation->actor == m && old > 0 &&
-           old < quorum_at(journal, m, start->from_ns);
+        incident_during(journal->incidents, INCIDENT_INSTALLING, m, INT64_MIN, start->from_ns);
+    const struct oracle_config *old =
+        install != NULL ? config_at(journal, m, install->from_ns) : NULL;
+    if ((f->row != rule_at(RULE_LEADER_VOTES) && f->row != rule_at(RULE_COMMIT_QUORUM)) ||
+        f->violation == NULL || f->violation->actor != m || old == NULL) {
+        return false;
+    }
+    size_t agreed = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        agreed += (f->violation->agreed & bit(i)) != 0 && config_votes(old, journal->members[i].id);
+    }
+    return agreed >= oracle_quorum(old->voter_count);
 }
 
 /* Since etcd 3.7 a restart takes the members from the database. The old one stays until the member
@@ -159,7 +166,7 @@ static const struct bug rows[] = {
      .evidence =
          "after a snapshot and a power failure, the member starts with a database that has the "
          "snapshot's index while its .snap.db file still exists, and it then has fewer "
-         "revisions, other members or their smaller quorum, or panics about an unknown member",
+         "revisions, other members or a quorum of only those, or panics about an unknown member",
      .unnamed = "other effects of missing members, users or leases",
      .impact = IMPACT_DIVERGES,
      .needs = WITH_SEVERAL_MEMBERS,

@@ -406,6 +406,26 @@ static struct bug_match match_stale_list(const struct bug *bug, struct journal *
                                    name_of_member(journal, stale)));
 }
 
+/* The campaign begins at the next tick, and shows after the fsync of its vote. */
+static struct bug_match campaigns_early(const struct bug *bug, struct journal *journal,
+                                        const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    if (f->row != rule_at(RULE_STABLE_LEADER) || strcmp(f->place, "campaign") != 0) {
+        return NO_MATCH;
+    }
+    int64_t from_ns = f->time_ns - journal->oracle.timeouts.election_least_ns / 2;
+    ARRAY_EACH (it, *journal->incidents) {
+        if (it->kind == INCIDENT_SKIPS_TICKS && it->from_ns >= from_ns &&
+            it->from_ns <= f->time_ns && strcmp(it->name, f->origin.culprit) == 0) {
+            return etcd_match(journal, bug, it->member, it->from_ns,
+                              journal_text(journal, "%s advanced its election timer at %s",
+                                           it->name, etcd_seconds(journal, it->from_ns)));
+        }
+    }
+    return NO_MATCH;
+}
+
 static const struct bug rows[] = {
     {.name = "second-voter-waits",
      .issue = 18385,
@@ -428,6 +448,16 @@ static const struct bug rows[] = {
                  "one of them has not served since, for at most 8 s for each member",
      .claims = CLAIMS(
          {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_initial_check, .rank = 8})},
+    {.name = "skipped-ticks-depose-leader",
+     .hazard = true,
+     .issue = 9333,
+     .what = "a restarted follower advances its election timer when its second peer connects, and "
+             "can then campaign although it hears its leader",
+     .scenario = "etcd-skipped-ticks-depose-leader",
+     .evidence = "the follower has logged that it advances its timer, at most half an election "
+                 "timeout before it campaigns",
+     .needs = WITH_SEVERAL_MEMBERS,
+     .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = campaigns_early})},
     {.name = "compactor-before-start",
      .what = "a member panics if its automatic compaction runs before the server has started",
      .scenario = "etcd-compactor-before-start",

@@ -150,6 +150,9 @@ static struct bug_match passed_on(const struct bug *bug, struct journal *journal
             continue;
         }
         Etcdserverpb__WatchRequest *request = call_request(call, journal->mem);
+        if (request == NULL) {
+            continue;
+        }
         bool creates = request->request_union_case ==
                        ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST;
         revision_t start = creates ? request->create_request->start_revision : 0;

@@ -131,6 +131,7 @@ static const struct {
     {"failed to ", INCIDENT_IO_ERROR, MOMENT, NULL},
     {"starting initial corruption check\"", INCIDENT_INITIAL_CHECK, BEGINS, NULL},
     {"initial corruption checking passed", INCIDENT_INITIAL_CHECK, ENDS, NULL},
+    {"initialized peer connections; fast-forwarding", INCIDENT_SKIPS_TICKS, MOMENT, NULL},
     {"received signal; shutting down\"", INCIDENT_STOPPING, BEGINS, NULL},
 };
 

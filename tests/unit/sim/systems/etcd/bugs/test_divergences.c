@@ -51,15 +51,15 @@ KNOWN(old_database_has_other_members_only_after_a_power_failure, "old-database-r
     journal_add_deferred(journal);
 }
 
-KNOWN(old_database_explains_an_election_only_by_a_smaller_quorum, "old-database-returns", "3.7.1")
+KNOWN(old_database_explains_an_election_only_by_a_quorum_of_its_voters, "old-database-returns",
+      "3.7.1")
 {
-    *PUSH(journal, journal->configs) = (struct config_change){.config.voter_count = wrong ? 5 : 3};
+    PUSH(journal, journal->configs)->config =
+        (struct oracle_config){.voters = {0xa, wrong ? 0xd : 0xb, 0xc}, .voter_count = 3};
     at(S(1));
     restarts_after_a_snapshot(0, SILENCES_HOST);
-    *PUSH(journal, journal->configs) =
-        (struct config_change){.time_ns = now, .config.voter_count = 4};
     model_sees(INCIDENT_OLD_DATABASE, 0);
-    static const struct invariants_violation violation;
+    static const struct invariants_violation violation = {.agreed = 1 | 2};
     fails_with(RULE_LEADER_VOTES, (struct breach){.members = bit(0), .violation = &violation});
 }
 
@@ -394,7 +394,7 @@ int main(void)
         cmocka_unit_test(test_hashes_differ_only_during_a_compaction),
         cmocka_unit_test(test_old_database_returns_after_a_snapshot),
         cmocka_unit_test(test_old_database_has_other_members_only_after_a_power_failure),
-        cmocka_unit_test(test_old_database_explains_an_election_only_by_a_smaller_quorum),
+        cmocka_unit_test(test_old_database_explains_an_election_only_by_a_quorum_of_its_voters),
         cmocka_unit_test(test_old_database_lacks_a_member),
         cmocka_unit_test(test_refused_transaction_is_applied),
         cmocka_unit_test(test_denied_transaction_is_applied_and_revisions_meet_again),

@@ -457,6 +457,44 @@ KNOWN(second_voter_starts_late, "second-voter-waits", "3.5.30")
     fails(RULE_SERVED, "");
 }
 
+KNOWN(a_fault_of_other_links_does_not_keep_the_removal_away, "one-of-two-removed", "3.5.30")
+{
+    PUSH(journal, journal->configs)->config =
+        (struct oracle_config){.voters = {0xa, 0xb}, .voter_count = 2};
+    *PUSH(journal, journal->faults) = (struct fault){
+        .to_ns = S(2), .effects = CUTS_LINKS, .link_ends = {bit(wrong ? 2 : 1), bit(0)}};
+    ok(METHOD_MEMBER_REMOVE, "'ID':10", 0, "");
+    at(S(1));
+    incidents_note_end(journal, 0);
+    at(S(20));
+    fails(RULE_SETTLE, "");
+}
+
+static void campaigns_after_skipped_ticks(size_t skipping, int64_t after_ns)
+{
+    taps_messages();
+    journal->oracle.timeouts.election_ns = journal->oracle.timeouts.election_least_ns = S(1);
+    at(S(3));
+    logs(skipping, "initialized peer connections; fast-forwarding election ticks", "");
+    at(now + after_ns);
+    fails_with(RULE_STABLE_LEADER, (struct breach){.text = "",
+                                                   .place = "campaign",
+                                                   .members = bit(0) | bit(1),
+                                                   .origin.culprit = "n2"});
+    journal_add_deferred(journal);
+}
+
+KNOWN(skipped_ticks_explain_only_the_campaign_of_that_member, "skipped-ticks-depose-leader",
+      "3.7.1")
+{
+    campaigns_after_skipped_ticks(wrong ? 0 : 1, 100 * MS_NS);
+}
+
+KNOWN(skipped_ticks_explain_no_later_campaign, "skipped-ticks-depose-leader", "3.7.1")
+{
+    campaigns_after_skipped_ticks(1, wrong ? S(1) : 100 * MS_NS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -494,6 +532,9 @@ int main(void)
         cmocka_unit_test(test_only_a_fault_keeps_the_removal_from_the_other_voter),
         cmocka_unit_test(test_remaining_voter_has_lost_the_removal),
         cmocka_unit_test(test_second_voter_starts_late),
+        cmocka_unit_test(test_a_fault_of_other_links_does_not_keep_the_removal_away),
+        cmocka_unit_test(test_skipped_ticks_explain_only_the_campaign_of_that_member),
+        cmocka_unit_test(test_skipped_ticks_explain_no_later_campaign),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -116,7 +116,7 @@ class Independence(Case):
         self.assertEqual((run["verdict"], run["outcome"]["lost_writes"]), ("pass", None))
 
     def test_a_snapshot_is_not_due_before_its_entries_are_applied(self):
-        """While its removal is pending, a member is polled for the index that Raft has handed over."""
+        """Both members apply a long batch. Polls of the removed one give the index that Raft has handed over."""
         puts = "at: 0s, calls: {Put: {key: a}, times: 100, at-once: 100}, via: n1"
         file = self.scenario("members: [n1, n2]\nleader: n1\nboot: quick\nmachines: {sync: 30ms}\nuntil: 5s\n"
                              "flags: {snapshot-count: 1, backend-batch-limit: 1, strict-reconfig-check: false}",

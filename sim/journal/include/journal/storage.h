@@ -16,9 +16,11 @@ struct file_series {
 
 struct file_listing {
     int64_t time_ns;
-    index_t applied;     /* as of the last poll; without Status, what Raft has handed over */
-    revision_t revision; /* as of the last poll */
-    index_t snapshot;    /* the newest, in a file or since etcd 3.7 in the WAL; 0: none */
+    /* These three are of the last poll. Without Status, `applied` is what Raft has handed over. */
+    index_t commit;
+    index_t applied;
+    revision_t revision;
+    index_t snapshot; /* the newest, in a file or since etcd 3.7 in the WAL; 0: none */
     struct file_series snapshots;
     struct file_series segments;
     size_t broken;    /* snapshots that a start has found incomplete, and renamed */

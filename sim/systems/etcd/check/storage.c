@@ -68,11 +68,14 @@ static const struct file_listing *listing_at(const struct inspection *s, int64_t
 
 /* Snapshots and purging -------------------------------------------------------------------------*/
 
-/* False if the member has applied more writes between the listings than it got entries. Then it
- * had not applied all entries of the earlier listing yet. */
-static bool was_up_to_date(const struct file_listing *then, const struct file_listing *now)
+/* True if the member has worked on the entries of the earlier listing since. etcd takes a snapshot
+ * only after a whole batch. An index that Raft has handed over is too high if the member has then
+ * applied more writes than it got entries. */
+static bool was_in_batch(const struct file_listing *then, const struct file_listing *now)
 {
-    return now->revision - then->revision <= (int64_t)now->applied - (int64_t)then->applied;
+    int64_t entries = (int64_t)now->applied - (int64_t)then->applied;
+    return now->revision - then->revision > entries ||
+           (entries > 0 && now->applied <= then->commit);
 }
 
 static void check_snapshots(const struct inspection *s, const struct file_listing *now)
@@ -80,7 +83,7 @@ static void check_snapshots(const struct inspection *s, const struct file_listin
     const struct file_listing *then = listing_at(s, now->time_ns - s->facts->limits.upkeep_ns);
     const struct file_listing *start =
         listing_at(s, facts_started_ns(s->facts, s->member, now->time_ns));
-    if (then->applied / 2 >= s->snapshot_count && was_up_to_date(then, now) &&
+    if (then->applied / 2 >= s->snapshot_count && !was_in_batch(then, now) &&
         had_time(s, RULE_SNAPSHOTS, then->time_ns, now->time_ns) &&
         deadline_applies(s->facts, RULE_SNAPSHOTS, then->time_ns, now->time_ns)) {
         conclude(s, RULE_SNAPSHOTS, now->snapshot + 2 * s->snapshot_count > then->applied,

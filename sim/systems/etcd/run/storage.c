@@ -92,6 +92,7 @@ void etcd_list_files(const struct member *m, bool at_once)
     }
     struct member_storage *storage = m->view->storage;
     struct lister l = {.now = {.time_ns = journal_now(journal),
+                               .commit = m->view->commit,
                                .applied = m->view->applied,
                                .revision = m->view->revision}};
     if (storage->listings.count > 0) {

@@ -4,7 +4,7 @@
 
 #define FALSE_REGRESSION_IN 143.0
 #define SUSPICIOUS_EVIDENCE 3.0
-#define LATER_SHARE         5 /* the tests of a later campaign get one run for so many of its own */
+#define LATER_SHARE         6 /* the tests of a later campaign get one run for so many of its own */
 #define CARRIED_MAX         1000 /* rounds; more would decide nothing else */
 #define ERROR_IN            100.0
 /* A failure that is this many times as frequent on the tested build passes as inherited in at most

@@ -214,21 +214,51 @@ static const char *unit_of(const struct advice *a, const struct profile_member *
     return known_or_variable(a, m, is_known ? file : NULL, "unit");
 }
 
+/* `ls` fails if the manifest is elsewhere, and the pod therefore keeps running. */
+static void stop_static_pod(struct advice *a, const struct profile_member *m, const char *unless)
+{
+    advise(a,
+           "On %s, stop etcd by moving its manifest, which the kubelet notices within 20 seconds. "
+           "Until etcd starts again, its settings are in " PARKED_MANIFEST ".",
+           m->name);
+    if (unless != NULL) {
+        advise_block(a, "[ ! -e %s ]", unless);
+    }
+    advise_command(a, "{ [ ! -e " MANIFEST " ] ||\n  mv -b " MANIFEST " " PARKED_MANIFEST "; }");
+    advise_command(a, "ls " PARKED_MANIFEST " && " KUBELET_PAUSE);
+    if (unless != NULL) {
+        advise_block_end(a);
+    }
+}
+
 void advise_stop(struct advice *a, const struct profile_member *m, const char *unless)
 {
-    const struct settings *settings = settings_for(a, m);
+    enum launcher launcher = settings_for(a, m)->launcher;
     struct mem *mem = a->profile->mem;
+    if (launcher == LAUNCHER_KUBELET) {
+        stop_static_pod(a, m, unless);
+        return;
+    }
     const char *guard = unless != NULL ? checkup_words(mem, "[ -e %s ] || ", unless) : "";
-    bool has_command =
-        settings->launcher == LAUNCHER_SYSTEMD || settings->launcher == LAUNCHER_KUBELET;
+    bool has_command = launcher == LAUNCHER_SYSTEMD;
     advise(a, "On %s, stop etcd and wait until its process is gone.%s", m->name,
            unless != NULL && !has_command ? checkup_words(mem, " Skip this if %s exists.", unless)
                                           : "");
-    if (settings->launcher == LAUNCHER_SYSTEMD) {
+    if (has_command) {
         advise_command(a, "%ssystemctl stop %s", guard, unit_of(a, m));
-    } else if (settings->launcher == LAUNCHER_KUBELET) {
-        advise_command(a, "%s[ ! -e " MANIFEST " ] ||\n  mv " MANIFEST " " PARKED_MANIFEST, guard);
     }
+}
+
+/* Members without data that keep restarting found an empty cluster as soon as `m` is stopped. */
+void advise_fencing(struct advice *a, const struct profile_member *m)
+{
+    advise(a,
+           "Fence all members but %s: stop them, also those without data, and keep them from "
+           "starting, or you get two clusters. Skip those that have joined the new one.%s",
+           m->name,
+           a->profile->settings->launcher == LAUNCHER_KUBELET
+               ? " On each, move " MANIFEST " to " PARKED_MANIFEST ", and wait 30 seconds."
+               : "");
 }
 
 void advise_start(struct advice *a, const struct profile_member *m, const char *needed)
@@ -262,7 +292,7 @@ void advise_stop_and_start(struct advice *a, const struct profile_member *m)
             ? settings_volume(m->settings, has_wal_dir ? "wal-dir" : "data-dir").host_path
             : NULL;
     const char *wal = NULL;
-    if (path != NULL && m->health != HEALTH_UNSTARTED) {
+    if (path != NULL && m->health != HEALTH_UNSTARTED && m->log.fatal != SIGN_BAD_JOIN) {
         wal = checkup_words(a->profile->mem, "%s%s", advice_quoted(a, path),
                             has_wal_dir ? "" : "/member/wal");
     }

@@ -221,8 +221,14 @@ static void check_backup(struct cluster_state *s)
     if (p->backup.alarms > 0 && !p->no_space_alarm && !p->corrupt_alarm) {
         struct state_finding *f = finding_add(s, CHECK_BACKUP_ALARM, SEVERITY_WARNING,
                                               "the backup was taken during an alarm");
-        advise(&f->advice, "Check that the alarm is over.");
-        advise_etcdctl(&f->advice, via, "alarm list");
+        finding_explain(f, "A cluster that is restored from it has that alarm too. If it was "
+                           "CORRUPT, the data may be wrong.");
+        advise(&f->advice, "Check that the alarm is over. If it is not, run a checkup of the "
+                           "cluster's status.");
+        advise_command(&f->advice, "alarms=$(etcdctl --endpoints=%s alarm list)",
+                       advice_endpoint(&f->advice, via));
+        advise_command(&f->advice, "echo \"${alarms:-no alarm}\" && [ -z \"$alarms\" ]");
+        advise_ok(&f->advice);
         advise_backup(&f->advice, via);
     }
 }

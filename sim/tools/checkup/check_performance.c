@@ -208,10 +208,8 @@ static void check_leader_changes(struct cluster_state *s)
            is_explained ? "Fix the latency or the timeouts above, which are the likely cause."
                         : "Look for members that restart, lack CPU, swap or lose packets.");
     if (!is_explained && !profile_has_pre_vote(p)) {
-        advise(&f->advice,
-               "On every member, set %s, so that a returning follower deposes no leader.",
-               advice_setting(&f->advice, NULL, "pre-vote", "true"));
-        advise_restart(&f->advice, NULL);
+        advise_rollout(&f->advice, "set %s, so that a returning follower deposes no leader.",
+                       advice_setting(&f->advice, NULL, "pre-vote", "true"));
     }
 }
 
@@ -254,6 +252,7 @@ static void check_resources(struct cluster_state *s, const struct profile_member
                "On %s, look for a client that leaks connections (`ss -tn`), and raise the "
                "limit (LimitNOFILE in a unit).",
                m->name);
+        advise_quorum_caution(&f->advice);
         advise_restart(&f->advice, m);
     }
     if (metrics->slow_watchers > 0) {

@@ -124,8 +124,7 @@ static void check_flags(struct cluster_state *s)
                         profile_names(p, unsynced));
         finding_explain(f,
                         "A power failure loses acknowledged writes, and can corrupt the database.");
-        advise(&f->advice, "Remove the flag from the settings of every member.");
-        advise_restart(&f->advice, NULL);
+        advise_rollout(&f->advice, "remove the flag from the settings.");
     }
     if (unchecked != 0) {
         finding_explain(finding_add(s, CHECK_RISKY_FLAG, SEVERITY_NOTE,
@@ -165,6 +164,7 @@ static void check_client_urls(struct cluster_state *s)
         if ((set >> i & 1) != 0) {
             bool is_known = url != NULL && strstr(url, "://") != NULL;
             finding_explain(f, "%s advertises %s.", m->name, m->client_urls);
+            advise_quorum_caution(&f->advice);
             advise(&f->advice,
                    "On %s, set %s. It must also listen there, and its certificate must name that "
                    "host.",
@@ -175,6 +175,9 @@ static void check_client_urls(struct cluster_state *s)
         }
     }
 }
+
+/* Without Patroni's configuration file, patronictl knows neither etcd nor the cluster's name. */
+#define PATRONICTL "patronictl -c \"${PATRONI_YML:?}\""
 
 static void check_patroni(struct cluster_state *s)
 {
@@ -187,8 +190,15 @@ static void check_patroni(struct cluster_state *s)
                         (long long)patroni->ttl_s);
         finding_explain(f, "Patroni requires at least that sum, and otherwise tolerates shorter "
                            "outages than configured.");
+        advise(&f->advice, "On a machine of Patroni, set PATRONI_YML to its configuration file.");
+        if (patroni->from_bootstrap) {
+            advise(&f->advice,
+                   "Your file has only the timers of the bootstrap. Print those in force, and give "
+                   "them to the next checkup instead. If they differ, stop here.");
+            advise_command(&f->advice, PATRONICTL " show-config");
+        }
         advise(&f->advice, "Raise the ttl. A failover of PostgreSQL then begins later.");
-        advise_command(&f->advice, "patronictl edit-config --set ttl=%lld", needed);
+        advise_command(&f->advice, PATRONICTL " edit-config --force --set ttl=%lld", needed);
     }
 }
 

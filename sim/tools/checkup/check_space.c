@@ -97,10 +97,9 @@ static void advise_disarm(struct advice *a)
 
 static void advise_quota(struct advice *a, uint64_t bytes)
 {
-    advise(a, "On every member, set %s. Each needs that much memory, and twice as much disk.",
-           advice_setting(a, NULL, "quota-backend-bytes",
-                          checkup_words(a->profile->mem, "%lld", (long long)bytes)));
-    advise_restart(a, NULL);
+    advise_rollout(a, "set %s. Each needs that much memory, and twice as much disk.",
+                   advice_setting(a, NULL, "quota-backend-bytes",
+                                  checkup_words(a->profile->mem, "%lld", (long long)bytes)));
 }
 
 static void advise_room_for_keys(struct advice *a, const struct profile_member *m)

@@ -47,8 +47,12 @@ void advise_moving_aside(struct advice *a, const struct profile_member *m, bool 
         advise_command(a, "w=%s", advice_directory(a, m, "wal-dir"));
         advise_command(a, "{ [ ! -e \"$w\" ] || mv -T \"$w\" \"${w%%/}.old-%s\"; }", advice_tag(a));
     } else if (m->settings == NULL) {
-        advise_command(a, "{ [ ! -d \"$d/member/snap\" ] || [ -d \"$d/member/wal\" ] ||\n"
-                          "  ! echo 'The WAL may be elsewhere: give the checkup its settings.'; }");
+        /* A start that fails on an empty directory also leaves a database without a WAL. */
+        advise_command(
+            a, "{ [ ! -d \"$d/member/snap\" ] || [ -d \"$d/member/wal\" ] ||\n"
+               "  [ -n \"${NO_WAL_DIR:-}\" ] ||\n"
+               "  ! echo 'The WAL is not here. If etcd has a wal-dir, give the checkup' \\\n"
+               "    'its settings. Otherwise set NO_WAL_DIR=1, and repeat this step.'; }");
     }
     if (may_be_missing) {
         advise_command(a, "mkdir -p \"$d/member\"");
@@ -77,7 +81,12 @@ void advise_relocation(struct advice *a, const struct profile_member *m)
     advise_block_end(a);
     advise_command(a, "{ [ -d \"$new/member\" ] || mv -T \"$new/copy\" \"$new/member\"; }");
     advise_ok(a);
-    advise(a, "On %s, make that directory its data-dir.", m->name);
+    if (m->settings->in_container) {
+        advise(a, "On %s, mount that directory at %s in its container, instead of the old one.",
+               m->name, settings_volume(m->settings, "data-dir").path);
+    } else {
+        advise(a, "On %s, make that directory its data-dir.", m->name);
+    }
     advise_start(a, m, "\"${NEW_DATA_DIR:?}/member\"");
     advise_wait(a, m);
 }

@@ -91,6 +91,16 @@ static void name_history(struct profile *p, struct profile_member *m)
     }
 }
 
+/* etcd compares initial-cluster with the member list only if it finds no WAL. */
+static void scan_log_of(const struct profile *p, struct profile_member *m)
+{
+    log_scan(p, &m->log);
+    if (m->log.fatal == SIGN_BAD_JOIN && m->has_started) {
+        m->log.fatal = SIGN_DATA_LOST;
+        m->log.evidence[SIGN_DATA_LOST] = m->log.evidence[SIGN_BAD_JOIN];
+    }
+}
+
 void profile_take_logs(struct profile *p)
 {
     struct log_reader *r = p->logs;
@@ -113,7 +123,7 @@ void profile_take_logs(struct profile *p)
     }
     for (size_t i = 0; i < p->total; i++) {
         if (p->members[i].log.source != NULL) {
-            log_scan(p, &p->members[i].log);
+            scan_log_of(p, &p->members[i]);
         }
         name_history(p, &p->members[i]);
     }

@@ -197,6 +197,7 @@ int profile_take_members(struct profile *p, const char *path, struct slice text,
         m->status.failed = plan.now.process[i] == PLAN_DOWN;
         m->health = plan.now.process[i] == PLAN_UNSTARTED ? HEALTH_UNSTARTED : HEALTH_UNKNOWN;
         m->lacks_name = m->health == HEALTH_UNSTARTED;
+        m->has_started = m->health != HEALTH_UNSTARTED;
         has_voter |= votes;
         buf_printf(&words, "%s%s%s", i > 0 ? ", " : "", m->name, votes ? "" : " (learner)");
     }

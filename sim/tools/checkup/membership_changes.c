@@ -32,6 +32,13 @@ void advise_removal(struct advice *a, const struct profile_member *m)
     const struct profile_member *via = profile_contact(a->profile, m);
     bool knows_id = a->profile->listed && m->id != 0;
     const char *id = knows_id ? id_of(a, m) : "\"${MEMBER_ID:?}\"";
+    a->effects.left |= advice_bit(a, m);
+    a->effects.needs_comparison = true;
+    /* k3s and RKE2 join again when they restart, if only their member was removed. */
+    if (advice_is_managed(a) && m->health != HEALTH_UNSTARTED) {
+        advise(a, "Remove the node of %s with the tools of your distribution.", m->name);
+        return;
+    }
     if (!knows_id) {
         advise(
             a,
@@ -44,8 +51,6 @@ void advise_removal(struct advice *a, const struct profile_member *m)
     advise_block(a, "echo \"$list\" | grep -q ^%s,", id);
     advise_etcdctl(a, via, "member remove %s", id);
     advise_block_end(a);
-    a->effects.left |= advice_bit(a, m);
-    a->effects.needs_comparison = true;
 }
 
 void advise_peer_url_update(struct advice *a, const struct profile_member *m)
@@ -185,8 +190,7 @@ void advise_replacement(struct advice *a, const struct profile_member *m)
                "Remove the node of %s with the tools of your distribution, which manages etcd's "
                "membership. Then join it again without its old data.",
                m->name);
-        a->effects.started |= advice_bit(a, m);
-        a->effects.needs_comparison = true;
+        advise_wait(a, m);
         return;
     }
     advise_stop(a, m, advice_old_data(a, m));

@@ -42,20 +42,51 @@ void advise_quorum_caution(struct advice *a)
     }
 }
 
-void advise_restart(struct advice *a, const struct profile_member *m)
+static void check_all_members(struct advice *a)
 {
     const struct profile *p = a->profile;
-    advise_quorum_caution(a);
-    if (m != NULL && m->role == MEMBERSHIP_VOTER) {
-        advise_stop_and_start(a, m);
-        advise_wait(a, m);
-        return;
-    }
-    advise(a, "Restart the changed members one at a time, the leader last. After each, wait until "
-              "this succeeds.");
     advise_etcdctl(a, profile_contact(p, NULL), "--command-timeout=60s endpoint %s --cluster",
                    p->no_space_alarm ? "status" : "health");
     a->effects.needs_comparison = true;
+}
+
+static void restart_changed_members(struct advice *a)
+{
+    advise(a, "Restart the changed members one at a time, the leader last. After each, wait until "
+              "this succeeds.");
+    check_all_members(a);
+}
+
+void advise_restart(struct advice *a, const struct profile_member *m)
+{
+    if (m->role == MEMBERSHIP_VOTER) {
+        advise_stop_and_start(a, m);
+        advise_wait(a, m);
+    } else {
+        restart_changed_members(a);
+    }
+}
+
+void advise_rollout(struct advice *a, const char *change, ...)
+{
+    struct buf text = {.mem = a->profile->mem};
+    va_list args;
+    va_start(args, change);
+    buf_vprintf(&text, change, args);
+    va_end(args);
+    if (a->profile->settings->launcher != LAUNCHER_KUBELET) {
+        advise(a, "On every member, %s", buf_cstr(&text));
+        advise_quorum_caution(a);
+        restart_changed_members(a);
+        return;
+    }
+    advise_quorum_caution(a);
+    advise(a,
+           "Saving the manifest of a static pod restarts it. So on one member at a time, the "
+           "leader last, %s After each, wait until this succeeds.",
+           buf_cstr(&text));
+    advise_command(a, KUBELET_PAUSE);
+    check_all_members(a);
 }
 
 void advise_defragmentation(struct advice *a)
@@ -111,20 +142,18 @@ void advise_compaction(struct advice *a)
 void advise_timeouts(struct advice *a, int64_t election_ms)
 {
     struct mem *mem = a->profile->mem;
-    advise(a, "On every member, set %s and %s.",
-           advice_setting(a, NULL, "election-timeout",
-                          checkup_words(mem, "%lld", (long long)election_ms)),
-           advice_setting(a, NULL, "heartbeat-interval",
-                          checkup_words(mem, "%lld", (long long)election_ms / 10)));
-    advise_restart(a, NULL);
+    advise_rollout(a, "set %s and %s.",
+                   advice_setting(a, NULL, "election-timeout",
+                                  checkup_words(mem, "%lld", (long long)election_ms)),
+                   advice_setting(a, NULL, "heartbeat-interval",
+                                  checkup_words(mem, "%lld", (long long)election_ms / 10)));
 }
 
 void advise_upgrade(struct advice *a, const char *version)
 {
     advise_backup(a, profile_contact(a->profile, NULL));
-    advise(a,
-           "Install %s on each member that has an older one. Never skip a minor version, and read "
-           "the upgrade guide of each.",
-           version);
-    advise_restart(a, NULL);
+    advise_rollout(a,
+                   "install %s if it has an older one. Never skip a minor version, and read "
+                   "the upgrade guide of each.",
+                   version);
 }

@@ -41,18 +41,23 @@ static void define_revision(struct advice *a)
                    advice_snapshot_tool(a));
 }
 
-static void save(const struct rebuilding *r)
+static void stop_for_copy(const struct rebuilding *r, const char *unless)
 {
-    struct advice *a = r->a;
-    if (r->source == SOURCE_FILE && !profile_member_responds(r->m)) {
+    if (!profile_member_responds(r->m)) {
         advise(
-            a,
+            r->a,
             "If etcd has crashed on %s and not run since, let it run there with its data for ten "
             "seconds. It need not respond, but applies the last writes in its WAL.",
             r->m->name);
     }
+    advise_stop(r->a, r->m, unless);
+}
+
+static void save(const struct rebuilding *r)
+{
+    struct advice *a = r->a;
     if (r->source == SOURCE_FILE) {
-        advise_stop(a, r->m, advice_old_data(a, r->m));
+        stop_for_copy(r, advice_old_data(a, r->m));
     }
     advise(a, "On %s, save its data. Writes that it has not applied are lost.%s", r->m->name,
            r->source == SOURCE_SNAPSHOT ? " If it no longer responds, run a new checkup." : "");
@@ -178,6 +183,16 @@ static void compare(const struct rebuilding *r)
     advise_ok(a);
 }
 
+/* `endpoint health` fails during an alarm. */
+static void wait_for_cluster(const struct rebuilding *r)
+{
+    if (r->source == SOURCE_BACKUP && r->a->profile->backup.alarms > 0) {
+        advise(r->a, "Clear the alarm that came with the backup. Repeat this until it succeeds.");
+        advise_etcdctl(r->a, r->m, "alarm disarm");
+    }
+    advise_wait(r->a, r->m);
+}
+
 static void rebuild(const struct rebuilding *r)
 {
     struct advice *a = r->a;
@@ -193,39 +208,55 @@ static void rebuild(const struct rebuilding *r)
     advise_start(a, r->m,
                  checkup_words(a->profile->mem, "%s %s/member/wal", advice_old_data(a, r->m),
                                advice_directory(a, r->m, "data-dir")));
-    advise_wait(a, r->m);
+    wait_for_cluster(r);
     compare(r);
     a->effects.needs_comparison = false;
+}
+
+/* A snapshot is the database file followed by its SHA-256. */
+static void save_managed(const struct rebuilding *r)
+{
+    struct advice *a = r->a;
+    if (r->source == SOURCE_SNAPSHOT) {
+        advise(a,
+               "On %s, save its data. Writes that it has not applied are lost. If it no longer "
+               "responds, run a new checkup.",
+               r->m->name);
+        advise_etcdctl(a, r->m, "--command-timeout=10m snapshot save \"survivor-$(date +%%s).db\"");
+        return;
+    }
+    advise(a,
+           "With Talos, which has no shell, fetch member/snap/db of %s with `talosctl cp` instead "
+           "of stopping etcd and saving its data, and restore it with --recover-skip-hash-check.",
+           r->m->name);
+    stop_for_copy(r, NULL);
+    advise(a,
+           "On %s, save its data with a checksum, because k3s and RKE2 restore no file without "
+           "one. Writes that it has not applied are lost.",
+           r->m->name);
+    advise_data_directory(a, r->m, false);
+    advise_closed_database(a, false);
+    advise_command(a, "f=survivor-$(date +%%s).db && cp \"$d/member/snap/db\" \"$f.part\"");
+    advise_command(a, "openssl dgst -sha256 -binary \"$d/member/snap/db\" >>\"$f.part\"");
+    advise_command(a, "mv \"$f.part\" \"$f\" && ls \"$f\"");
 }
 
 static void rebuild_managed(const struct rebuilding *r)
 {
     struct advice *a = r->a;
-    if (r->source == SOURCE_SNAPSHOT) {
-        advise(a, "On %s, save its data. Writes that it has not applied are lost.", r->m->name);
-        advise_etcdctl(a, r->m, "--command-timeout=10m snapshot save \"survivor-$(date +%%s).db\"");
-    } else if (r->source == SOURCE_FILE) {
-        advise(a,
-               "On %s, stop etcd and save its data: copy member/snap/db from its data directory. "
-               "That file has "
-               "no checksum, so the restore must skip the hash check.",
-               r->m->name);
-    }
-    advise(a, "Restore it with the recovery procedure of your distribution, which manages etcd's "
+    advise(a, "Restore that file with the procedure of your distribution, which manages etcd's "
               "membership. Kubernetes needs a revision bump (--bump-revision with "
               "--mark-compacted), or else a restart of every controller.");
-    advise_wait(a, r->m);
+    wait_for_cluster(r);
     advice_finish(a);
 }
 
 static enum source source_of(const struct advice *a, const struct profile_member *m,
                              bool from_backup)
 {
-    /* A learner rejects `snapshot save`, and a login needs a quorum. Distributions that manage etcd
-     * do not enable its authentication. */
-    bool needs_no_login = a->profile->lacks_users || advice_is_managed(a);
-    bool responds = needs_no_login && m->role == MEMBERSHIP_VOTER && !profile_member_is_silent(m) &&
-                    (m->status.present || !m->status.failed);
+    /* A learner rejects `snapshot save`, and a login needs a quorum. */
+    bool responds = a->profile->lacks_users && m->role == MEMBERSHIP_VOTER &&
+                    !profile_member_is_silent(m) && (m->status.present || !m->status.failed);
     if (from_backup) {
         return SOURCE_BACKUP;
     }
@@ -244,10 +275,11 @@ void advise_recovery(struct advice *a, const struct profile_member *m, bool from
     a->effects.left = UINT32_MAX;
     a->effects.loses_revisions = from_backup;
     if (p->count > 1) {
-        advise(a,
-               "Fence all members but %s: stop those that have their old data, and keep them from "
-               "starting with it, or you get two clusters.",
-               m->name);
+        advise_fencing(a, m);
+    }
+    /* k3s runs etcd in the process of its API server. */
+    if (advice_is_managed(a) && !from_backup) {
+        save_managed(&r);
     }
     advise(a, "Stop the clients; with Kubernetes, all API servers.");
     if (from_backup) {
@@ -275,7 +307,12 @@ void advise_recovery(struct advice *a, const struct profile_member *m, bool from
         a->effects.reference = m;
         advice_finish(a);
     }
-    if (remaining != 0) {
+    if (remaining != 0 && advice_is_managed(a)) {
+        advise(a,
+               "Join %s again with the tools of your distribution, one at a time and without the "
+               "old data.",
+               profile_names(p, remaining));
+    } else if (remaining != 0) {
         advise(a,
                "Add %s again, one at a time, as a learner with an empty data directory. A checkup "
                "of the new cluster shows the commands.",

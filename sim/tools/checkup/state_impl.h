@@ -81,6 +81,8 @@ void advise_ok(struct advice *a);
 void advise_stop(struct advice *a, const struct profile_member *m, const char *unless);
 void advise_start(struct advice *a, const struct profile_member *m, const char *needed);
 void advise_stop_and_start(struct advice *a, const struct profile_member *m);
+/* Stops all members but this one. */
+void advise_fencing(struct advice *a, const struct profile_member *m);
 /* The member must be a voter by then. */
 void advise_wait(struct advice *a, const struct profile_member *m);
 uint32_t advice_bit(const struct advice *a, const struct profile_member *m);
@@ -98,6 +100,9 @@ const char *advice_directory(const struct advice *a, const struct profile_member
 /* Returns a setting in the syntax of the member's files; `m` may be NULL. */
 const char *advice_setting(const struct advice *a, const struct profile_member *m, const char *name,
                            const char *value);
+
+/* By default, the kubelet reads the manifests of static pods every 20 seconds. */
+#define KUBELET_PAUSE "sleep 30"
 
 #define ADVICE_RULE                                                                              \
     "Paste one step at a time. Go on only if it shows no error and, if it ends with `echo ok`, " \
@@ -136,8 +141,11 @@ void advise_backup(struct advice *a, const struct profile_member *from);
 /* Adds the command for a backup from a member that later steps stop. A repeated step keeps the
  * file. */
 void advise_single_backup(struct advice *a, const struct profile_member *from, const char *name);
-/* Restarts this member, or with NULL one after the other. */
+/* advise_quorum_caution belongs before it, and before any change of the member's settings. */
 void advise_restart(struct advice *a, const struct profile_member *m);
+/* Changes every member, and restarts one after the other. `change` continues the sentence "On every
+ * member, ", and ends with a full stop. */
+void advise_rollout(struct advice *a, const char *change, ...) FORMAT(2);
 /* Says what must be so before a running voter is stopped. */
 void advise_quorum_caution(struct advice *a);
 void advise_defragmentation(struct advice *a);

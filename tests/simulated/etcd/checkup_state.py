@@ -131,6 +131,7 @@ class Members(Case):
         for log, title, replaced in (("", "cy is unreachable", False),
                                      ("write wal: no space left on device", "its disk is full", False),
                                      ("walpb: crc mismatch", "is corrupt", True),
+                                     ("member count is unequal", "it has lost its data", True),
                                      ("walpb: crc mismatch\nready to serve client requests", "cy is unreachable", False),
                                      ("ready to serve client requests\ncluster ID mismatch", "cy is unreachable", False)):
             self.files["cy/log"] = log
@@ -139,6 +140,34 @@ class Members(Case):
                                           "state=existing", "/srv/cy", "systemctl start", "Count"])
             else:
                 self.assert_first(title, ["systemctl start"], ["member remove"])
+
+    def test_a_new_member_with_a_wrong_initial_cluster_starts_without_a_wal(self):
+        self.kill("cy", "member count is unequal")
+        for members in self.files["members"].replace("started, cy, http://cy:2380, http://cy:2379", "unstarted, , http://cy:2380, "), "":
+            self.files["members"] = members
+            self.files["cy/etcd.service"] += " --initial-advertise-peer-urls http://cy:2380 --advertise-client-urls http://cy:2379"
+            self.assert_first("its initial-cluster differs", ["systemctl start"], ["member remove", "member/wal"])
+
+    def test_static_pods_change_one_at_a_time_and_wait_for_the_kubelet(self):
+        for name in IDS:
+            self.files[f"{name}/etcd.service"] = "kind: ClusterConfiguration\netcd: {local: {extraArgs: {unsafe-no-fsync: 'true'}}}"
+        self.assert_first("unsafe-no-fsync", ["one member at a time.* remove the flag", "sleep 30", "health"], ["On every member"])
+        self.kill("cy")
+        self.assert_first("cy is unreachable", ["mv -b /etc/kubernetes/manifests/etcd.yaml", "sleep 30", "On cy, start"])
+
+    def test_a_distribution_changes_the_membership_and_gets_a_file_with_a_checksum(self):
+        three = self.files["members"]
+        for text in "cluster-init: true", "nodes: [{role: [etcd]}]", "cluster: {etcd: {}}":
+            self.files.update({f"{name}/etcd.service": text for name in IDS})
+            self.files["members"] = three + "d4, started, di, http://di:2380, http://di:2379, false\n"
+            self.metrics = {name: {} for name in IDS}
+            said = self.checkup("--only", "state").stdout
+            self.assertEqual(("Remove the node of bob" in said, "member remove" in said), (True, False), said)
+        self.files["members"] = three
+        self.lose_quorum(ann="crc mismatch", bob="crc mismatch")
+        self.assert_first("the quorum is lost", ["snapshot save", "Stop the clients", "Join ann and bob again"])
+        self.kill("cy")
+        self.assert_first("the quorum is lost", ["On cy, stop", "openssl dgst -sha256", "Restore that file"])
 
     def test_a_restore_is_the_last_resort_and_has_its_cautions(self):
         self.kill("ann", "crc mismatch")
@@ -416,7 +445,7 @@ class Settings(Case):
         self.files["patroni.yml"] = "bootstrap: {dcs: {ttl: 60, retry_timeout: 20}}"
         self.assertIn("of over 20s, and does after 30s", self.checkup().stdout)
         self.files["patroni.yml"] = "retry_timeout: 20"
-        self.assert_first("Patroni's ttl", ["ttl=50"])
+        self.assert_first("Patroni's ttl", ["PATRONI_YML:", "ttl=50"], ["show-config"])
 
     def test_explain_knows_alerts_and_the_messages_of_clients(self):
         for message, question in (("[FIRING:1] etcdHighFsyncDurations", "slow-disk"),

@@ -137,6 +137,7 @@ struct member_disk {
 struct profile_member {
     const char *name;
     bool lacks_name;       /* `name` is only a label for people, such as its URL or ID */
+    bool has_started;      /* the member list says so */
     const char *directory; /* the name of its collected one */
     uint64_t id;
     uint64_t running_id; /* the ID that its process reports, if that is another one */

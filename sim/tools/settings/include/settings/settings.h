@@ -62,6 +62,7 @@ struct settings {
     size_t members;           /* that the installer creates; 0: unknown */
     bool kubernetes;          /* the files show that Kubernetes is the client */
     struct buf notes;         /* a line for each doubt */
+    bool in_container;
     enum launcher launcher;
     const char *unit_path; /* with LAUNCHER_SYSTEMD: the first unit file */
     /* The caller sets this if a file that could be etcd's own is to be read as that. */
@@ -71,7 +72,6 @@ struct settings {
     struct setting_list commands; /* read last, because another file may have their variables */
     struct setting wanted;        /* where a file of variables is named; no name: nowhere */
     ARRAY(struct volume) mounts;
-    bool in_container;
     const char *image_data_dir; /* where the image keeps the data by default; NULL: unknown */
     bool has_all_mounts;        /* of a Compose service that takes none from elsewhere */
     bool has_variables_file;

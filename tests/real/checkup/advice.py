@@ -8,7 +8,7 @@ import sys
 import time
 import unittest
 
-from operating import QUORATE, VARIANT, Case
+from operating import CORRUPT, QUORATE, VARIANT, Case
 
 
 def hide_free_pages(files):
@@ -206,8 +206,7 @@ class Move(Case):
 
 class Corruption(Case):
     def test_the_alarm_is_cleared_if_all_hashes_agree(self):
-        login = self.post("auth/authenticate", {"name": "root", "password": "secret"}) if "password" in VARIANT else {}
-        self.post("maintenance/alarm", {"action": 1, "memberID": 1, "alarm": 2}, login.get("token", ""))
+        self.raise_alarm(CORRUPT)
         self.follow(self.steps("the CORRUPT alarm"))
         self.assert_cured()
 

@@ -4,7 +4,7 @@ import json
 import re
 import unittest
 
-from operating import VARIANT, Case
+from operating import NOSPACE, QUORATE, VARIANT, Case
 
 
 class Return(Case):
@@ -22,18 +22,13 @@ class Return(Case):
 class Certificate(Case):
     """It needs --with=tls."""
 
-    def issue(self, days):
-        self.wait_for("openssl req -new -key tls.key -subj /O=cy -addext subjectAltName=IP:127.0.0.1 | "
-                      f"openssl x509 -req -CA tls.crt -CAkey tls.key -copy_extensions copy -days {days} -out cy.crt")
-
     def do_by_hand(self, text):
         if "renew each expired certificate" in text:
-            self.issue(days=1)
+            self.issue("cy.crt", days=1)
         return super().do_by_hand(text)
 
     def test_an_expired_certificate_is_renewed(self):
-        self.issue(days=0)
-        self.wait_for("! openssl verify -CAfile tls.crt cy.crt")
+        self.issue("cy.crt", days=0)
         self.variables["CERT_FILE"] = str(self.dir / "cy.crt")
         # A member that its peers reject never serves clients, so only logs show why.
         self.flags["cy"]["cert-file" if "status" in VARIANT else "peer-cert-file"] = self.variables["CERT_FILE"]
@@ -134,6 +129,75 @@ class Reported(Case):
         self.follow_edited("entries behind", behind)
         self.follow_edited("cy has other data than the majority", different)
         self.assert_cured()
+
+
+class Access(Case):
+    """Only metrics show that the members run, so there is no such finding with only a status."""
+
+    def configure(self, name):
+        super().configure(name)
+        self.flags[name]["listen-metrics-urls"] = self.free_urls.pop().replace("https", "http")
+        if self.tls:
+            self.issue(f"{name}.crt", days=1)
+            self.flags[name]["cert-file"] = self.dir / f"{name}.crt"
+
+    def edit_files(self):
+        for name, flags in self.flags.items():
+            self.wait_for(f"curl -fsS {flags['listen-metrics-urls']}/metrics >files/{name}/metrics")
+
+    def admit_clients(self, admits):
+        """With TLS, the server certificates expire or are renewed. Without, the members listen on other ports."""
+        for name, flags in self.flags.items():
+            if self.tls:
+                self.issue(f"{name}.crt", days=1 if admits else 0)
+            else:
+                flags["listen-client-urls"] = self.urls[name] if admits else self.free_urls.pop()
+                self.restart(name)
+                self.wait_for(f"etcdctl --endpoints={flags['listen-client-urls']} endpoint health")
+
+    def test_the_command_succeeds_once_clients_get_through_and_a_stranger_is_looked_up(self):
+        self.admit_clients(False)
+        [step] = self.steps("etcdctl reaches none: " + ("a TLS certificate has expired" if self.tls else "the cause is unknown"))
+        self.assertNotEqual(self.shell(step["commands"]).returncode, 0)
+        self.admit_clients(True)
+        self.follow_once([step])
+        self.assert_cured()
+        (self.dir / "files/di").mkdir()
+        [step] = self.steps("di is not in the member list")
+        self.assertEqual(self.shell(step["commands"]).stdout.count(", started, "), 3)
+
+
+class BackupAlarm(Case):
+    names = ("ann",)
+
+    def test_a_backup_with_an_alarm_is_replaced_after_the_alarm_and_can_be_restored(self):
+        self.raise_alarm(NOSPACE)
+        self.etcdctl("ann", "snapshot save backup.db")
+        [alone] = [finding for finding in json.loads(self.shell(f"'{QUORATE}' checkup --backup backup.db --only state --json").stdout)
+                   ["state"]["findings"] if finding["name"] == "backup-alarm"]
+        done = self.shell(alone["steps"][0]["commands"], URL_N1=self.urls["ann"])
+        self.assertEqual((done.returncode, "NOSPACE" in done.stdout), (1, True), done.stderr)
+        self.etcdctl("ann", "alarm disarm")
+        self.follow_once(self.steps("the backup was taken during an alarm", None, "--backup backup.db"))
+        self.assertEqual(self.findings("--backup etcd-*.db"), [])
+        self.wipe("ann")
+        (self.dir / "files/ann/revision").write_text("gone\n")
+        self.variables["BACKUP"] = "backup.db"
+        self.follow_once(self.steps("the quorum is lost", None, "--backup backup.db"))
+        (self.dir / "files/ann/revision").unlink()
+        self.assert_cured()
+
+
+class Runbook(Case):
+    def test_the_recovery_that_a_what_if_prints_for_a_healthy_cluster(self):
+        [answer] = json.loads(self.checkup("--seeds 1 --only quorum-lost").stdout)["answers"]
+        steps = [{**step, "text": self.with_names(step["text"])} for step in answer["steps"]]
+        survivor = re.search(r"nothing but (\w+) has survived", steps[0]["text"])[1]
+        for name in set(self.names) - {survivor}:
+            self.wipe(name)
+        self.follow_once(steps)
+        self.put(survivor)
+        self.assert_has_keys(survivor)
 
 
 unittest.main()

@@ -18,6 +18,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 COLLECT = HERE.parents[2] / "examples/checkup/collect"
 TOOLS = "etcdctl etcdutl systemctl awk cat chmod chown cp cut diff flock grep install ls mkdir mktemp mv rm sync touch"
 CHANGES = "^mv|^systemctl (start|stop)|member (add|remove|promote|update)|compaction|disarm|snapshot (save|restore)"
+NOSPACE, CORRUPT = 1, 2
 # Further threads of etcd and etcdctl would mostly spin.
 os.environ["GOMAXPROCS"] = "1"
 
@@ -61,7 +62,10 @@ class Case(unittest.TestCase):
             for words in "user add root:secret", "role add root", "user grant-role root root", "auth enable":
                 self.wait_for(f"etcdctl --endpoints={self.urls['ann']} {words} 2>&1 | grep -E 'created|granted|Enabled|exists|is empty'")
             self.variables["ETCDCTL_USER"] = "root:secret"
-        self.ids = {row.split(", ")[2]: row.split(",")[0] for row in self.etcdctl("ann", "member list").splitlines()}
+        self.note_ids("ann")
+
+    def note_ids(self, via):
+        self.ids = {row.split(", ")[2]: row.split(",")[0] for row in self.etcdctl(via, "member list").splitlines()}
 
     def make_certificate(self):
         """It has no common name, which etcd would take for a user."""
@@ -72,6 +76,12 @@ class Case(unittest.TestCase):
         for side in "", "peer-":
             self.tls.update({f"{side}cert-file": crt, f"{side}key-file": key, f"{side}trusted-ca-file": crt,
                              f"{side}client-cert-auth": "true"})
+
+    def issue(self, file, days):
+        self.wait_for("openssl req -new -key tls.key -subj /O=member -addext subjectAltName=IP:127.0.0.1 | "
+                      f"openssl x509 -req -CA tls.crt -CAkey tls.key -copy_extensions copy -days {days} -out {file}")
+        if days == 0:
+            self.wait_for(f"! openssl verify -CAfile tls.crt {file}")
 
     def configure(self, name):
         self.urls[name], self.peers[name] = self.free_urls.pop(), self.free_urls.pop()
@@ -136,6 +146,10 @@ class Case(unittest.TestCase):
         return json.loads(self.wait_for(f"curl -fsS {tls} -H 'Authorization: {token}' -d '{json.dumps(request)}' "
                                         f"{self.urls['ann']}/v3/{method}"))
 
+    def raise_alarm(self, alarm):
+        login = self.post("auth/authenticate", {"name": "root", "password": "secret"}) if "password" in VARIANT else {}
+        self.post("maintenance/alarm", {"action": 1, "memberID": 1, "alarm": alarm}, login.get("token", ""))
+
     def leader(self):
         return self.with_names(self.wait_for(f"etcdctl --endpoints={','.join(self.urls.values())} endpoint status | "
                                              "grep ', true, false, '").split(",")[0])
@@ -154,8 +168,8 @@ class Case(unittest.TestCase):
         files = "files"
         if "status" in VARIANT:
             files = tempfile.mkdtemp(dir=self.dir)
-            # A recovery asks for the files `revision`.
-            self.shell(f"cd files && cp --parents status */revision {files}")
+            # A recovery asks for the files `revision`. Steps for a platform need its configuration.
+            self.shell(f"cd files && cp --parents status */revision *.yml {files}")
         return self.shell(f"'{QUORATE}' checkup {files} --json --accept {self.accepted} " + " ".join(words))
 
     def edit_files(self):

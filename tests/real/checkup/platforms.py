@@ -1,0 +1,305 @@
+"""The procedures that `checkup` prints for static pods, distributions and Patroni work on real etcd. CI does not run
+these tests; `variants` does: platforms.py QUORATE [--with=tls+password+status] [TEST].
+
+Patroni and PostgreSQL are real. No kubelet, kubeadm, k3s, RKE or Talos runs:
+
+* A stand-in for the kubelet runs etcd as a process while its manifest is in the directory, and restarts it if the
+  manifest changes or etcd exits. It reads the directory periodically, and gives etcd the host's side of its volume. Its
+  times and each `sleep` of a step are five times shorter, and each member has its own directory for /etc/kubernetes.
+* A stand-in for k3s does with etcd's tools what the steps leave to the distribution. It joins a node as a learner and
+  promotes it later, restores only a file that has a checksum, and stops etcd together with the API server.
+
+A status does not show the platform, so with `status` the checkup also gets the configuration of kubeadm, RKE or Patroni."""
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+
+import yaml
+
+from operating import HERE, VARIANT, Case
+
+sys.path.append(str(HERE.parent / "conformance"))
+import patroni_failover  # noqa: E402
+
+SPEED = 5
+SCAN_S, BACKOFF_S, GRACE_S = 20 / SPEED, 40 / SPEED, 30 / SPEED
+DATA_DIR = "/var/lib/etcd"
+# These tests mostly wait, and heartbeats would take most of their CPU time.
+TIMEOUTS = {"heartbeat-interval": 500, "election-timeout": 2500}
+
+
+class Kubelet:
+    """A member is started and stopped only by moving its manifest."""
+
+    def configure(self, name):
+        super().configure(name)
+        self.flags[name].update(TIMEOUTS)
+        self.manifest(name).parent.mkdir(parents=True)
+        ending = threading.Event()
+        thread = threading.Thread(target=self.run_kubelet, args=(name, ending))
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(ending.set)
+
+    def manifest(self, name):
+        return self.dir / f"{name}-etc/manifests/etcd.yaml"
+
+    def parked(self, name):
+        return self.dir / f"{name}-etc/etcd.yaml"
+
+    def run_kubelet(self, name, ending):
+        running, started = None, 0
+        while not ending.wait(SCAN_S if name in self.processes else 0.1):
+            try:
+                pod = self.manifest(name).read_text()
+            except FileNotFoundError:
+                pod = None
+            if pod != running and self.runs(name):
+                self.processes[name].terminate()
+                try:
+                    self.processes[name].wait(GRACE_S)
+                except subprocess.TimeoutExpired:
+                    super().stop(name)
+            if pod and not self.runs(name) and (pod != running or time.monotonic() > started + BACKOFF_S):
+                self.run_pod(name, yaml.safe_load(pod)["spec"])
+                started = time.monotonic()
+            running = pod
+        super().stop(name)
+
+    def run_pod(self, name, spec):
+        [container], [volume] = spec["containers"], spec["volumes"]
+        command = [word.replace(container["volumeMounts"][0]["mountPath"], volume["hostPath"]["path"])
+                   for word in container["command"]]
+        with open(self.dir / "files" / name / "log", "a") as log:
+            self.processes[name] = subprocess.Popen(command, stderr=log)
+
+    def save_manifest(self, name):
+        flags = {**self.flags[name], "data-dir": DATA_DIR}
+        text = yaml.safe_dump({
+            "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "etcd", "labels": {"tier": "control-plane"}},
+            "spec": {"containers": [{"name": "etcd", "command": ["etcd", *(f"--{flag}={value}" for flag, value in flags.items())],
+                                     "volumeMounts": [{"name": "data", "mountPath": DATA_DIR}]}],
+                     "volumes": [{"name": "data", "hostPath": {"path": str(self.flags[name]["data-dir"])}}]}})
+        (self.dir / "files" / name / "etcd.yaml").write_text(text)
+        (self.dir / "edited").write_text(text)
+        (self.dir / "edited").rename(self.parked(name) if self.parked(name).exists() else self.manifest(name))
+
+    def start(self, name):
+        self.save_manifest(name)
+
+    def stop(self, name):
+        if self.manifest(name).exists():
+            self.manifest(name).rename(self.parked(name))
+        while self.runs(name):
+            time.sleep(0.1)
+
+    def lose_data(self, *names):
+        """The kubelet keeps restarting these members."""
+        for name in names:
+            self.processes[name].send_signal(signal.SIGSTOP)
+            shutil.rmtree(self.dir / name)
+        for name in names:
+            super().stop(name)
+        for name in names:
+            self.wait_for(f"grep -E 'already been bootstrapped|count is unequal' files/{name}/log")
+
+    def edit_files(self):
+        if "status" in VARIANT:
+            extra = {flag: value for flag, value in self.flags["ann"].items() if flag == "unsafe-no-fsync"}
+            (self.dir / "files/kubeadm.yml").write_text(
+                yaml.safe_dump({"kind": "ClusterConfiguration", "etcd": {"local": {"extraArgs": extra}}}))
+
+    def do_by_hand(self, text):
+        if match := re.match(rf"On (\w+), mount that directory at {DATA_DIR} ", text):
+            self.flags[match[1]]["data-dir"] = self.variables["NEW_DATA_DIR"]
+        is_done = super().do_by_hand(text)
+        for name in self.flags:
+            self.save_manifest(name)
+        return is_done
+
+    def run_step(self, step):
+        commands = re.sub(r"sleep (\d+)", lambda sleep: f"sleep {int(sleep[1]) / SPEED}", step["commands"])
+        if match := re.match(r"On (\w+)", step["text"]):
+            commands = commands.replace("/etc/kubernetes", str(self.parked(match[1]).parent))
+        self.assertNotIn("/etc/kubernetes", commands)
+        super().run_step({**step, "commands": commands})
+
+
+class StaticPods(Kubelet, Case):
+    def configure(self, name):
+        super().configure(name)
+        self.flags[name]["unsafe-no-fsync"] = "true"
+
+    def remove_flag(self):
+        change, *rest = self.steps("unsafe-no-fsync is set")
+        self.assertIn("on one member at a time", change["text"])
+        for name in sorted(self.urls, key=self.leader().__eq__):
+            del self.flags[name]["unsafe-no-fsync"]
+            self.save_manifest(name)
+            self.run_step(change)
+            self.assertNotIn("--unsafe-no-fsync=true", self.processes[name].args, "the step has not waited for the restart")
+        self.follow_once(rest)
+
+    def relocate(self, name):
+        df = self.dir / "files" / name / "df"
+        df.write_text("Filesystem Type 1024-blocks Used Available\ntmpfs tmpfs 9000000 0 9000000\n")
+        self.variables["NEW_DATA_DIR"] = str(self.dir / "disk")
+        self.accepted = Case.accepted.replace(",volatile-data", "")
+        self.follow_once(self.steps(f"the data of {name} is on a memory volume"))
+        self.assertIn(f"--data-dir={self.dir}/disk", self.processes[name].args)
+        df.unlink()
+
+    def test_a_flag_is_removed_a_hung_member_restarts_and_its_data_moves(self):
+        self.remove_flag()
+        self.processes["cy"].send_signal(signal.SIGSTOP)
+        self.etcdctl("ann", "put new 0")
+        self.follow_once(self.steps("cy "))
+        if "status" not in VARIANT:
+            self.relocate("cy")
+        self.assert_cured()
+
+
+class StaticPodRecovery(Kubelet, Case):
+    def test_the_cluster_is_rebuilt_and_a_member_replaced_while_the_kubelet_restarts_them(self):
+        self.lose_data("ann", "cy")
+        if "status" in VARIANT:
+            self.variables["NO_WAL_DIR"] = "1"  # the steps ask for it, because the failed starts have left no WAL
+            self.measure(self.steps("the quorum is lost", "Only as a last resort"))
+            for name in "ann", "cy":
+                (self.dir / "files" / name / "revision").write_text("gone\n")
+        self.follow_once(self.steps("the quorum is lost"))
+        for file in *self.dir.glob("files/*/revision"), *self.dir.glob("files/*/log"):
+            file.unlink()
+        self.note_ids("bob")
+        # As on the second node of kubeadm, its initial-cluster lacks the third.
+        lost = min("ann", "cy", key=lambda name: self.flags[name]["initial-cluster"].count(","))
+        self.lose_data(lost)
+        self.follow_once(self.steps(f"{lost} is unreachable", "Only if the machine" if "status" in VARIANT else None))
+        self.assert_cured()
+
+
+class Distribution(Case):
+    names = ("ann", "bob", "cy") if "status" in VARIANT else ("ann", "bob")  # a status does not show the number of voters
+
+    def configure(self, name):
+        super().configure(name)
+        self.flags[name].update(TIMEOUTS)
+        self.variables.update({f"DATA_DIR_{name.upper()}": str(self.dir / name), f"URL_{name.upper()}": self.urls[name]})
+
+    def write_settings(self, name):
+        if "status" in VARIANT:
+            (self.dir / "files/cluster.yml").write_text(yaml.safe_dump({"nodes": [{"role": ["etcd"]} for _ in self.names]}))
+        else:
+            (self.dir / "files" / name / "config.yaml").write_text(f"node-name: {name}\ncluster-init: true\n")
+        return ["etcd", *(f"--{flag}={value}" for flag, value in self.flags[name].items())]
+
+    def join_node(self, name):
+        """Returns the thread that promotes it."""
+        voters = list(filter(self.runs, self.urls))
+        self.assertNotIn(name, voters)
+        # A request that times out can still take effect.
+        self.etcdctl(voters[0], f"member add {name} --learner --peer-urls={self.peers[name]} 2>&1 | grep -E ' added |already exists'")
+        learner = self.etcdctl(voters[0], "member list | grep unstarted").split(",")[0]
+        self.printed = ",".join(f"{member}={self.peers[member]}" for member in (*voters, name))
+        self.join(name)
+        # A follower of etcd 3.4 forwards a promotion without the login.
+        promotions = [f"etcdctl --endpoints={self.urls[voter]} member promote {learner}" for voter in voters]
+        thread = threading.Timer(5, self.wait_for, [" || ".join(promotions)])
+        thread.start()
+        self.addCleanup(thread.join)
+        return thread
+
+    def restore(self, name):
+        [file] = self.dir.glob("survivor-*.db")
+        (self.dir / name).rename(self.dir / f"{name}-old")
+        done = self.shell(f"$(command -v etcdutl || echo etcdctl) snapshot restore {file} --data-dir {name} --name {name} "
+                          f"--initial-cluster {name}={self.peers[name]} --initial-advertise-peer-urls {self.peers[name]}")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.start(name)
+
+    def do_by_hand(self, text):
+        if text.startswith("Join a further server node"):
+            self.configure("cy")
+            self.join_node("cy").join()
+        elif match := re.match(r"Remove the node of (\w+) .* join it again", text):
+            self.note_ids("ann")
+            self.etcdctl("ann", f"member remove {self.ids[match[1]]}")
+            self.join_node(match[1])
+        elif text.startswith("Stop the clients"):
+            for name in self.urls:
+                self.stop(name)
+        elif text.startswith("Restore "):
+            self.restore("bob")
+        elif match := re.match(r"Join (.*) again", text):
+            for name in filter(self.urls.__contains__, re.findall(r"\w+", match[1])):
+                self.join_node(name).join()
+        return super().do_by_hand(text)
+
+    def test_a_node_joins_another_is_replaced_and_the_cluster_is_rebuilt(self):
+        if "status" not in VARIANT:
+            self.follow_once(self.steps("the number of voters is even"))
+        self.wipe("cy")
+        self.put("ann")
+        self.follow_once(self.steps("cy is unreachable", "Only if the machine"))
+        self.put("cy")
+        self.wait_for(f"grep -q {self.keys[-1]} bob/member/snap/db")
+        self.wipe("ann")
+        self.wipe("cy")
+        if "password" in VARIANT:  # without a member list, the search also asks for the member that was replaced
+            self.follow_once(self.steps("the quorum is lost", "Only if the data of"))
+        else:
+            self.measure(self.steps("the quorum is lost", "Only as a last resort"))
+            self.follow_once(self.steps("the quorum is lost"))
+        for file in self.dir.glob("files/*/revision"):
+            file.unlink()
+        self.assert_cured()
+
+
+class Patroni(Case):
+    names = ("ann",)
+
+    def start_patroni(self):
+        """Returns its configuration file. PostgreSQL refuses to run as root."""
+        directory, user = tempfile.mkdtemp(), "postgres" if os.getuid() == 0 else None
+        self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
+        database = patroni_failover.Database(directory, "one", [self.urls["ann"].split(":")[-1]])
+        file = pathlib.Path(database.config)
+        settings = json.loads(file.read_text())
+        settings["bootstrap"]["dcs"].update(ttl=30, loop_wait=2, retry_timeout=20)
+        if self.tls:
+            crt, key = (shutil.copy(self.dir / name, directory) for name in ("tls.crt", "tls.key"))
+            settings["etcd3"].update(protocol="https", cacert=crt, cert=crt, key=key)
+        if "password" in VARIANT:
+            # Otherwise Patroni 3.0 asks for the member list before it logs in, which etcd 3.5.30 refuses.
+            settings["etcd3"].update(username="root", password="secret", use_proxies=True)
+        file.write_text(json.dumps(settings))
+        for path in (directory, *file.parent.iterdir()) if user else ():
+            shutil.chown(path, user, user)
+        database.start(user)
+        self.addCleanup(database.die)
+        self.wait_for(f"etcdctl --endpoints={self.urls['ann']} get /service/test/config | grep retry_timeout")
+        return file
+
+    def test_the_ttl_is_raised(self):
+        self.variables["PATRONI_YML"] = str(self.start_patroni())
+        shutil.copy(self.variables["PATRONI_YML"], self.dir / "files/patroni.yml")
+        steps = self.steps("Patroni's ttl of 30s")
+        self.follow_once(steps)
+        etcdctl = f"etcdctl --endpoints={self.urls['ann']}"
+        self.wait_for(f"""lease=$({etcdctl} get /service/test/leader -w fields | awk '/"Lease"/ {{print $3}}') &&
+                          {etcdctl} lease timetolive $(printf %x "$lease") | grep -F 'TTL(42s)'""")
+        [show] = [step["commands"] for step in steps if "show-config" in step["commands"]]
+        (self.dir / "files/patroni.yml").write_text(self.wait_for(show))
+        self.assert_cured()
+
+
+unittest.main()

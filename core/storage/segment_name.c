@@ -9,6 +9,7 @@ static void copy_opened(struct storage *s, int status);
 static void copy_written(struct storage *s, int status);
 static void copy_renamed(struct storage *s, int status);
 static void copy_named(struct storage *s, int status);
+static void other_closed(struct storage *s, int status);
 
 void storage_renew_name(struct storage *s, void (*after)(struct storage *, int))
 {
@@ -22,6 +23,15 @@ void storage_renew_name(struct storage *s, void (*after)(struct storage *, int))
                   ENV_OPEN_READ | ENV_OPEN_WRITE | ENV_OPEN_CREATE | ENV_OPEN_TRUNCATE);
 }
 
+static void close_other(struct storage *s)
+{
+    if (s->other->impl != NULL) {
+        env_disk_close(s->env, storage_begin(s, other_closed), s->other);
+    } else {
+        other_closed(s, 0);
+    }
+}
+
 /* Returns true if the previous step failed. A full disk must not keep a member from starting, so
  * the segment then stays as it is. */
 static bool has_failed(struct storage *s, int status)
@@ -29,7 +39,7 @@ static bool has_failed(struct storage *s, int status)
     if (status == ERR_NO_SPACE) {
         LOG(s->env, WARN, "no space to copy the newest segment of the log; its name is trusted",
             log_str("path", s->path));
-        s->after_dirs(s, 0);
+        close_other(s);
     } else if (status != 0) {
         s->after_dirs(s, status);
     }
@@ -55,7 +65,6 @@ static void copy_written(struct storage *s, int status)
     }
 }
 
-/* The keeper closes the file that was replaced. */
 static void copy_renamed(struct storage *s, int status)
 {
     if (has_failed(s, status)) {
@@ -71,5 +80,15 @@ static void copy_renamed(struct storage *s, int status)
 
 static void copy_named(struct storage *s, int status)
 {
-    s->after_dirs(s, status);
+    if (status != 0) {
+        s->after_dirs(s, status);
+    } else {
+        close_other(s);
+    }
+}
+
+static void other_closed(struct storage *s, int status)
+{
+    (void)status; /* the log does not need that file, so a failed close loses nothing */
+    s->after_dirs(s, 0);
 }

@@ -491,7 +491,7 @@ static void test_every_operation_of_a_boot_may_fail(void **state)
         m.disk.fail_op = op;
         m.disk.fail_err = ERR_IO;
         flat_settle(&m.disk);
-        /* The only file that this boot closes is the one that a copy has replaced. */
+        /* This boot closes only the file that a copy has replaced, which loses nothing. */
         bool failed = m.disk.fail_op == -1 && op != FLAT_CLOSE;
         assert_int_equal(m.status, failed ? ERR_IO : 0);
         m.disk.fail_op = -1;

@@ -15,6 +15,7 @@
 static void stale_closed(struct storage *s, int status);
 static void segment_moved(struct storage *s, int status);
 static void segment_gone(struct storage *s, int status);
+static void spare_removed(struct storage *s, int status);
 static void spare_opened(struct storage *s, int status);
 static void spare_sized(struct storage *s, int status);
 static void spare_allocated(struct storage *s, int status);
@@ -93,19 +94,30 @@ static void segment_moved(struct storage *s, int status)
 static void segment_gone(struct storage *s, int status)
 {
     bool moved = s->spare == SPARE_PREPARING;
-    s->spare = moved ? SPARE_NONE : s->spare;
     if (status != 0) {
         s->purge_stuck = true;
         LOG(s->env, WARN, "cannot remove an old segment", log_str("path", s->purge_path),
             log_err(status));
+        if (moved) {
+            env_disk_remove(s->env, begin(s, spare_removed), s->spare_path);
+        }
         return;
     }
+    s->spare = moved ? SPARE_NONE : s->spare;
     s->spare_exists = moved || s->spare_exists;
     wal_marks_forget(&s->marks, s->segments[0].name.sequence);
     mem_free(s->env->mem, s->purge_path);
     s->purge_path = NULL;
     s->segment_count--;
     memmove(s->segments, s->segments + 1, s->segment_count * sizeof(*s->segments));
+}
+
+/* After a failed sync, a power failure may give the spare its old name back. So that file must not
+ * become another segment. */
+static void spare_removed(struct storage *s, int status)
+{
+    s->spare = SPARE_NONE;
+    s->spare_retry = status == 0 || status == ERR_NOT_FOUND ? s->spare_retry : UINT64_MAX;
 }
 
 /* The next segment -----------------------------------------------------------------------------*/

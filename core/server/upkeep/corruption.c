@@ -149,8 +149,8 @@ static void ask(struct server *server, struct compared *other)
 
 /* Asks members whose link has come up, and ends the comparison when no answer is expected any more.
  * A member that is not connected gets as much time as etcd allows for dialling it. A starting
- * member repeats its question, because it serves no client while it waits for an answer that was
- * lost. */
+ * member serves no client while it waits. So it repeats its question, and counts a member whose
+ * link has failed since as not connected. */
 static void ask_others(struct server *server)
 {
     struct corruption *self = state_of(server);
@@ -160,11 +160,13 @@ static void ask_others(struct server *server)
         struct compared *other = &self->others[i];
         bool again = self->initial && !other->answered &&
                      now_ns - other->asked_ns >= server->config.election_ns;
-        if ((!other->asked || again) && peers_up_since(&server->peers, other->id) >= 0) {
+        bool is_up = peers_up_since(&server->peers, other->id) >= 0;
+        if ((!other->asked || again) && is_up) {
             ask(server, other);
         }
+        bool may_answer = other->asked && (is_up || !self->initial);
         int64_t limit_ns =
-            other->asked ? server_request_timeout_ns(server) : SEC_NS + server->config.election_ns;
+            may_answer ? server_request_timeout_ns(server) : SEC_NS + server->config.election_ns;
         waits = waits || (!other->answered && now_ns - self->since_ns < limit_ns);
     }
     if (waits) {

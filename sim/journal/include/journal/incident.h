@@ -15,6 +15,7 @@
     X(DISCARDS, "discards", "discards the end of its log, because it is forced")                \
     X(FORCING, "forcing", "is forced, and starts Raft from its snapshot")                       \
     X(HAS_LEARNER, "has-learner", "takes a configuration with a learner")                       \
+    X(OTHER_SOLE_VOTER, "other-sole-voter", "has a configuration whose only voter is another")  \
     X(STREAM, "stream", "reads the stream of messages from the peer with the ID `number`")      \
     X(ALARM, "alarm", "has applied an alarm, and has not loaded it from its database since")    \
     X(NOSPACE, "nospace", "has applied the alarm NOSPACE, and not its end")                     \

@@ -231,6 +231,22 @@ static bool read_in_older_term(const struct bug *bug, struct verifier *a, struct
                verifier_seconds(a, read->call->sent_ns));
 }
 
+static bool read_by_removed_leader(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct incidents *all = a->facts->incidents;
+    const struct exchange *x = d->x;
+    size_t member = verifier_member(a, x);
+    const struct incident *removed =
+        incident_during(all, INCIDENT_OTHER_SOLE_VOTER, member, x->call->sent_ns, x->call->end_ns);
+    return removed != NULL && witness_of(a, x->revision + 1)->term > x->term &&
+           incident_during(all, INCIDENT_LEADER, member, removed->from_ns, removed->from_ns) !=
+               NULL &&
+           verifier_allows(a, bug, member, removed->from_ns,
+                           "the leader %s left only another voter at %s, and answered in its old "
+                           "term %u",
+                           removed->name, verifier_seconds(a, removed->from_ns), x->term);
+}
+
 static struct responses_split *unsynced_write(const struct bug *bug, struct journal *journal,
                                               const struct symptom *s)
 {
@@ -387,6 +403,17 @@ static const struct bug rows[] = {
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.deviation = DEVIATION_STALE_READ, .allows = read_in_older_term},
                       {.signature = {"state/read-index", .during = {INCIDENT_REPEATED_ROUND}}})},
+    {.name = "removed-leader-reads-alone",
+     .what = "a leader that has removed itself from two voters serves linearizable reads without "
+             "asking the other, so they can be stale",
+     .scenario = "etcd-removed-leader-reads-alone",
+     .evidence = "the leader has switched to a configuration whose only voter is another member, "
+                 "and then answers a read in its old term, or a ReadIndex without a quorum",
+     .unnamed = "such a read through a learner, if the Raft messages are encrypted",
+     .impact = IMPACT_MISLEADS_CLIENTS,
+     .needs = WITH_SEVERAL_MEMBERS,
+     .claims = CLAIMS({.deviation = DEVIATION_STALE_READ, .allows = read_by_removed_leader},
+                      {.signature = {"state/read-index", .during = {INCIDENT_OTHER_SOLE_VOTER}}})},
     {.name = "single-member-loses-write",
      .issue = 14370,
      .fixed = {"3.4.21", "3.5.5"},

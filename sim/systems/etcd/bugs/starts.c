@@ -44,6 +44,19 @@ static bool may_ask_peers(const struct journal *journal, const struct incident *
     return !is_sampled;
 }
 
+/* True if a sample of the member's goroutines at this time shows the request of the bug. */
+static bool is_seen_asking(const struct journal *journal, size_t member, int64_t time_ns)
+{
+    ARRAY_EACH (sample, journal->audit.stacks) {
+        if (sample->member == member && sample->time_ns >= time_ns - POLL_LAG_NS &&
+            sample->time_ns <= time_ns + POLL_LAG_NS &&
+            strstr(sample->text, "getDowngradeEnabled") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True if the voters that were not starting at this time were a quorum, and all of them connected.
  */
 static bool others_are_quorum(const struct journal *journal, int64_t time_ns)
@@ -74,6 +87,13 @@ static int64_t aftermath_ns(const struct journal *journal, const struct symptom 
     return is_missed ? SEC_NS + 4 * journal->oracle.timeouts.election_ns : 0;
 }
 
+/* True if the others have been a quorum for as long as an election may take. */
+static bool others_could_elect(const struct journal *journal, int64_t from_ns, int64_t to_ns)
+{
+    return others_are_quorum(journal, to_ns - 1) &&
+           others_are_quorum(journal, MAX(from_ns, to_ns - journal->oracle.bound_ns));
+}
+
 /* An election follows the wait. */
 static struct bug_match match_second_voter(const struct bug *bug, struct journal *journal,
                                            const struct symptom *s)
@@ -88,10 +108,14 @@ static struct bug_match match_second_voter(const struct bug *bug, struct journal
         /* With short election timeouts, a deadline passes before the wait is long enough to tell.
          */
         int64_t seen_ns = MAX(end_ns, it->from_ns + STALL_NS);
-        if (end_ns - it->from_ns <= longest_wait_ns(journal, it, 0) &&
+        bool has_waited_long =
             seen_ns <= journal_now(journal) && may_ask_peers(journal, it) &&
-            !others_are_quorum(journal, end_ns - 1) &&
-            stuck_in(journal, INCIDENT_OPENING, m, seen_ns - STALL_NS, seen_ns) != NULL &&
+            stuck_in(journal, INCIDENT_OPENING, m, seen_ns - STALL_NS, seen_ns) != NULL;
+        bool waits_throughout =
+            end_ns - it->from_ns >= journal->oracle.bound_ns && is_seen_asking(journal, m, end_ns);
+        if (end_ns - it->from_ns <= longest_wait_ns(journal, it, 0) &&
+            (has_waited_long || waits_throughout) &&
+            !others_could_elect(journal, it->from_ns, end_ns) &&
             incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, end_ns, end_ns) ==
                 NULL) {
             return etcd_match(journal, bug, m, end_ns,
@@ -213,6 +237,14 @@ static struct bug_match reads_dead_stream(const struct bug *bug, struct journal 
                                           const struct symptom *s)
 {
     return match_dead_connection(bug, journal, s->failure, INCIDENT_STREAM);
+}
+
+/* A removed member learns of its removal when it dials the stream again. */
+static struct bug_match misses_removal(const struct bug *bug, struct journal *journal,
+                                       const struct symptom *s)
+{
+    return s->failure->row == rule_at(RULE_REMOVED_ENDS) ? reads_dead_stream(bug, journal, s)
+                                                         : NO_MATCH;
 }
 
 static struct bug_match match_join(const struct bug *bug, struct journal *journal,
@@ -434,8 +466,10 @@ static const struct bug rows[] = {
              "voter, and starts 7 s late for each peer",
      .scenario = "etcd-second-voter-waits",
      .evidence = "an added member without faults has opened its database, and has not started Raft "
-                 "for 4 s or more, at most 8 s for each peer; it waits for a peer's response, the "
-                 "other voters are no quorum, and no member leads",
+                 "for 4 s or while its stack shows that request, at most 8 s for each peer; it "
+                 "waits for a peer's response, the "
+                 "other voters have not been a quorum for the time of an election, and no member "
+                 "leads",
      .claims = CLAIMS(
          {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_second_voter, .rank = 7},
          {.symptoms = SYMPTOM_LAGGING_MEMBER, .recognise = second_voter_delays_read, .rank = 7})},
@@ -470,11 +504,12 @@ static const struct bug rows[] = {
      .what = "a member keeps reading the dead stream of a peer that lost its power, and for 30 s "
              "gets no votes or heartbeats from it",
      .scenario = "etcd-dead-stream-blocks-votes",
-     .evidence = "a member without a leader still reads the stream that it had from a peer before "
-                 "the power failure of that peer",
+     .evidence = "a member that has no leader, lags or was removed still reads the stream that it "
+                 "had from a peer before the power failure of that peer",
      .claims = CLAIMS(
          {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_dead_stream, .rank = 11},
-         {.symptoms = SYMPTOM_LAGGING_MEMBER, .recognise = reads_dead_stream})},
+         {.symptoms = SYMPTOM_LAGGING_MEMBER, .recognise = reads_dead_stream},
+         {.symptoms = SYMPTOM_FAILURE, .recognise = misses_removal})},
     {.name = "join-waits-for-version",
      .pull = 13750,
      .fixed = {"3.6.0"},

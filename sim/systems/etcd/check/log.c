@@ -183,10 +183,28 @@ static void note_slowness(struct journal *journal, struct slice message)
     }
 }
 
+/* Raft lists the voters with spaces between them, in decimal or since etcd 3.7 in hexadecimal. */
+static void note_voters(struct journal *journal, size_t member, struct slice message)
+{
+    struct slice rest = log_after(message, " switched to configuration voters=(");
+    uint64_t id = 0;
+    if (rest.len == 0) {
+        return;
+    }
+    end(journal, INCIDENT_OTHER_SOLE_VOTER, member, 0);
+    struct slice voters = slice_cut(&rest, ')');
+    bool is_self = (slice_to_u64(voters, &id) == 0 && id == journal->members[member].id) ||
+                   (slice_hex_to_u64(voters, &id) == 0 && id == journal->members[member].id);
+    if (voters.len > 0 && text_find(voters, " ") < 0 && !is_self) {
+        (void)begin(journal, INCIDENT_OTHER_SOLE_VOTER, member);
+    }
+}
+
 static void note_line(struct journal *journal, size_t member, struct slice line)
 {
     struct slice message = log_after(line, "\"msg\":\"");
     note_slowness(journal, message);
+    note_voters(journal, member, message);
     if (slice_starts_with(message, "applied snapshot\"")) {
         journal->members[member].installed =
             number_after(message, "\"incoming-leader-snapshot-index\":");

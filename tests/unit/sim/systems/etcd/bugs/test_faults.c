@@ -216,6 +216,31 @@ KNOWN(dead_stream_blocks_votes, "dead-stream-blocks-votes", "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
+KNOWN(only_a_sole_other_voter_explains_an_unconfirmed_read, "removed-leader-reads-alone", "3.7.1")
+{
+    taps_messages();
+    logs(0, "a switched to configuration voters=(11)", "");
+    at(S(1));
+    if (wrong) {
+        logs(0, "a switched to configuration voters=(11 12)", "");
+    }
+    at(S(2));
+    fails_with(RULE_READ_INDEX, (struct breach){.text = "", .members = bit(0)});
+    journal_add_deferred(journal);
+}
+
+KNOWN(dead_stream_hides_a_removal, "dead-stream-blocks-votes", "3.5.30")
+{
+    logs(0, "established TCP streaming connection with remote peer",
+         ",\"stream-reader-type\":\"stream Message\",\"remote-peer-id\":\"b\"");
+    at(S(1));
+    suffers(1, wrong ? 0 : SILENCES_HOST, S(1));
+    restarts(1);
+    at(S(10));
+    fails_with(RULE_REMOVED_ENDS, (struct breach){.text = "", .members = bit(0) | bit(1)});
+    journal_add_deferred(journal);
+}
+
 KNOWN(added_members_wait_for_each_other, "join-waits-for-version", "3.5.30")
 {
     for (size_t i = 1; i <= 2; i++) {
@@ -307,6 +332,17 @@ static void added_voter_is_sampled(void)
         (struct stack_sample){.time_ns = journal_now(journal), .member = 1, .text = joiner_stack};
     at(S(6));
     fails(RULE_SETTLE, "");
+}
+
+KNOWN(short_wait_of_an_added_voter_needs_its_stack, "second-voter-waits", "3.5.30")
+{
+    journal->oracle.bound_ns = S(1);
+    journal->members[1].added = true;
+    logs(1, "opened backend db", "");
+    at(S(2));
+    *PUSH(journal, journal->audit.stacks) = (struct stack_sample){
+        .time_ns = now, .member = 1, .text = wrong ? "wal.Create" : "getDowngradeEnabled"};
+    fails(RULE_SERVED, "");
 }
 
 static void test_a_second_voter_that_is_stuck_elsewhere_is_no_known_bug(void **state)
@@ -535,6 +571,9 @@ int main(void)
         cmocka_unit_test(test_a_fault_of_other_links_does_not_keep_the_removal_away),
         cmocka_unit_test(test_skipped_ticks_explain_only_the_campaign_of_that_member),
         cmocka_unit_test(test_skipped_ticks_explain_no_later_campaign),
+        cmocka_unit_test(test_only_a_sole_other_voter_explains_an_unconfirmed_read),
+        cmocka_unit_test(test_dead_stream_hides_a_removal),
+        cmocka_unit_test(test_short_wait_of_an_added_voter_needs_its_stack),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

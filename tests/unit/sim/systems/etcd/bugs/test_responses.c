@@ -35,6 +35,14 @@ KNOWN(stale_read_needs_a_repeated_request, "stale-read", "3.5.16", "linearizabil
     happens(INCIDENT_REPEATED_READ, 0, 0, wrong ? 0 : now);
 }
 
+KNOWN(stale_read_of_a_removed_member_that_led, "removed-leader-reads-alone", "3.7.1",
+      "linearizability/stale-read")
+{
+    happens(INCIDENT_LEADER, wrong ? 1 : 0, 0, 1);
+    happens(INCIDENT_OTHER_SOLE_VOTER, 0, 0, INT64_MAX);
+    former_leader_reads(0);
+}
+
 KNOWN(keys_only_without_leases, "keys-only-omits-lease", "3.7.1", "lease/keys")
 {
     ok(METHOD_LEASE_GRANT, "'ID':1,'TTL':60", 1, "'ID':1,'TTL':60");
@@ -472,6 +480,7 @@ int main(void)
         cmocka_unit_test(test_watch_gets_events_of_its_successor),
         cmocka_unit_test(test_stale_read_of_a_former_leader),
         cmocka_unit_test(test_stale_read_needs_a_repeated_request),
+        cmocka_unit_test(test_stale_read_of_a_removed_member_that_led),
         cmocka_unit_test(test_keys_only_without_leases),
         cmocka_unit_test(test_progress_before_events),
         cmocka_unit_test(test_progress_overtaken_by_an_event),

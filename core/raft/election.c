@@ -53,6 +53,8 @@ static void request_votes(struct raft *r, enum campaign kind)
         struct raft_message *m = send_message(r, RAFT_VOTE, peer->id);
         m->index = last;
         m->log_term = entries_term(&r->log, last);
+        m->commit = r->commit;
+        m->hint_term = entries_term(&r->log, r->commit);
         m->pre = kind == CAMPAIGN_PRE_VOTE;
         m->force = kind == CAMPAIGN_TRANSFER;
         if (m->pre) {

@@ -19,6 +19,18 @@ static bool may_grant(const struct raft *r, const struct raft_message *m)
     return r->vote == m->from || (r->vote == 0 && r->leader == 0);
 }
 
+/* A learner whose log is newer than the candidate's may be the only member that can win. It has to
+ * know that its promotion is committed, and without a leader only a candidate can tell it. Logs
+ * that have the same term at an index are equal up to there. */
+static void learn_commit(struct raft *r, const struct raft_message *m)
+{
+    if (r->role == RAFT_FOLLOWER && !is_voter(r) && r->installing == 0 && m->commit > r->commit &&
+        m->hint_term != 0 && entries_term(&r->log, m->commit) == m->hint_term) {
+        PROBE("raft.commit_from_candidate");
+        set_commit(r, m->commit);
+    }
+}
+
 void recv_vote(struct raft *r, const struct raft_message *m)
 {
     ASSERT(m->term >= r->term);
@@ -34,6 +46,7 @@ void recv_vote(struct raft *r, const struct raft_message *m)
     reply->pre = m->pre;
     reply->reject = !granted;
     if (!granted) {
+        learn_commit(r, m);
         return;
     }
     if (m->pre) {

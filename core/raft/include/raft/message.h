@@ -56,7 +56,9 @@ struct raft_message {
      * be served once this entry is applied. */
     index_t index;
     term_t log_term; /* VOTE, APPEND, SNAPSHOT: term of the entry at `index` */
-    index_t commit;  /* APPEND, HEARTBEAT: commit index, as far as the follower may use it */
+    /* APPEND, HEARTBEAT: commit index, as far as the follower may use it. VOTE: the candidate's
+     * commit index, whose entry has the term `hint_term`; earlier releases send 0. */
+    index_t commit;
     /* APPEND_RESULT with `reject`: the last index at which both logs may be equal, and the term of
      * the follower's entry there. */
     index_t hint_index;

@@ -446,6 +446,31 @@ static void test_no_campaign_with_a_committed_change_unapplied(void **state)
     cluster_free(c);
 }
 
+/* The promotion is entry 6. Only n4 gets entry 7, and only the others learn of a commit. */
+static bool hide_commit_from_n4(struct cluster *c, const struct raft_message *m)
+{
+    (void)c;
+    return m->to == 4 ? m->commit < 6 : m->type != RAFT_APPEND || m->index + m->entry_count < 7;
+}
+
+/* n4 has the newest log, so it refuses n2 and n3, which both need its vote. */
+static void test_learner_with_the_newest_log_learns_its_promotion_from_a_candidate(void **state)
+{
+    (void)state;
+    struct cluster *c = cluster_led_by_n1(3);
+    cluster_conf(c, 1, RAFT_CONF_ADD_LEARNER, 4);
+    cluster_start(c, 4);
+    cluster_run(c, 500);
+    c->filter = hide_commit_from_n4;
+    cluster_conf(c, 1, RAFT_CONF_PROMOTE, 4);
+    cluster_propose(c, 1, "x");
+    cluster_run(c, 500);
+    cluster_crash(c, 1);
+    c->filter = NULL;
+    assert_int_equal(cluster_await_leader(c), 4);
+    cluster_free(c);
+}
+
 /* n4 was promoted while it was partitioned and still considers itself a learner. n1 is dead, so n2
  * and n3 need n4's vote as the third of four. */
 static void test_promoted_learner_votes_before_it_knows_its_promotion(void **state)
@@ -590,6 +615,7 @@ int main(void)
         cmocka_unit_test(test_new_leader_knows_the_pending_change_in_its_log),
         cmocka_unit_test(test_truncated_change_is_no_longer_pending),
         cmocka_unit_test(test_no_campaign_with_a_committed_change_unapplied),
+        cmocka_unit_test(test_learner_with_the_newest_log_learns_its_promotion_from_a_candidate),
         cmocka_unit_test(test_promoted_learner_votes_before_it_knows_its_promotion),
         cmocka_unit_test(test_member_removed_while_partitioned_does_not_disturb),
         cmocka_unit_test(test_change_refused_at_apply_changes_nothing),

@@ -452,8 +452,8 @@ bool last_words_refuse_data(struct slice printed)
         /* etcd: its log, snapshots and database */
         "wal: ", "walpb: ", "snap: ", "proto: ", "unexpected EOF", "unmarshal", "WAL",
         "failed to open database", "failed to recover v3 backend", "database file", "checksum",
-        /* both */
-        "has already been bootstrapped", "data inconsistency", NULL};
+        /* both; the first two come only from a member that starts without data */
+        "has already been bootstrapped", "error validating peerURLs", "data inconsistency", NULL};
     return has_one(last_words_error(printed), words);
 }
 

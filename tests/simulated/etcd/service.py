@@ -53,6 +53,7 @@ until: 3s""")
   - {start: {member: n3, address: 10.0.1.3}}
   - {ctl: "member update ${n3.id} --peer-urls=http://10.0.1.3:2380 --command-timeout=100ms", via: n1}
   - {start: [n1, n2]}
+configuration: [several-urls]
 until: 3s""")
         self.assertRegex(said, r"final test on the quorum n., n3")
 

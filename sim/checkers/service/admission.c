@@ -82,6 +82,9 @@ static void check_waiting(const struct facts *facts, const struct call *call, si
         int64_t since_ns = from_ns - facts_lag_ns(facts, due_ns);
         if (due_ns >= journal->end_ns || due_ns >= p->items[i].to_ns ||
             periods_meet(&roles->down, call->sent_ns, due_ns) ||
+            /* A removed leader of etcd is shown without a leader, but still takes itself for one.
+             */
+            periods_meet(&roles->leaving, from_ns, due_ns) ||
             !deadline_applies(facts, RULE_LEADERLESS, from_ns, due_ns) ||
             !facts_unhindered(facts, member, since_ns, due_ns) ||
             !is_free_of_disk(facts, RULE_LEADERLESS, member, from_ns, due_ns) ||

@@ -26,7 +26,8 @@ static int64_t patience_ns(const struct facts *facts, const struct call *call, s
         return left_ns;
     }
     bool waits_for_apply =
-        (call->method == METHOD_LEASE_KEEP_ALIVE || call->method == METHOD_LEASE_TIME_TO_LIVE) &&
+        (call->method == METHOD_LEASE_KEEP_ALIVE || call->method == METHOD_LEASE_TIME_TO_LIVE ||
+         call->method == METHOD_MEMBER_PROMOTE) &&
         slice_eq_str(text, err_text(ERR_ETCD_TIMEOUT_APPLIED));
     int64_t own_ns =
         waits_for_apply ? facts->limits.lease_applied_ns : facts->limits.request_least_ns;

@@ -17,7 +17,7 @@ struct limits {
     int64_t heartbeat_ns; /* a member has at least five in an election timeout */
     int64_t request_timeout_ns; /* a member ends a request, as etcd does */
     int64_t request_least_ns;   /* the same for the member with the shortest election timeout */
-    int64_t lease_applied_ns;   /* etcd waits for its apply loop before it answers about a lease */
+    int64_t lease_applied_ns;   /* etcd waits for its apply loop for leases and promotions */
     int64_t timeout_late_ns;    /* what a client may wait beyond that, for a slow answer */
     int64_t state_known_ns;     /* a member without faults has applied what is committed */
     int64_t leaderless_ns;      /* a watch that needs a leader ends without one */

@@ -298,13 +298,14 @@ static void time_out_for_applied_index(struct engine_event *event)
 {
     struct journal *journal = run_of(event)->journal;
     struct call *call = last_call(journal, METHOD_LEASE_TIME_TO_LIVE);
+    call->method = timed_out;
     call->end = CALL_END_ERROR;
     call->end_ns = call->sent_ns + applied_wait_ns;
     call->status = GRPC_UNAVAILABLE;
     call->answer = call_bytes_keep(&journal->calls, slice_str(err_text(ERR_ETCD_TIMEOUT_APPLIED)));
 }
 
-static void test_a_lease_call_waits_one_second_for_the_applied_index(void **state)
+static void test_some_calls_wait_one_second_for_the_applied_index(void **state)
 {
     (void)state;
 #define ASKS_LEASE                                                                               \
@@ -313,6 +314,9 @@ static void test_a_lease_call_waits_one_second_for_the_applied_index(void **stat
           "timeout: 2s}]}\n"                                                                     \
           "  - {at: 1s, pause: n1}\n"
     applied_wait_ns = SEC_NS;
+    timed_out = METHOD_MEMBER_PROMOTE; /* its request has only an ID, too */
+    play_changed(ASKS_LEASE, 3500 * MS_NS, time_out_for_applied_index, "");
+    timed_out = METHOD_LEASE_TIME_TO_LIVE;
     play_changed(ASKS_LEASE, 3500 * MS_NS, time_out_for_applied_index, "");
     applied_wait_ns = 900 * MS_NS;
     play_changed(ASKS_LEASE, 3500 * MS_NS, time_out_for_applied_index, "limit/deadline");
@@ -690,7 +694,7 @@ int main(void)
         cmocka_unit_test(test_the_leader_compacts_after_the_retention),
         cmocka_unit_test(test_a_snapshot_leaves_entries_for_followers),
         cmocka_unit_test(test_a_call_does_not_time_out_early),
-        cmocka_unit_test(test_a_lease_call_waits_one_second_for_the_applied_index),
+        cmocka_unit_test(test_some_calls_wait_one_second_for_the_applied_index),
         cmocka_unit_test(test_only_a_write_with_a_long_answer_times_out_when_its_member_stops),
         cmocka_unit_test(test_a_member_frees_the_watches_that_have_ended),
         cmocka_unit_test(test_a_compaction_does_not_end_a_watch_that_keeps_up),

@@ -283,6 +283,32 @@ static struct bug_match match_silent_joiner(const struct bug *bug, struct journa
     return is_opening ? match_join(bug, journal, &stall) : NO_MATCH;
 }
 
+/* The request for a peer's version also outlives that peer's power. */
+static struct bug_match asks_dead_peer(const struct bug *bug, struct journal *journal,
+                                       const struct symptom *s)
+{
+    ARRAY_EACH (sample, journal->audit.stacks) {
+        const struct incident *it =
+            stuck_in(journal, INCIDENT_OPENING, sample->member, s->from_ns, s->to_ns);
+        if (it == NULL || sample->time_ns < s->from_ns || sample->time_ns > it->to_ns ||
+            !mentions(sample->text, "getVersion") ||
+            !mentions(sample->text, "isCompatibleWithCluster")) {
+            continue;
+        }
+        const struct incident *off = incident_during(journal->incidents, INCIDENT_POWER_OFF,
+                                                     SIZE_MAX, it->from_ns, s->from_ns);
+        if (off != NULL && off->from_ns >= it->from_ns) {
+            return etcd_match(journal, bug, it->member, s->to_ns,
+                              journal_text(journal,
+                                           "%s still asks for a version, and %s lost its power at "
+                                           "%s, after that member had opened its database",
+                                           it->name, off->name,
+                                           etcd_seconds(journal, off->from_ns)));
+        }
+    }
+    return NO_MATCH;
+}
+
 /* Two added members that wait for a quorum look like two that wait for each other. */
 static struct bug_match match_added(const struct bug *bug, struct journal *journal,
                                     const struct symptom *s)
@@ -517,9 +543,11 @@ static const struct bug rows[] = {
          "two added members that start together wait for each other's version without a timeout",
      .scenario = "etcd-join-waits-for-version",
      .evidence = "two added members without faults have opened their databases, and for 4 s "
-                 "neither has started Raft",
+                 "neither has started Raft; or one still asks for a version after a peer has lost "
+                 "its power",
      .claims =
          CLAIMS({.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_added, .rank = 6},
+                {.symptoms = SYMPTOM_UNSETTLED, .recognise = asks_dead_peer, .rank = 13},
                 {.symptoms = SYMPTOM_FAILURE,
                  .place = "silent-member",
                  .recognise = match_silent_joiner})},

@@ -252,6 +252,18 @@ KNOWN(added_members_wait_for_each_other, "join-waits-for-version", "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
+KNOWN(added_member_asks_a_peer_that_lost_its_power, "join-waits-for-version", "3.5.30")
+{
+    logs(2, "opened backend db", "");
+    at(S(1));
+    suffers(1, wrong ? 0 : SILENCES_HOST, S(1));
+    restarts(1);
+    at(S(20));
+    *PUSH(journal, journal->audit.stacks) = (struct stack_sample){
+        .time_ns = now, .member = 2, .text = "getVersion called by isCompatibleWithCluster"};
+    fails(RULE_SETTLE, "");
+}
+
 KNOWN(audit_misses_added_members_that_wait, "join-waits-for-version", "3.5.30")
 {
     for (size_t i = 1; i <= 2; i++) {
@@ -574,6 +586,7 @@ int main(void)
         cmocka_unit_test(test_only_a_sole_other_voter_explains_an_unconfirmed_read),
         cmocka_unit_test(test_dead_stream_hides_a_removal),
         cmocka_unit_test(test_short_wait_of_an_added_voter_needs_its_stack),
+        cmocka_unit_test(test_added_member_asks_a_peer_that_lost_its_power),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -249,16 +249,19 @@ void advise_stop(struct advice *a, const struct profile_member *m, const char *u
     }
 }
 
-/* Members without data that keep restarting found an empty cluster as soon as `m` is stopped. */
+/* Members without data that keep restarting bootstrap an empty cluster as soon as `m` is stopped.
+ */
 void advise_fencing(struct advice *a, const struct profile_member *m)
 {
-    advise(a,
-           "Fence all members but %s: stop them, also those without data, and keep them from "
-           "starting, or you get two clusters. Skip those that have joined the new one.%s",
-           m->name,
-           a->profile->settings->launcher == LAUNCHER_KUBELET
-               ? " On each, move " MANIFEST " to " PARKED_MANIFEST ", and wait 30 seconds."
-               : "");
+    advise(
+        a,
+        "Fence all members but %s: stop them, also those without data, and keep them from "
+        "starting, or you get two clusters. If you repeat these steps, skip the members that have "
+        "joined the rebuilt cluster.%s",
+        m->name,
+        a->profile->settings->launcher == LAUNCHER_KUBELET
+            ? " On each, move " MANIFEST " to " PARKED_MANIFEST ", and wait 30 seconds."
+            : "");
 }
 
 void advise_start(struct advice *a, const struct profile_member *m, const char *needed)
@@ -292,7 +295,7 @@ void advise_stop_and_start(struct advice *a, const struct profile_member *m)
             ? settings_volume(m->settings, has_wal_dir ? "wal-dir" : "data-dir").host_path
             : NULL;
     const char *wal = NULL;
-    if (path != NULL && m->health != HEALTH_UNSTARTED && m->log.fatal != SIGN_BAD_JOIN) {
+    if (path != NULL && m->health != HEALTH_UNSTARTED) {
         wal = checkup_words(a->profile->mem, "%s%s", advice_quoted(a, path),
                             has_wal_dir ? "" : "/member/wal");
     }

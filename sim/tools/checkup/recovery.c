@@ -187,7 +187,8 @@ static void compare(const struct rebuilding *r)
 static void wait_for_cluster(const struct rebuilding *r)
 {
     if (r->source == SOURCE_BACKUP && r->a->profile->backup.alarms > 0) {
-        advise(r->a, "Clear the alarm that came with the backup. Repeat this until it succeeds.");
+        advise(r->a, "Clear the alarm that came with the backup. Repeat this until it succeeds. If "
+                     "it prints CORRUPT, the data may be wrong: restore an older backup instead.");
         advise_etcdctl(r->a, r->m, "alarm disarm");
     }
     advise_wait(r->a, r->m);

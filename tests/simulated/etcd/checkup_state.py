@@ -141,12 +141,13 @@ class Members(Case):
             else:
                 self.assert_first(title, ["systemctl start"], ["member remove"])
 
-    def test_a_new_member_with_a_wrong_initial_cluster_starts_without_a_wal(self):
+    def test_only_a_member_that_is_listed_as_unstarted_starts_without_a_wal(self):
         self.kill("cy", "member count is unequal")
-        for members in self.files["members"].replace("started, cy, http://cy:2380, http://cy:2379", "unstarted, , http://cy:2380, "), "":
-            self.files["members"] = members
-            self.files["cy/etcd.service"] += " --initial-advertise-peer-urls http://cy:2380 --advertise-client-urls http://cy:2379"
-            self.assert_first("its initial-cluster differs", ["systemctl start"], ["member remove", "member/wal"])
+        self.files["members"] = self.files["members"].replace("started, cy, http://cy:2380, http://cy:2379", "unstarted, , http://cy:2380, ")
+        self.files["cy/etcd.service"] += " --initial-advertise-peer-urls http://cy:2380 --advertise-client-urls http://cy:2379"
+        self.assert_first("its initial-cluster differs", ["systemctl start"], ["member remove", "member/wal"])
+        self.files["members"] = ""
+        self.assert_first("its initial-cluster differs", ["ls -d .*member/wal", "systemctl start"], ["member remove"])
 
     def test_static_pods_change_one_at_a_time_and_wait_for_the_kubelet(self):
         for name in IDS:

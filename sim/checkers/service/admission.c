@@ -67,6 +67,21 @@ static const char *mistake_of_refusal(const struct facts *facts, size_t member,
                : "the call was refused for the lack of a leader, but the member knew one";
 }
 
+/* True if the member has lost its leader at this time by removing itself. Polls show that at once,
+ * but etcd takes itself for the leader until its next check of the quorum. */
+static bool was_removed_as_leader(const struct facts *facts, size_t member, int64_t time_ns)
+{
+    bool led = false;
+    ARRAY_EACH (change, facts->journal->roles) {
+        if (change->member == member && change->time_ns < time_ns) {
+            led = !change->down && change->role == OBS_LEADER;
+        }
+    }
+    return led && facts_are_polled(facts) &&
+           periods_meet(&facts->members[member].leaving, time_ns,
+                        time_ns + facts_view_lag_ns(facts));
+}
+
 /* The client of a watch that needs a leader has to be told that its member has none. Such a client,
  * as the API server of Kubernetes is, relies on that to move to another member. */
 static void check_waiting(const struct facts *facts, const struct call *call, size_t member,
@@ -82,9 +97,7 @@ static void check_waiting(const struct facts *facts, const struct call *call, si
         int64_t since_ns = from_ns - facts_lag_ns(facts, due_ns);
         if (due_ns >= journal->end_ns || due_ns >= p->items[i].to_ns ||
             periods_meet(&roles->down, call->sent_ns, due_ns) ||
-            /* A removed leader of etcd is shown without a leader, but still takes itself for one.
-             */
-            periods_meet(&roles->leaving, from_ns, due_ns) ||
+            was_removed_as_leader(facts, member, p->items[i].from_ns) ||
             !deadline_applies(facts, RULE_LEADERLESS, from_ns, due_ns) ||
             !facts_unhindered(facts, member, since_ns, due_ns) ||
             !is_free_of_disk(facts, RULE_LEADERLESS, member, from_ns, due_ns) ||

@@ -111,8 +111,9 @@ static struct bug_match match_second_voter(const struct bug *bug, struct journal
         bool has_waited_long =
             seen_ns <= journal_now(journal) && may_ask_peers(journal, it) &&
             stuck_in(journal, INCIDENT_OPENING, m, seen_ns - STALL_NS, seen_ns) != NULL;
-        bool waits_throughout =
-            end_ns - it->from_ns >= journal->oracle.bound_ns && is_seen_asking(journal, m, end_ns);
+        bool waits_throughout = end_ns - it->from_ns >= journal->oracle.bound_ns &&
+                                is_seen_asking(journal, m, end_ns) &&
+                                stuck_in(journal, INCIDENT_OPENING, m, it->from_ns, end_ns) != NULL;
         if (end_ns - it->from_ns <= longest_wait_ns(journal, it, 0) &&
             (has_waited_long || waits_throughout) &&
             !others_could_elect(journal, it->from_ns, end_ns) &&

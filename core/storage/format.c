@@ -135,7 +135,8 @@
  *
  * The same holds for a name: after a failed sync of the directory, a later one may succeed without
  * it. A second batch proves that the segment's name was synced. Without one, the boot copies the
- * segment to spare.tmp and renames that to the segment's name. */
+ * segment to spare.tmp and renames that to the segment's name. Only on a full disk does it go on
+ * without the copy, with a warning. */
 /* clang-format on */
 #include "format.h"
 

@@ -10,7 +10,7 @@ timeline:
   - {at: 0s, ctl: put a old}
   - {link: n2 -> n1, delay: 20ms, for: 200ms}
   - {ctl: "member remove ${n1.id}", via: n1}
-  - {partition: {isolate: n1}, keep: clients, for: 2s}   # or n2 would tell n1 to stop at once
+  - {after: 5ms, partition: {isolate: n1}, keep: clients, for: 2s}   # or n2 would tell n1 to stop at once
   - {when: leader == n2, within: 1s, ctl: put a new, via: n2}
   - {ctl: get a --command-timeout=500ms, via: n1}
 until: 3s

@@ -68,7 +68,7 @@ static const char *mistake_of_refusal(const struct facts *facts, size_t member,
 }
 
 /* True if the member has lost its leader at this time by removing itself. Polls show that at once,
- * but etcd takes itself for the leader until its next check of the quorum. */
+ * but etcd keeps the leader role until its next quorum check fails. */
 static bool was_removed_as_leader(const struct facts *facts, size_t member, int64_t time_ns)
 {
     bool led = false;

@@ -144,6 +144,17 @@ static inline bool nemesis_has_rounds(const struct nemesis *nemesis)
     return nemesis->journal->drawn.focus == FOCUS_CONSENSUS;
 }
 
+static inline void nemesis_set_after(struct nemesis *nemesis, struct engine_event *event,
+                                     int64_t delay_ns)
+{
+    engine_set(nemesis->journal->engine, event, journal_now(nemesis->journal) + delay_ns);
+}
+
+static inline struct range range_between(int64_t low_ns, int64_t high_ns)
+{
+    return (struct range){.present = true, .low = low_ns, .high = high_ns};
+}
+
 /* sets.c */
 /* Returns an element of the set, which must not be empty. */
 size_t draw_element(struct rng *rng, uint64_t set);
@@ -176,6 +187,21 @@ void consensus_draw_load(struct nemesis *nemesis, struct rng *rng, struct scenar
 
 /* rounds.c */
 void rounds_begin(struct nemesis *nemesis);
+
+static inline bool rounds_can_inject(const struct nemesis *nemesis, enum nemesis_kind kind)
+{
+    return nemesis->rounds.all[kind].mean_ns != 0;
+}
+
+/* True if further steps may be drawn now. */
+bool rounds_may_act(const struct nemesis *nemesis);
+
+/* absences.c */
+void absences_begin(struct nemesis *nemesis);
+/* True if the members of this run move to other addresses. */
+bool absences_are_moves(const struct nemesis *nemesis);
+/* Takes a random member away for much of the attack that begins now. */
+void absence_draw(struct nemesis *nemesis);
 
 /* subsets.c */
 void subsets_draw(struct nemesis *nemesis);

@@ -46,7 +46,10 @@ void advise_removal(struct advice *a, const struct profile_member *m)
             m->name);
         advise_etcdctl(a, via, "member list");
     }
-    advise(a, "Remove %s from the cluster.", m->name);
+    bool is_needed = m->role == MEMBERSHIP_VOTER && profile_member_available(m);
+    advise(a, "Remove %s from the cluster.%s", m->name,
+           is_needed ? " etcd may refuse this until the voters have been connected for 5 seconds."
+                     : "");
     read_list(a, via, NULL);
     advise_block(a, "echo \"$list\" | grep -q ^%s,", id);
     advise_etcdctl(a, via, "member remove %s", id);

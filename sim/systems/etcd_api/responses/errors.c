@@ -53,8 +53,13 @@ static const int auth_errors[] = {ERR_ETCD_AUTH_FAILED,
                                   AUTH_REVISION_OLD,
                                   0};
 /* Whether a member may refuse for these reasons is a question of availability. */
-static const int refusals[] = {ERR_ETCD_NO_SPACE,    ERR_ETCD_TOO_MANY, ERR_ETCD_LEARNER_RPC,
-                               ERR_ETCD_NOT_CAPABLE, ERR_ETCD_CORRUPT,  0};
+static const int refusals[] = {ERR_ETCD_NO_SPACE,
+                               ERR_ETCD_TOO_MANY,
+                               ERR_ETCD_LEARNER_RPC,
+                               ERR_ETCD_NOT_CAPABLE,
+                               ERR_ETCD_CORRUPT,
+                               ERR_ETCD_NOT_LEADER,
+                               0};
 
 static const char *text_of(int error)
 {

@@ -58,6 +58,13 @@ SHOWN(only_etcd_writes_beyond_its_quota, "linearizability: refused-took-effect",
     ok(METHOD_RANGE, A, 2, ONLY(KV(A, 2, 2, 1)));
 }
 
+SHOWN(only_a_timeout_leaves_the_effect_of_a_write_open, "linearizability: refused-took-effect",
+      BROKEN(RULE_REFUSED_TOOK_EFFECT))
+{
+    refuse(METHOD_PUT, A, wrong ? ERR_ETCD_NOT_LEADER : ERR_ETCD_TIMEOUT);
+    ok(METHOD_RANGE, A, 2, ONLY(KV(A, 2, 2, 1)));
+}
+
 LIMIT(an_application_changes_keys_only_at_its_own_revisions, "linearizability: lost-write")
 {
     facts.other_clients = true;
@@ -327,6 +334,7 @@ int main(void)
         cmocka_unit_test(test_an_unseen_put_adds_one_version),
         cmocka_unit_test(test_each_revision_needs_a_cause),
         cmocka_unit_test(test_only_etcd_writes_beyond_its_quota),
+        cmocka_unit_test(test_only_a_timeout_leaves_the_effect_of_a_write_open),
         cmocka_unit_test(test_an_application_changes_keys_only_at_its_own_revisions),
         cmocka_unit_test(test_a_member_goes_back_only_after_a_start),
         cmocka_unit_test(test_a_compaction_excuses_only_older_revisions),

@@ -162,24 +162,43 @@ static struct bug_match match_removed_id(const struct bug *bug, struct journal *
     return NO_MATCH;
 }
 
-/* True if the other member has restarted since the request, or a fault of one of the two or of
- * their link can have kept the commit from it while the removed one ran. */
-static bool may_have_lost_commit(const struct journal *journal, size_t removed, size_t other,
+/* Returns when the member first applied the removal of this ID; INT64_MAX: never. */
+static int64_t applied_removal_ns(const struct incidents *all, size_t member, member_id_t id)
+{
+    ARRAY_EACH (it, *all) {
+        if (it->kind == INCIDENT_REMOVED && it->member == member && it->number == id) {
+            return it->from_ns;
+        }
+    }
+    return INT64_MAX;
+}
+
+/* True if the other member has applied the removal in an earlier process, or a fault of one of the
+ * two or of their link can have kept the commit from it. A leader sends the commit before it
+ * applies the entry, so a fault that begins well after that explains nothing. */
+static bool may_have_lost_commit(const struct journal *journal, member_id_t id, size_t other,
                                  int64_t sent_ns, int64_t to_ns)
 {
     const struct incidents *all = journal->incidents;
+    size_t removed = journal_find_ever(journal, id);
     const struct incident *gone = incident_during(all, INCIDENT_PROCESS, removed, INT64_MIN, to_ns);
+    if (gone == NULL) {
+        return false;
+    }
+    int64_t arrived_ns = MIN(gone->to_ns, applied_removal_ns(all, removed, id)) +
+                         oracle_delay_ns(&journal->oracle.timeouts);
     ARRAY_EACH (fault, journal->faults) {
         bool hits_one = (fault->victims & (bit(removed) | bit(other))) != 0 &&
                         (fault->effects & ~(unsigned)STARTS_MEMBER) != 0;
         bool is_near = hits_one || fault_lies_between(fault, bit(removed), bit(other));
-        bool is_recent =
-            fault->to_ns == NEVER_NS || fault->to_ns >= sent_ns - fault->lag_ns - STREAM_TIMEOUT_NS;
-        if (gone != NULL && is_near && is_recent && fault->from_ns <= gone->to_ns) {
+        int64_t lag_ns =
+            fault->lag_ns + ((fault->effects & SILENCES_HOST) != 0 ? STREAM_TIMEOUT_NS : 0);
+        bool is_recent = fault->to_ns == NEVER_NS || fault->to_ns >= sent_ns - lag_ns;
+        if (is_near && is_recent && fault->from_ns <= arrived_ns) {
             return true;
         }
     }
-    return incident_during(all, INCIDENT_PROCESS, other, to_ns, to_ns)->from_ns > sent_ns;
+    return applied_removal_ns(all, other, id) <= to_ns;
 }
 
 static struct bug_match match_pair(const struct bug *bug, struct journal *journal,
@@ -203,7 +222,7 @@ static struct bug_match match_pair(const struct bug *bug, struct journal *journa
             incident_during(all, INCIDENT_PROCESS, removed, to_ns, to_ns) == NULL &&
             incident_during(all, INCIDENT_PROCESS, other, to_ns, to_ns) != NULL &&
             incident_during(all, INCIDENT_LEADER, other, call->sent_ns + STALL_NS, to_ns) == NULL &&
-            may_have_lost_commit(journal, removed, other, call->sent_ns, to_ns)) {
+            may_have_lost_commit(journal, id, other, call->sent_ns, to_ns)) {
             return etcd_match(journal, bug, other, to_ns,
                               journal_text(journal,
                                            "%s, one of two voters, was removed at %s and has "
@@ -474,7 +493,8 @@ static const struct bug rows[] = {
              "so no leader is elected again",
      .scenario = "etcd-one-of-two-removed",
      .evidence = "one of two voters was being removed and does not run; the other has not applied "
-                 "the removal since its start, and has not led; it has restarted, or a fault can "
+                 "the removal since its start, and has not led; it has lost the removal in a "
+                 "restart, or a fault can "
                  "have kept the commit from it",
      .needs = WITH_AT_MOST_TWO_VOTERS,
      .endangers = OPERATION_REMOVE_ONE_OF_TWO,

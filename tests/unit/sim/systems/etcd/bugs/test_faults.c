@@ -495,6 +495,21 @@ KNOWN(remaining_voter_has_lost_the_removal, "one-of-two-removed", "3.5.30")
     fails(RULE_SETTLE, "");
 }
 
+KNOWN(a_later_restart_does_not_explain_a_commit_that_never_came, "one-of-two-removed", "3.5.30")
+{
+    PUSH(journal, journal->configs)->config =
+        (struct oracle_config){.voters = {0xa, 0xb}, .voter_count = 2};
+    ok(METHOD_MEMBER_REMOVE, "'ID':10", 0, "");
+    logs(0, "removed member", ",\"removed-remote-peer-id\":\"a\"");
+    at(now + (wrong ? 500 * MS_NS : MS_NS));
+    suffers(1, ENDS_PROCESS, now);
+    restarts(1);
+    at(S(1));
+    incidents_note_end(journal, 0);
+    at(S(20));
+    fails(RULE_SETTLE, "");
+}
+
 KNOWN(second_voter_starts_late, "second-voter-waits", "3.5.30")
 {
     journal->members[1].added = true;
@@ -579,6 +594,7 @@ int main(void)
         cmocka_unit_test(test_one_of_two_voters_is_removed),
         cmocka_unit_test(test_only_a_fault_keeps_the_removal_from_the_other_voter),
         cmocka_unit_test(test_remaining_voter_has_lost_the_removal),
+        cmocka_unit_test(test_a_later_restart_does_not_explain_a_commit_that_never_came),
         cmocka_unit_test(test_second_voter_starts_late),
         cmocka_unit_test(test_a_fault_of_other_links_does_not_keep_the_removal_away),
         cmocka_unit_test(test_skipped_ticks_explain_only_the_campaign_of_that_member),

@@ -71,6 +71,7 @@ struct following {
     member_id_t transfer_target;
     int64_t transfer_ns;   /* until then a leader may wait for a transfer to another member */
     int64_t busy_ns;       /* the longest turn that a fault in force causes */
+    int64_t busiest_ns;    /* the largest busy_ns so far */
     int64_t slow_until_ns; /* when the last turn of an ended fault is over */
     index_t grown;         /* the leader's last index at the newest moment of `growth` */
 };

@@ -21,6 +21,18 @@ bool facts_ordinary_data(const struct facts *facts, int64_t from_ns, int64_t to_
            !periods_meet(&facts->following->large, from_ns - facts->limits.catch_up_ns, to_ns);
 }
 
+bool facts_ordinary_on(const struct facts *facts, uint64_t members, int64_t from_ns, int64_t to_ns)
+{
+    /* The turn in which a fault ends is still slow. */
+    int64_t since_ns = from_ns - facts->limits.catch_up_ns - facts->following->busiest_ns;
+    bool is_slow = false;
+    for (size_t i = 0; i < facts->journal->member_count; i++) {
+        is_slow |= (members & bit(i)) != 0 && facts_hit(facts, i, SLOWS_MEMBER, since_ns, to_ns);
+    }
+    return facts_ordinary(facts, from_ns, to_ns) ||
+           (!is_slow && facts_ordinary_data(facts, from_ns, to_ns));
+}
+
 void ordinary_finish(struct facts *facts)
 {
     const struct call_log *log = &facts->journal->calls;

@@ -193,6 +193,7 @@ static void look_at_members(struct facts *facts)
         f->slow_until_ns = (f->slow_until_ns > now_ns ? f->slow_until_ns : now_ns) + f->busy_ns;
     }
     f->busy_ns = busy;
+    f->busiest_ns = MAX(f->busiest_ns, busy);
     periods_note(&f->unusual, facts->journal->mem, now_ns, busy > 0 || f->slow_until_ns > now_ns);
     if (f->slow_until_ns > now_ns) {
         facts_due_at(facts, f->slow_until_ns);

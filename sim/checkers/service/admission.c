@@ -98,7 +98,7 @@ static void check_waiting(const struct facts *facts, const struct call *call, si
         if (due_ns >= journal->end_ns || due_ns >= p->items[i].to_ns ||
             periods_meet(&roles->down, call->sent_ns, due_ns) ||
             was_removed_as_leader(facts, member, p->items[i].from_ns) ||
-            !deadline_applies(facts, RULE_LEADERLESS, from_ns, due_ns) ||
+            !deadline_applies_to(facts, RULE_LEADERLESS, bit(member), from_ns, due_ns) ||
             !facts_unhindered(facts, member, since_ns, due_ns) ||
             !is_free_of_disk(facts, RULE_LEADERLESS, member, from_ns, due_ns) ||
             !rule_needs(journal, RULE_LEADERLESS, NEED_SOUND_LINKS,

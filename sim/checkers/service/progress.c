@@ -68,7 +68,8 @@ static bool has_to_catch_up(const struct service_checkers *checkers, const struc
                              checkers->notes[leader->index].upkeep.snapshot > m->applied;
     bool large_snapshot = may_need_snapshot &&
                           checkers->facts->members[leader->index].most_bytes > ORDINARY_STORE_BYTES;
-    return deadline_applies(checkers->facts, RULE_CATCHES_UP, from_ns, journal_now(journal)) &&
+    return deadline_applies_to(checkers->facts, RULE_CATCHES_UP, bit(m->index) | bit(leader->index),
+                               from_ns, journal_now(journal)) &&
            has_live_streams(checkers->facts, RULE_CATCHES_UP, m->index, leader->index, from_ns,
                             journal_now(journal)) &&
            rule_needs(journal, RULE_CATCHES_UP, NEED_ORDINARY, !large_snapshot) &&

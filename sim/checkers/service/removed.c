@@ -47,7 +47,8 @@ static bool has_to_end(const struct facts *facts, const struct member_view *m, s
                        int64_t from_ns)
 {
     struct journal *journal = facts->journal;
-    return deadline_applies(facts, RULE_REMOVED_ENDS, from_ns, journal_now(journal)) &&
+    return deadline_applies_to(facts, RULE_REMOVED_ENDS, bit(m->index) | bit(leader), from_ns,
+                               journal_now(journal)) &&
            has_live_streams(facts, RULE_REMOVED_ENDS, m->index, leader, from_ns,
                             journal_now(journal)) &&
            rule_needs(journal, RULE_REMOVED_ENDS, NEED_ADDRESSES,

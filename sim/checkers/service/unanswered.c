@@ -82,7 +82,8 @@ static bool is_checked(const struct waiting *w, const struct call *call, size_t 
                        enum rule_name rule, int64_t due_ns)
 {
     int64_t since_ns = call->sent_ns - facts_lag_ns(w->facts, due_ns);
-    return deadline_applies(w->facts, rule, call->sent_ns, due_ns) &&
+    uint64_t members = rule == RULE_CALL_PROMPT ? UINT64_MAX : bit(member);
+    return deadline_applies_to(w->facts, rule, members, call->sent_ns, due_ns) &&
            rule_needs(w->journal, rule, NEED_ORDINARY, !may_be_large(w, call, member)) &&
            rule_needs(w->journal, rule, NEED_SOUND_LINKS,
                       is_sender_sound(w, call) &&
@@ -302,7 +303,8 @@ static void count_quick(struct waiting *w, const struct call *call, size_t membe
             from_ns, from_ns + ALIKE_NS,
             .prompt = sound && deadline_applies(w->facts, RULE_CALL_PROMPT, from_ns, due_ns) &&
                       prompt_during(w->facts, member, since_ns, due_ns) != NULL,
-            .local = sound && deadline_applies(w->facts, RULE_CALL_LOCAL, from_ns, due_ns) &&
+            .local = sound &&
+                     deadline_applies_to(w->facts, RULE_CALL_LOCAL, bit(member), from_ns, due_ns) &&
                      has_run(w, member, from_ns, due_ns)};
     }
     if (s->prompt && is_prompt_method(call->method) && has_level(w, call)) {

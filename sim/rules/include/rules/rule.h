@@ -44,7 +44,7 @@
       "an application or the console makes calls of its own")                                  \
     X(ORDINARY, "ordinary-work",                                                               \
       "turns and batches have their default sizes, no request or answer exceeds 32 KiB and "   \
-      "no snapshot 1 MiB, and no processor is slow",                                           \
+      "no snapshot 1 MiB, and no processor that may matter is slow",                           \
       "the run had short turns, large data or a slow processor")                               \
     X(SOUND_LINKS, "sound-links",                                                              \
       "no fault delays the messages of the case, and its command has no `host`",               \

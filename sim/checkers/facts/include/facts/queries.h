@@ -117,8 +117,10 @@ bool facts_have_short_turns(const struct facts *facts);
 /* True if the work was ordinary in this time and the second before. Large requests and answers
  * count only after facts_finish: they delay the connections of clients, and not the members. */
 bool facts_ordinary(const struct facts *facts, int64_t from_ns, int64_t to_ns);
-/* The same without regard to slow processors. Only after facts_finish. */
+/* The same without regard to slow processors. */
 bool facts_ordinary_data(const struct facts *facts, int64_t from_ns, int64_t to_ns);
+/* Likewise, with the CPUs of only this set of members. */
+bool facts_ordinary_on(const struct facts *facts, uint64_t members, int64_t from_ns, int64_t to_ns);
 
 /* lease_time.c; not for members that are polled */
 /* A lease that no client renews any more. */

@@ -16,6 +16,15 @@ static inline bool deadline_applies(const struct facts *facts, enum rule_name ru
            rule_needs(facts->journal, rule, NEED_ORDINARY, facts_ordinary(facts, from_ns, to_ns));
 }
 
+/* Likewise, if the case needs only these members, so that a slow CPU of another does not matter. */
+static inline bool deadline_applies_to(const struct facts *facts, enum rule_name rule,
+                                       uint64_t members, int64_t from_ns, int64_t to_ns)
+{
+    return rule_applies(facts->journal, rule) &&
+           rule_needs(facts->journal, rule, NEED_ORDINARY,
+                      facts_ordinary_on(facts, members, from_ns, to_ns));
+}
+
 static inline bool has_small_batches(const struct journal *journal)
 {
     return flag_lowest(journal, "experimental-compaction-batch-limit", 1000) < 1000;

@@ -163,6 +163,8 @@ static void test_a_member_without_a_quorum_answers_from_its_own_state_at_once(vo
     expect(ALONE, "get a", WAITS(RANGE, 1200), "");
 #define SLOW(n) ", {at: 5s, cpu: {member: " n ", slow: 1ms}, for: 1s}"
     expect(ALONE SLOW("n2"), "member list", WAITS(MEMBER_LIST, 1200), "");
+    expect("{at: 4s, crash: n1, for: 11s}" SLOW("n3"), "member list", WAITS(MEMBER_LIST, 1200),
+           WRONG);
     expect(ALONE ", {at: 5200ms, pause: n2, for: 1s}", "member list", WAITS(MEMBER_LIST, 1200), "");
     expect(ALONE ", " HANGS("3500ms", "n2"), "member list", WAITS(MEMBER_LIST, 1200), "");
     UNCHECKED(RULE_CALL_LOCAL, NEEDS_SOUND_LINKS);

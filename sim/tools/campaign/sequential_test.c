@@ -4,9 +4,12 @@
 
 #define FALSE_REGRESSION_IN 143.0
 #define SUSPICIOUS_EVIDENCE 3.0
-#define LATER_SHARE         6 /* the tests of a later campaign get one run for so many of its own */
-#define CARRIED_MAX         1000 /* rounds; more would decide nothing else */
-#define ERROR_IN            100.0
+/* The tests of a later campaign get one run for so many of its own. Recordings of failed runs take
+ * about 1.6 times the CPU time of an average run. */
+#define LATER_SHARE 10
+#define LATER_LEAST 48   /* runs, which give three failures their first rounds */
+#define CARRIED_MAX 1000 /* rounds; more would decide nothing else */
+#define ERROR_IN    100.0
 /* A failure that is this many times as frequent on the tested build passes as inherited in at most
  * one of ERROR_IN tests. */
 #define MISSED_RATIO 4.0
@@ -97,7 +100,7 @@ static bool is_suspicious(const struct sequential_test *test)
 
 uint64_t sequential_test_budget(uint64_t runs, bool is_later)
 {
-    return is_later ? MAX(runs / LATER_SHARE, TEST_ROUNDS) : MAX(runs, UINT64_C(2) * TEST_ROUNDS);
+    return is_later ? MAX(runs / LATER_SHARE, LATER_LEAST) : MAX(runs, UINT64_C(2) * TEST_ROUNDS);
 }
 
 /* A failure that the baseline has shown can be inherited if its test ends undecided, so after its

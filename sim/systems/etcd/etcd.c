@@ -55,6 +55,7 @@ const struct system etcd_system = {
     .needs_zeroed_tears = true,
     .hides_corruption = true,
     .logs_slowness = true,
+    .has_go_collector = true,
     .wal_segment_bytes = 64000000,
 
     .prepare = etcd_prepare_stack_samples,

@@ -23,7 +23,7 @@ struct member_spec;
 struct platform;
 struct symptom;
 
-#define SYSTEM_VARIABLES_MAX 6
+#define SYSTEM_VARIABLES_MAX 7
 
 struct system {
     const char *name;
@@ -78,6 +78,7 @@ struct system {
     bool needs_zeroed_tears;    /* a torn write that is not zeros counts as corruption */
     bool has_unknown_errors;    /* the messages with which a member exits are not known */
     bool hides_corruption;      /* corrupt data can make it exit with any message */
+    bool has_go_collector;      /* GOGC sets how often it collects garbage */
     bool logs_slowness;         /* its log has warnings that count as metrics */
     uint64_t wal_segment_bytes; /* the size of a WAL file, if no flag changes it */
     /* A part of the paths of its data files, if members also write others; NULL: they do not. */

@@ -1,4 +1,5 @@
 /* The addresses, IDs and environment variables of the members of a store. */
+#include "base/macros.h"
 #include "scenario/driver.h"
 #include "store/run.h"
 
@@ -33,13 +34,13 @@ size_t store_member_variables(const struct member *m, struct env_var *vars)
             buf_printf(&peers, "%s%s", peers.len > 0 ? "," : "", other->spec->host);
         }
     }
-    const struct env_var own[SYSTEM_VARIABLES_MAX] = {
-        {"QUORATE_NAME", m->spec->name},
-        {"QUORATE_HOST", m->spec->host},
-        {"QUORATE_DIR", TASK_OWN_DIR},
-        {"QUORATE_PEERS", buf_cstr(&peers)},
-        {"QUORATE_CLUSTER", founds ? "new" : "existing"},
-        {"PYTHONUNBUFFERED", "1"}};
+    const struct env_var own[] = {{"QUORATE_NAME", m->spec->name},
+                                  {"QUORATE_HOST", m->spec->host},
+                                  {"QUORATE_DIR", TASK_OWN_DIR},
+                                  {"QUORATE_PEERS", buf_cstr(&peers)},
+                                  {"QUORATE_CLUSTER", founds ? "new" : "existing"},
+                                  {"PYTHONUNBUFFERED", "1"}};
     memcpy(vars, own, sizeof(own));
-    return SYSTEM_VARIABLES_MAX;
+    _Static_assert(COUNT(own) <= SYSTEM_VARIABLES_MAX, "");
+    return COUNT(own);
 }

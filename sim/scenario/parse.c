@@ -259,7 +259,7 @@ static const struct key_rule root_keys[] = {
     {"apps", read_later, "{nothing | application}",
      "Applications to run next to the cluster; --app supplies their commands"},
     {"nemesis", read_later, "nemesis", "Random fault injection"},
-    {"swarm", swarm_read, "bool | =consensus | swarm",
+    {"swarm", swarm_read, "bool | =consensus | =drills | swarm",
      "Swarm testing: each seed uses a random subset of faults, workloads and flags"},
     {"avoid", avoid_read, "=known-bugs | [bug-trigger]",
      "Leaves out triggers of known etcd bugs: in most runs those of the tested version, or always "

@@ -1,4 +1,4 @@
-/* Reads `swarm`: true, consensus, or how often a seed draws each kind of focus. */
+/* Reads `swarm`: true, consensus, drills, or how often a seed draws each kind of focus. */
 #include "base/macros.h"
 #include "schema.h"
 
@@ -63,7 +63,7 @@ static void read_shares(struct parser *p, const struct tree *t)
     }
 }
 
-static void read_consensus(struct parser *p)
+static void read_consensus(struct parser *p, const char *word)
 {
     static const char *const drawn[] = {"load",   "nemesis",  "timeline",
                                         "expect", "learners", "apps"};
@@ -72,11 +72,10 @@ static void read_consensus(struct parser *p)
     for (size_t i = 0; i < COUNT(drawn); i++) {
         const struct tree *given = tree_get(p->s->root, drawn[i]);
         if (given != NULL) {
-            diagnostic_add(
-                p->m, given->at,
-                "`swarm: consensus` picks all clients and faults itself; remove `%s`, or "
-                "write `swarm: true`",
-                drawn[i]);
+            diagnostic_add(p->m, given->at,
+                           "`swarm: %s` picks all clients and faults itself; remove `%s`, or "
+                           "write `swarm: true`",
+                           word, drawn[i]);
         }
     }
 }
@@ -92,8 +91,10 @@ void swarm_read(struct parser *p, void *into, const struct tree *t)
         read_shares(p, t);
         return;
     }
-    if (t->kind == TREE_SCALAR && strcmp(t->text, scenario_focuses[FOCUS_CONSENSUS]) == 0) {
-        read_consensus(p);
+    s->has_drills = t->kind == TREE_SCALAR && strcmp(t->text, "drills") == 0;
+    if (s->has_drills ||
+        (t->kind == TREE_SCALAR && strcmp(t->text, scenario_focuses[FOCUS_CONSENSUS]) == 0)) {
+        read_consensus(p, t->text);
         return;
     }
     value_bool(p, t, "`swarm`", &s->swarm);

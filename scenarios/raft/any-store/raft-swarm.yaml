@@ -3,7 +3,7 @@ scenario: raft-swarm
 about: |
   Each seed picks a few rows from all tables of faults, membership changes, workloads and flags, and the size of the
   cluster, its faults and its load. It runs on any store, with the faults and changes that its driver offers.
-weight: 14
+weight: 8
 members: 1..5
 swarm: consensus
 configuration: random

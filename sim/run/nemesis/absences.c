@@ -39,13 +39,26 @@ static struct step *add_absence(struct nemesis *nemesis, enum action_kind how, i
     return step;
 }
 
+void absence_drop_entries(struct nemesis *nemesis)
+{
+    if (needs_restart_to_compact(nemesis)) {
+        nemesis_set_after(nemesis, &nemesis->rounds.restart_others, 0);
+    }
+}
+
+void absence_end_process(struct nemesis *nemesis, size_t member, enum action_kind how,
+                         int64_t away_ns)
+{
+    nemesis_name(nemesis, &add_absence(nemesis, how, away_ns)->action.who, member);
+}
+
 /* Cuts the member off; in a larger cluster often with another, which it still reaches. */
-static void cut_off(struct nemesis *nemesis, size_t member, int64_t away_ns)
+void absence_cut_off(struct nemesis *nemesis, size_t member, bool is_alone, int64_t away_ns)
 {
     struct rng *rng = &nemesis->rng;
     uint64_t others = journal_running(nemesis->journal) & ~bit(member);
     struct action *a = &add_absence(nemesis, ACTION_PARTITION, away_ns)->action;
-    if (__builtin_popcountll(others) >= 3 && rng_chance(rng, 500000)) {
+    if (!is_alone && __builtin_popcountll(others) >= 3 && rng_chance(rng, 500000)) {
         /* The last member is the newest, and so most likely a learner. */
         size_t newest = (size_t)(63 - __builtin_clzll(others));
         nemesis->rounds.absent |=
@@ -66,9 +79,15 @@ static void cut_off(struct nemesis *nemesis, size_t member, int64_t away_ns)
     }
 }
 
+bool absence_can_hold(const struct nemesis *nemesis)
+{
+    return journal_can(nemesis->journal, HAS_FAILPOINTS) &&
+           nemesis->journal->system->has_known_layout;
+}
+
 /* Pauses the thread that commits the member's database. The member goes on taking part in Raft, but
  * applies no entries. */
-static void hold_state_machine(struct nemesis *nemesis, size_t member, int64_t away_ns)
+void absence_hold(struct nemesis *nemesis, size_t member, int64_t away_ns)
 {
     struct action *a = &add_absence(nemesis, ACTION_HOLD, away_ns)->action;
     nemesis_name(nemesis, &a->who, member);
@@ -104,18 +123,16 @@ void absence_draw(struct nemesis *nemesis)
     size_t member = leads ? leader : nemesis_pick(nemesis, journal_running(nemesis->journal));
     nemesis->target = member;
     rounds->absent = bit(member);
-    bool can_hold =
-        journal_can(nemesis->journal, HAS_FAILPOINTS) && nemesis->journal->system->has_known_layout;
     int64_t fifths = rng_range(rng, 0, 4);
     if (absences_are_moves(nemesis) &&
         move_slowly(nemesis, member, away_ns + 2 * rounds->unit_ns)) {
         nemesis->change = nemesis->move.last;
-    } else if (fifths == 0 && can_hold) {
-        hold_state_machine(nemesis, member, away_ns);
+    } else if (fifths == 0 && absence_can_hold(nemesis)) {
+        absence_hold(nemesis, member, away_ns);
     } else if (fifths <= 1) {
-        nemesis_name(nemesis, &add_absence(nemesis, ACTION_CRASH, away_ns)->action.who, member);
+        absence_end_process(nemesis, member, ACTION_CRASH, away_ns);
     } else {
-        cut_off(nemesis, member, away_ns);
+        absence_cut_off(nemesis, member, false, away_ns);
     }
     /* The others get enough writes for a snapshot, even if the clients send few. They are done with
      * those and with their restart before the member returns, so no new entry helps it catch up. */

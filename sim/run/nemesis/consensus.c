@@ -14,6 +14,9 @@
 #define FILL_UNITS       8  /* the time in which a client fills the WAL */
 #define HEAVY_ONE_IN     16 /* for each of the two heavy loads */
 
+#define FORCED_ONE_IN    16 /* of the runs with drills */
+#define DRILL_LOADS      8 /* of so many runs with drills, one has a flood, and two keep their logs */
+
 #define URL_CHANGES      (1U << DRAW_MOVE | 1U << DRAW_OTHER_URL)
 #define PROMOTIONS       (1U << DRAW_PROMOTE | 1U << DRAW_RACE)
 
@@ -33,12 +36,16 @@ static const struct {
     /* cpu */ {.weight = 1},
     /* commands: authentication would reject the clients that show whether the cluster serves */
     {.weight = 3, .left_out = 1U << DRAW_AUTHENTICATION},
-    /* recovery: it may lose writes, and turns off the deadlines of the whole run */ {.weight = 0},
+    /* recovery: it turns off the deadlines of the whole run, so only a few drills have it */
+    {.weight = 0},
 };
 _Static_assert(COUNT(kinds) == NEMESIS_KINDS, "each kind of fault needs a weight, or a reason");
 
 static enum load_size draw_load_size(const struct nemesis *nemesis)
 {
+    if (nemesis->scenario->has_drills) {
+        return draw_in_turn(nemesis, "load", DRILL_LOADS) == 0 ? LOAD_FLOOD : LOAD_LIGHT;
+    }
     size_t turn = draw_in_turn(nemesis, "load", HEAVY_ONE_IN);
     if (turn == 0 && nemesis->journal->system->wal_segment_bytes != 0) {
         return LOAD_FILLS_WAL;
@@ -52,7 +59,8 @@ size_t consensus_members(const struct nemesis *nemesis)
     size_t count = (size_t)IN_TURN(nemesis, "voters", 1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4, 5);
     count =
         draw_load_size(nemesis) == LOAD_FILLS_WAL ? MIN(count, 2) : count; /* to save CPU time */
-    count = nemesis->journal->system->needs_three_voters ? MAX(count, 3) : count;
+    bool floods_follower = s->has_drills && draw_load_size(nemesis) == LOAD_FLOOD;
+    count = nemesis->journal->system->needs_three_voters || floods_follower ? MAX(count, 3) : count;
     return MIN(MAX(count, s->listed_least), s->listed_count);
 }
 
@@ -119,16 +127,48 @@ static void choose_joins_or_moves(struct nemesis *nemesis)
     }
 }
 
-/* Leaves the scenario the kinds and variants that some round has. */
-static void draw_plan(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+static void list_possible_faults(struct nemesis *nemesis, const struct scenario *s)
 {
     struct rounds *rounds = &nemesis->rounds;
-    uint64_t weights[NEMESIS_KINDS];
     memcpy(rounds->all, s->nemesis, sizeof(rounds->all));
     choose_joins_or_moves(nemesis);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         rounds->all[i].variants &= ~kinds[i].left_out;
         rounds->all[i].mean_ns = kinds[i].weight != 0 ? rounds->all[i].mean_ns : 0;
+    }
+}
+
+/* Drills are picked as the run goes, so it may have any fault. */
+static void prepare_drills(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    int64_t unit_ns = nemesis->rounds.unit_ns;
+    s->until_ns = s->until_ns / SHORTEST_UNIT_NS * unit_ns;
+    if (draw_in_turn(nemesis, "recovery", FORCED_ONE_IN) == 0 && !absences_are_moves(nemesis)) {
+        nemesis->rounds.all[NEMESIS_RECOVERY] = s->nemesis[NEMESIS_RECOVERY];
+        /* A restored cluster runs no consensus code that a new one does not. */
+        nemesis->rounds.all[NEMESIS_RECOVERY].variants &= 1U << DRAW_FORCE;
+    }
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
+        s->nemesis[i] = nemesis->rounds.all[i];
+        s->nemesis[i].mean_ns = s->nemesis[i].mean_ns != 0 ? MAX(s->until_ns / SPARES, 1) : 0;
+    }
+    s->walk.present = false;
+    /* The deadline of a leadership transfer needs quick writes. */
+    s->latency_max_ns = ONE_OF(rng, 450 * US_NS, 2 * MS_NS, 2 * MS_NS, 4 * MS_NS);
+    s->sync_max_ns = ONE_OF(rng, MS_NS, 4 * MS_NS);
+    if (nemesis->journal->system->takes_flags) {
+        nemesis->rounds.keeps_log = draw_in_turn(nemesis, "load", DRILL_LOADS) < 2;
+        swarm_set_flag(nemesis, "snapshot-count", nemesis->rounds.keeps_log ? "1000" : "6");
+        swarm_set_flag(nemesis, "experimental-snapshot-catchup-entries", "2");
+    }
+}
+
+/* Leaves the scenario the kinds and variants that some round has. */
+static void draw_plan(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    struct rounds *rounds = &nemesis->rounds;
+    uint64_t weights[NEMESIS_KINDS];
+    for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         weights[i] = rounds->all[i].mean_ns != 0 ? kinds[i].weight : 0;
         s->nemesis[i].mean_ns = 0;
         s->nemesis[i].variants = 0;
@@ -195,10 +235,15 @@ void consensus_draw(struct nemesis *nemesis, struct rng *rng, struct scenario *s
     /* Most of these settings have little to do with consensus, and trying them takes CPU time. */
     s->configuration.is_random &= draw_in_turn(nemesis, "configuration", 4) == 0;
     draw_timeouts(nemesis, rng, s);
-    draw_lengths(nemesis, rng, s);
-    draw_plan(nemesis, rng, s);
-    draw_walk(nemesis, rng, s);
-    draw_failpoints(nemesis, s);
+    list_possible_faults(nemesis, s);
+    if (s->has_drills) {
+        prepare_drills(nemesis, rng, s);
+    } else {
+        draw_lengths(nemesis, rng, s);
+        draw_plan(nemesis, rng, s);
+        draw_walk(nemesis, rng, s);
+        draw_failpoints(nemesis, s);
+    }
     draw_strict_check(nemesis, s);
     consensus_draw_load(nemesis, rng, s);
     if (nemesis->rounds.load == LOAD_FILLS_WAL) {
@@ -209,8 +254,9 @@ void consensus_draw(struct nemesis *nemesis, struct rng *rng, struct scenario *s
 void consensus_finish(struct nemesis *nemesis, struct scenario *s)
 {
     const struct journal *journal = nemesis->journal;
-    bool is_wanted = (s->nemesis[NEMESIS_MEMBERSHIP].variants & PROMOTIONS) != 0 ||
-                     draw_in_turn(nemesis, "learner", 4) == 0;
+    bool promotes = (s->nemesis[NEMESIS_MEMBERSHIP].variants & PROMOTIONS) != 0;
+    bool is_wanted = s->has_drills ? draw_in_turn(nemesis, "learner", 2) == 0
+                                   : promotes || draw_in_turn(nemesis, "learner", 4) == 0;
     bool is_possible = journal_can(journal, HAS_LEARNERS) && !s->cold && s->discovery == 0 &&
                        s->member_count > s->listed_count && nemesis->rounds.load != LOAD_FILLS_WAL;
     s->boots_quickly = s->boots_quickly && !s->cold;
@@ -223,7 +269,11 @@ void consensus_describe(const struct nemesis *nemesis, struct buf *out)
 {
     const struct scenario *s = nemesis->scenario;
     size_t count = nemesis->rounds.count;
-    buf_printf(out, " in %zu round%s", count, count == 1 ? "" : "s");
+    if (s->has_drills) {
+        buf_add_str(out, " in drills");
+    } else {
+        buf_printf(out, " in %zu round%s", count, count == 1 ? "" : "s");
+    }
     buf_add_str(out, nemesis->rounds.load == LOAD_FILLS_WAL ? ", with a WAL rollover" : "");
     buf_add_str(out, nemesis->rounds.load == LOAD_FLOOD ? ", with a flood of writes" : "");
     buf_add_str(out, s->walk.present ? ", with a quorum walk" : "");

@@ -154,8 +154,29 @@ static void draw_holders(struct nemesis *nemesis, struct rng *rng)
     }
 }
 
+/* Drills send their own requests. A watch adds none. */
+static void draw_for_drills(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
+{
+    s->loads = mem_zalloc(nemesis->mem, 1, sizeof(s->loads[0]));
+    if (nemesis->journal->system->has_grpc_clients && rng_chance(rng, 400000)) {
+        s->loads[s->load_count++] = (struct load_spec){.name = scenario_holds[HOLD_WATCH],
+                                                       .hold = HOLD_WATCH,
+                                                       .clients = 2,
+                                                       .keys = 1,
+                                                       .at = s->walk.at};
+    }
+    nemesis->has_large_values = true;
+    if (s->probe.put_ns == 0 && s->probe.get_ns == 0) {
+        s->probe.get_ns = 6 * nemesis->rounds.unit_ns;
+    }
+}
+
 void consensus_draw_load(struct nemesis *nemesis, struct rng *rng, struct scenario *s)
 {
+    if (s->has_drills) {
+        draw_for_drills(nemesis, rng, s);
+        return;
+    }
     int64_t writing_ns = draw_writing_ns(nemesis);
     bool has_quiet_periods = writing_ns > 0;
     if (!has_quiet_periods && nemesis->respite_ns > 2 * USUAL_RESPITE * nemesis->rounds.unit_ns) {

@@ -83,7 +83,7 @@ static void strike_in_round(struct nemesis *nemesis, const struct member *m, enu
 {
     const struct rounds *rounds = &nemesis->rounds;
     struct rng *rng = &nemesis->rng;
-    if (!rounds->is_attacking || (ROUND_AIMS >> event & 1) == 0 ||
+    if (!rounds->is_attacking || rounds->begun == 0 || (ROUND_AIMS >> event & 1) == 0 ||
         nemesis->event_counts[event]++ >= ROUND_TIMES ||
         !rng_chance(rng, (RARE_AIMS >> event & 1) != 0 ? RARE_PPM : ROUND_PPM)) {
         return;
@@ -136,6 +136,7 @@ void nemesis_observed(struct nemesis *nemesis, const struct member *m, enum neme
     }
     strike_at_rare_event(nemesis, m, event);
     strike_in_round(nemesis, m, event);
+    drills_note_event(nemesis, m, event);
     bool overlap = overlaps(nemesis, event);
     nemesis->event_ns[event] = journal_now(nemesis->journal);
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {

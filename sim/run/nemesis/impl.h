@@ -68,7 +68,8 @@ struct rounds {
         LOAD_FLOOD,    /* more writes than a leader may have in flight to one follower */
         LOAD_FILLS_WAL /* so many bytes that the WAL rolls over */
     } load;
-    size_t begun; /* how many have begun */
+    bool keeps_log; /* members take no snapshots in the drills, so a new one replays each entry */
+    size_t begun;   /* how many have begun */
     bool is_attacking;
     uint64_t absent;          /* the set of members that are away for most of this attack */
     struct engine_event turn; /* the beginning or the end of an attack */
@@ -92,10 +93,11 @@ struct nemesis {
     struct attack attacks[NEMESIS_KINDS];
     struct walk walk;
     struct rounds rounds;
-    size_t voters_least; /* removals leave so many voters, unless the data of one is lost */
-    size_t learners;     /* number of learners that are added when the timeline begins */
-    size_t change;       /* the last step of the newest membership change; SIZE_MAX: none so far */
-    size_t disable;      /* the newest step that disables authentication; SIZE_MAX: none so far */
+    struct drills *drills; /* NULL: the run has none */
+    size_t voters_least;   /* removals leave so many voters, unless the data of one is lost */
+    size_t learners;       /* number of learners that are added when the timeline begins */
+    size_t change;  /* the last step of the newest membership change; SIZE_MAX: none so far */
+    size_t disable; /* the newest step that disables authentication; SIZE_MAX: none so far */
     /* Faults begin for attack_ns, then none for respite_ns, and so on; respite_ns 0: always. */
     int64_t attack_ns;
     int64_t respite_ns;
@@ -170,6 +172,8 @@ int64_t draw_magnitude(struct rng *rng, int64_t low, int64_t high);
 /* Returns a number below `count`, which is at most 64. Each block of `count` consecutive seeds has
  * each number once, so that a short campaign misses none by bad luck. */
 size_t draw_in_turn(const struct nemesis *nemesis, const char *name, size_t count);
+/* Likewise, for blocks of consecutive places. */
+size_t draw_at_place(uint64_t place, const char *name, size_t count);
 #define IN_TURN(nemesis, name, ...) \
     (((const int64_t[]){            \
         __VA_ARGS__})[draw_in_turn(nemesis, name, COUNT(((const int64_t[]){__VA_ARGS__})))])
@@ -202,6 +206,18 @@ void absences_begin(struct nemesis *nemesis);
 bool absences_are_moves(const struct nemesis *nemesis);
 /* Takes a random member away for much of the attack that begins now. */
 void absence_draw(struct nemesis *nemesis);
+/* These begin an absence of the member, who has to be in `rounds.absent`. */
+void absence_end_process(struct nemesis *nemesis, size_t member, enum action_kind how,
+                         int64_t away_ns);
+void absence_cut_off(struct nemesis *nemesis, size_t member, bool is_alone, int64_t away_ns);
+bool absence_can_hold(const struct nemesis *nemesis);
+void absence_hold(struct nemesis *nemesis, size_t member, int64_t away_ns);
+/* Restarts the other members now, if they drop the entries before their snapshot only then. */
+void absence_drop_entries(struct nemesis *nemesis);
+
+/* drills.c */
+void drills_begin(struct nemesis *nemesis);
+void drills_note_event(struct nemesis *nemesis, const struct member *m, enum nemesis_aim event);
 
 /* subsets.c */
 void subsets_draw(struct nemesis *nemesis);
@@ -217,6 +233,8 @@ void wait_for_file_operation(struct nemesis *nemesis, size_t index, bool is_retu
 /* Returns a part of the paths of the files that a fault hits; NULL: all. Only rounds choose among
  * them, so that the rare operations on snapshots get faults, too. */
 const char *draw_files(struct nemesis *nemesis);
+/* Like nemesis_step, for a fault of the links between two sets. */
+struct step *link_step_add(struct nemesis *nemesis, uint64_t from, uint64_t to, size_t *index);
 /* Resets the member's connections, and so drops the messages that wait in them. */
 void reset_links_of(struct nemesis *nemesis, size_t member);
 /* Decides whether a fault of links is one for attack_messages. */
@@ -374,6 +392,8 @@ void command_draw(struct nemesis *nemesis);
 /* membership.c */
 /* Draws a membership change from the variants in `spec` that are possible now. */
 void change_draw(struct nemesis *nemesis);
+/* Asks for a leadership transfer to the learner, and for its promotion. */
+void change_try_on_learner(struct nemesis *nemesis, size_t learner);
 /* True if three or more voters run and no other member, and no change or recovery is under way. */
 bool nemesis_cluster_is_complete(const struct nemesis *nemesis);
 /* Sets the command of a step. The last word is text or, with PART_ID, the ID of a member. */

@@ -344,6 +344,17 @@ static size_t draw_any(struct nemesis *nemesis)
     return last;
 }
 
+void change_try_on_learner(struct nemesis *nemesis, size_t learner)
+{
+    uint32_t variants = nemesis->rounds.all[NEMESIS_MEMBERSHIP].variants;
+    if ((variants & bit(DRAW_TRANSFER)) != 0) {
+        draw_command(nemesis, "move-leader", learner, SIZE_MAX, 0);
+    }
+    if ((variants & bit(DRAW_PROMOTE)) != 0) {
+        nemesis->change = draw_command(nemesis, "promote", learner, SIZE_MAX, MS_NS);
+    }
+}
+
 void change_draw(struct nemesis *nemesis)
 {
     size_t first = nemesis->scenario->step_count;
@@ -354,7 +365,7 @@ void change_draw(struct nemesis *nemesis)
     if (busy && !rng_chance(&nemesis->rng, 250000)) {
         return;
     }
-    if (draw_any(nemesis) != SIZE_MAX && wiped(nemesis) == 0 &&
+    if (draw_any(nemesis) != SIZE_MAX && wiped(nemesis) == 0 && nemesis->drills == NULL &&
         rng_chance(&nemesis->rng, AT_ONCE_PPM)) {
         draw_any(nemesis);
     }

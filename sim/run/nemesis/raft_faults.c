@@ -46,8 +46,7 @@ void wait_for_file_operation(struct nemesis *nemesis, size_t index, bool is_retu
     }
 }
 
-static struct step *add_link_step(struct nemesis *nemesis, uint64_t from, uint64_t to,
-                                  size_t *index)
+struct step *link_step_add(struct nemesis *nemesis, uint64_t from, uint64_t to, size_t *index)
 {
     struct step *step = nemesis_step(nemesis, NEMESIS_LINK, ACTION_LINK, index);
     step->action.group_count = 2;
@@ -64,7 +63,7 @@ void reset_links_of(struct nemesis *nemesis, size_t member)
     if (others == 0) {
         return;
     }
-    struct step *step = add_link_step(nemesis, bit(member), others, &index);
+    struct step *step = link_step_add(nemesis, bit(member), others, &index);
     step->at = step->action.at = nemesis->scenario->walk.at;
     step->duration = (struct range){.present = true, .low = MS_NS, .high = MS_NS};
     step->action.link.both = step->action.link.reset_now = true;
@@ -122,8 +121,8 @@ void attack_messages(struct nemesis *nemesis, const struct attack *attack)
     }
     others = rng_chance(rng, 300000) ? draw_most(rng, others) : others;
     bool everywhere = rng_chance(rng, 300000);
-    struct step *step = everywhere ? add_link_step(nemesis, running, running, &index)
-                                   : add_link_step(nemesis, victim, others, &index);
+    struct step *step = everywhere ? link_step_add(nemesis, running, running, &index)
+                                   : link_step_add(nemesis, victim, others, &index);
     step->duration = spec->duration;
     step->action.link.both = !everywhere;
     (nemesis_has_rounds(nemesis) ? draw_any_fate : draw_fate)(rng, spec, &step->action.link.fault);

@@ -192,5 +192,9 @@ void rounds_begin(struct nemesis *nemesis)
             nemesis, nemesis->journal->system->wal_segment_bytes / FILL_VALUE_BYTES - FILL_ROOM, 0);
     }
     absences_begin(nemesis);
-    nemesis_set_after(nemesis, &rounds->turn, rounds->first_ns + 1);
+    if (nemesis->scenario->has_drills) {
+        drills_begin(nemesis);
+    } else {
+        nemesis_set_after(nemesis, &rounds->turn, rounds->first_ns + 1);
+    }
 }

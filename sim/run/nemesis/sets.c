@@ -56,7 +56,11 @@ int64_t draw_magnitude(struct rng *rng, int64_t low, int64_t high)
 
 size_t draw_in_turn(const struct nemesis *nemesis, const char *name, size_t count)
 {
-    uint64_t place = nemesis->journal->options.seed - 1;
+    return draw_at_place(nemesis->journal->options.seed - 1, name, count);
+}
+
+size_t draw_at_place(uint64_t place, const char *name, size_t count)
+{
     struct rng rng = rng_stream(place / count, name, 0);
     uint64_t left = UINT64_MAX >> (64 - count);
     for (uint64_t earlier = 0; earlier < place % count; earlier++) {

@@ -141,8 +141,10 @@ until: 2s""", flags=", strict-reconfig-check: false")
         self.quorate("run", file, ETCD)
 
     def test_recordings_reproduce_the_runs(self):
-        for seed in range(1, 9):
-            self.assertIn("the file reproduces the run", self.quorate("record", "raft-swarm", f"--seed={seed}", "-o", f"{seed}.yaml"))
+        for scenario in "raft-swarm", "raft-drills":
+            for seed in range(1, 9):
+                said = self.quorate("record", scenario, f"--seed={seed}", "-o", f"{scenario}-{seed}.yaml")
+                self.assertIn("the file reproduces the run", said)
 
 
 class Summary(Case):

@@ -158,7 +158,8 @@ struct scenario {
     /* true: the seed leaves out some kinds of faults, and draws latencies and requests */
     bool swarm;
     uint32_t focus_shares[FOCUS_KINDS]; /* with `swarm`: how often a seed draws each focus */
-    bool focused; /* `swarm` has the shares, so a focus may replace the clients and the length */
+    bool focused;    /* `swarm` has the shares, so a focus may replace the clients and the length */
+    bool has_drills; /* `swarm: drills`, which is a kind of FOCUS_CONSENSUS */
     bool avoids_known_bugs; /* `avoid: known-bugs`: the seed adds to `avoided` */
     uint64_t avoided;       /* a set of enum bug_trigger (rules/triggers.h) */
     struct origin from;

@@ -86,9 +86,24 @@ static void add_config(struct predictor *j, const struct oracle_config *config)
     j->config_count++;
 }
 
+/* True if each running member is known to have an older configuration than the newest. */
+static bool none_has_newest(const struct oracle_view *v)
+{
+    for (size_t i = 0; i < v->count; i++) {
+        const struct oracle_member *m = &v->members[i];
+        if (m->running &&
+            (m->replaying || m->config.voter_count == 0 || m->config.index >= v->newest.index)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A member that is catching up gets the newest configuration from another, if one has it. */
 static void find_configs(struct predictor *j)
 {
     const struct oracle_view *v = j->view;
+    bool is_lost = none_has_newest(v);
     add_config(j, &v->newest);
     for (size_t i = 0; i < v->count; i++) {
         const struct oracle_member *m = &v->members[i];
@@ -98,7 +113,7 @@ static void find_configs(struct predictor *j)
         uint64_t voters = voters_of(v, &m->config);
         bool by_itself = (voters & bit(i)) != 0 &&
                          could_lead(j, i, voters, oracle_quorum(m->config.voter_count));
-        if (!m->fetching || by_itself) {
+        if (!m->fetching || by_itself || is_lost) {
             add_config(j, &m->config);
         }
     }

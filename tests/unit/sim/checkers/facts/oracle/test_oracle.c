@@ -87,6 +87,20 @@ static void test_a_joining_member_counts_by_the_configuration_of_the_others(void
     assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_SOUND);
 }
 
+static void test_a_voter_that_nobody_can_tell_of_a_removal_need_not_lead_alone(void **state)
+{
+    (void)state;
+    struct oracle_view v = healthy(2);
+    v.newest.index++;
+    v.newest.voter_count = 1;
+    v.members[1].running = false;
+    v.members[0].fetching = true;
+    v.members[0].published = false;
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_UNSURE);
+    v.members[0].config = v.newest;
+    assert_int_equal(oracle_predict(&v, 0).writes, ORACLE_SOUND);
+}
+
 static void test_restarted_member_that_could_lead_by_an_old_configuration_is_unsure(void **state)
 {
     (void)state;
@@ -345,6 +359,7 @@ static void test_with_polled_roles_a_quorum_needs_the_leader_or_has_to_be_alone(
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_voter_that_nobody_can_tell_of_a_removal_need_not_lead_alone),
         cmocka_unit_test(test_an_impaired_voter_counts_as_down_until_it_takes_part_in_an_election),
         cmocka_unit_test(test_an_impaired_leader_disturbs_until_it_is_replaced),
         cmocka_unit_test(test_a_faulty_link_only_affects_the_quorums_that_need_it),

@@ -44,7 +44,9 @@ _Static_assert(COUNT(kinds) == NEMESIS_KINDS, "each kind of fault needs a weight
 static enum load_size draw_load_size(const struct nemesis *nemesis)
 {
     if (nemesis->scenario->has_drills) {
-        return draw_in_turn(nemesis, "load", DRILL_LOADS) == 0 ? LOAD_FLOOD : LOAD_LIGHT;
+        bool floods = nemesis->journal->system->has_grpc_clients &&
+                      draw_in_turn(nemesis, "load", DRILL_LOADS) == 0;
+        return floods ? LOAD_FLOOD : LOAD_LIGHT;
     }
     size_t turn = draw_in_turn(nemesis, "load", HEAVY_ONE_IN);
     if (turn == 0 && nemesis->journal->system->wal_segment_bytes != 0) {
@@ -143,7 +145,8 @@ static void prepare_drills(struct nemesis *nemesis, struct rng *rng, struct scen
 {
     int64_t unit_ns = nemesis->rounds.unit_ns;
     s->until_ns = s->until_ns / SHORTEST_UNIT_NS * unit_ns;
-    if (draw_in_turn(nemesis, "recovery", FORCED_ONE_IN) == 0 && !absences_are_moves(nemesis)) {
+    if ((s->nemesis[NEMESIS_RECOVERY].variants & 1U << DRAW_FORCE) != 0 &&
+        draw_in_turn(nemesis, "recovery", FORCED_ONE_IN) == 0 && !absences_are_moves(nemesis)) {
         nemesis->rounds.all[NEMESIS_RECOVERY] = s->nemesis[NEMESIS_RECOVERY];
         /* A restored cluster runs no consensus code that a new one does not. */
         nemesis->rounds.all[NEMESIS_RECOVERY].variants &= 1U << DRAW_FORCE;

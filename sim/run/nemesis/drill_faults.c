@@ -232,6 +232,7 @@ struct drill_setback {
 static const struct drill_setback setbacks[] = {
     {AIMS, false, NULL, {1, 2, 5}},
     {AIM_RETURN, false, end_at_file_operation, {0, 1, 2}},
+    {AIM_RETURN, false, fail_disk, {0, 1, 1}},
     {AIM_RETURN, true, take_away, {0, 1, 2}},
     {AIM_RETURN, true, break_transfer, {5, 0, 0}},
     {AIM_SNAPSHOT, false, end_at_file_operation, {4, 0, 0}},
@@ -264,6 +265,7 @@ void drill_plan_setback(struct nemesis *nemesis, struct drill *drill)
     uint8_t weights[COUNT(setbacks)];
     /* A large database costs CPU time, and after a narrow link some deadlines do not apply. */
     bool is_late =
+        nemesis->journal->system->has_grpc_clients &&
         2 * journal_time(nemesis->journal, drill->return_ns) > nemesis->scenario->until_ns;
     for (size_t i = 0; i < COUNT(setbacks); i++) {
         weights[i] =

@@ -5,7 +5,6 @@
 
 #define FLOOD_PUTS  600
 #define VOTERS_MOST 5
-#define BULK_KEY    "bulk" /* of the writes that only fill the log */
 
 /* Clients ---------------------------------------------------------------------------------------*/
 
@@ -25,16 +24,15 @@ size_t drill_send_put(struct nemesis *nemesis, size_t member)
     return send(nemesis, journal_text(nemesis->journal, "put drill-%zu x", number), member);
 }
 
+/* Reads the key of the last put that has succeeded. */
 size_t drill_send_get(struct nemesis *nemesis, size_t member)
 {
     const char *key = "drill";
-    for (size_t i = nemesis->journal->ops.count; i-- > 0;) {
-        const struct op *op = &nemesis->journal->ops.items[i];
-        if (op->service == SERVICE_WRITES && op->outcome == LOAD_OK && op->key != NULL &&
-            strcmp(op->key, BULK_KEY) != 0) {
-            key = op->key;
-            break;
-        }
+    for (size_t i = 0; i < nemesis->scenario->step_count; i++) {
+        const struct action *a = &nemesis->scenario->steps[i].action;
+        bool is_put = a->kind == ACTION_CTL && a->ctl.text != NULL &&
+                      slice_starts_with(slice_str(a->ctl.text), "put drill-");
+        key = is_put && nemesis_has_succeeded(nemesis, i) ? a->ctl.words[1].parts[0].text : key;
     }
     return send(nemesis, journal_text(nemesis->journal, "get %s", key), member);
 }
@@ -49,13 +47,13 @@ static void send_puts(struct nemesis *nemesis, size_t member, int count, int at_
         return;
     }
     struct step *step = nemesis_step(nemesis, NEMESIS_COMMANDS, ACTION_CTL, &index);
-    scenario_step_calls(
-        nemesis->scenario, index,
-        journal_text(nemesis->journal,
-                     "{Put: {key: " BULK_KEY ", value: {bytes: %d}}, times: %d, at-once: "
-                     "%d, timeout: %lldms}",
-                     bytes, count, at_once, (long long)(2 * nemesis->rounds.unit_ns / MS_NS)),
-        nemesis->mem);
+    scenario_step_calls(nemesis->scenario, index,
+                        journal_text(nemesis->journal,
+                                     "{Put: {key: bulk, value: {bytes: %d}}, times: %d, at-once: "
+                                     "%d, timeout: %lldms}",
+                                     bytes, count, at_once,
+                                     (long long)(2 * nemesis->rounds.unit_ns / MS_NS)),
+                        nemesis->mem);
     nemesis_name(nemesis, &step->action.ctl.via, member);
     nemesis_after(nemesis, index, SIZE_MAX, MS_NS);
 }
@@ -123,6 +121,8 @@ enum operation {
     OPERATION_ROWS
 };
 
+_Static_assert(DRAW_CHANGES + 43 <= 64, "the weights of the operations have to fit drill_choose");
+
 static size_t choose_operation(const struct nemesis *nemesis, const struct drill *drill)
 {
     const struct oracle_config *config = &nemesis->journal->newest;
@@ -159,7 +159,7 @@ void drill_operate(struct nemesis *nemesis, const struct drill *drill)
     }
 }
 
-/* A cluster has to refuse these commands about a learner that lags, which takes no time. */
+/* The cluster has to refuse the transfer, and also the promotion if the learner lags. */
 void drill_try_on_learner(struct nemesis *nemesis, const struct drill *drill)
 {
     const struct oracle_config *config = &nemesis->journal->newest;

@@ -36,7 +36,8 @@ enum timing {
 
 struct drills {
     struct drill drill;
-    size_t begun;
+    size_t begun; /* also those for which the time was too short */
+    size_t done;
     bool has_flooded;
     enum stage stage;
     enum timing timing;
@@ -117,7 +118,7 @@ static enum drill_work choose_work(const struct nemesis *nemesis, const struct d
     return floods ? DRILL_FLOOD : work;
 }
 
-/* Half an election timeout passes unnoticed. A hundred outlast every timeout of etcd. */
+/* Half an election timeout passes unnoticed. Eighty outlast etcd's timeouts of 5 s. */
 static int64_t choose_length_ns(const struct nemesis *nemesis, const struct drill *drill)
 {
     int64_t unit_ns = nemesis->rounds.unit_ns;
@@ -141,12 +142,19 @@ static void begin(struct nemesis *nemesis)
     drill->work = choose_work(nemesis, drill);
     drill->away_ns = choose_length_ns(nemesis, drill);
     if (drills->begun++ == DRILLS_MAX) {
+        if (drills->done == 0 || drills->done == DRILLS_MAX) {
+            journal_not_done(nemesis->journal, NOT_DONE_LIMITED, 0,
+                             drills->done == 0
+                                 ? "no drill was carried out, because `until` is too short"
+                                 : "the run idled after its limit of 16 drills");
+        }
         return;
     }
     if (drill->away_ns < unit_ns / 4) { /* a shorter one may still fit */
         enter(nemesis, STAGE_BEGIN, 0);
         return;
     }
+    drills->done++;
     drills->has_flooded = drills->has_flooded || drill->work == DRILL_FLOOD;
     drills->timing = (enum timing)DRILL_ONE_OF(drill, "timing", BEFORE_FAULT, BEFORE_FAULT,
                                                IN_FAULT, IN_FAULT, AT_RETURN);
@@ -266,12 +274,12 @@ static void on_next(struct engine_event *event)
         enter(nemesis, STAGE_COMPACT, MIN(soon_ns, now_of(nemesis) + drill->away_ns / 3));
         break;
     case STAGE_COMPACT:
-        drill_try_on_learner(nemesis, drill);
         if (drill->work == DRILL_SNAPSHOT) {
             absence_drop_entries(nemesis);
         } else if (drills->timing == IN_FAULT) {
             drill_operate(nemesis, drill);
         }
+        drill_try_on_learner(nemesis, drill);
         enter(nemesis, STAGE_RETURN, drill->return_ns);
         break;
     case STAGE_RETURN:

@@ -33,8 +33,8 @@ struct drill {
     struct engine_event strike;
 };
 
-/* Returns an index of `weights`, in proportion to them. Consecutive drills take their turns, so a
- * short campaign misses no row by bad luck. The weights add up to at most 64. */
+/* Returns an index of `weights`, in proportion to them. Consecutive drills take turns, so a
+ * short campaign seldom misses a row. The weights add up to at most 64. */
 size_t drill_choose(const struct drill *drill, const char *name, const uint8_t *weights,
                     size_t count);
 #define DRILL_ONE_OF(drill, name, ...)                                     \

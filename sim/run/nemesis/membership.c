@@ -351,7 +351,7 @@ void change_try_on_learner(struct nemesis *nemesis, size_t learner)
         draw_command(nemesis, "move-leader", learner, SIZE_MAX, 0);
     }
     if ((variants & bit(DRAW_PROMOTE)) != 0) {
-        nemesis->change = draw_command(nemesis, "promote", learner, SIZE_MAX, MS_NS);
+        draw_command(nemesis, "promote", learner, SIZE_MAX, MS_NS);
     }
 }
 

@@ -76,11 +76,38 @@ static void test_the_last_write_of_a_drill_waits_for_the_reads_at_all_voters(voi
     assert_in_range(checked, 30, 8 * 16);
 }
 
+static void test_reads_ask_for_keys_that_were_written(void **state)
+{
+    struct fixture f;
+    size_t found = 0;
+    (void)state;
+    run_seed(&f, 1);
+    for (size_t i = 0; i < f.run->s->step_count; i++) {
+        size_t op = f.run->journal->steps[i].op;
+        found += has_command(&f.run->s->steps[i], "get ") && op != SIZE_MAX &&
+                 strstr(f.run->journal->ops.items[op].result, "drill-") != NULL;
+    }
+    assert_in_range(found, 10, 100);
+    teardown(&f);
+}
+
+static void test_a_run_says_if_no_drill_fits(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f, HEAD "members: 3\nswarm: drills\nuntil: 1s\n", false);
+    go(&f);
+    assert_non_null(strstr(run_summary(f.run).not_done, "no drill was carried out"));
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_sixteen_seeds_pass_and_have_each_kind_of_fault_and_change),
         cmocka_unit_test(test_the_last_write_of_a_drill_waits_for_the_reads_at_all_voters),
+        cmocka_unit_test(test_reads_ask_for_keys_that_were_written),
+        cmocka_unit_test(test_a_run_says_if_no_drill_fits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

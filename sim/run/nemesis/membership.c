@@ -206,6 +206,9 @@ static size_t draw_replacement(struct nemesis *nemesis, size_t member)
     enum replacement order = (enum replacement)rng_below(rng, REPLACEMENTS);
     size_t fresh = joiner_machine(nemesis);
     size_t last = SIZE_MAX;
+    if (nemesis->drills != NULL && nemesis->journal->newest.voter_count == 1) {
+        order = ADD_START_PROMOTE_REMOVE; /* no later drill could run without a voter */
+    }
     if (order == REMOVE_ADD_AGAIN) {
         last = draw_command(nemesis, "remove", member, SIZE_MAX, 0);
         last = joiner_add(nemesis, member, false, last, pause_ns);

@@ -184,8 +184,10 @@ static void check_entry(struct raft_process *p, struct entry_id entry)
     t->first = t->first == 0 ? entry.index : t->first;
     t->last = entry.index;
     p->led = t->vote == p->id ? t : p->led;
-    if (p->start.forced && entry.term <= p->boot_state.term) {
-        p->told = MAX(p->told, entry.index); /* the removals of the other members */
+    /* No leader commits the entries that add the founders, or that remove the peers of a forced
+     * member. A founder may learn of a later term before it saves its first state. */
+    if (entry.term == 1 || (p->start.forced && entry.term <= p->boot_state.term)) {
+        p->told = MAX(p->told, entry.index);
     }
 }
 
@@ -255,9 +257,6 @@ static void check_state(struct raft_process *p, struct hard_state next)
     }
     t->vote = next.vote;
     p->led = t->vote == p->id && t->first != 0 ? t : p->led;
-    if (next.term == 1) {
-        p->told = MAX(p->told, next.commit); /* the founders begin with committed entries */
-    }
     if (next.commit > old->commit) {
         commits_check(p, next.commit, "in its WAL");
     }

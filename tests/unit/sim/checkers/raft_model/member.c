@@ -257,7 +257,7 @@ void restart(struct member *m)
     m->process = raft_process_new(m->model, &m->start);
 }
 
-int member_setup(void **state)
+int member_setup_founder(void **state)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);
@@ -273,6 +273,13 @@ int member_setup(void **state)
     for (member_id_t id = 1; id <= 3; id++) {
         save_change(m, id, 1, ADD_VOTER, id, NULL);
     }
+    return 0;
+}
+
+int member_setup(void **state)
+{
+    member_setup_founder(state);
+    struct member *m = *state;
     save_state(m, 1, 0, 3);
     sync_wal(m);
     READS(m, 2, APPEND, 2, .previous = 3, .previous_term = 1, .index = 4, .log_term = 2,

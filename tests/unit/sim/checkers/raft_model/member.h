@@ -43,6 +43,8 @@ struct member {
     enum raft_circumstance circumstance; /* of the last one */
 };
 
+/* The member has written the entries of the founders 1 to 3, but no state yet. */
+int member_setup_founder(void **state);
 /* The member has founded a cluster with 2 and 3, and follows 2 in term 2. Its log has the founders
  * at 1 to 3, and entry 4 of term 2; all are committed. */
 int member_setup(void **state);

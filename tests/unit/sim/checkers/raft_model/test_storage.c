@@ -244,6 +244,15 @@ static void test_a_forced_member_commits_the_removal_of_the_others_alone(void **
     assert_int_equal(m->tally.rules[RULE_COMMIT_QUORUM].held, 1);
 }
 
+static void test_a_founder_may_learn_a_later_term_before_it_saves_its_first_state(void **state)
+{
+    struct member *m = *state;
+    READS(m, 2, VOTE, 4, .index = 3, .log_term = 1);
+    save_state(m, 4, 0, 3);
+    sync_wal(m);
+    expect_none(m);
+}
+
 static void test_a_member_on_a_damaged_disk_is_reported_as_unchecked(void **state)
 {
     struct member *m = *state;
@@ -290,6 +299,9 @@ int main(void)
         MEMBER_TEST(test_a_received_snapshot_without_a_snap_file_has_its_members_in_the_wal),
         MEMBER_TEST(test_a_received_database_with_only_an_unsynced_name_is_told_apart),
         MEMBER_TEST(test_a_forced_member_commits_the_removal_of_the_others_alone),
+        cmocka_unit_test_setup_teardown(
+            test_a_founder_may_learn_a_later_term_before_it_saves_its_first_state,
+            member_setup_founder, member_teardown),
         MEMBER_TEST(test_a_member_on_a_damaged_disk_is_reported_as_unchecked),
         MEMBER_TEST(test_a_member_is_checked_again_when_its_disk_no_longer_ignores_fsyncs),
     };

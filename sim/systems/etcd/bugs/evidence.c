@@ -87,9 +87,11 @@ struct bug_match match_dead_connection(const struct bug *bug, struct journal *jo
                                        const struct failure *f, enum incident_kind kind)
 {
     const struct incidents *all = journal->incidents;
+    /* A member that has restarted serves reads only after its next attempt to publish its name. */
+    int64_t after_ns = f->row == rule_at(RULE_EXAMINED_READ) ? 6 * SEC_NS : SEC_NS;
     ARRAY_EACH (it, *all) {
         bool is_stream = it->kind == INCIDENT_STREAM;
-        if ((!is_stream && it->kind != INCIDENT_SENDING) || it->to_ns < f->time_ns - SEC_NS) {
+        if ((!is_stream && it->kind != INCIDENT_SENDING) || it->to_ns < f->time_ns - after_ns) {
             continue;
         }
         size_t peer = journal_find_ever(journal, it->number);

@@ -7,6 +7,45 @@ static struct bug_match waits_for_dead_receiver(const struct bug *bug, struct jo
     return match_dead_connection(bug, journal, s->failure, INCIDENT_SENDING);
 }
 
+/* True if the leader has no quorum of running voters without this member. */
+static bool is_needed(const struct journal *journal, size_t leader, size_t member, int64_t time_ns)
+{
+    const struct oracle_config *config = NULL;
+    size_t others = 0;
+    ARRAY_EACH (change, journal->configs) {
+        config = change->member == leader && change->time_ns <= time_ns ? &change->config : config;
+    }
+    for (size_t i = 0; config != NULL && i < config->voter_count; i++) {
+        size_t voter = journal_find_ever(journal, config->voters[i]);
+        others +=
+            voter != SIZE_MAX && voter != member &&
+            incident_during(journal->incidents, INCIDENT_PROCESS, voter, time_ns, time_ns) != NULL;
+    }
+    return config != NULL && others < oracle_quorum(config->voter_count);
+}
+
+/* The whole cluster stalls if its quorum needs the receiver. */
+static struct bug_match needs_dead_receiver(const struct bug *bug, struct journal *journal,
+                                            const struct symptom *s)
+{
+    ARRAY_EACH (it, *journal->incidents) {
+        size_t peer =
+            it->kind == INCIDENT_SENDING ? journal_find_ever(journal, it->number) : SIZE_MAX;
+        if (peer != SIZE_MAX && it->to_ns >= s->to_ns &&
+            is_needed(journal, it->member, peer, s->to_ns)) {
+            struct failure between = *s->failure;
+            between.members = bit(it->member) | bit(peer);
+            between.time_ns = s->to_ns;
+            const struct bug_match match =
+                match_dead_connection(bug, journal, &between, INCIDENT_SENDING);
+            if (is_match(&match)) {
+                return match;
+            }
+        }
+    }
+    return NO_MATCH;
+}
+
 static struct bug_match own_address_in_use(const struct bug *bug, struct journal *journal,
                                            const struct symptom *s)
 {
@@ -322,9 +361,10 @@ static const struct bug rows[] = {
      .what = "a follower gets no entries for 30 s if it loses its power while it stores a snapshot",
      .scenario = "etcd-snapshot-waits-for-dead-peer",
      .evidence = "the leader still waits for the answer to a snapshot, whose receiver lost its "
-                 "power meanwhile",
+                 "power meanwhile; for an outage, the quorum needs that receiver",
      .claims =
          CLAIMS({.symptoms = SYMPTOM_LAGGING_MEMBER, .recognise = waits_for_dead_receiver},
+                {.symptoms = SYMPTOM_OUTAGE, .recognise = needs_dead_receiver},
                 {.signature = {"settle/", .of_any_member = true, .during = {INCIDENT_SENDING, 0},
                                .beside = {INCIDENT_POWER_OFF, 0}}})},
     {.name = "repeated-url-stops-start",

@@ -199,6 +199,20 @@ KNOWN(removed_id_explains_no_stall_of_another_member, "join-takes-removed-id", "
     fails(RULE_SETTLE, "");
 }
 
+KNOWN(a_dead_receiver_explains_an_outage_only_if_it_is_needed, "snapshot-waits-for-dead-peer",
+      "3.5.30")
+{
+    PUSH(journal, journal->configs)->config =
+        (struct oracle_config){.voters = {0xa, 0xb, 0xc}, .voter_count = wrong ? 3 : 2};
+    becomes(0, OBS_LEADER, 0xa);
+    logs(0, "sending database snapshot", ",\"remote-peer-id\":\"b\"");
+    at(S(1));
+    suffers(1, SILENCES_HOST, S(1));
+    restarts(1);
+    at(S(10));
+    fails(RULE_SERVED, "");
+}
+
 KNOWN(dead_stream_blocks_votes, "dead-stream-blocks-votes", "3.5.30")
 {
     static const char stream[] =
@@ -578,6 +592,7 @@ int main(void)
         cmocka_unit_test(test_shorter_timeout_prevents_an_election),
         cmocka_unit_test(test_member_with_a_removed_id_never_serves),
         cmocka_unit_test(test_removed_id_explains_no_stall_of_another_member),
+        cmocka_unit_test(test_a_dead_receiver_explains_an_outage_only_if_it_is_needed),
         cmocka_unit_test(test_dead_stream_blocks_votes),
         cmocka_unit_test(test_added_members_wait_for_each_other),
         cmocka_unit_test(test_audit_misses_added_members_that_wait),

@@ -1,6 +1,7 @@
 /* How old the link can be that one member has dialled to another. A member drops it when the other
  * side resets it, or is silent for too long (core/peer/dial.c). */
 #include "impl.h"
+#include "journal/incident.h"
 
 /* A link that was found narrow stays so for this time, and gets extra time for a large record. */
 #define NARROW_NS           MIN_NS
@@ -49,6 +50,21 @@ static int64_t silence_ns(const struct facts *facts, int64_t from_ns)
     return limits_with_drift_ns(limit_ns + (narrow ? narrow_ns : 0));
 }
 
+/* etcd notices the end of a peer by the stream that it reads. After a power failure of that peer,
+ * the stream may still be the dead one of an earlier process. */
+static bool read_stream(const struct facts *facts, size_t member, size_t other, int64_t time_ns)
+{
+    int64_t started_ns = facts_started_ns(facts, other, time_ns - 1);
+    ARRAY_EACH (it, *facts->journal->incidents) {
+        if (it->kind == INCIDENT_STREAM && it->member == member && it->from_ns >= started_ns &&
+            it->from_ns <= time_ns && it->to_ns >= time_ns &&
+            journal_find_ever(facts->journal, it->number) == other) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True if the member has noticed, by this time, that the other one was absent. */
 static bool has_noticed(const struct facts *facts, size_t member, size_t other,
                         const struct period *absence, bool ended, int64_t time_ns)
@@ -61,7 +77,8 @@ static bool has_noticed(const struct facts *facts, size_t member, size_t other,
     bool reset = ended && !facts_meet(facts, DELAYS_MESSAGES, from_ns, from_ns + way_ns) &&
                  !periods_meet(cuts_of(facts, member, other), from_ns, from_ns + way_ns) &&
                  !periods_meet(cuts_of(facts, other, member), silent_from_ns, from_ns + way_ns);
-    if (facts->journal->system->keeps_silent_streams && !reset) {
+    if (facts->journal->system->keeps_silent_streams &&
+        !(reset && read_stream(facts, member, other, from_ns))) {
         return false;
     }
     int64_t needed_ns = way_ns + (reset ? 0 : silence_ns(facts, from_ns));

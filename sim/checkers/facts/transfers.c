@@ -1,5 +1,6 @@
 /* When leaders may have been handing over, according to the calls of MoveLeader. */
 #include "impl.h"
+#include "journal/past_roles.h"
 #include "pb/rpc.pb-c.h"
 
 bool facts_next_transfer(const struct facts *facts, size_t *cursor, struct period *transfer)
@@ -32,6 +33,16 @@ static member_id_t target_of_transfer(const struct facts *facts, const struct ca
     return id;
 }
 
+/* In an idle cluster, the first event after a call may be that this leader has stepped down. */
+static void note_leader_at(struct facts *facts, int64_t time_ns)
+{
+    const struct journal *journal = facts->journal;
+    size_t leader = leader_at(journal, time_ns);
+    if (leader != SIZE_MAX && journal->members[leader].id != facts->following->transfer_target) {
+        facts->members[leader].transfer_term = role_at(journal, leader, time_ns)->term;
+    }
+}
+
 void transfers_update(struct facts *facts)
 {
     const struct journal *journal = facts->journal;
@@ -45,6 +56,7 @@ void transfers_update(struct facts *facts)
             f->transfer_target =
                 f->transfer_call == 0 ? target_of_transfer(facts, &calls[f->transfers_seen]) : 0;
             f->transfer_call = f->transfers_seen + 1;
+            note_leader_at(facts, calls[f->transfers_seen].queued_ns);
         }
     }
     if (f->transfer_call == 0) {

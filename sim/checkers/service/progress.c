@@ -209,6 +209,23 @@ static bool met_other_request(const struct journal *journal, int64_t from_ns)
     return false;
 }
 
+/* True if the member is an etcd that still runs, and has had an open call since this time. etcd
+ * waits for its clients before it hands over, for up to a request timeout. */
+static bool drains_clients(const struct facts *facts, size_t member, int64_t since_ns)
+{
+    const struct journal *journal = facts->journal;
+    if (!facts_are_polled(facts) || !journal->members[member].running) {
+        return false;
+    }
+    ARRAY_EACH (call, journal->calls.calls) {
+        bool was_open = call->end == CALL_END_NONE || call->end_ns >= since_ns;
+        if (was_open && call->route != NULL && member_of(journal, call) == member) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_to_hand_over(const struct facts *facts, int64_t since_ns)
 {
     struct journal *journal = facts->journal;
@@ -246,7 +263,9 @@ static void check_hand_over(struct service_checkers *checkers)
     h->set = 0;
     bool is_faulty =
         facts_meet(checkers->facts, ~(unsigned)(STARTS_MEMBER | ENDS_PROCESS), h->since_ns, due_ns);
-    if (undisturbed && !is_faulty && has_to_hand_over(checkers->facts, h->since_ns)) {
+    if (undisturbed && !is_faulty && has_to_hand_over(checkers->facts, h->since_ns) &&
+        rule_needs(journal, RULE_HANDS_OVER, NEED_LONE_REQUEST,
+                   !drains_clients(checkers->facts, h->leader, h->since_ns))) {
         fail(journal, RULE_HANDS_OVER, bit(h->leader),
              journal_text(journal, "no member has taken over from %s",
                           journal->members[h->leader].spec->name),

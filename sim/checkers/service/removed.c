@@ -1,6 +1,7 @@
 /* Checks that a removed member exits. It learns of its removal from the log, or when the leader
  * refuses its connection. If it did not exit, its clients would get no answers. */
 #include "impl.h"
+#include "journal/incident.h"
 
 static bool can_learn_removal(const struct member_view *m, const struct member_view *leader)
 {
@@ -8,7 +9,7 @@ static bool can_learn_removal(const struct member_view *m, const struct member_v
                    leader->config.index > m->config.index && m->epoch == leader->epoch;
     bool well = m->running && !m->paused && !m->foreign && m->disk_is_well && !leader->paused &&
                 m->held_threads == 0 && leader->held_threads == 0 && m->cpu_slow_ns == 0 &&
-                leader->cpu_slow_ns == 0;
+                leader->cpu_slow_ns == 0 && !m->stopping;
     return removed && well && config_has(&m->config, leader->id) &&
            (m->plain_to & bit(leader->index)) != 0 && (leader->plain_to & bit(m->index)) != 0;
 }
@@ -55,6 +56,17 @@ static bool has_to_end(const struct facts *facts, const struct member_view *m, s
                       knows_address(facts, m, &journal->members[leader]));
 }
 
+/* True if an etcd has learned of its removal soon after a fault of links. It exits only when its
+ * requests to its peers have ended, and those of that time may wait for their timeouts. */
+static bool awaits_requests(const struct facts *facts, size_t member, int64_t removed_ns)
+{
+    const struct journal *journal = facts->journal;
+    return incident_during(journal->incidents, INCIDENT_LEAVING, member, removed_ns,
+                           journal_now(journal)) != NULL &&
+           facts_meet(facts, CUTS_LINKS | DELAYS_MESSAGES,
+                      removed_ns - facts->limits.etcd_stream_ns, removed_ns);
+}
+
 void removed_update(struct service_checkers *checkers)
 {
     struct journal *journal = checkers->journal;
@@ -83,6 +95,9 @@ void removed_update(struct service_checkers *checkers)
                 rule_exempted(journal, RULE_REMOVED_ENDS, EXEMPTION_PAUSED_PINGS);
             }
             due_ns += checkers->facts->limits.pings_pause_ns;
+        }
+        if (now_ns >= due_ns && awaits_requests(checkers->facts, i, note->removed_ns)) {
+            due_ns += checkers->facts->limits.request_timeout_ns;
         }
         if (now_ns < due_ns) {
             facts_due_at(checkers->facts, due_ns);

@@ -101,10 +101,10 @@ static bool may_be_connected(const struct change *c, member_id_t id)
     int64_t since_ns = time != NULL && time->leader == c->member
                            ? boot_ns(c, id, c->call->sent_ns, false)
                            : INT64_MAX;
-    /* After a power failure no error tells etcd that the old connections are dead. If the new
-     * process replaces them before they time out, the link was never inactive. */
+    /* After a power failure no error tells etcd that the old connections are dead. While it reads
+     * those, it misses even a later exit, and the link may never have been inactive. */
     if (since_ns != INT64_MAX && c->journal->system->keeps_silent_streams &&
-        facts_hit(c->facts, other, SILENCES_HOST, since_ns - 1, since_ns)) {
+        facts_hit(c->facts, other, SILENCES_HOST, 0, since_ns)) {
         since_ns = INT64_MAX;
     }
     since_ns = since_ns != INT64_MAX ? since_ns : boot_ns(c, id, c->until_ns, true);

@@ -38,6 +38,14 @@ until: 3s""")
   - {after: 100ms, heal: cut}
 until: 3s""")
 
+    def test_the_paused_target_of_a_transfer_campaigns_without_pre_votes(self):
+        said = self.run_scenario(FAST % ", pre-vote: true, strict-reconfig-check: false" + """timeline:
+  - {at: 0s, ctl: "member remove ${n3.id}", via: n1}
+  - {at: 1s, pause: n2, for: 1s}
+  - {at: 1001ms, ctl: "move-leader ${n2.id}", via: n1}
+until: 3s""", more=["--story"])
+        self.assertRegex(said, r"n2 leader, term")
+
     def test_a_member_that_the_model_cannot_check_is_reported(self):
         said = self.run_scenario(FAST % "" + """timeline:
   - {disk: {member: n3, lie: true}, as: lie}

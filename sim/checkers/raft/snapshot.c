@@ -10,7 +10,7 @@ static void replace_by_snapshot(struct invariants *c, struct member *m, index_t 
     m->base_cell = c->committed.items[index - 1];
     cells_keep(m, 0);
     m->durable = m->durable < m->commit ? m->durable : m->commit;
-    m->cut_low = UINT64_MAX;
+    m->cut_low = m->durable + 1; /* a write of the old log may still be under way */
     m->own_term = 0;
     m->own_last = 0;
     m->commit = index > m->commit ? index : m->commit;

@@ -63,6 +63,20 @@ static void test_an_installed_snapshot_may_be_lost_until_the_log_refers_to_it(vo
     expect_rule(t, RULE_DURABLE_KEPT);
 }
 
+static void test_a_late_write_of_the_old_log_does_not_make_a_snapshot_durable(void **state)
+{
+    const term_t terms[] = {1, 1, 1, 2};
+    struct trio *t = *state;
+    trio_ready(t);
+    trio_replicate(t, 1, "12", 5, 2);
+    tell_commit(t, 1, 5);
+    tell_snapshot(t, 3, OBS_SNAPSHOT_INSTALLED, 5, 2, 5);
+    tell_persisted(t, 3, 9, 1, 2, 0);
+    tell_boot(t, 3, 2, 2, 1, 4, 4);
+    tell_log(t, 3, terms, 4);
+    expect_none(t);
+}
+
 static void test_a_restored_state_must_match_its_index(void **state)
 {
     struct trio *t = *state;
@@ -144,6 +158,7 @@ int main(void)
         TEST(test_a_good_snapshot_passes),
         TEST(test_an_installed_snapshot_replaces_the_log),
         TEST(test_an_installed_snapshot_may_be_lost_until_the_log_refers_to_it),
+        TEST(test_a_late_write_of_the_old_log_does_not_make_a_snapshot_durable),
         TEST(test_a_restored_state_must_match_its_index),
         TEST(test_a_snapshot_of_uncommitted_entries_is_reported),
         TEST(test_a_snapshot_with_a_wrong_term_is_reported),

@@ -40,14 +40,23 @@ static const struct prompt_time *steady_time(struct service_checkers *checkers, 
                                                                                             : NULL;
 }
 
+/* True if the leader has a steady quorum, also after each requested removal that it may have
+ * applied unseen: polling shows a configuration after the role. */
 static bool has_steady_quorum(struct service_checkers *checkers, const struct member_view *leader)
 {
     size_t count = 0;
+    bool may_lose_one = false;
     for (size_t i = 0; i < checkers->journal->member_count; i++) {
-        count += config_votes(&leader->config, checkers->journal->members[i].id) &&
-                 steady_time(checkers, i) != NULL;
+        member_id_t id = checkers->journal->members[i].id;
+        if (config_votes(&leader->config, id) && steady_time(checkers, i) != NULL) {
+            count++;
+            may_lose_one = may_lose_one || (facts_are_polled(checkers->facts) &&
+                                            removal_was_requested(checkers->journal, id));
+        }
     }
-    return count >= oracle_quorum(leader->config.voter_count);
+    size_t voters = leader->config.voter_count;
+    return count >= oracle_quorum(voters) &&
+           (!may_lose_one || count - 1 >= oracle_quorum(voters - 1));
 }
 
 bool may_have_handed_over(const struct facts *facts, size_t leader, term_t term)

@@ -72,8 +72,9 @@ static size_t receiver(struct nemesis *nemesis, const struct drill *drill)
 /* The subject's own clients write and read, so that it has messages of each kind to lose. */
 void drill_begin_work(struct nemesis *nemesis, const struct drill *drill)
 {
+    uint64_t subject = bit(drill->subject);
     size_t member = receiver(nemesis, drill);
-    if ((drill_members(nemesis, true) & bit(drill->subject)) != 0) {
+    if ((drill_members(nemesis, true) & subject) != 0) {
         drill_send_get(nemesis, drill->subject);
         if (drill->work != DRILL_IDLE) {
             drill_send_put(nemesis, drill->subject);
@@ -88,7 +89,7 @@ void drill_begin_work(struct nemesis *nemesis, const struct drill *drill)
         send_puts(nemesis, member, FLOOD_PUTS, 60, 10);
     } else if (drill->work == DRILL_ELECTION &&
                drill->subject != journal_leader(nemesis->journal)) {
-        uint64_t others = drill_members(nemesis, true) & ~bit(drill->subject) & ~bit(member);
+        uint64_t others = drill_members(nemesis, true) & ~subject & ~bit(member);
         if (others != 0 && rng_chance(&nemesis->rng, 500000)) {
             drill_inject(nemesis, NEMESIS_MEMBERSHIP, 1U << DRAW_TRANSFER,
                          nemesis_pick(nemesis, others), 0);

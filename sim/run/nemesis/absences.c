@@ -85,7 +85,7 @@ bool absence_can_hold(const struct nemesis *nemesis)
            nemesis->journal->system->has_known_layout;
 }
 
-/* Pauses the thread that commits the member's database. The member goes on taking part in Raft, but
+/* Pauses the thread that commits the member's database. The member still votes and appends, but
  * applies no entries. */
 void absence_hold(struct nemesis *nemesis, size_t member, int64_t away_ns)
 {

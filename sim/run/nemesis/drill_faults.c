@@ -68,7 +68,8 @@ static size_t choose_fault(const struct drill *drill)
     }
 }
 
-/* While heartbeats pass, no election and no new connection repeats what was lost. */
+/* Returns the message types that a link fault affects. Most draws leave out heartbeats: an election
+ * or a reconnection would resend the lost messages, and hide a missing retry. */
 static uint32_t draw_messages(struct nemesis *nemesis)
 {
     uint32_t all = nemesis->rounds.all[NEMESIS_LINK].worst.messages;

@@ -206,7 +206,7 @@ void absences_begin(struct nemesis *nemesis);
 bool absences_are_moves(const struct nemesis *nemesis);
 /* Takes a random member away for much of the attack that begins now. */
 void absence_draw(struct nemesis *nemesis);
-/* These begin an absence of the member, who has to be in `rounds.absent`. */
+/* These stop, isolate or stall the member for away_ns. It must already be in `rounds.absent`. */
 void absence_end_process(struct nemesis *nemesis, size_t member, enum action_kind how,
                          int64_t away_ns);
 void absence_cut_off(struct nemesis *nemesis, size_t member, bool is_alone, int64_t away_ns);

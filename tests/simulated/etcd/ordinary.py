@@ -37,11 +37,13 @@ def scenario(features):
     if "proxy" in features:
         lines += ["apps: {proxy: {tool: grpc-proxy}}",
                   "load: {endpoints: proxy, mix: {put: 1, get: 1}, rate: 10/s open, timeout: 1s}"]
+    if "auth" in features:
+        # Before the upgrade, because etcd 3.4 loses a password that a newer member gets.
+        steps.append("ctl: 'user add root:secret', expect: ok")
     if "mixed" in features:
         steps.append("rolling-restart: {member: n3, program: newer}")
     if "auth" in features:
-        steps += [f"ctl: '{words}', expect: ok"
-                  for words in ("user add root:secret", "user grant-role root root", "auth enable")]
+        steps += [f"ctl: '{words}', expect: ok" for words in ("user grant-role root root", "auth enable")]
     steps.append("after: 300ms")
     return "\n".join([*lines, "timeline:", *(f"  - {{{step}}}" for step in steps), ""])
 

@@ -233,6 +233,11 @@ void machine_disk_visit(const struct machine *machine, const char *path,
     machine->platform->driver->disk_visit(machine, path, visit, data);
 }
 
+uint64_t machine_disk_inode(const struct machine *machine, const char *path)
+{
+    return machine->platform->driver->disk_inode(machine, path);
+}
+
 bool machine_disk_has_damaged(const struct machine *machine, const char *path)
 {
     return machine->platform->driver->disk_has_damaged != NULL &&

@@ -5,6 +5,7 @@
 #include "base/probe.h"
 #include "disk/contents.h"
 #include "disk/fault.h"
+#include "disk/kernel.h"
 #include "scenario/scenario.h"
 #include "server/server.h"
 
@@ -355,6 +356,12 @@ static void sim_disk_visit(const struct machine *machine, const char *path,
     disk_visit(disk_of(machine), path, visit, data);
 }
 
+static uint64_t sim_disk_inode(const struct machine *machine, const char *path)
+{
+    struct disk_status status;
+    return disk_status(disk_of(machine), path, &status) ? status.number : 0;
+}
+
 static bool sim_disk_has_damaged(const struct machine *machine, const char *path)
 {
     return disk_has_damaged(disk_of(machine), path);
@@ -451,6 +458,7 @@ static const struct platform_ops driver = {
     .disk_keeps = sim_disk_keeps,
     .disk_read = sim_disk_read,
     .disk_visit = sim_disk_visit,
+    .disk_inode = sim_disk_inode,
     .disk_fault_is_idle = sim_disk_fault_is_idle,
     .disk_has_damaged = sim_disk_has_damaged,
     .disk_spare = sim_disk_spare,

@@ -12,6 +12,7 @@ struct file_series {
     size_t created;  /* how many have been seen since the start of the run */
     size_t unlocked; /* how many of them etcd's purger may remove */
     uint64_t newest; /* the index of a snapshot, or 1 + the sequence number of a segment; 0: none */
+    uint64_t latest; /* a number of the file that was created last, which later files exceed */
 };
 
 struct file_listing {
@@ -23,7 +24,6 @@ struct file_listing {
     index_t snapshot; /* the newest, in a file or since etcd 3.7 in the WAL; 0: none */
     struct file_series snapshots;
     struct file_series segments;
-    size_t broken;    /* snapshots that a start has found incomplete, and renamed */
     index_t unsynced; /* the oldest snapshot that a power failure could lose; 0: none */
 };
 

@@ -58,6 +58,7 @@ struct platform_ops {
                         uint8_t *into, size_t len);
     void (*disk_visit)(const struct machine *machine, const char *path,
                        void (*visit)(void *data, const char *name, bool durable), void *data);
+    uint64_t (*disk_inode)(const struct machine *machine, const char *path);
     bool (*disk_fault_is_idle)(const struct machine *machine, uint32_t number);
     bool (*disk_has_damaged)(const struct machine *machine, const char *path);
     void (*disk_spare)(struct machine *machine);

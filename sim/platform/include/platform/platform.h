@@ -353,6 +353,9 @@ size_t machine_disk_read(const struct machine *machine, const char *path, uint64
  * failure now would keep all of it. Only in the simulator. */
 void machine_disk_visit(const struct machine *machine, const char *path,
                         void (*visit)(void *data, const char *name, bool durable), void *data);
+/* Returns the inode number of a file, which is higher for a file that was created later; 0: there
+ * is no such file. Only in the simulator. */
+uint64_t machine_disk_inode(const struct machine *machine, const char *path);
 /* Receives a piece of a file. The first has the offset 0, the last is empty and at the size, and
  * what lies between two pieces is zeros. Returns 0 or a negative errno. */
 typedef int file_visitor(void *data, const char *path, uint64_t offset, struct slice bytes);

@@ -23,26 +23,32 @@ static bool has_storage(const struct member *m)
 /* Files -----------------------------------------------------------------------------------------*/
 
 struct lister {
+    const struct member *m;
     struct file_listing before;
     struct file_listing now;
     size_t covered; /* segments that begin before the newest snapshot */
 };
 
-static void count_in(struct file_series *now, const struct file_series *before, uint64_t number)
+static void count_in(struct file_series *now, const struct file_series *before, uint64_t number,
+                     uint64_t order)
 {
     now->count++;
     now->newest = MAX(now->newest, number);
-    if (number > before->newest) {
+    now->latest = MAX(now->latest, order);
+    if (order > before->latest) {
         now->created++;
     }
 }
 
-/* A goroutine saves each snapshot, so a new file can have a lower number than an older one. */
-static void count_late_files(struct file_series *now, const struct file_series *before)
+/* The name does not tell whether a snapshot is new: goroutines save them in any order, and a
+ * restarted member can take one again that it has just purged. */
+static uint64_t snapshot_inode(const struct member *m, const char *name)
 {
-    if (now->count > before->count) {
-        now->created = MAX(now->created, before->created + (now->count - before->count));
-    }
+    struct buf path = {.mem = m->cluster->journal->mem};
+    buf_printf(&path, "%s/member/snap/%s", m->data, name);
+    uint64_t inode = machine_disk_inode(m->host, buf_cstr(&path));
+    buf_fini(&path);
+    return inode;
 }
 
 /* The names are TERM-INDEX.snap and SEQUENCE-INDEX.wal, with hexadecimal numbers. */
@@ -57,14 +63,12 @@ static void list_file(void *data, const char *name, bool durable)
         return;
     }
     if (slice_eq_str(rest, "snap")) {
-        count_in(&l->now.snapshots, &l->before.snapshots, index);
+        count_in(&l->now.snapshots, &l->before.snapshots, index, snapshot_inode(l->m, name));
         if (!durable && (l->now.unsynced == 0 || index < l->now.unsynced)) {
             l->now.unsynced = index;
         }
-    } else if (slice_eq_str(rest, "snap.broken")) {
-        l->now.broken++;
     } else if (slice_eq_str(rest, "wal")) {
-        count_in(&l->now.segments, &l->before.segments, first + 1);
+        count_in(&l->now.segments, &l->before.segments, first + 1, first + 1);
         if (index < l->before.snapshot) {
             l->covered++;
         }
@@ -91,7 +95,8 @@ void etcd_list_files(const struct member *m, bool at_once)
         m->view->storage = mem_zalloc(journal->mem, 1, sizeof(struct member_storage));
     }
     struct member_storage *storage = m->view->storage;
-    struct lister l = {.now = {.time_ns = journal_now(journal),
+    struct lister l = {.m = m,
+                       .now = {.time_ns = journal_now(journal),
                                .commit = m->view->commit,
                                .applied = m->view->applied,
                                .revision = m->view->revision}};
@@ -105,9 +110,6 @@ void etcd_list_files(const struct member *m, bool at_once)
     l.now.segments.created = l.before.segments.created;
     machine_disk_visit(m->host, m->data, list_file, &l);
     l.now.snapshot = MAX(l.now.snapshots.newest, recorded_snapshot(m, l.before.snapshot));
-    count_late_files(&l.now.snapshots, &l.before.snapshots);
-    /* The member takes a broken snapshot again, often under the same name. */
-    l.now.snapshots.created += l.now.broken - MIN(l.before.broken, l.now.broken);
     l.now.snapshots.unlocked = l.now.snapshots.count;
     /* WAL.ReleaseLockTo keeps the lock of the segment that has the snapshot's entry. */
     l.now.segments.unlocked = l.covered > 0 ? l.covered - 1 : 0;

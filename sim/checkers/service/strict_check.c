@@ -4,6 +4,7 @@
  * no configuration and no count in the range gives it. */
 #include "base/duration.h"
 #include "impl.h"
+#include "journal/incident.h"
 #include "pb/rpc.pb-c.h"
 
 enum decision {
@@ -87,6 +88,22 @@ static bool had_link(const struct change *c, member_id_t id, int64_t age_ns)
            boot_ns(c, id, from_ns, true) != INT64_MAX && !may_lack_address(c, id, from_ns);
 }
 
+/* True if the other member has had a power failure before this time, and the member has not got a
+ * new stream from it since. No error tells etcd that the old one is dead, so it misses even a later
+ * exit of that peer. */
+static bool may_read_dead_stream(const struct change *c, size_t other, int64_t time_ns)
+{
+    int64_t renewed_ns = 0;
+    ARRAY_EACH (it, *c->journal->incidents) {
+        if (it->kind == INCIDENT_STREAM && it->member == c->member && it->from_ns < time_ns &&
+            journal_find_ever(c->journal, it->number) == other) {
+            renewed_ns = it->from_ns;
+        }
+    }
+    return c->journal->system->keeps_silent_streams &&
+           facts_hit(c->facts, other, SILENCES_HOST, renewed_ns, time_ns);
+}
+
 /* False if the link to the voter cannot be old enough, because one of the two has just started, or
  * the member has noticed that the voter was absent. */
 static bool may_be_connected(const struct change *c, member_id_t id)
@@ -101,10 +118,7 @@ static bool may_be_connected(const struct change *c, member_id_t id)
     int64_t since_ns = time != NULL && time->leader == c->member
                            ? boot_ns(c, id, c->call->sent_ns, false)
                            : INT64_MAX;
-    /* After a power failure no error tells etcd that the old connections are dead. While it reads
-     * those, it misses even a later exit, and the link may never have been inactive. */
-    if (since_ns != INT64_MAX && c->journal->system->keeps_silent_streams &&
-        facts_hit(c->facts, other, SILENCES_HOST, 0, since_ns)) {
+    if (since_ns != INT64_MAX && may_read_dead_stream(c, other, since_ns)) {
         since_ns = INT64_MAX;
     }
     since_ns = since_ns != INT64_MAX ? since_ns : boot_ns(c, id, c->until_ns, true);

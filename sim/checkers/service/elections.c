@@ -1,6 +1,7 @@
 /* Follows the times in which a quorum is connected but has no leader that can commit, and demands
  * that they end. This needs no request of a client. */
 #include "impl.h"
+#include "journal/incident.h"
 
 static void fail(struct journal *journal, const struct election *election)
 {
@@ -12,6 +13,18 @@ static void fail(struct journal *journal, const struct election *election)
                                 .details = text,
                                 .why = failure_why(journal, election->limit_ns),
                                 .origin = {.from_ns = election->from_ns}});
+}
+
+/* A sole voter sends no messages, and responds to no poll before it serves clients. Until then,
+ * only its log shows that it leads. */
+static bool has_unseen_leader(const struct journal *journal)
+{
+    size_t sole = journal->newest.voter_count == 1
+                      ? journal_find_member(journal, journal->newest.voters[0])
+                      : SIZE_MAX;
+    int64_t now_ns = journal_now(journal);
+    return sole != SIZE_MAX && !journal->members[sole].published &&
+           incident_during(journal->incidents, INCIDENT_ELECTED, sole, now_ns, now_ns) != NULL;
 }
 
 void elections_update(struct facts *facts)
@@ -26,12 +39,14 @@ void elections_update(struct facts *facts)
     if (!rule_applies(journal, RULE_ELECTION_ENDS)) {
         return;
     }
-    if (open && now_ns > last->limit_ns && journal->phase == RUN_TIMELINE) {
+    bool is_unseen = has_unseen_leader(journal);
+    bool is_led = present != ORACLE_NEVER || is_unseen;
+    if (open && now_ns > last->limit_ns && !is_unseen && journal->phase == RUN_TIMELINE) {
         last->to_ns = now_ns;
         fail(journal, last);
         return;
     }
-    bool electing = present == ORACLE_NEVER && oracle->writes.now != ORACLE_NEVER;
+    bool electing = !is_led && oracle->writes.now != ORACLE_NEVER;
     int64_t since_ns = oracle->writes.now == ORACLE_SOUND ? oracle->writes.since_ns : NOT_YET_NS;
     for (size_t i = 0; i < journal->member_count; i++) {
         since_ns = MIN(since_ns, oracle->healthy_since_ns[i]);
@@ -42,7 +57,7 @@ void elections_update(struct facts *facts)
         open && limited == (last->limit_ns != INT64_MAX) && (!limited || since_ns <= last->from_ns);
     if (open && !(electing && same)) {
         last->to_ns = now_ns;
-        if (present != ORACLE_NEVER && last->limit_ns != INT64_MAX) {
+        if (is_led && last->limit_ns != INT64_MAX) {
             rule_held(journal, RULE_ELECTION_ENDS);
         }
     }

@@ -9,15 +9,15 @@ import unittest
 
 QUORATE = os.path.abspath(sys.argv.pop(1))
 DRIVER = pathlib.Path(__file__).resolve().with_name("broken_store.py")
-HEAD = "version: 1\nscenario: s\nmembers: [n1, n2, n3]\n"
+HEAD = "version: 1\nscenario: s\nmembers: [%s]\n"
 WRITES = "load: {clients: 1, mix: {put: 1}, rate: 5/s}\n"
 FAST = "leader: n1\nboot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150%s}\n"
 
 
 class Case(unittest.TestCase):
-    def run_scenario(self, text, platform="sim:etcd", code=0, more=()):
+    def run_scenario(self, text, platform="sim:etcd", code=0, more=(), members="n1, n2, n3"):
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "s.yaml")
-        file.write_text(HEAD + text)
+        file.write_text(HEAD % members + text)
         done = subprocess.run([QUORATE, "run", file, "--on", platform, "--verbose", *more], text=True, capture_output=True)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return " ".join(done.stdout.split())
@@ -45,6 +45,30 @@ until: 3s""")
   - {at: 1001ms, ctl: "move-leader ${n2.id}", via: n1}
 until: 3s""", more=["--story"])
         self.assertRegex(said, r"n2 leader, term")
+
+    def test_a_leader_may_step_down_after_a_removal_that_no_poll_has_shown(self):
+        self.run_scenario(FAST % ", strict-reconfig-check: false" + """timeline:
+  - {at: 0s, crash: n3}
+  - {at: 1140ms, ctl: "member remove ${n2.id}", via: n1}
+until: 3s""")
+
+    def test_a_removed_member_that_is_stopping_may_wait_for_its_clients(self):
+        self.run_scenario(FAST % ", strict-reconfig-check: false" + """timeline:
+  - {at: 0s, ctl: watch a, via: n3}
+  - {at: 500ms, stop: n3}
+  - {at: 501ms, ctl: "member remove ${n3.id}", via: n1}
+until: 3s""")
+
+    def test_a_sole_voter_counts_as_elected_before_it_serves_clients(self):
+        said = self.run_scenario(FAST % ", strict-reconfig-check: false" + """audit: none
+timeline:
+  - {at: 0s, ctl: "member add n2 --learner --peer-urls=${n2.peer}"}
+  - {link: n2 -> n1, messages: proposal, loss: 100%, for: 1s}
+  - {start: n2}
+  - {at: 600ms, ctl: "member promote ${n2.id}", via: n1, expect: ok}
+  - {ctl: "member remove ${n1.id}", via: n1, expect: ok}
+until: 4s""", members="n1")
+        self.assertRegex(said, r"final test on the quorum n2")
 
     def test_a_member_that_the_model_cannot_check_is_reported(self):
         said = self.run_scenario(FAST % "" + """timeline:

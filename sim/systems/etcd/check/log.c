@@ -67,6 +67,7 @@ static const struct {
     {"forcing restart member\"", INCIDENT_FORCING, BEGINS, NULL},
     {"newRaft ", INCIDENT_FORCING, ENDS, NULL},
     {"", INCIDENT_HAS_LEARNER, MOMENT, NULL}, /* it begins with the member's ID */
+    {"", INCIDENT_ELECTED, BEGINS, NULL},
     {"established" STREAM_READER, INCIDENT_STREAM, BEGINS, "\"remote-peer-id\":\""},
     {"lost" STREAM_READER, INCIDENT_STREAM, ENDS, "\"remote-peer-id\":\""},
     {"alarm raised\"", INCIDENT_ALARM, BEGINS, NULL},
@@ -114,6 +115,7 @@ static const struct {
     {"finished defragmenting directory\"", INCIDENT_DEFRAGMENTING, ENDS, NULL},
     {"restarting local member\"", INCIDENT_RETURNING, BEGINS, NULL},
     {"published local member to cluster through raft\"", INCIDENT_RETURNING, ENDS, NULL},
+    {"failed to publish local member to cluster", INCIDENT_PUBLISH_FAILED, MOMENT, NULL},
     {"restarting local member\"", INCIDENT_NO_VOTERS, BEGINS, NULL},
     {"added member\"", INCIDENT_NO_VOTERS, ENDS, NULL},
     {"applied snapshot\"", INCIDENT_NO_VOTERS, ENDS, NULL},
@@ -158,6 +160,7 @@ static const char *error_of(enum incident_kind kind)
     case INCIDENT_REFUSES_USER: return "\"error\":\"auth: ";
     case INCIDENT_HEALTH_DENIED: return "auth: ";
     case INCIDENT_HAS_LEARNER: return ") learners=(";
+    case INCIDENT_ELECTED: return " became leader at term ";
     case INCIDENT_NO_VOTERS: return "\"commit-index\":0";
     case INCIDENT_DROPS_EXPIRY: return "raft proposal dropped";
     case INCIDENT_URL_REJECTED: return "peerURL exists";

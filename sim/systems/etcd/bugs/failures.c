@@ -133,12 +133,36 @@ static void name_stall(struct journal *journal, struct failure *f)
     }
 }
 
+static struct bug_match claim_outage(struct journal *journal, const struct failure *f,
+                                     int64_t to_ns)
+{
+    if (incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, to_ns, to_ns) != NULL) {
+        return NO_MATCH;
+    }
+    return etcd_claim(
+        journal, &(struct symptom){SYMPTOM_OUTAGE, f, .from_ns = to_ns - STALL_NS, .to_ns = to_ns});
+}
+
+/* One bug has to keep the cluster without a leader at both ends of the time that the first read
+ * after the timeline gets. */
+static void name_first_read(struct journal *journal, struct failure *f)
+{
+    const struct bug_match first = claim_outage(journal, f, f->origin.from_ns + STALL_NS);
+    const struct bug_match last = claim_outage(journal, f, f->time_ns);
+    if (first.bug == last.bug && first.resembles == last.resembles) {
+        f->match = last;
+    }
+}
+
 static void name_call(struct journal *journal, struct failure *f)
 {
     bool may_lag = f->row == rule_at(RULE_CATCHES_UP) || f->row == rule_at(RULE_CALL_SERIES) ||
                    f->row == rule_at(RULE_EXAMINED_READ);
     if (may_lag && !is_match(&f->match)) {
         f->match = claim_failure(journal, SYMPTOM_LAGGING_MEMBER, f);
+    }
+    if (f->row == rule_at(RULE_EXAMINED_READ) && !is_match(&f->match)) {
+        name_first_read(journal, f);
     }
     if (f->calls.failed != 0 && !is_match(&f->match)) {
         const struct call *call = call_at(journal, f->calls.failed - 1);

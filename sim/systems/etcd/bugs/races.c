@@ -176,12 +176,61 @@ static struct bug_match match_blocked_watch(const struct bug *bug, struct journa
                                    etcd_seconds(journal, until_ns)));
 }
 
+/* True if polls show that the member applied an entry between the times. */
+static bool has_advanced(const struct journal *journal, size_t member, int64_t from_ns,
+                         int64_t to_ns)
+{
+    index_t before = 0;
+    ARRAY_EACH (poll, journal->polls) {
+        if (poll->member != member || poll->time_ns > to_ns) {
+            continue;
+        }
+        if (poll->time_ns < from_ns) {
+            before = poll->index;
+        } else if (poll->index > before) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Matches if the Raft loop of a follower was blocked for all the time that it had to catch up, and
+ * if it continued right after that. */
+static struct bug_match match_blocked_follower(const struct bug *bug, struct journal *journal,
+                                               const struct failure *f)
+{
+    int64_t from_ns = f->time_ns - journal->oracle.bound_ns + POLL_LAG_NS;
+    for (size_t m = 0; m < journal->member_count; m++) {
+        bool follows =
+            (f->members & bit(m)) != 0 &&
+            incident_during(journal->incidents, INCIDENT_LEADER, m, f->time_ns, f->time_ns) == NULL;
+        int64_t until_ns = follows ? unblocked_ns(journal, m, from_ns) : INT64_MAX;
+        /* Each late response blocks the loop anew. */
+        while (until_ns != INT64_MAX &&
+               !has_advanced(journal, m, until_ns, until_ns + SEC_NS / 2)) {
+            until_ns = unblocked_ns(journal, m, until_ns + POLL_LAG_NS);
+        }
+        if (until_ns != INT64_MAX && until_ns >= f->time_ns - POLL_LAG_NS) {
+            return etcd_match(journal, bug, m, from_ns,
+                              journal_text(journal,
+                                           "%s lagged until %s, when it got rid of late responses "
+                                           "to ReadIndex",
+                                           name_of_member(journal, m),
+                                           etcd_seconds(journal, until_ns)));
+        }
+    }
+    return NO_MATCH;
+}
+
 static struct bug_match blocked_member(const struct bug *bug, struct journal *journal,
                                        const struct symptom *s)
 {
     const struct failure *f = s->failure;
     if (f->row == rule_at(RULE_WATCH_SILENT) && f->objection != NULL && f->objection->missed != 0) {
         return match_blocked_watch(bug, journal, f->calls.failed - 1, f->objection->missed);
+    }
+    if (f->row == rule_at(RULE_CATCHES_UP)) {
+        return match_blocked_follower(bug, journal, f);
     }
     if (f->row == rule_at(RULE_FLAG) && strcmp(f->place, "heartbeat-interval") == 0) {
         return match_blocked_leader(bug, journal, f->members, f->origin.from_ns, f->origin.from_ns);
@@ -268,7 +317,7 @@ static const struct bug rows[] = {
      .evidence =
          "a member has logged \"timed out sending read state\" while the request waited; or a "
          "leader has sent no heartbeat until it logged that, or discarded two late responses at "
-         "once; or the member of a silent watch has lacked the revision until then",
+         "once; or a follower has lagged until then",
      .unnamed = "the wait of a call at a follower that a later read ends",
      .claims = CLAIMS({.signature = {"oracle/must/call", .during = {INCIDENT_READ_STATE_WAITS, 0}}},
                       {.symptoms = SYMPTOM_FAILURE, .recognise = blocked_member},

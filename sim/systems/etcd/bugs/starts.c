@@ -130,23 +130,6 @@ static struct bug_match match_second_voter(const struct bug *bug, struct journal
     return NO_MATCH;
 }
 
-/* The wait has to cover all the time that the first read after the timeline gets. */
-static struct bug_match second_voter_delays_read(const struct bug *bug, struct journal *journal,
-                                                 const struct symptom *s)
-{
-    const struct failure *f = s->failure;
-    if (f->row != rule_at(RULE_EXAMINED_READ)) {
-        return NO_MATCH;
-    }
-    const int64_t first_ns = f->origin.from_ns + STALL_NS;
-    const struct symptom first = {SYMPTOM_OUTAGE, f, .from_ns = f->origin.from_ns,
-                                  .to_ns = first_ns};
-    const struct symptom last = {SYMPTOM_OUTAGE, f, .from_ns = f->time_ns - STALL_NS,
-                                 .to_ns = f->time_ns};
-    const struct bug_match at_first = match_second_voter(bug, journal, &first);
-    return is_match(&at_first) ? match_second_voter(bug, journal, &last) : NO_MATCH;
-}
-
 /* A member responds to its peers only after its own check. Its first attempt to publish its name
  * can then time out too. */
 static struct bug_match match_initial_check(const struct bug *bug, struct journal *journal,
@@ -176,6 +159,62 @@ static struct bug_match match_initial_check(const struct bug *bug, struct journa
         }
     }
     return NO_MATCH;
+}
+
+/* True if an attempt to publish a name that began at this time can have gone unanswered: the
+ * member got the entry in a snapshot, or forwarded it to a leader that was just ending. */
+static bool may_lose_publish(const struct journal *journal, size_t member, int64_t time_ns)
+{
+    const int64_t from_ns = time_ns - 2 * journal->oracle.timeouts.election_ns;
+    const int64_t to_ns = time_ns + SEC_NS / 2;
+    ARRAY_EACH (it, *journal->incidents) {
+        if (it->kind == INCIDENT_LEADER && it->member != member && it->to_ns >= from_ns &&
+            it->to_ns <= to_ns) {
+            return true;
+        }
+    }
+    return incident_during(journal->incidents, INCIDENT_INSTALLING, member, time_ns, to_ns) != NULL;
+}
+
+/* Returns the member that has served a call at this moment; SIZE_MAX: none. */
+static size_t responder_at(const struct journal *journal, int64_t time_ns)
+{
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->end == CALL_END_OK && call->end_ns <= time_ns &&
+            call->end_ns >= time_ns - MS_NS) {
+            return call_responder(journal, call);
+        }
+    }
+    return SIZE_MAX;
+}
+
+/* Matches if the late request was served as soon as the member had made its second attempt. */
+static struct bug_match waits_for_publish(const struct bug *bug, struct journal *journal,
+                                          const struct symptom *s)
+{
+    const struct incidents *all = journal->incidents;
+    const int64_t to_ns = s->failure->time_ns;
+    size_t member =
+        s->failure->row == rule_at(RULE_SERVED) ? responder_at(journal, to_ns) : SIZE_MAX;
+    if (member == SIZE_MAX) {
+        return NO_MATCH;
+    }
+    const struct incident *process = incident_during(all, INCIDENT_PROCESS, member, to_ns, to_ns);
+    const struct incident *failed =
+        incident_during(all, INCIDENT_PUBLISH_FAILED, member, to_ns - SEC_NS / 2, to_ns);
+    if (process == NULL || failed == NULL) {
+        return NO_MATCH;
+    }
+    int64_t attempt_ns = failed->from_ns - 5 * SEC_NS - 2 * journal->oracle.timeouts.election_ns;
+    bool is_first = attempt_ns < process->from_ns + STALL_NS;
+    if (!is_first || !may_lose_publish(journal, member, attempt_ns)) {
+        return NO_MATCH;
+    }
+    return etcd_match(journal, bug, member, failed->from_ns,
+                      journal_text(journal,
+                                   "%s served no client until its first attempt to publish its "
+                                   "name timed out at %s",
+                                   failed->name, etcd_seconds(journal, failed->from_ns)));
 }
 
 static struct bug_match early_compaction(const struct bug *bug, struct journal *journal,
@@ -498,8 +537,7 @@ static const struct bug rows[] = {
                  "other voters have not been a quorum for the time of an election, and no member "
                  "leads",
      .claims = CLAIMS(
-         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_second_voter, .rank = 7},
-         {.symptoms = SYMPTOM_LAGGING_MEMBER, .recognise = second_voter_delays_read, .rank = 7})},
+         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_second_voter, .rank = 7})},
     {.name = "initial-check-waits",
      .hazard = true,
      .what = "with the initial corruption check, members that restart together start 7 s late for "
@@ -509,6 +547,13 @@ static const struct bug rows[] = {
                  "one of them has not served since, for at most 8 s for each member",
      .claims = CLAIMS(
          {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_initial_check, .rank = 8})},
+    {.name = "lost-publish-delays-clients",
+     .hazard = true,
+     .what = "a starting member serves no client for 7 s if a snapshot or a change of the leader "
+             "meets its first attempt to publish its name",
+     .evidence = "the member has installed a snapshot or lost its leader at its first attempt, and "
+                 "has served the waiting call as soon as that attempt had timed out",
+     .claims = CLAIMS({.symptoms = SYMPTOM_OUTAGE, .recognise = waits_for_publish})},
     {.name = "skipped-ticks-depose-leader",
      .hazard = true,
      .issue = 9333,

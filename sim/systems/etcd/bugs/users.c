@@ -43,6 +43,46 @@ static bool has_old_password(const struct bug *bug, struct verifier *a, struct d
                verifier_seconds(a, call->sent_ns));
 }
 
+/* Returns the password that the call sets for this user; NULL: it sets none. */
+static const char *password_set_by(struct verifier *a, const struct call *call, const char *user)
+{
+    if (call->method == METHOD_USER_ADD) {
+        const Etcdserverpb__AuthUserAddRequest *add = call_request(call, a->scratch);
+        return strcmp(add->name, user) == 0 ? add->password : NULL;
+    }
+    if (call->method == METHOD_USER_CHANGE_PASSWORD) {
+        const Etcdserverpb__AuthUserChangePasswordRequest *change = call_request(call, a->scratch);
+        return strcmp(change->name, user) == 0 ? change->password : NULL;
+    }
+    return NULL;
+}
+
+/* Since 3.5, the member that gets a password proposes only its hash, in a field that 3.4 ignores.
+ */
+static bool lacks_hashed_password(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct exchange *x = d->query->x;
+    if (x->call->method != METHOD_AUTHENTICATE || d->query->error != ERR_ETCD_AUTH_FAILED) {
+        return false;
+    }
+    const Etcdserverpb__AuthenticateRequest *login = call_request(x->call, a->scratch);
+    size_t count = 0;
+    const struct exchange *const *changes = permissions_changes(a, &count);
+    const struct exchange *last = NULL;
+    for (size_t i = 0; i < count; i++) {
+        if (changes[i]->call->sent_ns < x->call->end_ns && !call_is_refused(changes[i]->call) &&
+            password_set_by(a, changes[i]->call, login->name) != NULL) {
+            last = changes[i];
+        }
+    }
+    size_t member = verifier_member(a, x);
+    return last != NULL && verifier_etcd_minor(a, last) >= 5 &&
+           etcd_minor(incident_version(a->facts->incidents, member, last->call->sent_ns)) == 4 &&
+           verifier_allows(a, bug, member, last->call->sent_ns,
+                           "the member ran etcd 3.4 when a newer one got the password at %s",
+                           verifier_seconds(a, last->call->sent_ns));
+}
+
 static bool is_right_without_root_role(struct verifier *a, struct permission_query q)
 {
     Etcdserverpb__AuthUserRevokeRoleRequest revoke =
@@ -385,6 +425,14 @@ static const struct bug rows[] = {
      .avoided_by = AVOIDING(LOGIN_RACES),
      .claims = CLAIMS({.deviation = DEVIATION_AUTH_RESPONSE, .allows = has_old_password},
                       {.deviation = DEVIATION_AUTH_RESPONSE, .allows = lacks_new_root_role})},
+    {.name = "password-lost-in-upgrade",
+     .hazard = true,
+     .fixed = {"3.5.0"},
+     .what = "a member of 3.4 rejects a password that was set through a member of 3.5",
+     .evidence = "the member that rejects the login ran etcd 3.4 when a newer one got the user's "
+                 "last password",
+     .needs = WITH_AUTH,
+     .claims = CLAIMS({.deviation = DEVIATION_AUTH_RESPONSE, .allows = lacks_hashed_password})},
     {.name = "old-user-record-diverges",
      .since = {"3.5.0"},
      .fixed = {"3.6.0"},

@@ -57,6 +57,70 @@ KNOWN(watch_waits_only_for_what_its_blocked_member_lacks, "late-read-states-bloc
                (struct breach){.call = journal->calls.calls.items, .objection = &objection});
 }
 
+static void follower_lags_until_it_is_unblocked(int64_t blocked_ns, index_t then_applied)
+{
+    journal->oracle.bound_ns = 750 * MS_NS;
+    becomes(0, OBS_LEADER, 0xa);
+    shows(1, 8, 2);
+    at(S(1) + journal->oracle.bound_ns);
+    fails_with(RULE_CATCHES_UP, (struct breach){.text = "", .members = bit(0) | bit(1)});
+    journal_add_deferred(journal);
+    at(blocked_ns + SEC_NS);
+    logs(1, "timed out sending read state", "");
+    shows(1, then_applied, 2);
+}
+
+KNOWN(follower_was_blocked_for_its_whole_deadline, "late-read-states-block-raft", "3.5.30")
+{
+    follower_lags_until_it_is_unblocked(wrong ? 1500 * MS_NS : S(1), 9);
+}
+
+KNOWN(follower_catches_up_once_it_is_unblocked, "late-read-states-block-raft", "3.5.30")
+{
+    follower_lags_until_it_is_unblocked(S(1), wrong ? 8 : 9);
+}
+
+static void serves_after_a_failed_publish(int64_t response_ns)
+{
+    at(S(4));
+    ask(METHOD_RANGE, A);
+    at(S(5));
+    logs(0, "failed to publish local member to cluster through raft", "");
+    at(response_ns);
+    answer(METHOD_RANGE, 1, "");
+    at(now);
+    fails(RULE_SERVED, "");
+}
+
+KNOWN(snapshot_meets_the_first_publish, "lost-publish-delays-clients", "3.5.30")
+{
+    at(wrong ? S(2) : 100 * MS_NS);
+    logs(0, "applying snapshot", "");
+    logs(0, "applied snapshot", "");
+    serves_after_a_failed_publish(S(5) + 10 * MS_NS);
+}
+
+KNOWN(lost_publish_explains_no_later_response, "lost-publish-delays-clients", "3.5.30")
+{
+    becomes(1, OBS_LEADER, 0xb);
+    at(100 * MS_NS);
+    becomes(1, OBS_FOLLOWER, 0);
+    serves_after_a_failed_publish(wrong ? S(7) : S(5) + 10 * MS_NS);
+}
+
+ISOLATED(initial_checks_explain_a_first_read_without_a_leader, "initial-check-waits", "3.5.30")
+{
+    journal->newest = (struct oracle_config){.voter_count = 5};
+    for (size_t i = 0; i < 2; i++) {
+        logs(i, "restarting local member", "");
+        logs(i, "starting initial corruption check", "");
+    }
+    becomes(2, wrong ? OBS_LEADER : OBS_FOLLOWER, 0xc);
+    at(S(21));
+    fails_with(RULE_EXAMINED_READ, (struct breach){.members = bit(0), .origin.from_ns = S(1)});
+    journal_add_deferred(journal);
+}
+
 KNOWN(lock_waits_for_a_stream_with_refused_watches, "refused-watches-block-locks", "3.7.1")
 {
     *PUSH(journal, journal->audit.stacks) = (struct stack_sample){
@@ -616,6 +680,11 @@ int main(void)
         cmocka_unit_test(test_skipped_ticks_explain_no_later_campaign),
         cmocka_unit_test(test_only_a_sole_other_voter_explains_an_unconfirmed_read),
         cmocka_unit_test(test_dead_stream_hides_a_removal),
+        cmocka_unit_test(test_follower_was_blocked_for_its_whole_deadline),
+        cmocka_unit_test(test_follower_catches_up_once_it_is_unblocked),
+        cmocka_unit_test(test_snapshot_meets_the_first_publish),
+        cmocka_unit_test(test_lost_publish_explains_no_later_response),
+        cmocka_unit_test(test_initial_checks_explain_a_first_read_without_a_leader),
         cmocka_unit_test(test_short_wait_of_an_added_voter_needs_its_stack),
         cmocka_unit_test(test_added_member_asks_a_peer_that_lost_its_power),
     };

@@ -63,6 +63,35 @@ KNOWN(old_password_works, "old-password-works", "3.5.30", "auth/permitted")
     ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
 }
 
+static size_t member_by_name(const void *data, const char *endpoint)
+{
+    (void)data;
+    return strcmp(endpoint, "n1") == 0 ? 0 : 1;
+}
+
+/* n2 runs etcd 3.5, and gets the password unless the history is the wrong one. */
+static void password_is_set_in_a_mixed_cluster(void)
+{
+    facts.member_at = member_by_name;
+    runs(1, "etcd 3.5.30", 0);
+    called = wrong ? "n1" : "n2";
+    enable_auth();
+    called = "n1";
+    now += 2 * SEC_NS;
+    refuse(METHOD_AUTHENTICATE, "'name':'root','password':'old'", ERR_ETCD_AUTH_FAILED);
+}
+
+static void test_only_3_4_loses_a_password_and_only_from_a_newer_member(void **state)
+{
+    (void)state;
+    check_history(password_is_set_in_a_mixed_cluster, "etcd 3.4.23", false);
+    assert_finding(0, "auth/refused", "password-lost-in-upgrade");
+    check_history(password_is_set_in_a_mixed_cluster, "etcd 3.4.23", true);
+    assert_finding(0, "auth/refused", "");
+    check_history(password_is_set_in_a_mixed_cluster, "etcd 3.5.16", false);
+    assert_finding(0, "auth/refused", "");
+}
+
 KNOWN(deleted_user_still_has_no_password, "old-password-works", "3.5.30", "auth/refused")
 {
     ok(METHOD_USER_ADD, "'name':'u','options':{'no_password':true}", 1, "");
@@ -286,6 +315,7 @@ int main(void)
         cmocka_unit_test(test_call_without_a_user_does_not_prove_an_unanswered_disabling),
         cmocka_unit_test(test_first_duplicate_has_the_newest_type),
         cmocka_unit_test(test_role_has_a_permission_twice),
+        cmocka_unit_test(test_only_3_4_loses_a_password_and_only_from_a_newer_member),
         cmocka_unit_test(test_a_known_bug_hides_no_later_missing_permission),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

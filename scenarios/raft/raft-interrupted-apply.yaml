@@ -2,6 +2,7 @@ version: 1
 scenario: raft-interrupted-apply
 about: |
   Members stall in their state machine while they apply an entry, commit their database meanwhile, and crash.
+weight: 2
 members: [n1, n2, n3]
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false}

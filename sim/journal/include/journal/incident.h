@@ -16,6 +16,7 @@
     X(FORCING, "forcing", "is forced, and starts Raft from its snapshot")                       \
     X(HAS_LEARNER, "has-learner", "takes a configuration with a learner")                       \
     X(OTHER_SOLE_VOTER, "other-sole-voter", "has a configuration whose only voter is another")  \
+    X(SOLE_VOTER, "sole-voter", "has a configuration in which it is the only voter")            \
     X(STREAM, "stream", "reads the stream of messages from the peer with the ID `number`")      \
     X(ALARM, "alarm", "has applied an alarm, and has not loaded it from its database since")    \
     X(NOSPACE, "nospace", "has applied the alarm NOSPACE, and not its end")                     \

@@ -6,6 +6,8 @@
 #define POLLS_EARLY_NS (250 * MS_NS)
 /* A member repeats its request for a read index after this time (etcd: readIndexRetryTime). */
 #define READ_RETRY_NS (500 * MS_NS)
+/* A sole voter commits the first entry of its term with one fsync. */
+#define FIRST_COMMIT_NS (100 * MS_NS)
 
 /* If the branch has a write, returns the revision at which a range at its top level reads; else 0.
  * Members that do not answer the transaction leave out such ranges. */
@@ -247,6 +249,27 @@ static bool read_by_removed_leader(const struct bug *bug, struct verifier *a, st
                            removed->name, verifier_seconds(a, removed->from_ns), x->term);
 }
 
+static bool read_by_new_sole_voter(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct incidents *all = a->facts->incidents;
+    const struct call *call = d->x->call;
+    const struct exchange *missed = witness_of(a, d->x->revision + 1);
+    size_t member = verifier_member(a, d->x);
+    const struct incident *elected =
+        incident_during(all, INCIDENT_ELECTED, member, call->end_ns, call->end_ns);
+    if (elected == NULL || elected->from_ns < call->sent_ns - FIRST_COMMIT_NS ||
+        missed->call->sent_ns > elected->from_ns || verifier_member(a, missed) == member) {
+        return false;
+    }
+    return incident_during(all, INCIDENT_SOLE_VOTER, member, elected->from_ns, elected->from_ns) !=
+               NULL &&
+           verifier_allows(a, bug, member, elected->from_ns,
+                           "%s elected itself as the only voter at %s, and lacked a revision that "
+                           "%s had returned",
+                           elected->name, verifier_seconds(a, elected->from_ns),
+                           verifier_member_name(a, verifier_member(a, missed)));
+}
+
 static struct responses_split *unsynced_write(const struct bug *bug, struct journal *journal,
                                               const struct symptom *s)
 {
@@ -414,6 +437,17 @@ static const struct bug rows[] = {
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.deviation = DEVIATION_STALE_READ, .allows = read_by_removed_leader},
                       {.signature = {"state/read-index", .during = {INCIDENT_OTHER_SOLE_VOTER}}})},
+    {.name = "sole-voter-reads-early",
+     .since = {"3.6.0"},
+     .what = "the voter that remains of two serves linearizable reads before the first commit of "
+             "its term, so they can lack the last writes of the removed leader",
+     .scenario = "etcd-sole-voter-reads-early",
+     .evidence = "the member has elected itself as the only voter at most 100 ms before the read, "
+                 "and another member had returned the missing revision",
+     .unnamed = "such a read during a slower fsync",
+     .impact = IMPACT_MISLEADS_CLIENTS,
+     .needs = WITH_AT_MOST_TWO_VOTERS,
+     .claims = CLAIMS({.deviation = DEVIATION_STALE_READ, .allows = read_by_new_sole_voter})},
     {.name = "single-member-loses-write",
      .issue = 14370,
      .fixed = {"3.4.21", "3.5.5"},

@@ -194,12 +194,13 @@ static void note_voters(struct journal *journal, size_t member, struct slice mes
     if (rest.len == 0) {
         return;
     }
+    end(journal, INCIDENT_SOLE_VOTER, member, 0);
     end(journal, INCIDENT_OTHER_SOLE_VOTER, member, 0);
     struct slice voters = slice_cut(&rest, ')');
     bool is_self = (slice_to_u64(voters, &id) == 0 && id == journal->members[member].id) ||
                    (slice_hex_to_u64(voters, &id) == 0 && id == journal->members[member].id);
-    if (voters.len > 0 && text_find(voters, " ") < 0 && !is_self) {
-        (void)begin(journal, INCIDENT_OTHER_SOLE_VOTER, member);
+    if (voters.len > 0 && text_find(voters, " ") < 0) {
+        (void)begin(journal, is_self ? INCIDENT_SOLE_VOTER : INCIDENT_OTHER_SOLE_VOTER, member);
     }
 }
 

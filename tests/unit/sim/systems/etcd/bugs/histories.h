@@ -1,5 +1,5 @@
 /* Forges histories with a known bug of etcd, each in two forms: with its cause, and (`wrong`) with
- * the same fingerprint but without that cause. All calls count as those of the first member. */
+ * the same fingerprint but without that cause. Calls count as those of the first member. */
 #ifndef TEST_HISTORIES_H
 #define TEST_HISTORIES_H
 
@@ -16,6 +16,13 @@ static inline size_t first_member(const void *data, const char *endpoint)
     (void)data;
     (void)endpoint;
     return 0;
+}
+
+/* For `facts.member_at` of a history with two members. */
+static inline size_t member_by_name(const void *data, const char *endpoint)
+{
+    (void)data;
+    return strcmp(endpoint, "n1") == 0 ? 0 : 1;
 }
 
 static inline void happens(enum incident_kind kind, size_t member, int64_t from_ns, int64_t to_ns)

@@ -63,12 +63,6 @@ KNOWN(old_password_works, "old-password-works", "3.5.30", "auth/permitted")
     ok(METHOD_AUTHENTICATE, "'name':'root','password':'old'", 1, "'token':'t'");
 }
 
-static size_t member_by_name(const void *data, const char *endpoint)
-{
-    (void)data;
-    return strcmp(endpoint, "n1") == 0 ? 0 : 1;
-}
-
 /* n2 runs etcd 3.5, and gets the password unless the history is the wrong one. */
 static void password_is_set_in_a_mixed_cluster(void)
 {

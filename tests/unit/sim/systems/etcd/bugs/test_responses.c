@@ -43,6 +43,37 @@ KNOWN(stale_read_of_a_removed_member_that_led, "removed-leader-reads-alone", "3.
     former_leader_reads(0);
 }
 
+/* n2 acknowledges a write, n1 elects itself, and later serves a read that lacks the write. */
+static void new_leader_reads(bool is_sole_voter, int64_t later_ns)
+{
+    facts.member_at = member_by_name;
+    put_until(2, 2);
+    called = "n2";
+    put_until(3, 3);
+    called = "n1";
+    happens(is_sole_voter ? INCIDENT_SOLE_VOTER : INCIDENT_OTHER_SOLE_VOTER, 0, now, INT64_MAX);
+    happens(INCIDENT_ELECTED, 0, now, INT64_MAX);
+    now += later_ns;
+    /* All forged responses have one member ID, whose revisions go back only after a restart. */
+    static struct responses_start starts[2] = {{1, "n1", 0}, {1, "n1", 0}};
+    starts[1].time_ns = ++now;
+    facts.starts = starts;
+    facts.start_count = 2;
+    ok(METHOD_RANGE, A, 2, ONLY(KV(A, 2, 2, 1)));
+}
+
+KNOWN(only_a_sole_voter_reads_before_its_first_commit, "sole-voter-reads-early", "3.7.1",
+      "linearizability/stale-read")
+{
+    new_leader_reads(!wrong, 0);
+}
+
+KNOWN(sole_voter_explains_no_later_stale_read, "sole-voter-reads-early", "3.7.1",
+      "linearizability/stale-read")
+{
+    new_leader_reads(true, wrong ? SEC_NS : 0);
+}
+
 KNOWN(keys_only_without_leases, "keys-only-omits-lease", "3.7.1", "lease/keys")
 {
     ok(METHOD_LEASE_GRANT, "'ID':1,'TTL':60", 1, "'ID':1,'TTL':60");
@@ -481,6 +512,8 @@ int main(void)
         cmocka_unit_test(test_stale_read_of_a_former_leader),
         cmocka_unit_test(test_stale_read_needs_a_repeated_request),
         cmocka_unit_test(test_stale_read_of_a_removed_member_that_led),
+        cmocka_unit_test(test_only_a_sole_voter_reads_before_its_first_commit),
+        cmocka_unit_test(test_sole_voter_explains_no_later_stale_read),
         cmocka_unit_test(test_keys_only_without_leases),
         cmocka_unit_test(test_progress_before_events),
         cmocka_unit_test(test_progress_overtaken_by_an_event),

@@ -92,6 +92,14 @@ static struct standing standing_by_poll(const struct view *view, const struct po
     return s;
 }
 
+/* A pre-vote of an earlier campaign in this term can have waited for a broken link. A new campaign
+ * of a follower also shows in the pre-vote for its leader, or in the next poll. */
+static bool may_be_old_pre_vote(const struct view *view, const struct etcd_message *m,
+                                const struct standing *s)
+{
+    return view->pre_vote_term == s->term && s->leader != 0 && m->to != s->leader;
+}
+
 /* A message can leave its sender after newer ones. It then changes nothing, if its term shows that
  * or if Raft has no way back to such a message within a term. */
 static struct standing standing_by_message(const struct view *view, const struct etcd_message *m)
@@ -110,7 +118,7 @@ static struct standing standing_by_message(const struct view *view, const struct
     if (etcd_message_followed(m) != 0) {
         return (struct standing){following_role(view), term, m->to};
     }
-    if (m->type == ETCD_PRE_VOTE) {
+    if (m->type == ETCD_PRE_VOTE && !may_be_old_pre_vote(view, m, &s)) {
         return (struct standing){OBS_PRE_CANDIDATE, term, 0};
     }
     if (m->type == ETCD_VOTE && view->vote_term < term && s.leader == 0) {
@@ -146,6 +154,9 @@ void view_message(struct view *view, const struct etcd_message *m, bool sent)
     }
     bool first = report_boot(view, m->from);
     view->poll_is_outdated |= report_standing(view, standing_by_message(view, m), first);
+    if (m->type == ETCD_PRE_VOTE) {
+        view->pre_vote_term = MAX(view->pre_vote_term, etcd_message_own_term(m));
+    }
     if (etcd_message_vote(m) != 0 && m->term > view->vote_term) {
         view->vote_term = m->term;
         report(view, (struct obs_event){.kind = OBS_VOTE, .vote = {m->term, etcd_message_vote(m)}});

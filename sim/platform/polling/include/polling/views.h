@@ -56,6 +56,7 @@ struct view {
     } standing;
     index_t commit;
     term_t vote_term;
+    term_t pre_vote_term;  /* the last own term in which it has asked for pre-votes */
     term_t resigned_term;  /* the last term in which it has ceased to lead */
     term_t received_term;  /* the highest term of a sender */
     struct standing heard; /* the sender of the newest message that it has got from a leader */

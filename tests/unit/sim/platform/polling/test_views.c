@@ -142,6 +142,21 @@ static void test_messages_show_an_election_before_any_poll(void **state)
                                 "commit 7; commit 8; ");
 }
 
+static void test_a_follower_campaigns_again_only_with_a_pre_vote_for_its_leader(void **state)
+{
+    struct told t = {.observer.event = on_told, .view.observer = &t.observer};
+    const struct etcd_message to_3 = {.type = ETCD_PRE_VOTE, .from = 1, .to = 3, .term = 5};
+    (void)state;
+    send_to_2(&t, ETCD_HEARTBEAT_RESULT, 4, 0);
+    view_message(&t.view, &to_3, true);
+    send_to_2(&t, ETCD_HEARTBEAT_RESULT, 4, 0);
+    view_message(&t.view, &to_3, true);
+    assert_string_equal(t.text, "boot; follower 4/2; pre-candidate 4/0; follower 4/2; ");
+    send_to_2(&t, ETCD_PRE_VOTE, 5, 0);
+    assert_string_equal(t.text,
+                        "boot; follower 4/2; pre-candidate 4/0; follower 4/2; pre-candidate 4/0; ");
+}
+
 static void test_late_messages_and_polls_change_nothing(void **state)
 {
     struct told t = {.observer.event = on_told, .view.observer = &t.observer};
@@ -203,6 +218,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_plain_entries_begin_after_a_gap_a_change_or_a_snapshot),
         cmocka_unit_test(test_messages_show_an_election_before_any_poll),
+        cmocka_unit_test(test_a_follower_campaigns_again_only_with_a_pre_vote_for_its_leader),
         cmocka_unit_test(test_late_messages_and_polls_change_nothing),
         cmocka_unit_test(test_a_candidate_that_gets_a_higher_term_follows),
         cmocka_unit_test(test_a_follower_that_cannot_send_has_the_term_of_its_leader),

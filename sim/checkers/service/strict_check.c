@@ -275,10 +275,12 @@ static bool was_ready(const struct change *c)
     }
     /* After lost messages, replication continues with the answer to the next heartbeat. */
     int64_t from_ns = call->sent_ns - 2 * time->delay_ns;
+    /* A polled leader shows a new entry only when it has committed it. */
+    int64_t seen_ns = call->end_ns + (facts_are_polled(c->facts) ? time->delay_ns : 0);
     return time->from_ns + facts_lag_ns(c->facts, c->call->end_ns) <=
                from_ns - c->facts->limits.heartbeat_ns &&
            boot_ns(c, c->about, from_ns, true) != INT64_MAX &&
-           !periods_meet(&c->facts->growth, from_ns, call->end_ns);
+           !periods_meet(&c->facts->growth, from_ns, seen_ns);
 }
 
 /* True if one leader decided on the promotion, and knew the learner before it was asked. */

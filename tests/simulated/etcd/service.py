@@ -59,6 +59,15 @@ until: 3s""")
   - {at: 501ms, ctl: "member remove ${n3.id}", via: n1}
 until: 3s""")
 
+    def test_a_learner_may_be_behind_by_entries_that_are_not_committed_yet(self):
+        self.run_scenario(FAST % "" + """learners: [n3]
+machines: {sync: 5ms}
+audit: none
+timeline:
+  - {at: 500ms, calls: {Put: {key: a}, times: 5, at-once: 5}, via: n1}
+  - {at: 501ms, ctl: "member promote ${n3.id}", via: n1, expect: {outcome: refused}}
+until: 1s""", members="n1, n2")
+
     def test_a_sole_voter_counts_as_elected_before_it_serves_clients(self):
         said = self.run_scenario(FAST % ", strict-reconfig-check: false" + """audit: none
 timeline:

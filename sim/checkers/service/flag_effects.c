@@ -5,6 +5,7 @@
 #include "base/macros.h"
 #include "impl.h"
 #include "journal/halt.h"
+#include "journal/incident.h"
 #include "pb/rpc.pb-c.h"
 
 #define UNSTEADY_TIME (SLOWS_MEMBER | SHIFTS_CLOCK | PAUSES_MEMBER)
@@ -84,8 +85,9 @@ static void check_campaign(struct service_checkers *checkers, const struct membe
     if (flag_is(journal, "pre-vote", "false")) {
         demand(journal, m->role == OBS_CANDIDATE, m->index, "pre-vote", "it asks for pre-votes");
     } else if (m->role == OBS_CANDIDATE && flag_is(journal, "pre-vote", "true")) {
-        bool has_asked =
-            note->is_pre_candidate || (note->may_have_won && m->term == note->asked_term);
+        /* Messages that leave late can make a pre-candidate look like a follower. */
+        bool has_asked = note->is_pre_candidate ||
+                         (facts_are_polled(checkers->facts) && m->term == note->asked_term);
         demand(journal, has_asked, m->index, "pre-vote", "it raises its term without pre-votes");
     }
     static const char advance[] = "initial-election-tick-advance";
@@ -131,10 +133,6 @@ void flags_observed(struct service_checkers *checkers, const struct member_view 
                "it writes its log elsewhere");
         note->wal_dir = NULL;
     }
-    /* A new candidate may reject a rival's pre-vote before its own requests for votes have left. By
-     * its messages it is then a follower without a leader, in the term for which it has asked. */
-    note->may_have_won = is_polled && (note->is_pre_candidate || note->may_have_won) &&
-                         m->role == OBS_FOLLOWER && m->leader == 0 && m->term == note->asked_term;
     note->is_pre_candidate = m->role == OBS_PRE_CANDIDATE;
     note->asked_term = m->role == OBS_PRE_CANDIDATE ? m->term + 1 : note->asked_term;
 }
@@ -150,6 +148,21 @@ static bool report_gap(struct journal *journal, size_t leader, const char *flag,
                      failure_time(journal, from_ns)));
     f->origin.from_ns = from_ns;
     return journal_explains(journal, f);
+}
+
+/* True if a polled follower got a new stream from its leader in or just after this time. Only the
+ * messages that reach a connection are seen. */
+static bool was_reconnecting(const struct facts *facts, size_t member, size_t leader,
+                             int64_t from_ns, int64_t to_ns)
+{
+    ARRAY_EACH (it, *facts->journal->incidents) {
+        if (it->kind == INCIDENT_STREAM && it->member == member && it->from_ns >= from_ns &&
+            it->from_ns <= to_ns + facts->limits.dial_ns &&
+            journal_find_ever(facts->journal, it->number) == leader) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* The leader of a prompt follower has to do the work in each period. */
@@ -173,6 +186,8 @@ static void check_periodic(const struct facts *facts, enum obs_work work, const 
                     has_worked(&journal->members[time->leader], work, at_ns, at_ns + period_ns);
                 if (worked) {
                     rule_held(journal, RULE_FLAG);
+                } else if (was_reconnecting(facts, m, time->leader, at_ns, at_ns + period_ns)) {
+                    continue;
                 } else if (!is_in_gap && !report_gap(journal, time->leader, flag, at_ns)) {
                     return;
                 }

@@ -124,7 +124,6 @@ struct checked_member {
     struct period campaigns; /* from the first of them until the last one ended */
     bool is_pre_candidate;
     term_t asked_term; /* by its last pre-vote */
-    bool may_have_won; /* it has since been seen only as a follower without a leader in that term */
     int64_t booted_ns;
     uint64_t too_new;    /* the ID of a request that needs a higher feature level; 0: none */
     const char *wal_dir; /* where its process has to write first; NULL: not checked */

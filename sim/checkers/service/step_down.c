@@ -1,6 +1,7 @@
 /* Checks that a leader steps down when it receives nothing from a quorum (thesis 6.2, check-quorum;
  * always on). This needs the true state of the links, which sim/checkers/raft does not have. */
 #include "impl.h"
+#include "journal/incident.h"
 
 static bool may_hear(const struct service_checkers *checkers, size_t leader, size_t k)
 {
@@ -16,7 +17,11 @@ static bool leads_unheard(const struct service_checkers *checkers, size_t i)
     /* A member that stops answers no polls, so its role is not known. One that has applied its own
      * removal stops by itself. */
     bool stops = m->stopping || !config_has(&m->config, m->id);
-    bool unseen = stops && !journal_can(checkers->journal, SEES_EVENTS);
+    /* Before it serves clients, only its log shows the role of a member that is cut off. */
+    int64_t now_ns = journal_now(checkers->journal);
+    bool starts = !m->published && incident_during(checkers->journal->incidents, INCIDENT_ELECTED,
+                                                   i, now_ns, now_ns) == NULL;
+    bool unseen = (stops || starts) && !journal_can(checkers->journal, SEES_EVENTS);
     if (!m->running || m->paused || unseen || m->role != OBS_LEADER || m->config.voter_count == 0) {
         return false;
     }

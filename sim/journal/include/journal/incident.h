@@ -56,7 +56,7 @@
     X(COMMIT_FAILED, "commit-failed", "fails to commit its database")                           \
     X(INITIAL_CHECK, "initial-check", "compares its hash with its peers before it serves")      \
     X(SKIPS_TICKS, "skips-ticks", "advances its election timer, because it has two peers")      \
-    X(ELECTED, "elected", "has won an election since its start")                                \
+    X(ELECTED, "elected", "has won an election, and has not stepped down")                      \
     X(PUBLISH_FAILED, "publish-failed", "gives up an attempt to publish its name")              \
     X(STOPPING, "stopping", "has got SIGTERM")                                                  \
     /* From the model of Raft, at a start or a violation. */                                    \

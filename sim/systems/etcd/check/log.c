@@ -67,7 +67,6 @@ static const struct {
     {"forcing restart member\"", INCIDENT_FORCING, BEGINS, NULL},
     {"newRaft ", INCIDENT_FORCING, ENDS, NULL},
     {"", INCIDENT_HAS_LEARNER, MOMENT, NULL}, /* it begins with the member's ID */
-    {"", INCIDENT_ELECTED, BEGINS, NULL},
     {"established" STREAM_READER, INCIDENT_STREAM, BEGINS, "\"remote-peer-id\":\""},
     {"lost" STREAM_READER, INCIDENT_STREAM, ENDS, "\"remote-peer-id\":\""},
     {"alarm raised\"", INCIDENT_ALARM, BEGINS, NULL},
@@ -160,7 +159,6 @@ static const char *error_of(enum incident_kind kind)
     case INCIDENT_REFUSES_USER: return "\"error\":\"auth: ";
     case INCIDENT_HEALTH_DENIED: return "auth: ";
     case INCIDENT_HAS_LEARNER: return ") learners=(";
-    case INCIDENT_ELECTED: return " became leader at term ";
     case INCIDENT_NO_VOTERS: return "\"commit-index\":0";
     case INCIDENT_DROPS_EXPIRY: return "raft proposal dropped";
     case INCIDENT_URL_REJECTED: return "peerURL exists";
@@ -204,11 +202,22 @@ static void note_voters(struct journal *journal, size_t member, struct slice mes
     }
 }
 
+static void note_role(struct journal *journal, size_t member, struct slice message)
+{
+    struct slice role = log_after(message, " became ");
+    if (slice_starts_with(role, "leader at term ")) {
+        (void)begin(journal, INCIDENT_ELECTED, member);
+    } else if (slice_starts_with(role, "follower at term ")) {
+        end(journal, INCIDENT_ELECTED, member, 0);
+    }
+}
+
 static void note_line(struct journal *journal, size_t member, struct slice line)
 {
     struct slice message = log_after(line, "\"msg\":\"");
     note_slowness(journal, message);
     note_voters(journal, member, message);
+    note_role(journal, member, message);
     if (slice_starts_with(message, "applied snapshot\"")) {
         journal->members[member].installed =
             number_after(message, "\"incoming-leader-snapshot-index\":");

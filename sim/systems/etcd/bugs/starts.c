@@ -44,17 +44,26 @@ static bool may_ask_peers(const struct journal *journal, const struct incident *
     return !is_sampled;
 }
 
-/* True if a sample of the member's goroutines at this time shows the request of the bug. */
-static bool is_seen_asking(const struct journal *journal, size_t member, int64_t time_ns)
+/* Returns how long etcd waits for a proposal or a read index. */
+static int64_t timeout_ns(const struct journal *journal)
 {
+    return 5 * SEC_NS + 2 * journal->oracle.timeouts.election_ns;
+}
+
+/* True if the member's stack or log shows that it was in the request of the bug at this time. That
+ * request is its last before it starts Raft. */
+static bool is_seen_asking(const struct journal *journal, const struct incident *opening,
+                           int64_t time_ns)
+{
+    int64_t until_ns = MIN(opening->to_ns, time_ns + timeout_ns(journal));
     ARRAY_EACH (sample, journal->audit.stacks) {
-        if (sample->member == member && sample->time_ns >= time_ns - POLL_LAG_NS &&
-            sample->time_ns <= time_ns + POLL_LAG_NS &&
-            strstr(sample->text, "getDowngradeEnabled") != NULL) {
+        if (sample->member == opening->member && sample->time_ns >= opening->from_ns &&
+            sample->time_ns <= until_ns && mentions(sample->text, "getDowngradeEnabled")) {
             return true;
         }
     }
-    return false;
+    return incident_during(journal->incidents, INCIDENT_DOWNGRADE_UNANSWERED, opening->member,
+                           time_ns - POLL_LAG_NS, until_ns) != NULL;
 }
 
 /* True if the voters that were not starting at this time were a quorum, and all of them connected.
@@ -112,10 +121,11 @@ static struct bug_match match_second_voter(const struct bug *bug, struct journal
             seen_ns <= journal_now(journal) && may_ask_peers(journal, it) &&
             stuck_in(journal, INCIDENT_OPENING, m, seen_ns - STALL_NS, seen_ns) != NULL;
         bool waits_throughout = end_ns - it->from_ns >= journal->oracle.bound_ns &&
-                                is_seen_asking(journal, m, end_ns) &&
+                                is_seen_asking(journal, it, end_ns) &&
                                 stuck_in(journal, INCIDENT_OPENING, m, it->from_ns, end_ns) != NULL;
-        if (end_ns - it->from_ns <= longest_wait_ns(journal, it, 0) &&
-            (has_waited_long || waits_throughout) &&
+        /* A request whose connection is lost lasts longer, so only the stack or log can tell. */
+        bool is_usual = end_ns - it->from_ns <= longest_wait_ns(journal, it, 0);
+        if (((has_waited_long && is_usual) || waits_throughout) &&
             !others_could_elect(journal, it->from_ns, end_ns) &&
             incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, end_ns, end_ns) ==
                 NULL) {
@@ -205,7 +215,7 @@ static struct bug_match waits_for_publish(const struct bug *bug, struct journal 
     if (process == NULL || failed == NULL) {
         return NO_MATCH;
     }
-    int64_t attempt_ns = failed->from_ns - 5 * SEC_NS - 2 * journal->oracle.timeouts.election_ns;
+    int64_t attempt_ns = failed->from_ns - timeout_ns(journal);
     bool is_first = attempt_ns < process->from_ns + STALL_NS;
     if (!is_first || !may_lose_publish(journal, member, attempt_ns)) {
         return NO_MATCH;
@@ -531,11 +541,10 @@ static const struct bug rows[] = {
      .what = "an added voter asks for the state of downgrades, which needs a quorum with that "
              "voter, and starts 7 s late for each peer",
      .scenario = "etcd-second-voter-waits",
-     .evidence = "an added member without faults has opened its database, and has not started Raft "
-                 "for 4 s or while its stack shows that request, at most 8 s for each peer; it "
-                 "waits for a peer's response, the "
-                 "other voters have not been a quorum for the time of an election, and no member "
-                 "leads",
+     .evidence =
+         "an added member without faults has opened its database, and has not started Raft "
+         "for 4 s (at most 8 s for each peer) or while its stack or log shows that request; the "
+         "other voters have not been a quorum for the time of an election, and no member leads",
      .claims = CLAIMS(
          {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_second_voter, .rank = 7})},
     {.name = "initial-check-waits",

@@ -63,6 +63,7 @@ static const struct {
     {"restarting local member\"", INCIDENT_OPENING, ENDS, NULL},
     {"forcing restart member\"", INCIDENT_OPENING, ENDS, NULL},
     {"applied snapshot\"", INCIDENT_OPENING, ENDS, NULL}, /* it has opened the new database */
+    {"failed to get downgrade enabled status\"", INCIDENT_DOWNGRADE_UNANSWERED, MOMENT, NULL},
     {"discarding uncommitted WAL entries\"", INCIDENT_DISCARDS, MOMENT, NULL},
     {"forcing restart member\"", INCIDENT_FORCING, BEGINS, NULL},
     {"newRaft ", INCIDENT_FORCING, ENDS, NULL},
@@ -159,6 +160,7 @@ static const char *error_of(enum incident_kind kind)
     case INCIDENT_REFUSES_USER: return "\"error\":\"auth: ";
     case INCIDENT_HEALTH_DENIED: return "auth: ";
     case INCIDENT_HAS_LEARNER: return ") learners=(";
+    case INCIDENT_DOWNGRADE_UNANSWERED: return "failed linearized read";
     case INCIDENT_NO_VOTERS: return "\"commit-index\":0";
     case INCIDENT_DROPS_EXPIRY: return "raft proposal dropped";
     case INCIDENT_URL_REJECTED: return "peerURL exists";

@@ -121,6 +121,16 @@ ISOLATED(initial_checks_explain_a_first_read_without_a_leader, "initial-check-wa
     journal_add_deferred(journal);
 }
 
+KNOWN(long_wait_of_an_added_voter_needs_its_log, "second-voter-waits", "3.5.30")
+{
+    journal->members[1].added = true;
+    logs(1, "opened backend db", "");
+    at(S(33));
+    logs(1, "failed to get downgrade enabled status",
+         wrong ? ",\"error\":\"i/o timeout\"" : ",\"error\":\"failed linearized read\"");
+    fails(RULE_SERVED, "");
+}
+
 KNOWN(lock_waits_for_a_stream_with_refused_watches, "refused-watches-block-locks", "3.7.1")
 {
     *PUSH(journal, journal->audit.stacks) = (struct stack_sample){
@@ -680,6 +690,7 @@ int main(void)
         cmocka_unit_test(test_skipped_ticks_explain_no_later_campaign),
         cmocka_unit_test(test_only_a_sole_other_voter_explains_an_unconfirmed_read),
         cmocka_unit_test(test_dead_stream_hides_a_removal),
+        cmocka_unit_test(test_long_wait_of_an_added_voter_needs_its_log),
         cmocka_unit_test(test_follower_was_blocked_for_its_whole_deadline),
         cmocka_unit_test(test_follower_catches_up_once_it_is_unblocked),
         cmocka_unit_test(test_snapshot_meets_the_first_publish),

@@ -134,21 +134,21 @@ static void name_stall(struct journal *journal, struct failure *f)
 }
 
 static struct bug_match claim_outage(struct journal *journal, const struct failure *f,
-                                     int64_t to_ns)
+                                     int64_t from_ns)
 {
-    if (incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, to_ns, to_ns) != NULL) {
+    if (incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, from_ns, from_ns) != NULL) {
         return NO_MATCH;
     }
-    return etcd_claim(
-        journal, &(struct symptom){SYMPTOM_OUTAGE, f, .from_ns = to_ns - STALL_NS, .to_ns = to_ns});
+    return etcd_claim(journal, &(struct symptom){SYMPTOM_OUTAGE, f, .from_ns = from_ns,
+                                                 .to_ns = from_ns + STALL_NS});
 }
 
-/* One bug has to keep the cluster without a leader at both ends of the time that the first read
- * after the timeline gets. */
+/* One bug has to keep the cluster without a leader in the first and the last seconds that the
+ * first read after the timeline gets. */
 static void name_first_read(struct journal *journal, struct failure *f)
 {
-    const struct bug_match first = claim_outage(journal, f, f->origin.from_ns + STALL_NS);
-    const struct bug_match last = claim_outage(journal, f, f->time_ns);
+    const struct bug_match first = claim_outage(journal, f, f->origin.from_ns);
+    const struct bug_match last = claim_outage(journal, f, f->time_ns - STALL_NS);
     if (first.bug == last.bug && first.resembles == last.resembles) {
         f->match = last;
     }

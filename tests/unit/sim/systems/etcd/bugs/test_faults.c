@@ -131,6 +131,20 @@ KNOWN(long_wait_of_an_added_voter_needs_its_log, "second-voter-waits", "3.5.30")
     fails(RULE_SERVED, "");
 }
 
+ISOLATED(election_just_before_the_deadline_of_the_first_read, "second-voter-waits", "3.7.1")
+{
+    journal->newest = (struct oracle_config){.voter_count = 5};
+    journal->members[1].added = true;
+    logs(1, "opened backend db", "");
+    at(wrong ? S(10) : S(20));
+    logs(1, "starting local member", "");
+    at(now + 100 * MS_NS);
+    becomes(0, OBS_LEADER, 0xa);
+    at(S(21));
+    fails_with(RULE_EXAMINED_READ, (struct breach){.members = bit(1), .origin.from_ns = S(1)});
+    journal_add_deferred(journal);
+}
+
 KNOWN(lock_waits_for_a_stream_with_refused_watches, "refused-watches-block-locks", "3.7.1")
 {
     *PUSH(journal, journal->audit.stacks) = (struct stack_sample){
@@ -690,6 +704,7 @@ int main(void)
         cmocka_unit_test(test_skipped_ticks_explain_no_later_campaign),
         cmocka_unit_test(test_only_a_sole_other_voter_explains_an_unconfirmed_read),
         cmocka_unit_test(test_dead_stream_hides_a_removal),
+        cmocka_unit_test(test_election_just_before_the_deadline_of_the_first_read),
         cmocka_unit_test(test_long_wait_of_an_added_voter_needs_its_log),
         cmocka_unit_test(test_follower_was_blocked_for_its_whole_deadline),
         cmocka_unit_test(test_follower_catches_up_once_it_is_unblocked),

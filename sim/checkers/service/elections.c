@@ -16,15 +16,21 @@ static void fail(struct journal *journal, const struct election *election)
 }
 
 /* A sole voter sends no messages, and responds to no poll before it serves clients. Until then,
- * only its log shows that it leads. */
-static bool has_unseen_leader(const struct journal *journal)
+ * only its log shows that it leads. Returns until when that counts, which allows for one lost
+ * attempt to publish its name; INT64_MIN: there is no such leader. */
+static int64_t unseen_until_ns(const struct facts *facts)
 {
+    const struct journal *journal = facts->journal;
     size_t sole = journal->newest.voter_count == 1
                       ? journal_find_member(journal, journal->newest.voters[0])
                       : SIZE_MAX;
+    if (sole == SIZE_MAX || journal->members[sole].published) {
+        return INT64_MIN;
+    }
     int64_t now_ns = journal_now(journal);
-    return sole != SIZE_MAX && !journal->members[sole].published &&
-           incident_during(journal->incidents, INCIDENT_ELECTED, sole, now_ns, now_ns) != NULL;
+    const struct incident *term =
+        incident_during(journal->incidents, INCIDENT_ELECTED, sole, now_ns, now_ns);
+    return term != NULL ? term->from_ns + facts->limits.request_timeout_ns : INT64_MIN;
 }
 
 void elections_update(struct facts *facts)
@@ -39,7 +45,11 @@ void elections_update(struct facts *facts)
     if (!rule_applies(journal, RULE_ELECTION_ENDS)) {
         return;
     }
-    bool is_unseen = has_unseen_leader(journal);
+    int64_t unseen_ns = unseen_until_ns(facts);
+    bool is_unseen = now_ns < unseen_ns;
+    if (is_unseen) {
+        facts_due_at(facts, unseen_ns);
+    }
     bool is_led = present != ORACLE_NEVER || is_unseen;
     if (open && now_ns > last->limit_ns && !is_unseen && journal->phase == RUN_TIMELINE) {
         last->to_ns = now_ns;

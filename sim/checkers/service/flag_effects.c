@@ -150,19 +150,23 @@ static bool report_gap(struct journal *journal, size_t leader, const char *flag,
     return journal_explains(journal, f);
 }
 
-/* True if a polled follower got a new stream from its leader in or just after this time. Only the
- * messages that reach a connection are seen. */
+/* True if a polled follower lacked a stream from its leader in this time, and got one soon after.
+ * Only the messages that reach a connection are seen. */
 static bool was_reconnecting(const struct facts *facts, size_t member, size_t leader,
                              int64_t from_ns, int64_t to_ns)
 {
+    bool is_renewed = false;
     ARRAY_EACH (it, *facts->journal->incidents) {
-        if (it->kind == INCIDENT_STREAM && it->member == member && it->from_ns >= from_ns &&
-            it->from_ns <= to_ns + facts->limits.dial_ns &&
-            journal_find_ever(facts->journal, it->number) == leader) {
-            return true;
+        if (it->kind != INCIDENT_STREAM || it->member != member ||
+            journal_find_ever(facts->journal, it->number) != leader) {
+            continue;
         }
+        if (it->from_ns <= from_ns && it->to_ns >= to_ns) {
+            return false;
+        }
+        is_renewed |= it->from_ns >= from_ns && it->from_ns <= to_ns + facts->limits.dial_ns;
     }
-    return false;
+    return is_renewed;
 }
 
 /* The leader of a prompt follower has to do the work in each period. */
@@ -186,7 +190,9 @@ static void check_periodic(const struct facts *facts, enum obs_work work, const 
                     has_worked(&journal->members[time->leader], work, at_ns, at_ns + period_ns);
                 if (worked) {
                     rule_held(journal, RULE_FLAG);
-                } else if (was_reconnecting(facts, m, time->leader, at_ns, at_ns + period_ns)) {
+                } else if (!rule_needs(journal, RULE_FLAG, NEED_SOUND_LINKS,
+                                       !was_reconnecting(facts, m, time->leader, at_ns,
+                                                         at_ns + period_ns))) {
                     continue;
                 } else if (!is_in_gap && !report_gap(journal, time->leader, flag, at_ns)) {
                     return;

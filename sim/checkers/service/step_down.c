@@ -17,11 +17,7 @@ static bool leads_unheard(const struct service_checkers *checkers, size_t i)
     /* A member that stops answers no polls, so its role is not known. One that has applied its own
      * removal stops by itself. */
     bool stops = m->stopping || !config_has(&m->config, m->id);
-    /* Before it serves clients, only its log shows the role of a member that is cut off. */
-    int64_t now_ns = journal_now(checkers->journal);
-    bool starts = !m->published && incident_during(checkers->journal->incidents, INCIDENT_ELECTED,
-                                                   i, now_ns, now_ns) == NULL;
-    bool unseen = (stops || starts) && !journal_can(checkers->journal, SEES_EVENTS);
+    bool unseen = stops && !journal_can(checkers->journal, SEES_EVENTS);
     if (!m->running || m->paused || unseen || m->role != OBS_LEADER || m->config.voter_count == 0) {
         return false;
     }
@@ -47,6 +43,19 @@ static bool has_to_step_down(const struct facts *facts, size_t leader, int64_t f
                       !facts_delayed(facts, leader, UINT64_MAX, from_ns, to_ns));
 }
 
+/* Returns when the member stepped down, or else the present time. Before it serves clients it
+ * responds to no poll, so if it is also cut off, only its log shows that. */
+static int64_t led_until_ns(const struct journal *journal, const struct member_view *m,
+                            int64_t since_ns)
+{
+    int64_t now_ns = journal_now(journal);
+    const struct incident *term =
+        m->published
+            ? NULL
+            : incident_during(journal->incidents, INCIDENT_ELECTED, m->index, INT64_MIN, since_ns);
+    return term != NULL ? MIN(term->to_ns, now_ns) : now_ns;
+}
+
 void step_down_end(struct service_checkers *checkers, const struct member_view *m)
 {
     struct checked_member *note = &checkers->notes[m->index];
@@ -55,25 +64,26 @@ void step_down_end(struct service_checkers *checkers, const struct member_view *
     }
     note->unheard = false;
     const struct facts *facts = checkers->facts;
-    int64_t now_ns = journal_now(checkers->journal);
+    int64_t until_ns = led_until_ns(checkers->journal, m, note->unheard_ns);
     int64_t limit_ns = facts->limits.step_down_ns + checkers->journal->platform.slack_ns;
-    if (now_ns - note->unheard_ns <= limit_ns) {
+    if (until_ns - note->unheard_ns <= limit_ns) {
         if (m->running && m->role != OBS_LEADER &&
-            has_to_step_down(facts, m->index, note->unheard_ns, now_ns)) {
+            has_to_step_down(facts, m->index, note->unheard_ns, until_ns)) {
             rule_held(checkers->journal, RULE_CHECK_QUORUM);
         }
         return;
     }
     if (!has_to_step_down(facts, m->index, note->unheard_ns, note->unheard_ns + limit_ns) &&
-        !has_to_step_down(facts, m->index, now_ns - limit_ns, now_ns)) {
+        !has_to_step_down(facts, m->index, until_ns - limit_ns, until_ns)) {
         return;
     }
-    const char *what = journal_text(
-        checkers->journal,
-        "election: check-quorum\n%s leads in term %llu, though from %s to %s nothing "
-        "reached it from a quorum of its voters",
-        m->spec->name, (unsigned long long)note->unheard_term,
-        failure_time(checkers->journal, note->unheard_ns), failure_time(checkers->journal, now_ns));
+    const char *what =
+        journal_text(checkers->journal,
+                     "election: check-quorum\n%s leads in term %llu, though from %s to %s nothing "
+                     "reached it from a quorum of its voters",
+                     m->spec->name, (unsigned long long)note->unheard_term,
+                     failure_time(checkers->journal, note->unheard_ns),
+                     failure_time(checkers->journal, until_ns));
     rule_broken(checkers->journal, RULE_CHECK_QUORUM,
                 (struct breach){.what = what,
                                 .members = bit(m->index),

@@ -6,75 +6,75 @@
 #include "rules/bug_match.h"
 
 /* X(NAME, name in stored runs, what it says about the member) */
-#define INCIDENTS(X)                                                                              \
-    X(PROCESS, "process", "runs")                                                                 \
-    X(FORCED, "forced", "runs with --force-new-cluster")                                          \
-    /* From its log. */                                                                           \
-    X(OPENING, "opening", "has opened its database, and has not started Raft yet")                \
-    X(DOWNGRADE_UNANSWERED, "downgrade-unanswered", "asked a peer without quorum for downgrades") \
-    X(NEW_MEMBER, "new-member", "has started Raft without data, with the ID `number`")            \
-    X(DISCARDS, "discards", "discards the end of its log, because it is forced")                  \
-    X(FORCING, "forcing", "is forced, and starts Raft from its snapshot")                         \
-    X(HAS_LEARNER, "has-learner", "takes a configuration with a learner")                         \
-    X(OTHER_SOLE_VOTER, "other-sole-voter", "has a configuration whose only voter is another")    \
-    X(SOLE_VOTER, "sole-voter", "has a configuration in which it is the only voter")              \
-    X(STREAM, "stream", "reads the stream of messages from the peer with the ID `number`")        \
-    X(ALARM, "alarm", "has applied an alarm, and has not loaded it from its database since")      \
-    X(NOSPACE, "nospace", "has applied the alarm NOSPACE, and not its end")                       \
-    X(CORRUPT, "corrupt", "has applied the alarm CORRUPT, and not its end")                       \
-    X(NOSPACE_ENDS, "nospace-ends", "applies the end of the alarm NOSPACE")                       \
-    X(CORRUPT_ENDS, "corrupt-ends", "applies the end of the alarm CORRUPT")                       \
-    X(PEER_DIFFERS, "peer-differs", "finds that the follower with the ID `number` differs")       \
-    X(HASH_OF_ZERO, "hash-of-zero", "checks a follower with the hash kept for revision 0")        \
-    X(USER_CHANGED, "user-changed", "changes the user whose incident_name() is `number`")         \
-    X(HEALTH_DENIED, "health-denied", "denies the read of a health check")                        \
-    X(REJECTS_TOKEN, "rejects-token", "finds a token invalid or outdated")                        \
-    X(REFUSES_USER, "refuses-user", "refuses an entry because of its user, or for lack of one")   \
-    X(DENIES, "denies", "denies an entry to that user")                                           \
-    X(OLD_LOGIN, "old-login", "refuses an entry because that user logged in before a change")     \
-    X(REMOVED, "removed", "has applied the removal of the member with the ID `number`")           \
-    X(LEAVING, "leaving", "stops because it has learned of its own removal")                      \
-    X(SNAPSHOT, "snapshot", "installs a snapshot")                                                \
-    X(INSTALLING, "installing", "replaces its database by a snapshot")                            \
-    X(SNAPSHOT_SAVED, "snapshot-saved", "has saved the leader's snapshot at entry `number`")      \
-    X(BOOT_SNAPSHOT, "boot-snapshot", "restarts from the snapshot at entry `number`")             \
-    X(URL_REJECTED, "url-rejected", "rejects a committed change, because its URL is in use")      \
-    X(REPLAYED_UPDATE, "replayed-update", "has applied a member's update again at its start")     \
-    X(JOIN_REFUSED, "join-refused", "gives up joining, because a peer lists other members")       \
-    X(TRANSFER, "transfer", "begins a leadership transfer")                                       \
-    X(SENDING, "sending", "sends a snapshot, or waits for the answer")                            \
-    X(DEFRAGMENTING, "defragmenting", "defragments its database")                                 \
-    X(RETURNING, "returning", "has restarted Raft, and does not serve clients yet")               \
-    X(NO_VOTERS, "no-voters", "has restarted with an empty log, and knows no member")             \
-    X(COMPACTION, "compaction", "deletes the history before the revision `number`")               \
-    X(OTHER_HASH, "other-hash", "finds another hash for the same revisions")                      \
-    X(LOG_FAILED, "log-failed", "fails to write to its log")                                      \
-    X(DEFRAGMENTS, "defragments", "has begun a defragmentation, and has not finished it")         \
-    X(DROPS_EXPIRY, "drops-expiry", "cannot propose the end of the expired lease `number`")       \
-    X(READ_STATE_WAITS, "read-state-waits", "has blocked its Raft loop for 1 s on a read")        \
-    X(OLD_READ_STATE, "old-read-state", "discards the response to an earlier ReadIndex")          \
-    X(IO_ERROR, "io-error", "logs an I/O error")                                                  \
-    X(COMMIT_FAILED, "commit-failed", "fails to commit its database")                             \
-    X(INITIAL_CHECK, "initial-check", "compares its hash with its peers before it serves")        \
-    X(SKIPS_TICKS, "skips-ticks", "advances its election timer, because it has two peers")        \
-    X(ELECTED, "elected", "has won an election, and has not stepped down")                        \
-    X(PUBLISH_FAILED, "publish-failed", "gives up an attempt to publish its name")                \
-    X(STOPPING, "stopping", "has got SIGTERM")                                                    \
-    /* From the model of Raft, at a start or a violation. */                                      \
-    X(OLD_DATABASE, "old-database", "starts with its snapshot's database beside its own")         \
-    X(OVERWRITTEN_TAIL, "overwritten-tail", "has overwritten entries after its snapshot")         \
-    X(REPEATED_ROUND, "repeated-round", "has begun the heartbeats of a read a second time")       \
-    X(UNSYNCED_NAME, "unsynced-name", "needs the unsynced name of the database at `number`")      \
-    X(REPEATED_READ, "repeated-read", "gets a request for a read index a second time")            \
-    /* From the faults and roles in the journal; the checkers add these. */                       \
-    X(PAUSE, "pause", "is paused")                                                                \
-    X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                        \
-    X(LEASES_HELD, "leases-held", "has a thread held in the code of leases")                      \
-    X(WATCHES_HELD, "watches-held", "has a thread held where it creates watches")                 \
-    X(FAILED_PAGES, "failed-pages", "starts after a failed fsync; `number` pages are lost")       \
-    X(LOST_NAMES, "lost-names", "starts after a power failure has undone changes of names")       \
-    X(MESSAGES_READ, "messages-read", "has had its Raft messages read in the whole run")          \
-    X(POWER_OFF, "power-off", "has no power")                                                     \
+#define INCIDENTS(X)                                                                            \
+    X(PROCESS, "process", "runs")                                                               \
+    X(FORCED, "forced", "runs with --force-new-cluster")                                        \
+    /* From its log. */                                                                         \
+    X(OPENING, "opening", "has opened its database, and has not started Raft yet")              \
+    X(DOWNGRADE_UNANSWERED, "downgrade-unanswered", "gets no downgrade status: no quorum")      \
+    X(NEW_MEMBER, "new-member", "has started Raft without data, with the ID `number`")          \
+    X(DISCARDS, "discards", "discards the end of its log, because it is forced")                \
+    X(FORCING, "forcing", "is forced, and starts Raft from its snapshot")                       \
+    X(HAS_LEARNER, "has-learner", "takes a configuration with a learner")                       \
+    X(OTHER_SOLE_VOTER, "other-sole-voter", "has a configuration whose only voter is another")  \
+    X(SOLE_VOTER, "sole-voter", "has a configuration in which it is the only voter")            \
+    X(STREAM, "stream", "reads the stream of messages from the peer with the ID `number`")      \
+    X(ALARM, "alarm", "has applied an alarm, and has not loaded it from its database since")    \
+    X(NOSPACE, "nospace", "has applied the alarm NOSPACE, and not its end")                     \
+    X(CORRUPT, "corrupt", "has applied the alarm CORRUPT, and not its end")                     \
+    X(NOSPACE_ENDS, "nospace-ends", "applies the end of the alarm NOSPACE")                     \
+    X(CORRUPT_ENDS, "corrupt-ends", "applies the end of the alarm CORRUPT")                     \
+    X(PEER_DIFFERS, "peer-differs", "finds that the follower with the ID `number` differs")     \
+    X(HASH_OF_ZERO, "hash-of-zero", "checks a follower with the hash kept for revision 0")      \
+    X(USER_CHANGED, "user-changed", "changes the user whose incident_name() is `number`")       \
+    X(HEALTH_DENIED, "health-denied", "denies the read of a health check")                      \
+    X(REJECTS_TOKEN, "rejects-token", "finds a token invalid or outdated")                      \
+    X(REFUSES_USER, "refuses-user", "refuses an entry because of its user, or for lack of one") \
+    X(DENIES, "denies", "denies an entry to that user")                                         \
+    X(OLD_LOGIN, "old-login", "refuses an entry because that user logged in before a change")   \
+    X(REMOVED, "removed", "has applied the removal of the member with the ID `number`")         \
+    X(LEAVING, "leaving", "stops because it has learned of its own removal")                    \
+    X(SNAPSHOT, "snapshot", "installs a snapshot")                                              \
+    X(INSTALLING, "installing", "replaces its database by a snapshot")                          \
+    X(SNAPSHOT_SAVED, "snapshot-saved", "has saved the leader's snapshot at entry `number`")    \
+    X(BOOT_SNAPSHOT, "boot-snapshot", "restarts from the snapshot at entry `number`")           \
+    X(URL_REJECTED, "url-rejected", "rejects a committed change, because its URL is in use")    \
+    X(REPLAYED_UPDATE, "replayed-update", "has applied a member's update again at its start")   \
+    X(JOIN_REFUSED, "join-refused", "gives up joining, because a peer lists other members")     \
+    X(TRANSFER, "transfer", "begins a leadership transfer")                                     \
+    X(SENDING, "sending", "sends a snapshot, or waits for the answer")                          \
+    X(DEFRAGMENTING, "defragmenting", "defragments its database")                               \
+    X(RETURNING, "returning", "has restarted Raft, and does not serve clients yet")             \
+    X(NO_VOTERS, "no-voters", "has restarted with an empty log, and knows no member")           \
+    X(COMPACTION, "compaction", "deletes the history before the revision `number`")             \
+    X(OTHER_HASH, "other-hash", "finds another hash for the same revisions")                    \
+    X(LOG_FAILED, "log-failed", "fails to write to its log")                                    \
+    X(DEFRAGMENTS, "defragments", "has begun a defragmentation, and has not finished it")       \
+    X(DROPS_EXPIRY, "drops-expiry", "cannot propose the end of the expired lease `number`")     \
+    X(READ_STATE_WAITS, "read-state-waits", "has blocked its Raft loop for 1 s on a read")      \
+    X(OLD_READ_STATE, "old-read-state", "discards the response to an earlier ReadIndex")        \
+    X(IO_ERROR, "io-error", "logs an I/O error")                                                \
+    X(COMMIT_FAILED, "commit-failed", "fails to commit its database")                           \
+    X(INITIAL_CHECK, "initial-check", "compares its hash with its peers before it serves")      \
+    X(SKIPS_TICKS, "skips-ticks", "advances its election timer, because it has two peers")      \
+    X(ELECTED, "elected", "has won an election, and has not stepped down")                      \
+    X(PUBLISH_FAILED, "publish-failed", "gives up an attempt to publish its name")              \
+    X(STOPPING, "stopping", "has got SIGTERM")                                                  \
+    /* From the model of Raft, at a start or a violation. */                                    \
+    X(OLD_DATABASE, "old-database", "starts with its snapshot's database beside its own")       \
+    X(OVERWRITTEN_TAIL, "overwritten-tail", "has overwritten entries after its snapshot")       \
+    X(REPEATED_ROUND, "repeated-round", "has begun the heartbeats of a read a second time")     \
+    X(UNSYNCED_NAME, "unsynced-name", "needs the unsynced name of the database at `number`")    \
+    X(REPEATED_READ, "repeated-read", "gets a request for a read index a second time")          \
+    /* From the faults and roles in the journal; the checkers add these. */                     \
+    X(PAUSE, "pause", "is paused")                                                              \
+    X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                      \
+    X(LEASES_HELD, "leases-held", "has a thread held in the code of leases")                    \
+    X(WATCHES_HELD, "watches-held", "has a thread held where it creates watches")               \
+    X(FAILED_PAGES, "failed-pages", "starts after a failed fsync; `number` pages are lost")     \
+    X(LOST_NAMES, "lost-names", "starts after a power failure has undone changes of names")     \
+    X(MESSAGES_READ, "messages-read", "has had its Raft messages read in the whole run")        \
+    X(POWER_OFF, "power-off", "has no power")                                                   \
     X(LEADER, "leader", "takes itself for the leader")
 
 enum incident_kind {

@@ -12,7 +12,7 @@ struct file_series {
     size_t created;  /* how many have been seen since the start of the run */
     size_t unlocked; /* how many of them etcd's purger may remove */
     uint64_t newest; /* the index of a snapshot, or 1 + the sequence number of a segment; 0: none */
-    uint64_t latest; /* a number of the file that was created last, which later files exceed */
+    uint64_t latest; /* of the file created last: its inode, or for a segment as `newest` */
 };
 
 struct file_listing {

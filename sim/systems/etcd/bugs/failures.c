@@ -133,22 +133,24 @@ static void name_stall(struct journal *journal, struct failure *f)
     }
 }
 
-static struct bug_match claim_outage(struct journal *journal, const struct failure *f,
-                                     int64_t from_ns)
+static struct bug_match claim_first_read(struct journal *journal, const struct failure *f,
+                                         int64_t from_ns)
 {
-    if (incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, from_ns, from_ns) != NULL) {
-        return NO_MATCH;
-    }
-    return etcd_claim(journal, &(struct symptom){SYMPTOM_OUTAGE, f, .from_ns = from_ns,
+    return etcd_claim(journal, &(struct symptom){SYMPTOM_NO_FIRST_READ, f, .from_ns = from_ns,
                                                  .to_ns = from_ns + STALL_NS});
 }
 
-/* One bug has to keep the cluster without a leader in the first and the last seconds that the
- * first read after the timeline gets. */
+/* One bug has to explain both the first and the last seconds that the read after the timeline
+ * gets, and no member may have led before those last ones. */
 static void name_first_read(struct journal *journal, struct failure *f)
 {
-    const struct bug_match first = claim_outage(journal, f, f->origin.from_ns);
-    const struct bug_match last = claim_outage(journal, f, f->time_ns - STALL_NS);
+    int64_t last_ns = f->time_ns - STALL_NS;
+    if (incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, f->origin.from_ns,
+                        last_ns) != NULL) {
+        return;
+    }
+    const struct bug_match first = claim_first_read(journal, f, f->origin.from_ns);
+    const struct bug_match last = claim_first_read(journal, f, last_ns);
     if (first.bug == last.bug && first.resembles == last.resembles) {
         f->match = last;
     }

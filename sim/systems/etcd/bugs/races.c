@@ -199,7 +199,7 @@ static bool has_advanced(const struct journal *journal, size_t member, int64_t f
 static struct bug_match match_blocked_follower(const struct bug *bug, struct journal *journal,
                                                const struct failure *f)
 {
-    int64_t from_ns = f->time_ns - journal->oracle.bound_ns + POLL_LAG_NS;
+    int64_t from_ns = f->origin.from_ns + POLL_LAG_NS;
     for (size_t m = 0; m < journal->member_count; m++) {
         bool follows =
             (f->members & bit(m)) != 0 &&

@@ -50,19 +50,22 @@ static int64_t timeout_ns(const struct journal *journal)
     return 5 * SEC_NS + 2 * journal->oracle.timeouts.election_ns;
 }
 
-/* True if the member's stack or log shows that it was in the request of the bug at this time. That
- * request is its last before it starts Raft. */
+/* True if the member's log or its last stack shows the request of the bug, at most one timeout from
+ * this time. That request is its last step before it starts Raft. */
 static bool is_seen_asking(const struct journal *journal, const struct incident *opening,
                            int64_t time_ns)
 {
+    int64_t from_ns = MAX(opening->from_ns, time_ns - timeout_ns(journal));
     int64_t until_ns = MIN(opening->to_ns, time_ns + timeout_ns(journal));
+    const struct stack_sample *last = NULL;
     ARRAY_EACH (sample, journal->audit.stacks) {
-        if (sample->member == opening->member && sample->time_ns >= opening->from_ns &&
-            sample->time_ns <= until_ns && mentions(sample->text, "getDowngradeEnabled")) {
-            return true;
+        if (sample->member == opening->member && sample->time_ns >= from_ns &&
+            sample->time_ns <= until_ns) {
+            last = sample;
         }
     }
-    return incident_during(journal->incidents, INCIDENT_DOWNGRADE_UNANSWERED, opening->member,
+    return (last != NULL && mentions(last->text, "getDowngradeEnabled")) ||
+           incident_during(journal->incidents, INCIDENT_DOWNGRADE_UNANSWERED, opening->member,
                            time_ns - POLL_LAG_NS, until_ns) != NULL;
 }
 
@@ -186,12 +189,13 @@ static bool may_lose_publish(const struct journal *journal, size_t member, int64
     return incident_during(journal->incidents, INCIDENT_INSTALLING, member, time_ns, to_ns) != NULL;
 }
 
-/* Returns the member that has served a call at this moment; SIZE_MAX: none. */
-static size_t responder_at(const struct journal *journal, int64_t time_ns)
+/* Returns the member that has served the failed request at last; SIZE_MAX: none has. */
+static size_t late_responder(const struct journal *journal, const struct failure *f)
 {
     ARRAY_EACH (call, journal->calls.calls) {
-        if (call->end == CALL_END_OK && call->end_ns <= time_ns &&
-            call->end_ns >= time_ns - MS_NS) {
+        if (call->end == CALL_END_OK && call->end_ns <= f->time_ns &&
+            call->end_ns >= f->time_ns - MS_NS && f->calls.client != NULL &&
+            strcmp(call->route->client->name, f->calls.client) == 0) {
             return call_responder(journal, call);
         }
     }
@@ -205,7 +209,7 @@ static struct bug_match waits_for_publish(const struct bug *bug, struct journal 
     const struct incidents *all = journal->incidents;
     const int64_t to_ns = s->failure->time_ns;
     size_t member =
-        s->failure->row == rule_at(RULE_SERVED) ? responder_at(journal, to_ns) : SIZE_MAX;
+        s->failure->row == rule_at(RULE_SERVED) ? late_responder(journal, s->failure) : SIZE_MAX;
     if (member == SIZE_MAX) {
         return NO_MATCH;
     }
@@ -545,8 +549,9 @@ static const struct bug rows[] = {
          "an added member without faults has opened its database, and has not started Raft "
          "for 4 s (at most 8 s for each peer) or while its stack or log shows that request; the "
          "other voters have not been a quorum for the time of an election, and no member leads",
-     .claims = CLAIMS(
-         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_second_voter, .rank = 7})},
+     .claims = CLAIMS({.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT | SYMPTOM_NO_FIRST_READ,
+                       .recognise = match_second_voter,
+                       .rank = 7})},
     {.name = "initial-check-waits",
      .hazard = true,
      .what = "with the initial corruption check, members that restart together start 7 s late for "
@@ -554,15 +559,16 @@ static const struct bug rows[] = {
      .scenario = "etcd-initial-check-waits",
      .evidence = "two members without faults were in their initial checks together for 4 s, and "
                  "one of them has not served since, for at most 8 s for each member",
-     .claims = CLAIMS(
-         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_initial_check, .rank = 8})},
+     .claims = CLAIMS({.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT | SYMPTOM_NO_FIRST_READ,
+                       .recognise = match_initial_check,
+                       .rank = 8})},
     {.name = "lost-publish-delays-clients",
      .hazard = true,
-     .what = "a starting member serves no client for 7 s if a snapshot or a change of the leader "
-             "meets its first attempt to publish its name",
+     .what = "a starting member serves no client for 7 s if it installs a snapshot, or the leader "
+             "changes, during its first attempt to publish its name",
      .evidence = "the member has installed a snapshot or lost its leader at its first attempt, and "
                  "has served the waiting call as soon as that attempt had timed out",
-     .claims = CLAIMS({.symptoms = SYMPTOM_OUTAGE, .recognise = waits_for_publish})},
+     .claims = CLAIMS({.symptoms = SYMPTOM_OUTAGE, .recognise = waits_for_publish, .rank = 14})},
     {.name = "skipped-ticks-depose-leader",
      .hazard = true,
      .issue = 9333,

@@ -57,30 +57,54 @@ static const char *password_set_by(struct verifier *a, const struct call *call, 
     return NULL;
 }
 
+/* Returns a process of etcd 3.4 that the member had between the times; NULL: none. */
+static const struct incident *process_of_3_4(const struct incidents *all, size_t member,
+                                             int64_t from_ns, int64_t to_ns)
+{
+    ARRAY_EACH (it, *all) {
+        if (it->kind == INCIDENT_PROCESS && it->member == member && it->from_ns <= to_ns &&
+            it->to_ns >= from_ns && etcd_minor(it->version) == 4) {
+            return it;
+        }
+    }
+    return NULL;
+}
+
 /* Since 3.5, the member that gets a password proposes only its hash, in a field that 3.4 ignores.
  */
 static bool lacks_hashed_password(const struct bug *bug, struct verifier *a, struct deviation *d)
 {
-    const struct exchange *x = d->query->x;
-    if (x->call->method != METHOD_AUTHENTICATE || d->query->error != ERR_ETCD_AUTH_FAILED) {
+    struct permission_query success = *d->query;
+    const struct call *call = success.x->call;
+    success.error = 0;
+    if (call->method != METHOD_AUTHENTICATE || d->query->error != ERR_ETCD_AUTH_FAILED ||
+        !permissions_allow(a, &success)) {
         return false;
     }
-    const Etcdserverpb__AuthenticateRequest *login = call_request(x->call, a->scratch);
+    const Etcdserverpb__AuthenticateRequest *login = call_request(call, a->scratch);
     size_t count = 0;
     const struct exchange *const *changes = permissions_changes(a, &count);
     const struct exchange *last = NULL;
     for (size_t i = 0; i < count; i++) {
-        if (changes[i]->call->sent_ns < x->call->end_ns && !call_is_refused(changes[i]->call) &&
-            password_set_by(a, changes[i]->call, login->name) != NULL) {
+        const struct call *change = changes[i]->call;
+        const char *password = password_set_by(a, change, login->name);
+        if (change->sent_ns < call->end_ns && !call_is_refused(change) && password != NULL &&
+            strcmp(password, login->password) == 0) {
             last = changes[i];
         }
     }
-    size_t member = verifier_member(a, x);
-    return last != NULL && verifier_etcd_minor(a, last) >= 5 &&
-           etcd_minor(incident_version(a->facts->incidents, member, last->call->sent_ns)) == 4 &&
-           verifier_allows(a, bug, member, last->call->sent_ns,
-                           "the member ran etcd 3.4 when a newer one got the password at %s",
-                           verifier_seconds(a, last->call->sent_ns));
+    size_t member = verifier_member(a, success.x);
+    size_t proposer = last != NULL ? verifier_member(a, last) : SIZE_MAX;
+    if (member == SIZE_MAX || proposer == SIZE_MAX) {
+        return false;
+    }
+    const struct incidents *all = a->facts->incidents;
+    int64_t set_ns = last->call->sent_ns;
+    const struct incident *old = process_of_3_4(all, member, set_ns, call->end_ns);
+    return old != NULL && etcd_minor(incident_version(all, proposer, set_ns)) >= 5 &&
+           verifier_allows(a, bug, member, old->from_ns,
+                           "%s ran etcd 3.4 after a newer member got the password at %s", old->name,
+                           verifier_seconds(a, set_ns));
 }
 
 static bool is_right_without_root_role(struct verifier *a, struct permission_query q)
@@ -429,8 +453,8 @@ static const struct bug rows[] = {
      .hazard = true,
      .fixed = {"3.5.0"},
      .what = "a member of 3.4 rejects a password that was set through a member of 3.5",
-     .evidence = "the member that rejects the login ran etcd 3.4 when a newer one got the user's "
-                 "last password",
+     .evidence = "the member that rejects the login ran etcd 3.4 after a newer one got that "
+                 "password",
      .needs = WITH_AUTH,
      .claims = CLAIMS({.deviation = DEVIATION_AUTH_RESPONSE, .allows = lacks_hashed_password})},
     {.name = "old-user-record-diverges",

@@ -63,7 +63,8 @@ static void follower_lags_until_it_is_unblocked(int64_t blocked_ns, index_t then
     becomes(0, OBS_LEADER, 0xa);
     shows(1, 8, 2);
     at(S(1) + journal->oracle.bound_ns);
-    fails_with(RULE_CATCHES_UP, (struct breach){.text = "", .members = bit(0) | bit(1)});
+    fails_with(RULE_CATCHES_UP,
+               (struct breach){.text = "", .members = bit(0) | bit(1), .origin.from_ns = S(1)});
     journal_add_deferred(journal);
     at(blocked_ns + SEC_NS);
     logs(1, "timed out sending read state", "");
@@ -89,7 +90,8 @@ static void serves_after_a_failed_publish(int64_t response_ns)
     at(response_ns);
     answer(METHOD_RANGE, 1, "");
     at(now);
-    fails(RULE_SERVED, "");
+    fails_with(RULE_SERVED, (struct breach){.op = &(struct op){
+                                                .client = "c", .call_ns = S(4), .return_ns = now}});
 }
 
 KNOWN(snapshot_meets_the_first_publish, "lost-publish-delays-clients", "3.5.30")

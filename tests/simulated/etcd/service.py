@@ -68,6 +68,15 @@ timeline:
   - {at: 501ms, ctl: "member promote ${n3.id}", via: n1, expect: {outcome: refused}}
 until: 1s""", members="n1, n2")
 
+    def test_a_member_that_reads_a_dead_stream_may_miss_the_restart_of_its_peer(self):
+        self.run_scenario(FAST % "" + """audit: none
+timeline:
+  - {at: 5500ms, power-off: n3, for: 50ms}
+  - {at: 5800ms, crash: n3, for: 50ms}
+  - {at: 6200ms, ctl: "move-leader ${n2.id}", via: n1}
+  - {at: 8s, ctl: "member add n4 --learner --peer-urls=${n4.peer}", via: n2, expect: ok}
+until: 9s""")
+
     def test_a_sole_voter_counts_as_elected_before_it_serves_clients(self):
         said = self.run_scenario(FAST % ", strict-reconfig-check: false" + """audit: none
 timeline:

@@ -54,6 +54,13 @@ static void test_a_candidate_may_first_reject_the_pre_vote_of_a_rival(void **sta
     assert_false(is_blamed(ASKS(2), FOLLOWS(3, 0), CAMPAIGNS(3)));
 }
 
+/* A response to the old leader has waited for its connection, and leaves after the pre-votes. */
+static void test_a_late_message_does_not_undo_the_pre_votes(void **state)
+{
+    (void)state;
+    assert_false(is_blamed(ASKS(2), FOLLOWS(2, 7), CAMPAIGNS(3)));
+}
+
 static void test_a_follower_needs_new_pre_votes_to_campaign(void **state)
 {
     (void)state;
@@ -67,6 +74,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_candidate_may_first_reject_the_pre_vote_of_a_rival),
+        cmocka_unit_test(test_a_late_message_does_not_undo_the_pre_votes),
         cmocka_unit_test(test_a_follower_needs_new_pre_votes_to_campaign),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

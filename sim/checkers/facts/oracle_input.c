@@ -4,6 +4,22 @@
 
 #define BEHIND_ENTRIES 5000 /* number of log entries that etcd keeps for slow followers */
 
+/* True if the process has yet to join, and expects other members than the cluster has now. It is
+ * then refused, unless it asks a member that lags behind. */
+static bool expects_other_members(const struct journal *journal, const struct member_view *m)
+{
+    const struct oracle_config *config = &journal->newest;
+    if (m->expected == 0) {
+        return false;
+    }
+    for (size_t i = 0; i < journal->member_count; i++) {
+        if ((m->expected & bit(i)) != 0 && !config_has(config, journal->members[i].id)) {
+            return true;
+        }
+    }
+    return (size_t)__builtin_popcountll(m->expected) != config->voter_count + config->learner_count;
+}
+
 static void view_member(struct facts *facts, size_t i)
 {
     const struct member_view *m = &facts->journal->members[i];
@@ -16,6 +32,7 @@ static void view_member(struct facts *facts, size_t i)
     /* The others refuse a member whose disk was replaced, but it may never learn that. A member
      * that has lost entries does not vote until it has them again. */
     o->leaving = m->stopping || m->wiped || m->rejoining || (m->lacks_writes && m->fetching) ||
+                 expects_other_members(facts->journal, m) ||
                  (m->config.voter_count > 0 && m->published && !config_has(&m->config, m->id));
     if (!m->spec->startable) {
         return;

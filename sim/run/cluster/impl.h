@@ -17,6 +17,8 @@ static inline int64_t cluster_now(const struct cluster *cluster)
 void member_join_newest(struct member *m);
 /* Gives a member this ID of the newest configuration, and the settings to join. */
 void member_join_as(struct member *m, member_id_t id);
+/* Returns the set of members in a value of --initial-cluster; 0 if it has an unknown address. */
+uint64_t cluster_members_in(const struct cluster *cluster, struct slice initial_cluster);
 
 /* logged_config.c: `text` is one or more lines of the log of a polled member. */
 void member_logged(struct member *m, struct slice text);

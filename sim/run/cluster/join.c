@@ -146,6 +146,21 @@ static size_t find_by_url(const struct cluster *cluster, struct slice url)
     return SIZE_MAX;
 }
 
+uint64_t cluster_members_in(const struct cluster *cluster, struct slice initial_cluster)
+{
+    uint64_t set = 0;
+    while (initial_cluster.len > 0) {
+        struct slice url = take(&initial_cluster, ",");
+        (void)take(&url, "=");
+        size_t member = find_by_url(cluster, url);
+        if (member == SIZE_MAX) {
+            return 0;
+        }
+        set |= bit(member);
+    }
+    return set;
+}
+
 const struct listed *cluster_listed(const struct cluster *cluster, size_t member)
 {
     for (size_t i = 0; i < cluster->list.count; i++) {

@@ -64,6 +64,9 @@ struct member_view {
     /* True if the member has the settings to join an existing cluster. */
     bool added;
     int64_t added_ns;
+    /* The members in --initial-cluster of a process that has yet to join; 0: it does not join, or
+     * they are not known. */
+    uint64_t expected;
     index_t last; /* of its log */
     /* etcd: the highest index that any of its processes has acknowledged to a leader */
     index_t acknowledged;

@@ -58,8 +58,8 @@ struct oracle_config {
 struct oracle_member {
     member_id_t id; /* ID of the member; 0: not known yet */
     bool running;   /* true if the process of the member runs and is not paused */
-    /* true if the member was asked to stop, knows of its removal or has lost data, but still
-     * runs: it may serve requests or not */
+    /* true if the member was asked to stop, knows of its removal, has lost data or joins with an
+     * outdated list of members, but still runs: it may serve requests or not */
     bool leaving;
     bool disk_works;
     bool published; /* true if the current process of the member serves clients */

@@ -186,6 +186,7 @@ static bool inquire_pair(struct inquiry *q, const struct flows *flows, size_t a,
                       inquiry_text(q, "read %zu appends of the leader %s, and responded to none",
                                    out->appends.count, name));
     } else if (out->appends_sent == 0 && back->heartbeat_responses >= REPEATED &&
+               leader_at(q->journal, q->origin.to_ns) == a &&
                (out->commit < highest_commit(q, flows, a) || out->commit == 0)) {
         q->origin.from_ns = q->origin.acted_ns = last_append_ns(q, a, b, &since);
         q->origin.to_ns = MIN(q->origin.to_ns, q->origin.from_ns + CLOSE_NS);

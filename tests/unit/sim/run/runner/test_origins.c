@@ -93,6 +93,12 @@ static void test_a_leader_that_sends_entries_to_nobody_is_blamed(void **state)
     assert_culprit(*state, "n1, which leads, and has sent neither entries nor a snapshot to n2");
 }
 
+static void test_a_former_leader_that_reads_late_responses_is_not_blamed(void **state)
+{
+    repeat(*state, "n3", "n2", (struct etcd_message){.type = ETCD_HEARTBEAT_RESULT}, true);
+    assert_culprit(*state, "no single member");
+}
+
 static void test_a_leader_that_drops_proposals_is_blamed(void **state)
 {
     exchange_heartbeats(*state, "n2", 9);
@@ -158,6 +164,7 @@ int main(void)
         STALL_TEST(test_a_stall_is_dated_by_the_first_ignored_requests),
         STALL_TEST(test_a_voter_that_ignores_requests_of_a_past_term_is_not_blamed),
         STALL_TEST(test_a_leader_that_sends_entries_to_nobody_is_blamed),
+        STALL_TEST(test_a_former_leader_that_reads_late_responses_is_not_blamed),
         STALL_TEST(test_a_leader_that_drops_proposals_is_blamed),
         STALL_TEST(test_a_voter_that_no_request_reaches_is_not_blamed),
         STALL_TEST(test_a_voter_that_refuses_without_campaigning_is_blamed),

@@ -6,13 +6,14 @@ struct limits limits_of(const struct oracle_timeouts *t)
 {
     int64_t election_ns = t->election_ns;
     int64_t write_ns = oracle_delay_ns(t);
+    int64_t heartbeat_ns = election_ns / 5;
     return (struct limits){
         .write_ns = write_ns,
         .accepted_ns = 500 * MS_NS + write_ns,
         .local_ns = SEC_NS + write_ns,
         /* A lost read round is repeated after half a second. A login reads, hashes and writes. */
         .prompt_ns = SEC_NS + election_ns / 5 + 3 * write_ns,
-        .heartbeat_ns = election_ns / 5,
+        .heartbeat_ns = heartbeat_ns,
         .request_timeout_ns = 5 * SEC_NS + 2 * election_ns,
         .request_least_ns = 5 * SEC_NS + 2 * t->election_least_ns,
         .lease_applied_ns = SEC_NS, /* its applyTimeout */
@@ -47,7 +48,9 @@ struct limits limits_of(const struct oracle_timeouts *t)
         /* A leader checks once in each election timeout, so it may take two of them. A new
          * voter counts as heard until the next check. */
         .step_down_ns = 3 * election_ns + write_ns,
-        .hand_over_ns = election_ns / 2,
+        /* Slow messages and syncs need more than half an election timeout. etcd looks for the new
+         * leader once in each heartbeat interval. */
+        .hand_over_ns = 4 * write_ns <= election_ns ? election_ns / 2 : 2 * write_ns + heartbeat_ns,
         .transfer_ns = election_ns,
         .snapshot_silent_ns = 10 * election_ns,
         .promotion_ns = 3 * election_ns + write_ns,

@@ -168,10 +168,12 @@ static inline bool has_live_streams(const struct facts *facts, enum rule_name ru
     return rule_needs(facts->journal, rule, NEED_SOUND_LINKS, !waits);
 }
 
-static inline bool has_quick_writes(const struct facts *facts, enum rule_name rule)
+/* True if a leadership transfer fits into the election timeout after which a leader gives it up. */
+static inline bool has_time_to_transfer(const struct facts *facts, enum rule_name rule)
 {
+    const struct oracle_timeouts *t = &facts->journal->oracle.timeouts;
     return rule_needs(facts->journal, rule, NEED_QUICK_WRITES,
-                      2 * facts->limits.write_ns <= facts->limits.hand_over_ns);
+                      2 * facts->limits.write_ns <= MAX(t->election_least_ns, t->election_ns / 2));
 }
 
 /* leader_deadline.c */

@@ -229,7 +229,8 @@ static bool drains_clients(const struct facts *facts, size_t member, int64_t sin
 static bool has_to_hand_over(const struct facts *facts, int64_t since_ns)
 {
     struct journal *journal = facts->journal;
-    return is_due(facts, RULE_HANDS_OVER, since_ns) && has_quick_writes(facts, RULE_HANDS_OVER) &&
+    return is_due(facts, RULE_HANDS_OVER, since_ns) &&
+           has_time_to_transfer(facts, RULE_HANDS_OVER) &&
            rule_needs(journal, RULE_HANDS_OVER, NEED_LONE_REQUEST,
                       !met_other_request(journal, since_ns - journal->oracle.bound_ns));
 }

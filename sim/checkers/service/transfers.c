@@ -15,23 +15,12 @@ static bool met_other_request(const struct journal *journal, const struct call *
     return false;
 }
 
-/* Returns half an election timeout, or more if the messages and syncs of a transfer need that. etcd
- * looks for the new leader once in each heartbeat interval. */
-static int64_t limit_ns(const struct limits *limits)
-{
-    return 2 * limits->write_ns <= limits->hand_over_ns
-               ? limits->hand_over_ns
-               : 2 * limits->write_ns + limits->heartbeat_ns;
-}
-
 /* True if the target was in the quorum of *must* until this time, and the transfer fits into the
  * election timeout after which the leader gives it up. */
 static bool had_to_succeed(const struct facts *facts, const struct call *call, int64_t due_ns)
 {
     struct journal *journal = facts->journal;
-    bool fits = 2 * facts->limits.write_ns <=
-                MAX(journal->oracle.timeouts.election_least_ns, facts->limits.hand_over_ns);
-    if (due_ns > journal->end_ns || !rule_needs(journal, RULE_TRANSFER, NEED_QUICK_WRITES, fits) ||
+    if (due_ns > journal->end_ns || !has_time_to_transfer(facts, RULE_TRANSFER) ||
         !deadline_applies(facts, RULE_TRANSFER, call->sent_ns, due_ns) ||
         oracle_track_during(&journal->oracle.writes, call->sent_ns, due_ns) != ORACLE_MUST) {
         return false;
@@ -54,7 +43,7 @@ void check_transfers(const struct facts *facts)
         if (call->method != METHOD_MOVE_LEADER || call->sent_order == CALL_NONE) {
             continue;
         }
-        int64_t due_ns = call->sent_ns + limit_ns(&facts->limits);
+        int64_t due_ns = call->sent_ns + facts->limits.hand_over_ns;
         bool refused = call->end_ns <= due_ns && call->end != CALL_END_OK;
         if (refused || !had_to_succeed(facts, call, due_ns) ||
             !rule_needs(journal, RULE_TRANSFER, NEED_LONE_REQUEST,

@@ -78,6 +78,10 @@ static const struct example {
      "raft.(*node).TransferLeadership", FUNCTION_DOES_NOTHING},
     {RULE_HANDS_OVER, THREE "timeline: [{at: 6s, stop: n1}]\nuntil: 8s\n",
      SERVER "TransferLeadership", FUNCTION_DOES_NOTHING},
+    /* A write needs over a quarter of the election timeout. */
+    {RULE_HANDS_OVER,
+     THREE "machines: {latency: 24ms, sync: 12ms}\ntimeline: [{at: 8s, stop: n1}]\nuntil: 10s\n",
+     SERVER "TransferLeadership", FUNCTION_DOES_NOTHING},
     {RULE_ELECTION_ENDS,
      ONE "learners: [n2]\ntimeline: [{ctl: 'member promote ${n2.id}'}, {at: 1s, partition: "
          "{isolate: n1}, for: 4s}]\nuntil: 15s\n",

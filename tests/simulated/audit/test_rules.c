@@ -139,6 +139,13 @@ static const struct example {
      FUNCTION_DOES_NOTHING},
     {RULE_OLD_FILES, SNAPSHOTS "timeline: [" PUTS ", {crash: n1, for: 100ms}]\nuntil: 6s\n",
      SERVER "purgeFile", FUNCTION_DOES_NOTHING},
+    /* The restarted member sets its empty snapshot aside, and takes it again under the same name.
+     */
+    {RULE_OLD_FILES,
+     SNAPSHOTS "timeline: [" PUTS
+               ", {at: 1s, crash: {member: n1, op: write, file: .snap}, for: 2s}, "
+               "{at: 1100ms, calls: [{Put: {key: a}, times: 2}]}]\nuntil: 8s\n",
+     SERVER "purgeFile", FUNCTION_DOES_NOTHING},
     {RULE_COMPACTION_ENDS, COMPACTS, "mvcc.(*store).scheduleCompaction", FUNCTION_HANGS},
     {RULE_COMPACTION_ENDS, COMPACTS, "backend.(*batchTx).UnsafeDelete", FUNCTION_DOES_NOTHING},
     {RULE_AUTO_COMPACTION,

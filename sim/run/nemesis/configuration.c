@@ -93,9 +93,25 @@ static bool is_picked(const struct nemesis *nemesis, const char *name, uint64_t 
     return rng_below(&rng, one_in) == 0;
 }
 
+/* True if clients send over 100 requests per second, however late the responses are. */
+static bool has_fast_open_load(const struct scenario *s)
+{
+    for (const struct load_spec *load = s->loads; load < s->loads + s->load_count; load++) {
+        if (load->open && load->rate > 0 && load->rate_ns / (int64_t)load->rate < 10 * MS_NS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True if a step or a workload depends on what the flag would change. */
 static bool conflicts(const struct scenario *s, const char *flag)
 {
+    if (strcmp(flag, "backend-batch-limit") == 0) {
+        /* A backend commit every few writes overloads the member, which the oracle calls a stall.
+         */
+        return has_fast_open_load(s);
+    }
     if (strcmp(flag, "wal-dir") == 0) {
         /* Tools, restores and replaced directories expect the WAL in the data directory. */
         bool uses_directory = s->data.given || (scenario_is_consensus_swarm(s) &&

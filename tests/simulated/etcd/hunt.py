@@ -171,6 +171,13 @@ class Configurations(Case):
             flags = self.quorate("run", file, ETCD, f"--seed={seed}", "--json")["drawn_flags"]
             self.assertIn(json.dumps(flags), stored)
 
+    def test_no_seed_picks_small_backend_batches_beside_a_fast_open_load(self):
+        for rate, picks in (("200/s", True), ("50/s open", True), ("200/s open", False)):
+            file = self.scenario(f"configuration: random\navoid: [repeated-urls, unix-socket]\nload: [{{rate: {rate}}}]\n"
+                                 "until: 100ms")
+            flags = self.quorate("run", file, ETCD, "--seed=18", "--json")["drawn_flags"]
+            self.assertEqual("--backend-batch-limit=1" in flags, picks, flags)
+
     def test_options_that_cannot_work_are_refused(self):
         for options, words, message in (("config-file, environment", [ETCD], "keep one"),
                                         ("peer-auto-tls", [ETCD], "needs `tls: members`"),

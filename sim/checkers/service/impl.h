@@ -72,9 +72,9 @@ struct complete_time {
     bool learners_checked;
 };
 
-/* A leader that was told to stop in such a time, and has no successor yet. */
+/* A leader that was told to stop while all voters were prompt, and has no successor yet. */
 struct hand_over {
-    uint64_t set; /* the members; 0: there is no such leader */
+    uint64_t set; /* the voters; 0: there is no such leader */
     size_t leader;
     term_t term;
     int64_t since_ns;
@@ -146,6 +146,7 @@ struct service_checkers {
     ARRAY(struct promotion) promotions;
     struct complete_time complete;
     struct hand_over hand_over;
+    struct hand_over next_hand_over; /* begins if the present leader is told to stop */
 };
 
 /* True unless the system blocks on disk writes, and the member's disk had a fault between the

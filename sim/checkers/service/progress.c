@@ -139,8 +139,8 @@ static void check_member(struct service_checkers *checkers, const struct member_
 
 /* Promotions and hand-overs ---------------------------------------------------------------------*/
 
-/* Returns the members of the leader's configuration if all are prompt and linked; otherwise 0. */
-static uint64_t all_prompt(const struct facts *facts, const struct member_view *leader)
+/* Returns the members of the leader's configuration that are prompt and linked. */
+static uint64_t prompt_members(const struct facts *facts, const struct member_view *leader)
 {
     const struct journal *journal = facts->journal;
     uint64_t set = 0;
@@ -148,8 +148,27 @@ static uint64_t all_prompt(const struct facts *facts, const struct member_view *
         bool well = prompt_now(facts, i) != NULL && can_follow(facts, &journal->members[i], leader);
         set |= well ? bit(i) : 0;
     }
+    return set;
+}
+
+/* Returns the members of the leader's configuration if all are prompt and linked; otherwise 0. */
+static uint64_t all_prompt(const struct facts *facts, const struct member_view *leader)
+{
+    uint64_t set = prompt_members(facts, leader);
     size_t count = leader->config.voter_count + leader->config.learner_count;
     return (size_t)__builtin_popcountll(set) == count ? set : 0;
+}
+
+/* The same for its voters. */
+static uint64_t all_voters_prompt(const struct facts *facts, const struct member_view *leader)
+{
+    uint64_t set = prompt_members(facts, leader);
+    for (size_t i = 0; i < facts->journal->member_count; i++) {
+        if (!config_votes(&leader->config, facts->journal->members[i].id)) {
+            set &= ~bit(i);
+        }
+    }
+    return (size_t)__builtin_popcountll(set) == leader->config.voter_count ? set : 0;
 }
 
 /* With DNS, the links between followers are in doubt. */
@@ -235,7 +254,7 @@ static bool has_to_hand_over(const struct facts *facts, int64_t since_ns)
                       !met_other_request(journal, since_ns - journal->oracle.bound_ns));
 }
 
-/* Follows a leader that was told to stop while all members were prompt. */
+/* Follows a leader that was told to stop while all voters were prompt. */
 static void check_hand_over(struct service_checkers *checkers)
 {
     struct journal *journal = checkers->journal;
@@ -274,17 +293,28 @@ static void check_hand_over(struct service_checkers *checkers)
     }
 }
 
+/* Begins to follow a leader that has been told to stop since the last call. */
+static void look_for_stop(struct service_checkers *checkers, const struct member_view *leader)
+{
+    struct hand_over *next = &checkers->next_hand_over;
+    const struct member_view *former = &checkers->journal->members[next->leader];
+    if (next->set != 0 && former->running && former->stopping) {
+        checkers->hand_over = *next;
+        checkers->hand_over.since_ns = journal_now(checkers->journal);
+    }
+    *next = (struct hand_over){0};
+    if (leader != NULL && leader->config.voter_count > 1) {
+        next->set = all_voters_prompt(checkers->facts, leader);
+        next->leader = leader->index;
+        next->term = leader->term;
+    }
+}
+
 static void look_at_complete(struct service_checkers *checkers, const struct member_view *leader)
 {
     const struct journal *journal = checkers->journal;
     struct complete_time *time = &checkers->complete;
-    const struct member_view *former = &journal->members[time->leader];
     uint64_t set = leader != NULL ? all_prompt(checkers->facts, leader) : 0;
-    if (time->set != 0 && former->running && former->stopping && former->config.voter_count > 1 &&
-        former->config.learner_count == 0) {
-        checkers->hand_over =
-            (struct hand_over){time->set, time->leader, time->term, journal_now(journal), false};
-    }
     if (set == 0) {
         time->set = 0;
     } else if (set != time->set || leader->term != time->term ||
@@ -327,6 +357,7 @@ void progress_update(struct service_checkers *checkers)
         check_member(checkers, &journal->members[i], leader);
     }
     look_at_complete(checkers, leader);
+    look_for_stop(checkers, leader);
     if (checkers->hand_over.set != 0) {
         check_hand_over(checkers);
     }

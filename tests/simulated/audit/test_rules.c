@@ -82,6 +82,10 @@ static const struct example {
     {RULE_HANDS_OVER,
      THREE "machines: {latency: 24ms, sync: 12ms}\ntimeline: [{at: 8s, stop: n1}]\nuntil: 10s\n",
      SERVER "TransferLeadership", FUNCTION_DOES_NOTHING},
+    /* A learner plays no part in it, even if it is down. */
+    {RULE_HANDS_OVER,
+     THREE "learners: [n4]\ntimeline: [{at: 0s, crash: n4}, {at: 6s, stop: n1}]\nuntil: 8s\n",
+     SERVER "TransferLeadership", FUNCTION_DOES_NOTHING},
     {RULE_ELECTION_ENDS,
      ONE "learners: [n2]\ntimeline: [{ctl: 'member promote ${n2.id}'}, {at: 1s, partition: "
          "{isolate: n1}, for: 4s}]\nuntil: 15s\n",

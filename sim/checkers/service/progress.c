@@ -151,24 +151,22 @@ static uint64_t prompt_members(const struct facts *facts, const struct member_vi
     return set;
 }
 
-/* Returns the members of the leader's configuration if all are prompt and linked; otherwise 0. */
-static uint64_t all_prompt(const struct facts *facts, const struct member_view *leader)
+/* Returns the voters of the leader's configuration if all of them are in `prompt`; otherwise 0. */
+static uint64_t all_voters_in(const struct journal *journal, const struct member_view *leader,
+                              uint64_t prompt)
 {
-    uint64_t set = prompt_members(facts, leader);
-    size_t count = leader->config.voter_count + leader->config.learner_count;
-    return (size_t)__builtin_popcountll(set) == count ? set : 0;
-}
-
-/* The same for its voters. */
-static uint64_t all_voters_prompt(const struct facts *facts, const struct member_view *leader)
-{
-    uint64_t set = prompt_members(facts, leader);
-    for (size_t i = 0; i < facts->journal->member_count; i++) {
-        if (!config_votes(&leader->config, facts->journal->members[i].id)) {
-            set &= ~bit(i);
-        }
+    uint64_t set = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        set |= config_votes(&leader->config, journal->members[i].id) ? prompt & bit(i) : 0;
     }
     return (size_t)__builtin_popcountll(set) == leader->config.voter_count ? set : 0;
+}
+
+/* Returns `prompt` if it has all voters and learners of the leader's configuration; otherwise 0. */
+static uint64_t all_members_in(const struct member_view *leader, uint64_t prompt)
+{
+    size_t count = leader->config.voter_count + leader->config.learner_count;
+    return (size_t)__builtin_popcountll(prompt) == count ? prompt : 0;
 }
 
 /* With DNS, the links between followers are in doubt. */
@@ -254,7 +252,17 @@ static bool has_to_hand_over(const struct facts *facts, int64_t since_ns)
                       !met_other_request(journal, since_ns - journal->oracle.bound_ns));
 }
 
-/* Follows a leader that was told to stop while all voters were prompt. */
+/* True if no follower's election timeout can have expired since this time. With slow writes the
+ * limit is longer than that, and a later successor does not prove a leadership transfer. */
+static bool precedes_timeouts(const struct facts *facts, int64_t since_ns)
+{
+    const struct oracle_timeouts *t = &facts->journal->oracle.timeouts;
+    int64_t first_ns = MAX(t->election_least_ns - facts->limits.heartbeat_ns, t->election_ns / 2);
+    return rule_needs(facts->journal, RULE_HANDS_OVER, NEED_QUICK_WRITES,
+                      journal_now(facts->journal) - since_ns <= first_ns);
+}
+
+/* Checks that a leader which was told to stop while all voters were prompt gets a successor. */
 static void check_hand_over(struct service_checkers *checkers)
 {
     struct journal *journal = checkers->journal;
@@ -264,7 +272,8 @@ static void check_hand_over(struct service_checkers *checkers)
     for (uint64_t rest = h->set; rest != 0; rest &= rest - 1) {
         const struct member_view *m = &journal->members[__builtin_ctzll(rest)];
         if (m->role == OBS_LEADER && m->running && m->term > h->term) {
-            if (has_to_hand_over(checkers->facts, h->since_ns)) {
+            if (has_to_hand_over(checkers->facts, h->since_ns) &&
+                precedes_timeouts(checkers->facts, h->since_ns)) {
                 rule_held(journal, RULE_HANDS_OVER);
             }
             h->set = 0;
@@ -293,8 +302,9 @@ static void check_hand_over(struct service_checkers *checkers)
     }
 }
 
-/* Begins to follow a leader that has been told to stop since the last call. */
-static void look_for_stop(struct service_checkers *checkers, const struct member_view *leader)
+/* Starts the deadline of a hand-over if the leader has been told to stop since the last call. */
+static void look_for_stop(struct service_checkers *checkers, const struct member_view *leader,
+                          uint64_t prompt)
 {
     struct hand_over *next = &checkers->next_hand_over;
     const struct member_view *former = &checkers->journal->members[next->leader];
@@ -304,17 +314,18 @@ static void look_for_stop(struct service_checkers *checkers, const struct member
     }
     *next = (struct hand_over){0};
     if (leader != NULL && leader->config.voter_count > 1) {
-        next->set = all_voters_prompt(checkers->facts, leader);
+        next->set = all_voters_in(checkers->journal, leader, prompt);
         next->leader = leader->index;
         next->term = leader->term;
     }
 }
 
-static void look_at_complete(struct service_checkers *checkers, const struct member_view *leader)
+static void look_at_complete(struct service_checkers *checkers, const struct member_view *leader,
+                             uint64_t prompt)
 {
     const struct journal *journal = checkers->journal;
     struct complete_time *time = &checkers->complete;
-    uint64_t set = leader != NULL ? all_prompt(checkers->facts, leader) : 0;
+    uint64_t set = leader != NULL ? all_members_in(leader, prompt) : 0;
     if (set == 0) {
         time->set = 0;
     } else if (set != time->set || leader->term != time->term ||
@@ -356,8 +367,9 @@ void progress_update(struct service_checkers *checkers)
         checkers->notes[i].progress.follows &= facts->leader.stays;
         check_member(checkers, &journal->members[i], leader);
     }
-    look_at_complete(checkers, leader);
-    look_for_stop(checkers, leader);
+    uint64_t prompt = leader != NULL ? prompt_members(facts, leader) : 0;
+    look_at_complete(checkers, leader, prompt);
+    look_for_stop(checkers, leader, prompt);
     if (checkers->hand_over.set != 0) {
         check_hand_over(checkers);
     }

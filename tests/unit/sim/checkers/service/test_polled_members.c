@@ -155,6 +155,33 @@ static void test_a_stopping_leader_may_wait_only_for_its_own_open_calls(void **s
     assert_true(is_blamed_for_no_successor("127.0.0.1:2", 10500));
 }
 
+/* n1 is told to stop at 10 s, writes need almost half an election timeout, and n2 leads at this
+ * time. */
+static bool counts_as_hand_over(int64_t elected_ms)
+{
+    begin();
+    journal->oracle.timeouts.election_ns = journal->oracle.timeouts.election_least_ns = SEC_NS;
+    facts->limits.heartbeat_ns = 200 * MS_NS;
+    facts->limits.write_ns = 480 * MS_NS;
+    facts->limits.hand_over_ns = 1160 * MS_NS;
+    checkers->hand_over =
+        (struct hand_over){.set = 7, .leader = N1, .term = 2, .since_ns = 10 * SEC_NS};
+    journal->members[N2].role = OBS_LEADER;
+    journal->members[N2].term = 3;
+    at(elected_ms);
+    progress_update(checkers);
+    bool has_held = journal->tally.rules[RULE_HANDS_OVER].held > 0;
+    assert_false(ends_with(RULE_HANDS_OVER));
+    return has_held;
+}
+
+static void test_a_leader_elected_after_a_timeout_does_not_count_as_a_hand_over(void **state)
+{
+    (void)state;
+    assert_true(counts_as_hand_over(10700));
+    assert_false(counts_as_hand_over(11100));
+}
+
 /* No heartbeat of n1 is seen from 2 s to 2.5 s. Its stream to n2 ends and is renewed at these
  * times. */
 static bool is_blamed_for_a_gap(int64_t ended_ms, int64_t renewed_ms)
@@ -187,6 +214,7 @@ int main(void)
         cmocka_unit_test(test_the_log_dates_the_step_down_of_a_leader_that_serves_no_clients),
         cmocka_unit_test(test_a_removed_member_may_wait_for_its_requests_after_a_recent_partition),
         cmocka_unit_test(test_a_stopping_leader_may_wait_only_for_its_own_open_calls),
+        cmocka_unit_test(test_a_leader_elected_after_a_timeout_does_not_count_as_a_hand_over),
         cmocka_unit_test(test_heartbeats_may_be_missing_only_while_their_stream_is_renewed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -108,8 +108,7 @@ static bool has_fast_open_load(const struct scenario *s)
 static bool conflicts(const struct scenario *s, const char *flag)
 {
     if (strcmp(flag, "backend-batch-limit") == 0) {
-        /* A backend commit every few writes overloads the member, which the oracle calls a stall.
-         */
+        /* Frequent backend commits would overload the member, and that counts as a stall. */
         return has_fast_open_load(s);
     }
     if (strcmp(flag, "wal-dir") == 0) {

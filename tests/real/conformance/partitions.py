@@ -88,26 +88,26 @@ class Player(run_session.Player):
         elif step.text.startswith("peer port of infra1 closed to incoming packets"):
             self.network.silence(PEERS[1])
         elif count and self.ctl is not None and step.section == "A":
-            self.put_through(count.group(1), step)
+            self.check_put_reaches(count.group(1), step)
         else:
             super().note(step)
 
-    def puts_at(self, port):
+    def count_puts(self, port):
         """Returns how many Put requests the member with this client port has received."""
         metrics = self.curl(f"curl http://127.0.0.1:{port}/metrics")[0]
         return sum(int(line.split()[-1]) for line in metrics if re.match(r'grpc_server_started_total\{.*"Put"', line))
 
-    def put_through(self, member, step):
+    def check_put_reaches(self, member, step):
         """Checks that a command with all endpoints uses this member if its connection is ready first. The scheduler
         decides that order in the transcript, and may never favour a member, so here the others lose their packets."""
         own = self.client[member]
-        before = self.puts_at(own)
+        before = self.count_puts(own)
         for port in CLIENTS:
             if port != own:
                 self.network.silence(port)
         out, err, _, _ = self.machine.shell(f"etcdctl {ALL} put k v", client=self.ctl)
         self.network.mend()
-        received = self.puts_at(own) - before
+        received = self.count_puts(own) - before
         if (out, received) != (["OK"], 1):
             self.fail(step, [f"  with the other members unreachable, {member} received {received} puts", *out, *err])
 

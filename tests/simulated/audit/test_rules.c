@@ -82,7 +82,7 @@ static const struct example {
     {RULE_HANDS_OVER,
      THREE "machines: {latency: 24ms, sync: 12ms}\ntimeline: [{at: 8s, stop: n1}]\nuntil: 10s\n",
      SERVER "TransferLeadership", FUNCTION_DOES_NOTHING},
-    /* A learner plays no part in it, even if it is down. */
+    /* A crashed learner does not exempt the leader from transferring its leadership. */
     {RULE_HANDS_OVER,
      THREE "learners: [n4]\ntimeline: [{at: 0s, crash: n4}, {at: 6s, stop: n1}]\nuntil: 8s\n",
      SERVER "TransferLeadership", FUNCTION_DOES_NOTHING},
@@ -143,8 +143,7 @@ static const struct example {
      FUNCTION_DOES_NOTHING},
     {RULE_OLD_FILES, SNAPSHOTS "timeline: [" PUTS ", {crash: n1, for: 100ms}]\nuntil: 6s\n",
      SERVER "purgeFile", FUNCTION_DOES_NOTHING},
-    /* The restarted member sets its empty snapshot aside, and takes it again under the same name.
-     */
+    /* After the crash, etcd renames an empty snapshot as broken and writes that file again. */
     {RULE_OLD_FILES,
      SNAPSHOTS "timeline: [" PUTS
                ", {at: 1s, crash: {member: n1, op: write, file: .snap}, for: 2s}, "

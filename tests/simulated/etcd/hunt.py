@@ -171,7 +171,7 @@ class Configurations(Case):
             flags = self.quorate("run", file, ETCD, f"--seed={seed}", "--json")["drawn_flags"]
             self.assertIn(json.dumps(flags), stored)
 
-    def test_no_seed_picks_small_backend_batches_beside_a_fast_open_load(self):
+    def test_backend_batch_limit_is_not_picked_with_an_open_load_of_over_100_requests_per_second(self):
         for rate, picks in (("200/s", True), ("50/s open", True), ("200/s open", False)):
             file = self.scenario(f"configuration: random\navoid: [repeated-urls, unix-socket]\nload: [{{rate: {rate}}}]\n"
                                  "until: 100ms")

@@ -135,9 +135,19 @@
  *
  * The same holds for a name: after a failed sync of the directory, a later one may succeed without
  * it. A second batch proves that the segment's name was synced. Without one, the boot copies the
- * segment to spare.tmp and renames that to the segment's name. If there is no space for the copy, the
- * boot fails. Likewise, a spare that was an old segment may get that name back, so a boot removes it
- * and does not write to it. */
+ * segment to spare.tmp, renames that to the segment's name, and syncs the directory. A crash leaves
+ * one of the two files under that name.
+ *
+ * If the disk is full, or spare.tmp cannot be removed, the boot instead renames the segment to
+ * NAME.renaming and back, and syncs the directory. After a crash between the renames, the next boot
+ * renames the file back before it reads the log. Releases up to 0.7.0 refuse a directory with that
+ * name, so they cannot overlook the segment; the copy is the first choice because they can open every
+ * state that it leaves.
+ *
+ * A power failure can also bring an old name back. A spare that was an old segment may get that name
+ * again, and a segment whose name was renewed without a copy may get the name spare.tmp as a second
+ * one. So if a segment was ever removed or a name renewed, a boot removes the spare and does not
+ * write to it. */
 /* clang-format on */
 #include "format.h"
 
@@ -220,14 +230,22 @@ void wal_format_name(char *name, uint64_t sequence, index_t first)
     ASSERT(len == WAL_NAME_BYTES);
 }
 
+bool wal_name_is_temporary(const char *text)
+{
+    size_t len = strlen(text);
+    size_t suffix = strlen(WAL_RENAMING);
+    return len > suffix && strcmp(text + len - suffix, WAL_RENAMING) == 0;
+}
+
 bool wal_parse_name(const char *text, struct wal_name *name)
 {
+    size_t len = strlen(text) - (wal_name_is_temporary(text) ? strlen(WAL_RENAMING) : 0);
     *name = (struct wal_name){1, 1, true};
-    if (strcmp(text, "0000000000000001.wal") == 0) {
+    if (slice_eq_str(slice_of(text, len), "0000000000000001.wal")) {
         return true;
     }
     name->v1 = false;
-    return strlen(text) == WAL_NAME_BYTES && text[16] == '-' && strcmp(text + 33, ".wal") == 0 &&
+    return len == WAL_NAME_BYTES && text[16] == '-' && memcmp(text + 33, ".wal", 4) == 0 &&
            slice_hex_to_u64(slice_of(text, 16), &name->sequence) == 0 &&
            slice_hex_to_u64(slice_of(text + 17, 16), &name->first) == 0 && name->sequence > 0 &&
            name->first > 0;

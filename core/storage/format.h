@@ -13,6 +13,8 @@
 #define WAL_VERSION         2
 /* Length of a segment's file name: two numbers of 16 digits, "-" and ".wal". */
 #define WAL_NAME_BYTES 37
+/* Appended to the name of the last segment for a moment, while a boot renews that name. */
+#define WAL_RENAMING ".renaming"
 
 /* Writes the header of a new segment and sets the tail to the position of its first record. */
 void wal_write_header(struct buf *out, const struct wal_header *header, struct wal_tail *tail);
@@ -34,5 +36,7 @@ void wal_write_persist(struct buf *out, struct wal_tail *tail, uint64_t mark,
 
 /* Writes "SEQUENCE-FIRST.wal" into `name`, which holds WAL_NAME_BYTES + 1 bytes. */
 void wal_format_name(char *name, uint64_t sequence, index_t first);
+/* True if the name ends in WAL_RENAMING. */
+bool wal_name_is_temporary(const char *text);
 
 #endif

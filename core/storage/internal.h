@@ -274,6 +274,9 @@ void storage_sync_dirs(struct storage *s, void (*after)(struct storage *, int));
  * that was a segment, and renews the name of the last segment. To be called after the BOOT record
  * is written. */
 void storage_renew_name(struct storage *s, void (*after)(struct storage *, int));
+/* Called with the names of the log's directory in `req`. If a segment has its temporary name, frees
+ * the names, begins to rename that file back or to remove it, and returns true. */
+bool storage_finish_renaming(struct storage *s, void (*after)(struct storage *, int));
 void storage_drop_opening(struct storage *s);
 
 /* Prepares the first batch, which begins at the tail of the log. */

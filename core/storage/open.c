@@ -16,6 +16,7 @@ static void locked(struct storage *s, int status);
 static void member_listed(struct storage *s, int status);
 static void list_log(struct storage *s, int status);
 static void listed(struct storage *s, int status);
+static void renaming_finished(struct storage *s, int status);
 static void open_segment(struct storage *s);
 static void opened(struct storage *s, int status);
 static void sized(struct storage *s, int status);
@@ -191,6 +192,9 @@ static void listed(struct storage *s, int status)
         storage_place_lock(s, list_log);
         return;
     }
+    if (storage_finish_renaming(s, renaming_finished)) {
+        return;
+    }
     bool known = true;
     for (size_t i = 0; i < s->req.count && known; i++) {
         known = take_name(s, s->req.names[i]);
@@ -207,6 +211,13 @@ static void listed(struct storage *s, int status)
         s->before_gap = find_gap(s);
         s->reading = s->before_gap;
         open_segment(s);
+    }
+}
+
+static void renaming_finished(struct storage *s, int status)
+{
+    if (!stumbled(s, status, "rename or remove the file *" WAL_RENAMING " in", s->wal_dir)) {
+        list_log(s, 0);
     }
 }
 

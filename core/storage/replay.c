@@ -537,6 +537,10 @@ static int take_records(struct wal_replay *r, struct slice file, bool last, stru
             (!is_repairable(record.type) || !push_corrupt(r, before.offset))) {
             return fail(r, ERR_CORRUPT, before.offset, "a corrupt record, followed by valid ones");
         }
+        if (record.type == WAL_BOOT && record.mark == WAL_HEADER_BYTES &&
+            before.offset > WAL_HEADER_BYTES) {
+            r->has_renewed_name = true;
+        }
         r->mark = record.mark > r->mark ? record.mark : r->mark;
         if (step == WAL_CORRUPT && last && proof > r->mark) {
             /* The record with this mark may be in the torn tail, which will be cut. */

@@ -61,7 +61,7 @@ struct wal_name {
 /* One segment ----------------------------------------------------------------------------------*/
 
 /* Reads the sequence number and first index from the name of a segment. Returns false if it is not
- * the name of one. */
+ * the name of one. The temporary name that a crash during a boot may leave is accepted too. */
 bool wal_parse_name(const char *text, struct wal_name *name);
 /* True for names that a file system creates in its root directory (lost+found and hidden names),
  * because a data directory may be such a root. No version of the log or the snapshots uses these
@@ -128,7 +128,8 @@ struct wal_replay {
     size_t segments;
     index_t segment_max; /* the highest index of an entry in the last segment */
     uint64_t mark; /* every byte before this offset was durable when the last record was written */
-    struct wal_tail tail; /* the position after the last complete unit */
+    bool has_renewed_name; /* a boot has found a segment with only its first batch */
+    struct wal_tail tail;  /* the position after the last complete unit */
     uint64_t torn; /* length of the torn tail; bytes of an earlier use of the file do not count */
     /* Corrupt records whose heads are intact, so that their types and lengths are known. */
     uint64_t *corrupt; /* offsets of these records in the last segment */

@@ -505,29 +505,6 @@ static void test_every_operation_of_a_boot_may_fail(void **state)
     }
 }
 
-static void test_a_boot_without_space_for_a_copy_fails_until_there_is_space(void **state)
-{
-    (void)state;
-    boot_fresh();
-    stop_cleanly();
-    start();
-    m.disk.fail_op = FLAT_RENAME;
-    m.disk.fail_err = ERR_NO_SPACE;
-    flat_settle(&m.disk);
-    assert_int_equal(m.status, ERR_NO_SPACE);
-    assert_non_null(strstr(storage_words(m.storage), "cannot renew the name of " PATH));
-    stop_cleanly();
-    boot_again();
-    assert_int_equal(m.status, 0);
-    persist(1, 1, 2, 0);
-    storage_flush(m.storage);
-    flat_settle(&m.disk);
-    stop_cleanly();
-    boot_again();
-    assert_int_equal(m.last, 2);
-    stop_cleanly();
-}
-
 static void test_closing_at_any_moment_ends_clean(void **state)
 {
     (void)state;
@@ -715,7 +692,6 @@ int main(void)
         unit(test_unknown_files_and_etcds_directory_are_refused),
         unit(test_corruption_is_reported_with_file_and_offset),
         unit(test_every_operation_of_a_boot_may_fail),
-        unit(test_a_boot_without_space_for_a_copy_fails_until_there_is_space),
         unit(test_closing_at_any_moment_ends_clean),
         unit(test_no_acknowledged_entry_is_lost_by_a_crash_at_any_operation),
         unit(test_torn_tail_is_truncated_at_any_byte),

@@ -47,9 +47,18 @@ static void sim_add_machine(struct machine *machine)
     ASSERT(err == 0 && host_machine(*host) == number_of(machine));
 }
 
+/* Nodes need different names, but a scenario may give a member the name of one of Quorate's own
+ * tasks, such as `app`. The later task then gets its number as a suffix. */
 static void sim_add_task(struct task *task)
 {
-    struct node *node = node_new(simulated_host(task->machine), task->name);
+    struct platform *platform = task->machine->platform;
+    struct buf name = {.mem = platform->mem};
+    buf_add_str(&name, task->name);
+    if (node_find(simulated_world(platform), task->name) != NULL) {
+        buf_printf(&name, "#%u", task->number);
+    }
+    struct node *node = node_new(simulated_host(task->machine), buf_cstr(&name));
+    buf_fini(&name);
     ASSERT(node_number(node) == task->number);
     ((struct simulated_task *)task)->node = node;
 }

@@ -268,6 +268,10 @@ class Commands(Case):
             self.assertIn("\n -- true", self.quorate(command, "--db", "beside.db", code=2))
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", "beside.db", "--", "true"))
 
+    def test_a_member_may_have_the_name_of_the_command(self):
+        (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: [app]\nuntil: 1s\n")
+        self.assertIn("ends with code 0", self.quorate("run", "t.yaml", "--", "true"))
+
     def test_printed_commands_repeat_the_run(self):
         beside = ["--wait", "9s", "--", "sh", "-c", "echo 'it'\\''s'; sleep 1"]
         said = self.quorate("run", self.failing(), "--twice", "--app", TURNS, *beside, code=7)

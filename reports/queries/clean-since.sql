@@ -3,12 +3,9 @@
 -- build that had the failure, in "failed" of its "runs"; p = failed / runs is the old rate. "Clean
 -- seeds" (n) are different seeds that passed in later builds. A fault that still had the old rate
 -- would stay hidden in n runs with a probability of (1 - p)^n; "gone" is 100 % less that. One failed
--- run of few says little about p, and then "gone" says little, too. Failures that are still open
--- are left out.
-WITH open AS (SELECT * FROM open_failure WHERE status IN ('regression', 'undecided', 'open')),
-     still_open AS (SELECT identifier FROM open
-                    UNION SELECT r.identifier FROM reproducer r JOIN open ON r.failure = open.id),
-     counts AS (SELECT scenario, until, count(*) AS runs FROM tested_run GROUP BY scenario, until),
+-- run of few says little about p, and then "gone" says little, too. `quorate report` leaves out the
+-- failures that are still open.
+WITH counts AS (SELECT scenario, until, count(*) AS runs FROM tested_run GROUP BY scenario, until),
      by_build AS (SELECT scenario, identifier, fingerprint, is_legacy, build, until,
                          count(DISTINCT run) AS failed
                   FROM tested_failure GROUP BY scenario, identifier, until),
@@ -29,5 +26,4 @@ SELECT scenario,
        clean_seeds,
        round(100 * (1 - pow(1 - 1.0 * failed / runs, clean_seeds)), 1) AS gone_percent
 FROM clean JOIN counts USING (scenario, until)
-WHERE identifier NOT IN still_open
 ORDER BY gone_percent, scenario, identifier;

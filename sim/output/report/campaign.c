@@ -7,13 +7,36 @@
 #define ROWS_SHOWN 200
 #define PERCENT    "_percent"
 
-static const struct {
+/* This is no part of clean-since.sql, because users also run that file on results files of earlier
+ * releases, which lack these tables. */
+static const char without_open_failures[] =
+    "WHERE failure NOT IN (WITH open AS (SELECT id, identifier FROM open_failure "
+    "WHERE status IN ('regression', 'undecided', 'open')) SELECT identifier FROM open "
+    "UNION SELECT r.identifier FROM reproducer r JOIN open ON r.failure = open.id) "
+    "ORDER BY gone_percent, scenario, failure";
+
+static const struct query {
     const char *file; /* name of the query's file in the folder reports/queries */
     const char *sql;
-} queries[] = {{"still-open.sql", query_still_open},  {"not-done.sql", query_not_done},
-               {"builds.sql", query_builds},          {"new-failures.sql", query_new_failures},
-               {"tolerated.sql", query_tolerated},    {"slower.sql", query_slower},
-               {"clean-since.sql", query_clean_since}};
+    const char *filter; /* clauses that select from its rows; NULL: all are shown */
+} queries[] = {{"still-open.sql", query_still_open, NULL},
+               {"not-done.sql", query_not_done, NULL},
+               {"builds.sql", query_builds, NULL},
+               {"new-failures.sql", query_new_failures, NULL},
+               {"tolerated.sql", query_tolerated, NULL},
+               {"slower.sql", query_slower, NULL},
+               {"clean-since.sql", query_clean_since, without_open_failures}};
+
+static const char *filtered_sql(const struct query *query, struct mem *mem)
+{
+    if (query->filter == NULL) {
+        return query->sql;
+    }
+    struct buf sql = {.mem = mem};
+    int len = (int)(strrchr(query->sql, ';') - query->sql);
+    buf_printf(&sql, "SELECT * FROM (%.*s) %s", len, query->sql, query->filter);
+    return buf_cstr(&sql);
+}
 
 static void say(struct buf *out, const char *text)
 {
@@ -189,7 +212,8 @@ int report_campaign(struct report_file *file, struct buf *out, struct buf *why)
         size_t start = out->len;
         size_t rows = 0;
         write_comment(queries[i].sql, file->mem, out);
-        err = sqlite3_prepare_v2(file->db, queries[i].sql, -1, &query, NULL) == SQLITE_OK
+        const char *sql = filtered_sql(&queries[i], file->mem);
+        err = sqlite3_prepare_v2(file->db, sql, -1, &query, NULL) == SQLITE_OK
                   ? write_rows(query, file->mem, &rows, out)
                   : ERR_FORMAT;
         if (err != 0) {

@@ -30,7 +30,7 @@ static const struct key_rule step_keys[] = {
     {"distinct", IN_ACTION(failpoint.distinct), "bool",
      "With true, `nth` skips the file operations that repeat a pattern; default: false"},
     {"within", IN_ACTION(failpoint.within_ns), "duration",
-     "Time after which the run goes on without the fault; default: it has to be reached"},
+     "Time after which the run continues without the fault; default: it has to be reached"},
 };
 
 bool failpoint_is_meant(const struct tree *t)

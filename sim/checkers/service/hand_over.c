@@ -1,6 +1,6 @@
 /* Checks that a leader which is told to stop while all voters are prompt gets a successor before
- * any election timeout expires. etcd first waits for the open calls of its clients, and goes on
- * leading meanwhile, so its limit starts after that. */
+ * any election timeout expires. etcd first waits for the open calls of its clients, and stays
+ * the leader meanwhile, so its limit starts after that. */
 #include <signal.h>
 
 #include "impl.h"

@@ -37,7 +37,7 @@ static bool had_prompt_leader(const struct facts *facts, const struct call *call
            facts_ordinary(facts, call->sent_ns, call->end_ns);
 }
 
-/* True if the member has given up waiting for its apply loop, in a call in which etcd does. */
+/* True if the call timed out waiting for the applied index, and etcd has such a wait in it. */
 static bool awaited_applied_index(const struct facts *facts, const struct call *call)
 {
     return call->end == CALL_END_ERROR &&

@@ -114,7 +114,7 @@ void wait_note_held(struct pipe *pipe)
     }
 }
 
-/* Returns the time from now until the next retransmission of what was lost at held_ns. */
+/* Returns the time from now until the next retransmission of the packet lost at held_ns. */
 static int64_t silence_ns(const struct pipe *pipe)
 {
     int64_t now_ns = net_of(pipe)->engine->now_ns;

@@ -28,8 +28,8 @@ struct failpoint {
     enum file_op op;
     const char *file;  /* a part of the path; NULL: any */
     uint64_t nth;      /* which pass is meant, from 1 */
-    bool distinct;     /* only the passes of file_patterns_add count */
-    int64_t within_ns; /* its step gives up after this time, which is no error; 0: never */
+    bool distinct;     /* `nth` counts only file operations with a new pattern */
+    int64_t within_ns; /* it is disarmed after this time, which is no error; 0: never */
 };
 
 /* True if a platform without failpoints runs the scenario without this one. The cases of a sweep
@@ -39,7 +39,7 @@ static inline bool failpoint_is_optional(const struct failpoint *at)
     return at->within_ns != 0 && at->function == NULL && !at->distinct;
 }
 
-/* How a run lists a step that has given up among what was not done. */
+/* The text in a run's `not_done` list for a failpoint that `within` has disarmed. */
 #define FAILPOINT_NOT_REACHED "was not reached in its time"
 
 /* The patterns of the file operations that a trap has seen. A pattern is an operation and the one

@@ -55,7 +55,7 @@ extern const struct net_options net_options_default;
  * allocates from the engine's memory. */
 struct net *net_new(struct engine *engine, const struct net_options *options);
 void net_free(struct net *net);
-/* Sets who is told when connections wait for a retransmission; NULL: nobody. */
+/* Sets the observer of connections that wait for a retransmission. It may be NULL. */
 void net_observe(struct net *net, struct tcp_observer *observer);
 
 /* Machines of the network -----------------------------------------------------------------------*/

@@ -232,7 +232,7 @@ struct gathering {
 static void gather(struct gathering *g, const struct tree *t)
 {
     ARRAY_ROOM(g->e->p->mem, g->items, g->count, g->cap);
-    g->items[g->count++] = (struct expanded){t, g->e->round, g->repeats, false};
+    g->items[g->count++] = (struct expanded){t, g->e->round, g->repeats, RELAY_NONE};
 }
 
 static struct tree *without(struct expansion *e, const struct tree *map, const char *key)
@@ -291,12 +291,13 @@ static void gather_label(struct gathering *g, const struct tree *t)
 
 static void gather_relay(struct gathering *g, const struct tree *t)
 {
-    const struct tree *steps = relay_steps(g->e->p, tree_get(t, "relay"));
-    gather_trigger(g, t, "relay");
+    const struct tree *steps = relay_steps(g->e->p, t, g->count + 1);
+    if (steps != NULL) {
+        gather_trigger(g, t, "relay");
+    }
     for (size_t i = 0; steps != NULL && i < steps->count; i++) {
         gather(g, steps->items[i]);
-        /* The rules say why a quorum has no leader, and whether that is a known bug. */
-        g->items[g->count - 1].may_be_skipped = tree_get(steps->items[i], "when") != NULL;
+        g->items[g->count - 1].relay_part = relay_part_of(steps->items[i]);
     }
     gather_label(g, t);
 }
@@ -347,10 +348,10 @@ static void gather_list(struct gathering *g, const struct tree *list, bool steps
             item = without(e, item, "if");
         }
         const struct tree *repeat = steps ? tree_get(item, "repeat") : NULL;
-        if (repeat != NULL) {
-            gather_repeat(g, item, repeat);
-        } else if (steps && tree_get(item, "relay") != NULL) {
+        if (steps && tree_get(item, "relay") != NULL) {
             gather_relay(g, expand(e, item));
+        } else if (repeat != NULL) {
+            gather_repeat(g, item, repeat);
         } else {
             gather(g, expand(e, item));
         }

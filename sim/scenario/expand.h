@@ -33,11 +33,16 @@ struct expanded {
     const struct tree *tree;
     int round; /* round of `repeat` to which the item belongs, from 1; 0: outside of `repeat` */
     struct position repeats; /* position in the file of the `repeat` to which the item belongs */
-    bool may_be_skipped;     /* like a step that `nemesis` has drawn */
+    enum relay_part relay_part;
 };
 size_t expand_list(struct expansion *e, const struct tree *list, bool steps,
                    struct expanded **items);
-/* relay.c: returns the list of steps for this value of `relay`; NULL after a mistake. */
-const struct tree *relay_steps(struct parser *p, const struct tree *t);
+
+/* relay.c */
+/* Returns the list of steps for this step with `relay`; NULL after a mistake. The keys that they
+ * write have `number`, which has to differ for each relay of a timeline. */
+const struct tree *relay_steps(struct parser *p, const struct tree *step, size_t number);
+/* Returns what one of these steps does. */
+enum relay_part relay_part_of(const struct tree *step);
 
 #endif

@@ -3,50 +3,89 @@
  * The member acknowledges writes in a bare quorum. It restarts, and forms a quorum with those that
  * have missed the writes, which are then read. While all members run, the leader repairs whatever
  * one of them has lost or mixed up, and no client notices. */
+#include "base/macros.h"
 #include "expand.h"
 
-#define WRITES 3
+/* Returns the name of the listed member at this place among those other than `member`. */
+static const char *other(const struct parser *p, size_t member, size_t place)
+{
+    return p->s->members[place < member ? place : place + 1].name;
+}
 
-/* Returns the names of the other listed members at the places [from, to), each after a comma. */
+/* Returns the names of the others at the places [from, to), each after a comma. */
 static const char *others(const struct parser *p, size_t member, size_t from, size_t to)
 {
     struct buf names = {.mem = p->mem};
     for (size_t place = from; place < to; place++) {
-        buf_printf(&names, ", %s", p->s->members[place < member ? place : place + 1].name);
+        buf_printf(&names, ", %s", other(p, member, place));
     }
     return buf_cstr(&names);
 }
 
-static void await_leader(const char *name, struct buf *out)
+/* Waits for each member of the quorum, because a leader keeps its role for a while without one. */
+static void await_quorum(const struct parser *p, size_t member, size_t from, size_t to,
+                         struct buf *out)
 {
-    buf_printf(out, "- {when: leader != none and joined(%s) and stable(500ms), within: 2m}\n",
-               name);
+    buf_printf(out, "- {when: joined(%s)", p->s->members[member].name);
+    for (size_t place = from; place < to; place++) {
+        buf_printf(out, " and joined(%s)", other(p, member, place));
+    }
+    buf_add_str(out, " and stable(500ms), within: 2m}\n");
 }
 
-static void write_steps(const struct parser *p, size_t member, int line, struct buf *out)
+static void write_steps(const struct parser *p, size_t member, size_t number, struct buf *out)
 {
     const char *name = p->s->members[member].name;
     size_t count = p->s->listed_count - 1;
-    size_t needed = p->s->listed_count / 2; /* of the others, for a quorum */
-    const char *first = others(p, member, count - needed, count);
+    size_t half = count / 2; /* of the others; each half is a quorum with the member */
+    const char *first = others(p, member, half, count);
     /* They restart because a leader may wait long before it dials a returned member again. */
     if (count > 0) {
         buf_printf(out, "- {crash: [%s]}\n", others(p, member, 0, count) + 2);
         buf_printf(out, "- {after: 50ms, start: [%s]}\n", first + 2);
     }
-    await_leader(name, out);
-    for (int i = 1; i <= WRITES; i++) {
-        buf_printf(out, "- {ctl: put relay-%d-%d x}\n", line, i);
+    await_quorum(p, member, half, count, out);
+    for (int i = 1; i <= RELAY_WRITES; i++) {
+        buf_printf(out, "- {ctl: put relay-%zu-%d x}\n", number, i);
     }
     buf_printf(out, "- {after: 50ms, crash: [%s%s]}\n", name, first);
-    buf_printf(out, "- {after: 50ms, start: [%s%s]}\n", name, others(p, member, 0, needed));
-    await_leader(name, out);
-    for (int i = 1; i <= WRITES; i++) {
-        buf_printf(out, "- {ctl: get relay-%d-%d}\n", line, i);
+    buf_printf(out, "- {after: 50ms, start: [%s%s]}\n", name, others(p, member, 0, half));
+    await_quorum(p, member, 0, half, out);
+    for (int i = 1; i <= RELAY_WRITES; i++) {
+        buf_printf(out, "- {ctl: get relay-%zu-%d}\n", number, i);
     }
-    if (needed < count) {
-        buf_printf(out, "- {start: [%s]}\n", others(p, member, needed, count) + 2);
+    if (count > 0) {
+        buf_printf(out, "- {start: [%s]}\n", first + 2);
     }
+}
+
+enum relay_part relay_part_of(const struct tree *step)
+{
+    const struct tree *ctl = tree_get(step, "ctl");
+    if (ctl == NULL) {
+        return tree_get(step, "when") != NULL ? RELAY_WAIT : RELAY_NONE;
+    }
+    return slice_starts_with(slice_str(ctl->text), "put") ? RELAY_PUT : RELAY_GET;
+}
+
+/* The steps of a relay fire once, and nothing else may be done in the same step. */
+static bool has_only_trigger(struct parser *p, const struct tree *step)
+{
+    static const char *const allowed[] = {"relay", "at", "after", "when", "within", "as", "if"};
+    for (size_t i = 0; i < step->count; i++) {
+        size_t k = 0;
+        while (k < COUNT(allowed) && strcmp(step->keys[i]->text, allowed[k]) != 0) {
+            k++;
+        }
+        if (k == COUNT(allowed)) {
+            diagnostic_add(p->m, step->keys[i]->at,
+                           "`relay` goes with `at`, `after`, `when`, `within`, `as` and `if`, not "
+                           "with `%s`",
+                           step->keys[i]->text);
+            return false;
+        }
+    }
+    return true;
 }
 
 static void place(struct tree *t, struct position at)
@@ -61,18 +100,26 @@ static void place(struct tree *t, struct position at)
     }
 }
 
-const struct tree *relay_steps(struct parser *p, const struct tree *t)
+const struct tree *relay_steps(struct parser *p, const struct tree *step, size_t number)
 {
+    const struct tree *t = tree_get(step, "relay");
     struct buf text = {.mem = p->mem};
     struct who who;
-    if (!value_who(p, t, &who)) {
+    if (!has_only_trigger(p, step) || !value_who(p, t, &who)) {
         return NULL;
     }
     if (who.kind != WHO_MEMBER || who.member >= p->s->listed_count) {
         diagnostic_add(p->m, t->at, "`relay` takes the name of one voter in `members`");
         return NULL;
     }
-    write_steps(p, who.member, t->at.line, &text);
+    if (p->s->listed_count % 2 == 0) {
+        diagnostic_add(p->m, t->at,
+                       "`relay` needs an odd number of `members`: two quorums of %zu voters "
+                       "always share more than one",
+                       p->s->listed_count);
+        return NULL;
+    }
+    write_steps(p, who.member, number, &text);
     struct tree *steps = tree_read(buf_slice(&text), p->m, p->mem);
     if (steps != NULL) {
         place(steps, t->at);

@@ -412,13 +412,13 @@ void timeline_read(struct parser *p, struct expansion *e, const struct tree *t)
         p->s->steps[i].at = items[i].tree->at;
         p->s->steps[i].round = items[i].round;
         p->s->steps[i].repeats = items[i].repeats;
+        p->s->steps[i].relay_part = items[i].relay_part;
     }
     struct key_rule *keys = mem_alloc(p->mem, (OWN_KEYS + link_key_count) * sizeof(keys[0]));
     memcpy(keys, own_keys, sizeof(own_keys));
     memcpy(keys + OWN_KEYS, link_keys, link_key_count * sizeof(keys[0]));
     for (p->step = 0; p->step < count; p->step++) {
         read_step(p, items[p->step].tree, keys);
-        p->s->steps[p->step].drawn |= items[p->step].may_be_skipped;
     }
 }
 

@@ -38,6 +38,9 @@ bool faults_are_drawn(const struct journal *journal);
 /* intervals.c */
 void fail_open_interval(struct journal *journal, const struct interval_expect *e);
 
+/* relays.c: adds each relay that has tested nothing to the steps that were not done. */
+void note_untested_relays(const struct facts *facts);
+
 /* untested.c */
 /* Adds a caveat for what stands at this place of the file. */
 void note_untested(struct journal *journal, struct position at, const char *text);

@@ -100,6 +100,7 @@ void check_untested(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct scenario *s = journal->s;
+    note_untested_relays(facts);
     check_skipped(journal);
     for (size_t i = 0; i < s->step_count; i++) {
         const struct step *step = &s->steps[i];

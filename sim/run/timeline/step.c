@@ -204,6 +204,14 @@ static void on_late(struct engine_event *event)
         }
         return;
     }
+    if (st->record->phase == STEP_WATCHED && t->s->steps[st->index].relay_part == RELAY_WAIT) {
+        /* The checkers say why the quorum has no leader, and whether the relay has still worked. */
+        journal_add_row(t->journal, ROW_STORY, "step", "the relay continues without a leader");
+        t->watched--;
+        st->record->phase = STEP_FINISHED;
+        step_pass_over(t, st->index);
+        return;
+    }
     if (st->record->phase == STEP_WATCHED && t->s->steps[st->index].drawn) {
         t->watched--;
         step_skip(t, st->index);

@@ -123,6 +123,39 @@ class Relay(Case):
             self.assertEqual([len(quorum) for quorum in quorums.values()], [count // 2 + 1] * 2)
             self.assertEqual(running, everybody)
 
+    def test_a_leader_waits_for_its_quorum_before_it_writes(self):
+        said = self.quorate("run", self.scenario("leader: n1\ntimeline: [{at: 1s, relay: n1}]"), "--verbose")
+        started, written = (float(re.search(rf"([\d.]+)  {row}", said)[1]) for row in ("step +start n3", "op +put"))
+        self.assertGreater(written, started)
+
+    def test_each_relay_writes_keys_of_its_own(self):
+        file = self.scenario("timeline: [{repeat: {times: 2, steps: [{relay: n1}]}}, {relay: n1}]", 1)
+        self.assertEqual(len(set(re.findall(r"put (relay\S+)", self.quorate("run", file, "--verbose")))), 9)
+
+    def test_a_relay_that_tests_nothing_leaves_the_run_undecided(self):
+        fourth = '{ctl: "member add n4 --peer-urls=${n4.peer}"}, {start: n4}, {when: joined(n4), within: 20s}'
+        for steps, why in (("{crash: n3}", "acknowledged no write"),
+                           ("{partition: {isolate: n1}}", "served no read"),
+                           ("{ctl: user add root:pw}, {ctl: user grant-role root root}, {ctl: auth enable}", "no write"),
+                           ("{after: 6s}, " + fourth, "more than one voter")):
+            file = self.scenario(f"timeline: [{steps}, {{after: 1s, relay: n3}}]")
+            self.assertIn(why, self.quorate("run", file, "--json", code=UNDECIDED)["reason"])
+
+    def test_a_learner_is_in_no_quorum(self):
+        self.quorate("run", self.scenario("learners: [n4]\ntimeline: [{at: 1s, relay: n3}]"))
+
+    def test_a_campaign_counts_all_its_steps(self):
+        file = self.scenario("timeline: [{at: 1s, relay: n3}]")
+        self.assertRegex(self.quorate("campaign", file, "--seeds=1..1", "--verbose"), r" 14/14\n")
+
+    def test_it_needs_an_odd_number_of_members(self):
+        self.assertIn("odd number", self.quorate("run", self.scenario("timeline: [{relay: n1}]", 4), code=INVALID))
+
+    def test_it_fires_once_and_has_no_other_action(self):
+        for key in "every: 5s", "crash: n2", "repeat: {times: 2, steps: [{ctl: put a 1}]}":
+            said = self.quorate("run", self.scenario(f"until: 20s\ntimeline: [{{relay: n1, {key}}}]"), code=INVALID)
+            self.assertIn(f"not with `{key.split(':')[0]}`", said)
+
     def test_it_needs_the_name_of_a_voter(self):
         for who in "leader", "n4":
             said = self.quorate("run", self.scenario(f"learners: [n4]\ntimeline: [{{relay: {who}}}]"), code=INVALID)

@@ -68,6 +68,15 @@ struct step_expect {
     struct compare lost;
 };
 
+/* The steps that `relay` stands for have RELAY_WRITES puts in a row, and later a get for each. */
+#define RELAY_WRITES 3
+enum relay_part {
+    RELAY_NONE, /* also for its crashes and starts */
+    RELAY_WAIT, /* if its time is up, the relay continues */
+    RELAY_PUT,
+    RELAY_GET
+};
+
 struct tree;
 
 struct step {
@@ -77,6 +86,7 @@ struct step {
      * more. */
     bool drawn;
     bool is_asked; /* an application has sent it during this run; it also counts as drawn */
+    enum relay_part relay_part;
     const struct tree *source; /* the step in the file; NULL: it was drawn during this run */
     /* name by which other steps and expectations refer to the step; NULL: none */
     const char *label;

@@ -148,6 +148,19 @@ static struct buf with_crash(struct sweep *w, const char *nth)
     return out;
 }
 
+/* True if the step of --overlap fires while the call is held. Its own failpoint would be taken for
+ * the swept one. */
+static bool overlaps(const struct sweep *w, const struct scenario *s)
+{
+    size_t swept = scenario_swept_step(s);
+    if (s->steps[swept].action.failpoint.nth != UINT32_MAX || swept + 1 == s->step_count) {
+        return false;
+    }
+    const struct trigger *trigger = &s->steps[swept + 1].trigger;
+    return trigger->kind == TRIGGER_AFTER && trigger->point.kind == POINT_STEP &&
+           trigger->point.step == swept && trigger->point.offset_ns < w->down_ns;
+}
+
 /* Returns an exit code. */
 static int count_calls(struct sweep *w, unsigned long long *calls)
 {
@@ -163,6 +176,13 @@ static int count_calls(struct sweep *w, unsigned long long *calls)
         target_refusals(options.target, s, &mistakes).count > 0) {
         cmd_say(stderr, "quorate: the sweep cannot run with these options:\n");
         cmd_show(stderr, &mistakes);
+        scenario_free(s);
+        return EXIT_INVALID;
+    }
+    if (w->overlap != NULL && !overlaps(w, s)) {
+        cmd_say(stderr,
+                "quorate: the step of --overlap runs while the call is held, so it takes "
+                "no failpoint, and no trigger but an `after` that is shorter than --down\n");
         scenario_free(s);
         return EXIT_INVALID;
     }

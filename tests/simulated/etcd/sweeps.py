@@ -179,6 +179,8 @@ class Etcd(Case):
         words = "sweep", file, ETCD, "--member=n1", "--step=put", "-o", "sweep.yaml", "--jobs=1"
         self.assertIn("excludes --power-off", self.quorate(*words, "--overlap=transfer: n2", "--power-off", code=INVALID))
         self.assertIn('"transfre"', self.quorate(*words, "--overlap=transfre: n2", code=INVALID))
+        for step in "at: 350ms, transfer: n2", "after: 100ms, transfer: n2", "crash: {member: n2, op: write}":
+            self.assertIn("while the call is held", self.quorate(*words, f"--overlap={step}", code=INVALID))
         self.assertEqual(self.quorate(*words, "--overlap=ctl: put b 1, via: n2", "--relay", "--json")["runs"], 2)
         said = self.quorate("run", "sweep.yaml", "--case=2", "--verbose", ETCD)
         self.assertRegex(said, r"(?s)a thread is held before sync.*put b 1.*the thread goes on.*get relay-")

@@ -41,6 +41,20 @@ static bool adds_url(const struct journal *journal, const struct call *call, con
     return found;
 }
 
+/* True if the store has accepted the member again since the last request to remove it. The member
+ * keeps its ID, and `status` may show it late, or not at all while it is a learner. */
+static bool was_added_again(const struct journal *journal, const struct member_view *m)
+{
+    ARRAY_EACH (call, journal->calls.calls) {
+        if (call->method == METHOD_MEMBER_ADD && call->end == CALL_END_OK &&
+            adds_url(journal, call, m->spec->peer_url) &&
+            !removal_was_requested_since(journal, m->ended_as, call->sent_ns)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True if the member's address was added again after a removal, and its new process has started
  * without data under the removed ID. It then stops as a removed member, which it is not. */
 static bool joined_with_removed_id(const struct journal *journal, const struct member_view *m)
@@ -122,9 +136,9 @@ static enum exemption_name exemption_of_error(const struct journal *journal,
         if (m->disk_has_failed || m->disk_was_full || m->disk_is_damaged) {
             return EXEMPTION_DISK_FAULT;
         }
-        bool is_removed = m->exit_code != DRIVER_HALTED &&
-                          !config_has(&journal->newest, m->ended_as) &&
-                          removal_was_requested(journal, m->ended_as);
+        bool is_removed =
+            m->exit_code != DRIVER_HALTED && !config_has(&journal->newest, m->ended_as) &&
+            removal_was_requested(journal, m->ended_as) && !was_added_again(journal, m);
         return is_removed ? EXEMPTION_REMOVED_FROM_STORE : EXEMPTION_NONE;
     }
     /* The other members refuse one whose disk was replaced, until it has served. A random fault may

@@ -131,13 +131,17 @@ static void test_gets_and_swaps_have_to_be_linearizable(void **state)
 static void test_a_member_may_exit_with_an_error_only_after_its_removal(void **state)
 {
     (void)state;
-    prepare(DESCRIBES(", \"status\", \"remove\"", ""), HEAD "until: 4s\nsettle: none\n");
+    prepare(DESCRIBES(", \"status\", \"add\", \"remove\"", ""), HEAD "until: 4s\nsettle: none\n");
     assert_run("leaves", 5, "n3 ended by itself with code 3");
     BEYOND(EXEMPTION_REMOVED_FROM_STORE);
     write_file("t.yaml", HEAD "until: 4s\nsettle: none\n"
                               "timeline: [{ctl: \"member remove ${n3.id}\", via: n1}]\n");
     assert_run("leaves --json", 0, "n3 ended with an error");
     EXEMPTED(EXEMPTION_REMOVED_FROM_STORE);
+    write_file("t.yaml", HEAD "until: 4s\nsettle: none\n"
+                              "timeline: [{ctl: \"member remove ${n3.id}\", via: n1},\n"
+                              "  {ctl: \"member add n3 --peer-urls=${n3.peer}\", via: n1}]\n");
+    assert_run("leaves", 5, "n3 ended by itself with code 3");
 }
 
 static void test_keys_that_are_written_once_are_read_at_the_end(void **state)

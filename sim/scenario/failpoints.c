@@ -59,6 +59,8 @@ void failpoint_read(struct parser *p, struct step_reading *r, const struct tree 
         diagnostic_add(p->m, t->at, "`lock` belongs to `in`, and `file` to `op`");
     } else if (in_code && r->step->action.failpoint.distinct) {
         diagnostic_add(p->m, t->at, "`distinct` belongs to `op`");
+    } else if (tree_get(t, "within") != NULL && r->step->action.failpoint.within_ns == 0) {
+        diagnostic_add(p->m, t->at, "`within` has to be longer than 0s");
     }
 }
 

@@ -25,17 +25,17 @@ size_t table_size(const struct campaign *c, size_t part)
 void tables_add_not_done(struct campaign *c, struct part *part, const char *lines)
 {
     struct buf others = {.mem = c->mem};
-    bool has_given_up = false;
+    bool is_not_reached = false;
     for (struct slice rest = slice_str(lines != NULL ? lines : ""); rest.len > 0;) {
         struct slice line = slice_cut(&rest, '\n');
         if (part->s->rounds.cases > 0 && text_find(line, FAILPOINT_NOT_REACHED) >= 0) {
-            has_given_up = true;
+            is_not_reached = true;
         } else {
             buf_add_slice(&others, line);
             buf_add_u8(&others, '\n');
         }
     }
-    part->not_reached += has_given_up;
+    part->not_reached += is_not_reached;
     not_done_sums_add(&part->not_done, buf_cstr(&others), c->mem);
     buf_fini(&others);
 }
@@ -53,6 +53,12 @@ static struct table_sums sums_of(const struct campaign *c, size_t first)
     return sums;
 }
 
+/* True if the table has tested nothing: its operation did not happen, or uses other files. */
+static bool has_no_fault(const struct table_sums *sums)
+{
+    return sums->ran > 0 && sums->not_reached == sums->ran;
+}
+
 void tables_tell(const struct campaign *c, struct buf *out)
 {
     const char *heading = "\ntables: cases that have run\n";
@@ -63,7 +69,9 @@ void tables_tell(const struct campaign *c, struct buf *out)
         }
         buf_printf(out, "%s  %3zu of %3zu  %.*s", heading, sums.ran, sums.cases, sums.name_len,
                    c->parts.items[i].s->name);
-        if (sums.not_reached > 0) {
+        if (has_no_fault(&sums)) {
+            buf_add_str(out, " (none has reached its failpoint)");
+        } else if (sums.not_reached > 0) {
             buf_printf(out, " (in %zu, the operation ended before the fault)", sums.not_reached);
         }
         buf_add_u8(out, '\n');
@@ -73,15 +81,27 @@ void tables_tell(const struct campaign *c, struct buf *out)
 
 void tables_tell_briefly(const struct campaign *c, struct buf *out)
 {
-    size_t cases = 0;
-    size_t ran = 0;
-    for (size_t i = 0; i < c->parts.count; i++) {
-        cases += c->parts.items[i].s->rounds.cases > 0;
-        ran += c->parts.items[i].s->rounds.cases > 0 && c->parts.items[i].runs > 0;
+    struct table_sums all = {0};
+    for (size_t i = 0; i < c->parts.count; i += MAX(table_size(c, i), 1)) {
+        const struct table_sums sums = sums_of(c, i);
+        all.cases += sums.cases;
+        all.ran += sums.ran;
+        all.not_reached += sums.not_reached;
     }
-    if (cases > 0) {
-        buf_printf(out, "\nOf the %zu cases in tables, %zu have run; --verbose lists the tables.\n",
-                   cases, ran);
+    if (all.cases == 0) {
+        return;
+    }
+    buf_printf(out, "\nOf the %zu cases in tables, %zu have run", all.cases, all.ran);
+    if (all.not_reached > 0) {
+        buf_printf(out, ", %zu without their fault", all.not_reached);
+    }
+    buf_add_str(out, "; --verbose lists the tables.\n");
+    for (size_t i = 0; i < c->parts.count; i += MAX(table_size(c, i), 1)) {
+        const struct table_sums sums = sums_of(c, i);
+        if (has_no_fault(&sums)) {
+            buf_printf(out, "warning: no case of %.*s has reached its failpoint\n", sums.name_len,
+                       c->parts.items[i].s->name);
+        }
     }
 }
 

@@ -168,7 +168,18 @@ class Etcd(Case):
         self.assertIn("was not reached in its time", self.quorate("run", self.scenario(FAST + steps % ", within: 1s", 1), ETCD))
         self.assertIn("this platform has no failpoints", self.quorate("run", "s.yaml"))
         self.quorate("run", self.scenario(FAST + steps % "", 1), ETCD, code=UNDECIDED)
+        self.assertIn("longer than 0s", self.quorate("run", self.scenario(FAST + steps % ", within: 0s", 1), ETCD, code=INVALID))
         self.quorate("run", self.scenario(FAST + steps % ", within: 1s, distinct: true", 1), code=INVALID)
+
+    def test_the_summary_warns_of_a_table_that_never_reaches_its_failpoint(self):
+        def summary(files):
+            file = self.scenario(FAST + """rounds: {cases: 2}
+vary: {file: %s}
+timeline: [{at: 0s, crash: {member: n1, op: write, file: "${file}", within: 1s}, for: 10ms},
+           {at: 0s, ctl: put a 1}, {at: 1s, ctl: put a 2}]""" % files, 1)
+            return self.quorate("campaign", file, ETCD, "--seeds=1..1", "--jobs=1", "--brief")
+        self.assertRegex(summary("[wall, wale]"), "2 have run, 2 without their fault.*\nwarning: no case of s has reached")
+        self.assertRegex(summary("[wall, wal]"), "2 have run, 1 without their fault.*\n(?!warning)")
 
     def test_the_sweep_of_a_snapshot_interrupts_its_installation(self):
         said = self.quorate("run", "raft-sweep-receiver", "--case=crash-6", "--verbose", ETCD)

@@ -46,6 +46,39 @@ static struct bug_match needs_dead_receiver(const struct bug *bug, struct journa
     return NO_MATCH;
 }
 
+/* The defragmentation has opened and locked its copy under the name that the installation then
+ * opens. The member applies nothing more until it is restarted. */
+static struct bug_match waits_for_file_lock(const struct bug *bug, struct journal *journal,
+                                            const struct symptom *s)
+{
+    const struct incidents *all = journal->incidents;
+    const struct failure *f = s->failure;
+    bool lags = s->kind == SYMPTOM_LAGGING_MEMBER;
+    int64_t time_ns = lags ? f->time_ns : s->to_ns;
+    ARRAY_EACH (sample, journal->audit.stacks) {
+        size_t m = sample->member;
+        const struct incident *install =
+            incident_during(all, INCIDENT_INSTALLING, m, time_ns, time_ns);
+        bool is_locked_out =
+            install != NULL && sample->time_ns >= install->from_ns &&
+            sample->time_ns <= install->to_ns && mentions(sample->text, "openSnapshotBackend") &&
+            mentions(sample->text, "bbolt.flock") &&
+            incident_during(all, INCIDENT_DEFRAGMENTING, m, install->from_ns, sample->time_ns) !=
+                NULL;
+        bool is_missed = lags ? (f->members & bit(m)) != 0
+                              : f->members == bit(m) || is_needed(journal, m, m, time_ns);
+        if (is_locked_out && is_missed) {
+            return etcd_match(
+                journal, bug, m, time_ns,
+                journal_text(journal,
+                             "%s has installed a snapshot since %s, and waits for the "
+                             "lock of the database that a defragmentation has opened",
+                             install->name, etcd_seconds(journal, install->from_ns)));
+        }
+    }
+    return NO_MATCH;
+}
+
 static struct bug_match own_address_in_use(const struct bug *bug, struct journal *journal,
                                            const struct symptom *s)
 {
@@ -274,8 +307,8 @@ static const struct bug rows[] = {
      .what = "a defragmentation puts the old database back over a snapshot that was installed "
              "meanwhile",
      .scenario = "etcd-defragment-overwrites-snapshot",
-     .evidence =
-         "the member has installed a snapshot during a defragmentation, and then lacks its data",
+     .evidence = "the member has installed a snapshot during a defragmentation, and then lacks its "
+                 "data or waits for the lock of its database",
      .impact = IMPACT_DIVERGES,
      .claims = CLAIMS(
          {.signature = {"node/exit/failed-to-recover-backend-from-snapshot",
@@ -292,7 +325,9 @@ static const struct bug rows[] = {
          {.signature = {"linearizability/", .diverged = true,
                         .during = {INCIDENT_INSTALLING, 60 * MIN_NS},
                         .beside = {INCIDENT_DEFRAGMENTING, 0}},
-          .rank = 1})},
+          .rank = 1},
+         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT | SYMPTOM_LAGGING_MEMBER,
+          .recognise = waits_for_file_lock})},
     {.name = "backup-reads-replaced-database",
      .pull = 1057,
      .tracker = "etcd-io/bbolt",

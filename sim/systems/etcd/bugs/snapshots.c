@@ -1,5 +1,6 @@
 /* The known bugs of etcd by which a member restarts wrongly after a snapshot from its leader. */
 #include "evidence.h"
+#include "journal/call_parts.h"
 
 static const char *describe_start(struct journal *journal, const struct incident *start)
 {
@@ -79,6 +80,46 @@ static struct bug_match old_members(const struct bug *bug, struct journal *journ
         }
     }
     return NO_MATCH;
+}
+
+/* True if the member with this ID can have been added, changed or removed after this time. */
+static bool has_changed_since(struct journal *journal, member_id_t id, int64_t time_ns)
+{
+    ARRAY_EACH (call, journal->calls.calls) {
+        bool changes = call->method == METHOD_MEMBER_UPDATE ||
+                       call->method == METHOD_MEMBER_PROMOTE ||
+                       call->method == METHOD_MEMBER_REMOVE;
+        if (changes && call->sent_ns > time_ns && !call_is_refused(call) &&
+            target_of(journal, call) == id) {
+            return true;
+        }
+    }
+    ARRAY_EACH (change, journal->configs) {
+        if (config_has(&change->config, id)) {
+            return change->time_ns > time_ns;
+        }
+    }
+    return true;
+}
+
+/* Before etcd 3.7 a restart takes the members from the .snap file, so only the database shows that
+ * it lacks the changes up to the snapshot. */
+static struct bug_match old_record(const struct bug *bug, struct journal *journal,
+                                   const struct symptom *s)
+{
+    const struct incidents *all = journal->incidents;
+    const struct incident *start =
+        incident_during(all, INCIDENT_OLD_DATABASE, s->member, INT64_MIN, INT64_MAX);
+    if (start == NULL || !has_lost_rename(journal, start)) {
+        return NO_MATCH;
+    }
+    const struct incident *install =
+        incident_during(all, INCIDENT_INSTALLING, s->member, INT64_MIN, INT64_MAX);
+    bool fits = install->from_ns < start->from_ns &&
+                !has_changed_since(journal, s->member_id, install->from_ns);
+    return fits
+               ? etcd_match(journal, bug, s->member, start->from_ns, describe_start(journal, start))
+               : NO_MATCH;
 }
 
 static struct responses_split *old_database(const struct bug *bug, struct journal *journal,
@@ -193,12 +234,14 @@ static const struct bug rows[] = {
      .evidence =
          "after a snapshot and a power failure, the member starts with a database that has the "
          "snapshot's index while its .snap.db file still exists, and it then has fewer "
-         "revisions, other members or a quorum of only those, or panics about an unknown member",
+         "revisions, other members or a quorum of only those, stores members as they were before "
+         "the snapshot, or panics about an unknown member",
      .unnamed = "other effects of missing members, users or leases",
      .impact = IMPACT_DIVERGES,
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.symptoms = SYMPTOM_PROCESS_START, .splits = old_database},
                       {.symptoms = SYMPTOM_FAILURE, .recognise = old_members},
+                      {.symptoms = SYMPTOM_STORED_MEMBER, .recognise = old_record},
                       {.signature = {"node/exit/", .texts = {"member unknown"},
                                      .beside = {INCIDENT_OLD_DATABASE, 0}}})},
     {.name = "older-snapshot-saved-last",

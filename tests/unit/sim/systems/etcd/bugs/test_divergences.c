@@ -80,6 +80,39 @@ KNOWN(old_database_lacks_a_member, "old-database-returns", "3.7.1")
     journal->failures.items->checker = "node/exit/failed-to-update-member-unknown";
 }
 
+static const struct bug *bug_of_missing_record(size_t member, const char *id)
+{
+    const struct state_difference d = {.between = DIFFERS_ON_DISK,
+                                       .kind = STATE_MEMBER,
+                                       .member = member,
+                                       .name = slice_str(id),
+                                       .expected = "a voter"};
+    return etcd_match_difference(journal, &d).bug;
+}
+
+static void test_an_old_database_lacks_only_the_members_of_its_snapshot(void **state)
+{
+    (void)state;
+    begin("etcd 3.5.30");
+    PUSH(journal, journal->configs)->config =
+        (struct oracle_config){.voters = {0xa, 0xb, 0xc}, .voter_count = 3};
+    at(S(1));
+    restarts_after_a_snapshot(0, SILENCES_HOST);
+    assert_null(bug_of_missing_record(0, "b"));
+    model_sees(INCIDENT_OLD_DATABASE, 0);
+    at(S(2));
+    ok(METHOD_MEMBER_UPDATE, "'ID':12", 0, "");
+    *PUSH(journal, journal->configs) = (struct config_change){
+        .time_ns = now, .config = {.voters = {0xa, 0xb, 0xc, 0xd}, .voter_count = 4}};
+    assert_ptr_equal(bug_of_missing_record(0, "b"), bug_named("old-database-returns"));
+    assert_null(bug_of_missing_record(1, "b"));
+    assert_null(bug_of_missing_record(0, "c"));
+    assert_null(bug_of_missing_record(0, "d"));
+    logs(0, "applying snapshot", "");
+    assert_null(bug_of_missing_record(0, "b"));
+    mem_pool_free(pool);
+}
+
 #define READ_AT_9 "{'request_range':{" A ",'revision':9}}"
 
 KNOWN(refused_transaction_is_applied, "refused-transaction-applied", "3.5.30")
@@ -290,6 +323,20 @@ KNOWN(true_voters_serve_without_the_updated_learner, "update-forgets-learner", "
     fails_with(RULE_CANNOT, (struct breach){.place = "writes", .op = &op});
 }
 
+KNOWN(only_a_quorum_that_needs_the_updated_learner_may_fail, "update-forgets-learner", "3.5.30")
+{
+    updates_learner();
+    at(S(5));
+    *PUSH(journal, journal->oracle.samples) =
+        (struct oracle_sample){.time_ns = now,
+                               .newest = {.voters = {0xa, 0xb, 0xc}, .voter_count = 3},
+                               .ids = {0xa, 0xb, 0xc}};
+    at(S(25));
+    fails_with(RULE_EXAMINED_QUORUM,
+               (struct breach){.text = "", .members = bit(0) | bit(2) | (wrong ? bit(1) : 0)});
+    journal_add_deferred(journal);
+}
+
 KNOWN(polls_differ_just_before_a_refused_transaction, "refused-transaction-applied", "3.5.30")
 {
     lags(0, 1, 1);
@@ -418,6 +465,8 @@ int main(void)
         cmocka_unit_test(test_only_a_wrong_notification_explains_a_gap_of_the_client_library),
         cmocka_unit_test(test_a_client_passes_on_only_the_old_events_that_follow_a_snapshot),
         cmocka_unit_test(test_false_alarm_is_not_logged),
+        cmocka_unit_test(test_only_a_quorum_that_needs_the_updated_learner_may_fail),
+        cmocka_unit_test(test_an_old_database_lacks_only_the_members_of_its_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

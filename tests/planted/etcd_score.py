@@ -97,14 +97,14 @@ def attempt(command: list[str], kept: Collection[str]) -> Attempt:
 
 
 def attribute(failed: Attempt, suspects: list[str], control: Attempt) -> tuple[str, Attempt] | None:
-    """Returns a bug with which alone the run fails, and that run. None: each half of some set of suspects passes."""
+    """Returns a bug with which alone the run fails, and that run. None: it fails only with several bugs together."""
     if len(suspects) == 1:
         return suspects[0], failed
     middle = len(suspects) // 2
     for half in suspects[:middle], suspects[middle:]:
         part = attempt(failed.command, half)
-        if part.new_beside(control):
-            return attribute(part, half, control)
+        if part.new_beside(control) and (found := attribute(part, half, control)) is not None:
+            return found
     return None
 
 

@@ -7,6 +7,25 @@ static struct bug_match waits_for_dead_receiver(const struct bug *bug, struct jo
     return match_dead_connection(bug, journal, s->failure, INCIDENT_SENDING);
 }
 
+/* The probing has to last from the first half of the lag into its last quarter. */
+static struct bug_match is_still_probed(const struct bug *bug, struct journal *journal,
+                                        const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    int64_t quarter_ns = (f->time_ns - f->origin.from_ns) / 4;
+    ARRAY_EACH (it, *journal->incidents) {
+        if (it->kind == INCIDENT_PROBED && (f->members & bit(it->member)) != 0 &&
+            it->from_ns < f->time_ns - 2 * quarter_ns && it->to_ns > f->time_ns - quarter_ns) {
+            return etcd_match(journal, bug, it->member, it->from_ns,
+                              journal_text(journal,
+                                           "%s has rejected its entries one by one from %s to %s",
+                                           it->name, etcd_seconds(journal, it->from_ns),
+                                           etcd_seconds(journal, it->to_ns)));
+        }
+    }
+    return NO_MATCH;
+}
+
 /* True if the leader has no quorum of running voters without this member. */
 static bool is_needed(const struct journal *journal, size_t leader, size_t member, int64_t time_ns)
 {
@@ -454,6 +473,18 @@ static const struct bug rows[] = {
                 {.symptoms = SYMPTOM_OUTAGE, .recognise = needs_dead_receiver},
                 {.signature = {"settle/", .of_any_member = true, .during = {INCIDENT_SENDING, 0},
                                .beside = {INCIDENT_POWER_OFF, 0}}})},
+    {.name = "stale-tail-probed-slowly",
+     .pull = 11964,
+     .fixed = {"3.5.0"},
+     .what = "a former leader with many uncommitted entries needs a round trip for each of them "
+             "before it catches up",
+     .scenario = "etcd-stale-tail-probed-slowly",
+     .needs_votes = true,
+     .evidence = "until its deadline, the member rejects appends after entries that it has, and "
+                 "each is one entry before the last",
+     .unnamed = "an outage, if the quorum needs that member",
+     .needs = WITH_SEVERAL_MEMBERS,
+     .claims = CLAIMS({.symptoms = SYMPTOM_LAGGING_MEMBER, .recognise = is_still_probed})},
     {.name = "repeated-url-stops-start",
      .pull = 16272,
      .fixed = {"3.4.28", "3.5.10"},

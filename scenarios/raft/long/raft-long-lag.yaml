@@ -1,22 +1,37 @@
 version: 1
 scenario: raft-long-lag
 about: |
-  A follower falls hundreds or thousands of entries behind, beyond the 5,000 that etcd keeps after a snapshot. It has to
-  catch up without a further write, and then to carry writes between two bare quorums.
-rounds: {cases: 4, from: 2}
+  A member falls hundreds or thousands of entries behind, beyond the 5,000 that etcd keeps after a snapshot, or more
+  bytes than fit into one append. It has to catch up without a further write, also under a new leader or with 400
+  entries of its own to discard. It then carries writes between two bare quorums.
+rounds: {cases: 6, from: 2}
 vary:
-  entries: [400, 1500, 6500]
-  cause: [crash, partition, lost-appends, slow-link]
+  lag:
+    400: {writes: {Put: {key: a}, times: 400, at-once: 100, timeout: 500ms}}
+    bytes:
+      writes:
+        [{Put: {key: a, value: {bytes: 400000}}, times: 4, at-once: 4, timeout: 500ms},
+         {Put: {key: b, value: {bytes: 1200000}}, timeout: 500ms}, {Put: {key: c}, times: 2, timeout: 500ms}]
+    1500: {writes: {Put: {key: a}, times: 1500, at-once: 100, timeout: 500ms}}
+    6500: {writes: {Put: {key: a}, times: 6500, at-once: 100, timeout: 500ms}}
+  cause: [crash, new-leader, stale-tail, lost-appends, slow-link, partition]
 members: [n1, n2, n3]
 leader: n1
+machines: {latency: 5ms}
 boot: quick
 flags: {heartbeat-interval: 50, election-timeout: 250, snapshot-count: 1000}
 timeline:
+  - {if: cause == stale-tail, at: 0s, transfer: n3}
+  - {if: cause == stale-tail, after: 100ms, link: n3 -> all, messages: append, loss: 100%}
+  - {if: cause == stale-tail, calls: {Put: {key: stale}, times: 400, at-once: 100, timeout: 50ms}, via: n3}
+  - {if: cause == stale-tail, partition: {isolate: n3}}
+  - {if: cause == stale-tail, when: leader == n1 or leader == n2, within: 20s}
   - {if: cause == crash, at: 0s, crash: n3}
-  - {if: cause == partition, at: 0s, partition: {isolate: n3}}
+  - {if: cause == partition or cause == new-leader, at: 0s, partition: {isolate: n3}}
   - {if: cause == lost-appends, at: 0s, link: n1 -> n3, messages: append, loss: 100%}
   - {if: cause == slow-link, at: 0s, link: n1 -> n3, rate: 32KiB/s}
-  - {calls: {Put: {key: a}, times: "${entries}", at-once: 100}, via: n1}
+  - {calls: "${writes}", via: n1}
+  - {if: cause == new-leader or cause == stale-tail, transfer: follower}
   - {after: 500ms, heal: }
   - {if: cause == crash, start: n3}
   - {after: 3s, ctl: get a, via: n3}

@@ -2,10 +2,10 @@ version: 1
 scenario: raft-sweep-receiver
 about: |
   A follower installs the leader's snapshot. At each of its file operations it crashes, loses power, or is held during
-  an election or during commands. It then has to carry writes between two bare quorums.
+  a second transfer, an election or commands. It then has to carry writes between two bare quorums.
 rounds: {cases: 12}
 vary:
-  how: [crash, power-off, election, commands]
+  how: [crash, power-off, resend, election, commands]
   point: 1..18
 members: [n1, n2, n3]
 leader: n1
@@ -21,8 +21,9 @@ timeline:
   - {if: how == crash, after: ready, as: point, for: 50ms,
      crash: &point {member: n3, op: any, distinct: true, nth: "${point}", within: 1s}}
   - {if: how == power-off, after: ready, as: point, for: 50ms, power-off: *point}
-  - {if: how == election, after: ready, as: point, for: 600ms, pause: *point}
+  - {if: how == resend or how == election, after: ready, as: point, for: 600ms, pause: *point}
   - {if: how == commands, after: ready, as: point, for: 1600ms, pause: *point}
+  - {if: how == resend, after: point + 50ms, link: n1 <-> n3, reset: true, for: 1ms}
   - {if: how == election, after: point, partition: {isolate: leader}, for: 500ms}
   - {if: how == commands, after: point, calls: [{Compact: {revision: 6}, wait: false}, {Defragment: {}, via: n3}]}
   - {if: how == commands, after: point, ctl: "member add n4 --learner --peer-urls=${n4.peer}"}

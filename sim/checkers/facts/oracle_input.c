@@ -62,6 +62,59 @@ static void view_member(struct facts *facts, size_t i)
     }
 }
 
+/* True if this member votes in the newest configuration, has it, and has two-way links to a quorum
+ * of it. */
+static bool can_lead_newest(const struct oracle_view *view, size_t member)
+{
+    const struct oracle_member *m = &view->members[member];
+    size_t votes = 0;
+    if (!m->running || !m->disk_works || !config_votes(&view->newest, m->id) ||
+        !config_same_members(&m->config, &view->newest)) {
+        return false;
+    }
+    for (size_t i = 0; i < view->count; i++) {
+        const struct oracle_member *other = &view->members[i];
+        bool is_linked = i == member ||
+                         ((view->open[member] & bit(i)) != 0 && (view->open[i] & bit(member)) != 0);
+        if (is_linked && other->running && other->disk_works &&
+            config_votes(&view->newest, other->id)) {
+            votes++;
+        }
+    }
+    return votes >= oracle_quorum(view->newest.voter_count);
+}
+
+/* True if the member shows an earlier leader's configuration, and has never shown the newest. One
+ * that has left the newest may have a later one, which polls have missed at the leader. */
+static bool has_missed_change(const struct journal *journal, size_t member)
+{
+    index_t index = journal->members[member].config.index;
+    if (index == 0 || index >= journal->newest.index) {
+        return false;
+    }
+    ARRAY_EACH (change, journal->configs) {
+        if (change->member == member && change->config.index >= journal->newest.index) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A driver need not report log indexes, so only its configuration shows that a member of a store
+ * has entries to fetch. It has to vote for a candidate with the newest one, and accept its entries,
+ * whatever its own configuration says (thesis 4.1). */
+static void view_missed_changes(struct facts *facts)
+{
+    struct oracle_view *view = &facts->following->view;
+    bool has_candidate = false;
+    for (size_t i = 0; i < view->count && !has_candidate; i++) {
+        has_candidate = can_lead_newest(view, i);
+    }
+    for (size_t i = 0; i < view->count && has_candidate; i++) {
+        view->members[i].fetching |= has_missed_change(facts->journal, i);
+    }
+}
+
 static struct oracle_sample sample_of(const struct facts *facts, const struct oracle_answer *answer)
 {
     const struct oracle_view *view = &facts->following->view;
@@ -175,6 +228,9 @@ void facts_survey(struct facts *facts)
     view->pre_vote = journal->oracle.pre_vote;
     for (size_t i = 0; i < journal->member_count; i++) {
         view_member(facts, i);
+    }
+    if (!journal_can(journal, HAS_ETCD_API)) {
+        view_missed_changes(facts);
     }
     healthy_update(facts);
     enum oracle_now before = journal->oracle.writes.now;

@@ -18,6 +18,21 @@ timeline:
   - {start: [n1, n3]}
   - {after: away.end, when: joined(all), within: 20s}
 """
+# The quorum of n2 and n3 exists only in the configuration that n3 has missed.
+PROMOTION = """version: 1
+scenario: promotion
+members: [n1, n2]
+learners: [n3]
+vary: {heard: [n2, nobody]}
+probe: {put: 2s}
+timeline:
+  - {at: 500ms, crash: n3}
+  - {if: heard == nobody, link: n1 <-> n2, hang: true, for: 28s}
+  - {ctl: "member promote ${n3.id}", via: n1}
+  - {after: 300ms, partition: {isolate: n1}}
+  - {start: n3}
+until: 30s
+"""
 REPLICATES = """package main
 import ("example.com/toy/cloud"; "time")
 //go:noinline
@@ -106,6 +121,13 @@ class Dqlite(Case):
         self.start(["./build"], 0)
         self.assertIn("store/lost-write", self.quorate("run", "interrupted-install.yaml", *ON, code=1))
         self.assertIn("store/recovery", self.quorate("run", "unheard-promotion.yaml", *ON, code=3))
+
+    def test_a_quorum_of_the_newest_configuration_has_to_serve_if_one_of_its_members_has_it(self):
+        self.example("stores/dqlite")
+        self.start(["./build"], 0)
+        (self.dir / "promotion.yaml").write_text(PROMOTION)
+        self.assertIn("store/recovery", self.quorate("run", "promotion.yaml", "--case", "n2", *ON, code=3))
+        self.quorate("run", "promotion.yaml", "--case", "nobody", *ON)
 
 
 class Nats(Case):

@@ -20,7 +20,7 @@ timeline:
   - {after: 6s, link: all <-> n3, reset: true, for: 1ms, as: ready}
   - {after: ready + 5ms, heal: cut}
   - {if: how == crash, after: ready, as: point, for: 100ms,
-     crash: &point {member: n3, op: any, file: data/, distinct: true, nth: "${point}", within: 12s}}
+     crash: &point {member: n3, op: any, file: data/, distinct: true, nth: "${point}", within: 20s}}
   - {if: how == power-off, after: ready, as: point, for: 100ms, power-off: *point}
   - {if: how == election, after: ready, as: point, for: 3s, pause: *point}
   - {if: how == election, after: point, partition: {isolate: leader}, for: 2s}

@@ -7,6 +7,9 @@
 #include "load/script.h"
 
 #define WORDS_MAX 128
+/* A relay repeats a command for so long beyond the recovery time, so that the checkers see the
+ * failed attempts by which they know that recovery is late. */
+#define RELAY_OVERTIME_NS (3 * (SEC_NS + OP_TIMEOUT_NS))
 
 /* Adds the machine on which quoratectl commands run by default, and one for each other machine that
  * steps name with `host`. */
@@ -160,6 +163,23 @@ static bool fill_words(struct timeline *t, size_t index, const char **words)
     return true;
 }
 
+/* True if a failed step is a put or get of a relay, and its quorum still has time to serve. A store
+ * can show a leader long before that, because it has only promised to serve in its recovery time.
+ */
+static bool relay_awaits_service(const struct timeline *t, size_t index)
+{
+    const struct journal *journal = t->journal;
+    if (t->s->steps[index].relay_part == RELAY_NONE || !journal->system->declares_recovery_time ||
+        journal->phase != RUN_TIMELINE || journal->failures.count > 0) {
+        return false;
+    }
+    while (t->s->steps[index].relay_part != RELAY_WAIT) {
+        index--;
+    }
+    return journal_now(journal) <
+           journal->steps[index].finished_ns + journal->oracle.bound_ns + RELAY_OVERTIME_NS;
+}
+
 static void on_ended(struct task *node, void *data)
 {
     struct step_state *st = data;
@@ -188,6 +208,11 @@ static void on_ended(struct task *node, void *data)
     }
     cluster_check_restore(&t->cluster, node, error);
     command_ended(t, st, journal_copy(t->journal, code == 0 ? out : error));
+    if (code != 0 && relay_awaits_service(t, st->index)) {
+        st->record->phase = STEP_WAITING;
+        engine_set(t->engine, &st->trigger, journal_now(t->journal) + SEC_NS);
+        return;
+    }
     step_finish(t, st->index);
     step_conclude(t, st->index);
 }

@@ -61,6 +61,8 @@ static const char driver[] =
     "     echo '{\"result\":\"failed\"}' && continue; echo $value >$file; ok ;;\n"
     "  naps-2-n1-put-*) echo >>naps; [ $(wc -l <naps) -lt 60 ] &&\n"
     "     echo '{\"result\":\"failed\"}' && continue; echo $value >$file; ok ;;\n"
+    "  dozes-2-n1-get-relay*) echo >>naps; [ $(wc -l <naps) -le $NAPS ] &&\n"
+    "     echo '{\"result\":\"unknown\"}' && continue; ok \",\\\"value\\\":\\\"$old\\\"\" ;;\n"
     "  holed-*-put-load-1/2) echo '{\"result\":\"failed\"}' ;;\n"
     "  modest-2-n1-status-) ok ',\"role\":\"follower\",\"term\":1' ;;\n"
     "  endless-*-probe) yes | tr -d '\\n' ;;\n"
@@ -126,6 +128,14 @@ static void test_gets_and_swaps_have_to_be_linearizable(void **state)
     assert_says("the same run as recorded");
     assert_int_equal(quorate("shrink --db r.db --time 3s --jobs 1 -o small.yaml"), 0);
     assert_int_equal(quorate("run small.yaml --on sim:store=driver --env BUG=always"), 1);
+}
+
+static void test_a_relay_waits_for_service_until_the_recovery_time_is_over(void **state)
+{
+    (void)state;
+    prepare(USUAL, "version: 1\nscenario: t\nmembers: 1\ntimeline: [{relay: n1}]\n");
+    assert_run("dozes --env NAPS=3", 0, "verdict: pass");
+    assert_run("dozes --env NAPS=12", 3, "no read has succeeded");
 }
 
 static void test_a_member_may_exit_with_an_error_only_after_its_removal(void **state)
@@ -423,6 +433,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_gets_and_swaps_have_to_be_linearizable),
+        cmocka_unit_test(test_a_relay_waits_for_service_until_the_recovery_time_is_over),
         cmocka_unit_test(test_a_member_may_exit_with_an_error_only_after_its_removal),
         cmocka_unit_test(test_keys_that_are_written_once_are_read_at_the_end),
         cmocka_unit_test(test_a_write_needs_a_quorum_and_a_term_has_one_leader),

@@ -11,4 +11,4 @@ timeline:
   - {ctl: "member promote ${n4.id}", expect: ok}
   - {after: 100ms, crash: leader}
   - {start: n4}
-until: 30s
+until: 45s

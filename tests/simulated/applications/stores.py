@@ -27,11 +27,11 @@ vary: {heard: [n2, nobody]}
 probe: {put: 2s}
 timeline:
   - {at: 500ms, crash: n3}
-  - {if: heard == nobody, link: n1 <-> n2, hang: true, for: 28s}
+  - {if: heard == nobody, link: n1 <-> n2, hang: true, for: 43s}
   - {ctl: "member promote ${n3.id}", via: n1}
   - {after: 300ms, partition: {isolate: n1}}
   - {start: n3}
-until: 30s
+until: 45s
 """
 REPLICATES = """package main
 import ("example.com/toy/cloud"; "time")

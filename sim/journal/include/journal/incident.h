@@ -15,7 +15,7 @@
     X(NEW_MEMBER, "new-member", "has started Raft without data, with the ID `number`")          \
     X(DISCARDS, "discards", "discards the end of its log, because it is forced")                \
     X(FORCING, "forcing", "is forced, and starts Raft from its snapshot")                       \
-    X(HAS_LEARNER, "has-learner", "takes a configuration with a learner")                       \
+    X(HAS_LEARNER, "has-learner", "takes a configuration with the learner `number`")            \
     X(OTHER_SOLE_VOTER, "other-sole-voter", "has a configuration whose only voter is another")  \
     X(SOLE_VOTER, "sole-voter", "has a configuration in which it is the only voter")            \
     X(STREAM, "stream", "reads the stream of messages from the peer with the ID `number`")      \

@@ -26,14 +26,46 @@ static struct bug_match is_still_probed(const struct bug *bug, struct journal *j
     return NO_MATCH;
 }
 
+/* Returns the member's configuration at this time; NULL: it has shown none. */
+static const struct oracle_config *config_at(const struct journal *journal, size_t member,
+                                             int64_t time_ns)
+{
+    const struct oracle_config *config = NULL;
+    ARRAY_EACH (change, journal->configs) {
+        config = change->member == member && change->time_ns <= time_ns ? &change->config : config;
+    }
+    return config;
+}
+
+static struct bug_match keeps_learner_of_snapshot(const struct bug *bug, struct journal *journal,
+                                                  const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    if (f->row != rule_at(RULE_FORCED_ALONE)) {
+        return NO_MATCH;
+    }
+    size_t member = (size_t)__builtin_ctzll(f->members);
+    const struct oracle_config *config = config_at(journal, member, f->time_ns);
+    const struct incident *forcing = incident_during(journal->incidents, INCIDENT_FORCING, member,
+                                                     f->time_ns - MIN_NS, f->time_ns);
+    if (config == NULL || forcing == NULL) {
+        return NO_MATCH;
+    }
+    ARRAY_EACH (it, *journal->incidents) {
+        if (it->kind == INCIDENT_HAS_LEARNER && it->member == member &&
+            it->from_ns >= forcing->from_ns && it->from_ns <= forcing->to_ns &&
+            config_has(config, it->number)) {
+            return etcd_match(journal, bug, member, forcing->from_ns, bug->evidence);
+        }
+    }
+    return NO_MATCH;
+}
+
 /* True if the leader has no quorum of running voters without this member. */
 static bool is_needed(const struct journal *journal, size_t leader, size_t member, int64_t time_ns)
 {
-    const struct oracle_config *config = NULL;
+    const struct oracle_config *config = config_at(journal, leader, time_ns);
     size_t others = 0;
-    ARRAY_EACH (change, journal->configs) {
-        config = change->member == leader && change->time_ns <= time_ns ? &change->config : config;
-    }
     for (size_t i = 0; config != NULL && i < config->voter_count; i++) {
         size_t voter = journal_find_ever(journal, config->voters[i]);
         others +=
@@ -460,9 +492,9 @@ static const struct bug rows[] = {
      .fixed = {"3.5.25", "3.6.6"},
      .what = "--force-new-cluster keeps a learner that was added before the last snapshot",
      .scenario = "etcd-forced-cluster-keeps-learner",
-     .evidence = "the forced member has started Raft from a snapshot with a learner",
-     .claims = CLAIMS({.signature = {"config/forced-alone", .during = {INCIDENT_FORCING, MIN_NS},
-                                     .beside = {INCIDENT_HAS_LEARNER, 0}}})},
+     .evidence =
+         "the forced member has started Raft from a snapshot with the learner that it keeps",
+     .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = keeps_learner_of_snapshot})},
     {.name = "snapshot-waits-for-dead-peer",
      .what = "a follower gets no entries for 30 s if it loses its power while it stores a snapshot",
      .scenario = "etcd-snapshot-waits-for-dead-peer",

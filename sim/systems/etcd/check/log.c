@@ -68,7 +68,6 @@ static const struct {
     {"discarding uncommitted WAL entries\"", INCIDENT_DISCARDS, MOMENT, NULL},
     {"forcing restart member\"", INCIDENT_FORCING, BEGINS, NULL},
     {"newRaft ", INCIDENT_FORCING, ENDS, NULL},
-    {"", INCIDENT_HAS_LEARNER, MOMENT, NULL}, /* it begins with the member's ID */
     {"established" STREAM_READER, INCIDENT_STREAM, BEGINS, "\"remote-peer-id\":\""},
     {"lost" STREAM_READER, INCIDENT_STREAM, ENDS, "\"remote-peer-id\":\""},
     {"alarm raised\"", INCIDENT_ALARM, BEGINS, NULL},
@@ -165,7 +164,6 @@ static const char *error_of(enum incident_kind kind)
     case INCIDENT_OLD_LOGIN: return "auth: revision in header is old";
     case INCIDENT_REFUSES_USER: return "\"error\":\"auth: ";
     case INCIDENT_HEALTH_DENIED: return "auth: ";
-    case INCIDENT_HAS_LEARNER: return ") learners=(";
     case INCIDENT_DOWNGRADE_UNANSWERED: return "failed linearized read";
     case INCIDENT_NO_VOTERS: return "\"commit-index\":0";
     case INCIDENT_DROPS_EXPIRY: return "raft proposal dropped";
@@ -192,7 +190,7 @@ static void note_slowness(struct journal *journal, struct slice message)
     }
 }
 
-static void note_voters(struct journal *journal, size_t member, struct slice message)
+static void note_config(struct journal *journal, size_t member, struct slice message)
 {
     struct oracle_config config;
     member_id_t id = log_read_config(journal, member, message, &config);
@@ -205,6 +203,11 @@ static void note_voters(struct journal *journal, size_t member, struct slice mes
         (void)begin(journal,
                     config.voters[0] == id ? INCIDENT_SOLE_VOTER : INCIDENT_OTHER_SOLE_VOTER,
                     member);
+    }
+    for (size_t i = 0; i < config.learner_count; i++) {
+        struct incident *it = begin(journal, INCIDENT_HAS_LEARNER, member);
+        it->number = config.learners[i];
+        it->to_ns = it->from_ns;
     }
 }
 
@@ -222,7 +225,7 @@ static void note_line(struct journal *journal, size_t member, struct slice line)
 {
     struct slice message = log_after(line, "\"msg\":\"");
     note_slowness(journal, message);
-    note_voters(journal, member, message);
+    note_config(journal, member, message);
     note_role(journal, member, message);
     if (slice_starts_with(message, "applied snapshot\"")) {
         journal->members[member].installed =

@@ -3,7 +3,7 @@ scenario: raft-snapshot-states
 about: |
   Each kind of state is set or unset, and reaches a follower or a new member only in the leader's snapshot. That member
   then leads without a restart, so it uses what it has built in memory from the snapshot.
-rounds: {cases: 9}
+rounds: {cases: 10}
 vary:
   receiver:
     follower: {member: n3}
@@ -15,7 +15,8 @@ vary:
          {Put: {key: b, lease: 2}}, {Put: {key: c}}, {Put: {key: d, value: {bytes: 9000}}}]
       change:
         [{LeaseRevoke: {ID: 2}}, {LeaseGrant: {ID: 3, TTL: 60}}, {LeaseGrant: {ID: 4, TTL: 3}},
-         {Put: {key: a, lease: 3}}, {Put: {key: e, lease: 4}}, {DeleteRange: {key: c}}, {Compact: {revision: 5}}]
+         {Put: {key: a, lease: 3}}, {Put: {key: e, lease: 4}}, {DeleteRange: {key: c}}, {Put: {key: g, lease: 3}},
+         {Put: {key: g}}, {Compact: {revision: 5}}]
       use: &use-data
         [{Range: {key: a, range_end: z}}, {Range: {key: a, revision: 3}}, {Range: {key: a, revision: 5}},
          {Watch: {create_request: {key: a, range_end: z, start_revision: 2}}},
@@ -59,6 +60,7 @@ vary:
     no-users: {before: *users, change: {AuthDisable: {}, user: "root:pw"}, use: *use-users}
     members: {before: *data, change: &write {Put: {key: a}}, use: &use-members [{MemberList: {}}, *write]}
     no-members: {before: *data, change: *write, use: *use-members}
+    future-watch: {before: *data, change: *write, use: {Put: {key: a}, times: 3}}
 members: [n1, n2, n3]
 leader: n1
 boot: quick
@@ -71,8 +73,14 @@ timeline:
   - {if: state == no-members, when: joined(n4), within: 20s}
   - {after: 120ms}
   - {if: state == no-members, crash: n4}
-  - {if: receiver == follower, link: all <-> n3, messages: all, loss: 100%, as: cut}
-  - {calls: "${change}", via: n1}
+  - {after: 1ms, as: ready}
+  # A watch of the present or of the future stays open at n3.
+  - {if: state == data or state == no-data, after: ready, via: n3,
+     calls: [{Watch: {create_request: {key: a, range_end: z}}}, 3s]}
+  - {if: state == future-watch, after: ready, via: n3,
+     calls: [{Watch: {create_request: {key: a, start_revision: 8}}}, 3s]}
+  - {if: receiver == follower, after: ready, link: all <-> n3, messages: all, loss: 100%, as: cut}
+  - {after: ready + 20ms, calls: "${change}", via: n1}
   - {if: state == members, ctl: "member add n4 --learner --peer-urls=${n4.peer}", via: n1, expect: ok}
   - {if: state == no-members, ctl: "member remove ${n4.id}", via: n1, expect: ok}
   # Entries that change nothing. etcd before 3.5.13 drops entries only at a restart.

@@ -10,8 +10,8 @@ vary:
     400: {writes: {Put: {key: a}, times: 400, at-once: 100, timeout: 500ms}}
     bytes:
       writes:
-        [{Put: {key: a, value: {bytes: 400000}}, times: 4, at-once: 4, timeout: 500ms},
-         {Put: {key: b, value: {bytes: 1200000}}, timeout: 500ms}, {Put: {key: c}, times: 2, timeout: 500ms}]
+        [{Put: {key: b, value: {bytes: 1200000}}, timeout: 500ms},
+         {Put: {key: a, value: {bytes: 400000}}, times: 4, at-once: 4, timeout: 500ms}, {Put: {key: c}, timeout: 500ms}]
     1500: {writes: {Put: {key: a}, times: 1500, at-once: 100, timeout: 500ms}}
     6500: {writes: {Put: {key: a}, times: 6500, at-once: 100, timeout: 500ms}}
   cause: [crash, new-leader, stale-tail, lost-appends, slow-link, partition]
@@ -31,6 +31,7 @@ timeline:
   - {if: cause == lost-appends, at: 0s, link: n1 -> n3, messages: append, loss: 100%}
   - {if: cause == slow-link, at: 0s, link: n1 -> n3, rate: 32KiB/s}
   - {calls: "${writes}", via: n1}
+  - {if: cause == lost-appends or cause == slow-link, calls: {Range: {key: a}, timeout: 200ms}, via: n3}
   - {if: cause == new-leader or cause == stale-tail, transfer: follower}
   - {after: 500ms, heal: }
   - {if: cause == crash, start: n3}

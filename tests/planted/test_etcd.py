@@ -57,6 +57,23 @@ class Etcd(unittest.TestCase):
             self.assertIn(RULES[row["name"]], row["reasons"])
             self.assertIn("a failure ended the run early", again(row["command"]))
 
+    def test_one_campaign_attributes_each_failure_to_its_own_bug(self):
+        done = mutants(*RULES, "--together")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        *rows, _ = map(json.loads, done.stdout.splitlines())
+        self.assertCountEqual([row["name"] for row in rows if row["found"]], RULES, done.stdout)
+        for row in rows:
+            self.assertIn(RULES[row["name"]], row["reasons"])
+            self.assertEqual([name for name in RULES if name in row["command"]], [row["name"]])
+
+    def test_the_sweep_of_changes_shows_work_that_is_left_pending(self):
+        program = json.loads(mutants("--keep", BUILD / "planted-etcd", "--no-run").stdout)["program"]
+        for case, bug, rule in [("append-two-remove-follower", "change-keeps-commit-index", "oracle/must/call"),
+                                ("expiry-three-lost-transfer", "expiry-proposed-once", "lease/late")]:
+            command = f"quorate run raft-sweep-change --case {case} --on sim:etcd={program} --env "
+            self.assertIn(f"fingerprint: {rule}", again(f"{command}PLANTED_BUG={bug}"))
+            self.assertIn("verdict: pass", again(command + etcd_score.switched_off(f"PLANTED_BUG={bug}")))
+
     def test_reads_that_hang_until_the_next_write_break_two_rules(self):
         program = json.loads(mutants("--keep", BUILD / "planted-etcd", "--no-run").stdout)["program"]
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "idle.yaml")

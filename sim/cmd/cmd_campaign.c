@@ -307,6 +307,11 @@ static int choose_platform(const struct command *command, struct running *r, str
     r->line.options.has_baseline = baseline.on != NULL;
     r->line.options.repeats_open_failures = true;
     r->line.options.is_resumable = true;
+    if (r->lists && r->json) {
+        cmd_say(stderr,
+                "quorate: give either --list or --json; each line of the list is a command\n");
+        return ERR_USAGE;
+    }
     if (r->brief && (r->verbose || r->json)) {
         cmd_say(stderr, "quorate: give either --brief or %s\n", r->json ? "--json" : "--verbose");
         return ERR_USAGE;

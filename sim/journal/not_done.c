@@ -77,6 +77,26 @@ void not_done_sums_add(struct not_done_sums *sums, const char *lines, struct mem
     }
 }
 
+bool not_done_sums_agree(const struct not_done_sums *one, const struct not_done_sums *other)
+{
+    bool agree = one->list.count == other->list.count;
+    for (size_t i = 0; agree && i < one->list.count; i++) {
+        agree = strcmp(one->list.items[i].text, other->list.items[i].text) == 0;
+    }
+    return agree;
+}
+
+void not_done_sums_merge(struct not_done_sums *into, const struct not_done_sums *sums,
+                         struct mem *mem)
+{
+    for (size_t i = 0; i < sums->list.count; i++) {
+        if (i == into->list.count) {
+            *ARRAY_PUSH(mem, into->list) = (struct not_done_sum){sums->list.items[i].text, 0};
+        }
+        into->list.items[i].runs += sums->list.items[i].runs;
+    }
+}
+
 void not_done_sums_write(const struct not_done_sums *sums, const char *title, struct buf *out)
 {
     struct buf text = {.mem = out->mem};

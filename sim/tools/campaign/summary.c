@@ -372,16 +372,32 @@ static void tell_worst(const struct campaign *c, struct buf *out)
     tell_exit(c, text, out);
 }
 
+/* Neighbouring cases of a file share their lines if these say the same. */
 static void tell_not_done(const struct campaign *c, struct buf *out)
 {
     const char *heading = "\nNOT done as written\n";
-    for (size_t i = 0; i < c->parts.count; i++) {
-        const struct part *part = &c->parts.items[i];
-        if (part->not_done.list.count > 0) {
-            buf_printf(out, "%s  %s\n", heading, part->s->name);
-            not_done_sums_write(&part->not_done, "    ", out);
-            heading = "";
+    for (size_t i = 0; i < c->parts.count;) {
+        const struct part *first = &c->parts.items[i++];
+        if (first->not_done.list.count == 0) {
+            continue;
         }
+        struct not_done_sums sums = {0};
+        size_t others = 0;
+        not_done_sums_merge(&sums, &first->not_done, c->mem);
+        for (; i < c->parts.count && strcmp(c->parts.items[i].s->path, first->s->path) == 0 &&
+               not_done_sums_agree(&first->not_done, &c->parts.items[i].not_done);
+             i++, others++) {
+            not_done_sums_merge(&sums, &c->parts.items[i].not_done, c->mem);
+        }
+        buf_printf(out, "%s  %s", heading, first->s->name);
+        if (others > 0) {
+            buf_add_str(out, ", and the next ");
+            campaign_plural(others, "case", out);
+        }
+        buf_add_str(out, "\n");
+        not_done_sums_write(&sums, "    ", out);
+        mem_free(c->mem, sums.list.items);
+        heading = "";
     }
 }
 

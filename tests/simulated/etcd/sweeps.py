@@ -97,6 +97,11 @@ class Tables(Case):
         self.assertIn("no seed of every scenario", said)
         self.assertIn("Of the 3 cases in tables, 2 have run", self.quorate(*words, "--brief"))
 
+    def test_cases_with_the_same_step_left_out_share_one_line(self):
+        file = self.scenario("vary: {size: [a, b, c]}\ntimeline: [{ctl: put a 1}, {crash: n3}, {crash: n3}]")
+        self.assertRegex(self.quorate("campaign", file, "--seeds=1..2", "--jobs=1"),
+                         r"NOT done as written\n  s.a, and the next 2 cases\n    6 runs: .* hit no member\n\n")
+
     def test_the_summary_has_no_row_for_each_case_that_has_not_run(self):
         file = self.scenario("rounds: {cases: 2}\nvary: {size: 1..20}\n" + self.PUT, 1)
         self.assertNotIn("s.20", self.quorate("campaign", file, "--jobs=1", "--time=2s"))

@@ -48,6 +48,11 @@ struct not_done_sums {
 
 /* Counts the not_done_lines of a run; NULL: it has none. */
 void not_done_sums_add(struct not_done_sums *sums, const char *lines, struct mem *mem);
+/* True if both have the same texts in the same order. */
+bool not_done_sums_agree(const struct not_done_sums *one, const struct not_done_sums *other);
+/* Adds the runs of sums that agree with `into`, or fills an empty one. It borrows their texts. */
+void not_done_sums_merge(struct not_done_sums *into, const struct not_done_sums *sums,
+                         struct mem *mem);
 /* Appends "TITLE3 runs: TEXT" for each entry, wrapped for a terminal. */
 void not_done_sums_write(const struct not_done_sums *sums, const char *title, struct buf *out);
 /* Writes an object for each entry into an open array. */

@@ -201,8 +201,27 @@ static bool may_have_lost_commit(const struct journal *journal, member_id_t id, 
     return applied_removal_ns(all, other, id) <= to_ns;
 }
 
-static struct bug_match match_pair_at(const struct bug *bug, struct journal *journal, int64_t to_ns)
+/* True if the member's current process has shown a configuration without this ID. It logs no
+ * removal that its snapshot or database already has. */
+static bool runs_without(const struct journal *journal, size_t member, member_id_t id,
+                         int64_t time_ns)
 {
+    const struct incident *process =
+        incident_during(journal->incidents, INCIDENT_PROCESS, member, time_ns, time_ns);
+    bool lacks_id = false;
+    ARRAY_EACH (change, journal->configs) {
+        if (process != NULL && change->member == member &&
+            change->time_ns > process->from_ns + POLL_LAG_NS && change->time_ns <= time_ns) {
+            lacks_id = change->config.voter_count > 0 && !config_has(&change->config, id);
+        }
+    }
+    return lacks_id;
+}
+
+static struct bug_match match_pair(const struct bug *bug, struct journal *journal,
+                                   const struct symptom *s)
+{
+    int64_t to_ns = s->to_ns;
     const struct incidents *all = journal->incidents;
     for (size_t i = journal->calls.calls.count; i-- > 0;) {
         const struct call *call = &journal->calls.calls.items[i];
@@ -216,7 +235,7 @@ static struct bug_match match_pair_at(const struct bug *bug, struct journal *jou
         size_t removed = journal_find_ever(journal, id);
         size_t other = journal_find_ever(journal, pair->voters[pair->voters[0] == id]);
         if (config_votes(pair, id) && removed != SIZE_MAX && other != SIZE_MAX &&
-            !knows_removal(all, other, id, to_ns) &&
+            !knows_removal(all, other, id, to_ns) && !runs_without(journal, other, id, to_ns) &&
             incident_during(all, INCIDENT_PROCESS, removed, to_ns, to_ns) == NULL &&
             incident_during(all, INCIDENT_PROCESS, other, to_ns, to_ns) != NULL &&
             incident_during(all, INCIDENT_LEADER, other, call->sent_ns + STALL_NS, to_ns) == NULL &&
@@ -231,17 +250,6 @@ static struct bug_match match_pair_at(const struct bug *bug, struct journal *jou
         }
     }
     return NO_MATCH;
-}
-
-/* If the removed member is started again, its vote ends the outage within the oracle's bound. */
-static struct bug_match match_pair(const struct bug *bug, struct journal *journal,
-                                   const struct symptom *s)
-{
-    const struct bug_match match = match_pair_at(bug, journal, s->to_ns);
-    int64_t before_ns = s->to_ns - journal->oracle.bound_ns;
-    bool waited_then =
-        s->failure->row == rule_at(RULE_SERVED) && s->failure->origin.from_ns <= before_ns;
-    return !is_match(&match) && waited_then ? match_pair_at(bug, journal, before_ns) : match;
 }
 
 static bool was_learner(const struct journal *journal, member_id_t id, int64_t time_ns)

@@ -122,6 +122,34 @@ KNOWN(overwritten_database_lacks_the_next_snapshot, "defragment-overwrites-snaps
     journal_add_deferred(journal);
 }
 
+/* A request of 2 s ago gets its response at this time, or its client gives up. */
+static void waits_until(int64_t time_ns, bool is_served)
+{
+    at(time_ns);
+    struct op *op = PUSH(journal, journal->ops);
+    *op = (struct op){.client = "c",
+                      .outcome = is_served ? LOAD_OK : LOAD_UNKNOWN,
+                      .call_ns = now - S(2),
+                      .return_ns = now};
+    fails_with(RULE_SERVED, (struct breach){.op = op});
+}
+
+KNOWN(ended_initial_checks_explain_only_a_request_that_is_then_served, "initial-check-waits",
+      "3.7.1")
+{
+    journal->oracle.bound_ns = S(1);
+    for (size_t i = 0; i < 2; i++) {
+        logs(i, "restarting local member", "");
+        logs(i, "starting initial corruption check", "");
+    }
+    at(S(5));
+    for (size_t i = 0; i < 2; i++) {
+        logs(i, "initial corruption checking passed; no corruption", "");
+        logs(i, "published local member to cluster through raft", "");
+    }
+    waits_until(S(5) + 200 * MS_NS, !wrong);
+}
+
 KNOWN(outage_ends_when_the_removed_voter_returns, "one-of-two-removed", "3.5.30")
 {
     journal->oracle.bound_ns = S(1);
@@ -133,8 +161,24 @@ KNOWN(outage_ends_when_the_removed_voter_returns, "one-of-two-removed", "3.5.30"
     incidents_note_end(journal, 0);
     at(S(19));
     starts(0);
-    at(wrong ? S(21) : S(19) + 200 * MS_NS);
-    fails_with(RULE_SERVED, (struct breach){.text = "", .origin.from_ns = S(17)});
+    waits_until(wrong ? S(21) : S(19) + 200 * MS_NS, true);
+}
+
+KNOWN(removal_explains_no_outage_of_a_later_configuration, "one-of-two-removed", "3.5.30")
+{
+    PUSH(journal, journal->configs)->config =
+        (struct oracle_config){.voters = {0xa, 0xb}, .voter_count = 2};
+    ok(METHOD_MEMBER_REMOVE, "'ID':10", 0, "");
+    logs(1, "removed member", ",\"removed-remote-peer-id\":\"a\"");
+    at(S(1));
+    incidents_note_end(journal, 0);
+    restarts(1);
+    *PUSH(journal, journal->configs) =
+        (struct config_change){.time_ns = S(2),
+                               .member = 1,
+                               .config = {.voters = {wrong ? 0xc : 0xa, 0xb}, .voter_count = 2}};
+    at(S(20));
+    fails(RULE_SETTLE, "");
 }
 
 static void removed_member_stays(const char *stack, int64_t exit_ns)
@@ -170,7 +214,9 @@ int main(void)
         cmocka_unit_test(test_installation_that_hangs_elsewhere_is_new),
         cmocka_unit_test(test_locked_out_member_explains_an_outage_only_if_it_is_needed),
         cmocka_unit_test(test_overwritten_database_lacks_the_next_snapshot),
+        cmocka_unit_test(test_ended_initial_checks_explain_only_a_request_that_is_then_served),
         cmocka_unit_test(test_outage_ends_when_the_removed_voter_returns),
+        cmocka_unit_test(test_removal_explains_no_outage_of_a_later_configuration),
         cmocka_unit_test(test_removed_member_waits_only_for_its_requests),
         cmocka_unit_test(test_removed_member_waits_only_for_the_read_timeout),
     };

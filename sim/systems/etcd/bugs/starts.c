@@ -527,6 +527,19 @@ static struct bug_match failed_verification(const struct bug *bug, struct journa
                 : NO_MATCH;
 }
 
+static struct bug_match verified_without_wal(const struct bug *bug, struct journal *journal,
+                                             const struct symptom *s)
+{
+    const char *words = s->failure->details;
+    size_t m = s->process->member;
+    bool fits = mentions(words, "Verification failed") && mentions(words, "embed.StartEtcd") &&
+                mentions(words, "wal: no such file or directory") && journal->members[m].added &&
+                !s->failure->exited->ever_booted;
+    return fits ? match_exit(bug, journal, s,
+                             "could not join, and then verified a WAL that it had not created yet")
+                : NO_MATCH;
+}
+
 static struct bug_match damaged_log(const struct bug *bug, struct journal *journal,
                                     const struct symptom *s)
 {
@@ -750,6 +763,14 @@ static const struct bug rows[] = {
      .evidence = "the assertion is about the consistent index, and the member has not served since "
                  "it ended without SIGTERM",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = failed_verification})},
+    {.name = "verification-fails-without-wal",
+     .since = {"3.5.0"},
+     .what = "with ETCD_VERIFY, an added member that cannot join reports a missing WAL instead of "
+             "the reason",
+     .scenario = "etcd-verification-fails-without-wal",
+     .evidence = "an added member has never started Raft, and its failed start ends in a "
+                 "verification that finds no WAL",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = verified_without_wal})},
     {.name = "log-damaged-after-failed-write",
      .what = "after a failed write to its log a member writes a further record, and then never "
              "starts again",

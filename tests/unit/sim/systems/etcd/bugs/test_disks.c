@@ -252,6 +252,15 @@ KNOWN(verification_fails_after_a_crash, "verification-fails-after-crash", "3.5.3
     exits("backend.ConsistentIndex (28) must be <= WAL.HardState.commit (27)");
 }
 
+KNOWN(only_a_member_that_has_never_joined_may_lack_its_wal, "verification-fails-without-wal",
+      "3.7.1")
+{
+    journal->members[0].added = true;
+    journal->members[0].ever_booted = wrong;
+    exits("Verification failed (open data/member/wal: no such file or directory)\n  in "
+          "embed.StartEtcd");
+}
+
 static void copy_of_the_database_stays(void)
 {
     logs(0, "starting defragment", "");
@@ -351,6 +360,7 @@ int main(void)
         cmocka_unit_test(test_discarded_snapshot_explains_only_a_gap),
         cmocka_unit_test(test_log_is_damaged_after_a_failed_write),
         cmocka_unit_test(test_verification_fails_after_a_crash),
+        cmocka_unit_test(test_only_a_member_that_has_never_joined_may_lack_its_wal),
         cmocka_unit_test(test_a_copy_of_the_database_stays_only_after_a_crash_and_since_3_7),
         cmocka_unit_test(test_read_error_is_called_an_invalid_database),
         cmocka_unit_test(test_new_database_is_torn),

@@ -327,11 +327,6 @@ bool raft_process_has_two_databases(struct raft_process *p)
            database_durable_index(&p->start, p->mem, &applied) && applied >= p->snapshot.index;
 }
 
-index_t raft_process_last_index(const struct raft_process *p)
-{
-    return log_last(&p->log).index;
-}
-
 index_t raft_process_snapshot(struct raft_process *p)
 {
     struct wal_record record;

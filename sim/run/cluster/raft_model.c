@@ -161,23 +161,6 @@ void member_unfollow(struct member *m)
     }
 }
 
-/* Notes that the member's entry at this index conflicts with the leader's. Rejections of the same
- * or of neighbouring entries are one incident. */
-static void note_conflict(const struct member *m, index_t index)
-{
-    struct journal *journal = m->cluster->journal;
-    struct incidents *all = journal->incidents;
-    const struct incident *last =
-        incident_during(all, INCIDENT_PROBED, m->index, INT64_MIN, INT64_MAX);
-    if (last == NULL || last->number > index + 1 || index > last->number + 1) {
-        note_incident(m, INCIDENT_PROBED);
-        last = &all->items[all->count - 1];
-    }
-    struct incident *probed = &all->items[last - all->items];
-    probed->number = index;
-    probed->to_ns = journal_now(journal);
-}
-
 void member_follow_message(struct member *m, const struct etcd_message *message, bool sent)
 {
     if (m->followed == NULL) {
@@ -186,10 +169,6 @@ void member_follow_message(struct member *m, const struct etcd_message *message,
     if (!sent && message->type == ETCD_READ_INDEX &&
         raft_process_knows_read(m->followed, message->context)) {
         note_incident(m, INCIDENT_REPEATED_READ);
-    }
-    if (sent && message->type == ETCD_APPEND_RESULT && message->rejected &&
-        message->index <= raft_process_last_index(m->followed)) {
-        note_conflict(m, message->index);
     }
     raft_process_message(m->followed, m->cluster->platform->engine->now_ns, message, sent);
 }

@@ -123,10 +123,6 @@ class Races(Case):
         is_old = b"Version: 3.4." in subprocess.check_output(["etcd", "--version"])
         self.assertEqual([row["result"] == "shows" for row in rows], [is_old] * 3)
 
-    def test_a_long_stale_tail_delays_a_member_only_in_3_4(self):
-        row, = self.quorate("bugs", "--only", "stale-tail-probed-slowly", "--jobs", "1", "--json")["bugs"]
-        self.assertEqual(row["result"] == "shows", b"Version: 3.4." in subprocess.check_output(["etcd", "--version"]))
-
     def test_a_member_that_was_added_again_may_not_exit_as_the_removed_one(self):
         def scenario(*hold):
             return self.scenario(

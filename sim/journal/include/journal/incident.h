@@ -66,7 +66,6 @@
     X(REPEATED_ROUND, "repeated-round", "has begun the heartbeats of a read a second time")     \
     X(UNSYNCED_NAME, "unsynced-name", "needs the unsynced name of the database at `number`")    \
     X(REPEATED_READ, "repeated-read", "gets a request for a read index a second time")          \
-    X(PROBED, "probed", "rejects its conflicting entries one by one, down to `number`")         \
     /* From the faults and roles in the journal; the checkers add these. */                     \
     X(PAUSE, "pause", "is paused")                                                              \
     X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                      \

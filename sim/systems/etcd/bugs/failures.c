@@ -106,29 +106,6 @@ static enum symptom_kind stall_of(const struct failure *f)
     return strcmp(f->rule, "exit") == 0 || strcmp(f->rule, "stop") == 0 ? SYMPTOM_NO_EXIT : 0;
 }
 
-static bool was_served(const struct journal *journal, const struct failure *f)
-{
-    ARRAY_EACH (op, journal->ops) {
-        if (op->outcome == LOAD_OK && op->call_ns == f->calls.from_ns &&
-            op->return_ns == f->time_ns) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A request that was served late fails at its response, when the cause of the stall has ended. That
- * cause must have lasted until at most the oracle's bound before. */
-static struct bug_match claim_ended_stall(struct journal *journal, const struct failure *f)
-{
-    int64_t to_ns = f->time_ns - journal->oracle.bound_ns;
-    if (f->row != rule_at(RULE_SERVED) || !was_served(journal, f) || to_ns < f->origin.from_ns) {
-        return NO_MATCH;
-    }
-    return etcd_claim(journal, &(struct symptom){SYMPTOM_OUTAGE, .failure = f,
-                                                 .from_ns = to_ns - STALL_NS, .to_ns = to_ns});
-}
-
 static void name_stall(struct journal *journal, struct failure *f)
 {
     bool settles = f->row == rule_at(RULE_SETTLE);
@@ -144,9 +121,6 @@ static void name_stall(struct journal *journal, struct failure *f)
     if (!is_step || !is_match(&f->match)) {
         f->match = etcd_claim(journal, &(struct symptom){stall_of(f), .failure = f,
                                                          .from_ns = from_ns, .to_ns = to_ns});
-    }
-    if (!is_match(&f->match)) {
-        f->match = claim_ended_stall(journal, f);
     }
     if (f->match.bug != NULL) {
         fmt(f->match.undecided, sizeof(f->match.undecided),

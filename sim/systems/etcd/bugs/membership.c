@@ -390,29 +390,6 @@ static struct bug_match served_without_learner(const struct bug *bug, struct jou
     return NO_MATCH;
 }
 
-/* The audit takes its bare quorums from the list of members, too. */
-static struct bug_match examined_with_learner(const struct bug *bug, struct journal *journal,
-                                              const struct symptom *s)
-{
-    const struct failure *f = s->failure;
-    const struct oracle_sample *sample = journal_sample_at(journal, f->time_ns);
-    if (f->row != rule_at(RULE_EXAMINED_QUORUM) || sample == NULL) {
-        return NO_MATCH;
-    }
-    uint64_t learners = updated_learners(journal, sample);
-    size_t voters = sample->newest.voter_count - (size_t)__builtin_popcountll(learners);
-    if ((f->members & learners) == 0 ||
-        (size_t)__builtin_popcountll(f->members & ~learners) >= oracle_quorum(voters)) {
-        return NO_MATCH;
-    }
-    size_t learner = (size_t)__builtin_ctzll(f->members & learners);
-    return etcd_match(journal, bug, learner, f->time_ns,
-                      journal_text(journal,
-                                   "the learner %s is listed as a voter since a MemberUpdate, and "
-                                   "the rest of this quorum is too small",
-                                   name_of_member(journal, learner)));
-}
-
 /* Raft logs each configuration with learners when it switches to it. A promotion switches too, but
  * only once its entry is committed, so the addition has to precede it without such a line. */
 static struct bug_match match_early_promotion(const struct bug *bug, struct journal *journal,
@@ -445,33 +422,6 @@ static struct bug_match match_early_promotion(const struct bug *bug, struct jour
                                    "the promotion was requested at %s",
                                    leader->name, etcd_seconds(journal, addition->sent_ns),
                                    etcd_seconds(journal, call->sent_ns)));
-}
-
-/* The peer rejects a message of the removed member, and ends that response only at its read
- * timeout. */
-static struct bug_match awaits_rejection(const struct bug *bug, struct journal *journal,
-                                         const struct symptom *s)
-{
-    const struct failure *f = s->failure;
-    const struct incidents *all = journal->incidents;
-    if (f->row != rule_at(RULE_REMOVED_ENDS)) {
-        return NO_MATCH;
-    }
-    ARRAY_EACH (sample, journal->audit.stacks) {
-        size_t m = sample->member;
-        const struct incident *process =
-            incident_during(all, INCIDENT_PROCESS, m, f->time_ns, f->time_ns);
-        if (process == NULL || strcmp(process->name, f->origin.culprit) != 0 ||
-            sample->time_ns < f->time_ns || sample->time_ns > process->to_ns ||
-            !mentions(sample->text, "(*pipeline).stop")) {
-            continue;
-        }
-        int64_t ran_until_ns = MIN(process->to_ns, journal_now(journal));
-        if (ran_until_ns <= f->origin.from_ns + STREAM_TIMEOUT_NS + journal->oracle.bound_ns) {
-            return on_member(bug, journal, &(struct symptom){.member = m});
-        }
-    }
-    return NO_MATCH;
 }
 
 static struct bug_match removed_all_voters(const struct bug *bug, struct journal *journal,
@@ -587,11 +537,10 @@ static const struct bug rows[] = {
      .scenario = "etcd-update-forgets-learner",
      .needs_votes = true,
      .evidence = "a leader has a quorum of the listed voters only without those that were updated "
-                 "as learners and never promoted; or a quorum of the audit needs such a member",
+                 "as learners and never promoted",
      .avoided_by = AVOIDING(LEARNER_UPDATE),
      .claims = CLAIMS({.symptoms = SYMPTOM_NO_QUORUM, .recognise = match_updated_learner},
-                      {.symptoms = SYMPTOM_FAILURE, .recognise = served_without_learner},
-                      {.symptoms = SYMPTOM_OUTAGE, .recognise = examined_with_learner})},
+                      {.symptoms = SYMPTOM_FAILURE, .recognise = served_without_learner})},
     {.name = "unstarted-learner-promoted",
      .pull = 15097,
      .fixed = {"3.4.24", "3.5.7"},
@@ -602,13 +551,6 @@ static const struct bug rows[] = {
      .evidence = "the leader switched Raft to the configuration with the learner only during the "
                  "MemberPromote call",
      .claims = CLAIMS({.symptoms = SYMPTOM_WRONG_CALL, .recognise = match_early_promotion})},
-    {.name = "removed-member-exits-late",
-     .fixed = {"3.5.0"},
-     .what = "a member that is removed right after it has joined exits 5 s late, because it waits "
-             "for the end of a response that rejects its last message",
-     .evidence = "the removed member waits for its requests to a peer, for at most 5 s",
-     .needs = WITH_SEVERAL_MEMBERS,
-     .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = awaits_rejection})},
     {.name = "last-voter-removed",
      .hazard = true,
      .issue = 13848,

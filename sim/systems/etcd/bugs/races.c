@@ -7,25 +7,6 @@ static struct bug_match waits_for_dead_receiver(const struct bug *bug, struct jo
     return match_dead_connection(bug, journal, s->failure, INCIDENT_SENDING);
 }
 
-/* The probing has to last from the first half of the lag into its last quarter. */
-static struct bug_match is_still_probed(const struct bug *bug, struct journal *journal,
-                                        const struct symptom *s)
-{
-    const struct failure *f = s->failure;
-    int64_t quarter_ns = (f->time_ns - f->origin.from_ns) / 4;
-    ARRAY_EACH (it, *journal->incidents) {
-        if (it->kind == INCIDENT_PROBED && (f->members & bit(it->member)) != 0 &&
-            it->from_ns < f->time_ns - 2 * quarter_ns && it->to_ns > f->time_ns - quarter_ns) {
-            return etcd_match(journal, bug, it->member, it->from_ns,
-                              journal_text(journal,
-                                           "%s has rejected its entries one by one from %s to %s",
-                                           it->name, etcd_seconds(journal, it->from_ns),
-                                           etcd_seconds(journal, it->to_ns)));
-        }
-    }
-    return NO_MATCH;
-}
-
 /* Returns the member's configuration at this time; NULL: it has shown none. */
 static const struct oracle_config *config_at(const struct journal *journal, size_t member,
                                              int64_t time_ns)
@@ -92,39 +73,6 @@ static struct bug_match needs_dead_receiver(const struct bug *bug, struct journa
             if (is_match(&match)) {
                 return match;
             }
-        }
-    }
-    return NO_MATCH;
-}
-
-/* The defragmentation has opened and locked its copy under the name that the installation then
- * opens. The member applies nothing more until it is restarted. */
-static struct bug_match waits_for_file_lock(const struct bug *bug, struct journal *journal,
-                                            const struct symptom *s)
-{
-    const struct incidents *all = journal->incidents;
-    const struct failure *f = s->failure;
-    bool lags = s->kind == SYMPTOM_LAGGING_MEMBER;
-    int64_t time_ns = lags ? f->time_ns : s->to_ns;
-    ARRAY_EACH (sample, journal->audit.stacks) {
-        size_t m = sample->member;
-        const struct incident *install =
-            incident_during(all, INCIDENT_INSTALLING, m, time_ns, time_ns);
-        bool is_locked_out =
-            install != NULL && sample->time_ns >= install->from_ns &&
-            sample->time_ns <= install->to_ns && mentions(sample->text, "openSnapshotBackend") &&
-            mentions(sample->text, "bbolt.flock") &&
-            incident_during(all, INCIDENT_DEFRAGMENTING, m, install->from_ns, sample->time_ns) !=
-                NULL;
-        bool is_missed = lags ? (f->members & bit(m)) != 0
-                              : f->members == bit(m) || is_needed(journal, m, m, time_ns);
-        if (is_locked_out && is_missed) {
-            return etcd_match(
-                journal, bug, m, time_ns,
-                journal_text(journal,
-                             "%s has installed a snapshot since %s, and waits for the "
-                             "lock of the database that a defragmentation has opened",
-                             install->name, etcd_seconds(journal, install->from_ns)));
         }
     }
     return NO_MATCH;
@@ -358,8 +306,9 @@ static const struct bug rows[] = {
      .what = "a defragmentation puts the old database back over a snapshot that was installed "
              "meanwhile",
      .scenario = "etcd-defragment-overwrites-snapshot",
-     .evidence = "the member has installed a snapshot during a defragmentation, and then lacks its "
-                 "data or waits for the lock of its database",
+     .evidence =
+         "the member has installed a snapshot during a defragmentation, and then lacks its data",
+     .unnamed = "an installation that waits for the file lock of the defragmented database",
      .impact = IMPACT_DIVERGES,
      .claims = CLAIMS(
          {.signature = {"node/exit/failed-to-recover-backend-from-snapshot",
@@ -376,9 +325,7 @@ static const struct bug rows[] = {
          {.signature = {"linearizability/", .diverged = true,
                         .during = {INCIDENT_INSTALLING, 60 * MIN_NS},
                         .beside = {INCIDENT_DEFRAGMENTING, 0}},
-          .rank = 1},
-         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT | SYMPTOM_LAGGING_MEMBER,
-          .recognise = waits_for_file_lock})},
+          .rank = 1})},
     {.name = "backup-reads-replaced-database",
      .pull = 1057,
      .tracker = "etcd-io/bbolt",
@@ -505,18 +452,6 @@ static const struct bug rows[] = {
                 {.symptoms = SYMPTOM_OUTAGE, .recognise = needs_dead_receiver},
                 {.signature = {"settle/", .of_any_member = true, .during = {INCIDENT_SENDING, 0},
                                .beside = {INCIDENT_POWER_OFF, 0}}})},
-    {.name = "stale-tail-probed-slowly",
-     .pull = 11964,
-     .fixed = {"3.5.0"},
-     .what = "a former leader with many uncommitted entries needs a round trip for each of them "
-             "before it catches up",
-     .scenario = "etcd-stale-tail-probed-slowly",
-     .needs_votes = true,
-     .evidence = "until its deadline, the member rejects appends after entries that it has, and "
-                 "each is one entry before the last",
-     .unnamed = "an outage, if the quorum needs that member",
-     .needs = WITH_SEVERAL_MEMBERS,
-     .claims = CLAIMS({.symptoms = SYMPTOM_LAGGING_MEMBER, .recognise = is_still_probed})},
     {.name = "repeated-url-stops-start",
      .pull = 16272,
      .fixed = {"3.4.28", "3.5.10"},

@@ -106,17 +106,24 @@ static bool others_could_elect(const struct journal *journal, int64_t from_ns, i
            others_are_quorum(journal, MAX(from_ns, to_ns - journal->oracle.bound_ns));
 }
 
-/* Returns the pause of another member that has lasted for all this time; NULL: there is none. */
-static const struct incident *paused_peer(const struct incidents *all, size_t member,
-                                          int64_t from_ns, int64_t to_ns)
+static bool asks_for_version(const struct stack_sample *sample)
 {
-    ARRAY_EACH (it, *all) {
-        if (it->kind == INCIDENT_PAUSE && it->member != member && it->from_ns <= from_ns &&
-            it->to_ns >= to_ns) {
-            return it;
+    return mentions(sample->text, "getVersion") &&
+           mentions(sample->text, "isCompatibleWithCluster");
+}
+
+/* True if the member's last stack by this time shows that it has not got past the versions. */
+static bool is_seen_at_versions(const struct journal *journal, const struct incident *opening,
+                                int64_t time_ns)
+{
+    bool asks = false;
+    ARRAY_EACH (sample, journal->audit.stacks) {
+        if (sample->member == opening->member && sample->time_ns >= opening->from_ns &&
+            sample->time_ns <= time_ns) {
+            asks = asks_for_version(sample);
         }
     }
-    return NULL;
+    return asks;
 }
 
 /* An election follows the wait. */
@@ -136,14 +143,13 @@ static struct bug_match match_second_voter(const struct bug *bug, struct journal
         bool has_waited_long =
             seen_ns <= journal_now(journal) && may_ask_peers(journal, it) &&
             stuck_in(journal, INCIDENT_OPENING, m, seen_ns - STALL_NS, seen_ns) != NULL;
-        bool waits_throughout =
-            is_seen_asking(journal, it, end_ns) &&
-            stuck_in(journal, INCIDENT_OPENING, m, end_ns - journal->oracle.bound_ns, end_ns) == it;
-        /* The requests for the members and the version of a paused peer time out first. */
-        bool asks_in_vain = paused_peer(journal->incidents, m, it->from_ns, end_ns) != NULL;
+        bool waits_throughout = end_ns - it->from_ns >= journal->oracle.bound_ns &&
+                                is_seen_asking(journal, it, end_ns) &&
+                                stuck_in(journal, INCIDENT_OPENING, m, it->from_ns, end_ns) != NULL;
         /* A request whose connection is lost lasts longer, so only the stack or log can tell. */
-        bool is_usual = end_ns - it->from_ns <= longest_wait_ns(journal, it, asks_in_vain ? 2 : 0);
-        if (((has_waited_long && is_usual) || waits_throughout) &&
+        bool is_usual = end_ns - it->from_ns <= longest_wait_ns(journal, it, 0);
+        if (((has_waited_long && is_usual && !is_seen_at_versions(journal, it, seen_ns)) ||
+             waits_throughout) &&
             !others_could_elect(journal, it->from_ns, end_ns) &&
             incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, end_ns, end_ns) ==
                 NULL) {
@@ -352,12 +358,6 @@ static struct bug_match match_silent_joiner(const struct bug *bug, struct journa
     return is_opening ? match_join(bug, journal, &stall) : NO_MATCH;
 }
 
-static bool asks_for_version(const struct stack_sample *sample)
-{
-    return mentions(sample->text, "getVersion") &&
-           mentions(sample->text, "isCompatibleWithCluster");
-}
-
 /* The request for a peer's version also outlives that peer's power. */
 static struct bug_match asks_dead_peer(const struct bug *bug, struct journal *journal,
                                        const struct symptom *s)
@@ -379,57 +379,6 @@ static struct bug_match asks_dead_peer(const struct bug *bug, struct journal *jo
                                            it->name, off->name,
                                            etcd_seconds(journal, off->from_ns)));
         }
-    }
-    return NO_MATCH;
-}
-
-/* Returns the pause of the peer for whose version the member still waits; NULL: none. Real
- * processes give no stacks, but a first start cannot get past a peer that is paused throughout. */
-static const struct incident *awaited_pause(const struct journal *journal,
-                                            const struct incident *opening, int64_t time_ns)
-{
-    const struct incidents *all = journal->incidents;
-    size_t m = opening->member;
-    const struct stack_sample *last = NULL;
-    ARRAY_EACH (sample, journal->audit.stacks) {
-        bool is_during = sample->time_ns >= opening->from_ns && sample->time_ns <= opening->to_ns;
-        if (sample->member == m && is_during && (last == NULL || sample->time_ns <= time_ns)) {
-            last = sample;
-        }
-    }
-    if (last != NULL) {
-        return asks_for_version(last)
-                   ? paused_peer(all, m, MIN(last->time_ns, time_ns), MAX(last->time_ns, time_ns))
-                   : NULL;
-    }
-    bool is_first = incident_during(all, INCIDENT_NEW_MEMBER, m, INT64_MIN, time_ns) == NULL;
-    return journal->members[m].added && is_first ? paused_peer(all, m, opening->from_ns, time_ns)
-                                                 : NULL;
-}
-
-/* The kernel of a paused peer accepts the request for its version. Since etcd 3.6 that wait has a
- * timeout, and is no sign that the bug has returned. */
-static struct bug_match asks_paused_peer(const struct bug *bug, struct journal *journal,
-                                         const struct symptom *s)
-{
-    if (incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, s->to_ns, s->to_ns) !=
-        NULL) {
-        return NO_MATCH;
-    }
-    for (size_t m = 0; m < journal->member_count; m++) {
-        const struct incident *it =
-            stuck_in(journal, INCIDENT_OPENING, m, s->to_ns - journal->oracle.bound_ns, s->to_ns);
-        const struct incident *pause = it != NULL ? awaited_pause(journal, it, s->to_ns) : NULL;
-        if (pause == NULL || others_could_elect(journal, it->from_ns, s->to_ns)) {
-            continue;
-        }
-        const struct bug_match match = etcd_match(
-            journal, bug, m, s->to_ns,
-            journal_text(journal,
-                         "%s still asks for a version while %s is paused, and the others have no "
-                         "leader",
-                         it->name, pause->name));
-        return match.bug != NULL ? match : NO_MATCH;
     }
     return NO_MATCH;
 }
@@ -648,8 +597,7 @@ static const struct bug rows[] = {
      .scenario = "etcd-second-voter-waits",
      .evidence =
          "an added member without faults has opened its database, and has not started Raft "
-         "for 4 s (at most 8 s for each peer, and 16 s more if one is paused) or while its stack "
-         "or log shows that request; the "
+         "for 4 s (at most 8 s for each peer) or while its stack or log shows that request; the "
          "other voters have not been a quorum for the time of an election, and no member leads",
      .claims = CLAIMS({.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT | SYMPTOM_NO_FIRST_READ,
                        .recognise = match_second_voter,
@@ -716,17 +664,17 @@ static const struct bug rows[] = {
      .fixed = {"3.6.0"},
      .what = "an added member waits for the version of each peer without a timeout, so it does not "
              "start while a peer hangs, and two that start together wait for each other",
+     .unnamed = "an outage while a peer is paused",
      .scenario = "etcd-join-waits-for-version",
      .evidence = "two added members without faults have opened their databases, and for 4 s "
                  "neither has started Raft; or one still asks for a version after a peer has lost "
-                 "its power, or while a peer is paused and the others are no quorum",
-     .claims = CLAIMS(
-         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_added, .rank = 6},
-         {.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = asks_paused_peer, .rank = 6},
-         {.symptoms = SYMPTOM_UNSETTLED, .recognise = asks_dead_peer, .rank = 13},
-         {.symptoms = SYMPTOM_FAILURE,
-          .place = "silent-member",
-          .recognise = match_silent_joiner})},
+                 "its power",
+     .claims =
+         CLAIMS({.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_added, .rank = 6},
+                {.symptoms = SYMPTOM_UNSETTLED, .recognise = asks_dead_peer, .rank = 13},
+                {.symptoms = SYMPTOM_FAILURE,
+                 .place = "silent-member",
+                 .recognise = match_silent_joiner})},
     {.name = "join-asks-stale-member",
      .issue = 14174,
      .what = "an added voter exits if the first peer that responds has an outdated member list, "

@@ -98,8 +98,6 @@ void raft_process_free(struct raft_process *p);
 bool raft_process_has_two_databases(struct raft_process *p);
 /* True if the process has read a request for a read index with this context before. */
 bool raft_process_knows_read(const struct raft_process *p, uint64_t context);
-/* Returns the index of the last entry in the durable log. */
-index_t raft_process_last_index(const struct raft_process *p);
 /* Returns the index of the newest snapshot that the WAL records, also if the process is no longer
  * checked; 0: there is none. */
 index_t raft_process_snapshot(struct raft_process *p);

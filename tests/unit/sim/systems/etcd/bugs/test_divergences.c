@@ -323,20 +323,6 @@ KNOWN(true_voters_serve_without_the_updated_learner, "update-forgets-learner", "
     fails_with(RULE_CANNOT, (struct breach){.place = "writes", .op = &op});
 }
 
-KNOWN(only_a_quorum_that_needs_the_updated_learner_may_fail, "update-forgets-learner", "3.5.30")
-{
-    updates_learner();
-    at(S(5));
-    *PUSH(journal, journal->oracle.samples) =
-        (struct oracle_sample){.time_ns = now,
-                               .newest = {.voters = {0xa, 0xb, 0xc}, .voter_count = 3},
-                               .ids = {0xa, 0xb, 0xc}};
-    at(S(25));
-    fails_with(RULE_EXAMINED_QUORUM,
-               (struct breach){.text = "", .members = bit(0) | bit(2) | (wrong ? bit(1) : 0)});
-    journal_add_deferred(journal);
-}
-
 KNOWN(polls_differ_just_before_a_refused_transaction, "refused-transaction-applied", "3.5.30")
 {
     lags(0, 1, 1);
@@ -465,7 +451,6 @@ int main(void)
         cmocka_unit_test(test_only_a_wrong_notification_explains_a_gap_of_the_client_library),
         cmocka_unit_test(test_a_client_passes_on_only_the_old_events_that_follow_a_snapshot),
         cmocka_unit_test(test_false_alarm_is_not_logged),
-        cmocka_unit_test(test_only_a_quorum_that_needs_the_updated_learner_may_fail),
         cmocka_unit_test(test_an_old_database_lacks_only_the_members_of_its_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

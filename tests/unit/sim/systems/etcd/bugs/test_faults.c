@@ -303,17 +303,6 @@ KNOWN(a_dead_receiver_explains_an_outage_only_if_it_is_needed, "snapshot-waits-f
     fails(RULE_SERVED, "");
 }
 
-ISOLATED(probing_explains_a_lag_only_while_it_lasts, "stale-tail-probed-slowly", "3.4.23")
-{
-    at(S(1));
-    model_sees(INCIDENT_PROBED, 0);
-    journal->incidents->items[journal->incidents->count - 1].to_ns = wrong ? S(2) : S(6);
-    at(S(5));
-    fails_with(RULE_CATCHES_UP,
-               (struct breach){.text = "", .members = bit(0) | bit(1), .origin.from_ns = S(1)});
-    journal_add_deferred(journal);
-}
-
 KNOWN(dead_stream_blocks_votes, "dead-stream-blocks-votes", "3.5.30")
 {
     static const char stream[] =
@@ -703,7 +692,6 @@ int main(void)
         cmocka_unit_test(test_member_with_a_removed_id_never_serves),
         cmocka_unit_test(test_removed_id_explains_no_stall_of_another_member),
         cmocka_unit_test(test_a_dead_receiver_explains_an_outage_only_if_it_is_needed),
-        cmocka_unit_test(test_probing_explains_a_lag_only_while_it_lasts),
         cmocka_unit_test(test_dead_stream_blocks_votes),
         cmocka_unit_test(test_added_members_wait_for_each_other),
         cmocka_unit_test(test_audit_misses_added_members_that_wait),

@@ -229,7 +229,7 @@ void facts_survey(struct facts *facts)
     for (size_t i = 0; i < journal->member_count; i++) {
         view_member(facts, i);
     }
-    if (!journal_can(journal, HAS_ETCD_API)) {
+    if (!journal->system->has_revisions) {
         view_missed_changes(facts);
     }
     healthy_update(facts);

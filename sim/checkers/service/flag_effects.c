@@ -175,8 +175,8 @@ static bool was_reconnecting(const struct facts *facts, size_t member, size_t le
     return is_renewed;
 }
 
-/* True if the member does this work no more from this time on, and then soon exits in a way that
- * has failed the run. */
+/* True if the member exits within PANIC_NS with an error that has failed the run, and does not do
+ * this periodic work in between. */
 static bool is_panicking(const struct journal *journal, size_t member, enum obs_work work,
                          int64_t time_ns)
 {
@@ -211,6 +211,7 @@ static void check_periodic(const struct facts *facts, enum obs_work work, const 
                 if (worked) {
                     rule_held(journal, RULE_FLAG);
                 } else if (is_panicking(journal, time->leader, work, at_ns)) {
+                    rule_exempted(journal, RULE_FLAG, EXEMPTION_PANICKING_LEADER);
                     break;
                 } else if (!rule_needs(journal, RULE_FLAG, NEED_SOUND_LINKS,
                                        !was_reconnecting(facts, m, time->leader, at_ns,

@@ -394,12 +394,14 @@ static bool is_blamed_for_its_last_gap(size_t exiting, int64_t exit_ms)
     return ends_with(RULE_FLAG);
 }
 
-static void test_a_leader_that_panics_owes_no_heartbeats_just_before_its_exit(void **state)
+static void test_heartbeats_may_be_missing_only_just_before_the_leader_panics(void **state)
 {
     (void)state;
     assert_false(is_blamed_for_its_last_gap(N1, 2290));
+    EXEMPTED(EXEMPTION_PANICKING_LEADER);
     assert_true(is_blamed_for_its_last_gap(N2, 2290));
     assert_true(is_blamed_for_its_last_gap(N1, 2600));
+    BEYOND(EXEMPTION_PANICKING_LEADER);
 }
 
 static void test_heartbeats_may_be_missing_only_while_their_stream_is_renewed(void **state)
@@ -426,7 +428,7 @@ int main(void)
         cmocka_unit_test(test_a_candidate_needs_pre_votes_for_its_own_term),
         cmocka_unit_test(test_a_snapshot_may_wait_only_for_the_end_of_a_batch),
         cmocka_unit_test(test_a_leader_elected_after_a_timeout_does_not_count_as_a_hand_over),
-        cmocka_unit_test(test_a_leader_that_panics_owes_no_heartbeats_just_before_its_exit),
+        cmocka_unit_test(test_heartbeats_may_be_missing_only_just_before_the_leader_panics),
         cmocka_unit_test(test_heartbeats_may_be_missing_only_while_their_stream_is_renewed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,9 +1,9 @@
 version: 1
 scenario: stores-interrupted-snapshot
 about: |
-  A member misses 200 writes, so a store that compacts its log early has to send it a snapshot. It loses power twice
-  while it catches up, and is needed for the quorum afterwards. The driver needs `status`. `store-sweep-catch-up`
-  interrupts each step of such a catch-up.
+  A member misses 200 writes, so a store that compacts its log early has to send it a snapshot. It loses power up to
+  three times while it catches up, and is needed for the quorum afterwards. The driver needs `status`.
+  `store-sweep-catch-up` interrupts each step of such a catch-up.
 members: [n1, n2, n3]
 load: {name: once, clients: 4, mix: {put: 1}, rate: 25/s, keys: {count: 100000}, timeout: 1s}
 probe: {put: 1s}
@@ -11,5 +11,7 @@ timeline:
   - {at: 500ms, crash: n3, for: 8s, until-recovered: true, as: away}
   - {after: away.end, power-off: {member: n3, op: sync, file: data/, nth: 3, within: 2s}, for: 10ms..500ms, as: early}
   - {after: early.end, power-off: {member: n3, op: sync, file: data/, nth: 8, within: 2s}, for: 10ms..500ms, as: late}
-  - {after: late.end + 3s, crash: n1, for: 1s, until-recovered: true, as: needed}
+  # This one needs no failpoint, so it also happens on the built-in server and on real processes.
+  - {after: late.end + 50ms, power-off: n3, for: 10ms..500ms, as: timed}
+  - {after: timed.end + 3s, crash: n1, for: 1s, until-recovered: true, as: needed}
   - {after: needed.end + 1s}

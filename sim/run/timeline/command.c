@@ -164,8 +164,7 @@ static bool fill_words(struct timeline *t, size_t index, const char **words)
 }
 
 /* True if a failed step is a put or get of a relay, and its quorum still has time to serve. A store
- * can show a leader long before that, because it has only promised to serve in its recovery time.
- */
+ * may show a leader long before it serves; its driver guarantees only `recovery_seconds`. */
 static bool relay_awaits_service(const struct timeline *t, size_t index)
 {
     const struct journal *journal = t->journal;

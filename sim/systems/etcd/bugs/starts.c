@@ -112,9 +112,9 @@ static bool asks_for_version(const struct stack_sample *sample)
            mentions(sample->text, "isCompatibleWithCluster");
 }
 
-/* True if the member's last stack by this time shows that it has not got past the versions. */
-static bool is_seen_at_versions(const struct journal *journal, const struct incident *opening,
-                                int64_t time_ns)
+/* True if the member's last stack by this time shows it waiting for a peer's version. */
+static bool still_awaits_version(const struct journal *journal, const struct incident *opening,
+                                 int64_t time_ns)
 {
     bool asks = false;
     ARRAY_EACH (sample, journal->audit.stacks) {
@@ -148,7 +148,7 @@ static struct bug_match match_second_voter(const struct bug *bug, struct journal
                                 stuck_in(journal, INCIDENT_OPENING, m, it->from_ns, end_ns) != NULL;
         /* A request whose connection is lost lasts longer, so only the stack or log can tell. */
         bool is_usual = end_ns - it->from_ns <= longest_wait_ns(journal, it, 0);
-        if (((has_waited_long && is_usual && !is_seen_at_versions(journal, it, seen_ns)) ||
+        if (((has_waited_long && is_usual && !still_awaits_version(journal, it, seen_ns)) ||
              waits_throughout) &&
             !others_could_elect(journal, it->from_ns, end_ns) &&
             incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, end_ns, end_ns) ==

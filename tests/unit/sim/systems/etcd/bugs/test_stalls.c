@@ -1,8 +1,7 @@
 /* Failures that look like a known bug of etcd, although their evidence rules it out. */
 #include "journals.h"
 
-KNOWN(a_joiner_that_waits_for_a_version_is_no_second_voter_that_waits, "second-voter-waits",
-      "3.5.30")
+KNOWN(second_voter_waits_excludes_a_wait_for_a_version, "second-voter-waits", "3.5.30")
 {
     journal->newest = (struct oracle_config){.voter_count = 4};
     journal->oracle.timeouts.election_ns = S(1);
@@ -53,11 +52,25 @@ KNOWN(removal_explains_no_outage_of_a_later_configuration, "one-of-two-removed",
     fails(RULE_SETTLE, "");
 }
 
+KNOWN(a_kept_learner_has_to_be_that_of_the_snapshot, "forced-cluster-keeps-learner", "3.4.23")
+{
+    logs(0, "forcing restart member", "");
+    model_sees(INCIDENT_HAS_LEARNER, 0);
+    journal->incidents->items[journal->incidents->count - 1].number = wrong ? 0xc : 0xb;
+    logs(0, "newRaft a", "");
+    PUSH(journal, journal->configs)->config = (struct oracle_config){
+        .voters = {0xa}, .voter_count = 1, .learners = {0xb}, .learner_count = 1};
+    at(S(1));
+    fails_with(RULE_FORCED_ALONE, (struct breach){.text = "", .members = bit(0)});
+    journal_add_deferred(journal);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_joiner_that_waits_for_a_version_is_no_second_voter_that_waits),
+        cmocka_unit_test(test_second_voter_waits_excludes_a_wait_for_a_version),
         cmocka_unit_test(test_overwritten_database_lacks_the_next_snapshot),
+        cmocka_unit_test(test_a_kept_learner_has_to_be_that_of_the_snapshot),
         cmocka_unit_test(test_removal_explains_no_outage_of_a_later_configuration),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

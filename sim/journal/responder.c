@@ -14,7 +14,7 @@ static member_id_t take_member_id(Etcdserverpb__CompactionResponse *response, st
 
 bool call_went_to_proxy(const struct journal *journal, const struct call *call)
 {
-    return call->sent_order != CALL_NONE && scenario_tool_count(journal->s) > 0 &&
+    return call->sent_order != CALL_NONE && journal->s->app_count > 0 &&
            journal_find_endpoint(journal, call->route->endpoint) == SIZE_MAX;
 }
 

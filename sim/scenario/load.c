@@ -324,6 +324,16 @@ static void read_site(struct parser *p, void *into, const struct tree *t)
     load->site_given = value_text(p, t, "`site`", &name) && site_at(p, name, t->at, &load->site);
 }
 
+/* True for an application or one of its instances, unless it is etcdctl. */
+static bool can_serve_clients(const struct scenario *s, const struct who *who)
+{
+    if (who->kind != WHO_APP && who->kind != WHO_INSTANCE) {
+        return false;
+    }
+    const size_t app = who->kind == WHO_APP ? who->member : s->instances[who->member].app;
+    return s->apps[app].tool != APP_ETCDCTL;
+}
+
 static void read_endpoints(struct parser *p, void *into, const struct tree *t)
 {
     struct load_spec *load = into;
@@ -336,13 +346,13 @@ static void read_endpoints(struct parser *p, void *into, const struct tree *t)
     for (size_t i = 0; i < load->endpoints.count; i++) {
         const struct who *who = &load->endpoints.items[i];
         struct who first = *who;
-        if (who_is_proxy(p->s, who)) {
+        if (can_serve_clients(p->s, who)) {
             continue;
         }
         if (!who_is_named(p->s, &first) || !p->s->members[first.member].startable) {
             diagnostic_add(p->m, who->at,
-                           "`endpoints` is `all` or a list of members' names, or a site that has "
-                           "members; `leader: n1` at the top says who leads at first");
+                           "`endpoints` is `all`, or names members, their sites, or applications "
+                           "that serve clients; `leader: n1` at the top says who leads at first");
         }
     }
 }
@@ -385,7 +395,7 @@ static const struct key_rule load_keys[] = {
     {"values", read_values, "size", "Value size, or a range of sizes; default: a few bytes"},
     {"rate", read_rate, "frequency", "Request rate of the whole group; default: back to back"},
     {"endpoints", read_endpoints, "texts",
-     "Members, sites or proxies that the clients use as endpoints; default: all"},
+     "Members, sites or applications that the clients use as endpoints; default: all"},
     {"session", read_session, "=lasting | =fresh",
      "With fresh, each request uses a new client and connection; default: lasting"},
     {"balancer", read_balancer, "=round-robin | =pinned | =single",

@@ -42,6 +42,9 @@ bool external_translate(struct real_machine *m, struct slice name, struct slice 
         external_add_directory(m, out);
     } else if (slice_eq_str(name, "QUORATE_HOST") || slice_starts_with(name, "QUORATE_HOSTS_")) {
         add_addresses(m, value, out);
+    } else if (slice_eq_str(name, "QUORATE_LISTEN")) {
+        /* No proxy is in between: the instance listens on the port that clients dial. */
+        addresses_to_real(&processes_of(&m->machine)->addresses, value, SIDE_OUTER, out);
     } else if (slice_eq_str(value, TASK_ASSERTIONS) || slice_eq_str(value, TASK_HISTORY)) {
         char path[PATH_MAX];
         reports_path(m, slice_eq_str(value, TASK_HISTORY) ? REPORT_HISTORY : REPORT_ASSERTIONS,

@@ -371,6 +371,20 @@ static void check_tools(struct checking *c)
     }
 }
 
+static void check_serving_applications(struct checking *c)
+{
+    const bool clients_have_tls =
+        target_can(c->target, HAS_CLIENT_TLS) && target_tls_scope(c->target, c->s) == TLS_ALL;
+    for (size_t i = 0; i < c->s->app_count; i++) {
+        if (clients_have_tls && app_serves_load(c->s, i)) {
+            refuse(c, c->s->apps[i].at,
+                   "`load` cannot reach %s with TLS, because no certificate names it; use `tls: "
+                   "members`",
+                   c->s->apps[i].name);
+        }
+    }
+}
+
 static void check_configuration(struct checking *c)
 {
     const struct configuration *configuration = &c->s->configuration;
@@ -428,6 +442,7 @@ struct refusals target_refusals(const struct target *target, const struct scenar
         check_data(&c, s);
     }
     check_tools(&c);
+    check_serving_applications(&c);
     check_configuration(&c);
     check_tls(&c);
     if (target == NULL) {

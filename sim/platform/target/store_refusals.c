@@ -185,6 +185,9 @@ static void check_load(struct checking *c, const struct load_spec *load)
     need_etcd(c, load->hold != HOLD_NOTHING, load->at, "`hold`");
     need_etcd(c, load->value_max > DRIVER_VALUE_MAX, load->at, "a value above 64KiB");
     check_whos(c, &load->endpoints);
+    ARRAY_EACH (who, load->endpoints) {
+        need_etcd(c, who_is_instance(who), who->at, "an application among the `endpoints`");
+    }
 }
 
 /* Without roles, a run would seem to have no elections. */

@@ -261,6 +261,11 @@ void instance_start(struct instance *instance)
                                       journal_text(t->journal, "%zu", instance->spec->number)};
     *PUSH(t, vars) = (struct env_var){"QUORATE_HOST", instance->machine->address};
     *PUSH(t, vars) = (struct env_var){"QUORATE_DIR", TASK_OWN_DIR};
+    if (instance_serves_load(instance)) {
+        *PUSH(t, vars) = (struct env_var){"QUORATE_LISTEN", proxy_address(instance)};
+        /* It passes on the bytes of clients that have no TLS. */
+        instance->process.endpoint = endpoints_of(t, endpoints);
+    }
     for (size_t i = 0; i < app->env.count; i++) {
         *PUSH(t, vars) = (struct env_var){app->env.items[i].name, app->env.items[i].value};
     }

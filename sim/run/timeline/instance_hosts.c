@@ -130,13 +130,14 @@ static const char *links_of(struct timeline *t, const struct machine *own)
     return text.len > 0 ? buf_cstr(&text) : "none";
 }
 
-/* etcd's own tools get plaintext endpoints on purpose where they serve the built-in clients. */
+/* Instances that serve the built-in clients get plaintext endpoints on purpose. */
 static void note_plaintext(struct timeline *t, size_t index)
 {
     const struct task *task = process_at(t, index)->task;
-    const bool is_tool =
-        index < t->s->instance_count && t->instances[index].app->tool != APP_NO_TOOL;
-    if (task->plaintext_port != 0 && journal_has_tls_port(t->journal) && !is_tool) {
+    const struct instance *instance = index < t->s->instance_count ? &t->instances[index] : NULL;
+    const bool is_allowed =
+        instance != NULL && (instance->app->tool != APP_NO_TOOL || instance_serves_load(instance));
+    if (task->plaintext_port != 0 && journal_has_tls_port(t->journal) && !is_allowed) {
         journal_add_caveat(t->journal, CAVEAT_PLAINTEXT,
                            journal_text(t->journal,
                                         "%s bypassed TLS: it used a member's plaintext port %u, "

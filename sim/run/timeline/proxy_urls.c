@@ -1,11 +1,22 @@
-/* The URLs at which clients reach instances that are proxies. */
+/* The URLs at which clients reach instances: etcd's proxies, and applications that serve `load`. */
 #include "impl.h"
 #include "timeline/instances.h"
 
+const char *proxy_address(const struct instance *proxy)
+{
+    const int port = proxy->app->tool != APP_NO_TOOL ? PROXY_PORT : SCENARIO_CLIENT_PORT;
+    return journal_text(proxy->process.timeline->journal, "%s:%d", proxy->machine->address, port);
+}
+
 const char *proxy_url(const struct instance *proxy)
 {
-    return journal_text(proxy->process.timeline->journal, "http://%s:%d", proxy->machine->address,
-                        PROXY_PORT);
+    return journal_text(proxy->process.timeline->journal, "http://%s", proxy_address(proxy));
+}
+
+bool instance_serves_load(const struct instance *instance)
+{
+    return instance->app->tool == APP_NO_TOOL &&
+           app_serves_load(instance->process.timeline->s, instance->spec->app);
 }
 
 void proxies_add_urls(struct timeline *t, const struct who_list *list, struct buf *out)
@@ -21,7 +32,7 @@ void proxies_add_urls(struct timeline *t, const struct who_list *list, struct bu
 static bool any_serves_load(const struct scenario *s)
 {
     for (size_t i = 0; i < s->app_count; i++) {
-        if (app_serves_load(s, i)) {
+        if (app_is_proxy(&s->apps[i]) && app_serves_load(s, i)) {
             return true;
         }
     }

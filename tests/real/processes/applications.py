@@ -1,12 +1,14 @@
 """`quorate … --app` on real processes: applications.py QUORATE [TEST]."""
+import json
 import os
 import pathlib
 import re
+import shutil
 import sys
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from simulated.applications.runs import Case
+from simulated.applications.runs import HERE, Case
 
 
 class Instances(Case):
@@ -41,6 +43,13 @@ class Instances(Case):
         self.assertIn("1 calls, 1 answered", self.quorate(*words, app, "--files", "out"))
         self.assertEqual((self.dir / "out/w.1/call").read_text(), (self.dir / "out/history.json").read_text())
         self.assertIn("assertion/w/m", self.quorate(*words, "w=cp false $ANTITHESIS_SDK_LOCAL_OUTPUT", code=7))
+
+    def test_load_reaches_the_members_through_an_application(self):
+        shutil.copy(HERE / "balancer.py", self.dir)
+        file = self.scenario("lb: {ready: to 3}", "when: ready(lb), within: 1m", "after: 2s", members=3,
+                             more="load: {endpoints: lb, rate: 10/s, session: fresh, timeout: 1m}\nsettle: 2m")
+        said = self.quorate("run", file, "--app", "lb=python3 -S balancer.py", "--on", "quorated", "--json")
+        self.assertGreater(json.loads(said)["ops_ok"], 0)
 
     def test_no_shell_hides_the_end_after_sigterm(self):
         (self.dir / "end.sh").write_text('trap "echo bye; exit $1" TERM; echo up; while :; do :; done')

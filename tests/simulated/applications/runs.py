@@ -354,6 +354,38 @@ class Commands(Case):
         self.assertRegex(said, r'(?s)w\.1 +request +to n1: Put key="color" value="blue".*w\.1 +answer +from n1: Put revision=2')
 
 
+class Balancer(Case):
+    APP = "--app", "lb=python3 -S balancer.py"
+    LOAD = "load: {endpoints: lb, rate: 10/s open, session: fresh, timeout: 1s}\nuntil: 4s"
+
+    def setUp(self):
+        super().setUp()
+        shutil.copy(HERE / "balancer.py", self.dir)
+
+    def served(self, file, *more):
+        self.quorate("run", file, *self.APP, "--db", "r.db", *more)
+        with sqlite3.connect(self.dir / "r.db") as db:
+            served = [at / 1e9 for at, in db.execute("SELECT return_ns FROM op WHERE outcome = 'ok' AND client LIKE 'load-%'")]
+        (self.dir / "r.db").unlink()
+        return served
+
+    def test_load_is_served_only_while_its_application_runs(self):
+        file = self.scenario("lb: {sometimes: to 3}", "at: 1s, crash: lb, for: 1500ms", more=self.LOAD, members=3)
+        self.quorate("record", file, *self.APP, "-o", "recorded.yaml")
+        for served in self.served(file), self.served("recorded.yaml"):
+            self.assertEqual([at for at in served if 1.1 < at < 2.5], [])
+            self.assertGreater(len([at for at in served if at > 2.5]), 10)
+
+    def test_an_application_that_does_not_listen_is_no_pass(self):
+        said = self.quorate("run", self.scenario("lb: ", more=self.LOAD), "--app", "lb=sleep 99", code=6)
+        self.assertIn("run/never-served/put", said)
+
+    def test_etcd_with_tls_is_reached_in_plaintext(self):
+        file = self.scenario("lb: ", more=self.LOAD + "\ntls: true\nboot: quick")
+        self.assertGreater(len(self.served(file, "--on", "sim:etcd")), 30)
+        self.assertIn("no certificate names it", self.quorate("run", file, *self.APP, "--on", "etcd", code=2))
+
+
 class Host(Case):
     def command(self, *words, code=0):
         (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: 1\nuntil: 1s\n")

@@ -244,6 +244,10 @@ void takeovers_note_leader(struct instance *instance);
 /* proxy_urls.c */
 #define PROXY_PORT 23790
 
+/* True if it is one of the user's applications, and an endpoint of `load`. */
+bool instance_serves_load(const struct instance *instance);
+/* Returns HOST:PORT, at which such an instance or one of etcd's proxies listens. */
+const char *proxy_address(const struct instance *proxy);
 /* Returns the URL that stands for the proxy in the journal, whether or not it serves TLS. */
 const char *proxy_url(const struct instance *proxy);
 /* True if the run has client TLS, and no proxy of the list (NULL: none) has to do without it. */

@@ -3,6 +3,7 @@
 
 #include "base/fmt.h"
 #include "scenario/name.h"
+#include "scenario/turns.h"
 
 #define NAME_MAX_BYTES 64
 
@@ -90,14 +91,19 @@ static void add_case(struct parser *p, struct tree *table, struct position at, c
     table->items[table->count++]->kind = TREE_NULL;
 }
 
+static bool read_range(const struct tree *t, uint64_t *low, uint64_t *high)
+{
+    const char *dots = strstr(t->text, "..");
+    return dots != NULL && slice_to_u64(slice_of(t->text, (size_t)(dots - t->text)), low) == 0 &&
+           slice_to_u64(slice_str(dots + 2), high) == 0;
+}
+
 /* Converts a range such as `1..60` to a table. Returns NULL if the text is not a range. */
 static const struct tree *range_cases(struct parser *p, const struct tree *t)
 {
-    const char *dots = strstr(t->text, "..");
     uint64_t low;
     uint64_t high;
-    if (dots == NULL || slice_to_u64(slice_of(t->text, (size_t)(dots - t->text)), &low) != 0 ||
-        slice_to_u64(slice_str(dots + 2), &high) != 0) {
+    if (!read_range(t, &low, &high)) {
         return NULL;
     }
     if (low > high || high - low >= CASES_MAX) {
@@ -192,4 +198,36 @@ size_t expand_begin(struct expansion *e, struct parser *p, const struct tree *ro
     }
     e->name = buf_cstr(&name);
     return total > CASES_MAX ? 1 : total;
+}
+
+/* `t` is a valid value of a name in `vary`. */
+static size_t count_values(const struct tree *t)
+{
+    uint64_t low;
+    uint64_t high;
+    return t->kind == TREE_SCALAR && read_range(t, &low, &high) ? (size_t)(high - low) + 1
+                                                                : t->count;
+}
+
+/* The turn is a number with one digit for each name, of which the first is the lowest. A name's
+ * value is its digit plus the digits before it, so the turns run along the diagonals of the table.
+ */
+size_t scenario_case_turn(const struct scenario *s, size_t index)
+{
+    const struct tree *vary = tree_get(s->root, "vary");
+    const size_t names = vary != NULL ? vary->count : 0;
+    size_t values[TABLES_MAX];
+    for (size_t i = names; i-- > 0;) {
+        values[i] = index % count_values(vary->items[i]);
+        index /= count_values(vary->items[i]);
+    }
+    size_t turn = 0;
+    for (size_t i = 0, weight = 1, shift = 0; i < names; i++) {
+        const size_t count = count_values(vary->items[i]);
+        const size_t digit = (values[i] + count - shift % count) % count;
+        turn += digit * weight;
+        weight *= count;
+        shift += digit;
+    }
+    return turn;
 }

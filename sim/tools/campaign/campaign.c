@@ -48,6 +48,7 @@ void campaign_free(struct campaign *c)
     mem_free(c->mem, c->goals.items);
     mem_free(c->mem, c->warnings.items);
     mem_free(c->mem, c->parts.items);
+    mem_free(c->mem, c->turns);
     mem_free(c->mem, c->kinds.items);
     mem_free(c->mem, c->pending.items);
     mem_free(c->mem, c->hits);

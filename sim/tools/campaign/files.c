@@ -10,6 +10,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
+#include "scenario/turns.h"
 #include "shipped/shipped.h"
 
 #define DEPTH_MAX 8
@@ -70,7 +71,7 @@ static void weigh(struct part *part, struct inclusion how)
     part->goes_first = how.goes_first;
 }
 
-static void add_case(struct campaign *c, struct scenario *s, struct inclusion how)
+static void add_case(struct campaign *c, struct scenario *s, size_t index, struct inclusion how)
 {
     struct buf lines = {.mem = c->mem};
     struct campaign_sink *sink = c->options.sink;
@@ -79,6 +80,7 @@ static void add_case(struct campaign *c, struct scenario *s, struct inclusion ho
     } else if (can_run(c, s, &lines)) {
         struct part *part = ARRAY_PUSH(c->mem, c->parts);
         part->s = s;
+        part->turn = scenario_case_turn(s, index);
         weigh(part, how);
     } else {
         not_run_add(c, s, buf_cstr(&lines));
@@ -137,12 +139,12 @@ static int add_file(struct campaign *c, const char *path, struct inclusion how,
         scenario_free(s);
         return ERR_INVALID;
     }
-    while (s != NULL) {
+    for (size_t index = 0; s != NULL; index++) {
         /* The parser returns a list with one scenario for each case of the file. Each case is
          * counted separately. */
         struct scenario *next = s->next;
         s->next = NULL;
-        add_case(c, s, how);
+        add_case(c, s, index, how);
         s = next;
     }
     return 0;

@@ -121,6 +121,7 @@ struct part {
     uint64_t hash;   /* see reference_scenario; set by campaign_go */
     uint64_t weight; /* see CAMPAIGN_INCLUDE */
     bool goes_first; /* likewise */
+    size_t turn;     /* see scenario_case_turn */
     uint64_t runs;
     uint64_t verdicts[VERDICT_COUNT];
     int64_t wall_ns;
@@ -292,8 +293,9 @@ struct campaign {
     char identity[17];    /* see shard_identify */
     struct responses responses;
     ARRAY(struct part) parts;
-    ARRAY(struct round_slot) round; /* set by campaign_go, as are the next two */
+    ARRAY(struct round_slot) round; /* set by campaign_go, as are the next three */
     struct round_slot *first_round; /* the same slots in another order */
+    size_t *turns; /* the indexes of the parts; within a table, in the order in which they run */
     uint64_t rounds;
     ARRAY(char *) include_files;
     uint64_t first_per_cent; /* of the time, for the scenarios that go first */

@@ -2,6 +2,7 @@
  * and a share of the time change only that order: a campaign that finishes has run every scenario
  * with every seed. */
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/macros.h"
 #include "base/sort.h"
 #include "impl.h"
@@ -50,11 +51,41 @@ static struct round_slot first_slot(const struct campaign *c, size_t part)
     return slot;
 }
 
+static int compare_turns(const void *a, const void *b, void *parts)
+{
+    const size_t one = ((const struct part *)parts)[*(const size_t *)a].turn;
+    const size_t two = ((const struct part *)parts)[*(const size_t *)b].turn;
+    return (one > two) - (one < two);
+}
+
+/* Returns the turn with which a table begins. A hash keeps the distance between the seeds of two
+ * nights, whatever it is, from leading to the same few cases. */
+static size_t first_turn(const struct campaign *c, const struct round_slot *slot)
+{
+    const uint64_t seed = c->options.seed_first;
+    return seed == 1 ? 0 : hash64(&seed, sizeof(seed), slot->part) % slot->cases;
+}
+
+static void order_cases(struct campaign *c, const struct round_slot *slot)
+{
+    size_t *sorted = mem_zalloc(c->mem, slot->cases, sizeof(*sorted));
+    for (size_t i = 0; i < slot->cases; i++) {
+        sorted[i] = slot->part + i;
+    }
+    sort_stable(sorted, slot->cases, sizeof(*sorted), compare_turns, c->parts.items, c->mem);
+    for (size_t i = 0; i < slot->cases; i++) {
+        c->turns[slot->part + i] = sorted[(first_turn(c, slot) + i) % slot->cases];
+    }
+    mem_free(c->mem, sorted);
+}
+
 void order_make_round(struct campaign *c)
 {
+    c->turns = mem_zalloc(c->mem, c->parts.count, sizeof(*c->turns));
     for (size_t part = 0; part < c->parts.count;) {
         struct round_slot slot = first_slot(c, part);
         ASSERT(slot.count > 0);
+        order_cases(c, &slot);
         for (; slot.index < slot.count; slot.index++) {
             *ARRAY_PUSH(c->mem, c->round) = slot;
         }
@@ -84,7 +115,7 @@ static struct run_key key_of(const struct campaign *c, uint64_t number)
         return (struct run_key){slot->part, c->options.seed_first + c->seeds, true};
     }
     uint64_t turn = (round - slot->idle) * slot->count + slot->index;
-    return (struct run_key){slot->part + turn % slot->cases,
+    return (struct run_key){c->turns[slot->part + turn % slot->cases],
                             c->options.seed_first + turn / slot->cases, true};
 }
 

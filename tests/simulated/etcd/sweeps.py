@@ -8,6 +8,7 @@ import sqlite3
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 QUORATE = os.path.abspath(sys.argv.pop(1))
@@ -83,6 +84,46 @@ class Tables(Case):
         self.assertEqual(self.order(*files, "--seeds=1..2"), "s1 a1 b1 c1 s2 a2 b2 c2".split())
         shards = [self.order(*files, "--seeds=1..2", "--time=1h", f"--shard={number}/3") for number in (1, 2, 3)]
         self.assertCountEqual(sum(shards, []), self.order(*files, "--seeds=1..2"))
+
+    def cases(self, file, first, *more):
+        said = self.quorate("campaign", file, "--list", f"--seeds={first}..{first + 1}", "--time=1h", *more)
+        return [(case, int(seed)) for seed, case in re.findall(r"--seed (\d+) --case (\S+)", said)]
+
+    def test_the_kinds_of_a_table_alternate(self):
+        file = self.scenario("rounds: {cases: 2}\nvary: {how: [a, b, c, d], who: [x, y], point: 1..6}\n" + self.PUT, 1)
+        for first in 1, 7001:
+            runs = self.cases(file, first)
+            self.assertEqual(len(set(runs)), 2 * 48)
+            self.assertEqual([seed for _, seed in runs], [first] * 48 + [first + 1] * 48)
+            for at in range(len(runs) - 4):
+                hows, whos, points = map(set, zip(*(case.split("-") for case, _ in runs[at:at + 4])))
+                self.assertEqual((len(hows), len(whos)), (4, 2))
+                self.assertGreater(len(points), 2)
+            self.assertCountEqual(sum((self.cases(file, first, f"--shard={number}/3") for number in (1, 2, 3)), []), runs)
+
+    def test_short_nights_reach_every_case_whatever_the_distance_of_their_seeds(self):
+        file = self.scenario("rounds: {cases: 2}\nvary: {point: 1..12}\n" + self.PUT, 1)
+        for distance in 1, 12, 1000:
+            reached = {case for night in range(20) for case, _ in self.cases(file, 1 + night * distance)[:6]}
+            self.assertEqual(len(reached), 12)
+
+    def test_a_resumed_night_continues_with_the_next_case(self):
+        file = self.scenario("rounds: {cases: 2}\nvary: {how: [a, b], point: 1..3}\n" + self.PUT, 1)
+        words = "campaign", file, "--seeds=5001..999999999", "--jobs=1", "--db=r.db"
+        with subprocess.Popen([QUORATE, *words, "--time=1h"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as night:
+            while night.poll() is None and not self.stored_runs():
+                time.sleep(0.01)
+            night.kill()
+        before = len(self.stored_runs())
+        self.assertIn(f"resumed after {before} run", self.quorate(*words, f"--time={2 * before + 8}s", "--resume"))
+        order = [case for case, _ in self.cases(file, 5001)[:6]]
+        runs = self.stored_runs()
+        self.assertGreater(len(runs), before)
+        self.assertEqual(runs, [(f"s.{order[at % 6]}", 5001 + at // 6) for at in range(len(runs))])
+
+    def stored_runs(self):
+        with contextlib.suppress(sqlite3.OperationalError), contextlib.closing(sqlite3.connect("file:r.db?mode=rw", uri=True)) as db:
+            return db.execute("SELECT scenario, seed FROM run ORDER BY run").fetchall()
 
     def test_the_first_round_begins_every_scenario_early(self):
         files = [self.scenario(self.PUT, 1, f"single{letter}") for letter in "abcdefgh"]

@@ -36,7 +36,8 @@ static unsigned disk_effects(const struct action *a)
 static unsigned link_effects(const struct action *a)
 {
     const struct net_fault *f = &a->link.fault;
-    bool resets = a->link.reset_now || f->reset_ppm != 0 || f->reset_after != 0;
+    bool resets = a->link.reset_now || f->reset_ppm != 0 || f->reset_after != 0 ||
+                  (f->reject_resets && f->loss_ppm != 0);
     /* Unlike a lost packet, such a message is not sent again, and a snapshot's connection breaks.
      */
     bool drops = f->messages != 0 && f->loss_ppm != 0;

@@ -87,7 +87,7 @@ static const struct variant aims[] = {
 static const struct variant walk_exits[] = {
     {"crash", WALK_CRASH}, {"power-off", WALK_POWER_OFF}, {"isolate", WALK_ISOLATE}};
 #define VARIANTS_MAX  COUNT(changes)
-#define KEYS_MAX      16
+#define KEYS_MAX      20
 #define MEAN_LEAST_NS (10 * MS_NS)
 
 /* Reads one name or a list of names into a set of numbers. */
@@ -339,6 +339,7 @@ static void read_kind(struct parser *p, enum nemesis_kind number, const struct t
     if (p->no_members) {
         fit_to_instances(p, number, t);
     }
+    link_check_port(p, &r.reading);
     r.spec->worst = r.step.action.link.fault;
     r.spec->resets = r.step.action.link.reset_now;
     r.spec->clients = r.step.action.link.clients;

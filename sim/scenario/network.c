@@ -2,6 +2,8 @@
 #include "schema.h"
 #include "steps.h"
 
+#define SMALLEST_MTU_BYTES 68 /* RFC 791 */
+
 static void read_isolate(struct parser *p, void *into, const struct tree *t)
 {
     struct action *a = into;
@@ -157,16 +159,91 @@ static void read_messages(struct parser *p, void *into, const struct tree *t)
     }
 }
 
-void link_check_messages(struct parser *p, const struct step_reading *r)
+static void read_port(struct parser *p, void *into, const struct tree *t)
+{
+    struct link_action *link = link_of(into, t);
+    uint64_t port;
+    if (value_number(p, t, "`port`", 1, UINT16_MAX, &port)) {
+        link->fault.dialled_port = (uint16_t)port;
+    }
+}
+
+static void read_larger_than(struct parser *p, void *into, const struct tree *t)
+{
+    struct link_action *link = link_of(into, t);
+    const char *text;
+    uint64_t bytes;
+    if (!value_text(p, t, "`larger-than`", &text) ||
+        !value_bytes(p, t, 0, t->len, "`larger-than`", &bytes)) {
+        return;
+    }
+    if (bytes < SMALLEST_MTU_BYTES || bytes >= NET_MTU_BYTES) {
+        diagnostic_add(p->m, t->at,
+                       "`larger-than` is the size of an IP packet, from %dB to %dB: links have an "
+                       "MTU of %dB",
+                       SMALLEST_MTU_BYTES, NET_MTU_BYTES - 1, NET_MTU_BYTES);
+        return;
+    }
+    link->fault.larger_than = (uint32_t)bytes;
+}
+
+static void read_connections(struct parser *p, void *into, const struct tree *t)
+{
+    static const char *const names[] = {"all", "existing"};
+    struct link_action *link = link_of(into, t);
+    link->fault.existing_only = value_choice(p, t, "`connections`", names, 2) == 1;
+}
+
+static void read_reject(struct parser *p, void *into, const struct tree *t)
+{
+    static const char *const names[] = {"false", "true", "reset"};
+    struct link_action *link = link_of(into, t);
+    int choice = value_choice(p, t, "`reject`", names, 3);
+    link->fault.reject = choice > 0;
+    link->fault.reject_resets = choice == 2;
+}
+
+/* True if the action has an effect that cannot be limited to some packets. */
+static bool affects_whole_link(const struct link_action *link)
+{
+    const struct net_fault *f = &link->fault;
+    return f->duplicate_ppm != 0 || f->reorder_ppm != 0 || f->reset_ppm != 0 || f->hang ||
+           link->reset_now;
+}
+
+void link_check_port(struct parser *p, const struct step_reading *r)
 {
     const struct link_action *link = &r->step->action.link;
-    const struct net_fault *f = &link->fault;
-    bool has_others = f->duplicate_ppm != 0 || f->reorder_ppm != 0 || f->reset_ppm != 0 ||
-                      f->bytes_per_second != 0 || f->hang || link->reset_now || link->clients;
+    if (link->fault.dialled_port != 0 && (affects_whole_link(link) || link->fault.messages != 0)) {
+        diagnostic_add(p->m, r->of_link->at,
+                       "`port` works only with `loss`, `reject`, `delay` and `rate`");
+    }
+}
+
+void link_complete(struct parser *p, const struct step_reading *r)
+{
+    const struct tree *step = r->step->source;
+    struct link_action *link = &r->step->action.link;
+    struct net_fault *f = &link->fault;
+    bool slows = f->delay_max_ns != 0 || f->bytes_per_second != 0;
+    bool has_others = affects_whole_link(link) || f->bytes_per_second != 0 || link->clients ||
+                      f->reject || net_fault_selects(f);
     if (f->messages != 0 && (has_others || (f->loss_ppm == 0 && f->delay_max_ns == 0))) {
         diagnostic_add(
             p->m, r->of_link->at,
             "`messages` needs `loss` or `delay`, and works with no other fault of a link");
+    } else if (f->larger_than != 0 && (affects_whole_link(link) || slows)) {
+        diagnostic_add(p->m, r->of_link->at, "`larger-than` works only with `loss` and `reject`");
+    } else if (f->existing_only && affects_whole_link(link)) {
+        diagnostic_add(p->m, r->of_link->at,
+                       "`connections` works only with `loss`, `reject`, `delay` and `rate`");
+    } else {
+        link_check_port(p, r);
+    }
+    bool only_selects =
+        net_fault_selects(f) && tree_get(step, "delay") == NULL && tree_get(step, "rate") == NULL;
+    if ((only_selects || f->reject) && tree_get(step, "loss") == NULL) {
+        f->loss_ppm = NET_LOSS_OF_ALL;
     }
 }
 
@@ -182,6 +259,14 @@ const struct key_rule link_keys[] = {
     {"reset", read_reset, "bool | percent",
      "Resets connections, either once or on this percentage of messages"},
     {"hang", IN_LINK(fault.hang), "bool", "Buffers all traffic until the fault ends"},
+    {"reject", read_reject, "bool | =reset",
+     "Drops packets and tells their sender: by ICMP, or with `reset` by a TCP reset"},
+    {"port", read_port, "1..65535",
+     "Selects the packets to this destination port; without another effect, they are dropped"},
+    {"larger-than", read_larger_than, "size",
+     "Selects larger IP packets; without `loss`, all are dropped, as in an MTU black hole"},
+    {"connections", read_connections, "=all | =existing",
+     "`existing` selects the established connections; without another effect, they go silent"},
     {"clients", IN_LINK(clients), "bool", "Affects client traffic instead of peer traffic"},
     {"messages", read_messages, "message-type | [message-type]",
      "Restricts `loss` and `delay` to these types of Raft messages"},
@@ -196,7 +281,16 @@ void link_title(const struct link_action *link, struct buf *title)
             buf_printf(title, ", %s", message_kind_names[kind]);
         }
     }
+    if (fault->dialled_port != 0) {
+        buf_printf(title, ", port %d", (int)fault->dialled_port);
+    }
+    if (fault->larger_than != 0) {
+        buf_printf(title, ", larger than %uB", fault->larger_than);
+    }
+    buf_add_str(title, fault->existing_only ? ", existing connections" : "");
     title_share(title, "loss", fault->loss_ppm);
+    buf_add_str(title, fault->reject ? ", reject" : "");
+    buf_add_str(title, fault->reject_resets ? " with reset" : "");
     title_share(title, "duplicate", fault->duplicate_ppm);
     title_share(title, "reorder", fault->reorder_ppm);
     title_share(title, "reset", fault->reset_ppm);

@@ -231,7 +231,7 @@ static void check_link(struct parser *p, const struct step_reading *r)
         diagnostic_add(p->m, r->action->at, "`link` does not say what is wrong: %s",
                        key_names(p, link_keys, link_key_count - 2, "or"));
     } else {
-        link_check_messages(p, r);
+        link_complete(p, r);
     }
 }
 

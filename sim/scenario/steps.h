@@ -56,8 +56,11 @@ void failpoint_read(struct parser *p, struct step_reading *r, const struct tree 
                     enum action_kind kind);
 void failpoint_draws_read(struct parser *p, void *into, const struct tree *t);
 
-/* network.c: reports a `link` step whose `messages` do not fit its other keys. */
-void link_check_messages(struct parser *p, const struct step_reading *r);
+/* network.c: reports the keys of a `link` step that do not fit together, and sets the default of
+ * `loss`. */
+void link_complete(struct parser *p, const struct step_reading *r);
+/* Reports a `port` beside effects that cannot be limited to it. */
+void link_check_port(struct parser *p, const struct step_reading *r);
 
 /* programs.c */
 void action_program(struct parser *p, void *into, const struct tree *t);

@@ -123,7 +123,17 @@ static void add_link(const struct writer *w, const struct action *a)
         }
     }
     buf_add_str(out, fault->messages != 0 ? "]" : "");
+    if (fault->dialled_port != 0) {
+        buf_printf(out, ", port: %d", (int)fault->dialled_port);
+    }
+    if (fault->larger_than != 0) {
+        buf_printf(out, ", larger-than: %uB", fault->larger_than);
+    }
+    buf_add_str(out, fault->existing_only ? ", connections: existing" : "");
     add_share(out, "loss", fault->loss_ppm);
+    if (fault->reject && fault->loss_ppm != 0) {
+        buf_printf(out, ", reject: %s", fault->reject_resets ? "reset" : "true");
+    }
     add_share(out, "duplicate", fault->duplicate_ppm);
     add_share(out, "reorder", fault->reorder_ppm);
     add_share(out, "reset", fault->reset_ppm);

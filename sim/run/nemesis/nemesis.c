@@ -122,11 +122,62 @@ static uint32_t draw_share(struct rng *rng, uint32_t worst)
     return worst > PER_CENT_PPM ? share / PER_CENT_PPM * PER_CENT_PPM : share;
 }
 
+static bool has_link_effects(const struct nemesis_spec *spec)
+{
+    const struct net_fault *f = &spec->worst;
+    return f->loss_ppm != 0 || f->duplicate_ppm != 0 || f->reorder_ppm != 0 || f->reset_ppm != 0 ||
+           f->bytes_per_second != 0 || f->delay_max_ns != 0 || f->hang || spec->resets;
+}
+
+/* True if some faults are firewall rules, which drop all packets that they select. */
+static bool has_firewall_rules(const struct nemesis_spec *spec)
+{
+    const struct net_fault *f = &spec->worst;
+    return f->larger_than != 0 || f->existing_only || f->reject ||
+           (f->dialled_port != 0 && !has_link_effects(spec));
+}
+
+bool attack_hits_messages(struct nemesis *nemesis)
+{
+    const struct nemesis_spec *spec = &nemesis->scenario->nemesis[NEMESIS_LINK];
+    bool has_others = has_link_effects(spec) || has_firewall_rules(spec);
+    return spec->worst.messages != 0 && nemesis->app == NULL &&
+           (!has_others || rng_chance(&nemesis->rng, 500000));
+}
+
+static void draw_link_effects(struct rng *rng, const struct nemesis_spec *spec,
+                              struct link_action *link)
+{
+    const struct net_fault *worst = &spec->worst;
+    struct net_fault *fault = &link->fault;
+    fault->dialled_port = worst->dialled_port;
+    if (has_firewall_rules(spec) && (!has_link_effects(spec) || rng_chance(rng, 500000))) {
+        fault->loss_ppm = NET_LOSS_OF_ALL;
+        fault->larger_than = worst->larger_than;
+        fault->existing_only = worst->existing_only;
+        fault->reject = worst->reject;
+        fault->reject_resets = worst->reject_resets;
+        return;
+    }
+    fault->loss_ppm = draw_share(rng, worst->loss_ppm);
+    fault->duplicate_ppm = draw_share(rng, worst->duplicate_ppm);
+    fault->reorder_ppm = draw_share(rng, worst->reorder_ppm);
+    fault->reset_ppm = draw_share(rng, worst->reset_ppm);
+    fault->hang = worst->hang && rng_chance(rng, 200000);
+    link->reset_now = spec->resets && rng_chance(rng, 500000);
+    fault->delay_min_ns = worst->delay_min_ns;
+    fault->delay_max_ns = rng_range(rng, worst->delay_min_ns, worst->delay_max_ns) / MS_NS * MS_NS;
+    fault->delay_max_ns =
+        fault->delay_max_ns < fault->delay_min_ns ? fault->delay_min_ns : fault->delay_max_ns;
+    if (worst->bytes_per_second != 0) {
+        fault->bytes_per_second = worst->bytes_per_second * (uint64_t)rng_range(rng, 1, 10);
+    }
+}
+
 void attack_links(struct nemesis *nemesis)
 {
     const struct nemesis_spec *spec = &nemesis->scenario->nemesis[NEMESIS_LINK];
     struct rng *rng = &nemesis->rng;
-    const struct net_fault *worst = &spec->worst;
     uint64_t running = targets_running(nemesis);
     uint64_t allowed = targets_allowed(nemesis, NEMESIS_LINK);
     bool everywhere = rng_chance(rng, 500000) && allowed == running;
@@ -136,7 +187,6 @@ void attack_links(struct nemesis *nemesis)
     size_t index;
     struct step *step = nemesis_step(nemesis, NEMESIS_LINK, ACTION_LINK, &index);
     struct action *a = &step->action;
-    struct net_fault *fault = &a->link.fault;
     step->duration = spec->duration;
     a->link.clients = spec->clients && nemesis->app == NULL && rng_chance(rng, 500000);
     a->group_count = 2;
@@ -148,19 +198,7 @@ void attack_links(struct nemesis *nemesis)
     if (targets_are_clients(nemesis, NEMESIS_LINK)) {
         targets_name_client_links(nemesis, a, victim);
     }
-    fault->loss_ppm = draw_share(rng, worst->loss_ppm);
-    fault->duplicate_ppm = draw_share(rng, worst->duplicate_ppm);
-    fault->reorder_ppm = draw_share(rng, worst->reorder_ppm);
-    fault->reset_ppm = draw_share(rng, worst->reset_ppm);
-    fault->hang = worst->hang && rng_chance(rng, 200000);
-    a->link.reset_now = spec->resets && rng_chance(rng, 500000);
-    fault->delay_min_ns = worst->delay_min_ns;
-    fault->delay_max_ns = rng_range(rng, worst->delay_min_ns, worst->delay_max_ns) / MS_NS * MS_NS;
-    fault->delay_max_ns =
-        fault->delay_max_ns < fault->delay_min_ns ? fault->delay_min_ns : fault->delay_max_ns;
-    if (worst->bytes_per_second != 0) {
-        fault->bytes_per_second = worst->bytes_per_second * (uint64_t)rng_range(rng, 1, 10);
-    }
+    draw_link_effects(rng, spec, &a->link);
     nemesis_after(nemesis, index, SIZE_MAX, 0);
 }
 

@@ -70,17 +70,6 @@ void reset_links_of(struct nemesis *nemesis, size_t member)
     nemesis_after(nemesis, index, SIZE_MAX, 0);
 }
 
-bool attack_hits_messages(struct nemesis *nemesis)
-{
-    const struct nemesis_spec *spec = &nemesis->scenario->nemesis[NEMESIS_LINK];
-    const struct net_fault *f = &spec->worst;
-    bool has_others = f->loss_ppm != 0 || f->duplicate_ppm != 0 || f->reorder_ppm != 0 ||
-                      f->reset_ppm != 0 || f->bytes_per_second != 0 || f->delay_max_ns != 0 ||
-                      f->hang || spec->resets;
-    return f->messages != 0 && nemesis->app == NULL &&
-           (!has_others || rng_chance(&nemesis->rng, 500000));
-}
-
 /* Also hits all types at once, and has delays of every magnitude. A short one reorders the messages
  * of a cluster that goes on working, and a long one delivers them in a later term. */
 static void draw_any_fate(struct rng *rng, const struct nemesis_spec *spec, struct net_fault *fault)

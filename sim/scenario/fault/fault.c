@@ -50,3 +50,15 @@ bool disk_fault_is_silent(enum disk_fault_kind kind)
     ASSERT(kind < DISK_FAULT_COUNT);
     return disk_faults[kind].silent;
 }
+
+bool net_fault_selects(const struct net_fault *fault)
+{
+    return fault->dialled_port != 0 || fault->larger_than != 0 || fault->existing_only;
+}
+
+bool net_fault_matches(const struct net_fault *fault, uint16_t dialled_port, bool existed,
+                       uint32_t ip_bytes)
+{
+    return (fault->dialled_port == 0 || fault->dialled_port == dialled_port) &&
+           (existed || !fault->existing_only) && ip_bytes > fault->larger_than;
+}

@@ -137,7 +137,7 @@ static void make_stronger(struct draft *d, size_t step, struct rng *rng)
     struct net_fault *fault = &a->link.fault;
     if (a->kind == ACTION_CRASH) {
         a->kind = ACTION_POWER_OFF;
-    } else if (a->kind == ACTION_LINK) {
+    } else if (a->kind == ACTION_LINK && !net_fault_selects(fault) && !fault->reject) {
         fault->loss_ppm = other_share(rng, fault->loss_ppm);
         fault->duplicate_ppm = other_share(rng, fault->duplicate_ppm);
         fault->reorder_ppm = other_share(rng, fault->reorder_ppm);

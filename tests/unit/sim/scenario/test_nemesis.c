@@ -62,7 +62,7 @@ static void test_mistakes_in_nemesis_are_reported(void **state)
         "t.yaml:8:39: unknown `kinds` \"halves\"; known here: isolate, majority, one-way, bridge, "
         "ring, flapping, staggered, held, burst\n"
         "t.yaml:9:9: `link` does not say what is wrong at worst: loss, delay, duplicate, reorder, "
-        "rate, reset or hang\n"
+        "rate, reset, hang, reject, port, larger-than or connections\n"
         "t.yaml:10:32: unknown key \"for\"; known here: mean-every, aim, kinds\n"
         "t.yaml:11:10: `clock` does not say what is wrong at worst: offset, drift, jump or "
         "forward\n");

@@ -150,6 +150,10 @@ struct message_fate {
     int64_t delay_ns;
 };
 
+#define NET_MTU_BYTES    1500
+#define NET_HEADER_BYTES 52      /* of a TCP packet: IPv4, and TCP with timestamps */
+#define NET_LOSS_OF_ALL  1000000 /* as `loss_ppm` */
+
 /* A fault of one directed link. All zeros: no effect. */
 struct net_fault {
     /* key of the random stream from which the fault draws, such as rng_stream(seed, label,
@@ -177,6 +181,21 @@ struct net_fault {
     bool hang;
     bool known;  /* true: a delay for which the oracle allows, so that the link counts as plain */
     bool refuse; /* true: requests for a connection are refused */
+    /* The next three fields select the packets that the fault affects; 0 and false select all. */
+    uint16_t dialled_port; /* those for this destination port, so not the replies from it */
+    uint32_t larger_than;  /* IP packets of more bytes than this, with their headers */
+    bool existing_only;    /* those of connections that were established when the fault began */
+    /* True: the sender of each packet that `loss_ppm` drops gets ICMP's "port unreachable". That
+     * refuses a connect, and an established connection ignores it. */
+    bool reject;
+    bool reject_resets; /* with `reject`: a TCP sender gets a reset instead, and its peer nothing */
 };
+
+/* True if the fault affects only some packets of its link. */
+bool net_fault_selects(const struct net_fault *fault);
+/* True if the fault affects an IP packet of this length. `existed`: the packet's connection was
+ * established when the fault began. */
+bool net_fault_matches(const struct net_fault *fault, uint16_t dialled_port, bool existed,
+                       uint32_t ip_bytes);
 
 #endif

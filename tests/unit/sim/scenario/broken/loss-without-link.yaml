@@ -1,4 +1,4 @@
-# 7:30: loss, delay, duplicate, reorder, rate, reset, hang, clients and messages belong to `link` (`link: n1 -> n2`)
+# 7:30: loss, delay, duplicate, reorder, rate, reset, hang, reject, port, larger-than, connections, clients and messages belong to `link` (`link: n1 -> n2`)
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -239,6 +239,15 @@ static void move_flags(struct simulated_task *t, enum flag_source source, struct
     start->arg_count = source == FLAGS_IN_FILE ? 2 : 1;
 }
 
+static void set_wal_segment_size(struct simulated_task *t, const struct target *server,
+                                 const struct node_start *built_in)
+{
+    uint64_t bytes = target_wal_segment_bytes(flag_value(built_in, "--" WAL_SEGMENT_FLAG "="));
+    if (bytes != 0) {
+        native_set_variable(t->node, target_wal_segment_variable(server), bytes);
+    }
+}
+
 static bool start_member(struct simulated_task *t, const struct target *server,
                          enum flag_source source, const struct node_start *built_in)
 {
@@ -255,6 +264,7 @@ static bool start_member(struct simulated_task *t, const struct target *server,
     t->program = program_at(sim, server->path, true);
     bool started = t->program != NULL && native_start(t->node, t->program, &start) == 0;
     if (started) {
+        set_wal_segment_size(t, server, built_in);
         start_poller(t, built_in);
     }
     mem_free(sim->platform.mem, args);

@@ -4,10 +4,16 @@
 
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "symbols/symbols.h"
 
-#define OLD       "experimental-"
-#define GATES     "feature-gates"
-#define UNDEFINED "flag provided but not defined: -"
+#define OLD                    "experimental-"
+#define GATES                  "feature-gates"
+#define UNDEFINED              "flag provided but not defined: -"
+
+#define ETCD_WAL_SEGMENT_BYTES 64000000 /* the initial value of wal.SegmentSizeBytes */
+/* The range of quorated's flag. */
+#define WAL_SEGMENT_BYTES_MIN 1024
+#define WAL_SEGMENT_BYTES_MAX (1 << 30)
 
 /* Flags that scenarios set to reach rare code of quorated sooner. A scenario keeps its meaning
  * without them, so they are left out for a server that does not have them. */
@@ -22,7 +28,7 @@ static const char *const tuning[] = {OLD "snapshot-catchup-entries",
                                      "max-learners",
                                      "max-turn-keys",
                                      "self-check",
-                                     "wal-segment-bytes"};
+                                     WAL_SEGMENT_FLAG};
 
 /* The flags that etcd first had with the prefix OLD. Version 3.5 has dropped the prefix of the
  * first one. 3.6 has done so for the others or has made them keys of --feature-gates, and 3.7 no
@@ -145,6 +151,21 @@ bool target_ignores(const struct target *target, struct slice flag)
         }
     }
     return false;
+}
+
+uint64_t target_wal_segment_bytes(struct slice value)
+{
+    uint64_t bytes;
+    bool is_valid = slice_to_u64(value, &bytes) == 0 && bytes >= WAL_SEGMENT_BYTES_MIN &&
+                    bytes <= WAL_SEGMENT_BYTES_MAX;
+    return is_valid ? bytes : 0;
+}
+
+uint64_t target_wal_segment_variable(const struct target *target)
+{
+    return target->etcd && target->simulated
+               ? symbols_find_go_variable(target->path, ETCD_WAL_SEGMENT_BYTES)
+               : 0;
 }
 
 bool target_renames(const struct target *target, const struct flag *flag, struct buf *how)

@@ -54,6 +54,12 @@ static bool keeps_directories(const struct nemesis *nemesis)
            s->nemesis[NEMESIS_MEMBERSHIP].mean_ns == 0 && s->nemesis[NEMESIS_RECOVERY].mean_ns == 0;
 }
 
+/* False for etcd, which gets small segments only in the runs that age it (ageing.c). */
+static bool has_segment_flag(const struct nemesis *nemesis)
+{
+    return nemesis->journal->system->wal_segment_bytes == 0;
+}
+
 static const struct flag_draw draws[] = {
     {"pre-vote", "false true true true", .storm = "false false false true true",
      .consensus = "false true true"},
@@ -63,7 +69,7 @@ static const struct flag_draw draws[] = {
      .consensus = "1 2 4 4 4 4 4 8 8 20 1000"},
     {"experimental-snapshot-catchup-entries", "1 5 20 5000", .narrow = "1 1 1 5 20 5000",
      .consensus = "1 1 2 2 2 5 20"},
-    {"wal-segment-bytes", .values = "4096 65536 67108864"},
+    {"wal-segment-bytes", .values = "4096 65536 67108864", .applies = has_segment_flag},
     {"log-memory-bytes", .values = "1 4096 2097152"},
     {"initial-election-tick-advance", "false - - -", .applies = nemesis_explores},
     {"grpc-keepalive-interval", "1s - - - - -", .applies = nemesis_explores},

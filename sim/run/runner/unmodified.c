@@ -21,8 +21,28 @@ int run_find_target(const char *name, struct target *target, struct buf *why)
     return err;
 }
 
+/* Says what becomes of the size of WAL segments, for which etcd has no flag. */
+static enum not_done_kind describe_wal_segments(const struct target *server,
+                                                const struct flag *flag, struct buf *text)
+{
+    buf_printf(text, "%s lacks the flag --%s", server->version, flag->name);
+    if (!server->simulated) {
+        return NOT_DONE_DROPPED;
+    }
+    if (target_wal_segment_bytes(slice_str(flag->value)) == 0) {
+        buf_add_str(text, ", and the value is no number of bytes from 1024 to 1073741824");
+        return NOT_DONE_DROPPED;
+    }
+    if (target_wal_segment_variable(server) == 0) {
+        buf_add_str(text, ", and its variable wal.SegmentSizeBytes was not found in the binary");
+        return NOT_DONE_DROPPED;
+    }
+    buf_add_str(text, ", so its variable wal.SegmentSizeBytes was set in memory instead");
+    return NOT_DONE_RENAMED;
+}
+
 /* Lists the flags that the server does not get as written. Those from `asked` on were drawn; they
- * are only tried. */
+ * are only tried, unless they change the server's memory. */
 static void try_flags(struct run *run, const struct target *server, const struct flag_list *flags,
                       size_t asked)
 {
@@ -30,14 +50,19 @@ static void try_flags(struct run *run, const struct target *server, const struct
         const struct flag *flag = &flags->items[i];
         struct buf text = {.mem = run->mem};
         enum not_done_kind kind = NOT_DONE_DROPPED;
-        if (target_ignores(server, slice_str(flag->name))) {
+        bool is_ignored = target_ignores(server, slice_str(flag->name));
+        bool is_listed = i < asked;
+        if (is_ignored && strcmp(flag->name, WAL_SEGMENT_FLAG) == 0) {
+            kind = describe_wal_segments(server, flag, &text);
+            is_listed = is_listed || kind == NOT_DONE_RENAMED;
+        } else if (is_ignored) {
             buf_printf(&text, "%s lacks the flag --%s", server->version, flag->name);
         } else if (strcmp(flag->name, "log-level") == 0 && strcmp(flag->value, "error") == 0) {
             buf_add_str(&text, "--log-level=error is not passed on: the run reads the whole log");
         } else if (target_renames(server, flag, &text)) {
             kind = NOT_DONE_RENAMED;
         }
-        if (text.len > 0 && i < asked) {
+        if (text.len > 0 && is_listed) {
             journal_not_done(run->journal, kind, flag->at.line, buf_cstr(&text))->flag = flag->name;
         }
         buf_fini(&text);

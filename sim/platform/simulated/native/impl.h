@@ -58,6 +58,8 @@ struct native {
     native_reader *reader; /* see native_open_pipes; NULL: none */
     void *reader_data;
     bool keeps_input_open;
+    uint64_t variable_address; /* see native_set_variable; 0: none */
+    uint64_t variable_value;
     struct files *files;
     struct node_traps *traps; /* NULL: the run has no failpoints */
     size_t refusal_count;     /* of the stub's refusals that have been noted */

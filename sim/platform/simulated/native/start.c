@@ -109,6 +109,8 @@ static void describe(struct native *native, const struct exec *exec, struct stub
     failpoints_load(native, exec->program);
     start->has_open_input = native->reader != NULL || native->keeps_input_open;
     start->is_application = program->user_files != NULL;
+    start->variable_address = native->variable_address;
+    start->variable_value = native->variable_value;
     fmt(start->host_name, sizeof(start->host_name), "%s", host_name(host));
     set_text(native, exec, start);
     start->address = address_number(native, host_address(host));
@@ -123,6 +125,13 @@ static void describe(struct native *native, const struct exec *exec, struct stub
         memcpy(native_post(native, STUB_TYPED, native->input.len)->payload, native->input.ptr,
                native->input.len);
     }
+}
+
+void native_set_variable(struct node *node, uint64_t address, uint64_t value)
+{
+    struct native *native = node_attached(node);
+    native->variable_address = address;
+    native->variable_value = value;
 }
 
 void native_keep_input_open(struct node *node)

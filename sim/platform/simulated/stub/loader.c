@@ -181,6 +181,10 @@ uint64_t loader_load(uint64_t *entry, uint64_t *stack)
     if (SHARED->start.program.is_go) {
         adapt_go(&program);
     }
+    if (SHARED->start.variable_address != 0) {
+        *(uint64_t *)(program.base + SHARED->start.variable_address) = SHARED->start.variable_value;
+        SHARED->start.variable_address = 0;
+    }
     vdso_install();
     *entry = program.linker[0] != '\0' ? linker.entry : program.entry;
     *stack = write_stack(&program, &linker);

@@ -40,6 +40,12 @@ void target_hide_new_tools(struct target *target, const struct scenario *s, cons
 void target_add_backup_checksum(const struct scenario *s, struct buf *out);
 /* True if the flag only tunes sizes inside of quorated, and is not passed to this program. */
 bool target_ignores(const struct target *target, struct slice flag);
+/* etcd has no such flag, but a variable for the size of its WAL segments. */
+#define WAL_SEGMENT_FLAG "wal-segment-bytes"
+/* Returns the address of that variable in the binary, if the platform can set it; otherwise 0. */
+uint64_t target_wal_segment_variable(const struct target *target);
+/* Returns the size that this value of the flag means; 0: it is no number from 1 KiB to 1 GiB. */
+uint64_t target_wal_segment_bytes(struct slice value);
 /* True if this program gets the flag under another name than the written one; appends a sentence
  * about that. This function and target_ignores may run the program, once for each flag, so a run
  * calls them before it has a platform. */

@@ -130,6 +130,10 @@ bool native_machine_failed(const struct native_program *program);
 int native_start(struct node *node, struct native_program *program,
                  const struct node_start *start) MUST_CHECK;
 
+/* To be called right after native_start. The program begins with this value in its 64-bit variable
+ * at this address of the ELF file. */
+void native_set_variable(struct node *node, uint64_t address, uint64_t value);
+
 /* To be called right after native_start. Standard input does not end after start->input. */
 void native_keep_input_open(struct node *node);
 

@@ -173,6 +173,10 @@ struct stub_start {
     /* With an empty path the stub only tests whether it can run here, and exits. */
     struct stub_program program;
     bool is_application; /* it may start processes, and reads the user's files */
+    /* A variable of the first program that gets another value: its address in the ELF file, or 0.
+     */
+    uint64_t variable_address;
+    uint64_t variable_value;
     bool allows_ptrace;  /* to the children of the supervisor */
     bool has_open_input; /* standard input is a pipe that never ends */
     bool shares_sockets; /* its Unix sockets reach those of the other nodes on its host */

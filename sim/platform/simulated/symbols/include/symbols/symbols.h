@@ -24,6 +24,10 @@ const char *symbols_name(const struct symbols *symbols, uint64_t address);
  * Returns 0 if there is no such table. */
 int symbols_go_format(const struct symbols *symbols);
 
+/* Returns the address of the only 64-bit variable without pointers that a Go program initialises
+ * with this value; 0 if there is none, or more than one. It needs no symbols. */
+uint64_t symbols_find_go_variable(const char *path, uint64_t value);
+
 /* Finds the instructions rdrand, rdseed, rdpid, lsl and cpuid in those functions of a program or
  * library that its table for unwinding has. Sets the offsets in the file of their byte after 0x0f,
  * and returns their number. Each file is searched once, unless it changes. */

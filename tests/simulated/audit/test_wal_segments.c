@@ -1,0 +1,44 @@
+/* `wal-segment-bytes` sets the size of the WAL segments of a simulated etcd. */
+#define _DEFAULT_SOURCE
+#include "on_etcd.h"
+
+#define WRITES(flags)                                       \
+    HEAD "members: [n1]\nboot: quick\nflags: {" flags "}\n" \
+         "timeline: [{calls: {Put: {key: a, value: {bytes: 3000}}, times: 10}}]\n"
+
+/* Returns whether etcd has logged a new segment. */
+static bool rolls_over(const char *text, const char *words)
+{
+    struct fixture f;
+    setup(&f, text, false);
+    go_on(&f, "sim:etcd");
+    assert_string_equal(run_summary(f.run).fingerprint, "");
+    assert_non_null(strstr(not_done_lines(f.run->journal), words));
+    struct slice log = task_output(f.run->timeline->members[0].node, ENV_STDERR);
+    bool has_new_segment =
+        strstr(journal_copy(f.run->journal, log), "created a new WAL segment") != NULL;
+    teardown(&f);
+    return has_new_segment;
+}
+
+static void test_small_segments_roll_over_and_the_run_says_how_they_were_set(void **state)
+{
+    (void)state;
+    assert_true(rolls_over(WRITES("wal-segment-bytes: 8192"), "was set in memory"));
+    assert_false(rolls_over(WRITES("wal-segment-bytes: 1000000"), "was set in memory"));
+}
+
+static void test_a_size_outside_of_the_range_is_dropped(void **state)
+{
+    (void)state;
+    assert_false(rolls_over(WRITES("wal-segment-bytes: 1023"), "no number of bytes from 1024"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_small_segments_roll_over_and_the_run_says_how_they_were_set),
+        cmocka_unit_test(test_a_size_outside_of_the_range_is_dropped),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

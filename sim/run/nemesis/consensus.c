@@ -15,6 +15,7 @@
 #define HEAVY_ONE_IN     16 /* for each of the two heavy loads */
 
 #define FORCED_ONE_IN    16 /* of the runs with drills */
+#define AGED_DRILLS_PART 3  /* of `until` has drills in an aged run */
 #define DRILL_LOADS      8 /* of so many runs with drills, one has a flood, and two keep their logs */
 
 #define URL_CHANGES      (1U << DRAW_MOVE | 1U << DRAW_OTHER_URL)
@@ -94,15 +95,20 @@ static void draw_lengths(struct nemesis *nemesis, struct rng *rng, struct scenar
     int64_t respite =
         IN_TURN(nemesis, "respite", 3, 3, 3, 5, 5, 12, 12, 12, 12, 12, 22, 22, 22, 45, 45, 220);
     respite = nemesis->journal->system->takes_flags ? respite : MIN(respite, 45);
+    bool is_aged = ageing_is_wanted(nemesis);
     int64_t usual = MIN(respite, USUAL_RESPITE);
     int64_t count = (s->until_ns / SHORTEST_UNIT_NS + usual / 2) / (attack + usual);
-    bool is_costly = rounds->load != LOAD_LIGHT || respite > 45;
+    bool is_costly = rounds->load != LOAD_LIGHT || respite > 45 || is_aged;
     rounds->count = is_costly ? 1 : (size_t)MIN(MAX(count, 1), ROUNDS_MAX);
     rounds->first_ns = rounds->load == LOAD_FILLS_WAL ? FILL_UNITS * rounds->unit_ns : 0;
     nemesis->attack_ns = attack * rounds->unit_ns;
     nemesis->respite_ns = respite * rounds->unit_ns;
     s->until_ns =
         rounds->first_ns + (int64_t)rounds->count * (nemesis->attack_ns + nemesis->respite_ns);
+    if (is_aged) {
+        ageing_draw(nemesis, s, nemesis->attack_ns + usual * rounds->unit_ns);
+        nemesis->respite_ns = s->until_ns - nemesis->attack_ns;
+    }
 }
 
 static uint32_t draw_variants(struct rng *rng, enum nemesis_kind kind, uint32_t all)
@@ -161,6 +167,9 @@ static void prepare_drills(struct nemesis *nemesis, struct rng *rng, struct scen
     s->sync_max_ns = ONE_OF(rng, MS_NS, 4 * MS_NS);
     if (nemesis->journal->system->takes_flags) {
         nemesis->rounds.keeps_log = draw_in_turn(nemesis, "load", DRILL_LOADS) < 2;
+        if (!nemesis->rounds.keeps_log && ageing_is_wanted(nemesis)) {
+            ageing_draw(nemesis, s, s->until_ns / AGED_DRILLS_PART);
+        }
         swarm_set_flag(nemesis, "snapshot-count", nemesis->rounds.keeps_log ? "1000" : "6");
         swarm_set_flag(nemesis, "experimental-snapshot-catchup-entries", "2");
     }
@@ -279,6 +288,8 @@ void consensus_describe(const struct nemesis *nemesis, struct buf *out)
     }
     buf_add_str(out, nemesis->rounds.load == LOAD_FILLS_WAL ? ", with a WAL rollover" : "");
     buf_add_str(out, nemesis->rounds.load == LOAD_FLOOD ? ", with a flood of writes" : "");
+    buf_add_str(out, nemesis->age.restart_ns != 0 ? ", aged and restarted" : "");
+    buf_add_str(out, nemesis->age.passes_slow_timers ? ", with a jump past slow timers" : "");
     buf_add_str(out, s->walk.present ? ", with a quorum walk" : "");
     buf_add_str(out, s->failpoints.chance_ppm != 0 ? ", with failpoints" : "");
 }

@@ -124,7 +124,10 @@ static int64_t choose_length_ns(const struct nemesis *nemesis, const struct dril
 {
     int64_t unit_ns = nemesis->rounds.unit_ns;
     int64_t halves = DRILL_ONE_OF(drill, "length", 1, 1, 3, 6, 6, 12, 12, 12, 16, 16, 16, 160);
-    int64_t left_ns = nemesis->journal->until_ns - now_of(nemesis) - TAIL_UNITS * unit_ns;
+    const struct journal *journal = nemesis->journal;
+    int64_t last_ns = nemesis->age.restart_ns != 0 ? journal->zero_ns + nemesis->age.quiet_ns
+                                                   : journal->until_ns - TAIL_UNITS * unit_ns;
+    int64_t left_ns = last_ns - now_of(nemesis);
     int64_t least_ns = drill->work >= DRILL_FLOOD ? SHORTEST_UNITS * unit_ns : 0;
     if (drill->work == DRILL_SNAPSHOT && !nemesis->journal->system->takes_flags) {
         least_ns = STORE_UNITS * unit_ns;

@@ -78,6 +78,14 @@ struct rounds {
     struct engine_event move;
 };
 
+/* The quiet period and the restart with which an aged run ends. Times are those of the timeline. */
+struct age {
+    int64_t quiet_ns;
+    int64_t restart_ns; /* 0: the run is not aged */
+    bool passes_slow_timers;
+    struct engine_event next;
+};
+
 struct method_count {
     const char *name;
     uint64_t requests;
@@ -100,6 +108,7 @@ struct nemesis {
     struct attack attacks[NEMESIS_KINDS];
     struct walk walk;
     struct rounds rounds;
+    struct age age;
     struct rebuild rebuild;
     struct drills *drills; /* NULL: the run has none */
     size_t voters_least;   /* removals leave so many voters, unless the data of one is lost */
@@ -207,6 +216,13 @@ static inline bool rounds_can_inject(const struct nemesis *nemesis, enum nemesis
 
 /* True if further steps may be drawn now. */
 bool rounds_may_act(const struct nemesis *nemesis);
+
+/* ageing.c */
+/* True if this run of `swarm: consensus` or `swarm: drills` is to be aged. */
+bool ageing_is_wanted(const struct nemesis *nemesis);
+/* Sets the flags, and makes the run end with a quiet period from `quiet_ns` on and a restart. */
+void ageing_draw(struct nemesis *nemesis, struct scenario *s, int64_t quiet_ns);
+void ageing_begin(struct nemesis *nemesis);
 
 /* absences.c */
 void absences_begin(struct nemesis *nemesis);

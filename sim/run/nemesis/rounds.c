@@ -132,7 +132,9 @@ static void draw_lasting_fault(struct nemesis *nemesis)
     struct nemesis_spec *spec = &nemesis->scenario->nemesis[kind];
     spec->variants = nemesis->rounds.all[kind].variants & ~brief[kind];
     spec->file_ops_ppm = 0;
-    spec->duration = range_between(nemesis->respite_ns / 10 * 9, nemesis->respite_ns);
+    int64_t length_ns = nemesis->age.restart_ns != 0 ? nemesis->age.quiet_ns - nemesis->attack_ns
+                                                     : nemesis->respite_ns;
+    spec->duration = range_between(length_ns / 10 * 9, length_ns);
     nemesis_inject(nemesis, kind, SIZE_MAX);
 }
 
@@ -191,6 +193,7 @@ void rounds_begin(struct nemesis *nemesis)
         append_to_wal(
             nemesis, nemesis->journal->system->wal_segment_bytes / FILL_VALUE_BYTES - FILL_ROOM, 0);
     }
+    ageing_begin(nemesis);
     absences_begin(nemesis);
     if (nemesis->scenario->has_drills) {
         drills_begin(nemesis);

@@ -156,7 +156,9 @@ static void draw_swarm(struct nemesis *nemesis, struct rng *rng, struct scenario
     for (size_t i = given; i < s->flags.count; i++) {
         const struct flag *flag = &s->flags.items[i];
         const struct target *target = nemesis->journal->options.target;
-        if (target == NULL || !target_ignores(target, slice_str(flag->name))) {
+        bool is_in_memory =
+            nemesis->age.restart_ns != 0 && strcmp(flag->name, WAL_SEGMENT_FLAG) == 0;
+        if (target == NULL || is_in_memory || !target_ignores(target, slice_str(flag->name))) {
             buf_printf(&flags, "%s--%s=%s", flags.len > 0 ? " " : "", flag->name, flag->value);
         }
     }

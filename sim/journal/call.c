@@ -242,9 +242,9 @@ bool call_raises_corrupt(const struct call *call, struct mem *mem)
     return raises;
 }
 
-bool call_may_change(const struct call *call)
+bool method_may_change(enum call_method method)
 {
-    switch (call->method) {
+    switch (method) {
     case METHOD_RANGE:
     case METHOD_MEMBER_LIST:
     case METHOD_STATUS:
@@ -265,6 +265,11 @@ bool call_may_change(const struct call *call)
     case METHOD_ROLE_LIST: return false;
     default: return true;
     }
+}
+
+bool call_may_change(const struct call *call)
+{
+    return method_may_change(call->method);
 }
 
 bool call_is_serializable_range(const struct call *call, struct mem *mem)

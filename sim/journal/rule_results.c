@@ -58,7 +58,7 @@ void rules_end(struct journal *journal)
         if (rules_write_unchecked(&journal->tally, need, &text)) {
             *PUSH(journal, journal->caveats) = (struct caveat){
                 CAVEAT_NOT_CHECKED, journal_text(journal, "not judged: %s", buf_cstr(&text)), 1,
-                .is_routine = need == NEED_KNOWN_CLIENTS};
+                .is_routine = need == NEED_KNOWN_CLIENTS || need == NEED_NO_WRITERS};
         }
         buf_fini(&text);
     }

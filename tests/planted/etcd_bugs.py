@@ -151,6 +151,12 @@ BUGS = [
               "@ && !(BUG && s.getCommittedIndex() >= confirmedIndex)")]),
     Bug("expiry-proposed-once", "the revocation of an expired lease is proposed only once",
         [Edit("lease/lessor.go", "findExpiredLeases", "", "if BUG { le.expiredLeaseRetryInterval = 1000 * time.Hour }")]),
+    # These two need an old cluster.
+    Bug("checksum-ignored-after-purge", "the search for snapshots in the WAL ignores the checksum at the head of a segment",
+        [Edit("wal/wal.go", "ValidSnapshotEntries", "case crcType:", "@ if BUG { continue };")]),
+    Bug("renewal-holds-lock", "a renewal holds the lock of all leases while it waits for its checkpoint to be applied",
+        [Edit("lease/lessor.go", "Renew", "le.cp(", "if BUG { le.mu.Lock() }; @"),
+         Edit("lease/lessor.go", "Renew", "Remaining_TTL: 0}}})", "@; if BUG { le.mu.Unlock() }")]),
     # The unchanged 3.4.23 has this bug.
     Bug("stalled-leader-keeps-leases", "a stalled leader renews and revokes leases without asking whether it still leads",
         [Edit("etcdserver/server.go", "ensureLeadership", "", "if BUG { return true }", "3.5")]),

@@ -85,6 +85,24 @@ class Etcd(unittest.TestCase):
         self.assertIn("oracle/must/call", said)
         self.assertIn("verdict: pass", again(command + etcd_score.switched_off(bug)))
 
+    def test_a_leader_that_is_frozen_beyond_the_timeline_fails_the_first_read(self):
+        program = json.loads(mutants("--keep", BUILD / "planted-etcd", "--no-run").stdout)["program"]
+        command = f"quorate run raft-lease-checkpoint --on sim:etcd={program} --env "
+        bug = "PLANTED_BUG=renewal-holds-lock"
+        self.assertIn("fingerprint: audit/first-read", again(command + bug))
+        self.assertIn("fingerprint: audit/first-read", again(f"{command}{bug} -- sleep 1"))
+        self.assertIn("verdict: pass", again(command + etcd_score.switched_off(bug)))
+
+    def test_an_aged_run_restarts_members_after_a_purge_of_the_wal(self):
+        program = json.loads(mutants("--keep", BUILD / "planted-etcd", "--no-run").stdout)["program"]
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "single.yaml")
+        file.write_text("version: 2\nscenario: single\nmembers: 1\nswarm: drills\nuntil: 3s\n")
+        # Each block of six seeds has an aged run, unless that seed has a flood or keeps its log.
+        said = again(f"quorate campaign {file} --seeds 1..18 --jobs 1 --on sim:etcd={program} "
+                     "--env PLANTED_BUG=checksum-ignored-after-purge")
+        self.assertIn("crc mismatch", said)
+        self.assertIn("wal.SegmentSizeBytes", said)
+
     def test_the_control_of_a_failure_is_the_same_run_without_the_bug(self):
         self.assertEqual([etcd_score.switched_off(word) for word in ("--env", "PLANTED_BUG=vote-not", "--seed=1")],
                          ["--env", "PLANTED_BUG=xxxxxxxx", "--seed=1"])

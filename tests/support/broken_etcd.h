@@ -4,7 +4,8 @@
 
 enum breakage {
     FUNCTION_HANGS,
-    FUNCTION_DOES_NOTHING /* it returns at once, with a nil error if it has that one result */
+    FUNCTION_DOES_NOTHING, /* it returns at once, with a nil error if it has that one result */
+    FUNCTION_DENIES_ONCE   /* it returns true, except at the 12th call of each process */
 };
 
 /* `function` is a name such as "v3rpc.(*kvServer).Txn". Fails the test if there is none. */

@@ -84,6 +84,7 @@ void facts_end_timeline(struct facts *facts)
 
 void facts_finish(struct facts *facts)
 {
+    healthy_finish(facts);
     states_finish(facts);
     addresses_finish(facts);
     alarms_find(facts);

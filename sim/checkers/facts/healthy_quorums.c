@@ -66,13 +66,14 @@ static void record_all(struct facts *facts)
 {
     struct healthy_quorums *h = &facts->following->healthy;
     int64_t now_ns = journal_now(facts->journal);
-    if (facts->journal->phase != RUN_BOOTING && facts->journal->phase != RUN_TIMELINE) {
-        return;
-    }
+    bool is_later = facts->journal->phase > RUN_TIMELINE;
     for (size_t i = 0; i < facts->journal->member_count; i++) {
-        record(facts, &facts->members[i].must_serve, bit(i), now_ns);
+        struct member_facts *m = &facts->members[i];
+        record(facts, is_later ? &m->must_serve_later : &m->must_serve, bit(i), now_ns);
     }
-    record(facts, &h->demanded, h->reached, now_ns);
+    if (!is_later) {
+        record(facts, &h->demanded, h->reached, now_ns);
+    }
     h->updated_ns = now_ns;
 }
 
@@ -147,4 +148,9 @@ void healthy_end_timeline(struct facts *facts)
     if (facts_are_polled(facts)) {
         demand_of_polled_leaders(facts);
     }
+}
+
+void healthy_finish(struct facts *facts)
+{
+    record_all(facts);
 }

@@ -87,6 +87,7 @@ void oracle_input_sum(struct facts *facts, struct oracle_track *track, struct or
 void healthy_update(struct facts *facts);
 /* Adds to the joined prediction the times in which some members had to serve. */
 void healthy_end_timeline(struct facts *facts);
+void healthy_finish(struct facts *facts);
 
 /* present_leader.c */
 void present_leader_observed(struct facts *facts, const struct member_view *m,

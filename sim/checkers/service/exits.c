@@ -336,10 +336,9 @@ void check_exit(struct journal *journal, const struct member_view *m, bool expec
 {
     int code = m->exit_code;
     const char *why = logged_last(journal->mem, m, PRINTED_LINES);
-    bool may_be_removed =
-        !config_has(&journal->newest, m->ended_as) ||
-        (!journal_can(journal, SEES_EVENTS) &&
-         (has_other_clients(journal) || removal_was_requested(journal, m->ended_as)));
+    bool is_polled = !journal_can(journal, SEES_EVENTS);
+    bool may_be_removed = !config_has(&journal->newest, m->ended_as) ||
+                          (is_polled && removal_was_requested(journal, m->ended_as));
     if (journal->system->is_normal_exit != NULL) {
         expected |= journal->system->is_normal_exit(journal, code);
     }
@@ -355,6 +354,9 @@ void check_exit(struct journal *journal, const struct member_view *m, bool expec
             memcpy(mem_alloc(journal->mem, sizeof(*m)), m, sizeof(*m));
     } else if (!defect && (expected || (code == 0 && may_be_removed))) {
         rule_held(journal, RULE_NODE_EXIT);
+    } else if (!defect && code == 0 && is_polled &&
+               others_may_have_sent(journal, METHOD_MEMBER_REMOVE)) {
+        rule_exempted(journal, RULE_NODE_EXIT, EXEMPTION_OTHER_CLIENT);
     } else if (!defect && exemption != EXEMPTION_NONE) {
         const char *text = journal_text(journal, "%s ended %s, which was accepted because %s",
                                         m->spec->name, code != 0 ? "with an error" : "by itself",

@@ -301,6 +301,20 @@ static void check_token(struct journal *journal, const struct call *call, size_t
     pb_free(journal->mem, &answer->base);
 }
 
+/* Returns the interval of lease checkpoints; 0: they are not checked. */
+static int64_t checked_checkpoint_ns(struct journal *journal)
+{
+    if (!flag_is(journal, "experimental-enable-lease-checkpoint", "true")) {
+        return 0;
+    }
+    if (others_may_have_sent(journal, METHOD_LEASE_KEEP_ALIVE) ||
+        others_may_have_sent(journal, METHOD_LEASE_REVOKE)) {
+        rule_exempted(journal, RULE_FLAG, EXEMPTION_OTHER_CLIENT);
+        return 0;
+    }
+    return flag_ns(journal, "experimental-lease-checkpoint-interval");
+}
+
 /* Checks the flags whose effects only the built-in server reports. */
 static void check_reported_work(const struct facts *facts)
 {
@@ -309,10 +323,7 @@ static void check_reported_work(const struct facts *facts)
     int64_t ping_ns = flag_is_given(journal, "grpc-keepalive-timeout")
                           ? 0
                           : flag_ns(journal, "grpc-keepalive-interval");
-    int64_t checkpoint_ns = flag_is(journal, "experimental-enable-lease-checkpoint", "true") &&
-                                    !has_other_clients(journal)
-                                ? flag_ns(journal, "experimental-lease-checkpoint-interval")
-                                : 0;
+    int64_t checkpoint_ns = checked_checkpoint_ns(journal);
     int64_t checked_ns = 0;
     size_t answered[SCENARIO_MEMBERS_MAX] = {0};
     int64_t answered_ns[SCENARIO_MEMBERS_MAX] = {0};

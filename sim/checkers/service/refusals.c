@@ -240,7 +240,8 @@ void check_refusals(const struct facts *facts)
             has_false_alarm = true; /* it may be a known bug, which must hide no other refusal */
             continue;
         }
-        if (must) {
+        bool is_alarm = err == ERR_ETCD_CORRUPT || err == ERR_ETCD_NO_SPACE;
+        if (must || (is_alarm && unknown)) {
             overloaded = overloaded || err == ERR_ETCD_TOO_MANY;
             rule_exempted_as(journal, RULE_REFUSAL, EXEMPTION_REFUSAL_CAUSE, refusal_words(&r, err),
                              1);

@@ -77,7 +77,7 @@ bool may_have_handed_over(const struct facts *facts, size_t leader, term_t term)
 {
     const struct journal *journal = facts->journal;
     const struct member_facts *note = &facts->members[leader];
-    bool is_unseen = facts_are_polled(facts) && has_other_clients(journal);
+    bool is_unseen = facts_are_polled(facts) && others_may_have_sent(journal, METHOD_MOVE_LEADER);
     bool seems_slow = note->had_disk_fault ||
                       journal->oracle.timeouts.sync_ns * 2 > journal->oracle.timeouts.election_ns;
     return is_unseen || note->transfer_term == term ||
@@ -109,6 +109,13 @@ static void note_campaign(struct checked_member *note, const struct member_view 
     }
 }
 
+/* True if a polled member may have applied a removal that a client outside of the journal has
+ * requested. Polling shows a configuration after the role. */
+static bool other_client_may_have_removed(const struct facts *facts)
+{
+    return facts_are_polled(facts) && others_may_have_sent(facts->journal, METHOD_MEMBER_REMOVE);
+}
+
 static void check_follower(struct service_checkers *checkers, const struct member_view *m,
                            const struct prompt_time *time)
 {
@@ -125,6 +132,8 @@ static void check_follower(struct service_checkers *checkers, const struct membe
         rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_HAND_OVER);
     } else if (has_removed_leader) {
         rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_UNSEEN_REMOVAL);
+    } else if (other_client_may_have_removed(checkers->facts)) {
+        rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_OTHER_CLIENT);
     } else if (campaigns) {
         fail(checkers->journal, m, time, "campaign",
              "campaigns although no fault delays its heartbeats");
@@ -136,12 +145,10 @@ static void check_follower(struct service_checkers *checkers, const struct membe
     }
 }
 
-/* True if a polled leader may have stepped down for its own removal or a later term. Polling
- * shows both after the role. */
-static bool has_unseen_reason(const struct facts *facts, const struct member_view *leader)
+/* True if a polled leader may have learned of a later term. Polling shows that after the role. */
+static bool may_know_later_term(const struct facts *facts, const struct member_view *leader)
 {
-    bool exists =
-        has_other_clients(facts->journal) || removal_was_requested(facts->journal, leader->id);
+    bool exists = false;
     ARRAY_EACH (change, facts->journal->roles) {
         exists = exists || change->term > leader->term;
     }
@@ -153,11 +160,16 @@ static void check_step_down(struct service_checkers *checkers, const struct memb
 {
     size_t steady = count_steady(checkers, m);
     size_t voters = m->config.voter_count;
-    if (steady < oracle_quorum(voters) || has_unseen_reason(checkers->facts, m)) {
+    if (steady < oracle_quorum(voters) || may_know_later_term(checkers->facts, m)) {
         return;
     }
-    if (steady - 1 < oracle_quorum(voters - 1) && may_have_removed_steady(checkers, m)) {
+    bool may_be_removed =
+        facts_are_polled(checkers->facts) && removal_was_requested(checkers->journal, m->id);
+    if (may_be_removed ||
+        (steady - 1 < oracle_quorum(voters - 1) && may_have_removed_steady(checkers, m))) {
         rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_UNSEEN_REMOVAL);
+    } else if (other_client_may_have_removed(checkers->facts)) {
+        rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_OTHER_CLIENT);
     } else {
         fail(checkers->journal, m, time, "step-down", "steps down although a quorum answers it");
     }

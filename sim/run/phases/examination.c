@@ -93,12 +93,14 @@ void phase_read_each_voter(const struct phase_host *host)
         }
     }
     struct examination_record *record = &journal->examination;
+    record->read_sent_ns = journal_now(journal);
     for (size_t i = 0; i < t->member_count; i++) {
         if (requests[i] == NULL) {
             continue;
         }
         if (final_request_await(host, requests[i], until_ns)) {
             record->read |= requests[i]->is_single ? 0 : bit(i);
+            record->read_served_ns[i] = requests[i]->over_ns;
         } else if (goes_on(t) && (had_to_serve(t) & bit(i)) != 0) {
             record->silent |= bit(i);
             record->silent_until_ns = journal_now(journal);
@@ -112,9 +114,6 @@ void examination_report_reads(const struct phase_host *host, uint64_t serving)
     const struct examination_record *record = &journal->examination;
     uint64_t cured = record->silent & serving;
     if (cured == 0) {
-        if (record->read != 0) {
-            rule_held(journal, RULE_EXAMINED_READ);
-        }
         return;
     }
     const char *what = journal_text(

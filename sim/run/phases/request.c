@@ -15,6 +15,7 @@ static void on_response(struct task *task, void *data)
     bool is_gone = request->kind == FINAL_REMOVE && !config_has(&journal->newest, request->removed);
     if (request->via != 0 && (task->exit_code == 0 || request->is_single || is_gone)) {
         request->via = 0;
+        request->over_ns = journal_now(journal);
         journal->stopping = true;
     } else if (request->via != 0) {
         request->failures++;

@@ -268,7 +268,7 @@ static bool ends_probes(const struct timeline *t)
 
 bool settle_has_writers(const struct timeline *t)
 {
-    return journal_has_applications(t->journal) || (t->s->probe.put_ns != 0 && !ends_probes(t));
+    return t->s->probe.put_ns != 0 && !ends_probes(t);
 }
 
 void settle_end_clients(struct timeline *t)

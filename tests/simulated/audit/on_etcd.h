@@ -18,10 +18,12 @@ static inline const struct target *find_target(struct fixture *f, const char *pl
     return target;
 }
 
-/* Follows setup(). If the fixture's event has a function, that is called before the warm-up. */
-static inline void go_on(struct fixture *f, const char *platform)
+/* Follows setup(). If the fixture's event has a function, that is called before the warm-up.
+ * `beside` is the command after `--`, or NULL. */
+static inline void go_beside(struct fixture *f, const char *platform, const char *const *beside)
 {
     struct run_options options = run_options_default(1);
+    options.apps.beside = beside;
     options.target = find_target(f, platform);
     run_free(f->run);
     f->run = run_new(f->s, &options);
@@ -29,6 +31,37 @@ static inline void go_on(struct fixture *f, const char *platform)
         engine_set(f->run->engine, &f->event, 0);
     }
     go(f);
+}
+
+static inline void go_on(struct fixture *f, const char *platform)
+{
+    go_beside(f, platform, NULL);
+}
+
+/* Runs a broken binary beside an idle application, and then alone. Each rule that it breaks alone
+ * has to fail in both runs, unless the first reports it as unchecked or exempted. */
+static inline void go_on_broken(struct fixture *f, const char *platform)
+{
+    static const char *const idle[] = {"sleep", "1", NULL};
+    static struct rule_tally beside;
+    const struct engine_event event = f->event;
+    go_beside(f, platform, idle);
+    beside = f->run->journal->tally;
+    engine_cancel(f->run->engine, &f->event);
+    f->event = event;
+    buf_clear(&f->told);
+    go_on(f, platform);
+    for (size_t i = 0; i < RULE_COUNT; i++) {
+        const struct rule_count *alone = &f->run->journal->tally.rules[i];
+        bool is_declared = (beside.rules[i].lacks & ~alone->lacks) != 0 ||
+                           beside.rules[i].exempted > alone->exempted;
+        /* An application is what that one rule asks of the scenario. */
+        if (alone->broken > 0 && i != RULE_SOME_CHECK && beside.rules[i].broken == 0 &&
+            !is_declared) {
+            fail_msg("beside an idle application, %s neither fails nor is unchecked",
+                     rule_at(i)->id);
+        }
+    }
 }
 
 /* Follows setup(). */
@@ -40,7 +73,7 @@ static inline void go_broken(struct fixture *f, const char *function, enum break
     fmt(platform, sizeof(platform), "sim:etcd=%s/etcd", directory);
     const char *path = strchr(platform, '=') + 1;
     broken_etcd_write(find_target(f, "sim:etcd")->path, function, how, path);
-    go_on(f, platform);
+    go_on_broken(f, platform);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(rmdir(directory), 0);
 }

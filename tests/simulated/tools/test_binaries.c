@@ -37,7 +37,7 @@ static void run_with(struct fixture *f, const char *text, const char *binary, co
     }
     struct buf platform = {.mem = mem};
     buf_printf(&platform, "sim:etcd=%s", copies[0]);
-    go_on(f, buf_cstr(&platform));
+    go_on_broken(f, buf_cstr(&platform));
     assert_int_equal(unlink(copies[0]) | unlink(copies[1]) | rmdir(directory), 0);
 }
 

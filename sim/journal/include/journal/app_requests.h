@@ -104,6 +104,11 @@ void app_decoder_note_dial(struct app_decoder *d, struct slice address, struct a
 /* True if an application has had a call open at the member since this time, or may have had one on
  * a connection that could not be read. */
 bool apps_had_open_call(const struct journal *journal, size_t member, int64_t since_ns);
+/* True if a client whose calls are not in journal.calls has sent a request of this method, or may
+ * have: the console, an application whose requests are not read, or etcd's gRPC proxy. */
+bool others_may_have_sent(const struct journal *journal, enum call_method method);
+/* Likewise for a request that can add an entry to the log, and was open between these times. */
+bool others_may_have_written(const struct journal *journal, int64_t from_ns, int64_t to_ns);
 
 /* Returns "Range", "LeaseKeepAlive", "connect" or the like. */
 const char *app_request_name(const struct app_request *request);

@@ -4,6 +4,7 @@
 
 #include "base/array.h"
 #include "base/slice.h"
+#include "scenario/scenario.h"
 
 enum state_kind {
     STATE_KEY,
@@ -58,6 +59,8 @@ struct audit_record {
 
 /* What the examination (phases/examination.h) has done. */
 struct examination_record {
+    int64_t read_sent_ns;                         /* when each voter got its first read */
+    int64_t read_served_ns[SCENARIO_MEMBERS_MAX]; /* for the members in `read` */
     uint64_t read;   /* the voters that have served a read before the settle phase */
     uint64_t silent; /* those that had to, and have not */
     int64_t silent_until_ns;

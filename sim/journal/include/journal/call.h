@@ -210,6 +210,7 @@ size_t call_bytes_length(const struct call_bytes *bytes);
 /* Returns the name of the method without its service, such as "DeleteRange". */
 const char *call_method_name(enum call_method method);
 /* False for the methods that change nothing. */
+bool method_may_change(enum call_method method);
 bool call_may_change(const struct call *call);
 bool call_is_serializable_range(const struct call *call, struct mem *mem);
 /* True if the call was sent, and asks for the alarm CORRUPT. */

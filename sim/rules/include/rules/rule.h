@@ -11,7 +11,7 @@
 #include "rules/caveat.h"
 #include "rules/verdict.h"
 
-#define RULES_MAX           192
+#define RULES_MAX           208
 #define EXEMPTIONS_MAX      128
 #define RULE_EXEMPTIONS_MAX 16
 
@@ -79,6 +79,8 @@
     X(TERMS, "terms", "the driver's `status` has terms", "the driver reports no terms")        \
     X(VOTERS, "voters", "the driver's `status` has voters, or its store does not change them", \
       "the store changes its voters by itself, and the driver does not report them")           \
+    X(NO_WRITERS, "no-writers", "no application writes during the case",                       \
+      "an application may have written during the case")                                       \
     X(USUAL_FLAGS, "usual-flags", "the flags are as the rule's limit says",                    \
       "the members have flags that the rule does not cover")
 

@@ -144,10 +144,17 @@ static struct bug_match claim_first_read(struct journal *journal, const struct f
 }
 
 /* One bug has to explain both the first and the last seconds that the read after the timeline
- * gets, and no member may have led before those last ones. */
+ * gets, and no member may have led before those last ones. For a read that was served late, it has
+ * to explain the time until the response was due. */
 static void name_first_read(struct journal *journal, struct failure *f)
 {
     int64_t last_ns = f->time_ns - STALL_NS;
+    if (journal->examination.silent == 0 && journal->examination.read != 0) {
+        f->match = etcd_claim(journal,
+                              &(struct symptom){SYMPTOM_NO_FIRST_READ, f,
+                                                .from_ns = f->origin.from_ns, .to_ns = f->time_ns});
+        return;
+    }
     if (incident_during(journal->incidents, INCIDENT_LEADER, SIZE_MAX, f->origin.from_ns,
                         last_ns) != NULL) {
         return;

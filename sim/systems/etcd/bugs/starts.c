@@ -210,9 +210,22 @@ static bool may_lose_publish(const struct journal *journal, size_t member, int64
     return incident_during(journal->incidents, INCIDENT_INSTALLING, member, time_ns, to_ns) != NULL;
 }
 
-/* Returns the member that has served the failed request at last; SIZE_MAX: none has. */
-static size_t late_responder(const struct journal *journal, const struct failure *f)
+/* Returns the member that has served the failed request at last, and sets *served_ns; SIZE_MAX:
+ * none has. */
+static size_t late_responder(const struct journal *journal, const struct failure *f,
+                             int64_t *served_ns)
 {
+    const struct examination_record *first = &journal->examination;
+    for (size_t i = 0; i < journal->member_count && f->row == rule_at(RULE_EXAMINED_READ); i++) {
+        if ((f->members & first->read & bit(i)) != 0 && first->read_served_ns[i] > f->time_ns) {
+            *served_ns = first->read_served_ns[i];
+            return i;
+        }
+    }
+    if (f->row != rule_at(RULE_SERVED)) {
+        return SIZE_MAX;
+    }
+    *served_ns = f->time_ns;
     ARRAY_EACH (call, journal->calls.calls) {
         if (call->end == CALL_END_OK && call->end_ns <= f->time_ns &&
             call->end_ns >= f->time_ns - MS_NS && f->calls.client != NULL &&
@@ -228,9 +241,8 @@ static struct bug_match waits_for_publish(const struct bug *bug, struct journal 
                                           const struct symptom *s)
 {
     const struct incidents *all = journal->incidents;
-    const int64_t to_ns = s->failure->time_ns;
-    size_t member =
-        s->failure->row == rule_at(RULE_SERVED) ? late_responder(journal, s->failure) : SIZE_MAX;
+    int64_t to_ns = 0;
+    size_t member = late_responder(journal, s->failure, &to_ns);
     if (member == SIZE_MAX) {
         return NO_MATCH;
     }
@@ -618,7 +630,9 @@ static const struct bug rows[] = {
              "changes, during its first attempt to publish its name",
      .evidence = "the member has installed a snapshot or lost its leader at its first attempt, and "
                  "has served the waiting call as soon as that attempt had timed out",
-     .claims = CLAIMS({.symptoms = SYMPTOM_OUTAGE, .recognise = waits_for_publish, .rank = 14})},
+     .claims = CLAIMS({.symptoms = SYMPTOM_OUTAGE | SYMPTOM_NO_FIRST_READ,
+                       .recognise = waits_for_publish,
+                       .rank = 14})},
     {.name = "skipped-ticks-depose-leader",
      .hazard = true,
      .issue = 9333,

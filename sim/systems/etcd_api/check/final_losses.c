@@ -175,7 +175,7 @@ static void check(struct journal *journal, const struct change *c)
 void check_final_losses(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
-    if (journal->audit.state == NULL || has_other_clients(journal)) {
+    if (journal->audit.state == NULL || !rule_applies(journal, RULE_AUDIT_KEPT)) {
         return;
     }
     const struct changes all = collect(journal);

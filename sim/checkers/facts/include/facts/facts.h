@@ -45,6 +45,7 @@ struct member_facts {
     ARRAY(struct prompt_time) prompt;
     /* It was a voter in a set that had been a healthy quorum for the oracle's bound. */
     struct periods must_serve;
+    struct periods must_serve_later; /* likewise after the timeline; valid after facts_finish */
     /* Its log was shorter than 90% of the leader's commit index; updated at each commit. */
     struct periods far_behind;
     struct periods absent; /* it had no process */

@@ -24,6 +24,7 @@ struct final_request {
     bool is_single;      /* it is over after its first attempt */
     uint64_t via;        /* the members that get the attempts in turn; 0: it is over */
     size_t member;       /* that got the last attempt */
+    int64_t over_ns;     /* when it was over in time */
     size_t attempts;
     size_t failures;
     const char *error; /* of the last attempt that has failed; NULL: none has */

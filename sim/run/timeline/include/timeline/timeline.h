@@ -299,7 +299,7 @@ bool keys_begin(struct timeline *t);
 void settle_begin(struct timeline *t);
 /* The first part of settle_begin, which may come earlier. */
 void settle_end_clients(struct timeline *t);
-/* True if a probe or an application may go on writing after that. */
+/* True if a probe goes on writing after that. */
 bool settle_has_writers(const struct timeline *t);
 #define SETTLE_READ_WORDS 5
 /* Writes the command that reads all keys with their revisions, by which the checkers find lost

@@ -129,6 +129,63 @@ static void test_a_voter_has_to_serve_a_read_before_the_next_write(void **state)
     play_changed(RESTARTS "audit: none\n", 1999 * MS_NS, hang_until_write, "");
 }
 
+static int64_t hang_ns;
+
+static void resume_all(struct engine_event *event)
+{
+    struct run *run = run_of(event);
+    for (size_t i = 0; i < run->journal->member_count; i++) {
+        node_resume(node_at(run, i));
+    }
+}
+
+static void hang_all_for_a_while(struct engine_event *event)
+{
+    struct run *run = run_of(event);
+    hang_all(event);
+    event->run = resume_all;
+    engine_set(run->engine, event, journal_now(run->journal) + hang_ns);
+}
+
+/* The hangs are too short for an election. The limit is about 2s. */
+#define LONG_HEALED                                                               \
+    HEAD "flags: {heartbeat-interval: 500, election-timeout: 5000}\nuntil: 30s\n" \
+         "timeline: [{at: 0s, crash: n3, for: 100ms}]\n"
+
+static void test_the_limit_after_the_timeline_follows_from_the_election_timeout(void **state)
+{
+    (void)state;
+    hang_ns = 1900 * MS_NS;
+    play_changed(LONG_HEALED, 29999 * MS_NS, hang_all_for_a_while, "");
+    hang_ns = 2400 * MS_NS;
+    play_changed(LONG_HEALED, 29999 * MS_NS, hang_all_for_a_while, "audit/first-read");
+    assert_int_equal(evidence.runs[0].rules[RULE_SETTLE_PROMPT].broken, 0);
+}
+
+static void hang_at_settle_write(struct engine_event *event)
+{
+    struct run *run = run_of(event);
+    const struct call *put = last_call(run->journal, METHOD_PUT);
+    if (run->timeline->settle_tries > 0 && put->route->client->source == SOURCE_SETTLE &&
+        put->queued_ns >= run->journal->end_ns && put->sent_order != CALL_NONE) {
+        hang_all_for_a_while(event);
+    } else {
+        engine_set(run->engine, event, journal_now(run->journal) + 50 * US_NS);
+    }
+}
+
+static void test_the_write_of_the_settle_phase_has_to_be_prompt(void **state)
+{
+    (void)state;
+    hang_ns = 1900 * MS_NS;
+    play_changed(LONG_HEALED "probe: {put: 7s}\n", 29999 * MS_NS, hang_at_settle_write, "");
+    assert_int_equal(evidence.runs[0].rules[RULE_SETTLE_PROMPT].held, 1);
+    hang_ns = 2400 * MS_NS;
+    play_changed(LONG_HEALED "probe: {put: 7s}\n", 29999 * MS_NS, hang_at_settle_write,
+                 "settle/prompt");
+    BROKEN(RULE_SETTLE_PROMPT);
+}
+
 static void hang_when_isolated(struct engine_event *event)
 {
     struct run *run = run_of(event);
@@ -175,6 +232,8 @@ int main(void)
         cmocka_unit_test(test_only_calls_on_a_connection_to_an_earlier_process_may_fail),
         cmocka_unit_test(test_an_election_that_needs_a_refused_joiner_is_reported_as_unchecked),
         cmocka_unit_test(test_a_voter_has_to_serve_a_read_before_the_next_write),
+        cmocka_unit_test(test_the_limit_after_the_timeline_follows_from_the_election_timeout),
+        cmocka_unit_test(test_the_write_of_the_settle_phase_has_to_be_prompt),
         cmocka_unit_test(test_a_bare_quorum_has_to_serve_at_the_end),
         cmocka_unit_test(test_the_examination_changes_no_metric),
     };

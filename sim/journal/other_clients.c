@@ -1,0 +1,45 @@
+/* What the clients may have done whose calls are not in journal.calls. */
+#include "base/each.h"
+#include "journal/journal.h"
+
+/* True if some requests of these clients are not in the lists of the instances. */
+static bool has_unread_requests(const struct journal *journal)
+{
+    bool is_unread = journal->options.console != NULL || journal->has_writing_proxy ||
+                     !journal_can(journal, HAS_VIRTUAL_TIME) || !journal_can(journal, HAS_ETCD_API);
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        is_unread |= journal->instances[i].requests.has_unread_connection;
+    }
+    return is_unread;
+}
+
+bool others_may_have_sent(const struct journal *journal, enum call_method method)
+{
+    if (!has_other_clients(journal)) {
+        return false;
+    }
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        ARRAY_EACH (request, journal->instances[i].requests.list) {
+            if (request->method == method) {
+                return true;
+            }
+        }
+    }
+    return has_unread_requests(journal);
+}
+
+bool others_may_have_written(const struct journal *journal, int64_t from_ns, int64_t to_ns)
+{
+    if (!has_other_clients(journal)) {
+        return false;
+    }
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        ARRAY_EACH (request, journal->instances[i].requests.list) {
+            if (request->method != APP_CONNECT && method_may_change(request->method) &&
+                request->sent_ns <= to_ns && request->end_ns >= from_ns) {
+                return true;
+            }
+        }
+    }
+    return has_unread_requests(journal);
+}

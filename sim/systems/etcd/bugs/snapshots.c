@@ -1,4 +1,4 @@
-/* The known bugs of etcd by which a member restarts wrongly after a snapshot from its leader. */
+/* The known bugs of etcd by which a member exits or restarts wrongly after a leader's snapshot. */
 #include "evidence.h"
 #include "journal/call_parts.h"
 
@@ -209,6 +209,37 @@ static struct bug_match discarded_snapshot(const struct bug *bug, struct journal
                 : NO_MATCH;
 }
 
+static bool exits_for_database(const char *words)
+{
+    return mentions(words, "failed to open snapshot backend") &&
+           (mentions(words, "failed to find database snapshot file") ||
+            (mentions(words, "failed to rename") && mentions(words, "no such file")));
+}
+
+/* Once the Raft loop has saved a snapshot, it deletes the databases of all older ones, although the
+ * apply loop may not have opened them yet. */
+static struct bug_match deleted_database(const struct bug *bug, struct journal *journal,
+                                         const struct symptom *s)
+{
+    const struct incidents *all = journal->incidents;
+    const struct incident *process = s->process;
+    const struct incident *install = incident_during(all, INCIDENT_INSTALLING, process->member,
+                                                     process->from_ns, process->to_ns);
+    const struct incident *saved = incident_during(all, INCIDENT_SNAPSHOT_SAVED, process->member,
+                                                   process->from_ns, process->to_ns);
+    if (install == NULL || saved == NULL || install->from_ns < process->from_ns ||
+        install->number == 0 || saved->number <= install->number ||
+        !exits_for_database(s->failure->details)) {
+        return NO_MATCH;
+    }
+    return match_exit(bug, journal, s,
+                      journal_text(journal,
+                                   "saved the leader's snapshot at entry %llu before it had opened "
+                                   "the database of the one at entry %llu",
+                                   (unsigned long long)saved->number,
+                                   (unsigned long long)install->number));
+}
+
 static const struct bug rows[] = {
     {.name = "received-snapshot-lost",
      .issue = 22340,
@@ -263,6 +294,15 @@ static const struct bug rows[] = {
      .evidence = "the process logs an I/O error after it has opened its database and before it "
                  "starts Raft, and then exits because its WAL lacks entries",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = discarded_snapshot})},
+    {.name = "second-snapshot-panics",
+     .issue = 18055,
+     .what = "a follower that gets a second snapshot before it has opened the database of the "
+             "first one deletes that database, and panics",
+     .scenario = "etcd-second-snapshot-panics",
+     .evidence = "the process has saved a newer snapshot than the one that it installs, and panics "
+                 "because the database of that one is missing",
+     .needs = WITH_SEVERAL_MEMBERS,
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = deleted_database})},
 };
 
 const struct bug_subject snapshots_bugs = {rows, COUNT(rows)};

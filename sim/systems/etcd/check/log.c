@@ -46,6 +46,7 @@ enum effect_of_line {
 #define PEER           "\"remote-peer-id\":\""
 #define FOLLOWER       "\"follower-peer-id\":\""
 #define SNAPSHOT_INDEX "\"snapshot-index\":"
+#define INCOMING_INDEX "\"incoming-leader-snapshot-index\":"
 #define STREAM_READER \
     " TCP streaming connection with remote peer\",\"stream-reader-type\":\"stream Message\""
 
@@ -99,7 +100,7 @@ static const struct {
      NULL},
     {"restoring alarm store\"", INCIDENT_ALARM, ENDS, NULL},
     {"restoring mvcc store\"", INCIDENT_SNAPSHOT, MOMENT, NULL},
-    {"applying snapshot\"", INCIDENT_INSTALLING, BEGINS, NULL},
+    {"applying snapshot\"", INCIDENT_INSTALLING, BEGINS, INCOMING_INDEX},
     {"applied snapshot\"", INCIDENT_INSTALLING, ENDS, NULL},
     {"applied incoming Raft snapshot\"", INCIDENT_SNAPSHOT_SAVED, MOMENT, SNAPSHOT_INDEX},
     {"constructed a snapshot from WAL record\"", INCIDENT_BOOT_SNAPSHOT, MOMENT, SNAPSHOT_INDEX},
@@ -228,8 +229,7 @@ static void note_line(struct journal *journal, size_t member, struct slice line)
     note_config(journal, member, message);
     note_role(journal, member, message);
     if (slice_starts_with(message, "applied snapshot\"")) {
-        journal->members[member].installed =
-            number_after(message, "\"incoming-leader-snapshot-index\":");
+        journal->members[member].installed = number_after(message, INCOMING_INDEX);
     }
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
         const char *error = lines[i].does != ENDS ? error_of(lines[i].kind) : NULL;

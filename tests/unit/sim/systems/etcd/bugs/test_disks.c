@@ -202,6 +202,25 @@ KNOWN(member_restarts_from_an_older_snapshot, "older-snapshot-saved-last", "3.7.
     exits("panic: state.commit 94 is out of range [21, 34]");
 }
 
+#define NO_DATABASE                                                                  \
+    "failed to open snapshot backend (error: failed to find database snapshot file " \
+    "(snap: snapshot file doesn't exist))"
+
+KNOWN(second_snapshot_deletes_the_first, "second-snapshot-panics", "3.5.30")
+{
+    logs(0, "applying snapshot", ",\"incoming-leader-snapshot-index\":21");
+    logs(0, "applied incoming Raft snapshot", ",\"snapshot-index\":21");
+    logs(wrong ? 1 : 0, "applied incoming Raft snapshot", ",\"snapshot-index\":42");
+    exits(NO_DATABASE);
+}
+
+KNOWN(second_snapshot_explains_only_a_missing_database, "second-snapshot-panics", "3.5.30")
+{
+    logs(0, "applying snapshot", ",\"incoming-leader-snapshot-index\":21");
+    logs(0, "applied incoming Raft snapshot", ",\"snapshot-index\":42");
+    exits(wrong ? "failed to open snapshot backend (error: invalid database)" : NO_DATABASE);
+}
+
 #define IO_ERROR ",\"error\":\"input/output error\""
 
 KNOWN(read_error_discards_the_snapshot, "read-error-discards-snapshot", "3.5.30")
@@ -355,6 +374,8 @@ int main(void)
         cmocka_unit_test(test_lost_pages_explain_a_stall_until_the_member_catches_up),
         cmocka_unit_test(test_lost_pages_explain_a_lost_write_only_after_an_election),
         cmocka_unit_test(test_member_restarts_from_an_older_snapshot),
+        cmocka_unit_test(test_second_snapshot_deletes_the_first),
+        cmocka_unit_test(test_second_snapshot_explains_only_a_missing_database),
         cmocka_unit_test(test_read_error_discards_the_snapshot),
         cmocka_unit_test(test_only_an_io_error_at_the_start_explains_a_gap),
         cmocka_unit_test(test_discarded_snapshot_explains_only_a_gap),

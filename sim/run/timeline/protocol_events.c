@@ -145,6 +145,11 @@ static void note_sent(struct timeline *t, const struct member *m, const struct e
         own->campaign_last = own->last = e->index;
         own->last_term = e->log_term;
     } else if (e->type == ETCD_APPEND_RESULT && !e->rejected && e->index != own->acknowledged) {
+        if (own->last ==
+            0) { /* a founder writes its first entries itself, so no append has fitted */
+            own->last = e->index;
+            own->last_term = e->term;
+        }
         own->acknowledged = e->index;
         protocol_event(t, m, AIM_ACK);
     }

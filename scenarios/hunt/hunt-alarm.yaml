@@ -12,5 +12,8 @@ timeline:
   - {at: 1500ms}
 nemesis:
   failpoints: {once: 1s..1200ms, chance: 2%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(all, "message exceeded backend quota|alarm raised")
 avoid: known-bugs
 audit: full

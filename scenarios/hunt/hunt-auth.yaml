@@ -18,5 +18,8 @@ timeline:
   - {at: 2s}
 nemesis:
   failpoints: {once: 1s..1300ms, chance: 1%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(n1, "added a role")
 avoid: known-bugs
 audit: full

@@ -11,5 +11,8 @@ timeline:
   - {at: 1500ms}
 nemesis:
   failpoints: {once: 1s..1100ms, chance: 10%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(n1, "sending database snapshot to client")
 avoid: known-bugs
 audit: full

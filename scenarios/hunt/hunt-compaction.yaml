@@ -15,5 +15,8 @@ timeline:
   - {at: 1500ms}
 nemesis:
   failpoints: {once: 1s..1200ms, chance: 8%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - {after: 1s, when: 'printed(n1, "compact tree index")'}
 avoid: known-bugs
 audit: full

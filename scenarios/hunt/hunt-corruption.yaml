@@ -19,5 +19,8 @@ timeline:
   - {ctl: put accepted 1, via: n1, expect: ok}
 nemesis:
   failpoints: {once: 900ms..2s, chance: 5%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(all, "found hash mismatch|hashes must match")
 avoid: known-bugs
 audit: full

@@ -12,5 +12,8 @@ timeline:
   - {at: 1500ms}
 nemesis:
   failpoints: {once: 1s..1100ms, chance: 4%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(n1, "starting defragment")
 avoid: known-bugs
 audit: full

@@ -15,5 +15,9 @@ timeline:
   - {after: 500ms}
 nemesis:
   failpoints: {once: 2s..12s, chance: 0.03%, for: 100ms..500ms}   # longer than `down`
+reaches:
+  - {at: failpoint}
+  - printed(all, "ready to downgrade")
+  - {after: 6s, when: not running(n3)}
 avoid: known-bugs
 audit: full

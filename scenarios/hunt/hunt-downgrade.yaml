@@ -13,5 +13,8 @@ timeline:
   - {after: 500ms}
 nemesis:
   failpoints: {once: 1s..1400ms, chance: 0.5%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(all, "ready to downgrade")
 avoid: known-bugs
 audit: full

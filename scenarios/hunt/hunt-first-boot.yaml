@@ -12,5 +12,7 @@ timeline:
   - {at: 1500ms}
 nemesis:
   failpoints: {once: 0s..600ms, chance: 0.1%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint, when: not joined(all)}
 avoid: known-bugs
 audit: full

@@ -13,9 +13,13 @@ load: mixed-writes
 timeline:
   - {at: 0s, calls: [{LeaseGrant: {ID: 7, TTL: "${ttl}"}}, {LeaseGrant: {ID: 8, TTL: 600}}]}
   - {calls: [{Put: {key: a, lease: 7}}, {Put: {key: b, lease: 7}}, {Put: {key: c, lease: 7}}, {Put: {key: c, lease: 8}}]}
+  - {at: 1s, pause: {member: all, in: "lease.(*lessor).Revoke", within: 1s}, for: 1us, as: revocation}
   - {if: end == revoked, at: 1s, calls: {LeaseRevoke: {ID: 7}, timeout: 1s}}
   - {at: 2s}
 nemesis:
   failpoints: {once: "${once}", chance: 4%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - {at: revocation}
 avoid: known-bugs
 audit: full

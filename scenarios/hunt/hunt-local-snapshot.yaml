@@ -12,5 +12,8 @@ timeline:
   - {at: 1500ms}
 nemesis:
   failpoints: {once: 1s..1300ms, chance: 6%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - {after: 1s, when: 'printed(n1, "triggering snapshot")'}
 avoid: known-bugs
 audit: full

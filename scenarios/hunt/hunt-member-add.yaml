@@ -12,5 +12,8 @@ timeline:
   - {at: 2s}
 nemesis:
   failpoints: {once: 1050ms..1600ms, chance: 0.3%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(n2, "receiving database snapshot")
 avoid: known-bugs
 audit: full

@@ -13,5 +13,8 @@ timeline:
   - {at: 1500ms}
 nemesis:
   failpoints: {once: 1s..1100ms, chance: 2%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - voters == 3
 avoid: known-bugs
 audit: full

@@ -12,5 +12,8 @@ timeline:
   - {at: 1500ms}
 nemesis:
   failpoints: {once: 1s..1100ms, chance: 1%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - voters == 2
 avoid: known-bugs
 audit: full

@@ -12,5 +12,8 @@ timeline:
   - {at: 1500ms}
 nemesis:
   failpoints: {once: 1s..1100ms, chance: 2%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - {after: 1s, when: 'printed(all, "updated member")'}
 avoid: known-bugs
 audit: full

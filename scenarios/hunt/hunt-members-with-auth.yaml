@@ -18,5 +18,8 @@ timeline:
   - {at: 2s}
 nemesis:
   failpoints: {once: 1s..1300ms, chance: 0.5%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(n1, "enabled authentication") and voters == 3
 avoid: known-bugs
 audit: full

@@ -16,10 +16,13 @@ timeline:
   - {at: 300ms, compact: newest - 2}
   - {at: 400ms, stop: n1}
   - {ctl: snapshot status data/member/snap/db, host: n1, program: first, expect: ok}
-  - {at: 1010ms, ctl: "${command}", host: n1}
+  - {at: 1010ms, ctl: "${command}", host: n1, as: tool}
   - {start: n1}
   - {at: 2s}
 nemesis:
   failpoints: {once: 1s..1300ms, chance: 0.3%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - {at: tool, when: not running(n1)}
 avoid: known-bugs
 audit: full

@@ -15,5 +15,8 @@ timeline:
   - {at: 4980ms, link: n3 <-> all, reset: true, for: 1ms}   # drops the entries that wait in the connection
   - {at: 9s, crash: all, for: 10ms}
   - {at: 12s}
+reaches:
+  - {before: 9s, when: 'printed(n3, "applied snapshot")'}
+  - {after: 9s, when: election(n1) or election(n2) or election(n3)}
 avoid: known-bugs
 audit: full

@@ -18,5 +18,8 @@ timeline:
   - {at: 2s}
 nemesis:
   failpoints: {once: 1s..1200ms, chance: "${chance}", for: 10ms..500ms}
+reaches:
+  - {if: during == shutdown, at: failpoint, when: 'printed(n1, "received signal")'}
+  - {if: during == startup, at: failpoint, when: running(n1) and not joined(n1)}
 avoid: known-bugs
 audit: full

@@ -18,5 +18,7 @@ timeline:
   - {at: 2500ms}
 nemesis:
   failpoints: {once: 1500ms..2s, chance: 0.3%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint, when: running(n1) and not joined(n1)}
 avoid: known-bugs
 audit: full

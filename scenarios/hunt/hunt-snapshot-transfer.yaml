@@ -19,5 +19,8 @@ timeline:
   - {at: 2500ms}
 nemesis:
   failpoints: {once: 1500ms..2200ms, chance: 1%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - {after: 1480ms, when: 'printed(n3, "receiving database snapshot")'}
 avoid: known-bugs
 audit: full

@@ -15,5 +15,8 @@ timeline:
   - {at: 1500ms}
 nemesis:
   failpoints: {once: 1s..1100ms, chance: 2%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(n1, "leadership transfer starting")
 avoid: known-bugs
 audit: full

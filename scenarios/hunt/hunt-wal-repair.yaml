@@ -13,5 +13,8 @@ timeline:
   - {at: 2s}
 nemesis:
   failpoints: {once: 1s..1200ms, chance: 0.4%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(n1, "repairing")
 avoid: known-bugs
 audit: full

@@ -14,5 +14,8 @@ timeline:
   - {at: 2500ms}
 nemesis:
   failpoints: {once: 2s..2200ms, chance: 10%, for: 10ms..500ms}
+reaches:
+  - {at: failpoint}
+  - {after: 2s, when: 'printed(n1, "created a new WAL segment")'}
 avoid: known-bugs
 audit: full

@@ -14,6 +14,9 @@ nemesis:
   commands: {mean-every: 500ms, kinds: compact}
   crash: {mean-every: 2s, for: 10ms..200ms, kinds: once}
   failpoints: {for: 2ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(all, "finished scheduled compaction")
 avoid: known-bugs
 audit: full
 until: 2500ms

@@ -10,6 +10,9 @@ nemesis:
   crash: {mean-every: 3s, for: 10ms..50ms, kinds: once}   # not in each run, because a restart hides a deadlock
   commands: {mean-every: 400ms, kinds: defragment}
   failpoints: {for: 2ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(n1, "starting defragment")
 avoid: known-bugs
 audit: full
 until: 3s

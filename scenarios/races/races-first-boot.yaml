@@ -10,6 +10,8 @@ timeline:
   - {at: 10ms, start: all}
 nemesis:
   failpoints: {for: 2ms..500ms}
+reaches:
+  - {at: failpoint, when: not joined(all)}
 avoid: known-bugs
 audit: full
 until: 4s

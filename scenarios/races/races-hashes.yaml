@@ -20,6 +20,11 @@ timeline:
   - {at: 1600ms, crash: follower, for: 10ms}
 nemesis:
   failpoints: {for: 2ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(all, "finished scheduled compaction")
+  - {if: check == periodic, when: 'printed(all, "finished peer corruption check")'}
+  - {if: check == compacted, when: 'printed(all, "finished compaction hash check")'}
 avoid: known-bugs
 audit: full
 until: 2500ms

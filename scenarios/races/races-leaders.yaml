@@ -11,6 +11,9 @@ nemesis:
   membership: {mean-every: 700ms, kinds: transfer}
   partition: {mean-every: 2s, for: 300ms..1s, kinds: isolate}
   failpoints: {for: 2ms..1s}
+reaches:
+  - {at: failpoint}
+  - election(n1) or election(n2) or election(n3)
 avoid: known-bugs
 audit: full
 until: 3s

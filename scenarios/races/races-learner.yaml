@@ -12,11 +12,15 @@ timeline:
   - {after: 1500ms, ctl: "member promote ${n2.id} --command-timeout=1s"}
   - {after: 300ms, crash: all, for: 10ms}
   - {after: 2s, crash: all}
-  - {after: 10ms, start: {member: n1, flags: {force-new-cluster: true}}, expect: {lost: ">= 0"}}
+  - {after: 10ms, start: {member: n1, flags: {force-new-cluster: true}}, expect: {lost: ">= 0"}, as: forced}
   - {after: 1s, crash: n1, for: 10ms}
   - {after: 1s, ctl: member list --command-timeout=1s, via: n1}
 nemesis:
   failpoints: {for: 2ms..200ms, kinds: pause}
+reaches:
+  - {at: failpoint}
+  - voters == 2
+  - {after: forced, when: election(n1)}
 avoid: known-bugs
 audit: full
 until: 12s

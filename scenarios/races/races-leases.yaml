@@ -12,6 +12,9 @@ nemesis:
   membership: {mean-every: 2s, kinds: transfer}
   crash: {mean-every: 4s, for: 10ms..200ms, kinds: once}
   failpoints: {}
+reaches:
+  - {at: failpoint}
+  - election(n1) or election(n2) or election(n3)
 avoid: known-bugs
 audit: full
 until: 4500ms

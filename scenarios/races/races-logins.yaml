@@ -15,6 +15,10 @@ nemesis:
   crash: {mean-every: 4s, for: 10ms..50ms, kinds: once}   # not in each run, because a restart hides a deadlock
   commands: {mean-every: 200ms, for: 2s..3s, kinds: [authentication, users]}
   failpoints: {}
+reaches:
+  - {at: failpoint}
+  - printed(all, "enabled authentication")
+  - printed(n3, "applied snapshot")
 avoid: known-bugs
 audit: full
 until: 3500ms

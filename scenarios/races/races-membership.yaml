@@ -11,6 +11,9 @@ timeline:
 nemesis:
   membership: {mean-every: 500ms, kinds: [add, add-learner, promote, remove, remove-leader, update, transfer]}
   failpoints: {}
+reaches:
+  - {at: failpoint}
+  - {before: 3500ms, when: 'printed(all, "added member|removed member|updated member|leadership transfer starting")'}
 avoid: known-bugs
 audit: full
 until: 4s

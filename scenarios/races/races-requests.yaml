@@ -22,6 +22,8 @@ load:
 nemesis:
   crash: {mean-every: 4s, for: 10ms..50ms, kinds: once}   # not in each run, because a restart hides a deadlock
   failpoints: {for: 2ms..1s, kinds: [pause, crash]}
+reaches:
+  - {at: failpoint}
 avoid: known-bugs
 audit: full
 until: 4s

@@ -8,6 +8,9 @@ load:
 nemesis:
   recovery: {mean-every: 700ms, kinds: restore}
   failpoints: {for: 2ms..500ms}
+reaches:
+  - {at: failpoint}
+  - printed(all, "setting.*cluster version|starting local member")
 avoid: known-bugs
 audit: full
 until: 5s

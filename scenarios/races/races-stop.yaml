@@ -17,6 +17,9 @@ timeline:
   - {every: 300ms..1300ms, stop: n1, for: 10ms}
 nemesis:
   failpoints: {kinds: pause}
+reaches:
+  - {at: failpoint}
+  - printed(n1, "received signal")
 avoid: known-bugs
 audit: full
 until: 3s

@@ -12,6 +12,9 @@ load:
   - {name: cache, hold: watch, clients: 2}
 nemesis:
   failpoints: {for: 2ms..500ms, kinds: pause, chance: 10%}
+reaches:
+  - {at: failpoint}
+  - printed(n1, "finished scheduled compaction")
 avoid: known-bugs
 audit: full
 until: 2s

@@ -17,8 +17,11 @@ timeline:
   - {after: 10ms, link: n3 <-> all, reset: true, for: 1ms}
   - {after: 5ms, heal: cut}
   - {after: 1s, calls: {Put: {key: a}, times: 10, timeout: 200ms}}
-  - {after: 200ms, crash: n3, for: 5ms}
+  - {after: 200ms, crash: n3, for: 5ms, as: restart}
   - {after: 400ms, transfer: n3}
   - {after: 100ms, start: n4}
   - {after: 600ms, ctl: "member promote ${n4.id}"}
+reaches:
+  - {before: restart, when: 'printed(n3, "applied snapshot")'}
+  - {after: restart, when: 'printed(n3, "sent database snapshot")'}
 until: 5s

@@ -15,4 +15,7 @@ timeline:
   - {after: 1ms, disk: {member: n4, rot: {file: .snap, offset: 100}}, for: 1s}
   - {after: 1ms, start: [n3, n4]}
   - {after: 500ms, ctl: put b 1, via: n1, expect: ok}
+reaches:
+  - printed(n3, "crc mismatch|illegal|unexpected EOF|proto:")
+  - printed(n4, "failed to read a snap file")
 until: 2s

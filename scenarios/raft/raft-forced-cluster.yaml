@@ -15,10 +15,14 @@ timeline:
   - {ctl: put b 1, via: n1, expect: ok}
   - {after: 100ms, crash: [n2, n3]}
   - {calls: {Put: {key: c}, times: 3, at-once: 3, timeout: 50ms}, via: n1}
-  - {crash: n1}
+  - {crash: n1, as: lost}
   - {after: 10ms, start: {member: n1, flags: {force-new-cluster: true}}, expect: {lost: ">= 0"}}
   - {when: joined(n1), within: 10s, ctl: "member add n6 --learner --peer-urls=${n6.peer}", via: n1}
   - {start: n6}
   - {after: 1s, ctl: put d 1, via: n1}
   - {after: 200ms, crash: n1, for: 10ms}
+reaches:
+  - {before: lost, when: 'printed(n1, "saved snapshot")'}
+  - printed(n1, "discarding uncommitted WAL entries")
+  - joined(n6)
 until: 4s

@@ -16,5 +16,7 @@ timeline:
 probe: {put: 1s}
 nemesis:
   failpoints: {chance: 25%, kinds: pause, for: 250ms..300ms, in: [mvcc., lease., membership.]}
+reaches:
+  - {at: failpoint}
 avoid: known-bugs
 until: 1700ms

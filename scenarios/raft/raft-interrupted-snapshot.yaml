@@ -20,5 +20,7 @@ nemesis:
   power-off: {mean-every: 5s, for: 5ms..100ms, file-ops: 100%, aim: snapshot}
   subsets: true
   calm: 1s
+reaches:
+  - {after: 990ms, when: 'snapshot(n3) and not running(n3) or printed(all, "failed to send database snapshot")'}
 avoid: known-bugs
 until: 3s

@@ -10,6 +10,9 @@ flags: {heartbeat-interval: 50, election-timeout: 250, experimental-enable-lease
 timeline:
   - {at: 0s, calls: [{LeaseGrant: {ID: 7, TTL: 900}}, {Put: {key: a, lease: 7}}], expect: ok}
   - {at: 100ms, clock: {member: all, forward: 301s}}
-  - {at: 2s, crash: leader, for: 600ms}
+  - {at: 2s, crash: leader, for: 600ms, as: restart}
   - {at: 4s, calls: [{LeaseTimeToLive: {ID: 7, keys: true}, timeout: 1s}, {LeaseKeepAlive: {ID: 7}}, 100ms]}
+reaches:
+  - {at: restart, after: 100ms, when: write(n1) and not (election(n1) or election(n2) or election(n3))}
+  - {after: restart, when: election(n2) or election(n3)}
 until: 5s

@@ -10,6 +10,8 @@ load:
   - {hold: lease, ttl: 2s, endpoints: [n2, n3]}
   - {clients: 2, mix: {put: 1, get: 2}, keys: 1, rate: 8/s open, timeout: 1s}
 timeline:
-  - {at: 300ms, pause: n1, for: 600ms..900ms}
+  - {at: 300ms, pause: n1, for: 600ms..900ms, as: paused}
+reaches:
+  - {after: paused, before: paused.end, when: election(n2) or election(n3)}
 avoid: known-bugs
 until: 4s

@@ -12,6 +12,9 @@ timeline:
   - {at: 0s, ctl: "member add n4 --peer-urls=${n2.peer}", via: n1, expect: {error: Peer URLs already exists}}
   - {ctl: "member update ${n3.id} --peer-urls=${n2.peer}", via: n2, expect: {error: Peer URLs already exists}}
   - {ctl: member remove 1234, via: n1, expect: {error: member not found}}
-  - {after: 50ms, crash: n3}
-  - {after: 1200ms, crash: n1, for: 5ms}
+  - {after: 50ms, crash: n3, as: down}
+  - {after: 1200ms, crash: n1, for: 5ms, as: restart}
+reaches:
+  - {before: down, when: 'printed(n1, "switched to configuration")'}
+  - {after: restart, when: rejoin(n1)}
 until: 3s

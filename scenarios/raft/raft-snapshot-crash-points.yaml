@@ -12,9 +12,14 @@ timeline:
   - {calls: {Put: {key: a}, times: 20}, via: n1}
   - {after: 150ms, crash: [n1, n2], for: 5ms}   # etcd before 3.5.13 drops entries only at a restart
   - {after: 500ms, start: n3}
-  - {when: snapshot(n3) or joined(n3), within: 10s, crash: {member: n3, op: sync, nth: 1}, for: 5ms}
-  - {when: snapshot(n3) or joined(n3), within: 10s, crash: {member: n3, op: sync, nth: 2}, for: 5ms}
-  - {when: snapshot(n3) or joined(n3), within: 10s, crash: {member: n3, op: sync, nth: 3}, for: 5ms}
-  - {when: snapshot(n3) or joined(n3), within: 10s, crash: {member: n3, op: sync, nth: 4}, for: 5ms}
+  - {when: snapshot(n3) or joined(n3), within: 10s, crash: {member: n3, op: sync, nth: 1}, for: 5ms, as: first}
+  - {when: snapshot(n3) or joined(n3), within: 10s, crash: {member: n3, op: sync, nth: 2}, for: 5ms, as: second}
+  - {when: snapshot(n3) or joined(n3), within: 10s, crash: {member: n3, op: sync, nth: 3}, for: 5ms, as: third}
+  - {when: snapshot(n3) or joined(n3), within: 10s, crash: {member: n3, op: sync, nth: 4}, for: 5ms, as: fourth}
+reaches:
+  - {at: first, when: snapshot(n3)}
+  - {at: second, after: first, when: snapshot(n3)}
+  - {at: third, after: second, when: snapshot(n3)}
+  - {at: fourth, after: third, when: snapshot(n3)}
 avoid: known-bugs
 until: 2s

@@ -92,11 +92,13 @@ timeline:
   - {if: receiver == new, start: n5}
   - {after: 400ms}
   - {when: "joined(${member})", within: 20s, transfer: "${member}"}
-  - {after: 50ms, calls: "${use}", via: "${member}"}
+  - {after: 50ms, calls: "${use}", via: "${member}", as: use}
   # The new leader has to accept the added member, and to refuse the removed one.
   - {if: state == members and receiver == follower, start: n4}
   - {if: state == no-members, start: n4}
   - {if: state == members or state == no-members, after: 1s, ctl: "member promote ${n4.id}", via: "${member}"}
   - {if: state == members or state == no-members, crash: n1}
   - {if: state == members or state == no-members, after: 400ms, ctl: put b 1, via: "${member}"}
+reaches:
+  - {at: use, when: 'printed(${member}, "applied snapshot") and leader == ${member}'}
 avoid: known-bugs

@@ -19,5 +19,8 @@ timeline:
   - {at: 1520ms, calls: {Put: {key: b, value: newer}, timeout: 100ms}, via: n2}
   - {at: 1650ms, link: n3 <-> all, reset: true, for: 1ms}
   - {at: 1660ms, partition: {isolate: n2}, for: 1s}
-  - {at: 1660ms, crash: n1, for: 1ms..50ms}
+  - {at: 1660ms, crash: n1, for: 1ms..50ms, as: restart}
+reaches:
+  - {at: restart, when: truncate(n1)}
+  - {after: restart, before: 2660ms, when: election(n1)}
 until: 3s

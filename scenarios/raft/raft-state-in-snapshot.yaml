@@ -27,5 +27,7 @@ timeline:
   - {after: 2s, transfer: n3}
   - {after: 100ms, calls: [{LeaseRevoke: {ID: 8}, timeout: 300ms}, {Put: {key: e}, timeout: 300ms}], via: n3}
   - {start: n5}
+reaches:
+  - printed(n3, "applied snapshot") and leader == n3
 avoid: known-bugs
 until: 4500ms

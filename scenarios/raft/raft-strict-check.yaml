@@ -11,6 +11,10 @@ timeline:
   - {at: 0s, ctl: "member add n4 --peer-urls=${n4.peer}", via: n1}
   - {after: 100ms, ctl: "member add n5 --peer-urls=${n5.peer}", via: n1}
   - {after: 100ms, ctl: "member promote ${n3.id}", via: n1}
-  - {after: 100ms, ctl: "member remove ${n2.id}", via: n1}
+  - {after: 100ms, ctl: "member remove ${n2.id}", via: n1, as: undo}
   - {after: 100ms, ctl: "member remove ${n4.id}", via: n1}
+reaches:
+  - printed(n1, "rejecting member")
+  - {before: undo, when: voters == 3}
+  - {after: undo, when: voters == 2}
 until: 2s

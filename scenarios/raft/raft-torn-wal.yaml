@@ -16,4 +16,6 @@ timeline:
   - {at: 1500ms, disk: {member: all, slow: 25ms, tear: 100%}, for: 100ms}
   - {at: 1500ms, calls: *large}
   - {at: 1570ms, power-off: all, for: 10ms}
+reaches:
+  - printed(all, "repaired")
 until: 2100ms

@@ -14,5 +14,8 @@ timeline:
   - {at: 700ms, transfer: n1}
   - {at: 900ms, crash: n4, for: 100ms}
   - {at: 900ms, ctl: "member promote ${n4.id}", via: n1}
-  - {at: 990ms, crash: n1}
+  - {at: 990ms, crash: n1, as: fall}
+reaches:
+  - {at: fall, when: voters == 4 and not running(n4)}
+  - {after: fall, when: vote(n4) and leader != none}
 until: 5s

@@ -14,4 +14,7 @@ timeline:
   - {at: 2s, partition: {isolate: follower}, keep: clients, for: 300ms}
   - {at: 1950ms, ctl: "member remove ${n4.id} --command-timeout=1s"}
   - {at: 2600ms, partition: {isolate: leader}, for: 1s}
+reaches:
+  - {after: 800ms, before: 1950ms, when: voters == 4 and (election(n1) or election(n2) or election(n3))}
+  - {after: 1950ms, when: voters == 3}
 until: 4s

@@ -6,7 +6,8 @@ about: |
 rounds: {cases: 24}
 vary:
   how: [crash, power-off, election]
-  point: 1..24
+  point: 1..80
+sweep: point
 members: [n1, n2, n3]
 timeline:
   - {at: 0s, ctl: put first 1}
@@ -25,3 +26,8 @@ timeline:
   - {if: how == election, after: ready, as: point, for: 3s, pause: *point}
   - {if: how == election, after: point, partition: {isolate: leader}, for: 2s}
   - {after: point.end + 1s, relay: n3}
+reaches:
+  - {at: point}
+  - {after: ready, when: 'printed(n3, "[Ss]napshot")'}
+  - {if: how == election, after: point, before: point.end,
+     when: role(n1) != leader and role(n2) != leader or election(n1) or election(n2) or election(n3)}

@@ -7,7 +7,8 @@ about: |
 rounds: {cases: 24}
 vary:
   how: [crash, power-off, election]
-  point: 1..24
+  point: 1..80
+sweep: point
 members: [n1, n2, n3]
 timeline:
   - {at: 0s, ctl: put first 1}
@@ -23,3 +24,7 @@ timeline:
   # The relay begins at once, because n1 would repair whatever the fault has left. Its first quorum is n2 and n3.
   - {after: point, start: n2}
   - {relay: n3}
+reaches:
+  - {at: point}
+  - {if: how == election, after: point, before: point.end,
+     when: role(n1) != leader and role(n2) != leader or election(n1) or election(n2) or election(n3)}

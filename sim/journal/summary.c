@@ -77,6 +77,13 @@ static void note_known_stalls(const struct journal *journal, struct run_summary 
     }
 }
 
+const char *reach_name(enum reach reach)
+{
+    static const char *const names[REACHES] = {
+        [REACH_SEEN] = "reached", [REACH_UNCHECKED] = "unchecked", [REACH_MISSED] = "not-reached"};
+    return names[reach];
+}
+
 struct run_summary journal_summary(const struct journal *journal)
 {
     const struct failure *worst = journal_worst_failure(journal);
@@ -87,6 +94,7 @@ struct run_summary journal_summary(const struct journal *journal)
                               .reason = "",
                               .drawn = journal->drawn,
                               .situations = journal->situations,
+                              .reach = journal->reach,
                               .not_done = not_done_lines(journal),
                               .goals = journal->goals.items,
                               .goal_count = journal->goals.count,

@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "base/each.h"
 #include "base/json.h"
 #include "figures/no_space.h"
 #include "rules/sums.h"
@@ -217,7 +218,25 @@ static void print_not_done(struct printing *t)
         const char *title = entry->kind == NOT_DONE_DROPPED     ? "left out"
                             : entry->kind == NOT_DONE_NOT_DRAWN ? "not drawn"
                                                                 : "caveat";
-        print_counted(t, title, entry->text, entry->count);
+        if (entry->kind != NOT_DONE_UNREACHED) {
+            print_counted(t, title, entry->text, entry->count);
+        }
+    }
+}
+
+static void print_reach(struct printing *t)
+{
+    static const char *const words[REACHES] = {
+        [REACH_SEEN] = "yes, the scenario's situation has arisen",
+        [REACH_UNCHECKED] = "unchecked: not every event of `reaches` is visible in this run",
+        [REACH_MISSED] = "NO, so the verdict says nothing about the scenario's situation"};
+    if (t->journal->reach != REACH_UNNAMED) {
+        print_list(t, "reached", words[t->journal->reach]);
+    }
+    ARRAY_EACH (entry, t->journal->not_done) {
+        if (entry->kind == NOT_DONE_UNREACHED) {
+            print_list(t, "", entry->text);
+        }
     }
 }
 
@@ -496,6 +515,7 @@ static void print_concise(struct printing *t, const struct print_options *option
         print_concurrency(t);
     }
     print_futile_steps(t);
+    print_reach(t);
     print_omissions(t);
     print_command_output(journal, t->out);
     print_failure_page(journal, PAGE_CONCISE, t->out);
@@ -534,6 +554,7 @@ void output_print(const struct journal *journal, const struct print_options *opt
         print_caveat_count(&t);
     }
     print_not_done(&t);
+    print_reach(&t);
     if (!options->brief) {
         print_command_output(journal, out);
     }
@@ -651,6 +672,9 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_refusals(journal, &j);
     json_silent_members(journal, &j);
     not_done_json(journal, &j);
+    if (sum.reach != REACH_UNNAMED) {
+        json_key_cstr(&j, "reach", reach_name(sum.reach));
+    }
     rule_tally_json(&journal->tally, &j);
     json_key_i64(&j, "sim_ns", sum.sim_ns);
     json_key_i64(&j, "wall_ns", sum.wall_ns);

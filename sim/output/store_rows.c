@@ -397,6 +397,9 @@ static void write_knobs(const struct scenario *sc, const struct run_summary *sum
     if (sum->not_done != NULL && *sum->not_done != '\0') {
         json_key_cstr(&j, "not_done", sum->not_done);
     }
+    if (sum->reach != REACH_UNNAMED) {
+        json_key_cstr(&j, "reach", reach_name(sum->reach));
+    }
     if (sum->until_ns > 0 && sum->until_ns != INT64_MAX) {
         json_key_i64(&j, "until_ns", sum->until_ns);
     }

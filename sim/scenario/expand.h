@@ -28,7 +28,7 @@ struct expansion {
  * `vary` there is one case without a name. */
 size_t expand_begin(struct expansion *e, struct parser *p, const struct tree *root, size_t which);
 const struct tree *expand(struct expansion *e, const struct tree *t);
-/* An item of the lists `timeline` or `expect` after expansion. */
+/* An item of the lists `timeline`, `expect` or `reaches` after expansion. */
 struct expanded {
     const struct tree *tree;
     int round; /* round of `repeat` to which the item belongs, from 1; 0: outside of `repeat` */
@@ -37,6 +37,10 @@ struct expanded {
 };
 size_t expand_list(struct expansion *e, const struct tree *list, bool steps,
                    struct expanded **items);
+
+/* reaches.c: these follow the timeline and `nemesis`. */
+void reaches_read(struct parser *p, struct expansion *e, const struct tree *t);
+void sweep_read(struct parser *p, const struct expansion *e, const struct tree *t);
 
 /* relay.c */
 /* Returns the list of steps for this step with `relay`; NULL after a mistake. The keys that they

@@ -28,7 +28,8 @@ static const struct key_rule step_keys[] = {
     {"nth", NUMBER(IN_ACTION(failpoint.nth), 1, UINT32_MAX), "1..4294967295",
      "Triggers the Nth time that the failpoint is reached after the step fires; default: 1"},
     {"distinct", IN_ACTION(failpoint.distinct), "bool",
-     "With true, `nth` skips the file operations that repeat a pattern; default: false"},
+     "With true, `nth` skips the file operations that repeat a pattern of their phase; default: "
+     "false"},
     {"within", IN_ACTION(failpoint.within_ns), "duration",
      "Time after which the run continues without the fault; default: it has to be reached"},
 };

@@ -185,17 +185,17 @@ static void read_leader(struct parser *p, const struct tree *t)
     }
 }
 
-/* Replaces ${…} in the values of all keys except `timeline` and `expect`, which are expanded when
- * they are read. */
+/* Replaces ${…} in the values of all keys except the lists whose items may have `if`. Those are
+ * expanded when they are read. */
 static const struct tree *expand_root(struct expansion *e, const struct tree *root)
 {
-    static const char *const apart[] = {"vary", "timeline", "expect"};
+    static const char *const apart[] = {"vary", "timeline", "expect", "reaches"};
     struct tree *out = mem_zalloc(e->p->mem, 1, sizeof(*out));
     *out = *root;
     out->items = mem_zalloc(e->p->mem, root->count + 1, sizeof(out->items[0]));
     for (size_t i = 0; i < root->count; i++) {
         bool as_it_is = false;
-        for (size_t k = 0; k < 3; k++) {
+        for (size_t k = 0; k < sizeof(apart) / sizeof(apart[0]); k++) {
             as_it_is = as_it_is || strcmp(root->keys[i]->text, apart[k]) == 0;
         }
         out->items[i] =
@@ -292,6 +292,10 @@ static const struct key_rule root_keys[] = {
      "What is checked after the settle phase; default: state"},
     {"expect", read_later, "[expectation]",
      "Expectations, checked during an interval or at the end"},
+    {"reaches", read_later, "[text | reached-event]",
+     "Events that show that the scenario's situation has arisen; a run without one is not reached"},
+    {"sweep", read_later, "text",
+     "The range of `vary` that numbers a failpoint's passes; campaigns count them on the binary"},
     {"vary", read_later, "{text | [text] | {nothing | {any}}}",
      "Values for ${NAME} placeholders; each value or combination is run as a case"},
     {"load", read_later, "load | =mixed-writes | [load | =mixed-writes]",
@@ -410,6 +414,12 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     }
     if (expect != NULL) {
         expects_read(p, e, expect);
+    }
+    if (tree_get(root, "reaches") != NULL) {
+        reaches_read(p, e, tree_get(root, "reaches"));
+    }
+    if (tree_get(root, "sweep") != NULL) {
+        sweep_read(p, e, tree_get(root, "sweep"));
     }
     for (size_t i = 0; i < p->s->step_count; i++) {
         const struct trigger *g = &p->s->steps[i].trigger;

@@ -173,7 +173,9 @@ static void parse_pattern(struct lexer *x, struct predicate *n)
 static void check_instances(struct lexer *x, const struct predicate *n)
 {
     const struct who *who = &n->who;
-    if (!who_is_instance(who)) {
+    if (n->op == PRED_PRINTED && who->kind == WHO_SITE) {
+        fail(x, x->i, "members, an application of `apps`, or one of its instances are meant here");
+    } else if (n->op != PRED_PRINTED && !who_is_instance(who)) {
         fail(x, x->i, "an application of `apps`, or one of its instances, is meant here");
     } else if (n->op == PRED_LEADERS) {
         size_t app = who->kind == WHO_INSTANCE ? x->p->s->instances[who->member].app : who->member;

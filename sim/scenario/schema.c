@@ -211,6 +211,7 @@ void scenario_schema(struct buf *out)
     machine_schema(&j);
     failpoints_schema(&j);
     expects_schema(&j);
+    reaches_schema(&j);
     json_object_end(&j);
     json_object_end(&j);
     buf_add_u8(out, '\n');

@@ -49,5 +49,6 @@ void disk_schema(struct json *j);
 void machine_schema(struct json *j);
 void failpoints_schema(struct json *j);
 void expects_schema(struct json *j);
+void reaches_schema(struct json *j);
 
 #endif

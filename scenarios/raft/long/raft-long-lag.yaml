@@ -7,13 +7,14 @@ about: |
 rounds: {cases: 6, from: 2}
 vary:
   lag:
-    400: {writes: {Put: {key: a}, times: 400, at-once: 100, timeout: 500ms}}
+    400: {behind: 300, writes: {Put: {key: a}, times: 400, at-once: 100, timeout: 500ms}}
     bytes:
+      behind: 4
       writes:
         [{Put: {key: b, value: {bytes: 1200000}}, timeout: 500ms},
          {Put: {key: a, value: {bytes: 400000}}, times: 4, at-once: 4, timeout: 500ms}, {Put: {key: c}, timeout: 500ms}]
-    1500: {writes: {Put: {key: a}, times: 1500, at-once: 100, timeout: 500ms}}
-    6500: {writes: {Put: {key: a}, times: 6500, at-once: 100, timeout: 500ms}}
+    1500: {behind: 1200, writes: {Put: {key: a}, times: 1500, at-once: 100, timeout: 500ms}}
+    6500: {behind: 5000, writes: {Put: {key: a}, times: 6500, at-once: 100, timeout: 500ms}}
   cause: [crash, new-leader, stale-tail, lost-appends, slow-link, partition]
 members: [n1, n2, n3]
 leader: n1
@@ -31,11 +32,16 @@ timeline:
   - {if: cause == partition or cause == new-leader, at: 0s, partition: {isolate: n3}}
   - {if: cause == lost-appends, at: 0s, link: n1 -> n3, messages: append, loss: 100%}
   - {if: cause == slow-link, at: 0s, link: n1 -> n3, rate: 32KiB/s}
-  - {calls: "${writes}", via: n1}
+  - {calls: "${writes}", via: n1, as: written}
   - {if: cause == lost-appends or cause == slow-link, calls: {Range: {key: a}, timeout: 200ms}, via: n3}
   - {if: cause == new-leader or cause == stale-tail, transfer: follower}
-  - {after: 500ms, heal: }
+  - {after: 500ms, heal: , as: healed}
   - {if: cause == crash, start: n3}
   - {after: 3s, ctl: get a, via: n3}
   - {when: joined(n3), within: 2m, relay: n3}
+reaches:
+  - {when: 'commit(leader) > commit(n3) + ${behind}'}
+  - {if: lag == 6500, when: 'printed(n3, "applied snapshot")'}
+  - {if: cause == stale-tail, when: truncate(n3)}
+  - {if: cause == new-leader or cause == stale-tail, after: written, before: healed, when: election(n1) or election(n2)}
 avoid: known-bugs

@@ -25,4 +25,7 @@ timeline:
   - {after: 10s, ctl: put b 1, via: n2}
   # The next retransmission can be as far away as the silence has lasted.
   - {after: "silence.end + ${length}", ctl: get a, via: "${member}"}
+reaches:
+  - {if: member == n1, after: silence, before: silence.end, when: election(n2) or election(n3)}
+  - {after: silence.end, when: 'write(${member})'}
 avoid: known-bugs

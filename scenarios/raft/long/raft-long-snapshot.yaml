@@ -23,9 +23,13 @@ timeline:
       Txn: {success: [{request_put: {key: b}}, {request_put: {key: c}}, {request_put: {key: d, value: {bytes: 900}}}]}
       times: 5600
       at-once: 100
-  - {after: 500ms, heal: cut}
+  - {after: 500ms, heal: cut, as: healed}
   - {if: transfer == slow, link: n1 -> n3, rate: 1MiB/s}
   - {when: joined(n3) and commit(n3) == commit(n1), within: 2m, heal: }
   - {after: 2s, calls: [{Put: {key: c}}, {Put: {key: d}}, {Range: {key: a, range_end: z}}], via: n3}
   - {relay: n3}
+reaches:
+  - {if: transfer == second, before: cut, when: 'printed(n3, "applied snapshot")'}
+  - {if: transfer != slow, after: cut, when: 'printed(n3, "applied snapshot")'}
+  - {if: transfer == slow, after: healed + 3s, when: 'printed(n3, "applied snapshot")'}
 avoid: known-bugs

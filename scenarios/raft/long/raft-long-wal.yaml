@@ -16,4 +16,7 @@ timeline:
   - {calls: {DeleteRange: {key: {text: b, bytes: 1000000}}, times: 66}}   # only in the WAL
   - {ctl: put b 1}
   - {after: 32s, relay: n1}
+reaches:
+  - printed(n1, "created a new WAL segment")
+  - {if: snapshots == frequent, when: 'printed(n1, "purged.*[.]wal")'}
 avoid: known-bugs

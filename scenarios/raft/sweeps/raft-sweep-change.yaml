@@ -6,21 +6,21 @@ about: |
 rounds: {cases: 8, from: 2}
 vary:
   overlap:   # the change begins 1200ms into the pause
-    append: {pause: 1300ms, member: n1}
-    expiry: {pause: 0ms, member: n1}
-    forwarded: {pause: 1100ms, member: n2}
-    commit: {pause: 1500ms, member: n1}
-    earlier: {pause: 1100ms, member: n1}
+    append: {pause: 1300ms, sent: 10300ms, member: n1}
+    expiry: {pause: 0ms, sent: 10200ms, member: n1}
+    forwarded: {pause: 1100ms, sent: 10200ms, member: n2}
+    commit: {pause: 1500ms, sent: 10500ms, member: n1}
+    earlier: {pause: 1100ms, sent: 10200ms, member: n1}
   voters:
     two: {members: 2, far: [n2]}
     three: {members: 3, far: [n2, n3]}
   change:
-    remove-follower: {command: "member remove ${n2.id}"}
-    remove-leader: {command: "member remove ${n1.id}"}
-    transfer: {command: "move-leader ${n2.id}"}
-    lost-transfer: {command: "move-leader ${n2.id}"}
-    promote: {command: "member promote ${n4.id}"}
-    add: {command: "member add n4 --peer-urls=${n4.peer}"}
+    remove-follower: {moves: false, command: "member remove ${n2.id}"}
+    remove-leader: {moves: false, command: "member remove ${n1.id}"}
+    transfer: {moves: true, command: "move-leader ${n2.id}"}
+    lost-transfer: {moves: true, command: "move-leader ${n2.id}"}
+    promote: {moves: false, command: "member promote ${n4.id}"}
+    add: {moves: false, command: "member add n4 --peer-urls=${n4.peer}"}
 members: "${members}"
 leader: n1
 sites: {near: [n1], far: "${far}"}
@@ -32,6 +32,8 @@ timeline:
   - {if: change == promote, start: n4}
   - {if: overlap == expiry, at: 8s, via: n1, calls: [{LeaseGrant: {ID: 7, TTL: 2}}, {Put: {key: a, lease: 7}}]}
   - {if: change == lost-transfer, at: 10s, link: n1 -> n2, messages: timeout-now, loss: 100%, for: 1s}
+  # The leader looks for expired leases every 500 ms, so the change has to last that long.
+  - {if: overlap == expiry, at: 10250ms, link: far -> n1, delay: 400ms, for: 300ms}
   - {at: 10200ms, ctl: "${command} --command-timeout=3s", via: n1}
   - {if: change == add, start: n4}
   - if: overlap != expiry
@@ -40,4 +42,12 @@ timeline:
     calls: [{Status: {}, wait: false}, "${pause}",   # the client has connected by then
             {Put: {key: b}, wait: false, timeout: 10s}, {Range: {key: b}, timeout: 10s}]
   - {at: 26s, ctl: get a z}
+reaches:
+  - {if: moves == false and overlap != expiry, after: '${sent}', before: 12s, when: change(n1) or change(n2)}
+  - {if: change == transfer, after: '${sent}', before: 12s, when: election(n2)}
+  - {if: change == lost-transfer, after: 10200ms, before: 11s,
+     when: 'printed(n1, "sends MsgTimeoutNow") and leader == n1'}
+  - {if: moves == false and overlap == expiry, after: 10250ms, before: 11s, when: write(n1) and not change(n1)}
+  - {if: moves == true and overlap == expiry, after: 10200ms, before: 11s,
+     when: 'printed(n1, "failed to revoke lease")'}
 avoid: known-bugs

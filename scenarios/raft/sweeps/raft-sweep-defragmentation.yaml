@@ -6,15 +6,16 @@ about: |
 rounds: {cases: 8, from: 2}
 vary:
   how: [crash, power-off, election, commands]
-  point: 1..13
+  point: 1..32
+sweep: point
 members: [n1, n2, n3]
 leader: n1
 boot: quick
 flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 1000, strict-reconfig-check: false}
 timeline:
   - {at: 0s, calls: {Put: {key: a, value: {bytes: 3000}}, times: 10}, via: n1}
-  - {after: 200ms}
-  - {calls: [{LeaseGrant: {ID: 7, TTL: 1}}, {Put: {key: l, lease: 7}}], via: n1, as: ready}   # expires in `commands`
+  - {calls: [{LeaseGrant: {ID: 7, TTL: 1}}, {Put: {key: l, lease: 7}}], via: n1}   # expires in `commands`
+  - {after: 150ms, as: ready}
   - {after: ready + 1ms, calls: {Defragment: {}, timeout: 2s}, via: n3}
   - {if: how == crash, after: ready, as: point, for: 50ms,
      crash: &point {member: n3, op: any, distinct: true, nth: "${point}", within: 300ms}}
@@ -29,4 +30,9 @@ timeline:
   - {compact: newest}
   - {after: 200ms, calls: {Defragment: {}, timeout: 2s}, via: n3}
   - {relay: n3}
+reaches:
+  - {at: point, when: 'printed(n3, "starting defragment") and not printed(n3, "finished defragment[^i]")'}
+  - {if: how == election, after: point, before: point.end,
+     when: role(n2) == pre-candidate or election(n2) or election(n3)}
+  - {if: how == commands, after: point, before: point.end, when: change(n2)}
 avoid: known-bugs

@@ -38,4 +38,6 @@ timeline:
   - {after: error.end + 1ms, power-off: all}
   - {after: 50ms, start: all}
   - {after: 1s, relay: n3}
+reaches:
+  - {after: point, before: error.end, when: 'printed(n3, "input/output error")'}
 avoid: known-bugs

@@ -10,7 +10,8 @@ vary:
     crash: {voters: 1}
     commands: {voters: 1}
     election: {voters: 3}
-  point: 1..11
+  point: 1..24
+sweep: point
 members: "${voters}"
 leader: n1
 boot: quick
@@ -26,5 +27,11 @@ timeline:
   - {if: how == election, after: ready, as: point, for: 1200ms, pause: *point}
   - {if: how == commands, after: point, calls: [{Put: {key: b}, wait: false}, {Defragment: {}}]}
   - {if: how == election, after: point, partition: {isolate: n1}, for: 1s}
+  - {after: point.end + 500ms, calls: {Put: {key: c, value: {bytes: 1000000}}, timeout: 1s}}   # if the first is lost
   - {after: point.end + 1s, relay: n1}
+reaches:
+  - {at: point, when: 'not printed(n1, "created a new WAL segment")'}
+  - {after: point, when: 'printed(n1, "created a new WAL segment")'}
+  - {if: how == election, after: point, before: point.end, when: election(n2) or election(n3)}
+  - {if: how == commands, after: point, before: point.end, when: 'printed(n1, "starting defragment")'}
 avoid: known-bugs

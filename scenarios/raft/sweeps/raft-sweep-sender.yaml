@@ -32,4 +32,10 @@ timeline:
   - {if: how == commands, after: point, ctl: "member add n4 --learner --peer-urls=${n4.peer}"}
   - {if: how == commands, after: point + 100ms, ctl: "move-leader ${n2.id} --command-timeout=1s"}
   - {after: point.end + 1s, relay: n3}
+reaches:
+  - {at: point}
+  - {after: ready, when: 'printed(n3, "applied snapshot")'}
+  - {if: how == election, after: point, before: point.end,
+     when: role(n2) == pre-candidate or election(n2) or election(n3)}
+  - {if: how == commands, after: point, before: point.end, when: change(n2)}
 avoid: known-bugs

@@ -6,7 +6,8 @@ about: |
 rounds: {cases: 10, from: 2}
 vary:
   how: [crash, power-off, election, commands]
-  point: 9..30   # the first eight only test whether directories are writable
+  point: 9..72   # the first eight only test whether directories are writable
+sweep: point
 members: [n1, n2, n3]
 leader: n1
 boot: quick
@@ -17,7 +18,7 @@ timeline:
   - {calls: [{LeaseGrant: {ID: 7, TTL: 1}}, {Put: {key: l, lease: 7}}], via: n1, as: ready}   # expires in `commands`
   - {after: ready + 1ms, start: n3}
   - {if: how == crash, after: ready, as: point, for: 50ms,
-     crash: &point {member: n3, op: any, distinct: true, nth: "${point}", within: 1s}}
+     crash: &point {member: n3, op: any, distinct: true, nth: "${point}", within: 500ms}}
   - {if: how == power-off, after: ready, as: point, for: 50ms, power-off: *point}
   - {if: how == election, after: ready, as: point, for: 600ms, pause: *point}
   - {if: how == commands, after: ready, as: point, for: 1600ms, pause: *point}
@@ -26,4 +27,10 @@ timeline:
   - {if: how == commands, after: point, ctl: "member add n4 --learner --peer-urls=${n4.peer}"}
   - {if: how == commands, after: point + 100ms, ctl: "move-leader ${n3.id} --command-timeout=1s"}
   - {after: point.end + 1s, relay: n3}
+reaches:
+  - {at: point, when: running(n3)}
+  - {after: ready, before: point.end + 1s, when: write(n3)}
+  - {if: how == election, after: point, before: point.end,
+     when: role(n2) == pre-candidate or election(n2) or election(n3)}
+  - {if: how == commands, after: point, before: point.end, when: change(n2)}
 avoid: known-bugs

@@ -10,7 +10,10 @@ timeline:
   - {at: 0s, crash: n3, as: away}
   - {after: 1ms, when: leader != none, within: 60s}
   - {after: 1s, ctl: "member remove ${n4.id}"}
-  - {after: 6s, start: n3}
+  - {after: 6s, start: n3, as: back}
   - {after: 3s, crash: n3, for: 10ms..300ms, as: restart}
   - {after: restart.end, crash: n1, for: 1s, until-recovered: true, as: needed}
   - {after: needed.end}
+reaches:
+  - {before: back, when: voters == 3}
+  - {after: back, when: 'printed(n3, "[Ss]napshot")'}

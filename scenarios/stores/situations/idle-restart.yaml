@@ -10,3 +10,5 @@ timeline:
   - {crash: all, for: 10ms..500ms, as: down}
   - {after: down.end, when: leader != none, within: 60s}
   - {repeat: {times: 3, steps: [{ctl: get a}, {after: 300ms}]}}
+reaches:
+  - {after: down.end, when: election(n1) or election(n2) or election(n3)}

@@ -15,3 +15,6 @@ timeline:
   - {after: late.end + 50ms, power-off: n3, for: 10ms..500ms, as: timed}
   - {after: timed.end + 3s, crash: n1, for: 1s, until-recovered: true, as: needed}
   - {after: needed.end + 1s}
+reaches:
+  - {at: early}
+  - {after: away.end, when: 'printed(n3, "[Ss]napshot")'}

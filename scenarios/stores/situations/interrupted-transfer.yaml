@@ -11,7 +11,11 @@ probe: {put: 1s}
 timeline:
   - {at: 500ms, transfer: n1}
   - {after: 1s, crash: n3, for: 2s, until-recovered: true, as: down}
-  - {after: 10ms, ctl: "move-leader ${n3.id} --command-timeout=1s"}
+  - {after: 10ms, ctl: "move-leader ${n3.id} --command-timeout=1s", as: first}
   - {after: down.end + 2s, link: all -> n2, hang: true, for: 1s, until-recovered: true, as: deaf}
-  - {after: 10ms, ctl: "move-leader ${n2.id} --command-timeout=1s"}
+  - {after: 10ms, ctl: "move-leader ${n2.id} --command-timeout=1s", as: second}
   - {after: deaf.end + 2s}
+reaches:
+  - {at: first, when: leader == n1 and not running(n3)}
+  - {at: second, when: leader == n1}
+  - {after: second, when: leader != n2 and leader != none}

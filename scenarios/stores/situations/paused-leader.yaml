@@ -11,3 +11,5 @@ timeline:
   - {at: 1s, pause: leader, for: 2s, until-recovered: true, as: paused}
   - {after: paused.end + 2s, heal: cut}
   - {after: 1s}
+reaches:
+  - {after: paused, before: paused.end, when: election(n1) or election(n2) or election(n3)}

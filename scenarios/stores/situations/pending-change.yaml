@@ -13,5 +13,8 @@ timeline:
   - {at: 1010ms, ctl: "member remove ${n5.id} --command-timeout=1s", via: leader}
   - {at: 1300ms, disk: {member: followers, slow: 50ms..150ms}, for: 5s}
   - {at: 1300ms, partition: {isolate: leader}, keep: clients, for: 3s, until-recovered: true, as: cut}
-  - {when: election(leader), within: 60s, ctl: "member remove ${n4.id} --command-timeout=3s", via: leader}
+  - {when: election(leader), within: 60s, ctl: "member remove ${n4.id} --command-timeout=3s", via: leader, as: further}
   - {after: cut.end + 3s}
+reaches:
+  - {at: cut, when: voters == 5}
+  - {at: further, after: cut, when: election(leader)}

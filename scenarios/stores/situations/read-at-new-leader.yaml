@@ -11,6 +11,8 @@ probe: {put: 1s}
 timeline:
   - {at: 1s, link: leader -> followers, delay: 100ms, for: 1s}
   - {at: 1500ms, ctl: put a 1}
-  - {disk: {member: followers, slow: 100ms..250ms}, for: 6s}
+  - {disk: {member: followers, slow: 100ms..250ms}, for: 6s, as: slow}
   - {crash: leader, for: 2s, until-recovered: true, as: down}
   - {after: down.end + 1s}
+reaches:
+  - {after: down, before: slow.end, when: election(n1) or election(n2) or election(n3)}

@@ -15,3 +15,6 @@ timeline:
   - {after: cut.end + 3s, ctl: "member remove ${n1.id}"}
   - {after: 2s, power-off: [n2, n3, n4], unsynced: random, for: 10ms..500ms, as: dark}
   - {after: dark.end + 1s}
+reaches:
+  - {before: cut.end, when: voters == 4}
+  - {at: dark, when: voters == 3}

@@ -11,3 +11,5 @@ timeline:
   - {at: 1500ms, partition: {isolate: leader}, for: 2s, until-recovered: true, as: cut}
   - {at: 1500ms, power-off: followers, for: 10ms}
   - {after: cut.end + 500ms}
+reaches:
+  - {after: cut, before: cut.end, when: election(n1) or election(n2) or election(n3)}

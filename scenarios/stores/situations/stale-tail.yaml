@@ -14,3 +14,6 @@ timeline:
   - {after: return.end, partition: {isolate: leader}, keep: clients, for: 1s, until-recovered: true, as: new}
   - {after: new.end, power-off: all, unsynced: random, for: 10ms..500ms, as: dark}
   - {after: dark.end + 1s}
+reaches:
+  - {after: old, before: old.end, when: election(n1) or election(n2) or election(n3)}
+  - {after: new, before: new.end, when: election(n1) or election(n2) or election(n3)}

@@ -6,5 +6,7 @@ members: [n1, n2, n3]
 load: {name: once, clients: 4, mix: {put: 1}, values: 2KiB..8KiB, rate: 40/s, keys: {count: 100000}, timeout: 1s}
 timeline:
   - {at: 500ms, disk: {member: all, slow: 40ms, tear: 100%}, for: 1s}
-  - {at: 1200ms, power-off: all, for: 10ms}
+  - {at: 1200ms, power-off: all, for: 10ms, as: dark}
+reaches:
+  - {at: dark, after: 1100ms, when: write(n1) or write(n2) or write(n3)}
 until: 1500ms

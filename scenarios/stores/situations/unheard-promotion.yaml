@@ -16,3 +16,6 @@ timeline:
   - {power-off: n4, for: 10ms}
   - {heal: cut}
   - {after: down.end + 1s}
+reaches:
+  - {at: down, when: voters == 4}
+  - {after: down, before: down.end, when: election(n1) or election(n2) or election(n3) or election(n4)}

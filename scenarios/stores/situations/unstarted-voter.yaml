@@ -16,3 +16,6 @@ timeline:
   - {ctl: "member remove ${n4.id}"}
   - {after: 2s, partition: {isolate: leader}, for: 1s, until-recovered: true, as: last}
   - {after: last.end}
+reaches:
+  - {after: down, before: cut, when: voters == 4 and (election(n1) or election(n2) or election(n3))}
+  - {after: cut, when: voters == 3}

@@ -9,5 +9,7 @@ probe: {put: 1s}
 timeline:
   - {at: 1s, link: all <-> all, delay: 20ms..120ms, for: 10s}
   - {at: 1s, partition: {isolate: leader}, keep: clients, for: 12s, as: cut}
-  - {when: election(leader), each: true, power-off: others, unsynced: random, for: 1ms..50ms}
+  - {when: election(leader), each: true, power-off: others, unsynced: random, for: 1ms..50ms, as: dark}
+reaches:
+  - {at: dark, when: election(leader)}
 until: 13s

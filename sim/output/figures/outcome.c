@@ -297,7 +297,8 @@ static bool has_call_with_error(const struct journal *journal, int error)
 static bool omission_matters(const struct journal *journal, const struct not_done *entry)
 {
     switch (entry->kind) {
-    case NOT_DONE_RENAMED: return false;
+    case NOT_DONE_RENAMED:
+    case NOT_DONE_UNREACHED: return false;
     case NOT_DONE_NOT_DRAWN:
         return journal->s->step_count == journal->given->step_count && !journal->given->swarm;
     case NOT_DONE_LIMITED:

@@ -8,7 +8,7 @@ function(embed file symbol)
     set(embedded ${embedded} ${source} PARENT_SCOPE)
 endfunction()
 
-foreach(name still-open not-done builds new-failures tolerated slower clean-since)
+foreach(name still-open reached not-done builds new-failures tolerated slower clean-since)
     string(MAKE_C_IDENTIFIER query_${name} symbol)
     embed(${CMAKE_SOURCE_DIR}/reports/queries/${name}.sql ${symbol})
 endforeach()

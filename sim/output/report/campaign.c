@@ -20,6 +20,7 @@ static const struct query {
     const char *sql;
     const char *filter; /* clauses that select from its rows; NULL: all are shown */
 } queries[] = {{"still-open.sql", query_still_open, NULL},
+               {"reached.sql", query_reached, NULL},
                {"not-done.sql", query_not_done, NULL},
                {"builds.sql", query_builds, NULL},
                {"new-failures.sql", query_new_failures, NULL},

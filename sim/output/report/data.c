@@ -162,9 +162,10 @@ static void read_command(struct reading *g)
     struct summary *s = &g->r->sum;
     struct buf out = {.mem = g->r->mem};
     resultdb_run_command(s->path, s->scenario, (uint64_t)s->seed, &out);
-    begin(g, "SELECT knobs ->> 'platform', knobs ->> 'flags', knobs ->> 'until_ns', "
-             "knobs ->> 'server', knobs ->> 'not_done', json_remove(knobs, '$.not_done'), "
-             "knobs ->> 'env', knobs ->> 'tls' FROM run WHERE run = ? AND json_valid(knobs)");
+    begin(g,
+          "SELECT knobs ->> 'platform', knobs ->> 'flags', knobs ->> 'until_ns', "
+          "knobs ->> 'server', knobs ->> 'not_done', json_remove(knobs, '$.not_done', '$.reach'), "
+          "knobs ->> 'env', knobs ->> 'tls' FROM run WHERE run = ? AND json_valid(knobs)");
     s->server = "";
     s->not_done = "";
     while (next(g)) {

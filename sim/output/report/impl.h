@@ -421,6 +421,7 @@ void text_seconds(struct buf *out, int64_t ns);
 /* The queries of reports/queries, embedded by the build. */
 extern const char query_builds[];
 extern const char query_not_done[];
+extern const char query_reached[];
 extern const char query_new_failures[];
 extern const char query_still_open[];
 extern const char query_tolerated[];

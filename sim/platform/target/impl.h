@@ -40,6 +40,7 @@ bool need(struct checking *c, struct position at, enum ability ability);
 
 /* store_refusals.c: refuses what the driver of a store does not offer. */
 void check_for_store(struct checking *c);
+void check_predicate_for_store(struct checking *c, const struct predicate *p);
 
 /* tools.c */
 /* Appends the paths of the tools that lie beside the server, one a line. */

@@ -112,6 +112,11 @@ static uint32_t aims_seen(const struct target *target)
     return seen | (target_can(target, SEES_ELECTIONS) ? of_messages : 0);
 }
 
+static bool logs_events(const struct target *target)
+{
+    return target != NULL && (target->etcd || target->driver != NULL);
+}
+
 static void check_predicate(struct checking *c, const struct predicate *p)
 {
     if (p == NULL) {
@@ -119,6 +124,9 @@ static void check_predicate(struct checking *c, const struct predicate *p)
     }
     if (p->op == PRED_DISK_OPS) {
         need(c, p->at, CAN_FAULT_DISKS);
+    } else if (p->op == PRED_PRINTED && !who_is_instance(&p->who) && !logs_events(c->target)) {
+        refuse(c, p->at,
+               "`printed` reads the log of etcd or a store; quorated logs only its errors");
     } else if (p->op == PRED_TERM && !target_can(c->target, SEES_ELECTIONS)) {
         refuse(c, p->at, "`term`: polling shows only the term of the last applied entry");
     } else if (p->op == PRED_EVENT && (BIT(p->value) & aims_seen(c->target)) == 0) {
@@ -129,6 +137,19 @@ static void check_predicate(struct checking *c, const struct predicate *p)
     }
     check_predicate(c, p->a);
     check_predicate(c, p->b);
+}
+
+bool target_sees(const struct target *target, const struct scenario *s, const struct predicate *p,
+                 struct mem *mem)
+{
+    struct buf reasons = {.mem = mem};
+    struct checking c = {.target = target, .s = s, .out = &reasons};
+    if (!target_can(target, HAS_ETCD_API)) {
+        check_predicate_for_store(&c, p);
+    }
+    check_predicate(&c, p);
+    buf_fini(&reasons);
+    return c.found.count == 0;
 }
 
 static void check_disk(struct checking *c, const struct disk_action *disk)
@@ -445,6 +466,9 @@ struct refusals target_refusals(const struct target *target, const struct scenar
     check_serving_applications(&c);
     check_configuration(&c);
     check_tls(&c);
+    for (size_t i = 0; i < s->step_count; i++) {
+        check_predicate(&c, s->steps[i].trigger.when);
+    }
     if (target == NULL) {
         return c.found;
     }
@@ -469,7 +493,6 @@ struct refusals target_refusals(const struct target *target, const struct scenar
         }
     }
     for (size_t i = 0; i < s->step_count; i++) {
-        check_predicate(&c, s->steps[i].trigger.when);
         check_action(&c, &s->steps[i].action);
     }
     return c.found;

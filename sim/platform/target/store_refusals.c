@@ -36,7 +36,7 @@ static void check_whos(struct checking *c, const struct who_list *list)
     }
 }
 
-static void check_predicate(struct checking *c, const struct predicate *p)
+void check_predicate_for_store(struct checking *c, const struct predicate *p)
 {
     if (p == NULL) {
         return;
@@ -47,8 +47,8 @@ static void check_predicate(struct checking *c, const struct predicate *p)
     need_etcd(c, p->op == PRED_TERM || p->op == PRED_COMMIT || p->op == PRED_APPLIED, p->at,
               "a condition on terms or indexes");
     check_who(c, &p->who);
-    check_predicate(c, p->a);
-    check_predicate(c, p->b);
+    check_predicate_for_store(c, p->a);
+    check_predicate_for_store(c, p->b);
 }
 
 /* Returns how a word of the command begins. */
@@ -129,7 +129,7 @@ static void check_step(struct checking *c, const struct step *step)
 {
     const struct action *a = &step->action;
     bool of_members = !action_spares_members(a);
-    check_predicate(c, step->trigger.when);
+    check_predicate_for_store(c, step->trigger.when);
     check_flags(c, &a->flags);
     check_whos(c, &a->who);
     for (size_t i = 0; i < a->group_count; i++) {

@@ -58,6 +58,9 @@ static void after_event(struct engine_watch *watch)
         run->timeline->changed = false;
         predicates_look(run->timeline);
     }
+    if (run->s->reach_count > 0) {
+        reaches_look(run->timeline);
+    }
     if (run->journal->system->after_event != NULL) {
         run->journal->system->after_event(&run->timeline->cluster);
     }
@@ -300,6 +303,7 @@ static enum engine_end run_with_pauses(struct run *run, int64_t until_ns, uint64
  * finished, or when a failure has ended it. */
 static void end_timeline(struct run *run)
 {
+    reaches_end(run->timeline);
     if (run->journal->phase == RUN_BOOTING || run->journal->phase == RUN_OVER) {
         run->journal->end_ns =
             run->journal->zero_ns; /* the run ended in the warm-up, before the timeline began */

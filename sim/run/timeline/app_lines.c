@@ -1,4 +1,5 @@
-/* Tries the patterns of `never`, `sometimes`, `finally` and `printed` on the lines of instances. */
+/* Tries the patterns of `never`, `sometimes`, `finally` and `printed` on the lines of instances,
+ * and those of `printed` also on the logs of members. */
 #include "base/assert.h"
 #include "base/duration.h"
 #include "impl.h"
@@ -98,16 +99,23 @@ bool printed_since(struct timeline *t, const struct predicate *p, int64_t since_
     return printed_ns != NEVER_NS && printed_ns >= since_ns;
 }
 
-static void read_awaited(struct timeline *t, size_t instance, const char *line)
+static void read_awaited(struct timeline *t, uint64_t members, uint64_t instances, const char *line)
 {
     for (size_t i = 0; i < t->app_checks->awaited.count; i++) {
         struct awaited_line *awaited = &t->app_checks->awaited.items[i];
-        if ((instance_resolve(t, &awaited->predicate->who) & bit(instance)) != 0 &&
-            matches(awaited->pattern, line)) {
+        const struct who *who = &awaited->predicate->who;
+        const uint64_t meant = who_is_instance(who) ? instance_resolve(t, who) & instances
+                                                    : who_resolve(t, who) & members;
+        if (meant != 0 && matches(awaited->pattern, line)) {
             awaited->printed_ns = journal_now(t->journal);
             t->changed = true;
         }
     }
+}
+
+void printed_note_member(struct timeline *t, const struct member *m, const char *line)
+{
+    read_awaited(t, bit(m->index), 0, line);
 }
 
 /* Checks ----------------------------------------------------------------------------------------*/
@@ -216,5 +224,5 @@ void app_checks_read(struct instance *instance, const char *line)
             instances_look(t);
         }
     }
-    read_awaited(t, (size_t)(instance - t->instances), line);
+    read_awaited(t, 0, bit((size_t)(instance - t->instances)), line);
 }

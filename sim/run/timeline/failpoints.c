@@ -95,6 +95,7 @@ static void on_reached(struct failpoint_trap *reached)
     struct timeline *t = trap->timeline;
     const struct action *a = &t->s->steps[trap->step].action;
     bool crashes = a->kind == ACTION_CRASH_AT;
+    reaches_note_step(t, trap->step);
     keep_only(&t->steps[trap->step], trap);
     note_fault(trap, a);
     tell(trap, a->kind == ACTION_HOLD ? "a thread is held"
@@ -275,6 +276,17 @@ void failpoint_steps_end(struct timeline *t)
             give_up(t, i);
         } else if (t->steps[i].traps != NULL) {
             keep_only(&t->steps[i], NULL);
+        }
+    }
+}
+
+void failpoints_note_line(struct timeline *t, const struct member *m, const char *line)
+{
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        for (struct step_trap *trap = t->steps[i].traps; trap != NULL; trap = trap->next) {
+            if (trap->member == m && trap->trap.at.distinct) {
+                file_patterns_add_line(&trap->trap.patterns, line, t->mem);
+            }
         }
     }
 }

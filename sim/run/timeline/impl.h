@@ -39,6 +39,12 @@ struct machine *instance_machine(const struct timeline *t, size_t index);
 /* Lets each `printed` in the condition wait for a new line. `p` may be NULL. */
 void printed_reset(struct timeline *t, const struct predicate *p);
 bool printed_since(struct timeline *t, const struct predicate *p, int64_t since_ns);
+void printed_note_member(struct timeline *t, const struct member *m, const char *line);
+
+/* reaches.c */
+void reaches_make(struct timeline *t);
+/* To be called right before a step takes effect: when it fires, or at its failpoint. */
+void reaches_note_step(struct timeline *t, size_t index);
 
 /* app_settle.c */
 /* True if instances keep running while the cluster settles. */
@@ -161,6 +167,8 @@ uint64_t overlaps_undone(const struct timeline *t, size_t index, enum host_kind 
 void failpoints_make(struct timeline *t);
 void failpoint_step_begin(struct timeline *t, size_t index);
 void failpoint_step_end(struct timeline *t, size_t index);
+/* A new kind of line begins a phase for the failpoints with `distinct`. */
+void failpoints_note_line(struct timeline *t, const struct member *m, const char *line);
 /* To be called when the process of the member has ended. */
 void failpoint_holds_end(struct timeline *t, const struct member *m);
 

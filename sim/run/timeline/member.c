@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include "base/each.h"
+#include "base/macros.h"
 #include "cluster/tls.h"
 #include "impl.h"
 #include "journal/crash_lines.h"
@@ -215,6 +216,25 @@ static void on_ended(struct cluster *cluster, struct member *m)
     }
 }
 
+/* Of a longer line, conditions see the beginning. */
+#define LOG_LINE_MAX 4096
+
+static void on_logged(struct cluster *cluster, struct member *m, struct slice text)
+{
+    struct timeline *t = container_of(cluster, struct timeline, cluster);
+    struct buf *line = &t->notes[m->index].line;
+    while (text.len > 0 && t->journal->phase == RUN_TIMELINE) {
+        const size_t left = text.len;
+        const struct slice piece = slice_cut(&text, '\n');
+        buf_add(line, piece.ptr, MIN(piece.len, LOG_LINE_MAX - line->len));
+        if (piece.len < left) {
+            printed_note_member(t, m, buf_cstr(line));
+            failpoints_note_line(t, m, buf_cstr(line));
+            buf_clear(line);
+        }
+    }
+}
+
 void members_make(struct timeline *t)
 {
     cluster_init(&t->cluster, t->journal, t->platform, t->s->members, t->s->member_count,
@@ -223,12 +243,14 @@ void members_make(struct timeline *t)
     t->cluster.observed = timeline_observed;
     t->cluster.violated = timeline_violated;
     t->cluster.message = timeline_message;
+    t->cluster.logged = on_logged;
     t->cluster.ended = on_ended;
     t->members = t->cluster.members;
     t->member_count = t->cluster.member_count;
     for (size_t i = 0; i < t->member_count; i++) {
         t->notes[i].waiting_stop = SIZE_MAX;
         t->notes[i].waiting_exit = SIZE_MAX;
+        buf_init(&t->notes[i].line, t->mem);
     }
     learners_find_staying(t);
 }

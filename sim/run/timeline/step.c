@@ -360,6 +360,9 @@ void step_fire(struct timeline *t, size_t index)
     t->changed = t->changed || t->s->steps[index].trigger.each;
     printed_reset(t, t->s->steps[index].trigger.when);
     trace_step(t, index);
+    if (!action_has_failpoint(&t->s->steps[index].action)) {
+        reaches_note_step(t, index);
+    }
     steps_limit_standstill(t);
     if (t->s->steps[index].action.restart.kind == RESTART_NONE) {
         watch_next(t, index + 1);

@@ -25,6 +25,7 @@ struct timeline *timeline_new(struct journal *journal, struct platform *platform
     probes_make(t);
     loads_make(t);
     steps_make(t, journal->draws ? journal->step_limit : t->s->step_count);
+    reaches_make(t);
     foreign_make(t);
     sites_make(t);
     t->asks_disks = predicates_ask_disks(t);

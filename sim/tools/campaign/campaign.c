@@ -66,6 +66,7 @@ void campaign_free(struct campaign *c)
     result_fini(c);
     responses_fini(c);
     not_run_fini(c);
+    sweeps_fini(c);
     includes_fini(c);
     buf_fini(&c->lacking_failpoints);
     mem_free(c->mem, c);

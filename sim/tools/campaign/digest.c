@@ -298,6 +298,7 @@ void campaign_digest(const struct campaign *c, struct buf *out)
         situations_tell_missed(c, out);
         tables_tell_briefly(c, out);
     }
+    reach_tell(c, false, out);
     if (c->options.probes || probes_fail(c)) {
         probes_tell(c, out);
     }

@@ -254,7 +254,8 @@ static int add_path(struct campaign *c, const char *path, int depth, struct sear
 
 int files_include(struct campaign *c, const char *path, struct inclusion how, struct buf *mistakes)
 {
-    return add_path(c, path, 0, &(struct search){.how = how}, mistakes);
+    const int err = add_path(c, path, 0, &(struct search){.how = how}, mistakes);
+    return err != 0 ? err : sweeps_count(c, mistakes);
 }
 
 int campaign_add(struct campaign *c, const char *path, struct buf *mistakes)
@@ -267,7 +268,7 @@ int campaign_add(struct campaign *c, const char *path, struct buf *mistakes)
         buf_printf(mistakes, "%s: no .yaml file is in there\n", path);
         err = ERR_INVALID;
     }
-    return err;
+    return err != 0 ? err : sweeps_count(c, mistakes);
 }
 
 struct slice campaign_lacking_failpoints(const struct campaign *c)

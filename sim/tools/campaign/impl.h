@@ -7,6 +7,8 @@
  *   includes.c   the scenarios that a directory includes, and their weights
  *   order.c      the order of the runs
  *   tables.c     how many cases of each file with `rounds` have run
+ *   sweeps.c     counts the points of sweeps on the binary, and drops the cases beyond them
+ *   reach.c      how many scripted cases have reached their situation
  *   situations.c which hard situations were reached
  *   tally.c      sums by scenario and by fingerprint
  *   known.c      which entries of --known are valid, and which were used
@@ -129,7 +131,17 @@ struct part {
     struct outcome_sums outcomes;
     uint64_t steps_fired; /* bit i is set if some run reached step i */
     struct not_done_sums not_done;
-    uint64_t not_reached; /* in a table: runs whose failpoint was not reached in its time */
+    uint64_t reaches[REACHES]; /* runs with each result */
+    uint64_t not_reached;      /* in a table: runs whose failpoint was not reached in its time */
+};
+
+/* The cases of a sweep that are the same run up to their failpoint. */
+struct sweep_count {
+    char *name; /* of the file's scenario */
+    uint64_t setup;
+    size_t last_part; /* while it is counted: the case with the highest point */
+    uint64_t listed;  /* that point */
+    uint64_t points;  /* of the binary, at most `listed`; 0: not known */
 };
 
 /* One run of each round. */
@@ -293,6 +305,7 @@ struct campaign {
     char identity[17];    /* see shard_identify */
     struct responses responses;
     ARRAY(struct part) parts;
+    ARRAY(struct sweep_count) sweeps;
     ARRAY(struct round_slot) round; /* set by campaign_go, as are the next three */
     struct round_slot *first_round; /* the same slots in another order */
     size_t *turns; /* the indexes of the parts; within a table, in the order in which they run */
@@ -453,6 +466,24 @@ void tables_add_not_done(struct campaign *c, struct part *part, const char *line
 void tables_tell(const struct campaign *c, struct buf *out);
 void tables_tell_briefly(const struct campaign *c, struct buf *out);
 void tables_json(const struct campaign *c, struct json *j);
+
+/* sweeps.c */
+/* Counts the points of the sweeps that were added since the last call. Returns ERR_CANCELED after a
+ * signal. */
+int sweeps_count(struct campaign *c, struct buf *why) MUST_CHECK;
+/* Lets a campaign without parts take the counts of another one, so that both have the same cases.
+ */
+void sweeps_adopt(struct campaign *c, const struct campaign *other);
+/* Appends a warning for each sweep whose points are not known, or may be more than its cases. */
+void sweeps_warn(const struct campaign *c, struct buf *out);
+void sweeps_json(const struct campaign *c, struct json *j);
+void sweeps_fini(struct campaign *c);
+
+/* reach.c */
+/* Appends the share that was reached, and the cases that were not: a few, or with `lists_all` all.
+ */
+void reach_tell(const struct campaign *c, bool lists_all, struct buf *out);
+void reach_json(const struct campaign *c, struct json *j);
 
 /* situations.c */
 void situations_add(struct campaign *c, const struct situations *reached);

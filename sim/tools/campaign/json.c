@@ -143,6 +143,8 @@ void campaign_json(const struct campaign *c, struct buf *out)
     focus_json(c, &j);
     situations_json(c, &j);
     tables_json(c, &j);
+    sweeps_json(c, &j);
+    reach_json(c, &j);
     goals_json(c, &j);
     functions_json(c, &j);
     if (c->baseline != NULL) {

@@ -440,6 +440,7 @@ void campaign_tell(const struct campaign *c, bool verbose, struct buf *out)
     goals_tell(c, verbose, out);
     situations_tell(c, verbose, out);
     tables_tell(c, out);
+    reach_tell(c, verbose, out);
     functions_tell(c, verbose, out);
     if (c->options.rules) {
         rule_sums_write(&c->rules, out);

@@ -173,6 +173,7 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, 
     part->verdicts[sum->verdict]++;
     part->wall_ns += sum->wall_ns;
     part->slowest_ns = sum->wall_ns > part->slowest_ns ? sum->wall_ns : part->slowest_ns;
+    part->reaches[sum->reach]++;
     part->steps_fired |= sum->steps_fired;
     tables_add_not_done(c, part, sum->not_done);
     outcome_sums_add(&part->outcomes, &o->outcome, NULL, number_seed(c, number));

@@ -1,4 +1,4 @@
-"""Sweeps, the relay, and tables in a campaign: sweeps.py QUORATE [TEST]."""
+"""Sweeps, the relay, `reaches`, and tables in a campaign: sweeps.py QUORATE [TEST]."""
 import contextlib
 import json
 import os
@@ -12,6 +12,7 @@ import time
 import unittest
 
 QUORATE = os.path.abspath(sys.argv.pop(1))
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 ETCD, STORE = "--on=sim:etcd", "--on=sim:store=./driver"
 INVALID, UNDECIDED = 2, 6
 FAST = "boot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false}\n"
@@ -208,7 +209,93 @@ class Relay(Case):
             self.assertIn("s.yaml:5:20: `relay` takes the name of one voter", said)
 
 
+class Reaches(Case):
+    """The leader is paused for too short a time in the case `short`."""
+    PAUSE = """leader: n1
+vary: {length: {short: {time: 50ms}, long: {time: 5s}}}
+timeline: [{at: 1s, pause: n1, for: "${time}", as: paused}, {at: 7s, crash: leader, for: 10ms, as: crash}]
+until: 12s
+"""
+    SUCCESSOR = "{after: paused, before: paused.end, when: election(n2) or election(n3)}"
+
+    def file(self, *items):
+        return self.scenario(self.PAUSE + "reaches:" + "".join(f"\n  - {item}" for item in items))
+
+    def reach(self, case, *items, options=()):
+        return self.quorate("run", self.file(*items), f"--case={case}", "--json", *options)["reach"]
+
+    def test_an_event_counts_only_in_its_interval(self):
+        self.assertEqual(self.reach("long", self.SUCCESSOR), "reached")
+        self.assertEqual(self.reach("short", self.SUCCESSOR), "not-reached")
+        self.assertEqual(self.reach("short", "election(n1) or election(n2) or election(n3)"), "reached")
+        self.assertEqual(self.reach("long", "{after: paused.end, before: 6900ms, when: election(n2) or election(n3)}"), "not-reached")
+
+    def test_at_looks_before_the_step_takes_effect(self):
+        self.assertEqual(self.reach("short", "{at: crash, when: running(n1)}"), "reached")
+        self.assertEqual(self.reach("long", "{at: crash, when: leader == n1}"), "not-reached")
+
+    def test_every_item_of_the_case_is_needed(self):
+        self.assertEqual(self.reach("long", self.SUCCESSOR, "voters == 4"), "not-reached")
+        self.assertEqual(self.reach("long", self.SUCCESSOR, "{if: length == short, when: voters == 4}"), "reached")
+
+    def test_what_a_run_cannot_show_is_unchecked(self):
+        self.assertEqual(self.reach("long", self.SUCCESSOR, 'printed(n1, "elected")'), "unchecked")
+        self.assertEqual(self.reach("short", self.SUCCESSOR, 'printed(n1, "elected")'), "not-reached")
+        self.assertEqual(self.reach("long", self.SUCCESSOR, options=["--until=500ms"]), "unchecked")
+        waits = self.scenario("""timeline: [{when: 'printed(n1, "elected")'}]""")
+        self.assertIn("reads the log of etcd or a store", self.quorate("run", waits, code=INVALID))
+
+    def test_a_miss_is_shown_and_changes_nothing_else(self):
+        plain = self.quorate("run", self.scenario(self.PAUSE), "--case=short", "--json")
+        missed = self.quorate("run", self.file(self.SUCCESSOR), "--case=short", "--json")
+        self.assertNotIn("reach", plain)
+        for key in "verdict", "trace_hash", "outcome":
+            self.assertEqual(missed[key], plain[key])
+        for options in [], ["--brief"], ["--verbose"]:
+            self.assertRegex(self.quorate("run", "s.yaml", "--case=short", *options), r"reached +NO.*\n +line 9: never seen: election")
+
+    def test_a_campaign_gives_the_share(self):
+        words = "campaign", self.file(self.SUCCESSOR), "--seeds=1..2", "--jobs=1"
+        for form in "--brief", "--verbose":
+            self.assertIn("1 of 2 scripted cases (50%), in 2 of 4 runs\n  not reached: s.short\n", self.quorate(*words, form))
+        self.assertEqual(self.quorate(*words, "--db=r.db", "--json")["reach"], {
+            "cases": 2, "cases_reached": 1, "cases_unchecked": 0, "runs": 4, "runs_reached": 2, "not_reached": ["s.short"]})
+        with contextlib.closing(sqlite3.connect("r.db")) as db:
+            self.assertEqual(db.execute((ROOT / "reports/queries/reached.sql").read_text()).fetchall(), [("built-in", 2, 1, 50, 4, 2)])
+
+    def test_errors_name_the_key(self):
+        for item, message in [("{after: paused}", "needs `when` or `at`"), ("{at: 1s}", "takes the label of a step"),
+                              ("{at: failpoint}", "needs `failpoints`"), ("{at: pause}", '"paused"'),
+                              ("{before: crash - 1s, when: voters == 3}", "cannot subtract")]:
+            self.assertIn(message, self.quorate("run", self.file(item), "--case=long", code=INVALID))
+        self.assertIn("names a range", self.quorate("run", self.scenario(self.PAUSE + "sweep: length"), code=INVALID))
+        unswept = self.scenario("vary: {point: 1..3}\nsweep: point\ntimeline: [{at: 1s}]")
+        self.assertIn("needs `nth", self.quorate("run", unswept, code=INVALID))
+
+    def test_every_scripted_scenario_of_the_searches_names_its_event(self):
+        for directory in "raft", "hunt", "races", "store-sweeps", "stores/situations":
+            for path in (ROOT / "scenarios" / directory).rglob("*.yaml"):
+                text = path.read_text()
+                is_random = re.search(r"storm|walk|swarm|drills|aged", path.name) or "\napps:" in text
+                if "\ntimeline:" in text and not is_random:
+                    self.assertIn("\nreaches:", text, path)
+
+
 class Etcd(Case):
+    def test_the_sweep_of_a_compaction_interrupts_it(self):
+        listed = self.quorate("campaign", "raft-sweep-compaction", ETCD, "--seeds=1..1", "--list")
+        points = len(re.findall(r"--case crash-\d+", listed))
+        self.assertIn(points, range(10, 32))  # three commits, and fewer than the file lists
+        # The commit that finishes the compaction has the last four points.
+        said = self.quorate("run", "raft-sweep-compaction", f"--case=crash-{points - 3}", "--trace", "--until=1500ms", ETCD)
+        self.assertIn("resume scheduled compaction", said)
+        self.assertRegex(said, r"reached +write\(n3\)")  # also of a follower that has never campaigned
+
+    def test_a_second_snapshot_arrives_while_the_first_is_installed(self):
+        done = self.quorate("campaign", "etcd-second-snapshot-panics", ETCD, "--seeds=1..1", "--jobs=1", "--known=etcd-bugs", "--json")
+        self.assertEqual([failure["bug"]["name"] for failure in done["failures"]], ["second-snapshot-panics"])
+        self.assertEqual(self.quorate("run", "raft-sweep-receiver", "--case=resend-1", "--json", ETCD)["reach"], "reached")
+
     def test_a_step_with_a_time_limit_gives_up_without_a_failure(self):
         steps = "timeline: [{crash: {member: n1, op: mkdir%s}, for: 10ms, as: fault}, {after: fault.end, ctl: put a 1, expect: ok}]"
         self.assertIn("was not reached in its time", self.quorate("run", self.scenario(FAST + steps % ", within: 1s", 1), ETCD))
@@ -228,7 +315,7 @@ timeline: [{at: 0s, crash: {member: n1, op: write, file: "${file}", within: 1s},
         self.assertRegex(summary("[wall, wal]"), "2 have run, 1 without their fault.*\n(?!warning)")
 
     def test_the_sweep_of_a_snapshot_interrupts_its_installation(self):
-        said = self.quorate("run", "raft-sweep-receiver", "--case=crash-6", "--verbose", ETCD)
+        said = self.quorate("run", "raft-sweep-receiver", "--case=crash-2", "--verbose", ETCD)
         self.assertRegex(said, r"n3 +crashes before \w+ of\s+\S*member/snap/(tmp|\w+\.snap)")
 
     def test_a_step_overlaps_each_call_and_the_relay_follows(self):
@@ -288,6 +375,23 @@ class Stores(Case):
         file = self.scenario("timeline: [{at: 0s, ctl: put a 0123456789, as: put}]", 1)
         said = self.quorate("sweep", file, STORE, "--member=n1", "--step=put", "--distinct", "-o", "sweep.yaml", "--jobs=1")
         self.assertIn("n1 makes 4 distinct calls", said)  # create, the first write, a further one, and rename
+
+    def test_a_campaign_counts_the_points_of_a_sweep(self):
+        def campaign(points, file, *options):
+            self.scenario(f"""vary: {{point: {points}}}
+sweep: point
+timeline:
+  - {{at: 10ms, ctl: put a 012}}
+  - {{at: 0s, pause: {{member: n1, op: any, file: {file}, nth: "${{point}}", within: 1s}}, for: 1ms, as: held}}
+reaches: [{{at: held}}]""", 1)
+            return self.quorate("campaign", "s.yaml", STORE, "--seeds=1..1", "--jobs=1", *options)
+        pathlib.Path("other").write_text(DRIVER.replace('for character in request["value"]', 'for character in [request["value"]]'))
+        os.chmod("other", 0o755)  # the baseline has fewer points, and gets the same cases
+        done = campaign("4..9", "data/", "--json", "--baseline=sim:store=./other")
+        self.assertEqual(done["sweeps"], [{"name": "s", "points": 5, "listed": 9}])  # create, three writes, and rename
+        self.assertEqual((done["runs"], done["reach"]["cases_reached"]), (2, 2))
+        self.assertIn("may have more than its 2 points", campaign("2..2", "data/"))
+        self.assertRegex(campaign("1..2", "absent"), r"0 of 2 scripted cases[^$]*passed no point")
 
 
 if __name__ == "__main__":

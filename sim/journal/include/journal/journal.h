@@ -111,6 +111,7 @@ struct journal {
     const struct scenario *given; /* before anything was drawn or left out */
     struct run_options options;
     struct situations situations;
+    enum reach reach;
     struct run_drawn drawn;
     bool draws;          /* true if the nemesis may add steps */
     size_t step_limit;   /* with `draws`: the number of steps that the scenario has room for */

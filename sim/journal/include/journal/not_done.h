@@ -15,6 +15,7 @@ enum not_done_kind {
     NOT_DONE_LIMITED,   /* held back by a limit that the manual describes, as the disk budget */
     NOT_DONE_NO_MEMBER, /* a fault that matched no member */
     NOT_DONE_NO_EFFECT, /* a fault that was in force and never struck */
+    NOT_DONE_UNREACHED, /* an event of `reaches` that has not happened */
     NOT_DONE_SKIPPED    /* any other written step; it makes the run undecided */
 };
 

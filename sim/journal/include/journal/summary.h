@@ -133,6 +133,18 @@ struct evidence {
     uint32_t chances;
 };
 
+/* Whether the events of `reaches` have happened. */
+enum reach {
+    REACH_UNNAMED, /* the scenario has none */
+    REACH_SEEN,
+    REACH_UNCHECKED, /* the platform does not show one of them, or an option has ended the run */
+    REACH_MISSED,
+    REACHES
+};
+
+/* Returns its name in JSON and results files; NULL for REACH_UNNAMED. */
+const char *reach_name(enum reach reach);
+
 /* What the seed has drawn with `swarm` and `configuration`. */
 struct run_drawn {
     enum focus_kind focus; /* FOCUS_NONE: there is no swarm, and `text` is NULL */
@@ -195,6 +207,7 @@ struct run_summary {
     bool has_unfinished_step; /* a step has failed because the timeline ended before it */
     struct rule_tally tally;
     struct situations situations;
+    enum reach reach;
 };
 
 static inline struct run_failure run_worst_failure(const struct run_summary *sum)

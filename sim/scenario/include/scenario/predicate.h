@@ -20,7 +20,7 @@ enum predicate_op {
     PRED_RUNNING, /* true if all members of `who` run */
     PRED_JOINED,  /* true if all members of `who` follow the leader, have caught up and serve */
     PRED_READY,   /* true if all instances of `who` run and have said that they are ready */
-    PRED_PRINTED, /* true if an instance of `who` has printed `pattern` while the step waited */
+    PRED_PRINTED, /* true if one of `who` has printed `pattern` while the step waited */
     PRED_PENDING, /* true if a running member has not applied the newest configuration */
     /* true if the event `value` (enum nemesis_aim) of the member `who` has happened since the step
      * began to wait */

@@ -25,6 +25,7 @@
 #include "scenario/focus.h"
 #include "scenario/load.h"
 #include "scenario/nemesis.h"
+#include "scenario/reaches.h"
 #include "scenario/step.h"
 #include "scenario/value.h"
 
@@ -164,6 +165,7 @@ struct scenario {
     struct walk_spec walk;
     uint64_t weight; /* its seeds in each round of a campaign with a time limit; 0: one */
     struct rounds_spec rounds;
+    struct sweep_spec sweep;
     struct nemesis_plan plan;
     /* true: the seed leaves out some kinds of faults, and draws latencies and requests */
     bool swarm;
@@ -204,6 +206,8 @@ struct scenario {
     size_t interval_count;
     struct end_expect *ends;
     size_t end_count;
+    struct reach_spec *reaches;
+    size_t reach_count;
 };
 
 static inline bool scenario_is_consensus_swarm(const struct scenario *s)

@@ -80,6 +80,9 @@ size_t target_app_refusals(const struct app_commands *commands, const struct sce
  * that the action names. Only a run shows which binaries a driver or a script starts. */
 bool target_lacks_failpoint(const char *const *paths, size_t count, const struct action *a,
                             struct buf *why);
+/* True if the platform shows all that the condition asks. The condition may be NULL. */
+bool target_sees(const struct target *target, const struct scenario *s, const struct predicate *p,
+                 struct mem *mem);
 /* True if a word of a command may name a file outside of its working directory. */
 bool target_path_leads_outside(const char *word);
 /* Removes the kinds of random faults that cannot be done. Appends their names to `removed`. */

@@ -178,6 +178,8 @@ struct cluster {
     /* Called with each Raft message that stock etcd sends or receives. May be NULL. */
     void (*message)(struct cluster *cluster, struct member *m, const struct etcd_message *message,
                     bool sent);
+    /* Called with each piece of a member's log. May be NULL. */
+    void (*logged)(struct cluster *cluster, struct member *m, struct slice text);
     /* Called when a member's process has ended, for any reason. */
     void (*ended)(struct cluster *cluster, struct member *m);
     /* True after a change of processes, configurations, epochs, links or disks. This module sets it

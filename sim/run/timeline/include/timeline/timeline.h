@@ -104,6 +104,7 @@ struct member_actions {
     int64_t event_ns[AIMS]; /* when the member last had each of these events; 0: never */
     size_t waiting_stop; /* index of the step that waits for the member to stop; SIZE_MAX: none */
     size_t waiting_exit;
+    struct buf line; /* the unfinished one of its log */
 };
 
 /* Where a member stands in Raft, across its restarts. It only times faults and counts situations.
@@ -206,6 +207,7 @@ struct timeline {
     struct app_process *application; /* the command after `--`; NULL: it has not started */
     bool awaits_application;
     bool failpoints_ended;
+    enum reach *reaches; /* for each item of `reaches` */
 };
 
 /* warm_up.c */
@@ -280,6 +282,12 @@ void lost_responses_withdraw(struct timeline *t);
 /* not_done.c */
 /* To be called at the end of the timeline. */
 void steps_list_not_done(struct timeline *t);
+
+/* reaches.c */
+/* To be called after each event. */
+void reaches_look(struct timeline *t);
+/* Records whether the run has reached its situation. To be called at the end of the timeline. */
+void reaches_end(struct timeline *t);
 
 /* command_result.c */
 /* Records which services the commands are waiting for at the end of the timeline. */

@@ -28,7 +28,7 @@ struct failpoint {
     enum file_op op;
     const char *file;  /* a part of the path; NULL: any */
     uint64_t nth;      /* which pass is meant, from 1 */
-    bool distinct;     /* `nth` counts only file operations with a new pattern */
+    bool distinct;     /* `nth` skips the rounds of loops; see struct file_patterns */
     int64_t within_ns; /* it is disarmed after this time, which is no error; 0: never */
 };
 
@@ -42,16 +42,28 @@ static inline bool failpoint_is_optional(const struct failpoint *at)
 /* The text in a run's `not_done` list for a failpoint that `within` has disarmed. */
 #define FAILPOINT_NOT_REACHED "was not reached in its time"
 
-/* The patterns of the file operations that a trap has seen. A pattern is an operation and the one
- * before it, with their paths but without the numbers and random parts of those. */
-struct file_patterns {
-    ARRAY(uint64_t) seen;
-    uint64_t last;
+/* What a trap has seen of the files whose paths differ only in numbers and random parts. */
+struct file_history {
+    uint64_t shape;
+    uint32_t ops;                       /* a set of enum file_op */
+    uint32_t repeated_ops;              /* those that have come twice in a row */
+    enum file_op last;                  /* FILE_OP_ANY: none since the last new line of the log */
+    uint8_t passes[FILE_OPS][FILE_OPS]; /* in this phase, by the previous and the present call */
 };
 
-/* Adds an operation. Returns true if its pattern is new. */
+/* Tells the steps of a long operation from the rounds of its loops. A pattern is a file operation
+ * and the previous one on that file. It counts twice in each phase, because a database writes and
+ * syncs twice in one commit. A phase begins with each new kind of file operation or log line. */
+struct file_patterns {
+    ARRAY(struct file_history) files;
+    ARRAY(uint64_t) lines;
+};
+
+/* Adds an operation. Returns true if it counts. */
 bool file_patterns_add(struct file_patterns *patterns, enum file_op op, const char *path,
                        struct mem *mem);
+/* Adds a line that the process has logged. */
+void file_patterns_add_line(struct file_patterns *patterns, const char *line, struct mem *mem);
 
 /* Appends "in mvcc.(*store).restore", "at lock 2 in ..." or "before rename of wal", and the pass.
  */

@@ -8,7 +8,8 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import trials
-from trials import CRASH, NO_WAY_BACK, NO_WAY_THERE, PARTITION, PAUSE, POWER_OFF, RATE, RESET, Trial, loss
+from trials import (BLACK_HOLE, CLOSED_PORT, CRASH, FORGOTTEN, NO_WAY_BACK, NO_WAY_THERE, PARTITION, PAUSE,
+                    PORT_OF_REPLIES, POWER_OFF, RATE, REJECT, REJECT_REPLIES, RESET, Trial, loss)
 
 Case = unittest.TestCase
 SILENT = range(2)  # an exchange may have been under way
@@ -47,6 +48,15 @@ TRIALS = {
     "light loss of handshakes": (Trial("connect", loss(5), 3), Expected(GOES_ON)),
     "limited rate": (Trial("bulk", RATE, 3), Expected(GOES_ON)),
     "reset": (Trial("echo", RESET, 2), Expected(SILENT, names("ECONNRESET"))),
+    "closed port": (Trial("echo", CLOSED_PORT, 2), Expected(SILENT)),
+    "replies have another port": (Trial("echo", PORT_OF_REPLIES, 2), Expected(GOES_ON)),
+    "black hole": (Trial("bulk", BLACK_HOLE, 2), Expected(SILENT)),
+    "small packets pass a black hole": (Trial("echo", BLACK_HOLE, 2), Expected(GOES_ON)),
+    "forgotten connection": (Trial("echo", FORGOTTEN, 2), Expected(SILENT)),
+    "a new connection replaces it": (Trial("echo user-timeout", FORGOTTEN, 3), Expected(GOES_ON, names("ETIMEDOUT"), quiet=1)),
+    "ICMP refuses a connect": (Trial("dial", REJECT, 2), Expected(SILENT, names("ECONNREFUSED"))),
+    "ICMP breaks no connection": (Trial("echo", REJECT, 2), Expected(SILENT)),
+    "only the sender is reset": (Trial("echo", REJECT_REPLIES, 2), Expected(SILENT, later_errors=names("ECONNRESET"))),
     "user timeout": (Trial("echo user-timeout", PARTITION, 3), Expected(SILENT, names("ETIMEDOUT"), quiet=1)),
     "keepalive": (Trial("idle keepalive two-probes", PARTITION, 5), Expected(SILENT, names("ETIMEDOUT"), quiet=1.5)),
     "crash": (Trial("echo", CRASH, 2), Expected(SILENT, names("ECONNRESET ECONNREFUSED"))),

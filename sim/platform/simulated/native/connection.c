@@ -179,12 +179,39 @@ static void answer_queries(struct env_timer *timer)
 
 /* Sending -------------------------------------------------------------------------------------- */
 
-/* Credit costs the stub a turn, so it is given rarely. */
+static void let_stub_write(struct connection *connection, size_t room)
+{
+    size_t uncredited = STUB_SOCKET_BYTES - MIN(room, STUB_SOCKET_BYTES);
+    if (uncredited != connection->uncredited) {
+        post(connection, STUB_CREDIT, 0)->args[1] =
+            (int64_t)connection->uncredited - (int64_t)uncredited;
+        connection->uncredited = uncredited;
+    }
+}
+
+/* Credit costs the stub a turn, so it is given only when it at least doubles the stub's room. */
 static void give_credit(struct connection *connection)
 {
-    if (connection->uncredited >= STUB_SOCKET_BYTES / 2 && connection->id != 0) {
-        post(connection, STUB_CREDIT, 0)->args[1] = (int64_t)connection->uncredited;
-        connection->uncredited = 0;
+    size_t room = MIN(net_send_room(node_stream_end(&connection->stream)), STUB_SOCKET_BYTES);
+    size_t left = STUB_SOCKET_BYTES - MIN(connection->uncredited, STUB_SOCKET_BYTES);
+    if (connection->id != 0 && room > 0 && room >= 2 * left &&
+        env_stream_queued(connection->native->env, &connection->stream) <= SEND_BUFFER_BYTES) {
+        let_stub_write(connection, room);
+    }
+}
+
+void connection_limit_writes(struct connection *connection)
+{
+    if (connection->id == 0 || connection->error != 0 || connection->is_local) {
+        return;
+    }
+    size_t room = net_send_room(node_stream_end(&connection->stream));
+    bool was_limited = connection->is_limited;
+    connection->is_limited = room != NET_ANY_ROOM;
+    if (room < STUB_SOCKET_BYTES - MIN(connection->uncredited, STUB_SOCKET_BYTES)) {
+        let_stub_write(connection, room);
+    } else if (was_limited) {
+        give_credit(connection);
     }
 }
 
@@ -204,9 +231,7 @@ void connection_write(struct connection *connection, struct slice bytes)
     if (connection->error == 0) {
         env_stream_write(env, &connection->stream, bytes);
         connection->uncredited += bytes.len;
-        if (env_stream_queued(env, &connection->stream) <= SEND_BUFFER_BYTES) {
-            give_credit(connection);
-        }
+        give_credit(connection);
     }
 }
 
@@ -255,6 +280,7 @@ static void on_opened(struct env_stream *stream, int status)
         struct connection *connection = stream->data;
         connection->tapped.number = net_connection_number(node_stream_end(stream));
         post(connection, STUB_OPENED, 0);
+        connection_limit_writes(connection);
     }
 }
 
@@ -294,6 +320,7 @@ void connection_adopt(struct connection *connection, int64_t id)
     list_push_back(&native->connections, &connection->link);
     map_put(&native->sockets, (uint64_t)id, connection);
     if (connection->tapped.accepted) {
+        connection_limit_writes(connection);
         connection_pass_on(connection);
     }
 }

@@ -54,8 +54,9 @@ struct native {
     struct map sockets; /* the connections, by the IDs of their sockets */
     struct map listeners;
     struct list connections;
-    ARRAY(char *) names;   /* of hosts, for which addresses.c has made up addresses */
-    native_reader *reader; /* see native_open_pipes; NULL: none */
+    uint64_t fault_changes; /* net_fault_changes at the last turn */
+    ARRAY(char *) names;    /* of hosts, for which addresses.c has made up addresses */
+    native_reader *reader;  /* see native_open_pipes; NULL: none */
     void *reader_data;
     bool keeps_input_open;
     uint64_t variable_address; /* see native_set_variable; 0: none */
@@ -159,6 +160,8 @@ void printing_end(struct native *native);
 void reports_receive(struct native *native, const struct stub_message *message);
 
 /* sockets.c */
+/* Adapts the send buffers to the faults of links. To be called before each turn. */
+void sockets_note_faults(struct native *native);
 void sockets_receive(struct native *native, const struct stub_message *message);
 /* Tells the tap that all connections have ended. */
 void sockets_drop(struct native *native);

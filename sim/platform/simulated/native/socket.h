@@ -31,7 +31,8 @@ struct connection {
     bool has_eof;      /* which the stub has yet to learn */
     int error;         /* a negative errno with which the stream has failed; 0: none */
     bool told_error;   /* to the stub */
-    size_t uncredited; /* bytes written since the last STUB_CREDIT */
+    size_t uncredited; /* the part of STUB_SOCKET_BYTES that the stub may not write */
+    bool is_limited;   /* by net_send_room */
 };
 
 struct connection *connection_new(struct native *native);
@@ -40,6 +41,8 @@ void connection_adopt(struct connection *connection, int64_t id);
 /* `args` are those of STUB_CONNECT. */
 void connection_open(struct connection *connection, const int64_t *args);
 void connection_write(struct connection *connection, struct slice bytes);
+/* Tells the stub the room in the send buffer, if faults of links limit it or have limited it. */
+void connection_limit_writes(struct connection *connection);
 /* The program has read `len` bytes. */
 void connection_read(struct connection *connection, size_t len);
 /* The program sends no more. */

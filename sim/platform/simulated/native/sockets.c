@@ -125,6 +125,17 @@ static void use_connection(struct connection *connection, const struct stub_mess
     }
 }
 
+void sockets_note_faults(struct native *native)
+{
+    uint64_t changes = net_fault_changes(world_net(host_world(node_host(native->node))));
+    if (changes != native->fault_changes) {
+        native->fault_changes = changes;
+        list_each (it, &native->connections) {
+            connection_limit_writes(container_of(it, struct connection, link));
+        }
+    }
+}
+
 void sockets_receive(struct native *native, const struct stub_message *message)
 {
     const int64_t *args = message->args;

@@ -165,6 +165,7 @@ static void run_stub(struct native *native, int64_t now_ns)
     if (native->program->user_files != NULL) {
         native_files_post_holes(native);
     }
+    sockets_note_faults(native);
     fill_inbox(native);
     struct turn *turn = turn_enter(NULL);
     int error = 0;

@@ -58,14 +58,20 @@ struct net_end *end_peer(struct net_end *end)
     return end == &end->conn->end[0] ? &end->conn->end[1] : &end->conn->end[0];
 }
 
-bool end_is_gone(const struct net_end *end)
+/* True if the peer knows nothing of the failure of this end, so that it sends on. */
+static bool fails_alone(const struct net_end *end)
 {
-    return end->closed || (end->broken && end->err == ERR_TIMEOUT);
+    return end->err == ERR_TIMEOUT || end->is_reset_alone;
 }
 
-static struct link *link_to(struct net_end *end)
+bool end_has_failed_alone(const struct net_end *end)
 {
-    return end_peer(end)->out.link;
+    return end->broken && fails_alone(end);
+}
+
+bool end_is_gone(const struct net_end *end)
+{
+    return end->closed || end_has_failed_alone(end);
 }
 
 /* Breaking connections. */
@@ -77,8 +83,10 @@ static void fail_event(struct engine_event *event)
     end->broken = true;
     end->open = false;
     pipe_clear(&end->out, true);
-    if (end->err != ERR_TIMEOUT) { /* of which the peer knows nothing, so that it sends on */
+    if (!fails_alone(end)) {
         pipe_clear(&end_peer(end)->out, true);
+    } else if (end->is_reset_alone) {
+        wait_note_reset(end);
     }
     engine_cancel(conn->net->engine, &end->drained);
     engine_digest(conn->net->engine, (uint64_t)(uint32_t)end->err);
@@ -115,8 +123,9 @@ static void fail_at(struct net_end *end, int err, int64_t at_ns)
 
 void end_fail_later(struct net_end *end, int err)
 {
-    struct link *link = link_to(end);
-    if (link != NULL && link_is_open(link) && !link_drops_all(link)) {
+    const struct pipe *pipe = &end_peer(end)->out;
+    struct link *link = pipe->link;
+    if (link != NULL && link_is_open(link) && !pipe_drops_all(pipe, 0)) {
         fail_at(end, err, end->conn->net->engine->now_ns + link_latency(link));
     }
 }
@@ -124,6 +133,16 @@ void end_fail_later(struct net_end *end, int err)
 void end_time_out(struct net_end *end)
 {
     fail_at(end, ERR_TIMEOUT, end->conn->net->engine->now_ns);
+}
+
+void end_reset_alone(struct net_end *end)
+{
+    if (end->broken || engine_is_set(&end->failed)) {
+        return;
+    }
+    int64_t round_trip_ns = link_latency(end->out.link) + link_latency(end_peer(end)->out.link);
+    end->is_reset_alone = true;
+    fail_at(end, ERR_CONN_RESET, end->conn->net->engine->now_ns + round_trip_ns);
 }
 
 void conn_reset(struct conn *conn)
@@ -183,7 +202,7 @@ void net_close(struct net_end *end)
             end_fail_later(peer, ERR_CONN_CLOSED);
         } else if (pipe_has_unread(&peer->out)) {
             pipe_clear(&end->out, true);
-            if (link_passes(end->out.link)) {
+            if (packet_passes(&end->out, 0)) {
                 end_fail_later(peer, ERR_CONN_RESET);
             } else {
                 pipe_resume_reading(&peer->out); /* so that its packets get further resets */
@@ -389,6 +408,7 @@ static void complete_handshake(struct conn *conn, struct net_listener *listener)
     end->reading = true;
     end->closed = false;
     conn->answered = true;
+    conn->end[0].out.flow.established = end->out.flow.established = ++net->established;
     conn->end[0].out.arrival.node = listener->node;
     conn->listener = listener;
     list_push_back(&listener->waiting, &conn->waiting);
@@ -412,14 +432,37 @@ static void repeat_answer_later(struct conn *conn)
     }
 }
 
+/* Sends the answer to a SYN, and returns true if it passes. A NULL listener refuses the connection.
+ * The listening side forgets a connection whose answer is rejected. */
+static bool try_answer(struct conn *conn, struct net_listener *listener)
+{
+    enum packet_fate fate = packet_send(&conn->end[1].out, 0);
+    if (fate == PACKET_PASSES) {
+        complete_handshake(conn, listener);
+    } else if (fate == PACKET_DROPPED && listener != NULL) {
+        repeat_answer_later(conn);
+    }
+    return fate == PACKET_PASSES;
+}
+
+/* Ends a handshake whose SYN a fault has rejected. No fault of the link back hits that answer. */
+static void refuse_syn(struct conn *conn)
+{
+    struct engine *engine = conn->net->engine;
+    engine_cancel(engine, &conn->syn_ack);
+    wait_end(&conn->end[0].out);
+    if (!conn->end[0].closed) {
+        open_later(&conn->end[0], ERR_CONN_REFUSED,
+                   engine->now_ns + link_latency(conn->end[1].out.link));
+    }
+}
+
 static void syn_ack_event(struct engine_event *event)
 {
     struct conn *conn = container_of(event, struct conn, syn_ack);
     struct net_listener *listener = find_listener(conn->net, conn);
-    if (listener != NULL && link_passes(conn->end[1].out.link)) {
-        complete_handshake(conn, listener);
-    } else if (listener != NULL) {
-        repeat_answer_later(conn);
+    if (listener != NULL) {
+        (void)try_answer(conn, listener);
     }
 }
 
@@ -433,16 +476,14 @@ static void syn_event(struct engine_event *event)
         link_wait(pipe->link, &conn->waiter);
         return;
     }
-    if (link_passes(pipe->link)) {
-        struct net_listener *listener =
-            pipe->link->refusing > 0 ? NULL : find_listener(conn->net, conn);
-        if (link_passes(conn->end[1].out.link)) {
-            complete_handshake(conn, listener);
-            return;
-        }
-        if (listener != NULL) {
-            repeat_answer_later(conn);
-        }
+    enum packet_fate fate = packet_send(pipe, 0);
+    if (fate == PACKET_REJECTED) {
+        refuse_syn(conn);
+        return;
+    }
+    if (fate == PACKET_PASSES &&
+        try_answer(conn, pipe->link->refusing > 0 ? NULL : find_listener(conn->net, conn))) {
+        return;
     }
     wait_note_loss(pipe);
     syn_later(conn, tcp_syn_retry_ns(conn->net->engine->now_ns, conn->syn_retries++));
@@ -496,6 +537,7 @@ struct net_end *net_connect(struct net *net, uint32_t machine, uint32_t node, co
     conn->end[1].closed = true; /* the listening side counts as closed until a listener is found */
     pipe_init(&end->out, end, &conn->end[1]);
     pipe_init(&conn->end[1].out, &conn->end[1], end);
+    end->out.flow.port = port;
     if (to != 0) {
         struct link *link = end->out.link;
         syn_later(conn, known_ns + link_latency(link));

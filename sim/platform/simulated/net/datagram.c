@@ -10,6 +10,7 @@ struct flight {
     struct list in_net;
     struct engine_event event;
     struct link *link;
+    struct passage passage;
     struct net_datagram datagram;
     uint8_t bytes[];
 };
@@ -17,6 +18,17 @@ struct flight {
 static struct machine *goal_of(const struct link *link)
 {
     return &link->net->machines[link->to];
+}
+
+static struct flow flow_of(const struct net_datagram *datagram)
+{
+    return (struct flow){.port = datagram->is_refusal ? 0 : datagram->to_port, .is_datagram = true};
+}
+
+static struct net_datagram refusal_of(const struct net_datagram *sent)
+{
+    return (struct net_datagram){
+        sent->to_address, sent->from_address, sent->to_port, sent->from_port, true, slice_str("")};
 }
 
 static void flight_free(struct flight *flight)
@@ -55,23 +67,24 @@ static void arrive(struct engine_event *event)
         return;
     }
     if (link_is_open(link) && !sent->is_refusal) {
-        const struct net_datagram refusal = {
-            sent->to_address, sent->from_address, sent->to_port, sent->from_port, true,
-            slice_str("")};
+        const struct net_datagram refusal = refusal_of(sent);
         net_send_datagram(link->net, link->to, link->from, &refusal);
     }
     flight_free(flight);
 }
 
-static void launch(struct link *link, const struct net_datagram *datagram, int64_t arrive_ns)
+static void launch(struct link *link, const struct net_datagram *datagram, int64_t leaves_ns,
+                   int64_t arrive_ns)
 {
     size_t size = sizeof(struct flight) + datagram->bytes.len;
     if (goal_of(link)->datagram_bytes + size > PENDING_BYTES_MAX) {
         return;
     }
     struct flight *flight = mem_alloc(link->net->mem, size);
-    *flight = (struct flight){
-        .event = {.run = arrive, .kind = ENGINE_STEP}, .link = link, .datagram = *datagram};
+    *flight = (struct flight){.event = {.run = arrive, .kind = ENGINE_STEP},
+                              .link = link,
+                              .passage = {leaves_ns, arrive_ns - leaves_ns},
+                              .datagram = *datagram};
     flight->datagram.bytes.ptr = memcpy(flight->bytes, datagram->bytes.ptr, datagram->bytes.len);
     goal_of(link)->datagram_bytes += size;
     list_push_back(&link->net->datagrams, &flight->in_net);
@@ -85,13 +98,19 @@ void net_send_datagram(struct net *net, uint32_t from, uint32_t to,
     if (link == NULL || !link_is_open(link)) {
         return;
     }
-    const struct fate fate = link_fate(link, datagram->bytes.len, true);
+    const struct flow flow = flow_of(datagram);
+    const struct fate fate = link_fate(link, &flow, datagram->bytes.len, true);
+    if (fate.rejecter != NULL && !datagram->is_refusal) {
+        const struct net_datagram refusal = refusal_of(datagram);
+        struct link *back = link_get(net, to, from);
+        launch(back, &refusal, net->engine->now_ns, net->engine->now_ns + link_latency(back));
+    }
     if (fate.lost) {
         return;
     }
-    launch(link, datagram, fate.arrive_ns);
+    launch(link, datagram, fate.leaves_ns, fate.arrive_ns);
     if (fate.duplicated) {
-        launch(link, datagram, fate.arrive_ns + link_latency(link));
+        launch(link, datagram, fate.leaves_ns, fate.arrive_ns + link_latency(link));
     }
 }
 
@@ -112,6 +131,18 @@ void net_receiver_remove(struct net *net, uint32_t machine, uint32_t node)
         struct flight *flight = container_of(it, struct flight, in_net);
         if (flight->event.node == node) {
             flight_free(flight);
+        }
+    }
+}
+
+void datagrams_release(struct net *net)
+{
+    list_each (it, &net->datagrams) {
+        struct flight *flight = container_of(it, struct flight, in_net);
+        const struct flow flow = flow_of(&flight->datagram);
+        if (rate_release(flight->link, &flow, &flight->passage)) {
+            engine_set(net->engine, &flight->event,
+                       flight->passage.leaves_ns + flight->passage.transit_ns);
         }
     }
 }

@@ -12,8 +12,9 @@
 
 #define NET_NAME_MAX      256
 #define SEGMENT_MAX       65536
-#define PACKET_BYTES      1448 /* of payload, with an MTU of 1,500 and TCP timestamps */
-#define WAITING_PORTS_MAX 16   /* of a machine; a further one replaces the oldest */
+#define PACKET_BYTES      (NET_MTU_BYTES - NET_HEADER_BYTES) /* of payload */
+#define INITIAL_WINDOW    10                                 /* packets (RFC 6928) */
+#define WAITING_PORTS_MAX 16 /* of a machine; a further one replaces the oldest */
 
 struct net;
 struct conn;
@@ -26,6 +27,14 @@ struct fault {
     uint32_t from;
     uint32_t to;
     struct net_fault what;
+    uint64_t established; /* net.established when the fault began */
+};
+
+/* What a fault that selects packets knows of their sender. */
+struct flow {
+    uint16_t port; /* of the destination; 0: an ephemeral one */
+    bool is_datagram;
+    uint64_t established; /* net.established after the handshake; 0: before it */
 };
 
 struct fault_here {
@@ -51,10 +60,11 @@ struct link {
     uint32_t blocked;
     uint32_t hung;
     uint32_t refusing;
-    uint32_t selective; /* number of faults with `messages` */
-    uint32_t lossy;     /* number of faults that lose packets */
-    uint32_t loses_all; /* number of those that lose every packet */
-    int64_t cut_ns;     /* when a fault has last made it drop all packets */
+    uint32_t selective;   /* number of faults with `messages` */
+    uint32_t lossy;       /* number of faults that lose packets */
+    uint32_t loses_all;   /* number of those that lose every packet, without a selection */
+    bool has_healed_rate; /* until rates_release_all */
+    int64_t cut_ns;       /* when a fault has last made it drop all packets */
     struct fault_here *faults;
     size_t fault_count;
     struct list waiters;
@@ -65,22 +75,37 @@ struct fate {
     int64_t arrive_ns;
     /* when the chunk or record leaves the sender; 0: at once, because no fault limits the rate */
     int64_t departs_ns;
-    uint32_t split; /* random number that decides whether and where the chunk is split */
+    int64_t leaves_ns; /* when it has passed the queues of all faults that limit the rate */
+    uint32_t split;    /* random number that decides whether and where the chunk is split */
     bool lost;
+    const struct net_fault *rejecter; /* the fault that has lost it and tells the sender, or NULL */
     bool reordered;
     bool duplicated;
     bool reset;
     uint64_t cut; /* the stream breaks after this many bytes; UINT64_MAX: it does not */
 };
 
+/* The two parts of the time that a chunk, record or datagram takes. */
+struct passage {
+    int64_t leaves_ns; /* as in struct fate */
+    int64_t transit_ns;
+};
+
+enum packet_fate {
+    PACKET_PASSES,
+    PACKET_DROPPED,
+    PACKET_REJECTED /* dropped, and the sender learns of it */
+};
+
 struct segment {
     struct list link;
     int64_t arrive_ns;
+    struct passage passage;
     uint32_t len;
     uint32_t cap;
     uint32_t at;      /* number of bytes of the segment that were delivered */
     uint32_t draw;    /* random number that decides whether and where the segment is split */
-    uint32_t missing; /* number of its packets that were sent and have to be sent again */
+    uint32_t missing; /* number of its packets that were lost, or wait for the congestion window */
     bool sent;
     bool fin;
     bool was_split;
@@ -95,6 +120,8 @@ struct record {
     struct engine_event event;
     struct pipe *pipe;
     int64_t departs_ns;
+    struct passage passage;
+    bool is_reordered;
     bool reset;
     bool held; /* true while the record waits because its link hangs */
     uint32_t len;
@@ -104,7 +131,7 @@ struct record {
 enum retransmit_action {
     RETRANSMIT_TIMEOUT, /* resends the first packet, and doubles the timeout */
     RETRANSMIT_PROBE,   /* resends it once before the timeout, if several are unacknowledged */
-    RETRANSMIT_REPAIR   /* resends all packets that are known to be lost */
+    RETRANSMIT_REPAIR   /* sends as many missing packets as the congestion window allows */
 };
 
 /* The sender of a pipe after a loss; all zeros while everything is acknowledged. */
@@ -112,14 +139,27 @@ struct retransmit {
     bool pending;
     bool probed;
     bool has_given_up;
-    uint32_t timeouts;     /* since the last acknowledgement; new data waits unless this is 0 */
-    size_t missing;        /* packets that the receiver lacks */
-    size_t unacknowledged; /* packets that it has, and whose acknowledgements were lost */
-    int64_t arrived_ns;    /* when the first of these, or its last copy, has arrived */
-    int64_t since_ns;      /* the first loss after the last acknowledgement */
-    int64_t due_ns;        /* of the next timeout */
+    uint32_t timeouts; /* since the last acknowledgement; new data waits unless this is 0 */
+    size_t missing;    /* packets that the receiver lacks */
+    size_t lost; /* those of them that count as in flight, until the sender learns of their loss */
+    size_t lost_bytes; /* the payload of the last packet that was lost */
+    bool has_backlog;  /* some of them wait for the congestion window, and new data waits behind */
+    size_t unacknowledged;         /* packets that it has, and whose acknowledgements were lost */
+    int64_t arrived_ns;            /* when the first of these, or its last copy, has arrived */
+    int64_t since_ns;              /* the first loss after the last acknowledgement */
+    int64_t due_ns;                /* of the next timeout */
     enum retransmit_action action; /* of the timer */
     struct engine_event timer;
+};
+
+/* The congestion window of a sender. All numbers count packets. */
+struct congestion {
+    size_t window;        /* 0: there is none, because the links drop nothing */
+    size_t threshold;     /* up to which the window doubles */
+    size_t repair_window; /* a further limit while a loss is repaired; 0: none is */
+    size_t acknowledged;  /* in the round trip that ends at round_end_ns */
+    size_t acknowledged_before;
+    int64_t round_end_ns;
 };
 
 /* The state of waits.c for a pipe. That of the connecting end also covers the handshake. */
@@ -137,11 +177,13 @@ struct pipe {
     struct net_end *from;
     struct net_end *to;
     struct link *link;
+    struct flow flow;
     struct waiter waiter;
     /* earliest time at which anything can arrive: that of the answer to the connect */
     int64_t floor_ns;
     int64_t last_ns; /* when the latest chunk or record arrives */
     struct retransmit retransmit;
+    struct congestion congestion;
     /* SRTT and RTTVAR (RFC 6298, 2) of what lost acknowledgements add to the round trip */
     int64_t lateness_ns;
     int64_t lateness_variation_ns;
@@ -157,6 +199,7 @@ struct pipe {
     struct engine_event arrival; /* the event in which the first segment arrives */
     size_t queued;
     size_t in_flight;
+    size_t widest_window; /* in packets; the send buffer has grown with it */
     /* bytes that were read, but still fill the window because the link back is blocked */
     size_t withheld;
     struct waiter back;
@@ -164,6 +207,7 @@ struct pipe {
     bool fin; /* true if the writer has ended the stream */
     bool fin_sent;
     bool high; /* the queue was above ENV_STREAM_QUEUE_HIGH, so the writer waits for `drained` */
+    bool awaits_room; /* likewise after net_send_room has returned 0 */
     bool stalled;
     bool unread; /* true if the first segment has arrived but the program does not read */
     /* The following fields belong to record links. */
@@ -181,7 +225,8 @@ struct net_end {
     void *owner;
     bool open; /* true if the connection is open, so that the program may write */
     bool reading;
-    bool broken; /* true if the connection has failed */
+    bool broken;         /* true if the connection has failed */
+    bool is_reset_alone; /* by a fault that has rejected its packet; the peer does not know */
     bool closed;
     int status; /* result of the connect, for the callback `opened` */
     int err;    /* error for the callback `failed` */
@@ -274,6 +319,8 @@ struct net {
     struct list waits; /* pipes that have lost something */
     struct tcp_observer *observer;
     uint64_t conn_count;
+    uint64_t established; /* number of completed handshakes */
+    uint64_t fault_changes;
     /* What the faults do to each link, in the order of `links`: bits of enum link_harm. It is
      * computed when it is asked for, and forgotten when a fault begins or ends. */
     uint8_t *harms;
@@ -283,23 +330,23 @@ struct net {
 struct link *link_get(struct net *net, uint32_t from, uint32_t to);
 bool link_is_open(const struct link *link);
 bool link_holds(const struct link *link);
+/* With tcp_backoff: true during a partition, and while one of the machines has no power. */
+bool link_is_silent(const struct link *link);
+/* True if the link drops the packets of all connections. */
 bool link_drops_all(const struct link *link);
-bool link_may_drop(const struct link *link);
-/* Draws whether one TCP packet passes. */
-bool link_passes(struct link *link);
 /* Applies the faults of the link to a chunk or record of `len` bytes that is sent now, and returns
  * what happens to it. */
-struct fate link_fate(struct link *link, size_t len, bool is_record);
+struct fate link_fate(struct link *link, const struct flow *flow, size_t len, bool is_record);
 /* Likewise for the faults with `messages`, which link_fate leaves out. */
 struct message_fate link_message_fate(struct link *link, enum message_kind kind);
 /* Draws the latency of a message without payload, such as SYN or RST. */
 int64_t link_latency(struct link *link);
 /* Likewise with the delays of all faults. */
-int64_t link_transit(struct link *link);
+int64_t pipe_transit(struct pipe *pipe);
 /* Returns the mean time that a chunk takes in this direction, with the delays of all faults. */
-int64_t link_mean_delay(const struct link *link);
+int64_t pipe_mean_delay(const struct pipe *pipe);
 /* Returns by how much that time varies. */
-int64_t link_jitter(const struct link *link);
+int64_t pipe_jitter(const struct pipe *pipe);
 /* Draws the time between the two pieces of a chunk that is split. */
 int64_t link_split_gap(struct link *link);
 /* Draws the time until a link that has opened delivers what it has held. */
@@ -308,6 +355,37 @@ void link_wait(struct link *link, struct waiter *waiter);
 void waiter_cancel(struct waiter *waiter);
 void link_kick(struct link *link);
 void links_free(struct net *net);
+
+/* packet.c: the loss of TCP packets, which have `payload` bytes */
+bool fault_hits(const struct fault *fault, const struct flow *flow, size_t payload);
+/* These two ask only for faults with `loss`. */
+bool pipe_is_lossy(const struct pipe *pipe);
+bool pipe_loses_all(const struct pipe *pipe, size_t payload);
+bool pipe_drops_all(const struct pipe *pipe, size_t payload);
+/* True if packets of the pipe or their acknowledgements may be dropped. */
+bool pipe_may_drop(const struct pipe *pipe);
+/* Draws what happens to one packet. A fault that rejects it may reset the sender. */
+enum packet_fate packet_send(struct pipe *pipe, size_t payload);
+bool packet_passes(struct pipe *pipe, size_t payload);
+
+/* rate.c */
+void rate_enqueue(struct fault_here *here, int64_t now_ns, size_t len, struct fate *fate);
+/* Takes what a healed fault has queued out of its queue. Returns true if it now leaves earlier. */
+bool rate_release(const struct link *link, const struct flow *flow, struct passage *passage);
+/* To be called when faults that limit the rate have ended. */
+void rates_release_all(struct net *net);
+
+/* congestion.c */
+/* Gives the sender a window, unless it has one. */
+void congestion_begin(struct congestion *c, size_t packets_in_flight);
+/* Returns how many packets may be sent now. `unanswered` packets will get no acknowledgement. */
+size_t congestion_room(struct congestion *c, int64_t now_ns, size_t unanswered);
+void congestion_note_acknowledged(struct congestion *c, int64_t now_ns, int64_t round_trip_ns,
+                                  size_t count);
+void congestion_note_loss(struct congestion *c, int64_t now_ns);
+/* To be called when the sender knows of no loss that it has not repaired. */
+void congestion_note_repair(struct congestion *c, int64_t now_ns);
+void congestion_note_timeout(struct congestion *c);
 
 /* dns.c: names in DNS */
 void dns_free(struct net *net);
@@ -319,9 +397,13 @@ void conn_drop(struct conn *conn);
  * while the link to this end is blocked. */
 void end_fail_later(struct net_end *end, int err);
 void end_time_out(struct net_end *end);
+/* Breaks the connection at this end only, when the reset for a packet that it sends now is back. */
+void end_reset_alone(struct net_end *end);
 /* Breaks the connection at both ends at once. */
 void conn_reset(struct conn *conn);
 struct net_end *end_peer(struct net_end *end);
+/* True after a timeout or end_reset_alone. */
+bool end_has_failed_alone(const struct net_end *end);
 /* True if the machine of this end no longer knows the connection, and answers with a reset. */
 bool end_is_gone(const struct net_end *end);
 
@@ -358,6 +440,8 @@ int64_t retransmit_rto_ns(const struct pipe *pipe);
 void wait_note_loss(struct pipe *pipe);
 void wait_end(struct pipe *pipe);
 void wait_note_close(struct net_end *end);
+/* To be called when an end has failed by a reset of which its peer does not know. */
+void wait_note_reset(struct net_end *end);
 /* To be called when a link holds back something of the pipe, or an acknowledgement for it. */
 void wait_note_held(struct pipe *pipe);
 /* To be called when faults have begun or ended, or a machine was switched on or off. */
@@ -374,6 +458,7 @@ void timers_note_progress(struct net_end *end);
 void timers_note_close(struct net_end *end);
 
 /* datagram.c */
+void datagrams_release(struct net *net);
 void datagrams_free(struct net *net);
 
 /* record.c: record links */

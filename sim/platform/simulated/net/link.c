@@ -6,8 +6,6 @@
 #include "base/duration.h"
 #include "impl.h"
 
-#define ALL_PPM 1000000
-
 /* Faults of a single link: how each one affects a chunk or record. */
 
 static bool applies(const struct fault *fault, const struct link *link)
@@ -25,6 +23,11 @@ static uint32_t packet_loss_ppm(const struct fault *fault)
     return fault->what.messages == 0 ? fault->what.loss_ppm : 0;
 }
 
+static bool loses_all(const struct fault *fault)
+{
+    return packet_loss_ppm(fault) >= NET_LOSS_OF_ALL && !net_fault_selects(&fault->what);
+}
+
 static void attach(struct link *link, const struct fault *fault)
 {
     struct net *net = link->net;
@@ -40,7 +43,7 @@ static void attach(struct link *link, const struct fault *fault)
     };
     link->blocked += fault->what.blocked;
     link->lossy += packet_loss_ppm(fault) != 0;
-    link->loses_all += packet_loss_ppm(fault) >= ALL_PPM;
+    link->loses_all += loses_all(fault);
     link->hung += fault->what.hang;
     link->refusing += fault->what.refuse;
     link->selective += fault->what.messages != 0;
@@ -55,7 +58,8 @@ static void detach(struct link *link, const struct fault *fault)
             link->fault_count--;
             link->blocked -= fault->what.blocked;
             link->lossy -= packet_loss_ppm(fault) != 0;
-            link->loses_all -= packet_loss_ppm(fault) >= ALL_PPM;
+            link->loses_all -= loses_all(fault);
+            link->has_healed_rate |= fault->what.bytes_per_second != 0;
             link->hung -= fault->what.hang;
             link->refusing -= fault->what.refuse;
             link->selective -= fault->what.messages != 0;
@@ -103,24 +107,14 @@ bool link_holds(const struct link *link)
     return link->hung > 0 || (!link->net->options.tcp_backoff && is_cut(link));
 }
 
+bool link_is_silent(const struct link *link)
+{
+    return link->net->options.tcp_backoff && is_cut(link);
+}
+
 bool link_drops_all(const struct link *link)
 {
-    return link->loses_all > 0 || (link->net->options.tcp_backoff && is_cut(link));
-}
-
-bool link_may_drop(const struct link *link)
-{
-    return link->lossy > 0 || link_drops_all(link);
-}
-
-bool link_passes(struct link *link)
-{
-    bool passes = !link_drops_all(link);
-    for (size_t i = 0; i < link->fault_count && passes; i++) {
-        uint32_t loss_ppm = packet_loss_ppm(link->faults[i].fault);
-        passes = loss_ppm == 0 || !rng_chance(&link->faults[i].rng, loss_ppm);
-    }
-    return passes;
+    return link->loses_all > 0 || link_is_silent(link);
 }
 
 enum link_harm {
@@ -155,6 +149,11 @@ static void forget_harms(struct net *net, const struct fault *fault)
     } else if (net->harms != NULL) {
         memset(net->harms, 0, net->machine_cap * net->machine_cap);
     }
+}
+
+uint64_t net_fault_changes(const struct net *net)
+{
+    return net->fault_changes;
 }
 
 bool net_is_open(const struct net *net, uint32_t from, uint32_t to)
@@ -201,37 +200,45 @@ int64_t link_latency(struct link *link)
     return latency_ns + distance(link);
 }
 
-int64_t link_transit(struct link *link)
+int64_t pipe_transit(struct pipe *pipe)
 {
+    struct link *link = pipe->link;
     int64_t transit_ns = link_latency(link);
     for (size_t i = 0; i < link->fault_count; i++) {
         const struct net_fault *f = &link->faults[i].fault->what;
-        if (f->messages == 0 && f->delay_max_ns > 0) {
+        if (f->messages == 0 && f->delay_max_ns > 0 &&
+            fault_hits(link->faults[i].fault, &pipe->flow, 0)) {
             transit_ns += rng_range(&link->faults[i].rng, f->delay_min_ns, f->delay_max_ns);
         }
     }
     return transit_ns;
 }
 
-int64_t link_jitter(const struct link *link)
+int64_t pipe_jitter(const struct pipe *pipe)
 {
+    const struct link *link = pipe->link;
     int64_t jitter_ns = link->distance_high_ns - link->distance_low_ns;
     for (size_t i = 0; i < link->fault_count; i++) {
         const struct net_fault *f = &link->faults[i].fault->what;
-        jitter_ns += f->messages == 0 ? f->delay_max_ns - f->delay_min_ns : 0;
+        if (f->messages == 0 && fault_hits(link->faults[i].fault, &pipe->flow, 0)) {
+            jitter_ns += f->delay_max_ns - f->delay_min_ns;
+        }
     }
     return jitter_ns;
 }
 
-int64_t link_mean_delay(const struct link *link)
+int64_t pipe_mean_delay(const struct pipe *pipe)
 {
+    const struct link *link = pipe->link;
     const struct net_options *o = &link->net->options;
     int64_t both_ends_ns =
         link->from == link->to ? 2 * o->loopback_ns : o->latency_min_ns + o->latency_max_ns;
     both_ends_ns += link->distance_low_ns + link->distance_high_ns;
     for (size_t i = 0; i < link->fault_count; i++) {
         const struct net_fault *f = &link->faults[i].fault->what;
-        both_ends_ns += f->delay_min_ns + f->delay_max_ns;
+        if (f->delay_max_ns > 0 && fault_hits(link->faults[i].fault, &pipe->flow, 0)) {
+            both_ends_ns += f->delay_min_ns + f->delay_max_ns;
+        }
     }
     return both_ends_ns / 2;
 }
@@ -250,8 +257,8 @@ static void fault_fate(struct link *link, struct fault_here *here, size_t len, b
                        struct fate *fate)
 {
     const struct net_fault *f = &here->fault->what;
-    int64_t now = link->net->engine->now_ns;
     if (is_record && f->loss_ppm != 0 && rng_chance(&here->rng, f->loss_ppm)) {
+        fate->rejecter = !fate->lost && f->reject ? f : fate->rejecter;
         fate->lost = true;
     }
     if (f->reset_ppm != 0 && rng_chance(&here->rng, f->reset_ppm)) {
@@ -269,10 +276,7 @@ static void fault_fate(struct link *link, struct fault_here *here, size_t len, b
         fate->arrive_ns += rng_range(&here->rng, 1, most);
     }
     if (f->bytes_per_second != 0) {
-        int64_t start = here->free_ns > now ? here->free_ns : now;
-        here->free_ns = start + (int64_t)(len * (uint64_t)SEC_NS / f->bytes_per_second);
-        fate->arrive_ns += here->free_ns - now;
-        fate->departs_ns = here->free_ns > fate->departs_ns ? here->free_ns : fate->departs_ns;
+        rate_enqueue(here, link->net->engine->now_ns, len, fate);
     }
     if (!is_record && f->reset_after != 0 && here->bytes < f->reset_after) {
         here->bytes += len;
@@ -282,15 +286,17 @@ static void fault_fate(struct link *link, struct fault_here *here, size_t len, b
     }
 }
 
-struct fate link_fate(struct link *link, size_t len, bool is_record)
+struct fate link_fate(struct link *link, const struct flow *flow, size_t len, bool is_record)
 {
     uint64_t draw = rng_u64(&link->rng);
     struct fate fate = {.arrive_ns =
                             link->net->engine->now_ns + base_latency(link, draw) + distance(link),
+                        .leaves_ns = link->net->engine->now_ns,
                         .split = (uint32_t)draw,
                         .cut = UINT64_MAX};
     for (size_t i = 0; i < link->fault_count; i++) {
-        if (link->faults[i].fault->what.messages == 0) {
+        const struct fault *fault = link->faults[i].fault;
+        if (fault->what.messages == 0 && fault_hits(fault, flow, len)) {
             fault_fate(link, &link->faults[i], len, is_record, &fate);
         }
     }
@@ -374,6 +380,7 @@ static void kick_all(struct net *net)
 void net_machine_up(struct net *net, uint32_t machine, bool up)
 {
     net->machines[machine].up = up;
+    net->fault_changes++;
     waits_update(net);
     if (!up) {
         memset(net->machines[machine].waiting_ports, 0,
@@ -415,6 +422,8 @@ void net_fault_add(struct net *net, const char *label, uint32_t from, uint32_t t
     fault->from = from;
     fault->to = to;
     fault->what = *what;
+    fault->established = net->established;
+    net->fault_changes++;
     list_push_back(&net->faults, &fault->link);
     forget_harms(net, fault);
     for (uint32_t a = first_of(fault->from); a <= last_of(net, fault->from); a++) {
@@ -447,14 +456,20 @@ static void fault_free(struct net *net, struct fault *fault)
 bool net_heal(struct net *net, const char *label)
 {
     bool found = false;
+    bool had_rate = false;
     list_each_safe (it, &net->faults) {
         struct fault *fault = container_of(it, struct fault, link);
         if (label == NULL || strcmp(fault->label, label) == 0) {
+            had_rate |= fault->what.bytes_per_second != 0;
             fault_free(net, fault);
             found = true;
         }
     }
+    if (had_rate) {
+        rates_release_all(net);
+    }
     if (found) {
+        net->fault_changes++;
         waits_update(net);
         waits_report_skipped(net);
         kick_all(net);

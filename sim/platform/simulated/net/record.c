@@ -90,6 +90,8 @@ static void dispatch(struct pipe *pipe, struct slice bytes, const struct fate *f
     record->len = (uint32_t)bytes.len;
     record->reset = fate->reset;
     record->departs_ns = fate->departs_ns;
+    record->passage = (struct passage){fate->leaves_ns, fate->arrive_ns - fate->leaves_ns};
+    record->is_reordered = fate->reordered;
     memcpy(record->bytes, bytes.ptr, bytes.len);
     list_push_back(&pipe->records, &record->link);
     record->event.run = record_event;
@@ -124,12 +126,15 @@ int net_send(struct net_end *end, struct slice record)
     }
     pipe->burst += record.len;
     net->counts.records_sent++;
-    struct fate fate = link_fate(link, record.len, true);
+    struct fate fate = link_fate(link, &pipe->flow, record.len, true);
     if (link->selective > 0 && net->options.kind_of_record != NULL) {
         struct message_fate own = link_message_fate(link, net->options.kind_of_record(record));
         fate.lost |= own.lost;
         fate.reordered |= own.delay_ns > 0;
         fate.arrive_ns += own.delay_ns;
+    }
+    if (fate.rejecter != NULL && fate.rejecter->reject_resets && link_is_open(link)) {
+        end_reset_alone(end);
     }
     wait_note_held(pipe);
     bool is_silent = net->options.tcp_backoff && retransmit_holds_record(pipe);
@@ -141,7 +146,7 @@ int net_send(struct net_end *end, struct slice record)
     dispatch(pipe, record, &fate);
     if (fate.duplicated) {
         net->counts.records_duplicated++;
-        struct fate again = link_fate(link, record.len, true);
+        struct fate again = link_fate(link, &pipe->flow, record.len, true);
         again.reordered = true;
         dispatch(pipe, record, &again);
     }

@@ -8,8 +8,11 @@
  *   - Its timer expires (RFC 6298). It then resends only the first packet, with a timeout that
  *     doubles, and sends no new data until that packet is acknowledged.
  *
+ * Packets that do not fit into the congestion window (congestion.c) count as missing, too, and are
+ * sent with the repairs of the next round trip.
+ *
  * Whether an acknowledgement passes is decided together with its packet, so a stream without losses
- * has no event and no random draw here. There is no congestion window. */
+ * has no event and no random draw here. */
 #include "base/macros.h"
 #include "impl.h"
 
@@ -32,28 +35,31 @@ static struct engine *engine_of(const struct pipe *pipe)
     return pipe->link->net->engine;
 }
 
-static struct link *link_back(const struct pipe *pipe)
+static struct pipe *back_of(const struct pipe *pipe)
 {
-    return pipe->to->out.link;
+    return &pipe->to->out;
 }
 
 static int64_t round_trip_ns(const struct pipe *pipe)
 {
-    return link_mean_delay(pipe->link) + link_mean_delay(link_back(pipe));
+    return pipe_mean_delay(pipe) + pipe_mean_delay(back_of(pipe));
 }
 
 int64_t retransmit_rto_ns(const struct pipe *pipe)
 {
-    int64_t jitter_ns = link_jitter(pipe->link) + link_jitter(link_back(pipe));
+    int64_t jitter_ns = pipe_jitter(pipe) + pipe_jitter(back_of(pipe));
     return tcp_rto_ns(round_trip_ns(pipe) + pipe->lateness_ns,
                       jitter_ns + 4 * pipe->lateness_variation_ns);
 }
 
 /* The sender learns of all packets that have arrived. If earlier acknowledgements were lost, it
- * measures a long round trip, which raises its timeout (RFC 6298, 2.3). */
-static void acknowledge(struct pipe *pipe)
+ * measures a long round trip, which raises its timeout (RFC 6298, 2.3). `fresh` packets have only
+ * just arrived. */
+static void acknowledge(struct pipe *pipe, size_t fresh)
 {
     struct retransmit *r = &pipe->retransmit;
+    congestion_note_acknowledged(&pipe->congestion, engine_of(pipe)->now_ns, round_trip_ns(pipe),
+                                 r->unacknowledged + fresh);
     int64_t late_ns = r->unacknowledged > 0 ? engine_of(pipe)->now_ns - r->arrived_ns : 0;
     int64_t error_ns = MAX(late_ns - pipe->lateness_ns, pipe->lateness_ns - late_ns);
     pipe->lateness_variation_ns = (3 * pipe->lateness_variation_ns + error_ns) / 4;
@@ -67,6 +73,7 @@ void retransmit_stop(struct pipe *pipe)
 {
     engine_cancel(pipe->from->conn->net->engine, &pipe->retransmit.timer);
     pipe->retransmit = (struct retransmit){0};
+    pipe->congestion.repair_window = 0;
     wait_end(pipe);
 }
 
@@ -91,6 +98,25 @@ static void set_timer(struct pipe *pipe, enum retransmit_action action, int64_t 
     engine_set(engine_of(pipe), &r->timer, r->timeouts > 0 ? MIN(at_ns, limit_ns(pipe)) : at_ns);
 }
 
+static bool is_repairing(const struct pipe *pipe)
+{
+    return pipe->congestion.repair_window != 0;
+}
+
+/* Returns when the next timeout is due. A sender that repairs a loss sends no probe, so its first
+ * timeout already doubles. */
+static int64_t next_timeout_ns(const struct pipe *pipe)
+{
+    return tcp_data_retry_ns(engine_of(pipe)->now_ns, retransmit_rto_ns(pipe),
+                             pipe->retransmit.timeouts + (is_repairing(pipe) ? 1 : 0));
+}
+
+static size_t window_room(struct pipe *pipe)
+{
+    const struct retransmit *r = &pipe->retransmit;
+    return congestion_room(&pipe->congestion, engine_of(pipe)->now_ns, r->lost + r->unacknowledged);
+}
+
 /* Starts the timeout for what is unacknowledged now. */
 static void restart(struct pipe *pipe)
 {
@@ -99,7 +125,8 @@ static void restart(struct pipe *pipe)
     r->probed = false;
     r->timeouts = 0;
     r->since_ns = engine_of(pipe)->now_ns;
-    r->due_ns = tcp_data_retry_ns(r->since_ns, retransmit_rto_ns(pipe), 0);
+    r->due_ns = next_timeout_ns(pipe);
+    congestion_begin(&pipe->congestion, 0);
     set_timer(pipe, RETRANSMIT_TIMEOUT, r->due_ns);
 }
 
@@ -111,12 +138,11 @@ static void take_acknowledgement(struct pipe *pipe, bool hole_reported)
         retransmit_stop(pipe);
         return;
     }
-    bool was_repairing = r->pending && r->action == RETRANSMIT_REPAIR;
-    int64_t repair_ns =
-        was_repairing ? r->timer.at_ns : engine_of(pipe)->now_ns + round_trip_ns(pipe);
-    bool knows_of_loss = hole_reported || was_repairing || r->timeouts > 0;
+    bool was_due = r->pending && r->action == RETRANSMIT_REPAIR;
+    int64_t repair_ns = was_due ? r->timer.at_ns : engine_of(pipe)->now_ns + round_trip_ns(pipe);
+    r->has_backlog = r->missing > 0 && (r->has_backlog || r->timeouts > 0);
     restart(pipe);
-    if (knows_of_loss && r->missing > 0) {
+    if ((hole_reported || was_due || r->has_backlog) && r->missing > 0) {
         set_timer(pipe, RETRANSMIT_REPAIR, repair_ns);
     }
 }
@@ -125,23 +151,30 @@ static void take_acknowledgement(struct pipe *pipe, bool hole_reported)
 static void conclude(struct pipe *pipe, const struct flight *flight)
 {
     struct retransmit *r = &pipe->retransmit;
+    const struct congestion *c = &pipe->congestion;
+    r->lost = MIN(r->lost, r->missing);
+    r->has_backlog &= r->missing > 0;
     if (flight->acknowledged) {
         take_acknowledgement(pipe, flight->hole_reported);
     } else if (!r->pending) {
         restart(pipe);
     }
     if (r->pending) {
-        bool may_probe = r->action == RETRANSMIT_TIMEOUT && r->timeouts == 0 && !r->probed;
+        bool may_probe = r->action == RETRANSMIT_TIMEOUT && r->timeouts == 0 && !r->probed &&
+                         !is_repairing(pipe);
         int64_t probe_ns = engine_of(pipe)->now_ns + 2 * round_trip_ns(pipe) + PROBE_DELAY_NS;
-        if (may_probe && r->missing + r->unacknowledged > 1 && probe_ns < r->due_ns) {
+        if (r->has_backlog && r->action != RETRANSMIT_REPAIR && r->timeouts == 0 &&
+            c->acknowledged > 0 && c->round_end_ns > engine_of(pipe)->now_ns) {
+            set_timer(pipe, RETRANSMIT_REPAIR, c->round_end_ns);
+        } else if (may_probe && r->lost + r->unacknowledged > 1 && probe_ns < r->due_ns) {
             set_timer(pipe, RETRANSMIT_PROBE, probe_ns);
         }
         wait_note_loss(pipe);
     }
     /* Every packet also acknowledges what has arrived from the peer. */
-    struct pipe *back = &pipe->to->out;
+    struct pipe *back = back_of(pipe);
     if (flight->arrived && back->retransmit.unacknowledged > 0 && !back->retransmit.has_given_up) {
-        acknowledge(back);
+        acknowledge(back, 0);
         take_acknowledgement(back, false);
     }
 }
@@ -150,11 +183,13 @@ static void conclude(struct pipe *pipe, const struct flight *flight)
 
 /* Sends one packet, and returns true if the receiver has it now. A peer that no longer knows the
  * connection keeps nothing, so a packet for it counts only if its reset comes back. */
-static bool send_packet(struct pipe *pipe, struct flight *flight)
+static bool send_packet(struct pipe *pipe, size_t payload, struct flight *flight)
 {
-    bool arrives = link_passes(pipe->link);
-    bool is_answered = arrives && link_passes(link_back(pipe));
+    bool arrives = packet_passes(pipe, payload);
+    bool is_answered = arrives && packet_passes(back_of(pipe), 0);
     if (!arrives || (!is_answered && end_is_gone(pipe->to))) {
+        pipe->retransmit.lost++;
+        pipe->retransmit.lost_bytes = payload;
         flight->has_hole = true;
         return false;
     }
@@ -162,7 +197,7 @@ static bool send_packet(struct pipe *pipe, struct flight *flight)
     flight->acknowledged |= is_answered;
     flight->hole_reported |= is_answered && flight->has_hole;
     if (is_answered) {
-        acknowledge(pipe);
+        acknowledge(pipe, 1);
     } else if (pipe->retransmit.unacknowledged++ == 0) {
         pipe->retransmit.arrived_ns = engine_of(pipe)->now_ns;
     }
@@ -181,34 +216,41 @@ static void note_missing(struct pipe *pipe, struct segment *segment)
     pipe->retransmit.missing += segment->missing;
 }
 
-/* Resends up to `count` missing packets. Small segments that follow each other share a packet. */
-static void resend(struct pipe *pipe, size_t count, struct flight *flight)
+/* Returns the payload of the packet that begins with this segment, and sets *end to the first
+ * segment that is not in it. Small segments that follow each other share a packet. */
+static size_t pack(struct pipe *pipe, struct segment *first, struct list **end)
 {
-    int64_t arrive_ns = engine_of(pipe)->now_ns + link_transit(pipe->link);
-    size_t left = pipe->retransmit.missing;
-    size_t room = 0; /* in the last packet */
-    bool has_arrived = false;
-    for (struct list *it = pipe->segments.next; it != &pipe->segments && left > 0; it = it->next) {
-        struct segment *segment = container_of(it, struct segment, link);
-        uint32_t packets = segment->missing;
-        bool shares = packets == 1 && segment->len < room;
-        if (!shares && count == 0) {
+    size_t payload = MIN(first->len, PACKET_BYTES);
+    for (*end = first->link.next; *end != &pipe->segments; *end = (*end)->next) {
+        const struct segment *next = container_of(*end, struct segment, link);
+        if (next->missing != 1 || payload + next->len >= PACKET_BYTES) {
             break;
         }
-        room = shares ? room : PACKET_BYTES;
-        room = packets == 1 && segment->len < room ? room - segment->len : 0;
-        left -= packets;
-        for (uint32_t i = 0; i < packets && (shares || count > 0); i++) {
-            if (!shares) {
-                has_arrived = send_packet(pipe, flight);
-                count--;
-            }
-            if (has_arrived) {
-                note_arrival(pipe, segment);
-                segment->arrive_ns = MAX(segment->arrive_ns, arrive_ns);
+        payload += next->len;
+    }
+    return payload;
+}
+
+/* Sends up to `count` packets with missing data. Returns true if that was all of it. */
+static bool resend(struct pipe *pipe, size_t count, struct flight *flight)
+{
+    int64_t arrive_ns = engine_of(pipe)->now_ns + pipe_transit(pipe);
+    size_t left = pipe->retransmit.missing;
+    for (struct list *it = pipe->segments.next, *end; left > 0 && count > 0; it = end) {
+        struct segment *first = container_of(it, struct segment, link);
+        end = it->next;
+        for (uint32_t packets = first->missing; packets > 0 && count > 0; packets--, count--) {
+            bool has_arrived = send_packet(pipe, pack(pipe, first, &end), flight);
+            for (struct list *part = it; part != end; part = part->next, left--) {
+                struct segment *segment = container_of(part, struct segment, link);
+                if (has_arrived) {
+                    note_arrival(pipe, segment);
+                    segment->arrive_ns = MAX(segment->arrive_ns, arrive_ns);
+                }
             }
         }
     }
+    return left == 0;
 }
 
 /* Resends the first packet that is not acknowledged. The receiver may have it already. */
@@ -216,13 +258,16 @@ static void resend_first(struct pipe *pipe, struct flight *flight)
 {
     struct retransmit *r = &pipe->retransmit;
     if (r->unacknowledged == 0 && r->missing > 0) {
-        resend(pipe, 1, flight);
+        (void)resend(pipe, 1, flight);
     } else {
-        flight->arrived = link_passes(pipe->link);
-        flight->acknowledged = flight->arrived && link_passes(link_back(pipe));
+        flight->arrived = packet_passes(pipe, 0);
+        flight->acknowledged = flight->arrived && packet_passes(back_of(pipe), 0);
         r->arrived_ns = flight->arrived ? engine_of(pipe)->now_ns : r->arrived_ns;
         if (flight->acknowledged) {
-            acknowledge(pipe);
+            acknowledge(pipe, 0);
+        }
+        if (flight->acknowledged && end_has_failed_alone(pipe->to)) {
+            end_fail_later(pipe->from, ERR_CONN_RESET);
         }
     }
     flight->hole_reported = flight->acknowledged;
@@ -242,18 +287,26 @@ static void timer_event(struct engine_event *event)
     int64_t now_ns = engine_of(pipe)->now_ns;
     enum retransmit_action action = r->action;
     struct flight flight = {0};
-    if (r->timeouts > 0 && now_ns >= limit_ns(pipe)) {
+    if ((r->timeouts > 0 && now_ns >= limit_ns(pipe)) ||
+        (pipe->from->closed && pipe->from->is_reset_alone)) {
         give_up(pipe);
         return;
     }
-    r->probed = true;
-    r->timeouts += action == RETRANSMIT_TIMEOUT;
+    r->probed = action != RETRANSMIT_REPAIR;
+    if (action == RETRANSMIT_TIMEOUT && r->timeouts++ == 0) {
+        congestion_note_timeout(&pipe->congestion);
+    } else if (action == RETRANSMIT_REPAIR && r->lost > 0) {
+        congestion_note_loss(&pipe->congestion, now_ns);
+    } else if (action == RETRANSMIT_REPAIR) {
+        congestion_note_repair(&pipe->congestion, now_ns);
+    }
     if (action != RETRANSMIT_PROBE) {
-        r->due_ns = tcp_data_retry_ns(now_ns, retransmit_rto_ns(pipe), r->timeouts);
+        r->lost = 0;
+        r->due_ns = next_timeout_ns(pipe);
     }
     set_timer(pipe, RETRANSMIT_TIMEOUT, r->due_ns);
     if (action == RETRANSMIT_REPAIR) {
-        resend(pipe, SIZE_MAX, &flight);
+        r->has_backlog = !resend(pipe, window_room(pipe), &flight);
     } else {
         resend_first(pipe, &flight);
     }
@@ -264,18 +317,24 @@ static void timer_event(struct engine_event *event)
 void retransmit_note_sent(struct pipe *pipe, struct segment *segment)
 {
     struct retransmit *r = &pipe->retransmit;
-    if (!r->pending && !pipe->to->out.retransmit.pending && !link_may_drop(pipe->link) &&
-        !link_may_drop(link_back(pipe)) && pipe->lateness_ns == 0) {
-        return;
+    if (r->pending || pipe_may_drop(pipe)) {
+        congestion_begin(&pipe->congestion, (pipe->in_flight - segment->len) / PACKET_BYTES);
+    } else {
+        pipe->congestion.window = 0;
+        if (!back_of(pipe)->retransmit.pending && pipe->lateness_ns == 0) {
+            return;
+        }
     }
     struct flight flight = {.has_hole = r->missing > 0};
     note_missing(pipe, segment);
-    if (r->timeouts > 0) {
+    if (r->timeouts > 0 || r->has_backlog) {
         wait_note_loss(pipe);
         return;
     }
-    for (uint32_t left = segment->missing; left > 0; left--) {
-        if (send_packet(pipe, &flight)) {
+    size_t count = MIN(window_room(pipe), segment->missing);
+    r->has_backlog = count < segment->missing;
+    for (size_t i = 0; i < count; i++) {
+        if (send_packet(pipe, MIN(segment->len - i * PACKET_BYTES, PACKET_BYTES), &flight)) {
             note_arrival(pipe, segment);
         }
     }
@@ -285,10 +344,11 @@ void retransmit_note_sent(struct pipe *pipe, struct segment *segment)
 bool retransmit_loses_on_the_way(struct pipe *pipe, struct segment *segment)
 {
     bool is_lost = end_is_gone(pipe->to)
-                       ? link_drops_all(pipe->link) || link_drops_all(link_back(pipe))
+                       ? pipe_drops_all(pipe, 0) || pipe_drops_all(back_of(pipe), 0)
                        : link_drops_all(pipe->link) && segment->arrive_ns > pipe->link->cut_ns;
     if (is_lost && !segment->outlives_sender) {
         note_missing(pipe, segment);
+        pipe->retransmit.lost += segment->missing;
         conclude(pipe, &(struct flight){0});
     }
     return segment->missing > 0;
@@ -296,7 +356,7 @@ bool retransmit_loses_on_the_way(struct pipe *pipe, struct segment *segment)
 
 bool retransmit_holds_record(struct pipe *pipe)
 {
-    if (link_drops_all(pipe->link) || link_drops_all(link_back(pipe))) {
+    if (pipe_drops_all(pipe, 0) || pipe_drops_all(back_of(pipe), 0)) {
         conclude(pipe, &(struct flight){0});
         return true;
     }

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/macros.h"
 #include "env/env.h"
 #include "impl.h"
 
@@ -122,6 +123,42 @@ void pipe_lose_power(struct pipe *pipe)
     pipe_schedule(pipe);
 }
 
+/* The send buffer of Linux holds two congestion windows. It begins with the initial window, as
+ * 46,080 bytes of memory for 20 packets, and follows only a window that has nearly filled it. */
+static size_t send_buffer_bytes(const struct pipe *pipe)
+{
+    return 2 * MAX(pipe->widest_window, INITIAL_WINDOW) * PACKET_BYTES;
+}
+
+static bool is_buffer_full(const struct pipe *pipe)
+{
+    return pipe->queued + pipe->in_flight > send_buffer_bytes(pipe) / 3 * 2;
+}
+
+static void grow_buffer(struct pipe *pipe)
+{
+    size_t window = pipe->congestion.window;
+    if (is_buffer_full(pipe)) {
+        pipe->widest_window =
+            MAX(pipe->widest_window, window != 0 ? window : pipe->in_flight / PACKET_BYTES);
+    }
+}
+
+static size_t send_room(const struct pipe *pipe)
+{
+    if (!pipe->retransmit.pending && !pipe_may_drop(pipe)) {
+        return NET_ANY_ROOM;
+    }
+    return is_buffer_full(pipe) ? 0 : send_buffer_bytes(pipe) - pipe->queued - pipe->in_flight;
+}
+
+size_t net_send_room(struct net_end *end)
+{
+    size_t room = end->open ? send_room(&end->out) : NET_ANY_ROOM;
+    end->out.awaits_room = room == 0;
+    return room;
+}
+
 static void send_segment(struct pipe *pipe, struct segment *segment)
 {
     struct link *link = pipe->link;
@@ -129,10 +166,11 @@ static void send_segment(struct pipe *pipe, struct segment *segment)
     pipe->fin_sent = pipe->fin_sent || segment->fin;
     pipe->in_flight += segment->len;
     pipe->queued -= segment->len;
-    struct fate fate = link_fate(link, segment->len, false);
+    struct fate fate = link_fate(link, &pipe->flow, segment->len, false);
     int64_t at_ns = fate.arrive_ns > pipe->last_ns ? fate.arrive_ns : pipe->last_ns;
     at_ns = at_ns > pipe->floor_ns ? at_ns : pipe->floor_ns;
     segment->arrive_ns = at_ns;
+    segment->passage = (struct passage){fate.leaves_ns, fate.arrive_ns - fate.leaves_ns};
     segment->draw = fate.split;
     segment->reset = segment->reset || fate.reset;
     if (fate.cut <= segment->len) {
@@ -142,6 +180,7 @@ static void send_segment(struct pipe *pipe, struct segment *segment)
     }
     pipe->last_ns = at_ns;
     retransmit_note_sent(pipe, segment);
+    grow_buffer(pipe);
 }
 
 static void drained_event(struct engine_event *event)
@@ -155,10 +194,13 @@ static void drained_event(struct engine_event *event)
 static void tell_drained(struct pipe *pipe)
 {
     struct net_end *end = pipe->from;
-    if (!pipe->high || pipe->queued > ENV_STREAM_QUEUE_HIGH / 2 || end->closed || end->broken) {
+    bool is_low = pipe->high && pipe->queued <= ENV_STREAM_QUEUE_HIGH / 2;
+    bool has_room = pipe->awaits_room && send_room(pipe) > 0;
+    if ((!is_low && !has_room) || end->closed || end->broken) {
         return;
     }
-    pipe->high = false;
+    pipe->high = pipe->high && !is_low;
+    pipe->awaits_room = false;
     end->drained.run = drained_event;
     end->drained.kind = ENGINE_DRAINED;
     end->drained.node = end->node;
@@ -175,7 +217,7 @@ static size_t window_of(const struct pipe *pipe)
 {
     const struct link *link = pipe->link;
     size_t least = link->net->options.window_bytes;
-    int64_t round_trip_ns = link_mean_delay(link) + link_mean_delay(pipe->to->out.link);
+    int64_t round_trip_ns = pipe_mean_delay(pipe) + pipe_mean_delay(&pipe->to->out);
     if (round_trip_ns <= SHORT_ROUND_TRIP_NS) {
         return least;
     }
@@ -183,7 +225,8 @@ static size_t window_of(const struct pipe *pipe)
     uint64_t round_trip_ms = (uint64_t)(round_trip_ns / MS_NS);
     for (size_t i = 0; i < link->fault_count; i++) {
         uint64_t bytes_per_second = link->faults[i].fault->what.bytes_per_second;
-        if (bytes_per_second != 0 && bytes_per_second / 1000 < window / round_trip_ms) {
+        if (bytes_per_second != 0 && fault_hits(link->faults[i].fault, &pipe->flow, 0) &&
+            bytes_per_second / 1000 < window / round_trip_ms) {
             window = bytes_per_second / 1000 * round_trip_ms;
         }
     }
@@ -386,6 +429,8 @@ static void give_credit(struct pipe *pipe, size_t len)
     if (pipe->unsent != NULL) {
         pipe_send(pipe);
         timers_note_progress(pipe->from);
+    } else if (pipe->awaits_room) {
+        tell_drained(pipe);
     }
 }
 

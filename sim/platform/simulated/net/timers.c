@@ -20,10 +20,10 @@ static bool has_probed_enough(const struct net_end *end)
 /* Draws whether a probe and its answer pass. Linux sends none while it retransmits. */
 static bool is_answered(struct net_end *end)
 {
-    struct link *there = end->out.link;
-    struct link *back = end_peer(end)->out.link;
-    return !end->out.retransmit.pending && link_is_open(there) && link_is_open(back) &&
-           link_passes(there) && link_passes(back);
+    struct pipe *there = &end->out;
+    struct pipe *back = &end_peer(end)->out;
+    return !there->retransmit.pending && link_is_open(there->link) && link_is_open(back->link) &&
+           packet_passes(there, 0) && packet_passes(back, 0);
 }
 
 static void probe_event(struct engine_event *event)

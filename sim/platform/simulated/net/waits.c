@@ -47,11 +47,11 @@ static void report_beginning(struct pipe *pipe)
 static void update(struct pipe *pipe)
 {
     struct wait *wait = &pipe->wait;
-    const struct link *there = pipe->link;
-    const struct link *back = pipe->to->out.link;
+    const struct pipe *back = &pipe->to->out;
+    size_t payload = pipe->retransmit.missing > 0 ? pipe->retransmit.lost_bytes : 0;
     int64_t now_ns = net_of(pipe)->engine->now_ns;
-    if (link_drops_all(there) || link_drops_all(back)) {
-        wait->by_cut |= there->loses_all == 0 && back->loses_all == 0;
+    if (pipe_drops_all(pipe, payload) || pipe_drops_all(back, 0)) {
+        wait->by_cut |= !pipe_loses_all(pipe, payload) && !pipe_loses_all(back, 0);
         wait->open_ns = TCP_STILL_WAITS_NS;
         report_end(pipe);
         return;
@@ -60,7 +60,7 @@ static void update(struct pipe *pipe)
     bool keeps_data = pipe->retransmit.missing > 0 || pipe->from->conn->is_link;
     bool is_overdue = is_handshake(pipe) ||
                       (keeps_data && pipe->retransmit.due_ns - wait->lost_ns > TCP_SHORT_WAIT_NS);
-    if (is_overdue || (there->lossy == 0 && back->lossy == 0)) {
+    if (is_overdue || !pipe_may_drop(pipe)) {
         report_beginning(pipe);
     }
 }
@@ -74,6 +74,16 @@ void wait_note_loss(struct pipe *pipe)
         list_push_back(&net_of(pipe)->waits, &wait->link);
     }
     update(pipe);
+}
+
+/* The connecting side waits for the data of a peer that is gone, until its keep-alive probe gets a
+ * reset. Without keep-alive, nothing in TCP ends that. */
+void wait_note_reset(struct net_end *end)
+{
+    const struct net_end *dialer = &end->conn->end[0];
+    if (end != dialer && dialer->open && dialer->timers.idle_ns > 0) {
+        wait_note_loss(&end->out);
+    }
 }
 
 void wait_end(struct pipe *pipe)

@@ -93,7 +93,7 @@ static long tcp_write(struct socket *socket, struct transfer *transfer)
     if (socket->is_shut || (socket->state != SOCKET_OPEN && socket->state != SOCKET_CONNECTS)) {
         return file_broken_pipe(transfer->flags);
     }
-    if (socket->state == SOCKET_CONNECTS || socket->unsent == STUB_SOCKET_BYTES) {
+    if (socket->state == SOCKET_CONNECTS || socket->unsent >= STUB_SOCKET_BYTES) {
         return file_would_block(socket->file, transfer->flags);
     }
     size_t left = parts_len(transfer->parts, transfer->count) - current->written;
@@ -403,7 +403,8 @@ void tcp_receive(const struct stub_message *message)
         file_got_input(socket->file);
         return;
     case STUB_CREDIT:
-        if (socket->unsent == STUB_SOCKET_BYTES) { /* otherwise Linux wakes nobody */
+        /* Linux wakes only a writer that had no room. */
+        if (socket->unsent >= STUB_SOCKET_BYTES && args[1] > 0) {
             file_got_room(socket->file);
         }
         socket->unsent -= (size_t)args[1];

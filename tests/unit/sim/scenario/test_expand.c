@@ -141,6 +141,22 @@ static void test_link_faults_are_read(void **state)
     parsed_free(&p);
 }
 
+static void test_a_selection_without_another_effect_drops_all(void **state)
+{
+    static const uint32_t loss_ppm[] = {NET_LOSS_OF_ALL, NET_LOSS_OF_ALL, 0, 50000};
+    (void)state;
+    struct parsed p = parse_good(
+        HEAD "timeline:\n"
+             "  - {link: n1 -> n2, port: 2380, larger-than: 1400B, connections: existing}\n"
+             "  - {link: n1 -> n2, reject: reset, delay: 1ms}\n"
+             "  - {link: n1 -> n2, port: 2380, delay: 1ms}\n"
+             "  - {link: n1 -> n2, reject: true, loss: 5%}\n");
+    for (size_t i = 0; i < 4; i++) {
+        assert_int_equal(p.s->steps[i].action.link.fault.loss_ppm, loss_ppm[i]);
+    }
+    parsed_free(&p);
+}
+
 static void test_a_start_may_take_any_directory(void **state)
 {
     (void)state;
@@ -176,6 +192,7 @@ int main(void)
         cmocka_unit_test(test_unknown_name_in_a_reference_is_refused),
         cmocka_unit_test(test_repeat_is_expanded_with_labels_of_each_round),
         cmocka_unit_test(test_link_faults_are_read),
+        cmocka_unit_test(test_a_selection_without_another_effect_drops_all),
         cmocka_unit_test(test_a_start_may_take_any_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

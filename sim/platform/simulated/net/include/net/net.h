@@ -2,14 +2,16 @@
  *
  * A machine is a number, with any number of names and addresses. Each ordered pair of machines has
  * a link with a latency and, optionally, faults. A byte stream behaves like TCP: no byte is missing
- * or out of order; lost packets are retransmitted as Linux does it (retransmit.c); a reset loses
- * the bytes in flight; if the reader stops reading, the window fills and then the writer's queue.
+ * or out of order; lost packets are retransmitted as Linux does it (retransmit.c), and slow the
+ * sender down (congestion.c); a reset loses the bytes in flight; if the reader stops reading, the
+ * window fills and then the writer's queue.
  * A record link can lose, delay, duplicate and reorder single records.
  *
  * Random draws depend on the link and count per use; those of a fault depend on its own key. So
  * removing one fault or connection changes no other draw. The module knows the engine, not nodes.
  *
- * Not modelled: congestion control, ARP, limits of accept queues (a connect to a paused process
+ * Not modelled: the congestion window and the send buffer of a connection whose links drop no
+ * packets, ARP, path MTU discovery, limits of accept queues (a connect to a paused process
  * succeeds), and window updates (the window opens as soon as the reader reads, if the link back is
  * open). */
 #ifndef NET_NET_H
@@ -106,6 +108,8 @@ bool net_heal(struct net *net, const char *label);
 /* Breaks every connection between the two machines. Both sides get ERR_CONN_RESET. */
 void net_reset(struct net *net, uint32_t a, uint32_t b);
 
+/* Returns a number that changes when a fault begins or ends, or a machine is switched on or off. */
+uint64_t net_fault_changes(const struct net *net);
 /* True if a record sent now from `from` would arrive at `to`, unless a random fault loses it. */
 bool net_is_open(const struct net *net, uint32_t from, uint32_t to);
 /* True if no fault affects the link from `from` to `to`, except known delays. */
@@ -162,6 +166,11 @@ void net_flush(struct net *net);
 size_t net_queued(const struct net_end *end);
 /* Returns the written bytes of a stream that its peer is not known to have. */
 size_t net_unacknowledged(const struct net_end *end);
+#define NET_ANY_ROOM SIZE_MAX
+/* Returns the free bytes of the send buffer that Linux would have, or NET_ANY_ROOM if the stream
+ * loses no packets. Like poll, it reports no room until a third is free; after 0, `drained` is
+ * called when there is room. */
+size_t net_send_room(struct net_end *end);
 void net_read(struct net_end *end, bool on);
 void net_end_side(struct net_end *end);
 /* For how long Linux retransmits by default: what net.ipv4.tcp_retries2 = 15 amounts to. */

@@ -82,7 +82,7 @@ enum stub_kind {
     STUB_INCOMING,  /* listener, address and port of the peer, serial */
     STUB_OPENED,    /* socket */
     STUB_DATA,      /* socket; the payload is the bytes */
-    STUB_CREDIT,    /* socket, number of written bytes that have left its buffer */
+    STUB_CREDIT,    /* socket, by how many bytes the room in its buffer grows or shrinks */
     STUB_EOF,       /* socket */
     STUB_FAILED,    /* socket, error */
     /* This and all higher numbers are about files, in both directions. */

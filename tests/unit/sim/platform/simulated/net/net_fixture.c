@@ -140,6 +140,12 @@ void net_say(struct fixture *f, struct ear *who, const char *text)
     net_flush(f->net);
 }
 
+void net_write_zeros(struct fixture *f, struct ear *who, size_t len)
+{
+    net_write(who->end, slice_of(mem_zalloc(f->engine.mem, 1, len), len));
+    net_flush(f->net);
+}
+
 void net_send_number(struct fixture *f, struct ear *who, uint32_t number)
 {
     uint8_t bytes[4];

@@ -50,6 +50,7 @@ void net_dial_name(struct fixture *f, const char *name);
 /* Connects the client to the server, and runs until both ends are open. */
 void net_pair(struct fixture *f, bool is_link);
 void net_say(struct fixture *f, struct ear *who, const char *text);
+void net_write_zeros(struct fixture *f, struct ear *who, size_t len);
 void net_send_number(struct fixture *f, struct ear *who, uint32_t number);
 void net_run_for(struct fixture *f, int64_t ns);
 void net_expect_text(const struct ear *who, const char *text);

@@ -141,7 +141,7 @@ static void test_most_large_writes_need_no_timeout(void **state)
         net_flush(f->net);
         net_run_for(f, 5 * SEC_NS);
         assert_int_equal(f->server.got.len, round * len);
-        quick += f->server.last_ns - begin_ns < 20 * MS_NS;
+        quick += f->server.last_ns - begin_ns < TCP_RTO_MIN_NS;
     }
     assert_in_range(quick, 16, 20);
 }
@@ -303,6 +303,42 @@ static void test_wait_lasts_from_the_heal_to_the_retransmission(void **state)
     fixture_free(f);
 }
 
+static void test_wait_for_large_packets_begins_at_the_heal(void **state)
+{
+    struct fixture *f = *state;
+    struct watcher w;
+    net_pair(f, false);
+    watch(&w, f);
+    net_break(f, &(struct net_fault){.loss_ppm = NET_LOSS_OF_ALL, .larger_than = 1400});
+    net_write_zeros(f, &f->client, 4000);
+    net_run_for(f, 4 * SEC_NS);
+    assert_int_equal(w.count, 0);
+    heal_after(f, 0);
+    net_run_for(f, 10 * SEC_NS);
+    assert_int_equal(w.count, 1);
+    assert_false(w.last.by_cut);
+    assert_in_range(f->server.last_ns - w.last.until_ns, 0, 2 * MS_NS);
+}
+
+static void test_reader_waits_for_its_keep_alive_after_a_reset_of_the_peer(void **state)
+{
+    struct fixture *f = *state;
+    struct watcher w;
+    net_pair(f, false);
+    watch(&w, f);
+    int64_t begin_ns = f->engine.now_ns;
+    net_set_timers(f->client.end,
+                   &(struct net_timers){.idle_ns = 30 * SEC_NS, .interval_ns = 30 * SEC_NS});
+    break_back(
+        f, &(struct net_fault){.loss_ppm = NET_LOSS_OF_ALL, .reject = true, .reject_resets = true});
+    net_say(f, &f->server, "rejected");
+    heal_after(f, SEC_NS);
+    net_run_for(f, 60 * SEC_NS);
+    assert_int_equal(f->client.failed, ERR_CONN_RESET);
+    assert_int_equal(w.last.open_ns, begin_ns + SEC_NS);
+    assert_int_equal(w.last.until_ns, begin_ns + 30 * SEC_NS + MS_NS);
+}
+
 static void test_instant_heal_reports_the_skipped_silence(void **state)
 {
     struct fixture *f = *state;
@@ -332,6 +368,8 @@ int main(void)
         cmocka_unit_test(test_sender_gives_up),
         cmocka_unit_test(test_closed_socket_retransmits_for_a_limited_time),
         cmocka_unit_test(test_wait_lasts_from_the_heal_to_the_retransmission),
+        NET_CASE(test_wait_for_large_packets_begins_at_the_heal),
+        NET_CASE(test_reader_waits_for_its_keep_alive_after_a_reset_of_the_peer),
         NET_CASE(test_instant_heal_reports_the_skipped_silence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

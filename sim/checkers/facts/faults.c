@@ -161,6 +161,39 @@ bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_n
     return false;
 }
 
+bool facts_client_loss(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
+{
+    ARRAY_EACH (fault, facts->journal->faults) {
+        if ((fault->client_links & bit(member)) != 0 && (fault->effects & LOSES_PACKETS) != 0 &&
+            fault->from_ns <= to_ns && fault_silence_end_ns(facts->journal, fault) >= from_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool rejects_with_resets(const struct scenario *s)
+{
+    for (size_t i = 0; i < s->step_count; i++) {
+        if (s->steps[i].action.kind == ACTION_LINK && s->steps[i].action.link.fault.reject_resets) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool facts_client_half_open(const struct facts *facts, size_t member, int64_t from_ns,
+                            int64_t to_ns)
+{
+    ARRAY_EACH (fault, facts->journal->faults) {
+        if ((fault->client_links & bit(member)) != 0 && (fault->effects & LOSES_PACKETS) != 0 &&
+            meets(fault, BREAKS_CONNECTIONS, from_ns, to_ns)) {
+            return rejects_with_resets(facts->journal->s);
+        }
+    }
+    return false;
+}
+
 int64_t facts_unread_since_ns(const struct facts *facts, size_t member, int64_t time_ns)
 {
     const struct journal *journal = facts->journal;

@@ -60,7 +60,8 @@ static bool was_reset(const struct facts *facts, const struct call *call, size_t
     int64_t since_ns = facts_unread_since_ns(facts, member, call->end_ns) - facts->limits.write_ns -
                        facts_lag_ns(facts, call->end_ns);
     return facts_hit(facts, member, BREAKS_CONNECTIONS, call->dialled_ns, call->end_ns) &&
-           facts_client_fault(facts, member, since_ns, call->end_ns);
+           (facts_client_fault(facts, member, since_ns, call->end_ns) ||
+            facts_client_half_open(facts, member, call->dialled_ns, call->end_ns));
 }
 
 /* True if a side may have closed the connection because its ping got no answer. */
@@ -71,6 +72,7 @@ static bool missed_ping(const struct facts *facts, const struct call *call, size
     return flag_is_given(facts->journal, "grpc-keepalive-timeout") ||
            facts_hit(facts, member, PAUSES_MEMBER, ping_ns, answer_ns) ||
            facts_hit(facts, member, CUTS_LINKS, ping_ns, answer_ns) ||
+           facts_client_loss(facts, member, ping_ns, answer_ns) ||
            (answer_ns >= call->end_ns &&
             facts_hit(facts, member, DELAYS_MESSAGES | SLOWS_MEMBER, ping_ns, answer_ns));
 }

@@ -30,6 +30,13 @@ bool facts_streams_may_hang(const struct facts *facts, size_t a, size_t b, int64
                             int64_t to_ns);
 /* True if a fault may have delayed the bytes between a client and the member in this time. */
 bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);
+/* True if packets between a client and the member may have been lost in this time, or have waited
+ * for their retransmission. */
+bool facts_client_loss(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);
+/* True if a fault may have reset only the member's side of a client's connection in this time. The
+ * client learns of that when it next sends, however late. */
+bool facts_client_half_open(const struct facts *facts, size_t member, int64_t from_ns,
+                            int64_t to_ns);
 /* Returns since when the bytes can have waited that a member reads at this time: since the
  * beginning of the pauses and slow turns that reach up to it. */
 int64_t facts_unread_since_ns(const struct facts *facts, size_t member, int64_t time_ns);

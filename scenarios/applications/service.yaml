@@ -1,9 +1,10 @@
 version: 2
 scenario: service
 about: |
-  Random faults that break long-running clients of etcd: long outages, silent and isolated members, compaction, a
-  learner among the endpoints, a replaced member, and a restore from a backup. Each seed has a few of them. The
-  program of `--app service=COMMAND` must keep running, and must not stay unserved after the faults.
+  Random faults that break long-running clients of etcd: long outages, silent and isolated members, connections
+  that a firewall has forgotten, compaction, a learner among the endpoints, a replaced member, and a restore from a
+  backup. Each seed has a few of them. The program of `--app service=COMMAND` must keep running, and must not stay
+  unserved after the faults.
 members: [n1, n2, n3]
 flags: {heartbeat-interval: 200}    # fewer heartbeats make the runs cheaper
 known-stalls: warn    # a known stall of etcd does not fail the run
@@ -28,7 +29,7 @@ nemesis:
   power-off: {mean-every: 60s, for: 5s..30s, hits: members}
   pause: {mean-every: 50s, for: 2s..30s}
   partition: {mean-every: 30s, for: 3s..70s, kinds: isolate}
-  link: {mean-every: 50s, for: 2s..10s, delay: 1ms..4s, reset: true, hits: service}
+  link: {mean-every: 40s, for: 2s..60s, delay: 1ms..4s, reset: true, connections: existing, hits: service}
   commands: {mean-every: 4s, kinds: compact}
   membership: {mean-every: 45s, kinds: rebuild}
   recovery: {mean-every: 100s, kinds: restore-all}    # loses the last writes; remove it if you never restore

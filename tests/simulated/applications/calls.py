@@ -155,7 +155,7 @@ class Service(Case):
         steps = ""
         for seed in range(1, 7):
             steps += self.quorate("run", "mine.yaml", "--seed", str(seed), "--story", "--app", client)
-        for step in "--learner", "member promote", "snapshot restore", "compact", "isolate service", "pause n":
+        for step in "--learner", "member promote", "snapshot restore", "compact", "isolate service", "pause n", "existing":
             self.assertIn(step, steps)
 
     def test_a_client_that_never_recovers_fails_without_a_check_of_its_own(self):

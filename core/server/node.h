@@ -203,6 +203,7 @@ struct server {
 
     /* Used by boot/publish.c: */
     struct env_timer publish_timer;
+    int64_t publish_until_ns; /* when the present attempt is reported as timed out */
     enum {
         PUBLICATION_NONE,
         PUBLICATION_PARKED,

@@ -8,9 +8,41 @@
 #include "observe.h"
 #include "rpc/rpc.h"
 
-static void on_retry(struct env_timer *timer)
+static void on_timer(struct env_timer *timer);
+
+/* A proposal that is forwarded to the leader can be lost, so it is repeated within the attempt. */
+static void set_timer(struct server *server)
+{
+    int64_t repeat_ns = env_now_ns(server->env) + 2 * server->config.election_ns;
+    bool repeats = server->publication == PUBLICATION_SENT && repeat_ns < server->publish_until_ns;
+    server->publish_timer.fire = on_timer;
+    server->publish_timer.data = server;
+    env_timer_set(server->env, &server->publish_timer,
+                  repeats ? repeat_ns : server->publish_until_ns);
+}
+
+static void submit(struct server *server)
+{
+    struct membership_publish publish = {
+        .id = server->id, .name = slice_str(server->config.name), .instance = server->instance};
+    const struct config_urls *urls = &server->config.advertise_client;
+    publish.client_urls.count = urls->count;
+    memcpy(publish.client_urls.at, urls->text, urls->count * sizeof(urls->text[0]));
+    struct request *request = request_new(server, ENTRY_PUBLISH, NULL);
+    membership_publish_encode(&publish, &request->payload);
+    server->publication = server->leader != 0 ? PUBLICATION_SENT : PUBLICATION_PARKED;
+    set_timer(server);
+    request_submit(request, server->publish_until_ns);
+}
+
+static void on_timer(struct env_timer *timer)
 {
     struct server *server = timer->data;
+    if (env_now_ns(server->env) < server->publish_until_ns) {
+        PROBE("server.published_again");
+        submit(server);
+        return;
+    }
     LOG_REPEATED(server->env, ERROR, 1, 0, "publish error: etcdserver: request timed out",
                  log_hex("member", server->id));
     publish_start(server);
@@ -18,20 +50,8 @@ static void on_retry(struct env_timer *timer)
 
 void publish_start(struct server *server)
 {
-    struct membership_publish publish = {
-        .id = server->id, .name = slice_str(server->config.name), .instance = server->instance};
-    const struct config_urls *urls = &server->config.advertise_client;
-    publish.client_urls.count = urls->count;
-    memcpy(publish.client_urls.at, urls->text, urls->count * sizeof(urls->text[0]));
-    /* The request expires together with the timer, which submits a new one. */
-    int64_t until = env_now_ns(server->env) + server_request_timeout_ns(server);
-    struct request *request = request_new(server, ENTRY_PUBLISH, NULL);
-    membership_publish_encode(&publish, &request->payload);
-    server->publish_timer.fire = on_retry;
-    server->publish_timer.data = server;
-    env_timer_set(server->env, &server->publish_timer, until);
-    server->publication = server->leader != 0 ? PUBLICATION_SENT : PUBLICATION_PARKED;
-    request_submit(request, until);
+    server->publish_until_ns = env_now_ns(server->env) + server_request_timeout_ns(server);
+    submit(server);
 }
 
 void publish_leader_elected(struct server *server)
@@ -45,6 +65,7 @@ void publish_leader_elected(struct server *server)
         publish_start(server);
     } else if (server->publication == PUBLICATION_PARKED) {
         server->publication = PUBLICATION_SENT;
+        set_timer(server);
     }
 }
 

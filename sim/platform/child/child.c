@@ -13,6 +13,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "child/channel.h"
 #include "child/procfs.h"
 #include "stopping.h"
 
@@ -36,49 +37,6 @@ struct child {
  * (see send_stopped), and the child's code. The runner sends SIGTERM for child_stop, and SIGKILL
  * when it waits for no other process than the child. */
 #define STOPPED 1000
-
-union control {
-    struct cmsghdr header;
-    char bytes[CMSG_SPACE(sizeof(int))];
-};
-
-static void send_number(int socket, int number, int descriptor)
-{
-    union control control = {.bytes = {0}};
-    struct iovec data = {&number, sizeof(number)};
-    struct msghdr message = {.msg_iov = &data, .msg_iovlen = 1};
-    if (descriptor >= 0) {
-        control.header.cmsg_len = CMSG_LEN(sizeof(int));
-        control.header.cmsg_level = SOL_SOCKET;
-        control.header.cmsg_type = SCM_RIGHTS;
-        memcpy(control.bytes + CMSG_LEN(0), &descriptor, sizeof(int));
-        message.msg_control = &control;
-        message.msg_controllen = sizeof(control);
-    }
-    (void)sendmsg(socket, &message, MSG_NOSIGNAL);
-}
-
-/* Waits for the next number. Returns `otherwise` if the supervisor has ended. */
-static int receive_number(struct child *child, int otherwise)
-{
-    int number = 0;
-    union control control = {.bytes = {0}};
-    struct iovec data = {&number, sizeof(number)};
-    struct msghdr message = {.msg_iov = &data,
-                             .msg_iovlen = 1,
-                             .msg_control = &control,
-                             .msg_controllen = sizeof(control)};
-    struct pollfd readable = {.fd = child->socket, .events = POLLIN};
-    while (poll(&readable, 1, -1) < 0 && errno == EINTR) {
-    }
-    if (recvmsg(child->socket, &message, MSG_CMSG_CLOEXEC) != (ssize_t)sizeof(number)) {
-        return otherwise;
-    }
-    if (message.msg_controllen > 0) {
-        memcpy(&child->descriptor, control.bytes + CMSG_LEN(0), sizeof(int));
-    }
-    return number;
-}
 
 /* In the child and in its supervisor ------------------------------------------------------------*/
 
@@ -131,16 +89,16 @@ static _Noreturn void execute(const struct child_options *o, pid_t parent, int s
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent || setpgid(0, 0) != 0 ||
         dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0 ||
         (o->dir != NULL && chdir(o->dir) != 0) || sigprocmask(SIG_SETMASK, &none, NULL) != 0) {
-        send_number(socket, -errno, -1);
+        channel_send(socket, -errno, -1);
         _exit(127);
     }
     set_variables(o);
     int descriptor = o->prepare != NULL ? o->prepare() : -1;
     if (o->prepare != NULL && descriptor < 0) {
-        send_number(socket, descriptor, -1);
+        channel_send(socket, descriptor, -1);
         _exit(127);
     }
-    send_number(socket, getpid(), descriptor);
+    channel_send(socket, getpid(), descriptor);
     execvp(o->args[0], (char *const *)(uintptr_t)o->args);
     dprintf(STDERR_FILENO, "%s: %s\n", o->args[0], strerror(errno));
     _exit(127);
@@ -153,7 +111,7 @@ static int code_of(const siginfo_t *info)
 
 static void send_stopped(int socket, enum program_role role, int code)
 {
-    send_number(socket, STOPPED * ((int)role + 1) + code, -1);
+    channel_send(socket, STOPPED * ((int)role + 1) + code, -1);
 }
 
 /* Reaps adopted processes. The child is not reaped, so that no other process gets its ID while the
@@ -209,7 +167,7 @@ static void await_end(pid_t pid, int socket, int signals)
     if (stops) {
         send_stopped(socket, stopping.first_role, code_of(&end));
     }
-    send_number(socket, code_of(&end), -1);
+    channel_send(socket, code_of(&end), -1);
 }
 
 static void kill_descendants(pid_t pid)
@@ -246,7 +204,7 @@ static _Noreturn void supervise(const struct child_options *o, int socket, int o
         execute(o, self, socket, output);
     }
     if (pid < 0) {
-        send_number(socket, -errno, -1);
+        channel_send(socket, -errno, -1);
         _exit(1);
     }
     await_end(pid, socket, signals);
@@ -299,7 +257,7 @@ static int64_t end_supervisor(struct child *child)
 /* Passes on the next code. Returns true if that was the child's end. */
 static bool receive_code(struct child *child)
 {
-    int code = receive_number(child, -SIGKILL);
+    int code = channel_receive(child->socket, -SIGKILL, &child->descriptor);
     if (code > STOPPED / 2) {
         int role = (code - STOPPED / 2) / STOPPED;
         child->options.stopped(child->options.data, (enum program_role)role,
@@ -353,7 +311,7 @@ int child_start(uv_loop_t *loop, const struct child_options *options, struct chi
     }
     (void)close(sockets[1]);
     (void)close(pipes[1]);
-    child.pid = receive_number(&child, -EAGAIN);
+    child.pid = channel_receive(child.socket, -EAGAIN, &child.descriptor);
     if (child.pid <= 0) {
         (void)end_supervisor(&child);
         (void)close(child.output);
@@ -398,7 +356,7 @@ void child_signal_all(const struct child *child, int signal)
 
 void child_stop(const struct child *child, bool main_only)
 {
-    send_number(child->socket, main_only ? STOP_MAIN_SIGNAL : SIGTERM, -1);
+    channel_send(child->socket, main_only ? STOP_MAIN_SIGNAL : SIGTERM, -1);
 }
 
 bool child_has_socket(const struct child *child, uint32_t inode)
@@ -421,7 +379,7 @@ void child_wait_for_end(const struct child *child, int64_t limit_ns)
 void child_kill(struct child *child)
 {
     child_signal(child, SIGKILL);
-    send_number(child->socket, SIGKILL, -1);
+    channel_send(child->socket, SIGKILL, -1);
     while (!receive_code(child)) {
     }
 }

@@ -314,13 +314,24 @@ static int bind_source(struct sock *sock, const struct sockaddr *to)
     return uv_tcp_bind(&sock->tcp->uv, (const struct sockaddr *)&from, 0);
 }
 
+static int open_given_socket(struct sock *sock)
+{
+    const struct uv_node_options *options = &sock->node->options;
+    if (options->open_socket == NULL) {
+        return 0;
+    }
+    int fd = options->open_socket(options->socket_data);
+    return fd < 0 ? fd : uv_tcp_open(&sock->tcp->uv, fd);
+}
+
 static void on_connected(uv_connect_t *req, int status);
 
 static int start_connect(struct sock *sock, const struct sockaddr *address)
 {
     struct sock_tcp *tcp = sock->tcp;
     sock->state = SOCK_CONNECTING;
-    int status = bind_source(sock, address);
+    int status = open_given_socket(sock);
+    status = status < 0 ? status : bind_source(sock, address);
     return status < 0 ? status : uv_tcp_connect(&tcp->connect, &tcp->uv, address, on_connected);
 }
 

@@ -51,7 +51,9 @@ void platform_table_markdown(struct buf *out)
     buf_add_str(
         out, "\n\nA trigger needs the event to be seen, a flag needs a server that has it, and "
              "`--interactive` needs real time.\n"
-             "On real processes, `power-off` and `disk` need seccomp. The other refusals are:\n\n");
+             "On real processes, `power-off` and `disk` need seccomp, and faults of packets need\n"
+             "[network namespaces](../guides/real-processes.md#the-network). The other refusals "
+             "are:\n\n");
     for (enum ability a = 0; a < ABILITY_COUNT; a++) {
         if (abilities[a].refusal != NULL) {
             buf_printf(out, "* %s\n", abilities[a].refusal);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -79,6 +80,12 @@ static void set_variables(const struct child_options *o)
     }
 }
 
+static bool enter_namespaces(const struct child_options *o)
+{
+    return o->network_namespace == 0 || (setns(o->user_namespace, CLONE_NEWUSER) == 0 &&
+                                         setns(o->network_namespace, CLONE_NEWNET) == 0);
+}
+
 static _Noreturn void execute(const struct child_options *o, pid_t parent, int socket, int output)
 {
     sigset_t none;
@@ -86,8 +93,8 @@ static _Noreturn void execute(const struct child_options *o, pid_t parent, int s
     for (int number = 1; number < SIGRTMIN; number++) {
         (void)signal(number, SIG_DFL);
     }
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent || setpgid(0, 0) != 0 ||
-        dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0 ||
+    if (!enter_namespaces(o) || prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent ||
+        setpgid(0, 0) != 0 || dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0 ||
         (o->dir != NULL && chdir(o->dir) != 0) || sigprocmask(SIG_SETMASK, &none, NULL) != 0) {
         channel_send(socket, -errno, -1);
         _exit(127);
@@ -190,9 +197,9 @@ static void kill_descendants(pid_t pid)
 
 static _Noreturn void supervise(const struct child_options *o, int socket, int output)
 {
-    const int kept[] = {socket, output, o->held};
+    const int kept[] = {socket, output, o->held, o->user_namespace, o->network_namespace};
     sigset_t ends;
-    child_detach(kept, 3);
+    child_detach(kept, sizeof(kept) / sizeof(kept[0]));
     sigemptyset(&ends);
     sigaddset(&ends, SIGCHLD);
     (void)signal(SIGCHLD, SIG_DFL);

@@ -216,7 +216,8 @@ int64_t procfs_waited_ns(pid_t pid, struct procfs_waits *waits)
     return longest_ns;
 }
 
-uint32_t procfs_socket_inode(const struct sockaddr_in *from, const struct sockaddr_in *to)
+struct procfs_socket procfs_find_socket(int diag, const struct sockaddr_in *from,
+                                        const struct sockaddr_in *to)
 {
     const struct {
         struct nlmsghdr header;
@@ -234,15 +235,23 @@ uint32_t procfs_socket_inode(const struct sockaddr_in *from, const struct sockad
         struct nlmsghdr header;
         struct inet_diag_msg body;
     } answer;
-    int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-    if (fd < 0) {
+    if (send(diag, &request, sizeof(request), 0) != (ssize_t)sizeof(request) ||
+        recv(diag, &answer, sizeof(answer), MSG_DONTWAIT) != (ssize_t)sizeof(answer) ||
+        answer.header.nlmsg_type != SOCK_DIAG_BY_FAMILY) {
+        return (struct procfs_socket){0};
+    }
+    return (struct procfs_socket){answer.body.idiag_state, answer.body.idiag_inode};
+}
+
+uint32_t procfs_socket_inode(const struct sockaddr_in *from, const struct sockaddr_in *to)
+{
+    int diag = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+    if (diag < 0) {
         return 0;
     }
-    bool found = send(fd, &request, sizeof(request), 0) == (ssize_t)sizeof(request) &&
-                 recv(fd, &answer, sizeof(answer), MSG_DONTWAIT) == (ssize_t)sizeof(answer) &&
-                 answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY;
-    (void)close(fd);
-    return found ? answer.body.idiag_inode : 0;
+    uint32_t inode = procfs_find_socket(diag, from, to).inode;
+    (void)close(diag);
+    return inode;
 }
 
 bool procfs_has_socket(pid_t pid, uint32_t inode)

@@ -67,6 +67,11 @@ static size_t find(struct slice text, const char *word)
     return at != NULL ? (size_t)(at - text.ptr) : text.len;
 }
 
+const char *addresses_host(const struct addresses *addresses, enum side side)
+{
+    return side == SIDE_INNER && addresses->inner_host != NULL ? addresses->inner_host : LOOPBACK;
+}
+
 struct address *addresses_to_real(struct addresses *addresses, struct slice list, enum side side,
                                   struct buf *out)
 {
@@ -79,7 +84,7 @@ struct address *addresses_to_real(struct addresses *addresses, struct slice list
         struct address *address = addresses_get(addresses, slice_of(item.ptr + from, len));
         buf_add_str(out, first != NULL ? "," : "");
         buf_add(out, item.ptr, from);
-        buf_printf(out, LOOPBACK ":%u", address->ports[side]);
+        buf_printf(out, "%s:%u", addresses_host(addresses, side), address->ports[side]);
         buf_add_slice(out, slice_from(item, from + len));
         first = first != NULL ? first : address;
     }
@@ -97,9 +102,16 @@ static const char *name_of(const struct addresses *addresses, uint64_t port)
     return NULL;
 }
 
+/* Returns the position of the first host of ours that a port follows. All have the same length. */
+static size_t find_host(const struct addresses *addresses, struct slice text)
+{
+    size_t outer = find(text, LOOPBACK ":");
+    return addresses->inner_host != NULL ? find(slice_of(text.ptr, outer), MEMBER_HOST ":") : outer;
+}
+
 void addresses_to_scenario(const struct addresses *addresses, struct slice text, struct buf *out)
 {
-    for (size_t from; (from = find(text, LOOPBACK ":")) < text.len;) {
+    for (size_t from; (from = find_host(addresses, text)) < text.len;) {
         size_t end = from + strlen(LOOPBACK ":");
         uint64_t port = 0;
         while (end < text.len && text.ptr[end] >= '0' && text.ptr[end] <= '9') {

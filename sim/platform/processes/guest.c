@@ -4,6 +4,7 @@
  * connects to a port that this run has reserved. It asks no name server and starts no program, and
  * its random streams follow from the seed. */
 #include <arpa/inet.h>
+#include <errno.h>
 
 #include "base/hash.h"
 #include "base/url.h"
@@ -22,6 +23,7 @@ struct guest {
     struct real_task *task;
     struct processes *p;
     char source[INET_ADDRSTRLEN];
+    const struct address *dialled; /* by the newest connection */
 };
 
 static struct guest *guest_of(struct env *env)
@@ -29,14 +31,25 @@ static struct guest *guest_of(struct env *env)
     return container_of(env->observer, struct guest, relay);
 }
 
-static void connect_to_proxy(struct env *env, struct env_stream *stream, const char *host,
-                             uint16_t port)
+static void connect_to_outer_port(struct env *env, struct env_stream *stream, const char *host,
+                                  uint16_t port)
 {
     struct guest *g = guest_of(env);
     char given[HOST_PORT_MAX];
     host_port_format(given, sizeof(given), host, port);
-    const struct address *address = addresses_get(&g->p->addresses, slice_str(given));
-    g->real->stream_connect(env, stream, LOOPBACK, address->ports[SIDE_OUTER]);
+    g->dialled = addresses_get(&g->p->addresses, slice_str(given));
+    g->real->stream_connect(env, stream, LOOPBACK, g->dialled->ports[SIDE_OUTER]);
+}
+
+/* Members are behind the switch, whereas applications listen on this machine's loopback. */
+static int open_socket(void *data)
+{
+    struct guest *g = data;
+    if (g->dialled != NULL && switch_has_route(&g->p->packets, g->dialled)) {
+        return switch_socket(&g->p->packets, 0);
+    }
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    return fd >= 0 ? fd : -errno;
 }
 
 static void resolve_to_loopback(struct env *env, struct env_resolve *resolve, const char *host)
@@ -90,7 +103,7 @@ static void begin(struct env *env)
     struct guest *g = guest_of(env);
     g->real = env->ops;
     g->ops = *env->ops;
-    g->ops.stream_connect = connect_to_proxy;
+    g->ops.stream_connect = connect_to_outer_port;
     g->ops.resolve = resolve_to_loopback;
     g->ops.find_services = refuse_services;
     g->ops.run = refuse_command;
@@ -196,16 +209,20 @@ void guest_start(struct real_task *t, const struct task_start *start)
     t->end.over.run = on_end;
     size_t arg_count = 0;
     const char *const *args = copy_args(p, start, &arg_count);
-    t->node = uv_world_start(p->world, &(struct uv_node_options){.program = &program,
-                                                                 .args = args,
-                                                                 .arg_count = arg_count,
-                                                                 .root = machine_of(t)->dir,
-                                                                 .address = g->source,
-                                                                 .input = buf_slice(&input),
-                                                                 .output = on_output,
-                                                                 .output_data = g,
-                                                                 .observer = &g->relay,
-                                                                 .log_level = LOG_ERROR});
+    t->node = uv_world_start(
+        p->world,
+        &(struct uv_node_options){.program = &program,
+                                  .args = args,
+                                  .arg_count = arg_count,
+                                  .root = machine_of(t)->dir,
+                                  .address = g->source,
+                                  .open_socket = p->options.passes_packets ? open_socket : NULL,
+                                  .socket_data = g,
+                                  .input = buf_slice(&input),
+                                  .output = on_output,
+                                  .output_data = g,
+                                  .observer = &g->relay,
+                                  .log_level = LOG_ERROR});
 }
 
 void guest_signal(struct real_task *t, enum task_signal signal)

@@ -8,13 +8,11 @@
 #include "polling/polling.h"
 #include "processes/processes.h"
 #include "proxy.h"
+#include "switch.h"
 #include "syncs.h"
 #include "traffic/traffic.h"
 #include "uv_world/uv_world.h"
 #include "workdir.h"
-
-/* Clients connect from this address plus the number of their machine: 127.1.0.1 and so on. */
-#define CLIENT_SOURCES UINT32_C(0x7F010000)
 
 struct real_machine {
     struct machine machine;
@@ -78,6 +76,8 @@ struct processes {
     struct workdir workdir;
     struct addresses addresses;
     struct proxy proxy;
+    struct packet_switch packets; /* with options.passes_packets */
+    struct links packet_links;    /* its faults; the proxy then has none */
     struct polling polling;
     struct list children;
     ARRAY(struct uv_node *) retired; /* nodes to be freed when their sockets are closed */
@@ -116,6 +116,23 @@ void loop_enter(struct processes *p);
 bool loop_check(struct processes *p, int err, const char *action);
 /* Ends the node of the task, if it has one. */
 void loop_retire(struct real_task *t);
+
+/* network.c */
+void network_init(struct processes *p);
+void network_fini(struct processes *p);
+/* Sets the namespaces in which a server of the machine starts. Returns false after an error. */
+bool network_admit(struct real_machine *m, struct child_options *options);
+/* Leads the connections to the outer port of the address to the server of the machine. */
+void network_listen(struct real_machine *m, const struct address *address);
+/* To be called when m->off has changed. */
+void network_power(struct real_machine *m);
+/* The operations of platform/ops.h on links. */
+void network_distance(struct machine *from, struct machine *to, int64_t low_ns, int64_t high_ns);
+void network_fault(struct machine *from, struct machine *to, const char *label,
+                   const struct net_fault *fault);
+bool network_heal_links(struct platform *platform, const char *label);
+void network_reset(struct machine *a, struct machine *b);
+bool network_is(const struct machine *from, const struct machine *to, enum link_quality quality);
 
 /* program.c: servers and external programs */
 bool program_start(struct real_task *t, const struct task_start *start);

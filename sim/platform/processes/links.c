@@ -1,6 +1,8 @@
 #include "links.h"
 
 #include "base/duration.h"
+#include "base/each.h"
+#include "base/macros.h"
 
 #define CHUNK_MS 20 /* at the rate of a link */
 
@@ -18,13 +20,14 @@ void links_distance(struct links *links, uint32_t from, uint32_t to, int64_t low
 }
 
 void links_add(struct links *links, const char *label, uint32_t from, uint32_t to,
-               const struct net_fault *fault)
+               const struct net_fault *fault, int64_t now_ns)
 {
     *ARRAY_PUSH(links->mem, links->faults) =
         (struct link_fault){.label = mem_strdup(links->mem, label, strlen(label)),
                             .from = from,
                             .to = to,
                             .fault = *fault,
+                            .since_ns = now_ns,
                             .rng = rng_stream(fault->key, "link", (uint64_t)from << 32 | to)};
 }
 
@@ -54,6 +57,16 @@ bool links_open(const struct links *links, uint32_t from, uint32_t to)
     return true;
 }
 
+bool links_blocked(const struct links *links, uint32_t from, uint32_t to)
+{
+    ARRAY_EACH (f, links->faults) {
+        if (f->from == from && f->to == to && f->fault.blocked) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool links_plain(const struct links *links, uint32_t from, uint32_t to)
 {
     for (size_t i = 0; i < links->faults.count; i++) {
@@ -63,6 +76,14 @@ bool links_plain(const struct links *links, uint32_t from, uint32_t to)
     }
     return true;
 }
+
+static int64_t draw_distance_ns(struct links *links, uint32_t from, uint32_t to)
+{
+    struct link_distance *distance = map_get(&links->distances, (uint64_t)from << 32 | to);
+    return distance != NULL ? rng_range(&distance->rng, distance->low_ns, distance->high_ns) : 0;
+}
+
+/* Chunks of streams -----------------------------------------------------------------------------*/
 
 /* Bytes on their way over a link with a delay: the rate of TCP with the buffers of Linux. */
 #define LONG_LINK_WINDOW ((size_t)2 << 20)
@@ -94,9 +115,7 @@ int64_t links_arrival_ns(struct links *links, uint32_t from, uint32_t to, size_t
                          int64_t now_ns)
 {
     int64_t sent_ns = now_ns;
-    struct link_distance *distance = map_get(&links->distances, (uint64_t)from << 32 | to);
-    int64_t delay_ns =
-        distance != NULL ? rng_range(&distance->rng, distance->low_ns, distance->high_ns) : 0;
+    int64_t delay_ns = draw_distance_ns(links, from, to);
     for (size_t i = 0; i < links->faults.count; i++) {
         struct link_fault *f = &links->faults.items[i];
         if (f->from != from || f->to != to) {
@@ -113,4 +132,94 @@ int64_t links_arrival_ns(struct links *links, uint32_t from, uint32_t to, size_t
         }
     }
     return sent_ns + delay_ns;
+}
+
+/* Packets ---------------------------------------------------------------------------------------*/
+
+/* The queue before a rate holds this much, and drops further packets, like Linux's tbf. */
+#define QUEUE_NS      (50 * MS_NS)
+#define QUEUE_PACKETS 4
+#define REORDER_NS    (4 * MS_NS)
+
+static bool affects(const struct link_fault *f, const struct link_packet *packet)
+{
+    return f->from == packet->from && f->to == packet->to &&
+           net_fault_matches(&f->fault, packet->dialled_port, packet->established_ns <= f->since_ns,
+                             packet->ip_bytes);
+}
+
+static int64_t time_at_rate_ns(const struct link_fault *f, uint64_t bytes)
+{
+    return (int64_t)(bytes * SEC_NS / f->fault.bytes_per_second);
+}
+
+static enum packet_outcome draw_outcome(struct link_fault *f, const struct link_packet *packet,
+                                        int64_t now_ns)
+{
+    if (rng_chance(&f->rng, f->fault.loss_ppm)) {
+        if (!f->fault.reject) {
+            return PACKET_LOST;
+        }
+        return f->fault.reject_resets ? PACKET_REJECTED_BY_RESET : PACKET_REJECTED;
+    }
+    if (packet->ends_chunk && rng_chance(&f->rng, f->fault.reset_ppm)) {
+        return PACKET_BREAKS_CONNECTION;
+    }
+    bool is_queue_full = f->fault.bytes_per_second != 0 &&
+                         f->free_ns - now_ns >
+                             QUEUE_NS + time_at_rate_ns(f, (uint64_t)QUEUE_PACKETS * NET_MTU_BYTES);
+    return is_queue_full ? PACKET_LOST : PACKET_PASSES;
+}
+
+struct packet_fate links_packet_fate(struct links *links, const struct link_packet *packet,
+                                     int64_t now_ns)
+{
+    struct packet_fate fate = {.copies = 1, .departure_ns = now_ns};
+    int64_t delay_ns = draw_distance_ns(links, packet->from, packet->to);
+    for (size_t i = 0; i < links->faults.count; i++) {
+        struct link_fault *f = &links->faults.items[i];
+        if (!affects(f, packet)) {
+            continue;
+        }
+        fate.outcome = draw_outcome(f, packet, now_ns);
+        if (fate.outcome != PACKET_PASSES) {
+            return (struct packet_fate){.outcome = fate.outcome};
+        }
+        delay_ns += rng_range(&f->rng, f->fault.delay_min_ns, f->fault.delay_max_ns);
+        fate.copies = rng_chance(&f->rng, f->fault.duplicate_ppm) ? 2 : fate.copies;
+        if (rng_chance(&f->rng, f->fault.reorder_ppm)) {
+            fate.reordered_ns +=
+                rng_range(&f->rng, 1, f->fault.reorder_ns > 0 ? f->fault.reorder_ns : REORDER_NS);
+        }
+        if (f->fault.bytes_per_second != 0) {
+            f->free_ns = MAX(f->free_ns, now_ns) + time_at_rate_ns(f, packet->ip_bytes);
+            fate.departure_ns = MAX(fate.departure_ns, f->free_ns);
+        }
+    }
+    fate.arrival_ns = fate.departure_ns + delay_ns;
+    return fate;
+}
+
+enum link_loss links_loss(const struct links *links, const struct link_packet *packet)
+{
+    enum link_loss loss = LINK_LOSES_NONE;
+    ARRAY_EACH (f, links->faults) {
+        if (affects(f, packet) && f->fault.loss_ppm >= NET_LOSS_OF_ALL) {
+            return LINK_LOSES_ALL;
+        }
+        if (affects(f, packet) && (f->fault.loss_ppm != 0 || f->fault.bytes_per_second != 0)) {
+            loss = LINK_LOSES_SOME;
+        }
+    }
+    return loss;
+}
+
+bool links_have_rate(const struct links *links, const struct link_packet *packet)
+{
+    ARRAY_EACH (f, links->faults) {
+        if (affects(f, packet) && f->fault.bytes_per_second != 0) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -1,5 +1,5 @@
 /* The faults that are in force on the links between machines. Machines are numbered from 1. The
- * proxy asks what they do to each chunk of bytes. */
+ * proxy asks what they do to each chunk of bytes, and the switch what they do to each packet. */
 #ifndef PROCESSES_LINKS_H
 #define PROCESSES_LINKS_H
 
@@ -13,6 +13,7 @@ struct link_fault {
     uint32_t from;
     uint32_t to;
     struct net_fault fault;
+    int64_t since_ns;
     struct rng rng;
     int64_t free_ns; /* with a rate: when the link has carried the bytes that it has accepted */
 };
@@ -34,11 +35,13 @@ struct links {
 void links_distance(struct links *links, uint32_t from, uint32_t to, int64_t low_ns,
                     int64_t high_ns);
 void links_add(struct links *links, const char *label, uint32_t from, uint32_t to,
-               const struct net_fault *fault);
+               const struct net_fault *fault, int64_t now_ns);
 /* Removes the faults with this label; NULL: all. Returns false if there was none. */
 bool links_heal(struct links *links, const char *label);
 /* True if bytes pass from one machine to the other. */
 bool links_open(const struct links *links, uint32_t from, uint32_t to);
+/* True if the link is part of a partition. */
+bool links_blocked(const struct links *links, uint32_t from, uint32_t to);
 /* True if the link has no fault. */
 bool links_plain(const struct links *links, uint32_t from, uint32_t to);
 
@@ -56,5 +59,43 @@ void links_pace(const struct links *links, uint32_t from, uint32_t to, struct li
 /* Returns when a chunk that is sent now arrives; LINK_RESETS: it breaks its connection. */
 int64_t links_arrival_ns(struct links *links, uint32_t from, uint32_t to, size_t bytes,
                          int64_t now_ns);
+
+/* What faults select a packet by. */
+struct link_packet {
+    uint32_t from;
+    uint32_t to;
+    uint16_t dialled_port;  /* its destination port in the scenario; 0: it goes to a dialler */
+    int64_t established_ns; /* of its connection; INT64_MAX: not yet */
+    uint32_t ip_bytes;
+    bool ends_chunk; /* it has the last bytes of a write */
+};
+
+struct packet_fate {
+    enum packet_outcome {
+        PACKET_PASSES,
+        PACKET_LOST,
+        PACKET_REJECTED,
+        PACKET_REJECTED_BY_RESET,
+        PACKET_BREAKS_CONNECTION
+    } outcome;
+    int copies;           /* that arrive */
+    int64_t departure_ns; /* when it has passed the link's rate */
+    int64_t arrival_ns;
+    int64_t reordered_ns; /* by so much more it is late, and later packets overtake it */
+};
+
+/* Draws what happens to a packet that is sent now, apart from `blocked` and `hang`. */
+struct packet_fate links_packet_fate(struct links *links, const struct link_packet *packet,
+                                     int64_t now_ns);
+
+enum link_loss {
+    LINK_LOSES_NONE,
+    LINK_LOSES_SOME,
+    LINK_LOSES_ALL
+};
+
+/* Returns how many such packets links_packet_fate loses or rejects. */
+enum link_loss links_loss(const struct links *links, const struct link_packet *packet);
+bool links_have_rate(const struct links *links, const struct link_packet *packet);
 
 #endif

@@ -64,6 +64,7 @@ static bool has_trouble(struct processes *p)
 {
     loop_check(p, p->addresses.err, "reserve a port on " LOOPBACK);
     loop_check(p, p->proxy.err, "pass on a connection");
+    loop_check(p, p->packets.err, "open a connection in a network namespace");
     list_each (it, &p->children) {
         loop_check(p, machine_of(container_of(it, struct real_task, link))->syncs.err,
                    "read a file that a member has synced");

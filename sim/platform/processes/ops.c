@@ -1,4 +1,4 @@
-/* Creates and ends the platform, and implements its machines: power, links and disks. */
+/* Creates and ends the platform, and implements its machines: power and disks. */
 #include <errno.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -101,12 +101,10 @@ static void power(struct machine *machine, bool on)
         return;
     }
     m->off = !on;
+    network_power(m);
     if (on) {
-        proxy_power_off(&p->proxy, machine_number(machine)); /* those that were opened meanwhile */
-        proxy_unlisten(&p->proxy, machine_number(machine));
         return;
     }
-    proxy_power_off(&p->proxy, machine_number(machine));
     for (size_t i = 0; i < p->platform.tasks.count; i++) {
         if (p->platform.tasks.items[i]->machine == machine) {
             task_signal(p->platform.tasks.items[i], SIGNAL_KILL);
@@ -115,51 +113,6 @@ static void power(struct machine *machine, bool on)
     if (p->options.power_fails) {
         loop_check(p, durable_restore(&m->durable), "undo the unsynced writes of a member");
     }
-}
-
-/* Links -----------------------------------------------------------------------------------------*/
-
-static bool is_on(struct proxy *proxy, uint32_t number)
-{
-    const struct processes *p = container_of(proxy, struct processes, proxy);
-    const struct real_machine *m = (struct real_machine *)p->platform.machines.items[number - 1];
-    return !m->off && !m->paused;
-}
-
-static void link_distance(struct machine *from, struct machine *to, int64_t low_ns, int64_t high_ns)
-{
-    links_distance(&processes_of(from)->proxy.links, machine_number(from), machine_number(to),
-                   low_ns, high_ns);
-}
-
-static void link_fault(struct machine *from, struct machine *to, const char *label,
-                       const struct net_fault *fault)
-{
-    links_add(&processes_of(from)->proxy.links, label, machine_number(from), machine_number(to),
-              fault);
-}
-
-static bool heal_links(struct platform *platform, const char *label)
-{
-    struct proxy *proxy = &((struct processes *)platform)->proxy;
-    bool found = links_heal(&proxy->links, label);
-    proxy_resume(proxy);
-    return found;
-}
-
-static void link_reset(struct machine *a, struct machine *b)
-{
-    proxy_reset(&processes_of(a)->proxy, machine_number(a), machine_number(b));
-}
-
-static bool link_is(const struct machine *from, const struct machine *to, enum link_quality quality)
-{
-    const struct links *links = &processes_of(from)->proxy.links;
-    if (quality == LINK_IS_PLAIN) {
-        return links_plain(links, machine_number(from), machine_number(to));
-    }
-    return !((const struct real_machine *)from)->off && !((const struct real_machine *)to)->off &&
-           links_open(links, machine_number(from), machine_number(to));
 }
 
 /* Disks -----------------------------------------------------------------------------------------*/
@@ -243,7 +196,7 @@ static void finish(struct platform *platform)
     for (size_t i = 0; i < platform->machines.count; i++) {
         durable_clear(&((struct real_machine *)platform->machines.items[i])->durable);
     }
-    proxy_fini(&p->proxy);
+    network_fini(p);
     uv_timer_stop(&p->alarm);
     uv_timer_stop(&p->sampler);
     uv_timer_stop(&p->lease_timer);
@@ -274,11 +227,11 @@ static const struct platform_ops driver = {
     .power = power,
     .signal = send_signal,
     .output = output,
-    .link_distance = link_distance,
-    .link_fault = link_fault,
-    .heal_links = heal_links,
-    .link_reset = link_reset,
-    .link_is = link_is,
+    .link_distance = network_distance,
+    .link_fault = network_fault,
+    .heal_links = network_heal_links,
+    .link_reset = network_reset,
+    .link_is = network_is,
     .disk_fault = disk_fault,
     .disk_heal = disk_heal,
     .disk_is = disk_is,
@@ -309,9 +262,14 @@ static void enter_from_poller(struct polling *polling)
     loop_enter(container_of(polling, struct processes, polling));
 }
 
-int processes_check(void)
+int processes_check_seccomp(void)
 {
     return syncs_available();
+}
+
+int processes_check_namespaces(void)
+{
+    return switch_check();
 }
 
 struct platform *processes_new(const struct processes_options *options)
@@ -339,9 +297,6 @@ struct platform *processes_new(const struct processes_options *options)
     loop_init(p);
     starvation_init(p);
     uv_timer_init(p->loop, &p->lease_timer);
-    proxy_init(&p->proxy, p->loop, mem);
-    p->proxy.dialler = program_dialler;
-    p->proxy.look = external_look;
-    p->proxy.is_on = is_on;
+    network_init(p);
     return &p->platform;
 }

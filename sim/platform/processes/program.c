@@ -1,10 +1,13 @@
 /* Tasks that are processes of their own: servers, and external programs such as an application. */
+#include <poll.h>
+
 #include "impl.h"
 
 #define OUTPUT_KEPT                                                                 \
     ((size_t)1 << 20)    /* bytes at the end of the output; the trace has all of it \
                           */
 #define LINE_BYTES 16384 /* longer lines are split */
+#define STOP_LOOKS 50    /* of a millisecond each */
 
 /* The arguments and variables of a process, with real addresses. */
 struct command_line {
@@ -225,29 +228,39 @@ static void ignore_output(void *data, enum env_output to, struct slice text)
     (void)text;
 }
 
+static int open_beside_server(void *data)
+{
+    const struct machine *machine = ((struct real_task *)data)->task.machine;
+    return switch_socket(&processes_of(machine)->packets, machine_number(machine));
+}
+
 /* Polls a member at its inner ports, which no link fault affects. */
 static void start_poller(struct real_task *t, const struct command_line *c,
                          struct observer *observer)
 {
     static const struct env_program program = {"poller", begin_poller};
-    const struct polled_ports ports = {LOOPBACK, LOOPBACK, c->polled_client->ports[SIDE_INNER],
+    const char *host = addresses_host(&c->p->addresses, SIDE_INNER);
+    const struct polled_ports ports = {host, host, c->polled_client->ports[SIDE_INNER],
                                        c->polled_peer->ports[SIDE_INNER], 0};
-    t->node = uv_world_start(c->p->world, &(struct uv_node_options){.program = &program,
-                                                                    .output = ignore_output,
-                                                                    .observer = &t->poller_handle,
-                                                                    .log_level = LOG_ERROR});
+    t->node = uv_world_start(
+        c->p->world, &(struct uv_node_options){
+                         .program = &program,
+                         .open_socket = c->p->options.passes_packets ? open_beside_server : NULL,
+                         .socket_data = t,
+                         .output = ignore_output,
+                         .observer = &t->poller_handle,
+                         .log_level = LOG_ERROR});
     t->poller = NULL;
     t->poller_woken = false;
     t->polled.wake = wake_poller;
     polling_add(&c->p->polling, &t->polled, &ports, observer);
 }
 
-/* Connects a started server to the proxy, its disk and its poller. */
+/* Connects a started server to the network, its disk and its poller. */
 static void attach(struct real_task *t, const struct command_line *c, struct observer *observer)
 {
     struct processes *p = c->p;
     struct real_machine *m = machine_of(t);
-    uint32_t number = machine_number(&m->machine);
     int descriptor = child_take_descriptor(t->child);
     m->server = t;
     if (descriptor >= 0) {
@@ -256,8 +269,8 @@ static void attach(struct real_task *t, const struct command_line *c, struct obs
     if (c->peer == NULL || c->client == NULL) {
         return;
     }
-    loop_check(p, proxy_listen(&p->proxy, number, c->peer), "listen on " LOOPBACK);
-    loop_check(p, proxy_listen(&p->proxy, number, c->client), "listen on " LOOPBACK);
+    network_listen(m, c->peer);
+    network_listen(m, c->client);
     m->client_port = c->client->ports[SIDE_OUTER];
     if (observer != NULL && c->polled_peer != NULL && c->polled_client != NULL) {
         start_poller(t, c, observer);
@@ -292,6 +305,7 @@ bool program_start(struct real_task *t, const struct task_start *start)
     }
     bool started = loop_check(p, p->addresses.err, "reserve a port on " LOOPBACK) &&
                    p->platform.trouble == NULL &&
+                   (start->external || network_admit(machine_of(t), &options)) &&
                    loop_check(p, child_start(p->loop, &options, &t->child), "start a process");
     if (started) {
         list_push_back(&p->children, &t->link);
@@ -304,6 +318,15 @@ bool program_start(struct real_task *t, const struct task_start *start)
     }
     mem_pool_free(pool);
     return started;
+}
+
+/* Threads stop a moment after the signal. The proxy holds their bytes meanwhile, but the switch
+ * cannot tell these from what the kernel sends for a paused process. */
+static void await_stop(const struct real_task *t)
+{
+    for (int looks = 0; looks < STOP_LOOKS && !procfs_is_stopped(child_pid(t->child)); looks++) {
+        (void)poll(NULL, 0, 1);
+    }
 }
 
 void program_signal(struct real_task *t, enum task_signal signal)
@@ -324,12 +347,15 @@ void program_signal(struct real_task *t, enum task_signal signal)
         break;
     case SIGNAL_PAUSE:
     case SIGNAL_RESUME:
-        /* Threads stop a moment after the signal, so the proxy holds their bytes, too. */
         machine_of(t)->paused = signal == SIGNAL_PAUSE;
         t->polled.paused = signal == SIGNAL_PAUSE;
         proxy_resume(&processes_of(t->task.machine)->proxy);
         (t->external ? child_signal_all : child_signal)(t->child,
                                                         signal == SIGNAL_PAUSE ? SIGSTOP : SIGCONT);
+        if (signal == SIGNAL_PAUSE && !t->external &&
+            processes_of(t->task.machine)->options.passes_packets) {
+            await_stop(t);
+        }
         break;
     }
 }

@@ -232,8 +232,15 @@ static void on_connected(uv_connect_t *connect, int status)
 static void dial(struct connection *c)
 {
     const struct sockaddr_in to = loopback_address(c->port);
-    int err =
-        uv_tcp_connect(&c->connect, &c->server.tcp, (const struct sockaddr *)&to, on_connected);
+    int err = 0;
+    if (c->proxy->uplink != NULL) {
+        int fd = c->proxy->uplink->open(c->proxy, c->client.machine);
+        err = fd < 0 ? fd : uv_tcp_open(&c->server.tcp, fd);
+    }
+    if (err == 0) {
+        err =
+            uv_tcp_connect(&c->connect, &c->server.tcp, (const struct sockaddr *)&to, on_connected);
+    }
     c->dialled = true;
     if (err != 0) {
         c->proxy->err = err;
@@ -244,6 +251,17 @@ static void dial(struct connection *c)
 static bool reset_arrives(const struct half *half)
 {
     return half->state == HALF_BROKEN && half->bytes == 0 && passes(half);
+}
+
+/* True if the client has given up while a fault kept the connection from the server. */
+static bool is_abandoned(const struct connection *c)
+{
+    const struct proxy_uplink *uplink = c->proxy->uplink;
+    if (c->connected || c->client.state == HALF_OPEN) {
+        return false;
+    }
+    return !c->dialled || (uplink != NULL &&
+                           uplink->is_obstructed(c->proxy, c->client.machine, c->server.machine));
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -257,7 +275,7 @@ static void advance(struct connection *c)
     if (c->closing > 0) {
         return;
     }
-    bool abandoned = !c->dialled && c->client.state != HALF_OPEN;
+    bool abandoned = is_abandoned(c);
     if (!c->dialled && !abandoned && passes(&c->client) && passes(&c->server)) {
         dial(c);
     }
@@ -301,7 +319,7 @@ static void on_connection(uv_stream_t *stream, int status)
     }
     struct connection *c = mem_zalloc(proxy->mem, 1, sizeof(*c));
     c->proxy = proxy;
-    c->port = listener->address->ports[SIDE_INNER];
+    c->port = listener->address->ports[proxy->uplink != NULL ? SIDE_OUTER : SIDE_INNER];
     half_init(&c->client, c, &c->server);
     half_init(&c->server, c, &c->client);
     uv_timer_init(proxy->loop, &c->timer);
@@ -323,6 +341,7 @@ void proxy_init(struct proxy *proxy, uv_loop_t *loop, struct mem *mem)
     proxy->loop = loop;
     proxy->mem = mem;
     proxy->links = (struct links){.mem = mem};
+    proxy->uplink = NULL;
     proxy->err = 0;
     list_init(&proxy->listeners);
     list_init(&proxy->connections);

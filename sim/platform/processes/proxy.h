@@ -1,4 +1,4 @@
-/* The TCP proxy through which all members and clients connect to members.
+/* The TCP proxy through which programs without a network namespace connect to members.
  *
  * Faults apply by the direction of the bytes, not of the dial: etcd sends on connections that
  * the receiver has opened. A cut holds bytes, and also the end of a stream, and never drops a part
@@ -15,6 +15,16 @@
 
 struct traffic;
 
+struct proxy;
+
+/* The way to servers that are behind the switch, which then applies the faults of links. */
+struct proxy_uplink {
+    /* Returns a socket from which the machine can dial outer ports, or a negative errno. */
+    int (*open)(struct proxy *proxy, uint32_t machine);
+    /* True if a fault lets no new connection between the machines be established. */
+    bool (*is_obstructed)(struct proxy *proxy, uint32_t client, uint32_t server);
+};
+
 struct proxy {
     uv_loop_t *loop;
     struct mem *mem;
@@ -26,6 +36,7 @@ struct proxy {
     void (*look)(struct proxy *proxy, struct traffic *traffic, bool answer, struct slice bytes);
     /* True if the machine can send and receive: it has power, and is not paused. */
     bool (*is_on)(struct proxy *proxy, uint32_t machine);
+    const struct proxy_uplink *uplink; /* NULL: servers listen on loopback */
     int err; /* negative errno of the last lack of descriptors or ports; 0: none */
     struct list listeners;
     struct list connections;

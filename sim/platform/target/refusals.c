@@ -237,6 +237,17 @@ static void check_between_instances(struct checking *c, const struct action *a)
     }
 }
 
+const char target_namespaces_advice[] =
+    "Docker allows them with `--security-opt seccomp=unconfined`, and Ubuntu after "
+    "`sysctl kernel.apparmor_restrict_unprivileged_userns=0`; user.max_user_namespaces must not be "
+    "0";
+
+bool target_fault_needs_packets(const struct net_fault *fault)
+{
+    return fault->loss_ppm != 0 || fault->duplicate_ppm != 0 || fault->reorder_ppm != 0 ||
+           net_fault_selects(fault);
+}
+
 static void check_fault(struct checking *c, const struct action *a)
 {
     const struct net_fault *link = &a->link.fault;
@@ -256,8 +267,11 @@ static void check_fault(struct checking *c, const struct action *a)
         check_between_instances(c, a);
         if (link->messages != 0 && !target_can(c->target, SEES_ELECTIONS)) {
             refuse(c, a->at, "`messages` needs --on sim or --on sim:etcd");
-        } else if (link->loss_ppm != 0 || link->duplicate_ppm != 0 || link->reorder_ppm != 0) {
-            need(c, a->at, CAN_FAULT_PACKETS);
+        } else if (target_fault_needs_packets(link) && !target_can(c->target, CAN_FAULT_PACKETS)) {
+            refuse(
+                c, a->at,
+                "this fault of packets needs network namespaces, which this system refuses\n  %s",
+                target_namespaces_advice);
         }
         break;
     case ACTION_TRAP:
@@ -562,9 +576,9 @@ static void limit_to_abilities(const struct target *target, struct scenario *s, 
             keep(&n[draws[i].kind], draws[i].left, draws[i].others, removed);
         }
     }
-    if (!target_can(target, CAN_FAULT_PACKETS) &&
-        (worst->loss_ppm != 0 || worst->duplicate_ppm != 0 || worst->reorder_ppm != 0)) {
-        add_name(removed, "faults of packets");
+    if (!target_can(target, CAN_FAULT_PACKETS) && target_fault_needs_packets(worst)) {
+        add_name(removed, "faults of packets (network namespaces are refused)");
+        n[NEMESIS_LINK].mean_ns = net_fault_selects(worst) ? 0 : n[NEMESIS_LINK].mean_ns;
         worst->loss_ppm = worst->duplicate_ppm = worst->reorder_ppm = 0;
     }
     if (worst->messages != 0 && !target_can(target, SEES_ELECTIONS)) {

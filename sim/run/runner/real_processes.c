@@ -1,19 +1,37 @@
-/* What only a run on real processes needs: its platform, and a verdict that does not blame the
- * server for a busy machine. */
+/* What only a run on real processes needs: its platform, a caveat if that lacks network
+ * namespaces, and a verdict that does not blame the server for a busy machine. */
 #include "base/duration.h"
+#include "base/each.h"
 #include "journal/rule_results.h"
 #include "processes/processes.h"
 #include "run.h"
 
-struct platform *real_platform(const struct run *run)
+/* True if the run may have a fault that the proxy cannot make. */
+static bool needs_packets(const struct run *run)
 {
-    struct processes_options options = {.target = run->journal->options.target,
-                                        .seed = run->journal->options.seed,
-                                        .outside = CLIENT_HOST,
-                                        .power_fails =
-                                            run->s->nemesis[NEMESIS_POWER_OFF].mean_ns != 0 ||
-                                            run->journal->options.console != NULL,
-                                        .sync_max_ns = run->s->sync_max_ns};
+    const struct scenario *s = run->s;
+    const struct nemesis_spec *drawn = &s->nemesis[NEMESIS_LINK];
+    bool needs = s->tcp_backoff || run->journal->options.console != NULL ||
+                 (drawn->mean_ns != 0 && target_fault_needs_packets(&drawn->worst));
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct action *a = &s->steps[i].action;
+        needs |= a->kind == ACTION_LINK && target_fault_needs_packets(&a->link.fault);
+    }
+    return needs;
+}
+
+struct platform *real_platform(struct run *run)
+{
+    struct processes_options options = {
+        .target = run->journal->options.target,
+        .seed = run->journal->options.seed,
+        .outside = CLIENT_HOST,
+        .power_fails = run->s->nemesis[NEMESIS_POWER_OFF].mean_ns != 0 ||
+                       run->journal->options.console != NULL,
+        .sync_max_ns = run->s->sync_max_ns,
+        .passes_packets = needs_packets(run) && journal_can(run->journal, CAN_FAULT_PACKETS),
+        .tcp_backoff = run->s->tcp_backoff,
+        .tcp_observer = &run->tcp_observer};
     for (size_t i = 0; i < run->s->step_count; i++) {
         options.power_fails |= run->s->steps[i].action.kind == ACTION_POWER_OFF;
     }
@@ -45,8 +63,30 @@ static bool depends_on_time(const struct failure *f)
             (f->verdict == VERDICT_UNMET || f->verdict == VERDICT_STALLED));
 }
 
+/* Adds a caveat if the proxy has held back packets that the scenario wanted to be lost. */
+static void note_proxy(struct journal *journal)
+{
+    if (!journal->s->tcp_backoff || journal_can(journal, CAN_FAULT_PACKETS)) {
+        return;
+    }
+    ARRAY_EACH (fault, journal->faults) {
+        bool hangs = (fault->effects & DELAYS_MESSAGES) != 0;
+        if ((fault->effects & (CUTS_LINKS | SILENCES_HOST)) != 0 && !hangs) {
+            const char *text = journal_text(
+                journal,
+                "this system refuses network namespaces, so a proxy held the traffic back, and "
+                "connections continued at once after a partition or power failure; with TCP's "
+                "retransmission backoff, an outage can last twice as long. %s",
+                target_namespaces_advice);
+            journal_add_caveat(journal, CAVEAT_INSTANT_HEAL, text, 1);
+            return;
+        }
+    }
+}
+
 void real_check(struct run *run)
 {
+    note_proxy(run->journal);
     for (size_t i = 0; i < run->journal->failures.count; i++) {
         struct failure *f = &run->journal->failures.items[i];
         const struct starvation *s = depends_on_time(f) ? starved_before(run, f) : NULL;

@@ -102,7 +102,7 @@ void unmodified_check(struct run *run);
 void unmodified_try_flags(struct run *run, size_t asked);
 
 /* real_processes.c */
-struct platform *real_platform(const struct run *run);
+struct platform *real_platform(struct run *run);
 /* Makes failures undecided that this machine may have caused. To be called after all checkers. */
 void real_check(struct run *run);
 

@@ -17,7 +17,10 @@ int run_find_target(const char *name, struct target *target, struct buf *why)
         return target_find_store(name, simulated_describe, target, why);
     }
     int err = target_find(name, simulated_ask, target, why);
-    target->seccomp_err = err == 0 && !target->simulated ? processes_check() : 0;
+    if (err == 0 && !target->simulated) {
+        target->seccomp_err = processes_check_seccomp();
+        target->lacks |= processes_check_namespaces() != 0 ? bit(CAN_FAULT_PACKETS) : 0;
+    }
     return err;
 }
 

@@ -48,6 +48,10 @@ struct uv_node_options {
     size_t var_count;
     const char *root;    /* directory for relative paths; NULL: the working directory */
     const char *address; /* numeric address from which the node connects to others; NULL: any */
+    /* Returns the TCP socket for the node's next connection, such as one of another network
+     * namespace, or a negative errno. NULL: the node opens its own. */
+    int (*open_socket)(void *data);
+    void *socket_data;
     /* Standard input of the node. With `process_input` that of the process is used instead. */
     struct slice input;
     bool process_input;

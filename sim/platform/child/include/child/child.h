@@ -23,6 +23,9 @@ struct child_options {
     const char *const *vars;
     const char *hidden;
     const char *dir; /* working directory; NULL: that of the runner */
+    /* Descriptors of the namespaces that the child enters; 0: it stays in those of the runner. */
+    int user_namespace;
+    int network_namespace;
     /* Called in the child before it executes the program. Returns a descriptor for
      * child_take_descriptor, or a negative errno. May be NULL. */
     int (*prepare)(void);

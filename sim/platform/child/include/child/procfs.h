@@ -42,6 +42,16 @@ bool procfs_is_stopped(pid_t pid);
 /* Returns the longest time that one thread of the process has waited for a processor since the last
  * call with these `waits`. Threads wait at the same time, so their sum would say too much. */
 int64_t procfs_waited_ns(pid_t pid, struct procfs_waits *waits);
+
+struct procfs_socket {
+    int state;      /* TCP_ESTABLISHED and so on; 0: there is no such socket */
+    uint32_t inode; /* 0: no process has it */
+};
+
+/* Returns the TCP socket that is connected from `from` to `to`, or else the one that listens there.
+ * `diag` is a socket of NETLINK_SOCK_DIAG in its network namespace. */
+struct procfs_socket procfs_find_socket(int diag, const struct sockaddr_in *from,
+                                        const struct sockaddr_in *to);
 /* Returns the inode of the TCP socket that is connected from `from` to `to`; 0: no process has such
  * a socket, or the kernel does not say. */
 uint32_t procfs_socket_inode(const struct sockaddr_in *from, const struct sockaddr_in *to);

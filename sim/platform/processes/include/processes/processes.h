@@ -1,17 +1,20 @@
 /* The platform of real processes: each member is an unmodified program, quorated or stock etcd.
  *
- * It needs no privilege and uses only loopback. Time is real, so a seed repeats the faults of a run
- * but not its timing. Clients run inside of the runner, on the same event loop as the proxy.
+ * It needs no privilege and uses only loopback addresses. Time is real, so a seed repeats the
+ * faults of a run but not its timing. Clients run inside of the runner, on the same event loop as
+ * the proxy and the switch.
  *
- *   ops.c      links, disks and power             program.c     servers and external programs
+ *   ops.c         disks and power                    program.c     servers and external programs
  *   guest.c       clients inside of the runner       starvation.c  waits for a processor
  *   loop.c        the engine in real time            workdir.c     directories and their removal
- *   addresses.c   scenario addresses and ports       proxy.c, links.c   connections and faults
- *   syncs.c       intercepted syncs                  durable.c     what a power failure leaves
- *   tool.c        the tools of a server              external.c    the user's own programs */
+ *   addresses.c   scenario addresses and ports       network.c, links.c   links and their faults
+ *   proxy.c       passes streams on loopback         switch.h      passes packets between
+ * namespaces syncs.c       intercepted syncs                  durable.c     what a power failure
+ * leaves tool.c        the tools of a server              external.c    the user's own programs */
 #ifndef PROCESSES_PROCESSES_H
 #define PROCESSES_PROCESSES_H
 
+#include "fault/tcp.h"
 #include "platform/platform.h"
 #include "target/target.h"
 
@@ -22,10 +25,16 @@ struct processes_options {
     const char *outside;
     bool power_fails;    /* true: synced data is copied, so that a power failure can restore it */
     int64_t sync_max_ns; /* longest time of a sync without faults */
+    /* True: each member gets a network namespace, and whole packets pass between them. */
+    bool passes_packets;
+    bool tcp_backoff; /* with passes_packets: partitions and machines without power drop packets */
+    struct tcp_observer *tcp_observer;
 };
 
 /* Returns a negative errno if the system does not let syncs be intercepted. */
-int processes_check(void);
+int processes_check_seccomp(void);
+/* Likewise if it does not allow `passes_packets`. */
+int processes_check_namespaces(void);
 /* An error of this machine, now or later, is reported in platform.trouble. */
 struct platform *processes_new(const struct processes_options *options);
 

@@ -83,6 +83,10 @@ bool target_lacks_failpoint(const char *const *paths, size_t count, const struct
 /* True if the platform shows all that the condition asks. The condition may be NULL. */
 bool target_sees(const struct target *target, const struct scenario *s, const struct predicate *p,
                  struct mem *mem);
+/* True if the fault treats single packets differently, which needs CAN_FAULT_PACKETS. */
+bool target_fault_needs_packets(const struct net_fault *fault);
+/* Lines that say how a system can allow the network namespaces of real processes. */
+extern const char target_namespaces_advice[];
 /* True if a word of a command may name a file outside of its working directory. */
 bool target_path_leads_outside(const char *word);
 /* Removes the kinds of random faults that cannot be done. Appends their names to `removed`. */

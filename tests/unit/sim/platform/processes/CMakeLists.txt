@@ -1,5 +1,5 @@
-quorate_tests(LIBS processes child uv_world PkgConfig::UV REAL child proxy syncs)
-foreach(test addresses child proxy syncs)
+quorate_tests(LIBS processes child uv_world PkgConfig::UV REAL child proxy switch syncs)
+foreach(test addresses child proxy switch syncs)
     target_include_directories(unit.sim.platform.processes.${test} PRIVATE ${CMAKE_SOURCE_DIR}/sim/platform/processes)
     target_compile_definitions(unit.sim.platform.processes.${test} PRIVATE _GNU_SOURCE)
 endforeach()

@@ -114,8 +114,8 @@ static int tear_down(void **state)
 static void test_a_one_way_cut_holds_bytes_and_the_end_of_the_stream(void **state)
 {
     (void)state;
-    links_add(&proxy.links, "cut", SERVER, CLIENT, &(struct net_fault){.blocked = true});
-    links_add(&proxy.links, "hang", SERVER, CLIENT, &(struct net_fault){.hang = true});
+    links_add(&proxy.links, "cut", SERVER, CLIENT, &(struct net_fault){.blocked = true}, 0);
+    links_add(&proxy.links, "hang", SERVER, CLIENT, &(struct net_fault){.hang = true}, 0);
     transmit(server, 'a');
     shutdown(server, SHUT_WR);
     transmit(client, 'b');
@@ -130,7 +130,7 @@ static void test_a_one_way_cut_holds_bytes_and_the_end_of_the_stream(void **stat
 static void test_a_new_connection_needs_both_directions(void **state)
 {
     (void)state;
-    links_add(&proxy.links, "cut", SERVER, CLIENT, &(struct net_fault){.blocked = true});
+    links_add(&proxy.links, "cut", SERVER, CLIENT, &(struct net_fault){.blocked = true}, 0);
     assert_true(dial() >= 0);
     assert_true(stays_silent(address->sockets[SIDE_INNER]));
     heal(NULL);
@@ -143,7 +143,7 @@ static void test_delay_and_rate_keep_the_order(void **state)
         .delay_min_ns = 20 * MS_NS, .delay_max_ns = 60 * MS_NS, .bytes_per_second = 200};
     uint64_t began_ns = uv_hrtime();
     (void)state;
-    links_add(&proxy.links, "slow", CLIENT, SERVER, &slow);
+    links_add(&proxy.links, "slow", CLIENT, SERVER, &slow, 0);
     for (uint8_t n = 1; n <= 20; n++) {
         transmit(client, n);
         uv_run(&loop, UV_RUN_NOWAIT);
@@ -159,7 +159,7 @@ static void test_a_slow_link_delivers_a_large_write_bit_by_bit(void **state)
 {
     static uint8_t bytes[10000] = {'a'};
     (void)state;
-    links_add(&proxy.links, "slow", CLIENT, SERVER, &(struct net_fault){.bytes_per_second = 10});
+    links_add(&proxy.links, "slow", CLIENT, SERVER, &(struct net_fault){.bytes_per_second = 10}, 0);
     assert_int_equal(send(client, bytes, sizeof(bytes), 0), sizeof(bytes));
     assert_int_equal(receive(server), 'a');
 }
@@ -169,7 +169,7 @@ static void test_a_cut_link_holds_few_bytes_and_loses_none(void **state)
     static uint8_t bytes[1 << 16];
     ssize_t missing = 0;
     (void)state;
-    links_add(&proxy.links, "cut", CLIENT, SERVER, &(struct net_fault){.blocked = true});
+    links_add(&proxy.links, "cut", CLIENT, SERVER, &(struct net_fault){.blocked = true}, 0);
     for (int i = 0; i < 200; i++) {
         ssize_t sent = send(client, bytes, sizeof(bytes), MSG_DONTWAIT);
         missing += sent > 0 ? sent : 0;

@@ -1,0 +1,105 @@
+"""Real members in network namespaces, and without these: packets.py QUORATE [TEST].
+
+tests/unit/sim/platform/processes/test_switch.c has the single faults of packets.
+"""
+import json
+import os
+import pathlib
+import select
+import subprocess
+import sys
+import unittest
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from simulated.applications.runs import Case
+
+PATIENT = "--command-timeout=60s"
+PUT = f"ctl: put a 1 {PATIENT}, expect: ok"
+# Runs a command in a user namespace that allows no further one.
+CONFINED = ["unshare", "--map-root-user", "sh", "-c", 'echo 0 > /proc/sys/user/max_user_namespaces && exec "$@"', "sh"]
+
+
+def write(case, *steps, version=2, members=1, more=""):
+    (case.dir / "t.yaml").write_text(f"version: {version}\nscenario: t\nmembers: {members}\nsettle: 2m\n{more}\ntimeline:\n"
+                                     + "".join(f"  - {{{step}}}\n" for step in ("at: 0s",) + steps))
+    return "t.yaml"
+
+
+def caveats(said):
+    return {caveat["kind"]: caveat["text"] for caveat in json.loads(said)["caveats"]}
+
+
+def descendants(pid):
+    children = [int(child) for file in pathlib.Path(f"/proc/{pid}/task").glob("*/children") for child in file.read_text().split()]
+    return children + [below for child in children for below in descendants(child)]
+
+
+class Namespaces(Case):
+    user = "nobody" if os.getuid() == 0 else None
+
+    def test_a_connection_stays_silent_after_a_partition(self):
+        """Its packet is retransmitted 3.3 s after the loss, and then after 6.6 s. A busy machine only delays that."""
+        file = write(self, PUT, "after: 1s, partition: {isolate: n1}, for: 4500ms, as: cut", "after: cut.end + 4s",
+                     more="load: {name: w, clients: 1, mix: {put: 1}, timeout: 1m}")
+        said = self.quorate("run", file, "--on", "quorated", "--json")
+        self.assertGreater(json.loads(said)["figures"]["groups"]["w"]["longest_write_outage_ns"], 5.5e9)
+        self.assertNotIn("instant-heal", caveats(said))
+
+    def test_etcd_with_tls_and_its_tools_meet_faults_of_packets(self):
+        file = write(self, "link: all -> all, loss: 1%, duplicate: 1%, reorder: 1%", PUT,
+                     "link: others -> n3, port: 2380, reject: true, for: 300ms, as: rejected",
+                     "after: rejected.end, power-off: n2, for: 100ms, as: off", "after: off.end, heal: ", PUT,
+                     members=3, more="tls: true")
+        self.quorate("run", file, "--on", "etcd", "--db", "r.db", "--", "etcdctl", "endpoint", "status", "--cluster", PATIENT,
+                     "--dial-timeout=60s")
+        log = self.quorate("replay", "--db", "r.db", "--kinds", "log")
+        self.assertIn("10.0.0.2:2380", log)
+        self.assertNotRegex(log, r"127\.0\.0\.2:\d")
+
+    def test_an_application_is_cut_off_from_the_members_but_not_from_the_host(self):
+        file = write(self, "when: leaders(w) == 1, within: 1m", "partition: {isolate: w}", "when: leaders(w) == 0, within: 1m",
+                     "heal: ", "when: leaders(w) == 1, within: 1m",
+                     more="apps: {w: {leads: reaches 1, yields: reaches$, env: {APP_PATIENCE: 3}}}")
+        lines = self.lines(file, "w=readlink /proc/self/ns/net; ./reach.sh", "--on", "quorated")
+        self.assertEqual(lines, {"w.1": [os.readlink("/proc/self/ns/net"), "reaches 1", "reaches", "reaches 1"]})
+
+    def test_an_outside_client_is_served_and_nothing_outlives_sigkill(self):
+        command = ["quorate", "run", write(self), "--on", "quorated", "--interactive"]
+        with subprocess.Popen(command, cwd=self.dir, env=self.env, user=self.user, text=True, stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as runner:
+            endpoints = next(line for line in runner.stdout if "ETCDCTL_ENDPOINTS=" in line).split("=")[1].strip()
+            self.assertEqual(self.start(["quoratectl", "put", "a", "1", "--endpoints", endpoints, PATIENT], 0), "OK\n")
+            pids = descendants(runner.pid)
+            namespaces = {os.readlink(f"/proc/{pid}/ns/net") for pid in pids}
+            ends = [os.pidfd_open(pid) for pid in pids]
+            runner.kill()
+        self.assertGreater(len(namespaces), 1)
+        for end in ends:
+            self.assertEqual(select.select([end], [], [], 60)[0], [end])
+            os.close(end)
+
+
+class Proxy(Case):
+    def confined(self, file, *words, code=0):
+        return self.start([*CONFINED, "quorate", "run", file, "--on", "quorated", *words], code)
+
+    def test_a_partition_has_a_caveat_that_says_how_to_allow_namespaces(self):
+        self.assertNotIn("instant-heal", caveats(self.confined(write(self, PUT), "--json")))
+        for fault in "partition: {isolate: n1}", "power-off: n1":
+            said = self.confined(write(self, f"{fault}, for: 100ms"), "--json")
+            self.assertRegex(caveats(said)["instant-heal"], r"(?s)refuses network namespaces.*seccomp=unconfined.*sysctl")
+
+    def test_faults_of_packets_are_refused(self):
+        faults = ("loss: 1%", "duplicate: 1%", "reorder: 1%", "port: 2380, delay: 1ms", "larger-than: 1400B",
+                  "connections: existing", "reject: true")
+        said = self.confined(write(self, *(f"link: n1 -> n2, {fault}" for fault in faults), members=2), code=2)
+        self.assertEqual(said.count("needs network namespaces"), len(faults), said)
+        said = self.confined(write(self, more="nemesis: {link: {mean-every: 100ms, loss: 5%}}\nuntil: 300ms"))
+        self.assertRegex(said, r"not drawn +faults of packets \(network namespaces are refused\)")
+
+    def test_a_partition_of_version_1_has_the_caveat_of_the_simulator(self):
+        file = write(self, "partition: {isolate: n3}, for: 3600ms, as: cut", "after: cut.end", version=1, members=3)
+        self.assertIn("`version: 2`", caveats(self.quorate("run", file, "--on", "quorated", "--json"))["instant-heal"])
+
+
+unittest.main()

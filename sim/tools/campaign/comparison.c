@@ -5,6 +5,9 @@
 #include "base/each.h"
 #include "base/hash.h"
 
+/* A link is a row of `tested` without runs, so that `merge` gets it too: IDENTIFIER as NAME. */
+#define LINK_WORD " as "
+
 /* What a number counts. Each is for one failure, and for the further parts of its key. */
 enum subject {
     TESTED_ROW,    /* scenario: 1 + the index in `tested` */
@@ -73,6 +76,17 @@ void comparison_count(struct comparison *c, const struct resultdb_count *row)
         add(c, TESTED_ROW, row->failure, row->scenario, c->tested.count);
     }
     c->tested.items[get(c, TESTED_ROW, row->failure, row->scenario) - 1].runs += row->runs;
+}
+
+void comparison_link(struct comparison *c, uint64_t scenario, const char *identifier,
+                     const char *name)
+{
+    struct buf link = {.mem = c->mem};
+    if (strcmp(identifier, name) != 0) {
+        buf_printf(&link, "%s" LINK_WORD "%s", identifier, name);
+        comparison_count(c, &(struct resultdb_count){scenario, buf_cstr(&link), 0});
+    }
+    buf_fini(&link);
 }
 
 bool comparison_observe(struct comparison *c, const struct resultdb_observation *row)

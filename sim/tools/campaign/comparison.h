@@ -12,6 +12,9 @@
 #include "resultdb/comparison.h"
 #include "sequential_test.h"
 
+/* Begins the name of a failure that is compared by its rule. */
+#define COMPARED_BY_RULE "rule "
+
 /* The rounds of a failure's trials in other campaigns or shards. */
 struct earlier_rounds {
     uint64_t rounds;
@@ -32,6 +35,11 @@ struct resultdb_comparison_reader comparison_reader(struct comparison *c);
 
 /* Adds sampled runs of the tested build. */
 void comparison_count(struct comparison *c, const struct resultdb_count *row);
+/* Notes that the tested build has had this identifier under the name of a bug or of a rule. The
+ * baseline may have the same failure under the other kind of name, because the evidence for a bug
+ * can be as little as the wording of a log line. */
+void comparison_link(struct comparison *c, uint64_t scenario, const char *identifier,
+                     const char *name);
 /* Adds what the baseline has shown. Returns false if that is known already, or if comparison_count
  * has not had its scenario. */
 bool comparison_observe(struct comparison *c, const struct resultdb_observation *row);

@@ -110,6 +110,14 @@ void tell_origin(const struct failed_run *run, size_t indent, struct buf *out)
         tell_labelled(indent, "when:    ", run->origin.when, out);
         tell_labelled(indent, "culprit: ", run->origin.culprit, out);
     }
+    if (run->retest_of != NULL) {
+        struct buf text = {.mem = out->mem};
+        buf_printf(&text, "this run has tested the open failure %s again%s",
+                   run->retest_of->identifier,
+                   run->recording != NULL ? ", with its recording" : "");
+        tell_labelled(indent, "retest:  ", buf_cstr(&text), out);
+        buf_fini(&text);
+    }
 }
 
 void tell_retest(const struct campaign *c, const struct trial *trial, size_t indent,

@@ -187,6 +187,10 @@ struct failed_run {
     struct reason_layout layout; /* of its reason */
     char *flags;                 /* those that its seed drew for the members; NULL: none */
     char *recording_path;        /* of the file that has the run in place of its part; NULL: none */
+    /* If it is a retest: the open failure, and its recording if that has run in place of the part.
+     */
+    const struct kind *retest_of;
+    const struct scenario *recording;
 };
 
 struct run_key {
@@ -220,6 +224,7 @@ struct kind {
 /* A scenario that has a failure on the tested build: the recording of a run, or a part itself. */
 struct reproducer {
     struct scenario *recording; /* NULL: the part */
+    char *path;                 /* of a file with the recording; NULL: none was needed */
     struct run_key from;
     const struct kind *kind; /* of that run; NULL: it is of an earlier campaign */
     char *fingerprint;       /* of that run */
@@ -566,7 +571,7 @@ void tell_command(const struct campaign *c, const struct failed_run *run, const 
                   struct buf *out);
 /* Appends the flags that the seed of the run drew, if there are any. */
 void tell_flags(const struct failed_run *run, size_t indent, struct buf *out);
-/* Appends the lines `when:` and `culprit:` of the run, if it has them. */
+/* Appends the lines `when:` and `culprit:` of the run, if it has them, and whose retest it is. */
 void tell_origin(const struct failed_run *run, size_t indent, struct buf *out);
 /* Appends how the seeds of a failure that was open have fared; nothing for other trials. */
 void tell_retest(const struct campaign *c, const struct trial *trial, size_t indent,

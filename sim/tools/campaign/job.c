@@ -162,14 +162,14 @@ void job_report(struct campaign *c, const struct pool_job *job, struct run *run,
     bool stores = verdict_fails(sum.verdict) &&
                   (!target_can(options.target, HAS_VIRTUAL_TIME) ||
                    (options.keeps_trace && job->what == JOB_RUN && is_among_first(c, &sum)));
-    const char *stored_id = stores ? store_at_once(c, job->tag, run, &reason) : "";
+    const char *stored_id = stores ? store_at_once(c, job->tag, run, &reason) : run_saved_id(run);
     const struct figures figures = run_figures(run, 0, INT64_MAX);
     const struct run_outcome outcome = outcome_of_run(run_journal(run), &figures);
     buf_add(out, &sum, sizeof(sum));
     buf_add(out, &outcome, sizeof(outcome));
     add_text(out, sum.fingerprint);
     add_text(out, buf_cstr(&reason));
-    add_text(out, stored_id);
+    add_text(out, stored_id != NULL ? stored_id : "");
     add_text(out, sum.not_done);
     add_notes(run_journal(run), c->options.known, out);
     if (sum.drawn.focus != FOCUS_NONE) {

@@ -110,8 +110,8 @@ int repeats_store_statuses(struct campaign *c)
     }
     if (err == 0 && c->baseline != NULL) {
         err = reference_save(c);
-        err = err == 0 ? shard_record(c) : err;
     }
+    err = err == 0 ? shard_record(c) : err;
     if (err == 0 && shard_is_finished(c)) {
         err = open_failures_save(c);
     }

@@ -226,11 +226,15 @@ static void add_runs(struct trial_runner *runner, struct trial *trial, const str
         if (!is_chosen(runner, trial, k, run, choice)) {
             continue;
         }
-        if (count_new(trial) < RECORDINGS_MAX && is_recordable(c, run)) {
+        if (run->recording == NULL && count_new(trial) < RECORDINGS_MAX && is_recordable(c, run)) {
             *ARRAY_PUSH(c->mem, runner->jobs) =
                 (struct trial_job){.trial = trial, .reproducer = trial->reproducers.count};
         }
-        push_reproducer(c, trial, k, run->part, run->seed)->is_shared = choice.is_shared;
+        struct reproducer *r = push_reproducer(c, trial, k, run->part, run->seed);
+        r->is_shared = choice.is_shared;
+        if (run->recording != NULL) {
+            r->recording = reproducer_parse(c, run->recording->text, run->part);
+        }
     }
 }
 
@@ -273,12 +277,14 @@ int reproducers_record(struct trial_runner *runner)
     return err;
 }
 
+/* Retests are left out, because only the failed ones are among the campaign's runs. */
 static struct rate rate_in_part(const struct campaign *c, const struct trial *trial, size_t part)
 {
     struct rate rate = {0, c->parts.items[part].runs};
     ARRAY_EACH (k, c->kinds) {
         for (size_t i = 0; i < k->runs.count && k->trial == trial; i++) {
-            rate.failed += k->runs.items[i].part == part && rate.failed < rate.seeds;
+            const struct failed_run *run = &k->runs.items[i];
+            rate.failed += run->part == part && run->retest_of == NULL && rate.failed < rate.seeds;
         }
     }
     return rate;
@@ -326,8 +332,7 @@ const struct reproducer *trial_best(const struct trial *trial)
     return best;
 }
 
-/* Returns the path; NULL: the file could not be written. */
-static char *save_recording(const struct campaign *c, const struct reproducer *r)
+char *reproducer_save(const struct campaign *c, const struct reproducer *r)
 {
     const struct slice text = r->recording->text;
     struct buf path = {.mem = c->mem};
@@ -362,10 +367,11 @@ void reproducers_choose_example(struct campaign *c, struct trial *trial)
         example->layout = trial->kept->kind.layout;
         example->match = &trial->kept->kind.match;
     }
-    if (r == NULL || (trial->seen != NULL && r->failures + trial->test.rounds == 0)) {
+    const bool has_own_run = trial->seen != NULL && kind_example(k)->recording == NULL;
+    if (r == NULL || (has_own_run && r->failures + trial->test.rounds == 0)) {
         return;
     }
-    example->recording_path = r->recording != NULL && counts ? save_recording(c, r) : NULL;
+    example->recording_path = r->recording != NULL && counts ? reproducer_save(c, r) : NULL;
     example->part = r->from.part;
     example->seed =
         r->recording == NULL || example->recording_path != NULL ? r->failing_seed : r->from.seed;

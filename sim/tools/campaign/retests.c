@@ -77,14 +77,16 @@ static uint64_t plan_batch(struct trial_runner *runner, struct trial *trial)
     return seeds;
 }
 
-/* Returns how many runs have counted. */
+/* Returns how many runs have counted: those with the failure, and those that have passed. What else
+ * goes wrong on the baseline says nothing about the fix. */
 static uint64_t count_side(struct trial_runner *runner, enum side side)
 {
     uint64_t counted = 0;
     ARRAY_EACH (job, runner->jobs) {
         struct reproducer *r = job_reproducer(job);
         struct rate *rate = side == TESTED ? &r->counts.since : &r->counts.baseline;
-        if (job->side != side || (job->end != END_WITH && job->end != END_WITHOUT)) {
+        if (job->side != side || (job->end != END_WITH && job->end != END_WITHOUT) ||
+            (side == TESTED && job->has_other_failure)) {
             continue;
         }
         counted++;
@@ -115,14 +117,17 @@ static int run_batch(struct trial_runner *runner, struct trial *trial, uint64_t 
     const struct campaign *c = runner->c;
     *seeds += plan_batch(runner, trial);
     runner->progress.total = runner->progress.done + runner->jobs.count;
-    int err = trial_run_seeds(runner, TESTED);
+    const uint64_t failed_before = runner->failed_retests;
+    int err = failed_retests_run(runner);
     const uint64_t counted = count_side(runner, TESTED);
     if (err == 0 && c->baseline != NULL && has_failed_since(trial)) {
         err = trial_run_seeds(runner, BASELINE);
         (void)count_side(runner, BASELINE);
     }
     decide(c, trial, false);
-    *continues = counted > 0 && trial->closing == CLOSING_PENDING &&
+    /* Without a baseline, another failure has decided the campaign. */
+    const bool is_decided = c->baseline == NULL && runner->failed_retests > failed_before;
+    *continues = counted > 0 && trial->closing == CLOSING_PENDING && !is_decided &&
                  (c->options.time_ns > 0 || *seeds < closing_test_budget(c->done));
     return err;
 }
@@ -130,7 +135,6 @@ static int run_batch(struct trial_runner *runner, struct trial *trial, uint64_t 
 struct retest {
     struct trial *trial;
     uint64_t seeds;
-    bool has_recurred;
     bool continues;
     bool is_accepted; /* a run had the failure under a new name that --known accepts */
     bool has_failed;  /* a retest had it otherwise */
@@ -142,6 +146,33 @@ static void note_ends(const struct trial_runner *runner, struct retest *retest)
         retest->is_accepted |= job->side == TESTED && job->end == END_ACCEPTED;
         retest->has_failed |= job->side == TESTED && job->end == END_WITH;
     }
+}
+
+static bool is_among_runs(const struct campaign *c, const struct trial *trial)
+{
+    ARRAY_EACH (k, c->kinds) {
+        if (trial_matches(c, trial, k)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An undecided failure can also close, in the rounds of its comparison. Those do not report other
+ * failures, so one batch looks for them first. */
+static int look_for_other_failures(struct trial_runner *runner)
+{
+    struct campaign *c = runner->c;
+    int err = 0;
+    for (size_t at = 0; at < c->trials.count && err == 0; at++) {
+        struct trial *trial = &c->trials.items[at];
+        if (!trial->is_retested && trial->closed_as == NULL && !trial->kind->known &&
+            trial->reproducers.count > 0 && !is_among_runs(c, trial)) {
+            runner->progress.total = runner->progress.done + plan_batch(runner, trial);
+            err = failed_retests_run(runner);
+        }
+    }
+    return err;
 }
 
 int retests_run(struct trial_runner *runner)
@@ -156,7 +187,6 @@ int retests_run(struct trial_runner *runner)
             /* Without a baseline, the campaign has failed already in both cases. */
             *ARRAY_PUSH(c->mem, all) =
                 (struct retest){.trial = trial,
-                                .has_recurred = recurs,
                                 .continues = c->baseline != NULL || (!recurs && !c->by_failures),
                                 .is_accepted = has_recurred_as_accepted(c, trial)};
         }
@@ -174,12 +204,13 @@ int retests_run(struct trial_runner *runner)
             }
         }
     }
+    err = err == 0 ? look_for_other_failures(runner) : err;
     ARRAY_EACH (it, all) {
         struct trial *trial = it->trial;
         decide(c, trial, true);
         if (trial->closing == CLOSING_INHERITED) {
             trial->closed_as = "inherited";
-        } else if (it->has_recurred) {
+        } else if (has_recurred(c, trial)) {
             trial->closing = CLOSING_RELAPSE;
         } else if (it->is_accepted && !it->has_failed) {
             trial->closed_as = "accepted";

@@ -3,6 +3,7 @@
  *
  *   trials.c         which failures get a trial, and the rounds on both builds
  *   retests.c        the seeds for regressions and other failures that are open
+ *   failed_retests.c counts those of them that fail in another way
  *   reproducers.c    chooses and records the runs that a trial repeats
  *   trial_runner.c   gives the runs to workers
  *   open_failures.c  reads and writes what the results file keeps of trials */
@@ -28,6 +29,9 @@ struct trial_job {
     uint64_t seed;
     enum side side;
     enum run_end end;
+    /* The run lacks the trial's failure, but has one that --known does not accept. */
+    bool has_other_failure;
+    struct run_result *failed; /* of such a retest, until it is counted */
     bool is_twin;     /* an earlier job of the batch is the same run, and responds for both */
     size_t next_twin; /* index; 0: none */
 };
@@ -40,6 +44,7 @@ struct trial_runner {
     int64_t started_ns;
     uint64_t budget; /* runs for the comparisons */
     uint64_t spent;
+    uint64_t failed_retests;
 };
 
 static inline const struct scenario *reproducer_scenario(const struct campaign *c,
@@ -59,19 +64,30 @@ typedef void trial_take_fn(struct trial_runner *runner, struct trial_job *job,
 bool trial_time_is_over(const struct trial_runner *runner);
 /* Does all jobs, even after the time limit. */
 int trial_run_all(struct trial_runner *runner, pool_work *work, trial_take_fn *take);
-/* Sets the `end` of the jobs of this side, or with SIDES of both, as far as the time allows. */
+/* Does the jobs of this side, or with SIDES of both, as far as the time allows. */
+int trial_run_timed(struct trial_runner *runner, enum side side, pool_work *work,
+                    trial_take_fn *take);
+/* Likewise, and sets their `end`. */
 int trial_run_seeds(struct trial_runner *runner, enum side side);
 /* Returns the seed with this number, which no other shard or earlier campaign has used. */
 uint64_t trial_seed(const struct campaign *c, const struct reproducer *r, uint64_t number);
 /* In a worker: returns a finished run, which the caller frees. */
 struct run *trial_finished_run(const struct trial_runner *runner, const struct scenario *s,
                                uint64_t seed, enum side side, int64_t cut_ns);
+/* In a worker: appends the failures of the job's run. */
+void trial_write_failures(const struct trial_runner *runner, const struct trial_job *job,
+                          const struct run *run, struct buf *out);
+/* Sets the job's `end` and `has_other_failure` from them. Empty: the worker has crashed. */
+void trial_read_failures(const struct trial_runner *runner, struct trial_job *job,
+                         struct slice failures);
 
 /* reproducers.c */
 /* True if both builds can run the scenario. */
 bool reproducer_can_run(const struct campaign *c, const struct scenario *s);
 /* Returns NULL if the text is no scenario that both builds can run. */
 struct scenario *reproducer_parse(const struct campaign *c, struct slice text, size_t part);
+/* Writes the recording to a file. The caller frees its path; NULL: it could not be written. */
+char *reproducer_save(const struct campaign *c, const struct reproducer *r);
 /* Adds failed runs of this campaign to the trial, and jobs that record them. */
 void reproducers_choose(struct trial_runner *runner, struct trial *trial);
 int reproducers_record(struct trial_runner *runner);
@@ -85,6 +101,9 @@ void reproducers_choose_example(struct campaign *c, struct trial *trial);
 int retests_run(struct trial_runner *runner);
 /* The caller frees its `strata`. */
 struct closing_test retest_of(const struct campaign *c, const struct trial *trial);
+
+/* failed_retests.c: like trial_run_seeds for the tested build. It can add to c->kinds. */
+int failed_retests_run(struct trial_runner *runner);
 
 /* trials.c */
 /* True if a failure of this campaign is that of the trial. */

@@ -13,7 +13,8 @@
 struct seen_failure {
     const struct rule *rule;
     const struct bug *bug;
-    bool is_known; /* --known accepts it */
+    bool is_known;   /* --known accepts it */
+    bool is_warning; /* `known-stalls: warn` does */
 };
 
 /* The seeds of one checkpoint group have the same start, so each number has another group. */
@@ -36,16 +37,13 @@ struct run *trial_finished_run(const struct trial_runner *runner, const struct s
     return run;
 }
 
-/* Responds with a byte that tells whether the run ended early, and with its failures, each under
- * its name and its former name. */
-static void work_seed(void *ctx, const struct pool_job *given, struct buf *out)
+/* Writes a byte that tells whether the run ended early, and its failures, each under its name and
+ * its former name. */
+void trial_write_failures(const struct trial_runner *runner, const struct trial_job *job,
+                          const struct run *run, struct buf *out)
 {
-    const struct trial_runner *runner = ctx;
     const struct campaign *c = runner->c;
-    const struct trial_job *job = &runner->jobs.items[given->tag];
     const struct reproducer *r = job_reproducer(job);
-    struct run *run =
-        trial_finished_run(runner, reproducer_scenario(c, r), job->seed, job->side, r->cut_ns);
     const struct journal *journal = run_journal(run);
     bool is_early = journal->halted;
     ARRAY_EACH (f, journal->failures) {
@@ -61,12 +59,23 @@ static void work_seed(void *ctx, const struct pool_job *given, struct buf *out)
         seen.rule = f->row;
         seen.bug = f->match.bug != NULL ? f->match.bug : f->match.resembles;
         seen.is_known = known_has(c->options.known, c->parts.items[r->from.part].s, &listed);
+        seen.is_warning = f->acceptance == ACCEPTED_AS_WARNING;
         buf_add(out, &seen, sizeof(seen));
         run_identifier(f->checker, &f->cause, out);
         buf_add_u8(out, '\n');
         run_former_identifier(&f->cause.former, out);
         buf_add_u8(out, '\n');
     }
+}
+
+static void work_seed(void *ctx, const struct pool_job *given, struct buf *out)
+{
+    const struct trial_runner *runner = ctx;
+    const struct trial_job *job = &runner->jobs.items[given->tag];
+    const struct reproducer *r = job_reproducer(job);
+    struct run *run = trial_finished_run(runner, reproducer_scenario(runner->c, r), job->seed,
+                                         job->side, r->cut_ns);
+    trial_write_failures(runner, job, run, out);
     run_free(run);
 }
 
@@ -80,17 +89,19 @@ static bool is_other_form(const struct kind *k, struct seen_failure seen)
     return kind_is_unnamed_stall(k) && seen.rule == k->rule;
 }
 
-static void take_end(struct trial_runner *runner, struct trial_job *job,
-                     const struct pool_result *result)
+void trial_read_failures(const struct trial_runner *runner, struct trial_job *job,
+                         struct slice failures)
 {
     const struct kind *k = job->trial->kind;
     struct seen_failure seen;
-    if (result->crashed || result->answer.len == 0) {
+    bool has_failed = false;
+    if (failures.len == 0) {
         job->end = k->rule == rule_at(RULE_WORKER_SURVIVES) ? END_WITH : END_EARLY;
+        job->has_other_failure = job->end != END_WITH;
         return;
     }
-    job->end = result->answer.ptr[0] != 0 ? END_EARLY : END_WITHOUT;
-    for (struct slice rest = slice_from(result->answer, 1); rest.len > sizeof(seen);) {
+    job->end = failures.ptr[0] != 0 ? END_EARLY : END_WITHOUT;
+    for (struct slice rest = slice_from(failures, 1); rest.len > sizeof(seen);) {
         memcpy(&seen, rest.ptr, sizeof(seen));
         rest = slice_from(rest, sizeof(seen));
         const char *identifier = job_reproducer(job)->identifier;
@@ -103,7 +114,15 @@ static void take_end(struct trial_runner *runner, struct trial_job *job,
         } else if (counts && (has_name || had_name || is_other_form(k, seen))) {
             job->end = END_WITH;
         }
+        has_failed |= !seen.is_known && !seen.is_warning;
     }
+    job->has_other_failure = has_failed && job->end != END_WITH;
+}
+
+static void take_end(struct trial_runner *runner, struct trial_job *job,
+                     const struct pool_result *result)
+{
+    trial_read_failures(runner, job, result->crashed ? slice_str("") : result->answer);
 }
 
 bool trial_time_is_over(const struct trial_runner *runner)
@@ -169,7 +188,13 @@ int trial_run_all(struct trial_runner *runner, pool_work *work, trial_take_fn *t
     return run_jobs(runner, SIDES, false, work, take);
 }
 
+int trial_run_timed(struct trial_runner *runner, enum side side, pool_work *work,
+                    trial_take_fn *take)
+{
+    return run_jobs(runner, side, true, work, take);
+}
+
 int trial_run_seeds(struct trial_runner *runner, enum side side)
 {
-    return run_jobs(runner, side, true, work_seed, take_end);
+    return trial_run_timed(runner, side, work_seed, take_end);
 }

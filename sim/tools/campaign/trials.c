@@ -213,7 +213,7 @@ static void count_round(const struct trial_job jobs[SIDES])
     struct reproducer *r = job_reproducer(jobs);
     r->rounds++;
     r->is_shared |= baseline_fails;
-    r->counts.since.seeds++;
+    r->counts.since.seeds += !jobs[TESTED].has_other_failure;
     r->counts.since.failed += tested_fails;
     r->counts.baseline.seeds++;
     r->counts.baseline.failed += baseline_fails;
@@ -449,6 +449,7 @@ void trials_fini(struct campaign *c)
             scenario_free(r->recording);
             mem_free(c->mem, r->fingerprint);
             mem_free(c->mem, r->identifier);
+            mem_free(c->mem, r->path);
         }
         if (trial->kept != NULL) {
             kind_fini(c->mem, &trial->kept->kind);

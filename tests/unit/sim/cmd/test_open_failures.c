@@ -95,6 +95,64 @@ static void test_a_failure_without_a_baseline_stays_open_too(void **state)
     assert_says("closed as accepted: step/ctl/@write\n");
 }
 
+/* A botched fix: the write succeeds, and in half of the runs the one before it fails. */
+#define BOTCHED_SCENARIO                                                           \
+    "version: 1\nscenario: t\nmembers: 1\nsettle: none\nuntil: 300ms\ntimeline:\n" \
+    "  - {ctl: put b 1, expect: ok, as: other}\n  - {ctl: put a 1, expect: ok, as: write}\n"
+
+/* Returns a seed with which the build passes, so that only retests can show its failure. */
+static int write_botched_build(void)
+{
+    int seed = 2;
+    write_file("t.yaml", BOTCHED_SCENARIO RANDOM_FAULTS);
+    assert_int_equal(shell("sed 's/key = a/key = b/' often >botched && chmod +x botched"), 0);
+    while (shell("%s run t.yaml --seed %d --on sim:store=botched", QUORATE_BIN, seed) != 0) {
+        assert_in_range(++seed, 2, 99);
+    }
+    return seed;
+}
+
+static void test_a_retest_that_fails_in_another_way_is_a_failure_of_the_night(void **state)
+{
+    (void)state;
+    char command[256];
+    const int passing = write_botched_build();
+    assert_int_equal(night("always", passing, ""), 7);
+    assert_int_equal(night("botched", passing, "--brief"), 7);
+    assert_null(strstr(output, "closed as"));
+    assert_says("retest:  this run has tested the open failure step/ctl/@write again");
+    const char *found = strstr(output, "NEW  unmet  step/ctl/@other  (");
+    assert_non_null(found);
+    memmove(output, found, strlen(found) + 1);
+    take_after("again:   quorate ", command, sizeof(command));
+    assert_int_equal(quorate(command), 7);
+    assert_says("fingerprint: step/ctl/@other");
+    assert_int_equal(night("fixed", 200, ""), 0);
+    assert_says("closed as fixed: step/ctl/@other\n");
+}
+
+static void test_a_failed_retest_is_compared_with_the_reference(void **state)
+{
+    (void)state;
+    const int passing = write_botched_build();
+    assert_int_equal(night("always", passing, BESIDE), 1);
+    assert_int_equal(night("botched", passing, BESIDE " --brief"), 1);
+    assert_says("REGRESSION  unmet  step/ctl/@other  (");
+}
+
+static void test_a_failed_retest_of_an_undecided_failure_is_reported(void **state)
+{
+    (void)state;
+    char words[256];
+    const int passing = write_botched_build();
+    fmt(words, sizeof(words),
+        "campaign t.yaml --jobs 1 --db n.db --seeds %d --time 13s" BESIDE " --on sim:store=always",
+        passing);
+    assert_int_equal(quorate_on_test_clock(words), 125);
+    assert_int_equal(night("botched", passing, BESIDE " --brief"), 1);
+    assert_says("REGRESSION  unmet  step/ctl/@other  (");
+}
+
 static void test_an_edit_of_the_scenario_replaces_the_recording(void **state)
 {
     (void)state;
@@ -224,6 +282,10 @@ int main(void)
         cmocka_unit_test_setup(
             test_a_regression_stays_red_after_a_harmless_change_and_closes_after_its_fix, begin),
         cmocka_unit_test_setup(test_a_failure_without_a_baseline_stays_open_too, begin),
+        cmocka_unit_test_setup(test_a_retest_that_fails_in_another_way_is_a_failure_of_the_night,
+                               begin),
+        cmocka_unit_test_setup(test_a_failed_retest_is_compared_with_the_reference, begin),
+        cmocka_unit_test_setup(test_a_failed_retest_of_an_undecided_failure_is_reported, begin),
         cmocka_unit_test_setup(test_an_edit_of_the_scenario_replaces_the_recording, begin),
         cmocka_unit_test_setup(test_a_night_that_is_too_short_leaves_its_passes_to_the_next, begin),
         cmocka_unit_test_setup(test_a_regression_closes_if_the_reference_has_it_now, begin),

@@ -226,7 +226,7 @@ CREATE TABLE IF NOT EXISTS comparison ( -- the counts of the tested build that a
     shard        INTEGER NOT NULL, -- likewise
     reference    INTEGER NOT NULL, -- as in reference_run
     scenario     INTEGER NOT NULL, -- likewise
-    failure      TEXT NOT NULL,    -- likewise; '' for all runs
+    failure      TEXT NOT NULL,    -- likewise; '' for all runs; 'IDENTIFIER as NAME', without runs, says under which name an identifier was counted
     runs         INTEGER NOT NULL  -- without those that repeat an open failure
 );
 

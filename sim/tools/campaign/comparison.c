@@ -4,6 +4,7 @@
 
 #include "base/each.h"
 #include "base/hash.h"
+#include "base/macros.h"
 
 /* A link is a row of `tested` without runs, so that `merge` gets it too: IDENTIFIER as NAME. */
 #define LINK_WORD " as "
@@ -169,16 +170,82 @@ struct failure_counts comparison_sum(const struct comparison *c, const char *fai
     return sum;
 }
 
-bool comparison_has_increased(const struct comparison *c, const char *failure, uint64_t tests)
+struct identifiers {
+    ARRAY(char *) list;
+};
+
+/* Returns the identifiers that are linked with this name, each once. */
+static struct identifiers identifiers_of(const struct comparison *c, const char *name)
+{
+    struct identifiers all = {0};
+    const size_t tail = strlen(LINK_WORD) + strlen(name);
+    ARRAY_EACH (row, c->tested) {
+        const size_t len = strlen(row->failure) - MIN(tail, strlen(row->failure));
+        bool is_new = len > 0 && slice_starts_with(slice_str(row->failure + len), LINK_WORD) &&
+                      strcmp(row->failure + len + strlen(LINK_WORD), name) == 0;
+        for (size_t i = 0; i < all.list.count && is_new; i++) {
+            is_new = !slice_eq_str(slice_of(row->failure, len), all.list.items[i]);
+        }
+        if (is_new) {
+            *ARRAY_PUSH(c->mem, all.list) = mem_strdup(c->mem, row->failure, len);
+        }
+    }
+    return all;
+}
+
+static void identifiers_fini(const struct comparison *c, struct identifiers *all)
+{
+    for (size_t i = 0; i < all->list.count; i++) {
+        mem_free(c->mem, all->list.items[i]);
+    }
+    mem_free(c->mem, all->list.items);
+}
+
+/* True if only one of the builds has had a failure with this name as a known bug. */
+static bool is_named_differently(const struct comparison *c, const char *name)
+{
+    const bool is_rule = slice_starts_with(slice_str(name), COMPARED_BY_RULE);
+    struct identifiers all = identifiers_of(c, name);
+    bool differs = false;
+    for (size_t i = 0; i < all.list.count; i++) {
+        const uint64_t unnamed = get(c, SHOWN_AS, all.list.items[i], hash_text(""));
+        differs |= is_rule ? get(c, SHOWN, all.list.items[i], 0) > unnamed : unnamed > 0;
+    }
+    identifiers_fini(c, &all);
+    return differs;
+}
+
+/* Tests the sum of the failures with these names. */
+static bool sum_has_increased(const struct comparison *c, const char *const *names, size_t count,
+                              uint64_t tests)
 {
     ARRAY(struct failure_counts) strata = {0};
     ARRAY_EACH (row, c->tested) {
-        if (*row->failure == '\0') {
-            *ARRAY_PUSH(c->mem, strata) = comparison_stratum(c, row->scenario, failure);
+        if (*row->failure != '\0') {
+            continue;
+        }
+        struct failure_counts *sum = ARRAY_PUSH(c->mem, strata);
+        for (size_t i = 0; i < count; i++) {
+            const struct failure_counts s = comparison_stratum(c, row->scenario, names[i]);
+            *sum = (struct failure_counts){
+                MIN(sum->tested + s.tested, s.tested_runs), s.tested_runs,
+                MIN(sum->baseline + s.baseline, s.baseline_runs), s.baseline_runs};
         }
     }
     bool has_increased = counts_have_increased(strata.items, strata.count, tests, c->mem);
     mem_free(c->mem, strata.items);
+    return has_increased;
+}
+
+bool comparison_has_increased(const struct comparison *c, const char *failure, uint64_t tests)
+{
+    bool has_increased = sum_has_increased(c, &failure, 1, tests);
+    if (has_increased && is_named_differently(c, failure)) {
+        struct identifiers all = identifiers_of(c, failure);
+        has_increased =
+            sum_has_increased(c, (const char *const *)all.list.items, all.list.count, tests);
+        identifiers_fini(c, &all);
+    }
     return has_increased;
 }
 
@@ -188,11 +255,15 @@ bool comparison_was_shown(const struct comparison *c, const char *failure, const
            0;
 }
 
+bool comparison_has_had(const struct comparison *c, const char *failure)
+{
+    return comparison_was_shown(c, failure, NULL) || is_named_differently(c, failure);
+}
+
 struct test_standing comparison_standing(const struct comparison *c, const char *failure,
                                          bool is_accepted, bool is_explained)
 {
-    return (struct test_standing){comparison_was_shown(c, failure, is_explained ? NULL : ""),
-                                  is_accepted, is_explained};
+    return (struct test_standing){comparison_has_had(c, failure), is_accepted, is_explained};
 }
 
 uint64_t comparison_named_runs(const struct comparison *c, const char *failure, const char *bug)

@@ -49,12 +49,15 @@ void comparison_add_rounds(struct comparison *c, const struct resultdb_trial *ro
 struct failure_counts comparison_stratum(const struct comparison *c, uint64_t scenario,
                                          const char *failure);
 struct failure_counts comparison_sum(const struct comparison *c, const char *failure);
+/* If only one build has had the failure as a known bug, its identifiers have to be more frequent
+ * too, under whatever name. */
 bool comparison_has_increased(const struct comparison *c, const char *failure, uint64_t tests);
 
 /* True if the baseline has had the failure anywhere, and if `bug` is not NULL, under that name. */
 bool comparison_was_shown(const struct comparison *c, const char *failure, const char *bug);
-/* A failure that nothing explains counts as shown only if the baseline has had it without a name. A
- * known bug with the same identifier says nothing about it. */
+/* True if the baseline has had the failure, also if only one of the builds has had it as a known
+ * bug. */
+bool comparison_has_had(const struct comparison *c, const char *failure);
 struct test_standing comparison_standing(const struct comparison *c, const char *failure,
                                          bool is_accepted, bool is_explained);
 /* Returns how many runs of the baseline had it under that name, without those of trials. */

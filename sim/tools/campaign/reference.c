@@ -38,7 +38,7 @@ void reference_name_failure(const struct campaign *c, struct kind *k, size_t par
         buf_add_str(&name, kind_bug_name(k));
     } else if (!kind_is_at_step(k)) {
         buf_clear(&name);
-        buf_printf(&name, "rule %s", k->rule->id);
+        buf_printf(&name, COMPARED_BY_RULE "%s", k->rule->id);
     }
     k->compared_as = mem_strdup(c->mem, buf_cstr(&name), name.len);
     buf_fini(&name);
@@ -113,6 +113,8 @@ static void count_tested(struct campaign *c)
         ARRAY_EACH (run, k->runs) {
             count_failed(c, run, k->exact_name, &counted);
             count_failed(c, run, k->compared_as, &counted);
+            comparison_link(&c->comparison, scenario_at(c, run->part), k->exact_name,
+                            k->compared_as);
         }
     }
     map_fini(&counted);

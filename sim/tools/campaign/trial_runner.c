@@ -80,13 +80,19 @@ static void work_seed(void *ctx, const struct pool_job *given, struct buf *out)
 }
 
 /* True if a failure with another identifier is the same as `k`: the same bug, or else a stall under
- * the same rule, because the stuck goroutine varies from seed to seed. */
-static bool is_other_form(const struct kind *k, struct seen_failure seen)
+ * the same rule, because the stuck goroutine varies from seed to seed. If only one of two such
+ * stalls is a known bug, the baseline must have had the identifier of `k` in the manner of the
+ * other. */
+static bool is_other_form(const struct campaign *c, const struct kind *k, struct seen_failure seen)
 {
-    if (seen.bug != NULL) {
-        return strcmp(seen.bug->name, kind_bug_name(k)) == 0;
+    const char *bug = seen.bug != NULL ? seen.bug->name : "";
+    const bool is_such_stall =
+        k->verdict == VERDICT_STALLED && !kind_is_at_step(k) && seen.rule == k->rule;
+    if (strcmp(bug, kind_bug_name(k)) == 0) {
+        return *bug != '\0' || is_such_stall;
     }
-    return kind_is_unnamed_stall(k) && seen.rule == k->rule;
+    return is_such_stall && (*bug == '\0' || *kind_bug_name(k) == '\0') &&
+           comparison_was_shown(&c->comparison, k->exact_name, bug);
 }
 
 void trial_read_failures(const struct trial_runner *runner, struct trial_job *job,
@@ -111,7 +117,7 @@ void trial_read_failures(const struct trial_runner *runner, struct trial_job *jo
         const bool counts = !seen.is_known || runner->c->baseline != NULL;
         if (had_name && seen.is_known && !k->known && job->trial->is_retested) {
             job->end = job->end == END_WITH ? END_WITH : END_ACCEPTED;
-        } else if (counts && (has_name || had_name || is_other_form(k, seen))) {
+        } else if (counts && (has_name || had_name || is_other_form(runner->c, k, seen))) {
             job->end = END_WITH;
         }
         has_failed |= !seen.is_known && !seen.is_warning;

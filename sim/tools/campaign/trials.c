@@ -35,8 +35,8 @@ static bool is_explained(const struct kind *k)
  * one. The cause of any other failure does not vary with the seed. */
 static const char *trial_name(const struct campaign *c, const struct kind *k)
 {
-    const bool is_new_cause = comparison_was_shown(&c->comparison, k->compared_as, "") &&
-                              !comparison_was_shown(&c->comparison, k->exact_name, "");
+    const bool is_new_cause = comparison_has_had(&c->comparison, k->compared_as) &&
+                              !comparison_has_had(&c->comparison, k->exact_name);
     const bool shares_trial =
         *kind_bug_name(k) != '\0' || (kind_is_unnamed_stall(k) && !is_new_cause);
     return shares_trial ? k->compared_as : k->exact_name;
@@ -44,7 +44,7 @@ static const char *trial_name(const struct campaign *c, const struct kind *k)
 
 bool kind_was_shown(const struct campaign *c, const struct kind *k)
 {
-    return comparison_was_shown(&c->comparison, trial_name(c, k), "");
+    return comparison_has_had(&c->comparison, trial_name(c, k));
 }
 
 /* A failure that has no name may share its identifier with an inherited one that has another cause.
@@ -385,7 +385,7 @@ static bool has_untried_cause(const struct campaign *c, const struct trial *tria
 {
     ARRAY_EACH (r, trial->reproducers) {
         if (!r->is_shared && r->counts.baseline.seeds < TEST_ROUNDS_MIN &&
-            !comparison_was_shown(&c->comparison, r->identifier, "")) {
+            !comparison_has_had(&c->comparison, r->identifier)) {
             return !trial->is_explained && !has_own_name(trial) &&
                    kind_is_unnamed_stall(trial->kind);
         }

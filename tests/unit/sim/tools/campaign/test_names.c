@@ -116,6 +116,61 @@ static void test_another_bug_with_the_same_identifier_gets_a_trial(void **state)
     assert_in_range(tested->trials.items->test.rounds, TEST_ROUNDS_MIN, TEST_ROUNDS);
 }
 
+/* The baseline has an exit in `shared` runs, and the tested build in `runs`. */
+static int compare_exits(const struct bug *on_baseline, int shared, const struct bug *on_tested,
+                         int runs)
+{
+    begin("");
+    for (int i = 0; i < runs; i++) {
+        forge(tested, RULE_NODE_EXIT, on_tested, 0, i);
+    }
+    for (int i = 0; i < shared; i++) {
+        forge(baseline, RULE_NODE_EXIT, on_baseline, 0, i);
+    }
+    return compare();
+}
+
+static void test_a_failure_that_loses_its_name_is_inherited(void **state)
+{
+    (void)state;
+    assert_int_equal(compare_exits(bug_at(0), 20, NULL, 20), BASELINE_NO_WORSE);
+    assert_in_range(tested->trials.items->test.rounds, TEST_ROUNDS_MIN, TEST_ROUNDS);
+}
+
+static void test_a_failure_that_gets_a_name_is_inherited(void **state)
+{
+    (void)state;
+    assert_int_equal(compare_exits(NULL, 20, bug_at(0), 20), BASELINE_NO_WORSE);
+}
+
+static void test_a_failure_that_loses_its_name_can_still_become_more_frequent(void **state)
+{
+    (void)state;
+    assert_int_equal(compare_exits(bug_at(0), 2, NULL, 30), BASELINE_WORSE);
+}
+
+static void test_a_stall_that_loses_its_name_in_some_runs_is_inherited(void **state)
+{
+    (void)state;
+    begin("");
+    for (int i = 0; i < 36; i++) {
+        forge(baseline, RULE_SETTLE, bug_at(0), i % 3, i);
+        forge(tested, RULE_SETTLE, i % 2 == 0 ? bug_at(0) : NULL, i % 3, i);
+    }
+    assert_int_equal(compare(), BASELINE_NO_WORSE);
+}
+
+static void test_a_known_bug_does_not_hide_another_cause_under_its_rule(void **state)
+{
+    (void)state;
+    begin("");
+    for (int i = 0; i < 20; i++) {
+        forge(baseline, RULE_SETTLE, bug_at(0), 0, i);
+        forge(tested, RULE_SETTLE, NULL, 1, i);
+    }
+    assert_int_equal(compare(), BASELINE_WORSE);
+}
+
 static void test_the_counts_of_a_rule_show_a_regression_whose_causes_vary(void **state)
 {
     (void)state;
@@ -182,6 +237,12 @@ int main(void)
         cmocka_unit_test_teardown(
             test_a_bug_that_the_baseline_has_named_gets_no_trial_under_any_identifier, end),
         cmocka_unit_test_teardown(test_another_bug_with_the_same_identifier_gets_a_trial, end),
+        cmocka_unit_test_teardown(test_a_failure_that_loses_its_name_is_inherited, end),
+        cmocka_unit_test_teardown(test_a_failure_that_gets_a_name_is_inherited, end),
+        cmocka_unit_test_teardown(test_a_failure_that_loses_its_name_can_still_become_more_frequent,
+                                  end),
+        cmocka_unit_test_teardown(test_a_stall_that_loses_its_name_in_some_runs_is_inherited, end),
+        cmocka_unit_test_teardown(test_a_known_bug_does_not_hide_another_cause_under_its_rule, end),
         cmocka_unit_test_teardown(test_the_counts_of_a_rule_show_a_regression_whose_causes_vary,
                                   end),
         cmocka_unit_test_teardown(test_a_new_cause_under_an_old_rule_gets_a_trial_of_its_own, end),

@@ -195,6 +195,21 @@ CREATE TABLE IF NOT EXISTS goal ( -- what applications have to reach in some run
     UNIQUE (campaign, name)        -- shards share the row
 );
 
+CREATE TABLE IF NOT EXISTS finding ( -- a failure in the summary of a shard, with one row for each scenario; `merge` prints them
+    campaign     TEXT NOT NULL,    -- as in shard
+    shard        INTEGER NOT NULL, -- likewise
+    failure      TEXT NOT NULL,    -- the same in all shards: the name of its bug, or else its identifier, for a step with its scenario
+    scenario     TEXT NOT NULL,    -- as in run
+    trial        TEXT NOT NULL,    -- trial.failure; '' if it has none
+    compared_as  TEXT NOT NULL,    -- as in open_failure
+    label        TEXT NOT NULL,    -- in the shard's summary, such as NEW; '' if it is accepted or inherited
+    title        TEXT NOT NULL,    -- its verdict and identifier
+    runs         INTEGER NOT NULL, -- of this scenario that have it; 0: it is open since an earlier campaign
+    sim_ns       INTEGER NOT NULL, -- of its shortest run in any scenario
+    details      TEXT NOT NULL,    -- the lines of the summary about that run
+    UNIQUE (campaign, shard, failure, scenario) -- a repeated shard replaces its rows
+);
+
 CREATE TABLE IF NOT EXISTS setup ( -- what a shard has tested; the shards of a campaign have to agree
     campaign     TEXT NOT NULL,    -- as in shard
     shard        INTEGER NOT NULL, -- likewise

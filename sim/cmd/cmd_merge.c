@@ -156,9 +156,10 @@ const struct command command_merge = {
             "several files contain the same run, a full record is preferred to a summary.\n"
             "Different scenarios with the same run ID are all kept, as ID#2 and so on, and a\n"
             "failure is never replaced by a run that behaved differently. Finally, it lists\n"
-            "the missing and failed shards of each campaign, and those that do not belong\n"
-            "together. If a file has several comparisons of the same scenarios with a\n"
-            "baseline, the last one counts, and so does each regression that is still open.",
+            "the missing and failed shards of each campaign, those that do not belong\n"
+            "together, and each failure with its scenarios and a command. If a file has\n"
+            "several comparisons of the same scenarios with a baseline, the last one counts,\n"
+            "and so does each regression that is still open.",
     .options = options,
     .exits = exits,
     .examples = "quorate merge -o night.db shard1.db shard2.db",

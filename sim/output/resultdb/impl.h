@@ -98,6 +98,8 @@ void resultdb_collect_end(struct resultdb *store);
 int resultdb_shards_copy(struct resultdb *store);
 int resultdb_goals_copy(struct resultdb *store);
 int resultdb_setups_copy(struct resultdb *store);
+/* findings.c: likewise. */
+int resultdb_findings_copy(struct resultdb *store);
 /* comparison.c: likewise; the comparison of a shard replaces an earlier one. */
 int resultdb_comparisons_copy(struct resultdb *store);
 /* Adds the column `explained` if an earlier build has made the table `trial`. */

@@ -46,7 +46,8 @@ static int measure(struct resultdb *store, uint64_t *bytes)
 
 static int forget_campaigns(struct resultdb *store)
 {
-    static const char *const tables[] = {"shard", "setup", "goal", "comparison", "progress"};
+    static const char *const tables[] = {"shard",   "setup",      "goal",
+                                         "finding", "comparison", "progress"};
     char sql[256];
     sqlite3_snprintf(sizeof(sql), sql,
                      "CREATE TEMP TABLE kept AS SELECT campaign FROM shard LEFT JOIN setup "

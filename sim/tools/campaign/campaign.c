@@ -402,6 +402,7 @@ static int run_all(struct campaign *c, struct buf *why)
     uint64_t left = order_first_left(c);
     c->first_missing = left < c->first_missing ? left : c->first_missing;
     c->ended = true;
+    result_compute(c);
     if (c->store != NULL && shard_record(c) != 0) {
         buf_printf(&c->not_stored, "%s: %s; the campaign's verdict is not in it", c->options.db,
                    resultdb_error(c->store));

@@ -140,7 +140,7 @@ static void tell_comparison(const struct campaign *c, const struct kind *k, stru
     buf_fini(&text);
 }
 
-static void tell_description(const struct finding *f, struct buf *out)
+void digest_tell_description(const struct finding *f, struct buf *out)
 {
     const struct kind *k = f->kind;
     if (k->match.bug != NULL) {
@@ -158,26 +158,21 @@ static void tell_description(const struct finding *f, struct buf *out)
     }
 }
 
-static void tell_failure(const struct campaign *c, const struct finding *f, struct buf *out)
+const char *digest_label(enum standing standing)
 {
-    static const char *const labels[] = {[STANDING_NO_RESULT] = "NO RESULT",
-                                         [STANDING_KNOWN_BUG] = "KNOWN BUG",
-                                         [STANDING_UNDECIDED] = "NEW OR INHERITED",
-                                         [STANDING_NEW] = "NEW",
-                                         [STANDING_REGRESSION] = "REGRESSION"};
+    static const char *const labels[STANDINGS] = {[STANDING_ACCEPTED] = "",
+                                                  [STANDING_INHERITED] = "",
+                                                  [STANDING_NO_RESULT] = "NO RESULT",
+                                                  [STANDING_KNOWN_BUG] = "KNOWN BUG",
+                                                  [STANDING_UNDECIDED] = "NEW OR INHERITED",
+                                                  [STANDING_NEW] = "NEW",
+                                                  [STANDING_REGRESSION] = "REGRESSION"};
+    return labels[standing];
+}
+
+void digest_tell_next_steps(const struct campaign *c, const struct finding *f, struct buf *out)
+{
     const struct kind *k = f->kind;
-    buf_printf(out, "\n%s  %s  %s  (", labels[k->standing], verdict_name(k->verdict),
-               k->identifier);
-    campaign_number(f->runs.count, out);
-    buf_add_str(out, " of ");
-    campaign_plural(c->done, "run", out);
-    buf_add_str(out, ")\n");
-    if (k->standing != STANDING_UNDECIDED || k->trial == NULL) {
-        tell_description(f, out);
-    }
-    if (k->trial != NULL && c->baseline != NULL) {
-        tell_comparison(c, k, out);
-    }
     if (k->trial != NULL) {
         tell_retest(c, k->trial, INDENT, "open:    ", out);
     }
@@ -188,6 +183,24 @@ static void tell_failure(const struct campaign *c, const struct finding *f, stru
     buf_printf(out, "%*sagain:   ", INDENT, "");
     tell_command(c, f->shortest, k->verdict == VERDICT_NONDETERMINISTIC ? " --twice" : "", out);
     buf_add_str(out, "\n");
+}
+
+static void tell_failure(const struct campaign *c, const struct finding *f, struct buf *out)
+{
+    const struct kind *k = f->kind;
+    buf_printf(out, "\n%s  %s  %s  (", digest_label(k->standing), verdict_name(k->verdict),
+               k->identifier);
+    campaign_number(f->runs.count, out);
+    buf_add_str(out, " of ");
+    campaign_plural(c->done, "run", out);
+    buf_add_str(out, ")\n");
+    if (k->standing != STANDING_UNDECIDED || k->trial == NULL) {
+        digest_tell_description(f, out);
+    }
+    if (k->trial != NULL && c->baseline != NULL) {
+        tell_comparison(c, k, out);
+    }
+    digest_tell_next_steps(c, f, out);
 }
 
 /* The most important one is the nearest to the last line. */

@@ -29,6 +29,7 @@
  *   focus_statistics.c      what the runs of each focus cost and reached
  *   resume.c     the runs of an interrupted campaign
  *   shards.c     records how a shard has ended
+ *   shard_findings.h  the failures of shards, for `merge`
  *   merged.c     the verdict of merged shards
  *   result.c     what each failure means, and the exit code; the files below only show that
  *   digest.c     the summary for a terminal or --brief
@@ -559,6 +560,13 @@ void tell_exit(const struct campaign *c, const char *result, struct buf *out);
 void tell_limit(const struct campaign *c, struct buf *out);
 /* Appends a line that says what has ended the campaign early, and how many runs were not done. */
 void tell_stopped(const struct campaign *c, struct buf *out);
+
+/* digest.c */
+/* Returns the word that begins a failure, such as "NEW"; "" if it does not count. */
+const char *digest_label(enum standing standing);
+/* These append indented lines: what has failed, and how to accept and repeat it. */
+void digest_tell_description(const struct finding *f, struct buf *out);
+void digest_tell_next_steps(const struct campaign *c, const struct finding *f, struct buf *out);
 
 /* failure_text.c */
 /* Appends a label, and a text that is wrapped beside it. */

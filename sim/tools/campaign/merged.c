@@ -4,12 +4,14 @@
 #include "impl.h"
 #include "resultdb/open_failures.h"
 #include "resultdb/shard.h"
+#include "shard_findings.h"
 
 struct merged_failure {
     char *name;
     bool is_regression;  /* in some shard */
     bool is_open;        /* some shard has left it undecided, and --known does not accept it */
     bool is_unexplained; /* in some shard */
+    enum test_result result;
 };
 
 /* The shards of one campaign. */
@@ -135,8 +137,9 @@ static enum verdict check_comparison(struct merged *m, struct resultdb *store)
         buf_printf(m->out, "  the comparison cannot be read: %s\n", resultdb_error(store));
         worst = VERDICT_UNFINISHED;
     }
-    ARRAY_EACH (f, m->failures) {
-        enum test_result result = result_of(m, f);
+    for (size_t i = 0; i < m->failures.count; i++) {
+        struct merged_failure *f = &m->failures.items[i];
+        const enum test_result result = f->result = result_of(m, f);
         if (result != TEST_INHERITED) {
             const struct failure_counts counts = comparison_sum(&m->comparison, f->name);
             buf_printf(m->out, "  %s: %s\n  ", test_result_name(result), f->name);
@@ -147,7 +150,6 @@ static enum verdict check_comparison(struct merged *m, struct resultdb *store)
         }
         worst = result == TEST_REGRESSION ? VERDICT_UNSAFE : worst;
         m->is_undecided |= result == TEST_UNDECIDED;
-        mem_free(m->comparison.mem, f->name);
     }
     return worst;
 }
@@ -185,6 +187,26 @@ static enum verdict check_shard(struct merged *m, const struct resultdb_shard *s
     return verdict;
 }
 
+/* Beside a baseline, all shards together decide on a failure that has a trial. */
+static const char *label_of(const void *ctx, const struct resultdb_finding *row)
+{
+    const struct merged *m = ctx;
+    if (m->shards->baseline == 0 || *row->trial == '\0') {
+        return row->label;
+    }
+    const char *label = "";
+    ARRAY_EACH (f, m->failures) {
+        const bool is_own = strcmp(f->name, row->trial) == 0;
+        if (f->result == TEST_REGRESSION && (is_own || strcmp(f->name, row->compared_as) == 0)) {
+            return digest_label(STANDING_REGRESSION);
+        }
+        if (f->result == TEST_UNDECIDED && is_own && *row->label != '\0') {
+            label = digest_label(STANDING_UNDECIDED);
+        }
+    }
+    return label;
+}
+
 static enum verdict check_campaign(struct merged *m, struct resultdb *store)
 {
     const struct resultdb_shard *first = m->shards;
@@ -204,7 +226,12 @@ static enum verdict check_campaign(struct merged *m, struct resultdb *store)
         worst = worse(worst, first->baseline != 0 ? VERDICT_PASS : VERDICT_UNDECIDED);
     }
     worst = worse(worst, check_gap(next, first->shards, first->shards, m->out));
-    return worse(worst, check_comparison(m, store));
+    worst = worse(worst, check_comparison(m, store));
+    if ((verdict_fails(worst) || m->is_undecided) &&
+        shard_findings_tell(store, first->campaign, label_of, m, m->out) != 0) {
+        buf_printf(m->out, "  the failures cannot be read: %s\n", resultdb_error(store));
+    }
+    return worst;
 }
 
 static const char *difference_between(const struct resultdb_shard *a,
@@ -258,6 +285,9 @@ int campaign_check_shards(struct resultdb *store, const struct resultdb_shard *s
                        incomplete->campaign, difference_between(incomplete, m.shards));
         }
         incomplete = m.count < m.shards->shards ? m.shards : incomplete;
+        ARRAY_EACH (f, m.failures) {
+            mem_free(out->mem, f->name);
+        }
         mem_free(out->mem, m.failures.items);
         comparison_fini(&m.comparison);
     }

@@ -5,6 +5,7 @@
 #include "campaign/baseline.h"
 #include "impl.h"
 #include "resultdb/shard.h"
+#include "shard_findings.h"
 
 void shard_identify(struct campaign *c)
 {
@@ -98,6 +99,9 @@ int shard_record(const struct campaign *c)
             (!goal->is_evidence || c->options.shards > 1 || goal->runs == 0)) {
             err = resultdb_goal_write(c->store, campaign, goal->name, goal->runs > 0);
         }
+    }
+    if (err == 0 && c->ended) {
+        err = shard_findings_write(c, repeated || c->options.has_baseline);
     }
     return err != 0 ? err : resultdb_shard_write(c->store, &row, repeated);
 }

@@ -248,6 +248,31 @@ static void test_shards_keep_a_regression_open_and_close_it(void **state)
     assert_null(strstr(output, "closed as"));
 }
 
+static void test_a_red_merge_names_each_failure_once(void **state)
+{
+    (void)state;
+    char command[256];
+    assert_int_equal(campaign("always", "--seeds 1..3 --shard 1/2 --db s1.db"), 7);
+    assert_int_equal(campaign("always", "--seeds 1..3 --shard 2/2 --db s2.db"), 7);
+    assert_int_equal(quorate("merge --verdict -o n.db s1.db s2.db"), 7);
+    assert_says("\nNEW  unmet  step/ctl/@write  (3 runs)\n     in:      t (3 runs)\n");
+    assert_says("step \"write\" at ");
+    assert_null(strstr(strstr(output, "\nNEW ") + 1, "\nNEW "));
+    take_after("again:   quorate ", command, sizeof(command));
+    assert_int_equal(quorate(command), 7);
+}
+
+static void test_a_merge_is_red_if_only_retests_have_failed(void **state)
+{
+    (void)state;
+    const int passing = find_seed(0, 0);
+    assert_int_equal(night("often", find_seed(7, 0), ""), 7);
+    sql("n.db", "DELETE FROM shard");
+    assert_int_equal(night("often-shifted", passing, ""), 7);
+    assert_int_equal(quorate("merge --verdict -o all.db n.db"), 7);
+    assert_says("\nNEW  unmet  step/ctl/@write  (0 runs)\n");
+}
+
 static void test_a_regression_that_only_the_merge_finds_stays_open(void **state)
 {
     (void)state;
@@ -261,6 +286,7 @@ static void test_a_regression_that_only_the_merge_finds_stays_open(void **state)
         assert_int_equal(quorate_on_test_clock(words), 125);
     }
     assert_int_equal(quorate("merge --verdict -o n.db s1.db s2.db"), 1);
+    assert_says("\nREGRESSION  unmet  step/ctl/@write  (8 runs)\n");
     assert_int_equal(night("fixed", 20, BESIDE), 0);
     assert_says("closed as fixed: step/ctl/@write\n  it was open in n.db after 10 of 10 seeds");
 }
@@ -295,6 +321,8 @@ int main(void)
                                begin),
         cmocka_unit_test_setup(test_an_undecided_trial_ends_when_its_failure_is_gone, begin),
         cmocka_unit_test_setup(test_shards_keep_a_regression_open_and_close_it, begin),
+        cmocka_unit_test_setup(test_a_red_merge_names_each_failure_once, begin),
+        cmocka_unit_test_setup(test_a_merge_is_red_if_only_retests_have_failed, begin),
         cmocka_unit_test_setup(test_a_regression_that_only_the_merge_finds_stays_open, begin),
         cmocka_unit_test_setup(
             test_a_file_without_the_tables_of_open_failures_is_read_and_continued, begin),

@@ -171,8 +171,8 @@ int campaign_exit(const struct campaign *c);
 struct resultdb;
 struct resultdb_shard;
 /* Appends which shards of each campaign are missing, have failed or do not belong together, and
- * returns the exit code of the worst campaign; a missing shard is unfinished. The shards are those
- * of `store`, sorted by campaign and number. */
+ * their failures. Returns the exit code of the worst campaign; a missing shard is unfinished. The
+ * shards are those of `store`, sorted by campaign and number. */
 int campaign_check_shards(struct resultdb *store, const struct resultdb_shard *shards, size_t count,
                           struct buf *out);
 

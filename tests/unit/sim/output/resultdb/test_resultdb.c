@@ -274,9 +274,9 @@ static void test_every_column_has_a_comment(void **state)
             columns += column ? 1 : 0;
         }
     }
-    assert_int_equal(columns, 25 + 11 + 7 + 10 + 7 + 6 + 7 + 7 + 7 + 3 + 3 + 3 + 8 + 2 + 4 + 4 + 6 +
-                                  3 + 5 + 10 + 12 + 5 + 4 + 5 + 10 + 8 + 6 + 7 + 5 + 6 + 4 + 7 +
-                                  12 + 22 + 16);
+    assert_int_equal(columns, 25 + 11 + 12 + 7 + 10 + 7 + 6 + 7 + 7 + 7 + 3 + 3 + 3 + 8 + 2 + 4 +
+                                  4 + 6 + 3 + 5 + 10 + 12 + 5 + 4 + 5 + 10 + 8 + 6 + 7 + 5 + 6 + 4 +
+                                  7 + 12 + 22 + 16);
 }
 
 int main(void)

@@ -7,8 +7,10 @@
 #include <stdlib.h>
 
 #include "base/duration.h"
+#include "base/each.h"
 
 #include "impl.h"
+#include "rules/table.h"
 
 #define AWAIT_NS (5 * SEC_NS) /* how long a step waits for its event at most */
 #define APART_NS (20 * MS_NS) /* least time between two events that are told apart */
@@ -157,7 +159,8 @@ static struct step settled(const struct journal *journal, size_t index, struct m
     if (st->fired_ns == NEVER_NS) {
         return step;
     }
-    if (step.duration.present && st->length_ns > 0 && st->firings == 1) {
+    /* With `until-recovered`, the length includes the wait for the cluster. */
+    if (step.duration.present && !step.until_recovered && st->length_ns > 0 && st->firings == 1) {
         step.duration.low = step.duration.high = st->length_ns;
     }
     if (!step.drawn) {
@@ -178,6 +181,27 @@ static struct step settled(const struct journal *journal, size_t index, struct m
     return step;
 }
 
+static bool is_same_place(struct position a, struct position b)
+{
+    return a.line != 0 && a.line == b.line && a.column == b.column;
+}
+
+/* True if the verdict may depend on the step's having been written by hand, and not drawn: it has
+ * failed, or the run has tested too little, which is no failure under random faults. */
+static bool decides_verdict(const struct journal *journal, const struct step *step)
+{
+    const struct failure *worst = journal_worst_failure(journal);
+    bool decides = worst != NULL &&
+                   (worst->verdict == VERDICT_UNDECIDED || worst->row == rule_at(RULE_SOME_CHECK));
+    ARRAY_EACH (f, journal->failures) {
+        decides |= is_same_place(f->layout.at, step->at);
+        for (size_t i = 0; i < DISK_FAULT_COUNT; i++) {
+            decides |= is_same_place(f->layout.at, step->action.disk.faults[i].at);
+        }
+    }
+    return decides;
+}
+
 void output_scenario(const struct journal *journal, const char *build, struct buf *out)
 {
     const struct failure *worst = journal_worst_failure(journal);
@@ -189,6 +213,7 @@ void output_scenario(const struct journal *journal, const char *build, struct bu
     s.loads = mem_zalloc(mem, s.load_count + 1, sizeof(s.loads[0]));
     for (size_t i = 0; i < s.step_count; i++) {
         s.steps[i] = settled(journal, i, mem);
+        s.steps[i].drawn |= !s.from.given && !decides_verdict(journal, &s.steps[i]);
         fired_ns[i] = fired_time(journal, i);
     }
     for (size_t i = 0; i < s.load_count; i++) {

@@ -5,6 +5,10 @@
  * one of them has lost or mixed up, and no client notices. */
 #include "base/macros.h"
 #include "expand.h"
+#include "steps.h"
+#include "write.h"
+
+const char *const relay_part_names[RELAY_GET + 1] = {"", "wait", "put", "get"};
 
 /* Returns the name of the listed member at this place among those other than `member`. */
 static const char *other(const struct parser *p, size_t member, size_t place)
@@ -33,7 +37,7 @@ static void await_quorum(const struct parser *p, size_t member, size_t from, siz
     buf_add_str(out, " and stable(500ms), within: 2m}\n");
 }
 
-static void write_steps(const struct parser *p, size_t member, size_t number, struct buf *out)
+static void add_steps(const struct parser *p, size_t member, size_t number, struct buf *out)
 {
     const char *name = p->s->members[member].name;
     size_t count = p->s->listed_count - 1;
@@ -66,6 +70,12 @@ enum relay_part relay_part_of(const struct tree *step)
         return tree_get(step, "when") != NULL ? RELAY_WAIT : RELAY_NONE;
     }
     return slice_starts_with(slice_str(ctl->text), "put") ? RELAY_PUT : RELAY_GET;
+}
+
+void relay_part_read(struct parser *p, void *into, const struct tree *t)
+{
+    const int choice = value_choice(p, t, "`relay-part`", relay_part_names + 1, RELAY_GET);
+    ((struct step_reading *)into)->step->relay_part = (enum relay_part)(choice + 1);
 }
 
 /* The steps of a relay fire once, and nothing else may be done in the same step. */
@@ -119,7 +129,7 @@ const struct tree *relay_steps(struct parser *p, const struct tree *step, size_t
                        p->s->listed_count);
         return NULL;
     }
-    write_steps(p, who.member, number, &text);
+    add_steps(p, who.member, number, &text);
     struct tree *steps = tree_read(buf_slice(&text), p->m, p->mem);
     if (steps != NULL) {
         place(steps, t->at);

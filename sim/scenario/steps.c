@@ -90,6 +90,11 @@ static void read_until_recovered(struct parser *p, void *into, const struct tree
     value_bool(p, t, "`until-recovered`", &r->step->until_recovered);
 }
 
+static void read_strict(struct parser *p, void *into, const struct tree *t)
+{
+    value_bool(p, t, "`strict`", &((struct step_reading *)into)->is_strict);
+}
+
 /* Reads `at`: a time of the timeline. */
 static void read_time(struct parser *p, struct step_reading *r)
 {
@@ -282,6 +287,9 @@ static void check_companions(struct parser *p, struct step_reading *r)
     if (a->kind == ACTION_SAVE_DIR && r->step->label == NULL) {
         diagnostic_add(p->m, a->at, "`save-dir` needs `as`: the name by which a start finds it");
     }
+    if (r->step->relay_part >= RELAY_PUT && a->kind != ACTION_CTL) {
+        diagnostic_add(p->m, r->step->at, "`relay-part: put` and `get` belong to `ctl` or `calls`");
+    }
     if (r->step->until_recovered && (!r->step->duration.present || p->s->probe.put_ns == 0)) {
         diagnostic_add(p->m, r->step->at,
                        "`until-recovered` needs `for`, and a `probe` with `put`");
@@ -346,6 +354,11 @@ static const struct key_rule own_keys[] = {
     {"repeat", read_nothing, "repeat", "Runs a list of steps several times"},
     {"relay", read_nothing, "text",
      "Has this member alone carry acknowledged writes from one bare quorum to another"},
+    {"relay-part", relay_part_read, "=wait | =put | =get",
+     "In a recorded run, the part that the step had in a `relay`"},
+    {"strict", read_strict, "bool",
+     "In a recorded run, lets the step fail as in other files, instead of being skipped; default: "
+     "false"},
     {"exit", action_exit, "text", "Waits for this member to exit on its own"},
     {"link", action_link, "arrow",
      "Injects a network fault, such as `loss` or `delay`, on these links"},
@@ -387,7 +400,7 @@ static void read_step(struct parser *p, const struct tree *t, const struct key_r
     }
     command_check(p, &r);
     instances_check_step(p, r.step);
-    r.step->drawn = p->s->from.given && r.expect == NULL && !r.step->expect.present;
+    r.step->drawn = p->s->from.given && !r.is_strict && r.expect == NULL && !r.step->expect.present;
     if (r.action == NULL && r.at == NULL && r.after == NULL && r.when == NULL && r.every == NULL &&
         r.step->label == NULL && p->m->count == before) {
         diagnostic_add(p->m, t->at, "this step has neither a trigger nor an action");

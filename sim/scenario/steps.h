@@ -22,6 +22,7 @@ struct step_reading {
     const struct tree *keep;
     const struct tree *unsynced;
     const struct tree *expect;
+    bool is_strict;
     /* the first key of the step that is only allowed with `link`; NULL: none */
     const struct tree *of_link;
     const struct tree *action; /* the key of the step's action; NULL: not read yet */
@@ -61,6 +62,9 @@ void failpoint_draws_read(struct parser *p, void *into, const struct tree *t);
 void link_complete(struct parser *p, const struct step_reading *r);
 /* Reports a `port` beside effects that cannot be limited to it. */
 void link_check_port(struct parser *p, const struct step_reading *r);
+
+/* relay.c: reads `relay-part`. */
+void relay_part_read(struct parser *p, void *into, const struct tree *t);
 
 /* programs.c */
 void action_program(struct parser *p, void *into, const struct tree *t);

@@ -408,24 +408,68 @@ static void add_load(const struct scenario *s, const struct load_spec *load, str
     }
 }
 
-/* Writes the expectations as they stand in the file. Writes none if one of them names a step of
- * `repeat`: such an expectation is checked for each round, and the written file has no rounds. */
-static void add_expects(const struct scenario *s, struct buf *out)
+static bool is_in_round(const struct scenario *s, const struct point *point)
 {
-    for (size_t i = 0; i < s->interval_count; i++) {
-        const struct point *ends[] = {&s->intervals[i].from, &s->intervals[i].to};
-        for (size_t k = 0; k < 2; k++) {
-            if (ends[k]->kind != POINT_ABSOLUTE && s->steps[ends[k]->step].round != 0) {
-                return;
-            }
+    return point->kind != POINT_ABSOLUTE && s->steps[point->step].round != 0;
+}
+
+static bool is_left_out(const int64_t *fired_ns, const struct point *point)
+{
+    return point->kind != POINT_ABSOLUTE && fired_ns != NULL && fired_ns[point->step] == INT64_MIN;
+}
+
+static void add_expect_of_round(const struct scenario *s, const struct tree *t,
+                                const struct interval_expect *e, struct buf *out)
+{
+    struct buf during = {.mem = out->mem};
+    write_point(s, &e->from, &during);
+    buf_add_str(&during, " .. ");
+    write_point(s, &e->to, &during);
+    buf_add_str(out, "  - {during: ");
+    write_text(out, buf_cstr(&during));
+    for (size_t i = 0; i < t->count; i++) {
+        if (strcmp(t->keys[i]->text, "during") != 0) {
+            buf_printf(out, ", %s: ", t->keys[i]->text);
+            write_tree(out, t->items[i]);
         }
     }
-    buf_add_str(out, s->expect_count > 0 ? "expect:\n" : "");
-    for (size_t i = 0; i < s->expect_count; i++) {
+    buf_add_str(out, "}\n");
+    buf_fini(&during);
+}
+
+/* Writes an expectation as it stands in the file. The written file has no rounds, so one that names
+ * a step of `repeat` is written for each round. */
+static void add_expect(const struct scenario *s, const int64_t *fired_ns, const struct tree *t,
+                       struct buf *out)
+{
+    bool has_rounds = false;
+    for (size_t i = 0; i < s->interval_count; i++) {
+        const struct interval_expect *e = &s->intervals[i];
+        if (e->at.line != t->at.line || e->at.column != t->at.column ||
+            (!is_in_round(s, &e->from) && !is_in_round(s, &e->to))) {
+            continue;
+        }
+        has_rounds = true;
+        if (!is_left_out(fired_ns, &e->from) && !is_left_out(fired_ns, &e->to)) {
+            add_expect_of_round(s, t, e, out);
+        }
+    }
+    if (!has_rounds) {
         buf_add_str(out, "  - ");
-        write_tree(out, s->expects[i]);
+        write_tree(out, t);
         buf_add_u8(out, '\n');
     }
+}
+
+static void add_expects(const struct scenario *s, const int64_t *fired_ns, struct buf *out)
+{
+    struct buf items = {.mem = out->mem};
+    for (size_t i = 0; i < s->expect_count; i++) {
+        add_expect(s, fired_ns, s->expects[i], &items);
+    }
+    buf_add_str(out, items.len > 0 ? "expect:\n" : "");
+    buf_add_slice(out, buf_slice(&items));
+    buf_fini(&items);
 }
 
 void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct buf *out)
@@ -480,5 +524,5 @@ void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct bu
         bug_triggers_write(s->avoided, out);
         buf_add_str(out, "]\n");
     }
-    add_expects(s, out);
+    add_expects(s, fired_ns, out);
 }

@@ -13,7 +13,9 @@ void write_text(struct buf *out, const char *text);
 void write_tree(struct buf *out, const struct tree *t);
 /* Writes members as a name or a list: "n1" or "[n1, leader]". */
 void write_whos(const struct scenario *s, const struct who_list *list, struct buf *out);
-/* Appends the key `flags` with its value. */
+/* Writes a time, or the name of a step with an offset: "cut.end + 1s". */
+void write_point(const struct scenario *s, const struct point *point, struct buf *out);
+/* These append the keys `dns` and `flags` with their values. */
 void write_dns(const struct dns_list *dns, struct buf *out);
 void write_flags(struct buf *out, const struct flag_list *flags);
 /* Writes `sites` with the first `member_count` members, and `round-trip`. */
@@ -21,6 +23,9 @@ void write_sites(const struct scenario *s, size_t member_count, struct buf *out)
 /* Writes the key `calls` with its value. */
 void write_calls(const struct ctl_action *ctl, struct buf *out);
 void write_steps(const struct scenario *s, const int64_t *fired_ns, struct buf *out);
+
+/* relay.c: the values of `relay-part`. */
+extern const char *const relay_part_names[RELAY_GET + 1];
 
 /* failpoints.c */
 void write_failpoint(const struct scenario *s, const struct action *a, struct buf *out);

@@ -58,23 +58,29 @@ static void add_wait(struct buf *out, const char *key, int64_t ns)
     }
 }
 
-/* Writes from when on a step waits: "after: cut.end + 1s" if that step is kept, else "at: 5s". */
-static void add_point(const struct writer *w, size_t index)
+void write_point(const struct scenario *s, const struct point *point, struct buf *out)
 {
-    const struct point *point = &w->s->steps[index].trigger.point;
-    struct buf *out = w->out;
-    if (point->kind == POINT_ABSOLUTE || !is_kept(w, point->step)) {
-        buf_add_str(out, "at: ");
-        write_duration(out, point->kind == POINT_ABSOLUTE ? point->offset_ns : w->fired_ns[index]);
+    if (point->kind == POINT_ABSOLUTE) {
+        write_duration(out, point->offset_ns);
         return;
     }
-    buf_add_str(out, "after: ");
-    scenario_step_name(w->s, point->step, out);
+    scenario_step_name(s, point->step, out);
     buf_add_str(out, point->kind == POINT_STEP_END ? ".end" : "");
     if (point->offset_ns != 0) {
         buf_add_str(out, point->offset_ns > 0 ? " + " : " - ");
         write_duration(out, point->offset_ns > 0 ? point->offset_ns : -point->offset_ns);
     }
+}
+
+/* Writes from when on a step waits: "after: cut.end + 1s" if that step is kept, else "at: 5s". */
+static void add_point(const struct writer *w, size_t index)
+{
+    struct point point = w->s->steps[index].trigger.point;
+    if (point.kind != POINT_ABSOLUTE && !is_kept(w, point.step)) {
+        point = (struct point){.kind = POINT_ABSOLUTE, .offset_ns = w->fired_ns[index]};
+    }
+    buf_add_str(w->out, point.kind == POINT_ABSOLUTE ? "at: " : "after: ");
+    write_point(w->s, &point, w->out);
 }
 
 static void add_trigger(const struct writer *w, size_t index)
@@ -243,7 +249,8 @@ static void add_text(struct buf *out, const char *key, const char *text)
 
 static void add_start(const struct writer *w, const struct action *a)
 {
-    bool plain = a->dir == DIR_OWN && a->flags.count == 0 && a->data == NULL && a->address == NULL;
+    bool plain = a->dir == DIR_OWN && a->flags.count == 0 && a->data == NULL &&
+                 a->address == NULL && a->program == NULL;
     buf_add_str(w->out, plain ? "start: " : "start: {member: ");
     write_whos(w->s, &a->who, w->out);
     if (a->flags.count > 0) {
@@ -254,7 +261,9 @@ static void add_start(const struct writer *w, const struct action *a)
         add_dir(w, a);
     }
     add_text(w->out, "data", a->data);
-    add_text(w->out, "address", a->address);
+    add_text(w->out, a->peer_url != NULL ? "peer" : "address",
+             a->peer_url != NULL ? a->peer_url : a->address);
+    add_text(w->out, "program", a->program);
     buf_add_str(w->out, plain ? "" : "}");
 }
 
@@ -314,8 +323,10 @@ static bool add_action(const struct writer *w, const struct step *step)
         }
         return false;
     case ACTION_START:
-        if (source == NULL || (a->flags.count == 0 && a->data == NULL && a->address == NULL &&
-                               a->dir != DIR_HOST && a->program == NULL)) {
+        /* A saved directory has another name in each round. */
+        if (source == NULL || a->dir == DIR_SAVED ||
+            (a->flags.count == 0 && a->data == NULL && a->address == NULL && a->dir != DIR_HOST &&
+             a->program == NULL)) {
             add_start(w, a);
             return true;
         }
@@ -333,7 +344,9 @@ static bool add_action(const struct writer *w, const struct step *step)
 /* Copies the keys of the step's action from the file; with `all` false, only `expect`. */
 static void copy_keys(const struct writer *w, const struct tree *source, bool all)
 {
-    static const char *const apart[] = {"at", "after", "when", "every", "each", "as", "for", "if"};
+    static const char *const apart[] = {"at",    "after", "when", "every",           "each",
+                                        "as",    "for",   "if",   "until-recovered", "relay-part",
+                                        "strict"};
     for (size_t i = 0; source != NULL && i < source->count; i++) {
         const char *key = source->keys[i]->text;
         bool copied = all || strcmp(key, "expect") == 0;
@@ -367,6 +380,26 @@ static void rename_results(const struct writer *w, const struct ctl_action *ctl,
     }
 }
 
+/* Writes the keys that decide when the step has failed, or is over. */
+static void add_manner(const struct writer *w, const struct step *step)
+{
+    const bool expects =
+        step->expect.present || (step->source != NULL && tree_get(step->source, "expect") != NULL);
+    if (step->duration.present) {
+        buf_add_str(w->out, ", for: ");
+        write_range(w->out, step->duration.low, step->duration.high);
+    }
+    if (step->until_recovered && step->duration.present && w->s->probe.put_ns > 0) {
+        buf_add_str(w->out, ", until-recovered: true");
+    }
+    if (step->relay_part != RELAY_NONE) {
+        buf_printf(w->out, ", relay-part: %s", relay_part_names[step->relay_part]);
+    }
+    if (w->s->from.given && !step->drawn && !expects) {
+        buf_add_str(w->out, ", strict: true");
+    }
+}
+
 static void add_step(const struct writer *w, size_t index)
 {
     const struct step *step = &w->s->steps[index];
@@ -385,10 +418,7 @@ static void add_step(const struct writer *w, size_t index)
         copy_keys(w, step->source, true);
     }
     rename_results(w, &step->action.ctl, before);
-    if (step->duration.present) {
-        buf_add_str(w->out, ", for: ");
-        write_range(w->out, step->duration.low, step->duration.high);
-    }
+    add_manner(w, step);
     if (step->label != NULL || draws || w->named[index]) {
         buf_add_str(w->out, ", as: ");
         scenario_step_name(w->s, index, w->out);

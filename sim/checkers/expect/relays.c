@@ -47,6 +47,16 @@ static const char *why_untested(const struct facts *facts, size_t first_put, siz
     return why;
 }
 
+/* True if all puts or all gets of a relay begin at this step. `shrink` may have removed some. */
+static bool begins_part(const struct scenario *s, size_t first, enum relay_part part)
+{
+    size_t count = 0;
+    while (first + count < s->step_count && s->steps[first + count].relay_part == part) {
+        count++;
+    }
+    return count == RELAY_WRITES && (first == 0 || s->steps[first - 1].relay_part != part);
+}
+
 void note_untested_relays(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
@@ -54,14 +64,11 @@ void note_untested_relays(const struct facts *facts)
     /* Another failure, or a random fault, is a better explanation than a mistake in the file. */
     bool is_explained =
         journal->failures.count > 0 || (faults_are_drawn(journal) && !s->from.given);
-    size_t first_put = 0;
-    for (size_t i = 1; i + RELAY_WRITES <= s->step_count; i++) {
-        enum relay_part part = s->steps[i].relay_part;
-        if (part == s->steps[i - 1].relay_part) {
-            continue;
-        }
-        first_put = part == RELAY_PUT ? i : first_put;
-        const char *why = part == RELAY_GET ? why_untested(facts, first_put, i) : NULL;
+    size_t first_put = SIZE_MAX;
+    for (size_t i = 0; i < s->step_count; i++) {
+        first_put = begins_part(s, i, RELAY_PUT) ? i : first_put;
+        const bool is_whole = first_put != SIZE_MAX && begins_part(s, i, RELAY_GET);
+        const char *why = is_whole ? why_untested(facts, first_put, i) : NULL;
         if (why != NULL) {
             journal_not_done(journal, is_explained ? NOT_DONE_NO_EFFECT : NOT_DONE_SKIPPED,
                              s->steps[i].at.line,

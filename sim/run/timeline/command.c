@@ -168,15 +168,17 @@ static bool fill_words(struct timeline *t, size_t index, const char **words)
 static bool relay_awaits_service(const struct timeline *t, size_t index)
 {
     const struct journal *journal = t->journal;
-    if (t->s->steps[index].relay_part == RELAY_NONE || !journal->system->declares_recovery_time ||
+    if (t->s->steps[index].relay_part < RELAY_PUT || !journal->system->declares_recovery_time ||
         journal->phase != RUN_TIMELINE || journal->failures.count > 0) {
         return false;
     }
-    while (t->s->steps[index].relay_part != RELAY_WAIT) {
+    /* The step before them waits for the quorum, unless `shrink` has removed it. */
+    while (index > 0 && t->s->steps[index - 1].relay_part >= RELAY_PUT) {
         index--;
     }
-    return journal_now(journal) <
-           journal->steps[index].finished_ns + journal->oracle.bound_ns + RELAY_OVERTIME_NS;
+    const int64_t finished_ns = index > 0 ? journal->steps[index - 1].finished_ns : NEVER_NS;
+    const int64_t since_ns = finished_ns != NEVER_NS ? finished_ns : journal->zero_ns;
+    return journal_now(journal) < since_ns + journal->oracle.bound_ns + RELAY_OVERTIME_NS;
 }
 
 static void on_ended(struct task *node, void *data)

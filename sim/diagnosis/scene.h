@@ -176,6 +176,9 @@ struct fate {
 };
 struct fate fate_of(const struct instance_view *instance, int64_t until_ns);
 
+/* tcp_waits.c: returns diagnosis.network. The origin has to be set. */
+const char *scene_tcp_wait(const struct scene *scene);
+
 /* inspection.c: sets the damaged files, and where a replay is worth stopping. */
 void scene_plan_inspection(const struct scene *scene, struct findings *findings);
 

@@ -22,6 +22,9 @@ void json_origin(const struct journal *journal, const struct failure *f, struct 
     }
     json_array_end(j);
     json_key_cstr(j, "why", d->culprit);
+    if (*d->network != '\0') {
+        json_key_cstr(j, "network", d->network);
+    }
     json_object_end(j);
 }
 
@@ -32,7 +35,7 @@ struct listed_origin output_listed_origin(const struct journal *journal,
     struct json j;
     json_init(&j, json);
     json_origin(journal, d->failure, &j);
-    return (struct listed_origin){d->when, d->culprit};
+    return (struct listed_origin){d->when, d->culprit, d->network};
 }
 
 const char *output_listed_reason(const struct journal *journal, const struct run_failure *listed)

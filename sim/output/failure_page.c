@@ -209,21 +209,11 @@ static void page_new_beside(const struct journal *journal, struct buf *out)
     }
 }
 
-/* Names a TCP retransmission that may have caused the failure. A broken safety rule is a bug with
- * or without it, and an expectation may fail long after its cause. */
-static void page_backoff(const struct diagnosis *d, struct buf *out)
+static void page_network(const struct diagnosis *d, struct buf *out)
 {
-    const struct journal *journal = d->journal;
-    struct buf text = {.mem = out->mem};
-    if (d->failure->verdict != VERDICT_UNSAFE) {
-        int64_t from_ns =
-            d->failure->verdict == VERDICT_STALLED ? d->origin.from_ns : journal->zero_ns;
-        figures_explain_backoff(journal, d->failure->members, from_ns,
-                                MAX(d->origin.to_ns, d->failed_ns), &text);
-    }
-    if (text.len > 0) {
+    if (*d->network != '\0') {
         buf_add_str(out, "network: ");
-        text_wrap(out, buf_cstr(&text), strlen("network: "), PRINT_WIDTH - strlen("network: "));
+        text_wrap(out, d->network, strlen("network: "), PRINT_WIDTH - strlen("network: "));
     }
 }
 
@@ -238,7 +228,7 @@ static void page_commands(const struct diagnosis *d, struct buf *out)
     if (journal->options.until_ns != INT64_MAX) {
         duration_format(until, sizeof(until), journal->options.until_ns);
     }
-    page_backoff(d, out);
+    page_network(d, out);
     buf_add_str(out, "fingerprint: ");
     run_identifier(f->checker, &f->cause, out);
     buf_add_str(out, "\n");

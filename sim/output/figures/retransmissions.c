@@ -4,9 +4,6 @@
 #include "base/each.h"
 #include "base/macros.h"
 
-/* A shorter wait is not named on the page of a failure. */
-#define NOTICEABLE_NS (200 * MS_NS)
-
 /* All clients count as the member after the last one. */
 static struct periods *periods_of(const struct wait_causes *causes, size_t a, size_t b)
 {
@@ -55,49 +52,4 @@ uint64_t retransmissions_at(const struct wait_causes *causes, size_t member, uin
         }
     }
     return silent;
-}
-
-static int64_t length_ns(const struct journal *journal, const struct tcp_wait *wait)
-{
-    return MIN(wait->closed_ns, journal_now(journal)) - wait->open_ns;
-}
-
-static const char *name_of(const struct journal *journal, size_t member)
-{
-    return member != TCP_NO_MEMBER ? journal->members[member].spec->name : "a client";
-}
-
-/* Returns the longest wait that `tcp-backoff` has caused; with `members`, between two of these. */
-static const struct tcp_wait *longest_wait(const struct journal *journal, uint64_t members,
-                                           int64_t from_ns, int64_t to_ns)
-{
-    const struct tcp_wait *longest = NULL;
-    int64_t longest_ns = NOTICEABLE_NS;
-    ARRAY_EACH (wait, journal->tcp.waits) {
-        bool is_between = wait->from != TCP_NO_MEMBER && wait->to != TCP_NO_MEMBER &&
-                          ((bit(wait->from) | bit(wait->to)) & ~members) == 0;
-        if (wait->by_cut && (members == 0 || is_between) && wait->open_ns <= to_ns &&
-            wait->closed_ns >= from_ns && length_ns(journal, wait) >= longest_ns) {
-            longest = wait;
-            longest_ns = length_ns(journal, wait);
-        }
-    }
-    return longest;
-}
-
-void figures_explain_backoff(const struct journal *journal, uint64_t members, int64_t from_ns,
-                             int64_t to_ns, struct buf *out)
-{
-    const struct tcp_wait *longest = longest_wait(journal, members, from_ns, to_ns);
-    longest = longest != NULL ? longest : longest_wait(journal, 0, from_ns, to_ns);
-    if (longest == NULL) {
-        return;
-    }
-    buf_add_str(out, "after a fault had ended at ");
-    format_time(journal, longest->open_ns, out);
-    buf_printf(out, "s, a connection between %s and %s waited ", name_of(journal, longest->from),
-               name_of(journal, longest->to));
-    figure_write(FIGURE_WRITE_OUTAGE, length_ns(journal, longest), out);
-    buf_add_str(out, " for a TCP retransmission, as on Linux; `machines: {tcp-backoff: false}` "
-                     "turns that off");
 }

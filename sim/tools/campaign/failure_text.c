@@ -110,6 +110,9 @@ void tell_origin(const struct failed_run *run, size_t indent, struct buf *out)
         tell_labelled(indent, "when:    ", run->origin.when, out);
         tell_labelled(indent, "culprit: ", run->origin.culprit, out);
     }
+    if (run->origin.network != NULL && *run->origin.network != '\0') {
+        tell_labelled(indent, "network: ", run->origin.network, out);
+    }
     if (run->retest_of != NULL) {
         struct buf text = {.mem = out->mem};
         buf_printf(&text, "this run has tested the open failure %s again%s",

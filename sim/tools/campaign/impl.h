@@ -62,6 +62,7 @@
 struct origin_texts {
     char *when;
     char *culprit;
+    char *network;
     char *json;
 };
 
@@ -579,7 +580,8 @@ void tell_command(const struct campaign *c, const struct failed_run *run, const 
                   struct buf *out);
 /* Appends the flags that the seed of the run drew, if there are any. */
 void tell_flags(const struct failed_run *run, size_t indent, struct buf *out);
-/* Appends the lines `when:` and `culprit:` of the run, if it has them, and whose retest it is. */
+/* Appends the lines `when:`, `culprit:` and `network:` of the run, if it has them, and whose retest
+ * it is. */
 void tell_origin(const struct failed_run *run, size_t indent, struct buf *out);
 /* Appends how the seeds of a failure that was open have fared; nothing for other trials. */
 void tell_retest(const struct campaign *c, const struct trial *trial, size_t indent,

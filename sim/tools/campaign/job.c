@@ -116,6 +116,7 @@ static void add_origins(const struct run *run, const struct run_summary *sum, st
             output_listed_origin(run_journal(run), i == 0 ? &worst : &sum->further[i - 1], &json);
         add_text(out, origin.when);
         add_text(out, origin.culprit);
+        add_text(out, origin.network);
         add_text(out, buf_cstr(&json));
         buf_fini(&json);
     }
@@ -280,6 +281,7 @@ static void take_origins(struct mem *mem, struct reader *r, struct run_result *o
         struct origin_texts *origin = ARRAY_PUSH(mem, o->origins);
         origin->when = take_text(mem, r);
         origin->culprit = take_text(mem, r);
+        origin->network = take_text(mem, r);
         origin->json = take_text(mem, r);
     }
 }
@@ -288,6 +290,7 @@ void origin_texts_fini(struct mem *mem, struct origin_texts *origin)
 {
     mem_free(mem, origin->when);
     mem_free(mem, origin->culprit);
+    mem_free(mem, origin->network);
     mem_free(mem, origin->json);
     *origin = (struct origin_texts){0};
 }

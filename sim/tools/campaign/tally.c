@@ -89,6 +89,7 @@ static struct origin_texts copy_origin(struct mem *mem, const struct run_result 
     const struct origin_texts *origin = &o->origins.items[index];
     return (struct origin_texts){mem_strdup(mem, origin->when, strlen(origin->when)),
                                  mem_strdup(mem, origin->culprit, strlen(origin->culprit)),
+                                 mem_strdup(mem, origin->network, strlen(origin->network)),
                                  mem_strdup(mem, origin->json, strlen(origin->json))};
 }
 

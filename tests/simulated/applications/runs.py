@@ -386,6 +386,31 @@ class Balancer(Case):
         self.assertIn("no certificate names it", self.quorate("run", file, *self.APP, "--on", "etcd", code=2))
 
 
+class Retransmission(Case):
+    # One connection without a keepalive. The partition makes it silent from 1s until about 7.5s.
+    CLIENT = """import http.client, os, sys, time
+connection = http.client.HTTPConnection(os.environ["ETCDCTL_ENDPOINTS"].split("//")[1])
+for _ in range(int(sys.argv[1])):
+    began = time.monotonic()
+    connection.request("POST", "/v3/kv/put", '{"key": "YQ=="}')
+    connection.getresponse().read()
+    assert time.monotonic() - began < float(sys.argv[2])
+    time.sleep(0.5)
+assert False
+"""
+
+    def failure(self, puts, patience):
+        (self.dir / "client.py").write_text(self.CLIENT)
+        file = self.scenario("w: ", "at: 1s, partition: {isolate: w}, for: 4s", more="until: 30s\nmachines: {tcp-backoff: true}")
+        return self.quorate("campaign", file, "--seeds=1", "--app", f"w=python3 -S client.py {puts} {patience}", code=7)
+
+    def test_a_late_response_is_traced_to_the_wait(self):
+        self.assertRegex(self.failure(99, 5), r"(?s)network: after a fault had ended at 5.000s.*a keepalive")
+
+    def test_a_later_failure_is_not(self):
+        self.assertNotIn("network:", self.failure(12, 99))
+
+
 class Host(Case):
     def command(self, *words, code=0):
         (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: 1\nuntil: 1s\n")

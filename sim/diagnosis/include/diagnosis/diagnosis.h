@@ -108,6 +108,8 @@ struct diagnosis {
     const char *when;     /* "from 1.000s to 2.000s" */
     const char *involved; /* "n1 n3" */
     const char *culprit;  /* "n2, which did not step down", or why there is none */
+    /* The wait for a TCP retransmission that has led to it, with a remedy; "": none has. */
+    const char *network;
 
     struct proof_told proof;
     struct divergence_told diverged;

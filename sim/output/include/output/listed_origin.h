@@ -10,6 +10,7 @@ struct journal;
 struct listed_origin {
     const char *when;
     const char *culprit;
+    const char *network; /* may be "" */
 };
 
 /* For a failure that the journal's summary lists. Appends the JSON member "origin" with its key. */

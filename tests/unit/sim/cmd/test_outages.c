@@ -40,7 +40,7 @@ static void test_reconnect_backoff_is_a_part_of_the_outage(void **state)
 }
 
 /* The retransmissions come 3 s and 6.2 s after the first loss. */
-static void test_retransmission_is_named_with_how_to_turn_it_off(void **state)
+static void test_retransmission_of_a_client_is_named_with_a_keepalive(void **state)
 {
 #define SILENT                                                                      \
     "version: 2\nscenario: t\nmembers: [n1]\nload: {rate: 5/s open, timeout: 1s}\n" \
@@ -50,8 +50,35 @@ static void test_retransmission_is_named_with_how_to_turn_it_off(void **state)
     run(SILENT, 7);
     assert_says("s in which the connection to n1 waited for a TCP retransmission");
     assert_says("network: after a fault had ended at 4.500s, a connection between ");
-    assert_says("`machines: {tcp-backoff: false}` turns that off");
+    assert_says("keepalive");
+    assert_lacks("tcp-backoff");
+    assert_int_equal(quorate("campaign t.yaml --seeds 1 --brief"), 7);
+    assert_says("     network: after a fault had ended at 4.500s, a connection between ");
+    assert_int_equal(quorate("campaign t.yaml --seeds 1 --json"), 7);
+    assert_says("\"network\":\"after a fault had ended at 4.500s");
     run(SILENT "machines: {tcp-backoff: false}\n", 0);
+}
+
+#define CUT_OFF(steps)                                                         \
+    "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 20s\n" \
+    "load: {rate: 5/s open, timeout: 1s, endpoints: n3}\n"                     \
+    "timeline: [{at: 1s, partition: {isolate: n3}, for: 3500ms, as: cut}" steps "]\n"
+
+static void test_retransmission_is_named_only_for_a_failure_that_it_has_led_to(void **state)
+{
+    (void)state;
+    run(CUT_OFF("") "expect: [{at: end, longest-write-outage: <= 4500ms}]\n", 7);
+    assert_says("network: ");
+    run(CUT_OFF(", {at: 15s, ctl: get a, expect: {stdout: b}}"), 7);
+    assert_lacks("network: ");
+    run(CUT_OFF(", {at: 5s, ctl: get a, via: n1, expect: {stdout: b}}"), 7);
+    assert_lacks("network: ");
+    run(CUT_OFF(", {at: 10s, crash: n3, for: 8s}") "expect: [{at: end, longest-write-outage: <= "
+                                                   "7500ms}]\n",
+        7);
+    assert_lacks("network: ");
+    run(CUT_OFF("") "probe: {metrics: 1s}\nexpect: [{at: end, database-bytes: <= 1}]\n", 7);
+    assert_lacks("network: ");
 }
 
 static void test_outage_of_an_election_is_not_divided(void **state)
@@ -127,7 +154,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_reconnect_backoff_is_a_part_of_the_outage),
-        cmocka_unit_test(test_retransmission_is_named_with_how_to_turn_it_off),
+        cmocka_unit_test(test_retransmission_of_a_client_is_named_with_a_keepalive),
+        cmocka_unit_test(test_retransmission_is_named_only_for_a_failure_that_it_has_led_to),
         cmocka_unit_test(test_outage_of_an_election_is_not_divided),
         cmocka_unit_test(test_command_that_cannot_connect_is_not_explained_by_the_quorum),
         cmocka_unit_test(test_load_that_cannot_connect_is_not_explained_by_the_leader),

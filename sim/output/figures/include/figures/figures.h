@@ -113,13 +113,6 @@ void figures_explain(const struct journal *journal, const struct figures *figure
 void figures_explain_outage(const struct journal *journal, const struct figure *figure,
                             int64_t from_ns, int64_t to_ns, struct buf *out);
 
-/* retransmissions.c */
-/* Appends a sentence about the longest wait between these engine times that `tcp-backoff` has
- * caused, with how to turn that off. A wait between two of `members` comes first. Appends nothing
- * if there was none. */
-void figures_explain_backoff(const struct journal *journal, uint64_t members, int64_t from_ns,
-                             int64_t to_ns, struct buf *out);
-
 /* leaders.c */
 /* For a figure of an application, appends which instances led in the longest time that counts for
  * it between these engine times. Otherwise appends nothing. */

@@ -17,7 +17,6 @@
 
 #define SIMULATED_SEEDS  100
 #define UNMODIFIED_SEEDS 10
-#define REAL_SEEDS       5
 #define FILE_NAME        "compare"
 
 struct comparing {
@@ -64,10 +63,22 @@ static void choose_seeds(struct comparing *c)
     }
     if (!c->line.seeds_given) {
         c->line.options.seed_first = 1;
-        c->line.options.seed_last = real         ? REAL_SEEDS
+        c->line.options.seed_last = real         ? AGREEMENT_SEEDS
                                     : unmodified ? UNMODIFIED_SEEDS
                                                  : SIMULATED_SEEDS;
     }
+}
+
+/* True if the platform is real, and is compared with a simulation of itself by the default seeds.
+ */
+static bool has_fewer_runs(const struct comparing *c, size_t platform)
+{
+    bool is_simulated = false;
+    for (size_t i = 0; i < c->platforms.count; i++) {
+        is_simulated |=
+            comparison_simulates(c->platforms.targets[i], c->platforms.targets[platform]);
+    }
+    return is_simulated && !c->line.seeds_given;
 }
 
 /* Creates the campaign of one platform. Returns false after a message if a scenario cannot run. */
@@ -78,6 +89,7 @@ static bool prepare(struct comparing *c, size_t platform, int count, char **path
     struct buf found = {.mem = c->mem};
     bool good = true;
     options.target = c->platforms.targets[platform];
+    options.seed_last = has_fewer_runs(c, platform) ? AGREEMENT_REAL_RUNS : options.seed_last;
     options.apps = c->platforms.apps;
     options.sink = &c->meter.sink;
     options.only_summaries = options.db == NULL;
@@ -108,8 +120,11 @@ static void add_sides(struct comparing *c, int count, char **paths)
     for (size_t k = 0; k < c->platforms.count; k++) {
         buf_printf(&title, "%s%s", k == 0 ? "   on " : ", ",
                    output_server(c->platforms.targets[k]));
+        if (has_fewer_runs(c, k)) {
+            buf_printf(&title, " (1..%d)", AGREEMENT_REAL_RUNS);
+        }
     }
-    c->comparison = comparison_new(c->mem, buf_cstr(&title), &c->platforms.apps);
+    c->comparison = comparison_new(c->mem, buf_cstr(&title), c->during != NULL, &c->platforms.apps);
     uint32_t used = 0;
     for (size_t i = 0; campaign_scenario(c->campaigns[0], i) != NULL; i++) {
         for (size_t k = 0; k < c->platforms.count; k++) {
@@ -258,7 +273,7 @@ static const struct option options[] = {
      .value = "A..B",
      .take = campaign_take_seeds,
      .text = "run every case with each of these seeds (default: 1..100; 1..10 on sim:etcd; 1..5 if "
-             "any platform uses real processes)"},
+             "any platform uses real processes, which get 1..3 beside their own simulation)"},
     PLATFORM_OPTIONS(struct comparing, platforms),
     {.name = "--during",
      .value = "A..B",
@@ -296,9 +311,13 @@ const struct command command_compare = {
             "--on. It reports write outages, elections, time without a leader, success rate\n"
             "and latency. For each metric, it shows the median, p99 and worst value across\n"
             "seeds, and the seed of the worst run. p99 is the value that 99% of runs match or\n"
-            "beat. The worst verdict sets the exit code.",
+            "beat. The worst verdict sets the exit code.\n\n"
+            "If one server runs both in the simulator and on real processes, it also says\n"
+            "whether the two agree on the outage, the elections and the time until every\n"
+            "member serves.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate compare timeouts.yaml --seeds 1..200 -o timeouts\n"
-                "quorate compare failover.yaml --on sim,quorated,etcd --seeds 1..10",
+                "quorate compare failover.yaml --on sim,quorated,etcd --seeds 1..10\n"
+                "quorate compare failover.yaml --on sim:etcd,etcd",
     .run = run};

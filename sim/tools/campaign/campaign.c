@@ -146,7 +146,8 @@ void campaign_count(struct campaign *c, struct pending *p)
                                          c->options.figures_to_ns > 0 ? &p->result.part
                                                                       : &p->result.figures,
                                          result_is_stored(&p->result) ? p->result.stored_id : NULL,
-                                         &p->result.outcome};
+                                         &p->result.outcome,
+                                         p->result.all_serve_ns};
         c->options.sink->counted(c->options.sink, &run);
     }
     c->forked += p->result.is_forked;

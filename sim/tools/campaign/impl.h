@@ -89,7 +89,8 @@ struct run_result {
     struct buf answer;    /* of the worker, for resume_keep; empty: the run cannot be resumed */
     struct figures figures;
     struct run_outcome outcome;
-    struct figures part; /* those of the part of the timeline that the options ask for, if any */
+    int64_t all_serve_ns; /* see figures/all_serve.h */
+    struct figures part;  /* those of the part of the timeline that the options ask for, if any */
 };
 
 static inline bool result_is_stored(const struct run_result *o)

@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "base/mem_words.h"
 #include "base/probe.h"
+#include "figures/all_serve.h"
 #include "impl.h"
 #include "journal/journal.h"
 #include "output/listed_origin.h"
@@ -168,6 +169,7 @@ void job_report(struct campaign *c, const struct pool_job *job, struct run *run,
     const struct run_outcome outcome = outcome_of_run(run_journal(run), &figures);
     buf_add(out, &sum, sizeof(sum));
     buf_add(out, &outcome, sizeof(outcome));
+    buf_add_u64(out, (uint64_t)time_until_all_serve_ns(run_journal(run)));
     add_text(out, sum.fingerprint);
     add_text(out, buf_cstr(&reason));
     add_text(out, stored_id != NULL ? stored_id : "");
@@ -307,6 +309,7 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     memcpy(&out->sum, sum.ptr, sizeof(out->sum));
     memcpy(&out->outcome, outcome.ptr, outcome.len);
     out->sum.tally.rules[RULE_WORKER_SURVIVES].held = 1;
+    out->all_serve_ns = (int64_t)read_u64(&r);
     out->fingerprint = take_text(mem, &r);
     out->reason = take_text(mem, &r);
     out->stored_id = take_text(mem, &r);
@@ -390,6 +393,7 @@ void job_crashed(struct mem *mem, const struct scenario *s, const struct pool_re
     set_broken(out, memory.len > 0 ? RULE_WORKER_MEMORY : RULE_WORKER_SURVIVES);
     out->sum.members = s->member_count;
     out->outcome = outcome_unknown();
+    out->all_serve_ns = ALL_SERVE_UNKNOWN;
     set_texts(out);
     buf_fini(&how);
     buf_fini(&text);

@@ -6,15 +6,17 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/sort.h"
+#include "figures/all_serve.h"
 
 #define MARKED 0.1 /* a relative difference from which a figure is shown before the others */
 
-struct comparison *comparison_new(struct mem *mem, const char *title,
+struct comparison *comparison_new(struct mem *mem, const char *title, bool is_of_part,
                                   const struct app_commands *apps)
 {
     struct comparison *c = mem_zalloc(mem, 1, sizeof(*c));
     c->mem = mem;
     c->title = title;
+    c->is_of_part = is_of_part;
     c->apps = apps;
     return c;
 }
@@ -58,6 +60,9 @@ void comparison_add_run(struct comparison *c, const struct campaign_run *run)
     not_done_sums_add(&side->not_done, run->summary->not_done, c->mem);
     if (side->verdicts[verdict]++ == 0 || run->seed < side->first_seed[verdict]) {
         side->first_seed[verdict] = run->seed;
+    }
+    if (run->all_serve_ns != ALL_SERVE_UNKNOWN && !c->is_of_part) {
+        *ARRAY_PUSH(c->mem, side->all_serve_ns) = run->all_serve_ns;
     }
     for (size_t i = 0; i < run->figures->list.count; i++) {
         const struct figure *f = &run->figures->list.items[i];

@@ -65,6 +65,7 @@ void comparison_json(const struct comparison *c, struct buf *out)
         json_side(c, &c->sides.items[i], &j);
     }
     json_array_end(&j);
+    agreements_json(c, &j);
     json_object_end(&j);
     buf_add_str(out, "\n");
 }

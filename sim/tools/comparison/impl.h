@@ -28,6 +28,7 @@ struct side {
     uint64_t first_seed[VERDICT_COUNT]; /* the lowest seed with each verdict */
     struct outcome_sums outcomes;
     ARRAY(struct series) series;
+    ARRAY(int64_t) all_serve_ns; /* of the runs that have it; see figures/all_serve.h */
     struct not_done_sums not_done;
 };
 
@@ -51,6 +52,7 @@ struct comparison {
     struct mem *mem;
     const struct app_commands *apps;
     const char *title;
+    bool is_of_part; /* the figures are those of a part of the timeline */
     ARRAY(struct side) sides;
     ARRAY(struct subject) subjects; /* those of the cluster first, then by group */
     /* Table and picture show these: figures that differ, the most different first; with one side,
@@ -70,6 +72,9 @@ void comparison_zeros(const struct comparison *c, struct buf *out);
 bool comparison_has_failed(const struct comparison *c);
 /* Returns the scenario of the first side if all are cases of one question; otherwise NULL. */
 const struct scenario *comparison_question(const struct comparison *c);
+/* agreement.c: one entry for each simulated and real side with the same scenario and server. */
+void agreements_write(const struct comparison *c, struct buf *out);
+void agreements_json(const struct comparison *c, struct json *j);
 /* table.c: appends the command for one run as an example: a failed one if there is any, else that
  * with the worst value of the first figure of the cluster. */
 void comparison_command(const struct comparison *c, struct buf *out);

@@ -78,6 +78,17 @@ static void write_figures(const struct comparison *c, struct buf *out)
     buf_add_str(out, "</table></div>\n");
 }
 
+static void write_agreements(const struct comparison *c, struct buf *out)
+{
+    struct buf text = {.mem = out->mem};
+    agreements_write(c, &text);
+    if (text.len > 0) {
+        say(out, "<h2>Simulated and real</h2>\n<pre>", buf_cstr(&text));
+        buf_add_str(out, "</pre>\n");
+    }
+    buf_fini(&text);
+}
+
 void comparison_page(const struct comparison *c, struct slice svg, const char *notes,
                      struct buf *out)
 {
@@ -102,6 +113,7 @@ void comparison_page(const struct comparison *c, struct slice svg, const char *n
     for (size_t i = 0; i < c->sides.count; i++) {
         write_not_done(&c->sides.items[i], out);
     }
+    write_agreements(c, out);
     write_figures(c, out);
     comparison_command(c, &command);
     say(out, "<h2>Every run</h2>\n<pre>", buf_cstr(&command));

@@ -194,5 +194,6 @@ void comparison_table(const struct comparison *c, struct buf *out)
         write_all_verdicts(c, columns, out);
     }
     write_outcomes(c, columns, out);
+    agreements_write(c, out);
     comparison_command(c, out);
 }

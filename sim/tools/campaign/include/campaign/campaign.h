@@ -59,6 +59,7 @@ struct campaign_run {
     const struct figures *figures;
     const char *stored_id; /* NULL: the run has not been stored with all events yet */
     const struct run_outcome *outcome;
+    int64_t all_serve_ns; /* see figures/all_serve.h */
 };
 
 struct campaign_sink {

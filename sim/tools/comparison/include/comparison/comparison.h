@@ -9,11 +9,20 @@
 
 #include "campaign/campaign.h"
 
+/* So many runs show whether the simulator and real processes agree. Single ones are too noisy. */
+#define AGREEMENT_SEEDS     5
+#define AGREEMENT_REAL_RUNS 3
+
 struct comparison;
 
-/* `title` says which runs are compared. It, the scenarios and the targets have to live as long as
- * the comparison, which is freed with the pool of `mem`. */
-struct comparison *comparison_new(struct mem *mem, const char *title,
+/* agreement.c: true if the first runs in the simulator, and the second is the same server on real
+ * processes. NULL is the built-in server. */
+bool comparison_simulates(const struct target *simulated, const struct target *real);
+
+/* `title` says which runs are compared, and `is_of_part` that their figures are of a part of the
+ * timeline. The title, the scenarios and the targets have to live as long as the comparison, which
+ * is freed with the pool of `mem`. */
+struct comparison *comparison_new(struct mem *mem, const char *title, bool is_of_part,
                                   const struct app_commands *apps);
 /* Adds a side. They are shown in this order. `target` is NULL for the simulator. */
 void comparison_add_side(struct comparison *c, const struct scenario *s,

@@ -11,7 +11,7 @@ timeline:
   - {at: 1100ms, ctl: alarm disarm --command-timeout=1s}
   - {at: 1500ms}
 nemesis:
-  failpoints: {once: 1s..1200ms, chance: 2%, for: 10ms..500ms}
+  failpoints: {once: 1s..1200ms, chance: 4%, for: 10ms..500ms}
 reaches:
   - {at: failpoint}
   - printed(all, "message exceeded backend quota|alarm raised")

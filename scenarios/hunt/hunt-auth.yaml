@@ -20,6 +20,6 @@ nemesis:
   failpoints: {once: 1s..1300ms, chance: 1%, for: 10ms..500ms}
 reaches:
   - {at: failpoint}
-  - printed(n1, "added a role")
+  - printed(n1, "created a role")
 avoid: known-bugs
 audit: full

@@ -10,7 +10,7 @@ timeline:
   - {at: 1s, ctl: snapshot save backup.db --command-timeout=1s, host: vault}
   - {at: 1500ms}
 nemesis:
-  failpoints: {once: 1s..1100ms, chance: 10%, for: 10ms..500ms}
+  failpoints: {once: 1s..1100ms, chance: 25%, for: 10ms..500ms}
 reaches:
   - {at: failpoint}
   - printed(n1, "sending database snapshot to client")

@@ -11,7 +11,7 @@ timeline:
   - {at: 10ms, start: all}
   - {at: 1500ms}
 nemesis:
-  failpoints: {once: 0s..600ms, chance: 0.1%, for: 10ms..500ms}
+  failpoints: {once: 0s..600ms, chance: 0.3%, for: 10ms..500ms}
 reaches:
   - {at: failpoint, when: not joined(all)}
 avoid: known-bugs

@@ -4,8 +4,8 @@ about: |
   One fault while a member shuts down after SIGTERM, or while it starts again and replays its WAL.
 vary:
   during:
-    shutdown: {chance: 0.7%}
-    startup: {chance: 0.3%}
+    shutdown: {chance: 2%}
+    startup: {chance: 0.6%}
 leader: n1
 members: [n1, n2, n3]
 flags: {heartbeat-interval: 60, election-timeout: 300, snapshot-count: 20}

@@ -8,8 +8,9 @@ configuration: random
 load: mixed-writes
 timeline:
   - {at: 350ms, disk: {member: n1, tear: 100%, slow: 30ms}, for: 200ms}
-  - {at: 350ms, calls: {Put: {key: torn, value: {bytes: 100000}}, times: 8, at-once: 8, timeout: 200ms}}
-  - {at: 420ms, power-off: n1, for: 590ms}
+  - {at: 350ms, calls: {Put: {key: torn, value: {bytes: 100000}}, times: 24, at-once: 8, timeout: 200ms}}
+  - {at: 360ms, power-off: {member: n1, op: sync, file: wal, within: 200ms}}
+  - {at: 1010ms, start: n1}
   - {at: 2s}
 nemesis:
   failpoints: {once: 1s..1200ms, chance: 0.4%, for: 10ms..500ms}

@@ -9,6 +9,7 @@ configuration: random
 load: mixed-writes
 timeline:
   - {at: 0s, calls: {Txn: {failure: [{request_put: {key: a, value: {bytes: 1000000}}}]}, times: 62}}   # only in the WAL
+  - {at: 2s, pause: {member: n1, in: "wal.(*WAL).cut", within: 500ms}, for: 1us, as: rotation}
   - {at: 2s, disk: {member: n1, tear: 50%}}
   - {at: 2s, calls: {Txn: {failure: [{request_put: {key: a, value: {bytes: 1000000}}}]}, times: 3, timeout: 1s}}
   - {at: 2500ms}
@@ -16,6 +17,6 @@ nemesis:
   failpoints: {once: 2s..2200ms, chance: 10%, for: 10ms..500ms}
 reaches:
   - {at: failpoint}
-  - {after: 2s, when: 'printed(n1, "created a new WAL segment")'}
+  - {at: rotation}
 avoid: known-bugs
 audit: full

@@ -9,6 +9,7 @@ load:
      mix: {random-login: 6, random-users: 3, random-auth: 2, random-put: 5, random-range: 8, random-lease: 1}}
 timeline:
   - {at: 900ms, partition: {isolate: n3}, keep: clients, for: 700ms}
+  - {at: 910ms, calls: {Put: {key: filler}, times: 12, at-once: 4, timeout: 300ms}, via: n1}
   - {at: 1500ms, crash: [n1, n2], for: 10ms}   # a restart drops the entries before a snapshot
   - {at: 1580ms, link: n3 <-> all, reset: true, for: 1ms}
 nemesis:

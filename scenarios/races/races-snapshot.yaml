@@ -15,7 +15,7 @@ load:
   - {name: cache, hold: watch, clients: 3}
 timeline:
   - {at: 100ms, partition: {isolate: n3}, keep: clients, for: 700ms}
-  - {at: 700ms, crash: [n1, n2], for: 10ms}   # also without the flag for catch-up entries, n3 now needs a snapshot
+  - {at: 500ms, crash: [n1, n2], for: 10ms}   # also without the flag for catch-up entries, n3 now needs a snapshot
   - {at: 780ms, link: n3 <-> all, reset: true, for: 1ms}   # drops the entries that wait in the connection
   - {at: 1500ms, crash: n3, for: 10ms}
   - {at: 1900ms, partition: {isolate: n3}, keep: clients, for: 700ms}

@@ -7,7 +7,7 @@ members: [n1, n2, n3]
 learners: [n4]
 leader: n1
 boot: quick
-flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 8}
+flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 16}   # for a single .snap file
 timeline:
   - {at: 0s, calls: {Put: {key: a, value: {bytes: 300}}, times: 14}, via: n1, expect: ok}
   - {after: 200ms, crash: [n3, n4]}

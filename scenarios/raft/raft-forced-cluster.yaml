@@ -24,5 +24,5 @@ timeline:
 reaches:
   - {before: lost, when: 'printed(n1, "saved snapshot")'}
   - printed(n1, "discarding uncommitted WAL entries")
-  - joined(n6)
+  - rejoin(n6)
 until: 4s

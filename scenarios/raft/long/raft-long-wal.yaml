@@ -14,7 +14,7 @@ flags: {snapshot-count: "${count}", max-wals: 1}
 timeline:
   - {at: 0s, ctl: put a 1}
   - {calls: {DeleteRange: {key: {text: b, bytes: 1000000}}, times: 66}}   # only in the WAL
-  - {ctl: put b 1}
+  - {calls: {Put: {key: b}, times: 35}}   # a segment is purged only after a later snapshot
   - {after: 32s, relay: n1}
 reaches:
   - printed(n1, "created a new WAL segment")

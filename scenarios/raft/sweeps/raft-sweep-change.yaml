@@ -43,7 +43,7 @@ timeline:
             {Put: {key: b}, wait: false, timeout: 10s}, {Range: {key: b}, timeout: 10s}]
   - {at: 26s, ctl: get a z}
 reaches:
-  - {if: moves == false and overlap != expiry, after: '${sent}', before: 12s, when: change(n1) or change(n2)}
+  - {if: moves == false and overlap != expiry, after: '${sent}', before: 12s, when: change(n1) or change(n2) or config.pending}
   - {if: change == transfer, after: '${sent}', before: 12s, when: election(n2)}
   - {if: change == lost-transfer, after: 10200ms, before: 11s,
      when: 'printed(n1, "sends MsgTimeoutNow") and leader == n1'}

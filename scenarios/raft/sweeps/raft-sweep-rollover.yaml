@@ -1,8 +1,8 @@
 version: 1
 scenario: raft-sweep-rollover
 about: |
-  The leader fills its first WAL segment of 64 MB and begins the next. At each of its file operations it crashes, loses
-  power, or is held during commands or an election. Only the election has followers, which triple the CPU time.
+  The leader fills its first WAL segment and begins the next. At each of its file operations it crashes, loses
+  power, or is held during commands or an election. Only the election has followers.
 rounds: {cases: 4, from: 2}
 vary:
   how:
@@ -15,9 +15,10 @@ sweep: point
 members: "${voters}"
 leader: n1
 boot: quick
-flags: {heartbeat-interval: 60, election-timeout: 300, snapshot-count: 30}
+flags: {heartbeat-interval: 60, election-timeout: 300, snapshot-count: 30, wal-segment-bytes: 4000000}
 timeline:
-  - {at: 0s, calls: {DeleteRange: {key: {text: a, bytes: 1000000}}, times: 63}, via: n1}   # only in the WAL
+  - {at: 0s, calls: {Put: {key: b}, times: 30, at-once: 10}, via: n1}   # for a snapshot
+  - {calls: {DeleteRange: {key: {text: a, bytes: 1000000}}, times: 3}, via: n1}   # only in the WAL
   - {after: 200ms, as: ready}
   - {after: ready + 1ms, calls: {Put: {key: a, value: {bytes: 1000000}}, timeout: 1s}, via: n1}
   - {if: how == power-off, after: ready, as: point, for: 50ms,

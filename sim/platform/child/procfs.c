@@ -240,7 +240,8 @@ struct procfs_socket procfs_find_socket(int diag, const struct sockaddr_in *from
         answer.header.nlmsg_type != SOCK_DIAG_BY_FAMILY) {
         return (struct procfs_socket){0};
     }
-    return (struct procfs_socket){answer.body.idiag_state, answer.body.idiag_inode};
+    return (struct procfs_socket){answer.body.idiag_state, answer.body.idiag_inode,
+                                  answer.body.idiag_timer != 0};
 }
 
 uint32_t procfs_socket_inode(const struct sockaddr_in *from, const struct sockaddr_in *to)

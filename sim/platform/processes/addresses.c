@@ -1,6 +1,7 @@
 #include "addresses.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/fmt.h"
@@ -39,6 +40,8 @@ struct address *addresses_get(struct addresses *addresses, struct slice name)
     }
     struct address *address = mem_zalloc(addresses->mem, 1, sizeof(*address));
     address->name = mem_strdup(addresses->mem, (const char *)name.ptr, name.len);
+    const char *colon = strrchr(address->name, ':');
+    address->named_port = colon != NULL ? (uint16_t)strtoul(colon + 1, NULL, 10) : 0;
     for (enum side side = 0; side < SIDES; side++) {
         int err = reserve(address, side);
         addresses->err = err != 0 ? err : addresses->err;

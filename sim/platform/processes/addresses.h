@@ -26,6 +26,7 @@ enum side {
 
 struct address {
     const char *name;      /* "host:port", as the scenario has it */
+    uint16_t named_port;   /* the port in `name`; 0: none */
     uint16_t ports[SIDES]; /* 0, which nobody can dial, after an error */
     int sockets[SIDES];
     char outer[16]; /* its real name, which clients may read in the member list */

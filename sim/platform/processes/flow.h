@@ -16,6 +16,7 @@ struct flow_wait {
     uint32_t lost_bytes; /* the size of the largest lost packet */
     bool has_fault;      /* a fault that loses packets was in force */
     bool by_cut;
+    bool is_half_open; /* a firewall has reset the sender, and its peer does not know */
     bool is_reported;
     bool is_closed;
     size_t number; /* for the observer */
@@ -78,11 +79,13 @@ struct flow_end *flows_find(struct packet_switch *sw, const struct station *stat
                             const struct segment *s);
 enum socket_state {
     SOCKET_OPEN,
-    SOCKET_CLOSED, /* by its program; the kernel still sends what is left */
+    SOCKET_CLOSED, /* by its program; the kernel still sends its unacknowledged data */
     SOCKET_GONE
 };
 /* Asks the kernel. */
 enum socket_state flow_socket_state(const struct flow_end *end);
+/* True if the kernel will send a packet on this socket by itself. */
+bool flow_socket_has_timer(const struct flow_end *end);
 /* Frees the flows that were idle since the last call, and whose sockets are gone. */
 void flows_sweep(struct packet_switch *sw);
 
@@ -103,6 +106,8 @@ bool forwarding_is_cut(struct packet_switch *sw, const struct flow_end *from);
 /* A packet was lost without which `end` gets no acknowledgement up to `lost_end`. */
 void waits_note_loss(struct packet_switch *sw, struct flow_end *end, uint32_t lost_end,
                      uint32_t ip_bytes);
+/* A firewall has reset this end alone. */
+void waits_note_reset(struct packet_switch *sw, struct flow_end *end);
 /* To be called when end->acked_end has advanced. */
 void waits_note_progress(struct packet_switch *sw, struct flow_end *end);
 void waits_end(struct packet_switch *sw, struct flow_end *end);

@@ -71,6 +71,15 @@ static void restart(struct flow_wait *wait, int64_t now_ns)
     wait->has_fault = wait->by_cut = false;
 }
 
+static void begin(struct packet_switch *sw, struct flow_end *end)
+{
+    if (list_empty(&end->wait.link)) {
+        end->wait = (struct flow_wait){.lost_end = end->acked_end};
+        restart(&end->wait, switch_now_ns(sw));
+        list_push_back(&sw->waiting, &end->wait.link);
+    }
+}
+
 void waits_note_loss(struct packet_switch *sw, struct flow_end *end, uint32_t lost_end,
                      uint32_t ip_bytes)
 {
@@ -78,20 +87,24 @@ void waits_note_loss(struct packet_switch *sw, struct flow_end *end, uint32_t lo
     if (end->is_forgotten || !seq_is_after(lost_end, end->acked_end)) {
         return;
     }
-    if (list_empty(&wait->link)) {
-        restart(wait, switch_now_ns(sw));
-        wait->lost_end = lost_end;
-        wait->lost_bytes = 0;
-        list_push_back(&sw->waiting, &wait->link);
-    }
+    begin(sw, end);
     wait->lost_end = seq_is_after(lost_end, wait->lost_end) ? lost_end : wait->lost_end;
     wait->lost_bytes = MAX(wait->lost_bytes, ip_bytes);
     (void)update(sw, end, switch_now_ns(sw));
 }
 
+void waits_note_reset(struct packet_switch *sw, struct flow_end *end)
+{
+    if (end == &end->flow->server && end->flow->established_ns != NOT_ESTABLISHED_NS) {
+        begin(sw, end);
+        end->wait.is_half_open = true;
+        (void)update(sw, end, switch_now_ns(sw));
+    }
+}
+
 void waits_note_progress(struct packet_switch *sw, struct flow_end *end)
 {
-    if (list_empty(&end->wait.link)) {
+    if (list_empty(&end->wait.link) || end->wait.is_half_open) {
         return;
     }
     if (seq_is_after(end->wait.lost_end, end->acked_end)) {
@@ -108,6 +121,16 @@ void waits_end(struct packet_switch *sw, struct flow_end *end)
     list_remove(&end->wait.link);
 }
 
+/* The dialler of a half-open connection waits until its keepalive probe gets a reset. Without a
+ * timer, nothing in TCP ends that, so it is no wait for TCP. */
+static bool is_over(const struct flow_end *end)
+{
+    if (end->wait.is_half_open) {
+        return flow_socket_state(end->peer) != SOCKET_OPEN || !flow_socket_has_timer(end->peer);
+    }
+    return flow_socket_state(end) == SOCKET_GONE;
+}
+
 void waits_review(struct packet_switch *sw, int64_t now_ns)
 {
     list_each_safe (it, &sw->waiting) {
@@ -116,7 +139,7 @@ void waits_review(struct packet_switch *sw, int64_t now_ns)
         if (!update(sw, end, now_ns) && !wait->is_reported) {
             continue;
         }
-        if (flow_socket_state(end) == SOCKET_GONE) {
+        if (is_over(end)) {
             waits_end(sw, end);
         } else if (!wait->is_reported) {
             report_beginning(sw, end);

@@ -1,7 +1,5 @@
 /* The switch's table of connections, with the translation of their ports. */
 #include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "child/procfs.h"
 #include "flow.h"
@@ -17,10 +15,8 @@ struct route {
 void flows_add_route(struct packet_switch *sw, const struct station *station,
                      const struct address *address)
 {
-    const char *colon = strrchr(address->name, ':');
     struct route *route = mem_alloc(sw->mem, sizeof(*route));
-    *route = (struct route){station, address->ports[SIDE_INNER],
-                            colon != NULL ? (uint16_t)strtoul(colon + 1, NULL, 10) : 0};
+    *route = (struct route){station, address->ports[SIDE_INNER], address->named_port};
     mem_free(sw->mem, map_put(&sw->routes, address->ports[SIDE_OUTER], route));
 }
 
@@ -118,15 +114,23 @@ struct flow_end *flows_find(struct packet_switch *sw, const struct station *stat
     return add_flow(sw, station, s);
 }
 
-enum socket_state flow_socket_state(const struct flow_end *end)
+static struct procfs_socket find_socket(const struct flow_end *end)
 {
     const struct sockaddr_in local = {
         .sin_family = AF_INET, .sin_port = htons(end->port), .sin_addr = {htonl(end->address)}};
     const struct sockaddr_in remote = loopback_address(end->remote_port);
-    if (end->is_forgotten) {
-        return SOCKET_GONE;
-    }
-    switch (procfs_find_socket(end->station->diag, &local, &remote).state) {
+    return end->is_forgotten ? (struct procfs_socket){0}
+                             : procfs_find_socket(end->station->diag, &local, &remote);
+}
+
+bool flow_socket_has_timer(const struct flow_end *end)
+{
+    return find_socket(end).has_timer;
+}
+
+enum socket_state flow_socket_state(const struct flow_end *end)
+{
+    switch (find_socket(end).state) {
     case TCP_SYN_SENT:
     case TCP_SYN_RECV:
     case TCP_ESTABLISHED:

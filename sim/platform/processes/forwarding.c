@@ -166,7 +166,7 @@ static void delay(struct packet_switch *sw, struct flow_end *from, const struct 
     }
 }
 
-static void reject(struct packet_switch *sw, const struct flow_end *from, const struct segment *s,
+static void reject(struct packet_switch *sw, struct flow_end *from, const struct segment *s,
                    enum packet_outcome outcome)
 {
     uint8_t bytes[NET_MTU_BYTES];
@@ -175,8 +175,9 @@ static void reject(struct packet_switch *sw, const struct flow_end *from, const 
     }
     if (outcome == PACKET_REJECTED) {
         hub_send(&sw->hub, from->station->netns.hub_index, segment_write_rejection(s, bytes));
-    } else if (outcome == PACKET_REJECTED_BY_RESET) {
+    } else if (outcome == PACKET_REJECTED_BY_RESET && !segment_has(s, TH_RST)) {
         answer_with_reset(sw, from->station, s);
+        waits_note_reset(sw, from);
     }
 }
 

@@ -58,11 +58,17 @@ static int open_uplink(struct proxy *proxy, uint32_t machine)
     return fd;
 }
 
-static bool is_obstructed(struct proxy *proxy, uint32_t client, uint32_t server)
+static bool is_obstructed(struct proxy *proxy, uint32_t client, uint32_t server,
+                          const struct address *address)
 {
     struct processes *p = of_proxy(proxy);
-    const struct link_packet there = {client, server, .established_ns = INT64_MAX, .ip_bytes = 1};
-    const struct link_packet back = {server, client, .established_ns = INT64_MAX, .ip_bytes = 1};
+    const struct link_packet there = {.from = client,
+                                      .to = server,
+                                      .dialled_port = address->named_port,
+                                      .established_ns = INT64_MAX,
+                                      .ip_bytes = NET_HEADER_BYTES};
+    const struct link_packet back = {
+        .from = server, .to = client, .established_ns = INT64_MAX, .ip_bytes = NET_HEADER_BYTES};
     const struct links *links = &p->packet_links;
     return machine_at(p, server)->off || !links_open(links, client, server) ||
            !links_open(links, server, client) || links_loss(links, &there) == LINK_LOSES_ALL ||

@@ -50,7 +50,7 @@ struct connection {
     uv_connect_t connect;
     uv_timer_t timer;
     struct traffic *traffic; /* NULL: the bytes are not read */
-    uint16_t port;
+    const struct address *address;
     bool dialled;
     bool connected;
     int closing; /* number of handles that are being closed */
@@ -231,7 +231,8 @@ static void on_connected(uv_connect_t *connect, int status)
 
 static void dial(struct connection *c)
 {
-    const struct sockaddr_in to = loopback_address(c->port);
+    const enum side side = c->proxy->uplink != NULL ? SIDE_OUTER : SIDE_INNER;
+    const struct sockaddr_in to = loopback_address(c->address->ports[side]);
     int err = 0;
     if (c->proxy->uplink != NULL) {
         int fd = c->proxy->uplink->open(c->proxy, c->client.machine);
@@ -260,8 +261,8 @@ static bool is_abandoned(const struct connection *c)
     if (c->connected || c->client.state == HALF_OPEN) {
         return false;
     }
-    return !c->dialled || (uplink != NULL &&
-                           uplink->is_obstructed(c->proxy, c->client.machine, c->server.machine));
+    return !c->dialled || (uplink != NULL && uplink->is_obstructed(c->proxy, c->client.machine,
+                                                                   c->server.machine, c->address));
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -319,7 +320,7 @@ static void on_connection(uv_stream_t *stream, int status)
     }
     struct connection *c = mem_zalloc(proxy->mem, 1, sizeof(*c));
     c->proxy = proxy;
-    c->port = listener->address->ports[proxy->uplink != NULL ? SIDE_OUTER : SIDE_INNER];
+    c->address = listener->address;
     half_init(&c->client, c, &c->server);
     half_init(&c->server, c, &c->client);
     uv_timer_init(proxy->loop, &c->timer);

@@ -21,8 +21,9 @@ struct proxy;
 struct proxy_uplink {
     /* Returns a socket from which the machine can dial outer ports, or a negative errno. */
     int (*open)(struct proxy *proxy, uint32_t machine);
-    /* True if a fault lets no new connection between the machines be established. */
-    bool (*is_obstructed)(struct proxy *proxy, uint32_t client, uint32_t server);
+    /* True if a fault lets no new connection from the client to this port be established. */
+    bool (*is_obstructed)(struct proxy *proxy, uint32_t client, uint32_t server,
+                          const struct address *address);
 };
 
 struct proxy {

@@ -238,9 +238,21 @@ static void check_between_instances(struct checking *c, const struct action *a)
 }
 
 const char target_namespaces_advice[] =
-    "Docker allows them with `--security-opt seccomp=unconfined`, and Ubuntu after "
-    "`sysctl kernel.apparmor_restrict_unprivileged_userns=0`; user.max_user_namespaces must not be "
-    "0";
+    "to allow them in Docker, pass `--security-opt seccomp=unconfined`; "
+    "on Ubuntu, run `sysctl kernel.apparmor_restrict_unprivileged_userns=0`; "
+    "elsewhere, check `sysctl user.max_user_namespaces`";
+
+static void refuse_without_namespaces(struct checking *c, struct position at)
+{
+    struct buf text = {.mem = c->out->mem};
+    buf_add_str(&text, "this fault needs network namespaces, which this system refuses\n  ");
+    for (struct slice rest = slice_str(target_namespaces_advice); rest.len > 0;) {
+        buf_add_slice(&text, slice_cut(&rest, ';'));
+        buf_add_str(&text, rest.len > 0 ? "\n " : "");
+    }
+    refuse(c, at, "%s", buf_cstr(&text));
+    buf_fini(&text);
+}
 
 bool target_fault_needs_packets(const struct net_fault *fault)
 {
@@ -268,10 +280,7 @@ static void check_fault(struct checking *c, const struct action *a)
         if (link->messages != 0 && !target_can(c->target, SEES_ELECTIONS)) {
             refuse(c, a->at, "`messages` needs --on sim or --on sim:etcd");
         } else if (target_fault_needs_packets(link) && !target_can(c->target, CAN_FAULT_PACKETS)) {
-            refuse(
-                c, a->at,
-                "this fault of packets needs network namespaces, which this system refuses\n  %s",
-                target_namespaces_advice);
+            refuse_without_namespaces(c, a->at);
         }
         break;
     case ACTION_TRAP:

@@ -76,7 +76,7 @@ static void note_proxy(struct journal *journal)
                 journal,
                 "this system refuses network namespaces, so a proxy held the traffic back, and "
                 "connections continued at once after a partition or power failure; with TCP's "
-                "retransmission backoff, an outage can last twice as long. %s",
+                "retransmission backoff, an outage can last twice as long; %s",
                 target_namespaces_advice);
             journal_add_caveat(journal, CAVEAT_INSTANT_HEAL, text, 1);
             return;

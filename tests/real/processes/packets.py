@@ -37,24 +37,31 @@ def descendants(pid):
 class Namespaces(Case):
     user = "nobody" if os.getuid() == 0 else None
 
-    def test_a_connection_stays_silent_after_a_partition(self):
-        """Its packet is retransmitted 3.3 s after the loss, and then after 6.6 s. A busy machine only delays that."""
-        file = write(self, PUT, "after: 1s, partition: {isolate: n1}, for: 4500ms, as: cut", "after: cut.end + 4s",
+    def silence_after(self, partition_ms):
+        """Returns for how many milliseconds the only connection stays silent after a partition."""
+        file = write(self, f"after: 500ms, partition: {{isolate: n1}}, for: {partition_ms}ms, as: cut", "after: cut.end + 2s",
                      more="load: {name: w, clients: 1, mix: {put: 1}, timeout: 1m}")
         said = self.quorate("run", file, "--on", "quorated", "--json")
-        self.assertGreater(json.loads(said)["figures"]["groups"]["w"]["longest_write_outage_ns"], 5.5e9)
         self.assertNotIn("instant-heal", caveats(said))
+        return json.loads(said)["figures"]["groups"]["w"]["longest_write_outage_ns"] / 1e6 - partition_ms
+
+    def test_a_connection_stays_silent_after_a_partition(self):
+        """The retransmission timeout depends on the machine, but it doubles, so it cannot suit both lengths."""
+        self.assertGreater(max(self.silence_after(1800), self.silence_after(2200)), 300)
 
     def test_etcd_with_tls_and_its_tools_meet_faults_of_packets(self):
-        file = write(self, "link: all -> all, loss: 1%, duplicate: 1%, reorder: 1%", PUT,
+        """The cluster has to settle afterwards."""
+        file = write(self, "link: all -> all, loss: 1%, duplicate: 1%, reorder: 1%", f"ctl: put a 1 {PATIENT}",
                      "link: others -> n3, port: 2380, reject: true, for: 300ms, as: rejected",
-                     "after: rejected.end, power-off: n2, for: 100ms, as: off", "after: off.end, heal: ", PUT,
+                     "after: rejected.end, power-off: n2, for: 100ms, as: off", "after: off.end, heal: ",
                      members=3, more="tls: true")
-        self.quorate("run", file, "--on", "etcd", "--db", "r.db", "--", "etcdctl", "endpoint", "status", "--cluster", PATIENT,
-                     "--dial-timeout=60s")
+        said = self.quorate("run", file, "--on", "etcd", "--json", "--db", "r.db")
+        self.assertNotIn("member/silent-stream", [entry["rule"] for entry in json.loads(said)["not_judged"]])
         log = self.quorate("replay", "--db", "r.db", "--kinds", "log")
         self.assertIn("10.0.0.2:2380", log)
         self.assertNotRegex(log, r"127\.0\.0\.2:\d")
+        self.quorate("run", write(self, more="tls: true"), "--on", "etcd", "--",
+                     "etcdctl", "endpoint", "status", "--cluster", PATIENT, "--dial-timeout=60s")
 
     def test_an_application_is_cut_off_from_the_members_but_not_from_the_host(self):
         file = write(self, "when: leaders(w) == 1, within: 1m", "partition: {isolate: w}", "when: leaders(w) == 0, within: 1m",

@@ -46,6 +46,7 @@ int64_t procfs_waited_ns(pid_t pid, struct procfs_waits *waits);
 struct procfs_socket {
     int state;      /* TCP_ESTABLISHED and so on; 0: there is no such socket */
     uint32_t inode; /* 0: no process has it */
+    bool has_timer; /* for a retransmission or a keepalive */
 };
 
 /* Returns the TCP socket that is connected from `from` to `to`, or else the one that listens there.

@@ -85,7 +85,7 @@ bool target_sees(const struct target *target, const struct scenario *s, const st
                  struct mem *mem);
 /* True if the fault treats single packets differently, which needs CAN_FAULT_PACKETS. */
 bool target_fault_needs_packets(const struct net_fault *fault);
-/* Lines that say how a system can allow the network namespaces of real processes. */
+/* Clauses that say how a system can allow the network namespaces of real processes. */
 extern const char target_namespaces_advice[];
 /* True if a word of a command may name a file outside of its working directory. */
 bool target_path_leads_outside(const char *word);

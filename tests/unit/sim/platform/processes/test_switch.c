@@ -13,10 +13,10 @@
 
 #include "flow.h"
 
-#define CLIENT  1
-#define SERVER  2
-#define PORT    2380
-#define PATIENT 60000 /* turns of a millisecond */
+#define CLIENT    1
+#define SERVER    2
+#define PORT      2380
+#define PATIENT   60000 /* turns of a millisecond */
 #define WAITS_MAX 64
 
 static struct mem_pool *pool;
@@ -389,6 +389,24 @@ static void test_only_the_sender_learns_of_a_rejection(void **state)
     assert_true(stays_silent(server));
 }
 
+static void test_a_half_open_connection_waits_until_its_dialler_sends(void **state)
+{
+    (void)state;
+    const int on = 1;
+    assert_int_equal(setsockopt(client, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on)), 0);
+    begin(SERVER, CLIENT,
+          (struct net_fault){.loss_ppm = NET_LOSS_OF_ALL, .reject = true, .reject_resets = true});
+    transmit(server, 7);
+    assert_int_equal(receive(server), -ECONNRESET);
+    (void)heal();
+    assert_false(has_event(client, POLLIN, 100));
+    assert_int_equal(wait_count, 1);
+    assert_int_equal(waits[0].until_ns, TCP_STILL_WAITS_NS);
+    transmit(client, 8);
+    assert_int_equal(receive(client), -ECONNRESET);
+    await_time(&waits[0].until_ns);
+}
+
 static void test_only_ended_flows_are_freed(void **state)
 {
     (void)state;
@@ -426,6 +444,7 @@ int main(void)
         TEST(test_a_fault_selects_by_size),
         TEST(test_forgotten_connections_are_silent_and_new_ones_work),
         TEST(test_only_the_sender_learns_of_a_rejection),
+        TEST(test_a_half_open_connection_waits_until_its_dialler_sends),
         TEST(test_only_ended_flows_are_freed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

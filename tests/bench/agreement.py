@@ -6,6 +6,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from typing import Any
 
 CLUSTER = "version: 2\nscenario: random-%d\nmembers: [n1, n2, n3]\nleader: n1\n"
 # Only faults that both platforms have. They begin in the first 12 s, and are over after 24 s.
@@ -47,7 +48,7 @@ def record(build: str, work: pathlib.Path, seed: int) -> str:
     return file.name
 
 
-def cell(figure: dict) -> str:
+def cell(figure: dict[str, Any]) -> str:
     def side(name: str) -> str:
         if name not in figure:
             return "-"
@@ -57,7 +58,7 @@ def cell(figure: dict) -> str:
     return f"{side('simulated')} / {side('real')}{' ' if figure['result'] == 'agree' else '*'}".rjust(24)
 
 
-def failures(sides: list[dict], scenario: str) -> str:
+def failures(sides: list[dict[str, Any]], scenario: str) -> str:
     return "".join(f"; {count} {verdict} on {side['platform'].split('=')[0]}" for side in sides if side["scenario"] == scenario
                    for verdict, count in side["verdicts"].items() if verdict != "pass")
 

@@ -59,7 +59,8 @@ struct agreement {
 
 bool comparison_simulates(const struct target *simulated, const struct target *real)
 {
-    if (!target_can(simulated, HAS_VIRTUAL_TIME) || target_can(real, HAS_VIRTUAL_TIME)) {
+    if (real == NULL || !target_can(simulated, HAS_VIRTUAL_TIME) ||
+        target_can(real, HAS_VIRTUAL_TIME)) {
         return false;
     }
     return simulated == NULL ? !real->etcd : strcmp(simulated->version, real->version) == 0;

@@ -69,6 +69,8 @@ static void test_retransmission_is_named_only_for_a_failure_that_it_has_led_to(v
     (void)state;
     run(CUT_OFF("") "expect: [{at: end, longest-write-outage: <= 4500ms}]\n", 7);
     assert_says("network: ");
+    run(CUT_OFF("") "expect: [{during: 4500ms .. 10s, served: 100%}]\n", 7);
+    assert_says("network: ");
     run(CUT_OFF(", {at: 15s, ctl: get a, expect: {stdout: b}}"), 7);
     assert_lacks("network: ");
     run(CUT_OFF(", {at: 5s, ctl: get a, via: n1, expect: {stdout: b}}"), 7);

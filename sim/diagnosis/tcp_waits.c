@@ -133,7 +133,7 @@ static bool has_delayed_instances(const struct scene *scene, const struct tcp_wa
 static enum figure_kind metric_of(const struct failure *f)
 {
     for (enum figure_kind kind = 0; kind < FIGURE_KIND_COUNT; kind++) {
-        const char *name = kind == FIGURE_SERVED ? "percentage-served" : figure_types[kind].name;
+        const char *name = kind == FIGURE_SERVED ? "percentage served" : figure_types[kind].name;
         if (slice_starts_with(slice_str(f->rule), name)) {
             return kind;
         }

@@ -156,6 +156,11 @@ static struct step settled(const struct journal *journal, size_t index, struct m
 {
     const struct step_record *st = &journal->steps[index];
     struct step step = journal->s->steps[index];
+    const enum action_kind kind = step.action.kind;
+    if (step.source == NULL &&
+        (kind == ACTION_CLOCK || kind == ACTION_CPU || kind == ACTION_TRAP)) {
+        scenario_step_source(journal->s, &step, mem);
+    }
     if (st->fired_ns == NEVER_NS) {
         return step;
     }

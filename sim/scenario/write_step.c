@@ -2,6 +2,8 @@
  * that were drawn or changed can be written, too. Other steps are copied from the file. */
 #include "write.h"
 
+#include "base/assert.h"
+
 struct writer {
     const struct scenario *s;
     const int64_t *fired_ns; /* when each step fired; INT64_MIN: never. NULL: not known */
@@ -414,6 +416,7 @@ static void add_step(const struct writer *w, size_t index)
         buf_add_str(w->out, step->action.has_random_outcome ? ", unsynced: random" : "");
         copy_keys(w, step->source, false);
     } else {
+        ASSERT(step->source != NULL || step->action.kind == ACTION_WAIT);
         w->out->len = before;
         copy_keys(w, step->source, true);
     }

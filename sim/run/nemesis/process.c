@@ -32,11 +32,6 @@ static void repeat(struct nemesis *nemesis, enum nemesis_kind kind, size_t first
     }
 }
 
-static void tell_source(struct nemesis *nemesis, size_t index)
-{
-    scenario_step_source(nemesis->scenario, &nemesis->scenario->steps[index], nemesis->mem);
-}
-
 /* Returns the name of a probe that a member has passed in this run; NULL: there is none. The choice
  * does not depend on the order of the probes in the program. */
 static const char *draw_probe(struct nemesis *nemesis)
@@ -80,7 +75,6 @@ static void draw_crash(struct nemesis *nemesis, size_t index)
     }
     if (a->crash_call != 0 || a->crash_probe != NULL) {
         a->kind = ACTION_TRAP;
-        tell_source(nemesis, index);
     }
 }
 
@@ -347,7 +341,6 @@ void attack_clock(struct nemesis *nemesis, struct attack *attack)
     }
     nemesis_name(nemesis, &step->action.who, victim);
     nemesis_after(nemesis, index, SIZE_MAX, 0);
-    tell_source(nemesis, index);
 }
 
 void attack_cpu(struct nemesis *nemesis, struct attack *attack)
@@ -361,5 +354,4 @@ void attack_cpu(struct nemesis *nemesis, struct attack *attack)
     step->action.cpu_slow_ns = rng_range(rng, 1, spec->cpu_slow_ns / US_NS) * US_NS;
     nemesis_name(nemesis, &step->action.who, victim);
     nemesis_after(nemesis, index, SIZE_MAX, 0);
-    tell_source(nemesis, index);
 }

@@ -42,7 +42,6 @@ void wait_for_file_operation(struct nemesis *nemesis, size_t index, bool is_retu
         /* The built-in server makes several other calls for each one on a file. */
         a->kind = ACTION_TRAP;
         a->crash_call = (uint64_t)rng_range(rng, 8 * nth - 7, 8 * nth);
-        scenario_step_source(nemesis->scenario, step, nemesis->mem);
     }
 }
 

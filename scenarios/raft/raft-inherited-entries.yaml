@@ -17,7 +17,8 @@ timeline:
   - {at: 680ms, link: n1 <-> all, reset: true, for: 1ms}
   - {at: 680ms, link: "n2, n3 -> all", messages: [pre-vote, heartbeat], loss: 100%, for: 1s}
   - {at: 680ms, link: all -> n1, messages: append-response, delay: 0ms..60ms, for: 1s}
-  - {at: 690ms, when: election(n1) or leader == n1, after: 60ms, within: 10s, partition: {isolate: n1}, for: 1s, as: fall}
+  - {at: 690ms, when: election(n1) or leader == n1, after: 60ms, within: 10s, partition: {isolate: n1}, for: 1s,
+     as: fall}
 reaches:
   - {before: 690ms, when: election(n2) or election(n3)}
   - {at: fall, after: 680ms, when: election(n1)}

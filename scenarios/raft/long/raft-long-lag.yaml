@@ -23,10 +23,10 @@ boot: quick
 flags: {heartbeat-interval: 50, election-timeout: 250, snapshot-count: 1000}
 timeline:
   - {if: cause == stale-tail, at: 0s, transfer: n3}
-  - {if: cause == stale-tail, after: 100ms, link: n3 -> all, messages: append, loss: 100%}
+  - {if: cause == stale-tail, after: 100ms, link: n3 -> all, messages: append, loss: 100%, as: muted}
   # etcd 3.4 needs a round trip for each stale entry, so more of them would outlast the deadline for catching up.
   - {if: cause == stale-tail, calls: {Put: {key: stale}, times: 50, at-once: 50, timeout: 50ms}, via: n3}
-  - {if: cause == stale-tail, partition: {isolate: n3}}
+  - {if: cause == stale-tail, partition: {isolate: n3}, as: deposed}
   - {if: cause == stale-tail, when: leader == n1 or leader == n2, within: 20s}
   - {if: cause == crash, at: 0s, crash: n3}
   - {if: cause == partition or cause == new-leader, at: 0s, partition: {isolate: n3}}
@@ -42,6 +42,7 @@ timeline:
 reaches:
   - {when: 'commit(leader) > commit(n3) + ${behind}'}
   - {if: lag == 6500, when: 'printed(n3, "applied snapshot")'}
-  - {if: cause == stale-tail, when: truncate(n3)}
+  - {if: cause == stale-tail and lag != 6500, when: truncate(n3)}
+  - {if: cause == stale-tail, at: deposed, after: muted, when: write(n3) and leader == n3}
   - {if: cause == new-leader or cause == stale-tail, after: written, before: healed, when: election(n1) or election(n2)}
 avoid: known-bugs

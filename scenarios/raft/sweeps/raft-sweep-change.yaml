@@ -34,7 +34,9 @@ timeline:
   - {if: change == lost-transfer, at: 10s, link: n1 -> n2, messages: timeout-now, loss: 100%, for: 1s}
   # The leader looks for expired leases every 500 ms, so the change has to last that long.
   - {if: overlap == expiry, at: 10250ms, link: far -> n1, delay: 400ms, for: 300ms}
-  - {at: 10200ms, ctl: "${command} --command-timeout=3s", via: n1}
+  - {at: 10200ms}
+  - {if: change == transfer and overlap == commit, after: 150ms}   # a transfer is over sooner than a change
+  - {ctl: "${command} --command-timeout=3s", via: n1}
   - {if: change == add, start: n4}
   - if: overlap != expiry
     at: 9s
@@ -43,11 +45,13 @@ timeline:
             {Put: {key: b}, wait: false, timeout: 10s}, {Range: {key: b}, timeout: 10s}]
   - {at: 26s, ctl: get a z}
 reaches:
-  - {if: moves == false and overlap != expiry, after: '${sent}', before: 12s, when: change(n1) or change(n2) or config.pending}
-  - {if: change == transfer, after: '${sent}', before: 12s, when: election(n2)}
+  - {if: moves == false and overlap != expiry, after: '${sent}', before: 12s,
+     when: change(n1) or change(n2) or config.pending}
+  - {if: change == transfer, after: '${sent}', before: 12s, when: role(n1) == leader}
+  - {if: change == transfer, after: 10200ms, before: 12s, when: election(n2)}
   - {if: change == lost-transfer, after: 10200ms, before: 11s,
      when: 'printed(n1, "sends MsgTimeoutNow") and leader == n1'}
-  - {if: moves == false and overlap == expiry, after: 10250ms, before: 11s, when: write(n1) and not change(n1)}
+  - {if: moves == false and overlap == expiry, after: 10215ms, before: 11s, when: write(n1) and not change(n1)}
   - {if: moves == true and overlap == expiry, after: 10200ms, before: 11s,
      when: 'printed(n1, "failed to revoke lease")'}
 avoid: known-bugs

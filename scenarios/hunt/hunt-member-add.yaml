@@ -11,7 +11,7 @@ timeline:
   - {at: 1050ms, start: n2}
   - {at: 2s}
 nemesis:
-  failpoints: {once: 1050ms..1600ms, chance: 0.3%, for: 10ms..500ms}
+  failpoints: {once: 1050ms..1600ms, chance: 0.6%, for: 10ms..500ms}
 reaches:
   - {at: failpoint}
   - printed(n2, "receiving database snapshot")

@@ -14,7 +14,7 @@ timeline:
   - {at: 1s, ctl: "move-leader ${n2.id} --command-timeout=1s", via: n1}
   - {at: 1500ms}
 nemesis:
-  failpoints: {once: 1s..1100ms, chance: 2%, for: 10ms..500ms}
+  failpoints: {once: 1s..1100ms, chance: 6%, for: 10ms..500ms}
 reaches:
   - {at: failpoint}
   - printed(n1, "leadership transfer starting")

@@ -6,18 +6,19 @@ about: |
 rounds: {cases: 12}
 vary:
   how:   # no second snapshot comes while the follower's Raft loop is held at its WAL or its .snap file
-    crash: {again: false, file: member}
-    power-off: {again: false, file: member}
-    resend: {again: true, file: db}
-    resend-early: {again: true, file: snap/tmp}
-    election: {again: false, file: member}
-    commands: {again: false, file: member}
+    crash: {again: false, kept: 5000, file: member}
+    power-off: {again: false, kept: 5000, file: member}
+    resend: {again: true, kept: 6, file: db}
+    resend-early: {again: true, kept: 6, file: snap/tmp}
+    election: {again: false, kept: 5000, file: member}
+    commands: {again: false, kept: 5000, file: member}
   point: 1..42
 sweep: point
 members: [n1, n2, n3]
 leader: n1
 boot: quick
-flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 8, strict-reconfig-check: false}
+flags: {heartbeat-interval: 30, election-timeout: 150, snapshot-count: 8, strict-reconfig-check: false,
+        experimental-snapshot-catchup-entries: "${kept}"}
 timeline:
   - {at: 0s, link: all -> n3, messages: append, loss: 100%, as: cut}
   - {calls: {Put: {key: a}, times: 12}, via: n1}
@@ -32,6 +33,8 @@ timeline:
   - {if: again == true, after: ready, as: point, for: 1600ms, pause: *point}
   - {if: how == election, after: ready, as: point, for: 600ms, pause: *point}
   - {if: how == commands, after: ready, as: point, for: 1600ms, pause: *point}
+  # A leader keeps its log for 30 s after it has sent a snapshot.
+  - {if: again == true, after: point + 10ms, clock: {member: n1, forward: 31s}}
   - {if: again == true, after: point, link: all -> n3, messages: append, loss: 100%, as: behind}
   - {if: how == election, after: point, partition: {isolate: leader}, for: 500ms}
   - {if: how == commands, after: point, calls: [{Compact: {revision: 6}, wait: false}, {Defragment: {}, via: n3}]}
@@ -39,8 +42,13 @@ timeline:
   - {if: how == commands, after: point + 100ms, ctl: "move-leader ${n3.id} --command-timeout=1s"}
   # A repeated installation has newer data than what the first one has left behind.
   - {after: point, calls: {Put: {key: b}, times: 10, timeout: 200ms}, via: n1}
+  # The same leader sends the next snapshot if it can drop entries, and otherwise a restarted one.
+  - {if: again == true, after: 100ms, calls: &more {Put: {key: b}, times: 10, timeout: 200ms}, via: n1}
+  - {if: again == true, after: 50ms, heal: behind}
+  - {if: again == true, after: 150ms, link: all -> n3, messages: append, loss: 100%, as: further}
+  - {if: again == true, calls: *more, via: n1}
   - {if: again == true, after: 120ms, crash: [n1, n2], for: 5ms, as: second}
-  - {if: again == true, after: second.end, heal: behind}
+  - {if: again == true, after: second.end, heal: further}
   - {after: point.end + 1s, relay: n3}
 reaches:
   - {at: point, after: ready, when: snapshot(n3)}

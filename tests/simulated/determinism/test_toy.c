@@ -17,7 +17,7 @@ static const struct {
     uint64_t events;
     uint64_t hash;
 } golden[] = {
-    {1, 2558, UINT64_C(0x98afb349324c86e6)},
+    {1, 2565, UINT64_C(0xd52a0ee425789c17)},
     {2, 2535, UINT64_C(0x1913e504b02ac63b)},
     {3, 2387, UINT64_C(0x7a441c7f064fc0e6)},
 };

@@ -85,8 +85,7 @@ static void test_carried_rounds_count_like_new_ones(void **state)
     assert_int_equal(sequential_test_end(&test, (struct test_standing){0}), TEST_UNDECIDED);
 }
 
-static void
-test_a_failure_without_a_name_is_inherited_only_from_one_without_and_after_a_trial(void **state)
+static void test_a_failure_without_a_name_is_inherited_only_after_a_trial(void **state)
 {
     (void)state;
     struct mem_pool *pool = mem_pool_new(1 << 20, -1);
@@ -97,14 +96,17 @@ test_a_failure_without_a_name_is_inherited_only_from_one_without_and_after_a_tri
     comparison_observe(&c, &(struct resultdb_observation){1, 1, RESULTDB_SAMPLE, "unnamed", ""});
     comparison_observe(&c, &(struct resultdb_observation){1, 2, RESULTDB_SAMPLE, "named", "a-bug"});
     const struct test_standing unnamed = comparison_standing(&c, "unnamed", false, false);
+    const struct test_standing renamed = comparison_standing(&c, "named", false, false);
     assert_int_equal(sequential_test_end(&test, comparison_standing(&c, "named", false, true)),
                      TEST_INHERITED);
     assert_int_equal(sequential_test_end(&test, unnamed), TEST_UNDECIDED);
+    assert_int_equal(sequential_test_end(&test, renamed), TEST_UNDECIDED);
     while (sequential_test_continues(&test, unnamed, 60, 100)) {
         sequential_test_add(&test, false, false);
     }
     assert_int_equal(sequential_test_end(&test, unnamed), TEST_INHERITED);
-    assert_int_equal(sequential_test_end(&test, comparison_standing(&c, "named", false, false)),
+    assert_int_equal(sequential_test_end(&test, renamed), TEST_INHERITED);
+    assert_int_equal(sequential_test_end(&test, comparison_standing(&c, "other", false, false)),
                      TEST_UNDECIDED);
     mem_pool_free(pool);
 }
@@ -126,8 +128,7 @@ int main(void)
         cmocka_unit_test(test_a_constant_failure_is_seldom_inherited_from_half_of_the_runs),
         cmocka_unit_test(test_a_baseline_that_always_fails_decides_alone),
         cmocka_unit_test(test_carried_rounds_count_like_new_ones),
-        cmocka_unit_test(
-            test_a_failure_without_a_name_is_inherited_only_from_one_without_and_after_a_trial),
+        cmocka_unit_test(test_a_failure_without_a_name_is_inherited_only_after_a_trial),
         cmocka_unit_test(test_frequent_failures_are_decided_within_the_default_rounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -221,7 +221,7 @@ static const struct key_rule rounds_keys[] = {
     {"cases", NUMBER(IN(struct rounds_spec, cases), 1, CASES_MAX), "1..256",
      "Number of cases that run in each round; default: 1"},
     {"from", NUMBER(IN(struct rounds_spec, from), 1, 100), "1..100",
-     "First round in which they run; default: 1"},
+     "First round in which they run, at the latest; default: 1"},
 };
 
 static void read_rounds(struct parser *p, void *into, const struct tree *t)

@@ -12,23 +12,43 @@
 /* The first round begins every scenario within the first of so many parts. */
 #define FIRST_ROUND_PARTS 3
 
+enum pick {
+    PICK_TURN,
+    PICK_ROUND,
+    PICK_PHASE
+};
+
+/* Returns a number with which nights of different first seeds begin differently; 0 for seed 1. A
+ * hash keeps the distance between their seeds, whatever it is, from leading to the same few cases.
+ */
+static uint64_t pick(const struct campaign *c, enum pick what, size_t part)
+{
+    const uint64_t seed = c->options.seed_first;
+    return seed == 1 ? 0 : hash64(&seed, sizeof(seed), (uint64_t)what << 32 | part);
+}
+
+struct placing {
+    bool is_first_round;
+    uint32_t shift; /* of all phases */
+};
+
 /* Returns the place of a slot in its round, as a fraction. The slots of a scenario are evenly
  * spaced, and neighbouring scenarios lie far apart, so each stretch of a round is a fair sample.
  * A round begins with the scenarios that have a weight, and tables are spread like the others. */
-static uint64_t place_of(const struct round_slot *slot, bool is_first_round)
+static uint64_t place_of(const struct round_slot *slot, const struct placing *how)
 {
     bool has_weight = slot->count > 1 && slot->cases == 1;
-    uint32_t phase = has_weight ? 0 : (uint32_t)slot->part * GOLDEN_RATIO;
+    uint32_t phase = has_weight ? 0 : (uint32_t)slot->part * GOLDEN_RATIO + how->shift;
     uint64_t place = ((slot->index << 32) + phase) / slot->count;
-    return is_first_round && slot->index == 0 ? place / FIRST_ROUND_PARTS : place;
+    return how->is_first_round && slot->index == 0 ? place / FIRST_ROUND_PARTS : place;
 }
 
-static int compare_places(const void *a, const void *b, void *is_first_round)
+static int compare_places(const void *a, const void *b, void *how)
 {
     const struct round_slot *one = a;
     const struct round_slot *two = b;
-    uint64_t first = place_of(one, *(bool *)is_first_round);
-    uint64_t second = place_of(two, *(bool *)is_first_round);
+    uint64_t first = place_of(one, how);
+    uint64_t second = place_of(two, how);
     if (first != second) {
         return first < second ? -1 : 1;
     }
@@ -46,7 +66,7 @@ static struct round_slot first_slot(const struct campaign *c, size_t part)
     if (c->options.is_weighted && table_size(c, part) > 0) {
         slot.cases = table_size(c, part);
         slot.count *= p->s->rounds.cases;
-        slot.idle = p->s->rounds.from - 1;
+        slot.idle = p->s->rounds.from - 1 - pick(c, PICK_ROUND, part) % p->s->rounds.from;
     }
     return slot;
 }
@@ -58,23 +78,16 @@ static int compare_turns(const void *a, const void *b, void *parts)
     return (one > two) - (one < two);
 }
 
-/* Returns the turn with which a table begins. A hash keeps the distance between the seeds of two
- * nights, whatever it is, from leading to the same few cases. */
-static size_t first_turn(const struct campaign *c, const struct round_slot *slot)
-{
-    const uint64_t seed = c->options.seed_first;
-    return seed == 1 ? 0 : hash64(&seed, sizeof(seed), slot->part) % slot->cases;
-}
-
 static void order_cases(struct campaign *c, const struct round_slot *slot)
 {
+    const size_t first_turn = pick(c, PICK_TURN, slot->part) % slot->cases;
     size_t *sorted = mem_zalloc(c->mem, slot->cases, sizeof(*sorted));
     for (size_t i = 0; i < slot->cases; i++) {
         sorted[i] = slot->part + i;
     }
     sort_stable(sorted, slot->cases, sizeof(*sorted), compare_turns, c->parts.items, c->mem);
     for (size_t i = 0; i < slot->cases; i++) {
-        c->turns[slot->part + i] = sorted[(first_turn(c, slot) + i) % slot->cases];
+        c->turns[slot->part + i] = sorted[(first_turn + i) % slot->cases];
     }
     mem_free(c->mem, sorted);
 }
@@ -97,8 +110,10 @@ void order_make_round(struct campaign *c)
     c->first_round =
         memcpy(mem_alloc(c->mem, c->round.count * size), c->round.items, c->round.count * size);
     if (c->options.is_weighted) {
-        sort_stable(c->first_round, c->round.count, size, compare_places, &(bool){true}, c->mem);
-        sort_stable(c->round.items, c->round.count, size, compare_places, &(bool){false}, c->mem);
+        struct placing how = {true, (uint32_t)pick(c, PICK_PHASE, 0)};
+        sort_stable(c->first_round, c->round.count, size, compare_places, &how, c->mem);
+        how.is_first_round = false;
+        sort_stable(c->round.items, c->round.count, size, compare_places, &how, c->mem);
     }
 }
 

@@ -108,6 +108,13 @@ class Tables(Case):
             reached = {case for night in range(20) for case, _ in self.cases(file, 1 + night * distance)[:6]}
             self.assertEqual(len(reached), 12)
 
+    def test_nights_shorter_than_a_round_reach_every_scenario_and_the_cases_of_a_late_table(self):
+        files = [self.scenario(self.PUT, 1, f"single{letter}") for letter in "abcdefgh"] + [self.table()]
+        nights = [self.order(*files, f"--seeds={first}..{first + 1}", "--time=1h") for first in range(100, 200)]
+        self.assertEqual({run[:-3] for night in nights for run in night[:4]},
+                         {f"single{letter}" for letter in "abcdefgh"} | set("abc"))
+        self.assertEqual({len(set(night)) for night in nights}, {2 * (8 + 3)})
+
     def test_a_resumed_night_continues_with_the_next_case(self):
         file = self.scenario("rounds: {cases: 2}\nvary: {how: [a, b], point: 1..3}\n" + self.PUT, 1)
         words = "campaign", file, "--seeds=5001..999999999", "--jobs=1", "--db=r.db"

@@ -257,7 +257,7 @@ static void refuse_without_namespaces(struct checking *c, struct position at)
 bool target_fault_needs_packets(const struct net_fault *fault)
 {
     return fault->loss_ppm != 0 || fault->duplicate_ppm != 0 || fault->reorder_ppm != 0 ||
-           net_fault_selects(fault);
+           fault->reject || net_fault_selects(fault);
 }
 
 static void check_fault(struct checking *c, const struct action *a)
@@ -572,6 +572,21 @@ static const struct {
     {CAN_WIPE, NEMESIS_MEMBERSHIP, ~BIT(DRAW_EMPTY_START), "wiped disks"},
 };
 
+/* Leaves the faults of links that the proxy can make. A `port` limits every fault to some packets.
+ */
+static void remove_packet_faults(struct nemesis_spec *spec)
+{
+    struct net_fault *f = &spec->worst;
+    const bool has_others = f->delay_max_ns != 0 || f->bytes_per_second != 0 || f->reset_ppm != 0 ||
+                            f->hang || spec->resets;
+    const bool has_rules = f->reject || net_fault_selects(f);
+    if (f->dialled_port != 0 || (has_rules && !has_others)) {
+        spec->mean_ns = 0;
+    }
+    f->loss_ppm = f->duplicate_ppm = f->reorder_ppm = f->larger_than = 0;
+    f->existing_only = f->reject = f->reject_resets = false;
+}
+
 static void limit_to_abilities(const struct target *target, struct scenario *s, struct buf *removed)
 {
     struct nemesis_spec *n = s->nemesis;
@@ -587,8 +602,7 @@ static void limit_to_abilities(const struct target *target, struct scenario *s, 
     }
     if (!target_can(target, CAN_FAULT_PACKETS) && target_fault_needs_packets(worst)) {
         add_name(removed, "faults of packets (network namespaces are refused)");
-        n[NEMESIS_LINK].mean_ns = net_fault_selects(worst) ? 0 : n[NEMESIS_LINK].mean_ns;
-        worst->loss_ppm = worst->duplicate_ppm = worst->reorder_ppm = 0;
+        remove_packet_faults(&n[NEMESIS_LINK]);
     }
     if (worst->messages != 0 && !target_can(target, SEES_ELECTIONS)) {
         add_name(removed, "faults of single messages");

@@ -63,6 +63,10 @@ class Namespaces(Case):
         self.quorate("run", write(self, more="tls: true"), "--on", "etcd", "--",
                      "etcdctl", "endpoint", "status", "--cluster", PATIENT, "--dial-timeout=60s")
 
+    def test_random_rejections_get_namespaces_in_version_1(self):
+        file = write(self, version=1, members=3, more="nemesis: {link: {mean-every: 50ms, for: 10ms, reject: true}}\nuntil: 1s")
+        self.assertIn("loss 100%, reject", self.quorate("run", file, "--on", "quorated", "--story"))
+
     def test_an_application_is_cut_off_from_the_members_but_not_from_the_host(self):
         file = write(self, "when: leaders(w) == 1, within: 1m", "partition: {isolate: w}", "when: leaders(w) == 0, within: 1m",
                      "heal: ", "when: leaders(w) == 1, within: 1m",
@@ -103,6 +107,12 @@ class Proxy(Case):
         self.assertEqual(said.count("needs network namespaces"), len(faults), said)
         said = self.confined(write(self, more="nemesis: {link: {mean-every: 100ms, loss: 5%}}\nuntil: 300ms"))
         self.assertRegex(said, r"not drawn +faults of packets \(network namespaces are refused\)")
+
+    def test_random_delays_stay_when_the_firewall_rules_beside_them_go(self):
+        link = "mean-every: 50ms, for: 10ms, delay: 1ms..2ms, connections: existing, reject: true"
+        said = self.confined(write(self, members=3, more=f"nemesis: {{link: {{{link}}}}}\nuntil: 1s"), "--story")
+        self.assertRegex(said, r"link .*, delay")
+        self.assertNotIn("existing connections", said)
 
     def test_a_partition_of_version_1_has_the_caveat_of_the_simulator(self):
         file = write(self, "partition: {isolate: n3}, for: 3600ms, as: cut", "after: cut.end", version=1, members=3)

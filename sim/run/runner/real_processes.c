@@ -6,16 +6,21 @@
 #include "processes/processes.h"
 #include "run.h"
 
-/* True if the run may have a fault that the proxy cannot make. */
+/* True if the run may have a fault that the proxy cannot make, or in which TCP's backoff matters.
+ * Other runs keep the proxy, which passes large values several times faster. */
 static bool needs_packets(const struct run *run)
 {
     const struct scenario *s = run->s;
     const struct nemesis_spec *drawn = &s->nemesis[NEMESIS_LINK];
-    bool needs = s->tcp_backoff || run->journal->options.console != NULL ||
+    bool needs = run->journal->options.console != NULL ||
+                 (s->tcp_backoff && scenario_draws_faults(s)) ||
                  (drawn->mean_ns != 0 && target_fault_needs_packets(&drawn->worst));
     for (size_t i = 0; i < s->step_count; i++) {
         const struct action *a = &s->steps[i].action;
-        needs |= a->kind == ACTION_LINK && target_fault_needs_packets(&a->link.fault);
+        const bool is_of_link = a->kind == ACTION_LINK;
+        const bool silences = (action_effects(a) & (CUTS_LINKS | SILENCES_HOST)) != 0;
+        needs |= (s->tcp_backoff && (is_of_link || silences)) ||
+                 (is_of_link && target_fault_needs_packets(&a->link.fault));
     }
     return needs;
 }

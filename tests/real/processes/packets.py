@@ -60,7 +60,7 @@ class Namespaces(Case):
         log = self.quorate("replay", "--db", "r.db", "--kinds", "log")
         self.assertIn("10.0.0.2:2380", log)
         self.assertNotRegex(log, r"127\.0\.0\.2:\d")
-        self.quorate("run", write(self, more="tls: true"), "--on", "etcd", "--",
+        self.quorate("run", write(self, "link: n1 -> n1, clients: true, duplicate: 1%", more="tls: true"), "--on", "etcd", "--",
                      "etcdctl", "endpoint", "status", "--cluster", PATIENT, "--dial-timeout=60s")
 
     def test_random_rejections_get_namespaces_in_version_1(self):
@@ -113,6 +113,13 @@ class Proxy(Case):
         said = self.confined(write(self, members=3, more=f"nemesis: {{link: {{{link}}}}}\nuntil: 1s"), "--story")
         self.assertRegex(said, r"link .*, delay")
         self.assertNotIn("existing connections", said)
+
+    def test_version_2_has_namespaces_only_with_a_fault_of_the_network(self):
+        (self.dir / "quorated").write_text('#!/bin/sh\nreadlink /proc/self/ns/net > "${0%/*}/net"\nexec quorated "$@"\n')
+        (self.dir / "quorated").chmod(0o755)
+        for fault, is_apart in ("pause: n1", False), ("partition: {isolate: n1}", True):
+            self.quorate("run", write(self, f"{fault}, for: 10ms"), "--on", f"quorated={self.dir}/quorated")
+            self.assertEqual((self.dir / "net").read_text().strip() != os.readlink("/proc/self/ns/net"), is_apart)
 
     def test_a_partition_of_version_1_has_the_caveat_of_the_simulator(self):
         file = write(self, "partition: {isolate: n3}, for: 3600ms, as: cut", "after: cut.end", version=1, members=3)

@@ -8,9 +8,9 @@
  *   guest.c       clients inside of the runner       starvation.c  waits for a processor
  *   loop.c        the engine in real time            workdir.c     directories and their removal
  *   addresses.c   scenario addresses and ports       network.c, links.c   links and their faults
- *   proxy.c       passes streams on loopback         switch.h      passes packets between
- * namespaces syncs.c       intercepted syncs                  durable.c     what a power failure
- * leaves tool.c        the tools of a server              external.c    the user's own programs */
+ *   proxy.c       passes streams on loopback         switch.h      passes packets in namespaces
+ *   syncs.c       intercepted syncs                  durable.c     what a power failure leaves
+ *   tool.c        the tools of a server              external.c    the user's own programs */
 #ifndef PROCESSES_PROCESSES_H
 #define PROCESSES_PROCESSES_H
 

@@ -1,6 +1,9 @@
 /* Which effects of faults were in force when. */
 #include "impl.h"
 
+/* Above this, a backlog can drain too slowly for a ping, although no single wait is recorded. */
+#define HEAVY_LOSS_PPM 50000
+
 static int64_t end_of(const struct fault *fault)
 {
     return fault->once ? fault->from_ns : fault->to_ns != NEVER_NS ? fault->to_ns : NOT_YET_NS;
@@ -161,21 +164,65 @@ bool facts_client_fault(const struct facts *facts, size_t member, int64_t from_n
     return false;
 }
 
-bool facts_client_loss(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
+/* True if the step may have begun the fault. The journal has only the time of its last firing. */
+static bool may_have_begun(const struct journal *journal, size_t step, const struct fault *fault)
 {
-    ARRAY_EACH (fault, facts->journal->faults) {
-        if ((fault->client_links & bit(member)) != 0 && (fault->effects & LOSES_PACKETS) != 0 &&
-            fault->from_ns <= to_ns && fault_silence_end_ns(facts->journal, fault) >= from_ns) {
+    const struct step_record *record = &journal->steps[step];
+    return record->fired_ns == fault->from_ns ||
+           (record->firings > 1 && record->fired_ns > fault->from_ns);
+}
+
+static bool reaches_clients(const struct action *a)
+{
+    bool names_site = false;
+    for (size_t i = 0; i < a->group_count; i++) {
+        ARRAY_EACH (who, a->groups[i]) {
+            names_site |= who->kind == WHO_SITE;
+        }
+    }
+    return a->link.clients || names_site;
+}
+
+/* True if the fault is between clients and the member, and of this kind. */
+static bool is_client_fault(const struct journal *journal, const struct fault *fault, size_t member,
+                            bool (*is_of_kind)(const struct net_fault *f))
+{
+    if ((fault->client_links & bit(member)) == 0 || (fault->effects & LOSES_PACKETS) == 0) {
+        return false;
+    }
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct action *a = &journal->s->steps[i].action;
+        if (a->kind == ACTION_LINK && is_of_kind(&a->link.fault) && reaches_clients(a) &&
+            may_have_begun(journal, i, fault)) {
             return true;
         }
     }
     return false;
 }
 
-static bool rejects_with_resets(const struct scenario *s)
+static bool loses_heavily(const struct net_fault *f)
 {
-    for (size_t i = 0; i < s->step_count; i++) {
-        if (s->steps[i].action.kind == ACTION_LINK && s->steps[i].action.link.fault.reject_resets) {
+    return f->loss_ppm > HEAVY_LOSS_PPM;
+}
+
+static bool rejects_with_resets(const struct net_fault *f)
+{
+    return f->reject_resets;
+}
+
+bool facts_client_loss(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
+{
+    const struct journal *journal = facts->journal;
+    ARRAY_EACH (fault, journal->faults) {
+        if (fault->from_ns <= to_ns && end_of(fault) >= from_ns &&
+            is_client_fault(journal, fault, member, loses_heavily)) {
+            return true;
+        }
+    }
+    ARRAY_EACH (wait, journal->tcp.waits) {
+        if (MIN(wait->from, wait->to) == member && MAX(wait->from, wait->to) == TCP_NO_MEMBER &&
+            !wait->handshake && !wait->by_cut && wait->lost_ns <= to_ns + TCP_SHORT_WAIT_NS &&
+            wait->until_ns >= from_ns) {
             return true;
         }
     }
@@ -186,9 +233,9 @@ bool facts_client_half_open(const struct facts *facts, size_t member, int64_t fr
                             int64_t to_ns)
 {
     ARRAY_EACH (fault, facts->journal->faults) {
-        if ((fault->client_links & bit(member)) != 0 && (fault->effects & LOSES_PACKETS) != 0 &&
-            meets(fault, BREAKS_CONNECTIONS, from_ns, to_ns)) {
-            return rejects_with_resets(facts->journal->s);
+        if (meets(fault, BREAKS_CONNECTIONS, from_ns, to_ns) &&
+            is_client_fault(facts->journal, fault, member, rejects_with_resets)) {
+            return true;
         }
     }
     return false;

@@ -229,6 +229,18 @@ static void test_a_ping_may_be_missed_only_after_a_long_fault_or_with_a_short_ti
     flags = "";
 }
 
+static void test_only_a_loss_that_can_hold_up_a_ping_excuses_a_closed_connection(void **state)
+{
+#define LOSS(keys) "{at: 500ms, link: n2 -> n2, clients: true, " keys ", for: 7s}"
+    (void)state;
+    struct forgery closed = {METHOD_WATCH, GRPC_UNAVAILABLE, "transport is closing", 7 * SEC_NS};
+    expect(LOSS("larger-than: 1400B"), closed, NULL);
+    expect(LOSS("loss: 0.01%"), closed, "keeps the connections");
+    /* The heavy loss is not on the links of clients. */
+    expect(LOSS("loss: 0.01%") ", {at: 600ms, link: n1 -> n3, larger-than: 1400B}", closed,
+           "keeps the connections");
+}
+
 static void test_a_member_may_close_the_connection_of_a_client_that_does_not_read(void **state)
 {
     (void)state;
@@ -256,6 +268,7 @@ int main(void)
         cmocka_unit_test(test_a_reset_waits_until_a_paused_member_reads_again),
         cmocka_unit_test(test_a_member_says_that_it_stops_only_if_it_does),
         cmocka_unit_test(test_a_ping_may_be_missed_only_after_a_long_fault_or_with_a_short_timeout),
+        cmocka_unit_test(test_only_a_loss_that_can_hold_up_a_ping_excuses_a_closed_connection),
         cmocka_unit_test(test_a_member_may_close_the_connection_of_a_client_that_does_not_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

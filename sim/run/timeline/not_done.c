@@ -1,4 +1,5 @@
 /* Lists the steps that were not carried out as written. */
+#include "base/each.h"
 #include "impl.h"
 
 void step_not_done(struct timeline *t, size_t index, enum not_done_kind kind, const char *why)
@@ -40,6 +41,38 @@ static void list_misses(struct timeline *t, size_t index)
     }
 }
 
+/* Names a link fault whose `port` is not the one that members use on its links. Applications and
+ * stores choose their own ports. */
+static void list_idle_port(struct timeline *t, size_t index)
+{
+    const struct action *a = &t->s->steps[index].action;
+    const uint16_t port = a->kind == ACTION_LINK ? a->link.fault.dialled_port : 0;
+    if (port == 0 || t->steps[index].record->firings == 0 || action_names_instances(a) ||
+        !journal_can(t->journal, HAS_ETCD_API)) {
+        return;
+    }
+    bool names_site = false;
+    for (size_t i = 0; i < a->group_count; i++) {
+        ARRAY_EACH (who, a->groups[i]) {
+            names_site |= who->kind == WHO_SITE;
+        }
+    }
+    bool is_of_peers = false;
+    bool is_of_clients = false;
+    for (size_t i = 0; i < t->s->member_count; i++) {
+        is_of_peers |= t->s->members[i].peer_port == port;
+        is_of_clients |= t->s->members[i].client_port == port;
+    }
+    if ((is_of_peers && !a->link.clients) || (is_of_clients && (a->link.clients || names_site))) {
+        return;
+    }
+    const char *why = is_of_peers     ? "is a peer port; remove `clients: true`"
+                      : is_of_clients ? "is a client port; add `clients: true`"
+                                      : "is no member's `peer` or `client` port";
+    step_not_done(t, index, NOT_DONE_NO_EFFECT,
+                  journal_text(t->journal, "had no effect: %d %s", (int)port, why));
+}
+
 void steps_list_not_done(struct timeline *t)
 {
     bool whole = !t->journal->timeline_incomplete && !t->journal->cut_short;
@@ -47,6 +80,7 @@ void steps_list_not_done(struct timeline *t)
         const struct step_state *st = &t->steps[i];
         uint64_t spared = st->record->victims & ~st->trapped;
         list_misses(t, i);
+        list_idle_port(t, i);
         if (whole && t->s->steps[i].action.kind == ACTION_TRAP && spared != 0 &&
             st->record->misses < st->record->firings) {
             step_not_done(t, i, NOT_DONE_NO_EFFECT,

@@ -59,6 +59,23 @@ static void test_faults_that_hit_no_member_are_named(void **state)
            "hit no member");
 }
 
+static void test_a_port_that_no_member_has_on_those_links_is_named(void **state)
+{
+    (void)state;
+#define FIREWALL(keys) HEAD "until: 1s\ntimeline: [{at: 0s, link: n1 -> n2, " keys ", for: 1ms}]\n"
+    expect(FIREWALL("port: 2379"), 0, "", "2379 is a client port");
+    expect(FIREWALL("port: 2380, clients: true"), 0, "", "2380 is a peer");
+    expect(FIREWALL("port: 2381"), 0, "", "2381 is no member's");
+    const char *const effective[] = {FIREWALL("port: 2380"), FIREWALL("port: 2379, clients: true")};
+    for (size_t i = 0; i < 2; i++) {
+        struct fixture f;
+        setup(&f, effective[i], false);
+        go(&f);
+        assert_null(strstr(buf_cstr(&f.told), "had no effect"));
+        teardown(&f);
+    }
+}
+
 static void test_a_settle_phase_that_demands_nothing_is_named(void **state)
 {
     (void)state;
@@ -170,6 +187,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_run_with_all_checks_has_no_caveat),
         cmocka_unit_test(test_faults_that_hit_no_member_are_named),
+        cmocka_unit_test(test_a_port_that_no_member_has_on_those_links_is_named),
         cmocka_unit_test(test_a_settle_phase_that_demands_nothing_is_named),
         cmocka_unit_test(test_an_election_must_end_by_its_limit_without_any_client),
         cmocka_unit_test(test_a_leader_without_a_quorum_is_excused_only_by_the_delays_of_that_time),

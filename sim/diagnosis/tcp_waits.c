@@ -201,13 +201,15 @@ static const char *name_of(const struct journal *journal, size_t member)
     return member != TCP_NO_MEMBER ? journal->members[member].spec->name : "a client";
 }
 
+/* Returns the end of the sentence. Nothing turns off the waits of members for `loss` or a firewall.
+ */
 static const char *advice_for(const struct tcp_wait *wait)
 {
     if (!is_of_client(wait)) {
-        return "`machines: {tcp-backoff: false}` turns that off";
+        return wait->by_cut ? "; `machines: {tcp-backoff: false}` turns that off" : "";
     }
-    return wait->handshake ? "a client with a shorter dial timeout would have connected sooner"
-                           : "a keepalive in the client would have replaced the connection, such "
+    return wait->handshake ? "; a client with a shorter dial timeout would have connected sooner"
+                           : "; a keepalive in the client would have replaced the connection, such "
                              "as DialKeepAliveTime in etcd's Go client";
 }
 
@@ -222,8 +224,7 @@ const char *scene_tcp_wait(const struct scene *scene)
     }
     ARRAY_EACH (wait, journal->tcp.waits) {
         const struct span span = span_of(journal, wait);
-        if (wait->by_cut && span.to_ns - span.from_ns > longest_ns &&
-            has_led_to_failure(scene, wait)) {
+        if (span.to_ns - span.from_ns > longest_ns && has_led_to_failure(scene, wait)) {
             longest = wait;
             longest_ns = span.to_ns - span.from_ns;
         }
@@ -233,13 +234,15 @@ const char *scene_tcp_wait(const struct scene *scene)
     }
     struct buf text = {.mem = scene->mem};
     const long long tenths = (longest_ns + 50 * MS_NS) / (100 * MS_NS);
-    buf_add_str(&text, "after a fault had ended at ");
+    const bool is_after_fault = longest->by_cut || longest->open_ns > longest->lost_ns;
+    buf_add_str(&text,
+                is_after_fault ? "after a fault had ended at " : "after a packet was lost at ");
     format_time(journal, longest->open_ns, &text);
-    buf_printf(
-        &text,
-        "s, a connection between %s and %s waited %lld.%llds for a TCP retransmission, as on "
-        "Linux; %s",
-        name_of(journal, longest->from), name_of(journal, longest->to), tenths / 10, tenths % 10,
-        advice_for(longest));
+    /* After a firewall's reset, only a keepalive probe ends the wait. */
+    buf_printf(&text,
+               "s, a connection between %s and %s waited %lld.%llds for a TCP retransmission%s, as "
+               "on Linux%s",
+               name_of(journal, longest->from), name_of(journal, longest->to), tenths / 10,
+               tenths % 10, longest->by_cut ? "" : " or probe", advice_for(longest));
     return buf_cstr(&text);
 }

@@ -59,6 +59,17 @@ static void test_retransmission_of_a_client_is_named_with_a_keepalive(void **sta
     run(SILENT "machines: {tcp-backoff: false}\n", 0);
 }
 
+static void test_retransmission_after_a_firewall_is_named_too(void **state)
+{
+    (void)state;
+    run("version: 2\nscenario: t\nmembers: [n1]\nload: {rate: 5/s open, timeout: 1s}\nuntil: 9s\n"
+        "timeline: [{at: 1s, link: n1 -> n1, clients: true, connections: existing, for: 3500ms}]\n"
+        "expect: [{at: end, longest-write-outage: <= 4500ms}]\n",
+        7);
+    assert_says("network: after a fault had ended at 4.500s, a connection between ");
+    assert_says("keepalive");
+}
+
 #define CUT_OFF(steps)                                                         \
     "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 20s\n" \
     "load: {rate: 5/s open, timeout: 1s, endpoints: n3}\n"                     \
@@ -157,6 +168,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_reconnect_backoff_is_a_part_of_the_outage),
         cmocka_unit_test(test_retransmission_of_a_client_is_named_with_a_keepalive),
+        cmocka_unit_test(test_retransmission_after_a_firewall_is_named_too),
         cmocka_unit_test(test_retransmission_is_named_only_for_a_failure_that_it_has_led_to),
         cmocka_unit_test(test_outage_of_an_election_is_not_divided),
         cmocka_unit_test(test_command_that_cannot_connect_is_not_explained_by_the_quorum),

@@ -24,6 +24,7 @@ struct comparing {
     struct platforms platforms;
     const char *during;
     const char *dir;
+    uint64_t real_runs; /* 0: one for each seed */
     bool json;
     bool csv;
     struct mem *mem;
@@ -69,16 +70,12 @@ static void choose_seeds(struct comparing *c)
     }
 }
 
-/* True if the platform is real, and is compared with a simulation of itself by the default seeds.
- */
-static bool has_fewer_runs(const struct comparing *c, size_t platform)
+static uint64_t last_seed_on(const struct comparing *c, size_t platform)
 {
-    bool is_simulated = false;
-    for (size_t i = 0; i < c->platforms.count; i++) {
-        is_simulated |=
-            comparison_simulates(c->platforms.targets[i], c->platforms.targets[platform]);
-    }
-    return is_simulated && !c->line.seeds_given;
+    const struct campaign_options *o = &c->line.options;
+    const bool has_fewer = c->real_runs != 0 && c->real_runs <= o->seed_last - o->seed_first &&
+                           !target_can(c->platforms.targets[platform], HAS_VIRTUAL_TIME);
+    return has_fewer ? o->seed_first + c->real_runs - 1 : o->seed_last;
 }
 
 /* Creates the campaign of one platform. Returns false after a message if a scenario cannot run. */
@@ -89,7 +86,7 @@ static bool prepare(struct comparing *c, size_t platform, int count, char **path
     struct buf found = {.mem = c->mem};
     bool good = true;
     options.target = c->platforms.targets[platform];
-    options.seed_last = has_fewer_runs(c, platform) ? AGREEMENT_REAL_RUNS : options.seed_last;
+    options.seed_last = last_seed_on(c, platform);
     options.apps = c->platforms.apps;
     options.sink = &c->meter.sink;
     options.only_summaries = options.db == NULL;
@@ -120,8 +117,9 @@ static void add_sides(struct comparing *c, int count, char **paths)
     for (size_t k = 0; k < c->platforms.count; k++) {
         buf_printf(&title, "%s%s", k == 0 ? "   on " : ", ",
                    output_server(c->platforms.targets[k]));
-        if (has_fewer_runs(c, k)) {
-            buf_printf(&title, " (1..%d)", AGREEMENT_REAL_RUNS);
+        if (last_seed_on(c, k) != c->line.options.seed_last) {
+            buf_printf(&title, " (%llu..%llu)", (unsigned long long)c->line.options.seed_first,
+                       (unsigned long long)last_seed_on(c, k));
         }
     }
     c->comparison = comparison_new(c->mem, buf_cstr(&title), c->during != NULL, &c->platforms.apps);
@@ -273,7 +271,12 @@ static const struct option options[] = {
      .value = "A..B",
      .take = campaign_take_seeds,
      .text = "run every case with each of these seeds (default: 1..100; 1..10 on sim:etcd; 1..5 if "
-             "any platform uses real processes, which get 1..3 beside their own simulation)"},
+             "any platform uses real processes)"},
+    {.name = "--real-runs",
+     .value = "N",
+     .at = offsetof(struct comparing, real_runs),
+     .max = UINT32_MAX,
+     .text = "on real processes, run only the first N seeds (default: all)"},
     PLATFORM_OPTIONS(struct comparing, platforms),
     {.name = "--during",
      .value = "A..B",
@@ -319,5 +322,5 @@ const struct command command_compare = {
     .exits = exits_of_verdicts,
     .examples = "quorate compare timeouts.yaml --seeds 1..200 -o timeouts\n"
                 "quorate compare failover.yaml --on sim,quorated,etcd --seeds 1..10\n"
-                "quorate compare failover.yaml --on sim:etcd,etcd",
+                "quorate compare failover.yaml --on sim:etcd,etcd --real-runs 3",
     .run = run};

@@ -53,7 +53,8 @@ def cell(figure: dict[str, Any]) -> str:
         if name not in figure:
             return "-"
         form = "{:.1f}" if figure["name"].endswith("_ns") else "{:.0f}"
-        low, high = (form.format(figure[name][end] / (1e9 if figure["name"].endswith("_ns") else 1)) for end in ("low", "high"))
+        unit = 1e9 if figure["name"].endswith("_ns") else 1
+        low, high = ("never" if figure[name][end] is None else form.format(figure[name][end] / unit) for end in ("low", "high"))
         return low if low == high else f"{low}-{high}"
     return f"{side('simulated')} / {side('real')}{' ' if figure['result'] == 'agree' else '*'}".rjust(24)
 
@@ -74,7 +75,8 @@ def agreement(build: str, etcd: str, seeds: range, jobs: int, keep: str | None) 
         for first in range(0, len(seeds), jobs):
             batch = seeds[first:first + jobs]
             files = [record(build, work, seed) for seed in batch]
-            text = quorate(build, work, "compare", *files, "--on", f"sim:etcd={etcd},etcd={etcd}", "--jobs", str(jobs), "--json")
+            text = quorate(build, work, "compare", *files, "--on", f"sim:etcd={etcd},etcd={etcd}", "--real-runs", "3",
+                           "--jobs", str(jobs), "--json")
             (work / f"compare-{batch[0]}.json").write_text(text)
             compared = json.loads(text)
             for seed, row in zip(batch, compared["agreements"], strict=True):

@@ -65,7 +65,8 @@ static int64_t last_gap_end_ns(const struct journal *journal, size_t member)
 int64_t time_until_all_serve_ns(const struct journal *journal)
 {
     int64_t end_ns = journal->zero_ns;
-    if (journal->end_ns <= journal->zero_ns || journal->s->listed_count == 0) {
+    if (journal->end_ns <= journal->zero_ns || journal->s->listed_count == 0 ||
+        journal->timeline_incomplete || journal->cut_short) {
         return ALL_SERVE_UNKNOWN;
     }
     for (size_t member = 0; member < journal->s->listed_count; member++) {
@@ -74,5 +75,5 @@ int64_t time_until_all_serve_ns(const struct journal *journal)
         }
         end_ns = MAX(end_ns, last_gap_end_ns(journal, member));
     }
-    return MAX(end_ns - faults_end_ns(journal), 0);
+    return end_ns >= journal->end_ns ? ALL_SERVE_NEVER : MAX(end_ns - faults_end_ns(journal), 0);
 }

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "figures/all_serve.h"
 #include "impl.h"
 
 #define WIDTH         100
@@ -55,6 +56,7 @@ struct agreement {
         enum answer answer;
     } rows[METRICS];
     enum answer answer;
+    const char *why; /* the runs show nothing, whatever their metrics; NULL: they do */
 };
 
 bool comparison_simulates(const struct target *simulated, const struct target *real)
@@ -104,6 +106,22 @@ static enum answer answer_of(enum metric metric, struct value_range simulated,
                                                                                  : UNDECIDED;
 }
 
+/* Returns why the runs cannot show whether the simulator predicts Linux; NULL: they can. */
+static const char *why_unfit(const struct agreement *a)
+{
+    if (a->is_random) {
+        return "each seed has other faults; compare a run that `quorate record` has written";
+    }
+    if (!a->real->has_instant_heal) {
+        return NULL;
+    }
+    return a->real->s->tcp_backoff
+               ? "this system refuses network namespaces, so the real connections continued at "
+                 "once after a fault; `quorate run` says how to allow them"
+               : "on both platforms a partition healed at once, which it does not on Linux; use "
+                 "`version: 2`";
+}
+
 /* Finds the next pair of sides. *at begins as 0. */
 static bool next_agreement(const struct comparison *c, size_t *at, struct agreement *a)
 {
@@ -116,13 +134,14 @@ static bool next_agreement(const struct comparison *c, size_t *at, struct agreem
             continue;
         }
         a->is_random = scenario_draws_faults(a->real->s);
-        a->answer = a->is_random ? UNDECIDED : AGREE;
+        a->why = why_unfit(a);
         for (enum metric m = 0; m < METRICS && !a->is_random; m++) {
             a->rows[m].simulated = range_of(a->simulated, m);
             a->rows[m].real = range_of(a->real, m);
             a->rows[m].answer = answer_of(m, a->rows[m].simulated, a->rows[m].real);
             a->answer = MAX(a->answer, a->rows[m].answer);
         }
+        a->answer = a->why != NULL ? UNDECIDED : a->answer;
         return true;
     }
     return false;
@@ -130,13 +149,22 @@ static bool next_agreement(const struct comparison *c, size_t *at, struct agreem
 
 /* Text ------------------------------------------------------------------------------------------*/
 
+static void write_value(enum metric metric, int64_t value, struct buf *out)
+{
+    if (value == ALL_SERVE_NEVER) {
+        buf_add_str(out, "never");
+    } else {
+        figure_write(metrics[metric].kind, value, out);
+    }
+}
+
 static void write_range(enum metric metric, struct value_range range, struct buf *out)
 {
     struct buf text = {.mem = out->mem};
     struct buf high = {.mem = out->mem};
     if (range.runs > 0) {
-        figure_write(metrics[metric].kind, range.low, &text);
-        figure_write(metrics[metric].kind, range.high, &high);
+        write_value(metric, range.low, &text);
+        write_value(metric, range.high, &high);
     }
     if (!slice_eq(buf_slice(&text), buf_slice(&high))) {
         buf_printf(&text, " to %s", buf_cstr(&high));
@@ -180,10 +208,11 @@ void agreements_write(const struct comparison *c, struct buf *out)
     struct agreement a;
     for (size_t at = 0; next_agreement(c, &at, &a);) {
         buf_printf(out, "\nsimulated and real, %s: %s\n", a.real->s->name, answer_names[a.answer]);
-        if (a.is_random) {
-            buf_add_str(out, "  each seed has other faults; compare a run that `quorate record` "
-                             "has written\n");
-        } else {
+        if (a.why != NULL) {
+            buf_add_str(out, "  ");
+            text_wrap(out, a.why, 2, WIDTH - 2);
+        }
+        if (!a.is_random) {
             write_rows(&a, out);
         }
     }
@@ -191,13 +220,23 @@ void agreements_write(const struct comparison *c, struct buf *out)
 
 /* JSON ------------------------------------------------------------------------------------------*/
 
+static void json_value(const char *key, int64_t value, struct json *j)
+{
+    if (value == ALL_SERVE_NEVER) {
+        json_key(j, key);
+        json_null(j);
+    } else {
+        json_key_i64(j, key, value);
+    }
+}
+
 static void json_range(const char *key, struct value_range range, struct json *j)
 {
     if (range.runs > 0) {
         json_key_object(j, key);
         json_key_u64(j, "runs", range.runs);
-        json_key_i64(j, "low", range.low);
-        json_key_i64(j, "high", range.high);
+        json_value("low", range.low, j);
+        json_value("high", range.high, j);
         json_object_end(j);
     }
 }
@@ -212,6 +251,9 @@ void agreements_json(const struct comparison *c, struct json *j)
         json_key_cstr(j, "simulated", side_platform(a.simulated));
         json_key_cstr(j, "real", side_platform(a.real));
         json_key_cstr(j, "result", answer_names[a.answer]);
+        if (a.why != NULL) {
+            json_key_cstr(j, "why", a.why);
+        }
         json_key_array(j, "figures");
         for (enum metric m = 0; m < METRICS && !a.is_random; m++) {
             json_object(j);

@@ -7,6 +7,7 @@
 #include "base/duration.h"
 #include "base/sort.h"
 #include "figures/all_serve.h"
+#include "rules/caveat.h"
 
 #define MARKED 0.1 /* a relative difference from which a figure is shown before the others */
 
@@ -56,6 +57,7 @@ void comparison_add_run(struct comparison *c, const struct campaign_run *run)
     }
     enum verdict verdict = run->summary->verdict;
     side->runs++;
+    side->has_instant_heal |= (run->summary->caveats >> CAVEAT_INSTANT_HEAL & 1) != 0;
     outcome_sums_add(&side->outcomes, run->outcome, NULL, run->seed);
     not_done_sums_add(&side->not_done, run->summary->not_done, c->mem);
     if (side->verdicts[verdict]++ == 0 || run->seed < side->first_seed[verdict]) {

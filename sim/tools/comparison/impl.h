@@ -29,6 +29,7 @@ struct side {
     struct outcome_sums outcomes;
     ARRAY(struct series) series;
     ARRAY(int64_t) all_serve_ns; /* of the runs that have it; see figures/all_serve.h */
+    bool has_instant_heal;       /* a run has that caveat */
     struct not_done_sums not_done;
 };
 

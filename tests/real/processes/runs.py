@@ -118,12 +118,12 @@ class Commands(Case):
         refused = "refused: etcdserver: request is too large"
         self.assertEqual([d["outcomes"] for d in compared["disagreements"]], [["ok", refused, refused]])
 
-    def test_compare_has_three_real_runs_beside_five_seeds(self):
+    def test_compare_may_have_fewer_real_runs_than_seeds(self):
         file = self.scenario("after: 1s", f"ctl: put a 1 {PATIENT}", head="load: {endpoints: n1, mix: {put: 1}, rate: 5/s, timeout: 1m}")
-        said = self.quorate("compare", file, "--on", "sim,quorated", "--json")
+        said = self.quorate("compare", file, "--on", "sim,quorated", "--real-runs", "2", "--json")
         agreement, = json.loads(said[said.index('{"title"'):])["agreements"]
         self.assertEqual([(figure["name"], figure["simulated"]["runs"], figure["real"]["runs"]) for figure in agreement["figures"]],
-                         [(name, 5, 3) for name in ("longest_write_outage_ns", "elections", "time_until_all_serve_ns")])
+                         [(name, 5, 2) for name in ("longest_write_outage_ns", "elections", "time_until_all_serve_ns")])
 
     def test_an_address_that_a_scenario_names_is_never_dialled(self):
         with socket.create_server(("127.0.0.1", 0)) as other:

@@ -10,6 +10,7 @@
 #include "base/fmt.h"
 #include "comparison/comparison.h"
 #include "figures/all_serve.h"
+#include "rules/caveat.h"
 #include "runner/moments.h"
 #include "runner/runner.h"
 #include "scenario/target.h"
@@ -56,11 +57,13 @@ struct runs {
     int64_t high_ms;
     int64_t elections;
     int64_t all_serve_ns;
+    uint64_t caveats;
 };
 
 static void add_runs(struct comparison *c, const struct scenario *s, struct runs runs)
 {
-    static const struct run_summary passed = {.verdict = VERDICT_PASS, .not_done = ""};
+    const struct run_summary passed = {
+        .verdict = VERDICT_PASS, .not_done = "", .caveats = runs.caveats};
     const struct run_outcome outcome = outcome_unknown();
     comparison_add_side(c, s, runs.target);
     for (uint64_t seed = 1; seed <= runs.count; seed++) {
@@ -120,6 +123,24 @@ static void test_each_metric_has_to_agree(void **state)
     expect(calm, (struct runs){.count = 3, .all_serve_ns = ALL_SERVE_UNKNOWN}, "undecided");
 }
 
+static void test_a_member_that_never_serves_again_is_close_to_no_time(void **state)
+{
+    (void)state;
+    const struct runs late = {.count = 5, .all_serve_ns = 900 * SEC_NS};
+    const struct runs never = {.count = 5, .all_serve_ns = ALL_SERVE_NEVER};
+    expect(late, never, "differ");
+    expect(never, late, "differ");
+    expect(never, never, "agree");
+}
+
+static void test_real_runs_that_heal_at_once_show_nothing(void **state)
+{
+    (void)state;
+    const struct runs proxied = {.count = 3, .caveats = UINT64_C(1) << CAVEAT_INSTANT_HEAL};
+    expect(RUNS(5, 0, 0), proxied, "undecided");
+    expect(RUNS(5, 9000, 9000), proxied, "undecided");
+}
+
 static void test_few_runs_show_no_difference(void **state)
 {
     (void)state;
@@ -141,7 +162,7 @@ static void test_other_versions_and_random_faults_are_not_compared(void **state)
 
 #define WRITER(member, rate)                                                                    \
     "  - {endpoints: " member ", mix: {put: 1}, rate: " rate " open, session: fresh, timeout: " \
-                                                             "1s}\n"
+    "1s}\n"
 #define WRITERS(rate) "load:\n" WRITER("n1", rate) WRITER("n2", rate) WRITER("n3", rate)
 
 static int64_t all_serve_ms(const char *text)
@@ -165,7 +186,8 @@ static void test_all_serve_when_the_last_gap_of_any_member_ends(void **state)
             "5/s") "machines: {tcp-backoff: true}\n"
                    "timeline: [{at: 1s, partition: n1 <-> n3, keep: clients, for: 4s}]\n"),
         1, 4000);
-    assert_int_equal(all_serve_ms(HEAD WRITERS("5/s") "timeline: [{at: 4s, crash: n3}]\n"), 10000);
+    assert_int_equal(all_serve_ms(HEAD WRITERS("5/s") "timeline: [{at: 4s, crash: n3}]\n"),
+                     ALL_SERVE_NEVER / MS_NS);
     assert_int_equal(all_serve_ms(HEAD WRITERS("5/s") "timeline: [{at: 1s, pause: n3, for: 3s}, "
                                                       "{at: 8s, pause: n2, for: 100ms}]\n"),
                      0);
@@ -184,6 +206,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_ranges_may_be_a_quarter_or_a_second_apart),
         cmocka_unit_test(test_each_metric_has_to_agree),
+        cmocka_unit_test(test_a_member_that_never_serves_again_is_close_to_no_time),
+        cmocka_unit_test(test_real_runs_that_heal_at_once_show_nothing),
         cmocka_unit_test(test_few_runs_show_no_difference),
         cmocka_unit_test(test_other_versions_and_random_faults_are_not_compared),
         cmocka_unit_test(test_all_serve_when_the_last_gap_of_any_member_ends),

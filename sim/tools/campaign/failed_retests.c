@@ -1,6 +1,7 @@
 /* Runs the retests of open failures on the tested build. A retest that fails in another way is no
  * pass: it becomes a failed run of the campaign, with its own fingerprint and its own trial. */
 #include "base/each.h"
+#include "base/hash.h"
 #include "journal/journal.h"
 #include "trial.h"
 
@@ -99,17 +100,84 @@ static void count_failed(struct campaign *c, const struct trial_job *job)
     }
 }
 
-int failed_retests_run(struct trial_runner *runner)
+/* In the order of the jobs, so that the result does not depend on the number of workers. */
+static void count_all_failed(struct trial_runner *runner)
 {
     struct campaign *c = runner->c;
-    const int err = trial_run_timed(runner, TESTED, work_retest, take_retest);
-    /* In the order of the jobs, so that the result does not depend on the number of workers. */
     ARRAY_EACH (job, runner->jobs) {
         if (job->failed != NULL) {
             count_failed(c, job);
             runner->failed_retests++;
             result_drop(c->mem, job->failed);
             mem_free(c->mem, job->failed);
+        }
+    }
+}
+
+int failed_retests_run(struct trial_runner *runner)
+{
+    const int err = trial_run_timed(runner, TESTED, work_retest, take_retest);
+    count_all_failed(runner);
+    return err;
+}
+
+/* The rounds of a comparison --------------------------------------------------------------------*/
+
+static bool is_noted(const struct trial_runner *runner, uint64_t failure)
+{
+    bool is_noted = false;
+    ARRAY_EACH (k, runner->c->kinds) {
+        is_noted |= !k->known && hash64(k->identifier, strlen(k->identifier), 0) == failure;
+    }
+    ARRAY_EACH (job, runner->failed_rounds) {
+        is_noted |= job->other_failure == failure;
+    }
+    return is_noted;
+}
+
+void failed_rounds_note(struct trial_runner *runner)
+{
+    ARRAY_EACH (job, runner->jobs) {
+        if (job->side == TESTED && job->has_other_failure && job->trial->kept != NULL &&
+            !is_noted(runner, job->other_failure)) {
+            *ARRAY_PUSH(runner->c->mem, runner->failed_rounds) =
+                (struct trial_job){.trial = job->trial,
+                                   .reproducer = job->reproducer,
+                                   .seed = job->seed,
+                                   .side = TESTED,
+                                   .other_failure = job->other_failure};
+        }
+    }
+}
+
+/* Returns where `k` is now, if it was one of the `count` kinds that began at `old`. */
+static const struct kind *moved(const struct campaign *c, const struct kind *k, uintptr_t old,
+                                size_t count)
+{
+    const size_t index = ((uintptr_t)k - old) / sizeof(*k);
+    return k != NULL && index < count ? &c->kinds.items[index] : k;
+}
+
+int failed_rounds_run(struct trial_runner *runner)
+{
+    struct campaign *c = runner->c;
+    const uintptr_t old = (uintptr_t)c->kinds.items;
+    const size_t count = c->kinds.count;
+    runner->jobs.count = 0;
+    ARRAY_EACH (job, runner->failed_rounds) {
+        *ARRAY_PUSH(c->mem, runner->jobs) = *job;
+    }
+    runner->progress.total = runner->progress.done + runner->jobs.count;
+    const int err = trial_run_all(runner, work_retest, take_retest);
+    count_all_failed(runner);
+    runner->jobs.count = 0;
+    for (struct trial *trial = c->trials.items; trial < c->trials.items + c->trials.count;
+         trial++) {
+        trial->kind = moved(c, trial->kind, old, count);
+        trial->seen = moved(c, trial->seen, old, count);
+        for (size_t i = 0; i < trial->reproducers.count; i++) {
+            struct reproducer *r = &trial->reproducers.items[i];
+            r->kind = moved(c, r->kind, old, count);
         }
     }
     return err;

@@ -123,6 +123,18 @@ void tell_origin(const struct failed_run *run, size_t indent, struct buf *out)
     }
 }
 
+static bool has_failed_retest(const struct campaign *c, const struct trial *trial)
+{
+    ARRAY_EACH (k, c->kinds) {
+        ARRAY_EACH (run, k->runs) {
+            if (run->retest_of == trial->kind) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void tell_retest(const struct campaign *c, const struct trial *trial, size_t indent,
                  const char *label, struct buf *out)
 {
@@ -139,6 +151,10 @@ void tell_retest(const struct campaign *c, const struct trial *trial, size_t ind
     if (sum->since.seeds > 0) {
         buf_printf(&text, "; since then %llu of %llu fresh seeds have failed",
                    (unsigned long long)sum->since.failed, (unsigned long long)sum->since.seeds);
+    }
+    if (trial->closed_as == NULL && has_failed_retest(c, trial)) {
+        buf_add_str(&text, "; retests with another failure do not count until that is fixed, or "
+                           "accepted with --known");
     }
     if (trial->closing == CLOSING_PENDING && trial->closed_as == NULL) {
         buf_add_str(&text, "; it stays open until further campaigns rule out its earlier rate");

@@ -158,8 +158,24 @@ static bool is_among_runs(const struct campaign *c, const struct trial *trial)
     return false;
 }
 
-/* An undecided failure can also close, in the rounds of its comparison. Those do not report other
- * failures, so one batch looks for them first. */
+/* The passes of earlier nights say nothing about a fix if this batch has had the failure. */
+static void note_relapse(const struct trial_runner *runner, struct trial *trial)
+{
+    bool has_failed = false;
+    ARRAY_EACH (job, runner->jobs) {
+        if (job->side == TESTED && job->end == END_WITH) {
+            job_reproducer(job)->counts.since.seeds++;
+            job_reproducer(job)->counts.since.failed++;
+            has_failed = true;
+        }
+    }
+    for (size_t i = 0; i < trial->reproducers.count && has_failed; i++) {
+        closing_counts_restart(&trial->reproducers.items[i].counts);
+    }
+}
+
+/* An undecided failure can also close, in the rounds of its comparison. Their other failures get
+ * only the time that is left after them, so one batch looks for those first. */
 static int look_for_other_failures(struct trial_runner *runner)
 {
     struct campaign *c = runner->c;
@@ -170,6 +186,7 @@ static int look_for_other_failures(struct trial_runner *runner)
             trial->reproducers.count > 0 && !is_among_runs(c, trial)) {
             runner->progress.total = runner->progress.done + plan_batch(runner, trial);
             err = failed_retests_run(runner);
+            note_relapse(runner, trial);
         }
     }
     return err;

@@ -31,6 +31,7 @@ struct trial_job {
     enum run_end end;
     /* The run lacks the trial's failure, but has one that --known does not accept. */
     bool has_other_failure;
+    uint64_t other_failure;    /* a hash of the identifier of the first such one */
     struct run_result *failed; /* of such a retest, until it is counted */
     bool is_twin;     /* an earlier job of the batch is the same run, and responds for both */
     size_t next_twin; /* index; 0: none */
@@ -45,6 +46,9 @@ struct trial_runner {
     uint64_t budget; /* runs for the comparisons */
     uint64_t spent;
     uint64_t failed_retests;
+    /* Rounds of open failures in which the tested build had another one; one job for each. */
+    ARRAY(struct trial_job) failed_rounds;
+    size_t first_trial; /* those before it get no further rounds */
 };
 
 static inline const struct scenario *reproducer_scenario(const struct campaign *c,
@@ -104,6 +108,10 @@ struct closing_test retest_of(const struct campaign *c, const struct trial *tria
 
 /* failed_retests.c: like trial_run_seeds for the tested build. It can add to c->kinds. */
 int failed_retests_run(struct trial_runner *runner);
+/* Keeps the rounds of this batch that are failed retests, if their failure is new. */
+void failed_rounds_note(struct trial_runner *runner);
+/* Makes them failed runs of the campaign, even after the time limit. It can add to c->kinds. */
+int failed_rounds_run(struct trial_runner *runner);
 
 /* trials.c */
 /* True if a failure of this campaign is that of the trial. */

@@ -1,5 +1,6 @@
 /* Runs the jobs of trials in worker processes, and finds the failure of a trial in their runs. */
 #include "base/each.h"
+#include "base/hash.h"
 #include "base/macros.h"
 #include "journal/journal.h"
 #include "rules/table.h"
@@ -111,7 +112,8 @@ void trial_read_failures(const struct trial_runner *runner, struct trial_job *jo
         memcpy(&seen, rest.ptr, sizeof(seen));
         rest = slice_from(rest, sizeof(seen));
         const char *identifier = job_reproducer(job)->identifier;
-        const bool has_name = slice_eq_str(slice_cut(&rest, '\n'), identifier);
+        const struct slice name = slice_cut(&rest, '\n');
+        const bool has_name = slice_eq_str(name, identifier);
         const bool had_name = slice_eq_str(slice_cut(&rest, '\n'), identifier);
         /* An accepted failure counts only beside a baseline. */
         const bool counts = !seen.is_known || runner->c->baseline != NULL;
@@ -120,7 +122,10 @@ void trial_read_failures(const struct trial_runner *runner, struct trial_job *jo
         } else if (counts && (has_name || had_name || is_other_form(runner->c, k, seen))) {
             job->end = END_WITH;
         }
-        has_failed |= !seen.is_known && !seen.is_warning;
+        if (!has_failed && !seen.is_known && !seen.is_warning) {
+            has_failed = true;
+            job->other_failure = hash64(name.ptr, name.len, 0);
+        }
     }
     job->has_other_failure = has_failed && job->end != END_WITH;
 }

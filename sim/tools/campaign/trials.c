@@ -72,25 +72,35 @@ static struct trial *find_trial(const struct campaign *c, const struct kind *k)
     return NULL;
 }
 
-/* A trial is shown by a failure that --known does not accept, if it has one. */
-static void assign_trials(struct campaign *c)
+/* Gives the kinds from `first_kind` on their trials. A trial is shown by a failure that --known
+ * does not accept, if it has one. */
+static void assign_trials(struct campaign *c, size_t first_kind, size_t first_trial)
 {
-    ARRAY_EACH (k, c->kinds) {
+    const uintptr_t old_trials = (uintptr_t)c->trials.items;
+    for (size_t at = first_kind; at < c->kinds.count; at++) {
+        const struct kind *k = &c->kinds.items[at];
         if (is_comparable(k) && (c->baseline != NULL || !k->known) && find_trial(c, k) == NULL) {
             const char *name = trial_name(c, k);
             *ARRAY_PUSH(c->mem, c->trials) =
                 (struct trial){.name = mem_strdup(c->mem, name, strlen(name)), .kind = k};
         }
     }
+    for (struct kind *k = c->kinds.items; first_kind > 0 && k < c->kinds.items + first_kind; k++) {
+        if (k->trial != NULL) {
+            k->trial = &c->trials.items[((uintptr_t)k->trial - old_trials) / sizeof(*k->trial)];
+        }
+    }
     for (size_t at = 0; at < c->trials.count; at++) {
         struct trial *trial = &c->trials.items[at];
-        trial->is_accepted = trial->kind->known;
-        trial->is_explained = is_explained(trial->kind);
+        if (at >= first_trial) {
+            trial->is_accepted = trial->kind->known;
+            trial->is_explained = is_explained(trial->kind);
+        }
         if (trial->kept != NULL) {
             trial->kept->kind.trial = trial;
         }
     }
-    for (size_t at = 0; at < c->kinds.count; at++) {
+    for (size_t at = first_kind; at < c->kinds.count; at++) {
         struct kind *k = &c->kinds.items[at];
         struct trial *trial = find_trial(c, k);
         k->trial = trial;
@@ -280,7 +290,7 @@ static void plan_batch(struct trial_runner *runner, uint64_t first, uint64_t end
     runner->progress.kinds = 0;
     for (uint64_t round = first; round < end; round++) {
         size_t round_start = runner->jobs.count;
-        for (size_t at = 0; at < c->trials.count; at++) {
+        for (size_t at = runner->first_trial; at < c->trials.count; at++) {
             struct trial *trial = &c->trials.items[at];
             if (!gets_round(runner, trial, spent)) {
                 continue;
@@ -344,6 +354,7 @@ static int run_rounds(struct trial_runner *runner)
         }
         err = err == 0 ? trial_run_seeds(runner, SIDES) : err;
         observe_baseline(runner);
+        failed_rounds_note(runner);
         for (size_t i = 0; i < runner->jobs.count; i += SIDES) {
             count_round(&runner->jobs.items[i]);
         }
@@ -363,7 +374,7 @@ static int run_rounds(struct trial_runner *runner)
 static int run_new_trials(struct trial_runner *runner)
 {
     struct campaign *c = runner->c;
-    for (size_t at = 0; at < c->trials.count; at++) {
+    for (size_t at = runner->first_trial; at < c->trials.count; at++) {
         struct trial *trial = &c->trials.items[at];
         if (c->baseline != NULL && is_compared(trial)) {
             begin_comparison(c, trial);
@@ -377,6 +388,18 @@ static int run_new_trials(struct trial_runner *runner)
     runner->progress.total = runner->progress.done + c->trials.count * SIDES * TEST_ROUNDS;
     const int err = reproducers_record(runner);
     return err == 0 && c->baseline != NULL ? run_rounds(runner) : err;
+}
+
+/* The rounds of an open failure are its retests, so their other failures get trials too. */
+static int try_failed_rounds(struct trial_runner *runner)
+{
+    struct campaign *c = runner->c;
+    const size_t first_kind = c->kinds.count;
+    runner->first_trial = c->trials.count;
+    const int err = failed_rounds_run(runner);
+    assign_trials(c, first_kind, runner->first_trial);
+    runner->spent = 0;
+    return err == 0 ? run_new_trials(runner) : err;
 }
 
 /* Stalls share a trial while the baseline has had none under their rule. If it has one during the
@@ -423,8 +446,9 @@ int trials_run(struct campaign *c, struct buf *why)
                                   .budget = sequential_test_budget(c->done, c->stored_runs > 0)};
     const int load_err = open_failures_load(c, why);
     int err = retests_run(&runner);
-    assign_trials(c);
+    assign_trials(c, 0, 0);
     err = err == 0 ? run_new_trials(&runner) : err;
+    err = err == 0 && runner.failed_rounds.count > 0 ? try_failed_rounds(&runner) : err;
     for (size_t i = 0; i < c->trials.count; i++) {
         end_trial(c, &c->trials.items[i], err == 0);
     }
@@ -433,6 +457,7 @@ int trials_run(struct campaign *c, struct buf *why)
         k->against_baseline = k->trial != NULL ? k->trial->result : TEST_UNDECIDED;
     }
     mem_free(c->mem, runner.jobs.items);
+    mem_free(c->mem, runner.failed_rounds.items);
     c->by_signal |= err == ERR_CANCELED;
     c->lacks_trials = err != 0 || load_err != 0;
     if (err != 0) {

@@ -120,6 +120,7 @@ static void test_a_retest_that_fails_in_another_way_is_a_failure_of_the_night(vo
     assert_int_equal(night("always", passing, ""), 7);
     assert_int_equal(night("botched", passing, "--brief"), 7);
     assert_null(strstr(output, "closed as"));
+    assert_says("retests with another");
     assert_says("retest:  this run has tested the open failure step/ctl/@write again");
     const char *found = strstr(output, "NEW  unmet  step/ctl/@other  (");
     assert_non_null(found);
@@ -151,6 +152,28 @@ static void test_a_failed_retest_of_an_undecided_failure_is_reported(void **stat
     assert_int_equal(quorate_on_test_clock(words), 125);
     assert_int_equal(night("botched", passing, BESIDE " --brief"), 1);
     assert_says("REGRESSION  unmet  step/ctl/@other  (");
+}
+
+/* The night's own run has only the open failure, so the other one shows only in its rounds. */
+static void test_another_failure_in_the_rounds_of_an_undecided_failure_is_reported(void **state)
+{
+    (void)state;
+    char words[256];
+    int seed = 2;
+    write_file("t.yaml", BOTCHED_SCENARIO RANDOM_FAULTS);
+    assert_int_equal(shell("sed 's/key = a/key = a -o $key = b/' often >both && chmod +x both"), 0);
+    while (shell("%s run t.yaml --seed %d --on sim:store=both --json >run.json; "
+                 "grep -q @write run.json && ! grep -q @other run.json",
+                 QUORATE_BIN, seed) != 0) {
+        assert_in_range(++seed, 2, 99);
+    }
+    fmt(words, sizeof(words),
+        "campaign t.yaml --jobs 1 --db n.db --seeds %d --time 13s" BESIDE " --on sim:store=always",
+        seed);
+    assert_int_equal(quorate_on_test_clock(words), 125);
+    assert_int_equal(night("both", seed, BESIDE " --brief"), 1);
+    assert_says("REGRESSION  unmet  step/ctl/@write  (");
+    assert_says("  unmet  step/ctl/@other  (");
 }
 
 static void test_an_edit_of_the_scenario_replaces_the_recording(void **state)
@@ -312,6 +335,8 @@ int main(void)
                                begin),
         cmocka_unit_test_setup(test_a_failed_retest_is_compared_with_the_reference, begin),
         cmocka_unit_test_setup(test_a_failed_retest_of_an_undecided_failure_is_reported, begin),
+        cmocka_unit_test_setup(
+            test_another_failure_in_the_rounds_of_an_undecided_failure_is_reported, begin),
         cmocka_unit_test_setup(test_an_edit_of_the_scenario_replaces_the_recording, begin),
         cmocka_unit_test_setup(test_a_night_that_is_too_short_leaves_its_passes_to_the_next, begin),
         cmocka_unit_test_setup(test_a_regression_closes_if_the_reference_has_it_now, begin),

@@ -13,9 +13,19 @@ struct subject {
     size_t count;
 };
 
+bool recording_is_exempt(const struct journal *journal, enum rule_name rule)
+{
+    const struct origin *from = &journal->s->from;
+    return from->given &&
+           (from->fails == NULL ||
+            !slice_starts_with(slice_str(from->fails), rule_fingerprint(rule_at(rule))));
+}
+
 bool faults_are_drawn(const struct journal *journal)
 {
-    bool is_drawn = journal->s->from.given || journal->given->failpoints.chance_ppm != 0;
+    bool is_drawn = (recording_is_exempt(journal, RULE_FAULT_MET) &&
+                     recording_is_exempt(journal, RULE_APPLICATION_DECIDED)) ||
+                    journal->given->failpoints.chance_ppm != 0;
     for (size_t i = 0; i < NEMESIS_KINDS; i++) {
         is_drawn |= journal->given->nemesis[i].mean_ns != 0 && i != NEMESIS_MEMBERSHIP &&
                     i != NEMESIS_COMMANDS;
@@ -221,7 +231,7 @@ void check_application_evidence(struct journal *journal)
     /* Beside `apps`, the command may be their client. */
     const struct subject command = {"the application", &journal->instances[s->instance_count], 1};
     check_presence(journal, command, s->app_count == 0);
-    if (faults_are_drawn(journal) && !has_tried_to_connect(journal, command)) {
+    if ((faults_are_drawn(journal) || s->from.given) && !has_tried_to_connect(journal, command)) {
         fail_unmet(journal, "the application never tried to connect to another host",
                    "no seed would have tested it; does it use ETCDCTL_ENDPOINTS?");
     }

@@ -144,7 +144,8 @@ static void check_attempts(struct journal *journal, size_t group, enum load_op k
     const struct scenario *s = journal->s;
     const struct load_spec *load = group < s->load_count ? &s->loads[group] : NULL;
     const char *name = workloads[kind].name;
-    bool is_drawn = s->swarm || s->from.given || workload_has(kind, WORK_SEEDED);
+    bool is_drawn = s->swarm || recording_is_exempt(journal, RULE_KIND_SERVED) ||
+                    workload_has(kind, WORK_SEEDED);
     const char *whose = load == NULL ? " of `probe`"
                         : s->swarm   ? ""
                                      : journal_text(journal, " of %s", load->name);

@@ -31,6 +31,9 @@ void check_application_leaders(struct journal *journal, const struct app_spec *a
 /* Makes a run undecided, because its faults cannot have had an effect. */
 void fail_unmet(struct journal *journal, const char *text, const char *why);
 void check_application_evidence(struct journal *journal);
+/* True for a recorded run, whose steps may have been drawn, unless it has failed under this rule.
+ */
+bool recording_is_exempt(const struct journal *journal, enum rule_name rule);
 /* True if the seed has chosen faults, so that only a campaign can require them to meet something.
  */
 bool faults_are_drawn(const struct journal *journal);

@@ -187,6 +187,16 @@ class Verdicts(Case):
         self.write("members: 3\n", "{crash: n3}, {after: 1s, relay: n3}")
         self.check_verdict(UNDECIDED, shrinks=False)
 
+    def test_a_kind_of_request_that_is_never_served(self):
+        pathlib.Path("driver").write_text(LATE_READS.replace("[ -f loading ]", '[ "${key#load}" != "$key" ]'))
+        os.chmod("driver", 0o755)
+        self.write("members: [n1]\nuntil: 1s\nsettle: none\nload: {clients: 1, keys: 1, rate: 40/s, mix: {put: 1, get: 1}}\n", "{at: 0s}")
+        self.check_verdict(UNDECIDED, "--on=sim:store=./driver", shrinks=False)
+
+    def test_an_application_that_exits_before_the_fault(self):
+        self.write("members: [n1]\nuntil: 2s\napps: {brief: {exit: 0}}\n", "{ctl: put a 1}, {at: 1s, pause: n1, for: 10ms}")
+        self.check_verdict(UNDECIDED, "--app=brief=true", shrinks=False)
+
     def test_an_expectation_about_one_round(self):
         self.write(THREE.replace("3s", "9s") + "probe: {put: 100ms}\nexpect: [{during: cut, longest-write-outage: <= 1500ms}]\n",
                    "{repeat: {times: 2, steps: [{after: 2s, stop: n3}, "

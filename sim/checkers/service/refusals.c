@@ -227,7 +227,9 @@ void check_refusals(const struct facts *facts)
         bool must = had_to_be_served(facts, call);
         /* An application may have caused it. Only the first overload is checked, because that takes
          * a pass over all calls. */
-        bool unknown = has_other_clients(journal) || (err == ERR_ETCD_TOO_MANY && overloaded);
+        bool unknown = err == ERR_ETCD_TOO_MANY
+                           ? overloaded || has_other_clients(journal)
+                           : others_may_have_written(journal, INT64_MIN, call->end_ns);
         const char *mistake =
             err == 0  ? (must ? "etcd's API does not define this error for this method" : NULL)
             : unknown ? NULL

@@ -61,7 +61,12 @@ static bool met_change(const struct journal *journal, int64_t from_ns, int64_t t
             return true;
         }
     }
-    return has_other_clients(journal);
+    for (enum call_method method = METHOD_MEMBER_ADD; method <= METHOD_MEMBER_PROMOTE; method++) {
+        if (is_change(method) && others_may_have_sent(journal, method)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool was_disturbed(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
@@ -83,7 +88,8 @@ static bool link_may_break(const struct facts *facts, const struct warning *w)
     int64_t from_ns =
         w->time_ns - limits->replace_ns - limits->pings_pause_ns - facts_lag_ns(facts, w->time_ns);
     if (w->about == SIZE_MAX) {
-        return met_change(journal, INT64_MIN, w->time_ns); /* which may have added that member */
+        /* A change may have added that member, or an application may have dialled the peer port. */
+        return met_change(journal, INT64_MIN, w->time_ns) || has_other_clients(journal);
     }
     /* After the timeline, the settle phase heals and stops members without a record of faults. */
     return w->time_ns >= journal->end_ns ||

@@ -3,6 +3,7 @@
  * about calls end with the timeline, so nothing else would notice a stall of a few seconds. */
 #include "base/duration.h"
 #include "impl.h"
+#include "journal/halt.h"
 #include "journal/past_roles.h"
 
 /* Returns when a request that was open between these times was due at the member; NOT_YET_NS: the
@@ -37,8 +38,9 @@ static const char *duration_text(struct journal *journal, int64_t time_ns)
 }
 
 /* `request` says what was late, and `call` may be NULL. */
-static void fail(struct journal *journal, enum rule_name rule, size_t member, const char *request,
-                 const struct call *call, struct period open, int64_t due_ns)
+static const struct failure *fail(struct journal *journal, enum rule_name rule, size_t member,
+                                  const char *request, const struct call *call, struct period open,
+                                  int64_t due_ns)
 {
     size_t leader = leader_at(journal, due_ns);
     const struct breach breach = {
@@ -50,10 +52,12 @@ static void fail(struct journal *journal, enum rule_name rule, size_t member, co
         .members = bit(member) | (leader != SIZE_MAX ? bit(leader) : 0),
         .call = call,
         .origin.from_ns = open.from_ns};
-    failure_backdate(journal, rule_broken(journal, rule, breach), due_ns);
+    struct failure *failure = rule_broken(journal, rule, breach);
+    failure_backdate(journal, failure, due_ns);
+    return failure;
 }
 
-/* Returns false if a read was late, or was not served at all. */
+/* Returns false if a read was not served at all, or was late and no known bug explains that. */
 static bool check_first_reads(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
@@ -75,8 +79,11 @@ static bool check_first_reads(const struct facts *facts)
                 rule_held(journal, RULE_EXAMINED_READ);
             }
         } else if (is_checked(facts, RULE_EXAMINED_READ, i, open.from_ns, due_ns)) {
-            fail(journal, RULE_EXAMINED_READ, i, "the first linearizable read", NULL, open, due_ns);
-            return false;
+            const struct failure *failure = fail(journal, RULE_EXAMINED_READ, i,
+                                                 "the first linearizable read", NULL, open, due_ns);
+            if (!journal_explains(journal, failure)) {
+                return false;
+            }
         }
     }
     return true;
@@ -124,7 +131,7 @@ static void check_settle_writes(const struct facts *facts)
             }
         } else if (is_checked(facts, RULE_SETTLE_PROMPT, member, call->sent_ns, due_ns)) {
             const struct period open = {call->sent_ns, MIN(call->end_ns, journal_now(journal))};
-            fail(journal, RULE_SETTLE_PROMPT, member, "a write", call, open, due_ns);
+            (void)fail(journal, RULE_SETTLE_PROMPT, member, "a write", call, open, due_ns);
             return;
         }
     }

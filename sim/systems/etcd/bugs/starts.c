@@ -1,5 +1,6 @@
 /* The known bugs of etcd that concern members that start, restart or stop. */
 #include "evidence.h"
+#include "journal/past_roles.h"
 
 /* Returns the most members that a configuration has had, of those that were used since this time.
  */
@@ -216,8 +217,12 @@ static size_t late_responder(const struct journal *journal, const struct failure
                              int64_t *served_ns)
 {
     const struct examination_record *first = &journal->examination;
+    /* The failure also names the leader of a late follower. */
+    const size_t leader = leader_at(journal, f->time_ns);
+    const uint64_t followers = f->members & ~(leader != SIZE_MAX ? bit(leader) : 0);
+    const uint64_t late = followers != 0 ? followers : f->members;
     for (size_t i = 0; i < journal->member_count && f->row == rule_at(RULE_EXAMINED_READ); i++) {
-        if ((f->members & first->read & bit(i)) != 0 && first->read_served_ns[i] > f->time_ns) {
+        if ((late & first->read & bit(i)) != 0 && first->read_served_ns[i] > f->time_ns) {
             *served_ns = first->read_served_ns[i];
             return i;
         }

@@ -125,6 +125,24 @@ ISOLATED(lost_publish_explains_a_late_first_read, "lost-publish-delays-clients",
     journal_add_deferred(journal);
 }
 
+ISOLATED(lost_publish_of_the_leader_explains_no_late_follower, "lost-publish-delays-clients",
+         "3.5.30")
+{
+    at(100 * MS_NS);
+    logs(0, "applying snapshot", "");
+    logs(0, "applied snapshot", "");
+    becomes(0, OBS_LEADER, 0xa);
+    at(S(5));
+    logs(0, "failed to publish local member to cluster through raft", "");
+    at(S(8));
+    journal->examination.read = bit(0) | bit(1);
+    journal->examination.read_served_ns[0] = S(5) + 10 * MS_NS;
+    journal->examination.read_served_ns[1] = S(7);
+    const struct breach breach = {.members = bit(0) | (wrong ? bit(1) : 0), .origin.from_ns = S(2)};
+    failure_backdate(journal, rule_broken(journal, RULE_EXAMINED_READ, breach), S(3));
+    journal_add_deferred(journal);
+}
+
 ISOLATED(initial_checks_explain_a_first_read_without_a_leader, "initial-check-waits", "3.5.30")
 {
     journal->newest = (struct oracle_config){.voter_count = 5};
@@ -738,6 +756,7 @@ int main(void)
         cmocka_unit_test(test_snapshot_meets_the_first_publish),
         cmocka_unit_test(test_lost_publish_explains_no_later_response),
         cmocka_unit_test(test_lost_publish_explains_a_late_first_read),
+        cmocka_unit_test(test_lost_publish_of_the_leader_explains_no_late_follower),
         cmocka_unit_test(test_initial_checks_explain_a_first_read_without_a_leader),
         cmocka_unit_test(test_short_wait_of_an_added_voter_needs_its_stack),
         cmocka_unit_test(test_added_member_asks_a_peer_that_lost_its_power),

@@ -15,6 +15,6 @@ timeline:
   - {at: 1510ms, ctl: "move-leader ${n2.id} --command-timeout=200ms", via: n1}
 reaches:
   - {before: 1500ms, when: 'printed(n1, "starts to transfer leadership")'}
-  - {after: 1500ms, before: 1600ms, when: 'printed(n1, "sends MsgTimeoutNow")'}
+  - {after: 1500ms, before: 1600ms, when: 'printed(n1, "sen(ds|t) MsgTimeoutNow")'}
   - {after: 2s, when: leader == n1}
 until: 3s

@@ -6,6 +6,8 @@
 #include "journal/halt.h"
 #include "journal/past_roles.h"
 
+#define BACKEND_BATCH 10000 /* the default of etcd's --backend-batch-limit */
+
 /* Returns when a request that was open between these times was due at the member; NOT_YET_NS: the
  * member did not have to serve for long enough in that time. */
 static int64_t due_ns_of(const struct facts *facts, size_t member, int64_t sent_ns, int64_t end_ns)
@@ -24,8 +26,11 @@ static bool is_checked(const struct facts *facts, enum rule_name rule, size_t me
                        int64_t sent_ns, int64_t due_ns)
 {
     int64_t since_ns = sent_ns - facts_lag_ns(facts, due_ns);
+    /* With small batches, applying a backlog takes an fsync for every few entries. */
+    bool has_usual_batches =
+        flag_lowest(facts->journal, "backend-batch-limit", BACKEND_BATCH) >= BACKEND_BATCH;
     return rule_needs(facts->journal, rule, NEED_ORDINARY,
-                      facts_ordinary_data(facts, sent_ns, due_ns)) &&
+                      has_usual_batches && facts_ordinary_data(facts, sent_ns, due_ns)) &&
            rule_needs(facts->journal, rule, NEED_SOUND_LINKS,
                       !facts_client_fault(facts, member, since_ns, due_ns));
 }

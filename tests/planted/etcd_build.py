@@ -39,7 +39,8 @@ def release() -> str:
 
 def edited(text: str, edit: etcd_bugs.Edit, name: str) -> str:
     """Returns the text of a Go file with this edit of the named bug. Raises ValueError if the edit does not fit."""
-    functions = list(re.finditer(rf"^func (?:\(.*?\) )?{edit.function}\((?s:.*?)\{{\n((?s:.*?))^\}}", text, re.MULTILINE))
+    # Functions of one line, such as those of fakes, do not count.
+    functions = list(re.finditer(rf"^(?!.*\}}$)func (?:\(.*?\) )?{edit.function}\((?s:.*?)\{{\n((?s:.*?))^\}}", text, re.MULTILINE))
     if len(functions) != 1:
         raise ValueError(f"{name}: {edit.file} has {len(functions)} functions {edit.function}, not one; adapt etcd_bugs.py")
     begin, end = functions[0].span(1)

@@ -88,7 +88,8 @@ struct bug_match match_dead_connection(const struct bug *bug, struct journal *jo
 {
     const struct incidents *all = journal->incidents;
     /* A member that has restarted serves reads only after its next attempt to publish its name. */
-    int64_t after_ns = f->row == rule_at(RULE_EXAMINED_READ) ? 6 * SEC_NS : SEC_NS;
+    bool is_unserved = f->row == rule_at(RULE_EXAMINED_READ) && journal->examination.silent != 0;
+    int64_t after_ns = is_unserved ? 6 * SEC_NS : SEC_NS;
     ARRAY_EACH (it, *all) {
         bool is_stream = it->kind == INCIDENT_STREAM;
         if ((!is_stream && it->kind != INCIDENT_SENDING) || it->to_ns < f->time_ns - after_ns) {

@@ -196,6 +196,25 @@ static struct bug_match match_initial_check(const struct bug *bug, struct journa
     return NO_MATCH;
 }
 
+/* Returns when the member could forward a proposal that it made between these times. etcd holds it
+ * back until it knows a leader. */
+static int64_t forwarded_ns(const struct journal *journal, size_t member, int64_t made_ns,
+                            int64_t until_ns)
+{
+    bool has_leader = false;
+    ARRAY_EACH (change, journal->roles) {
+        if (change->member != member || change->time_ns > until_ns) {
+            continue;
+        }
+        if (change->time_ns <= made_ns) {
+            has_leader = change->leader != 0 && !change->down;
+        } else if (!has_leader && change->leader != 0) {
+            return change->time_ns;
+        }
+    }
+    return made_ns;
+}
+
 /* True if an attempt to publish a name that began at this time can have gone unanswered: the
  * member got the entry in a snapshot, or forwarded it to a leader that was just ending. */
 static bool may_lose_publish(const struct journal *journal, size_t member, int64_t time_ns)
@@ -259,7 +278,9 @@ static struct bug_match waits_for_publish(const struct bug *bug, struct journal 
     }
     int64_t attempt_ns = failed->from_ns - timeout_ns(journal);
     bool is_first = attempt_ns < process->from_ns + STALL_NS;
-    if (!is_first || !may_lose_publish(journal, member, attempt_ns)) {
+    int64_t sent_ns = forwarded_ns(journal, member, attempt_ns, failed->from_ns);
+    if (!is_first || !(may_lose_publish(journal, member, attempt_ns) ||
+                       may_lose_publish(journal, member, sent_ns))) {
         return NO_MATCH;
     }
     return etcd_match(journal, bug, member, failed->from_ns,

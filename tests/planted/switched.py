@@ -17,7 +17,7 @@ NEMESIS = pathlib.Path(__file__).resolve().parents[2] / "sim/run/nemesis"
 
 # These flags only set how much a member does or keeps at once; no guarantee depends on them.
 SIZES = {"max-append-entries", "wal-segment-bytes", "log-memory-bytes", "max-turn-keys", "compaction-batch-limit",
-         "max-wals", "bcrypt-cost", "max-learners"}
+         "max-wals", "max-snapshots", "bcrypt-cost", "max-learners"}
 
 
 def steps(*lines):
@@ -111,7 +111,7 @@ class Switched(unittest.TestCase):
         for file in NEMESIS.glob("*.c"):
             drawn.update(re.findall(r'swarm_(?:set|has)_flag\(\w+, "([a-z-]+)"', file.read_text()))
         drawn = {name for name in drawn if name.removeprefix("experimental-") not in SIZES}
-        # The compaction mode is only set to its default, which a configuration file of etcd 3.4 has to name.
+        # The compaction mode is drawn only for etcd: in its aged runs, and because a configuration file of 3.4 has to name it.
         self.assertEqual(drawn, {*FLAGS, "discovery-srv", "auto-compaction-mode"})
 
     def test_an_ignored_flag_is_found(self):

@@ -6,7 +6,8 @@
 static bool has_unread_requests(const struct journal *journal)
 {
     bool is_unread = journal->options.console != NULL || journal->has_writing_proxy ||
-                     !journal_can(journal, HAS_VIRTUAL_TIME) || (journal->system->lacks & NEEDS_ETCD_API) != 0;
+                     !journal_can(journal, HAS_VIRTUAL_TIME) ||
+                     (journal->system->lacks & NEEDS_ETCD_API) != 0;
     for (size_t i = 0; i < journal->instance_count; i++) {
         is_unread |= journal->instances[i].requests.has_unread_connection;
     }

@@ -34,11 +34,31 @@ static void test_a_size_outside_of_the_range_is_dropped(void **state)
     assert_false(rolls_over(WRITES("wal-segment-bytes: 1023"), "no number of bytes from 1024"));
 }
 
+static void test_a_snapshot_that_the_wal_lacks_releases_no_segments(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f,
+          HEAD
+          "members: [n1]\nboot: quick\nuntil: 4s\n"
+          "flags: {snapshot-count: 8, max-wals: 1, wal-segment-bytes: 4096}\ntimeline:\n"
+          "  - {at: 0s, calls: {Put: {key: a, value: {bytes: 3000}}, times: 20}}\n"
+          "  - {after: 100ms, as: ready}\n"
+          "  - {after: ready, crash: {member: n1, in: 'wal.(*WAL).SaveSnapshot'}, for: 100ms}\n"
+          "  - {after: ready + 1ms, calls: {Put: {key: a}, times: 9, timeout: 200ms}}\n",
+          false);
+    go_on(&f, "sim:etcd");
+    assert_string_equal(run_summary(f.run).fingerprint, "");
+    assert_int_not_equal(f.run->journal->tally.rules[RULE_OLD_FILES].held, 0);
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_small_segments_roll_over_and_the_run_says_how_they_were_set),
         cmocka_unit_test(test_a_size_outside_of_the_range_is_dropped),
+        cmocka_unit_test(test_a_snapshot_that_the_wal_lacks_releases_no_segments),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

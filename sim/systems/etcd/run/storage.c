@@ -26,7 +26,8 @@ struct lister {
     const struct member *m;
     struct file_listing before;
     struct file_listing now;
-    size_t covered; /* segments that begin before the newest snapshot */
+    index_t released; /* the snapshot up to which etcd has released the locks of segments */
+    size_t covered;   /* segments that begin before it */
 };
 
 static void count_in(struct file_series *now, const struct file_series *before, uint64_t number,
@@ -69,7 +70,7 @@ static void list_file(void *data, const char *name, bool durable)
         }
     } else if (slice_eq_str(rest, "wal")) {
         count_in(&l->now.segments, &l->before.segments, first + 1, first + 1);
-        if (index < l->before.snapshot) {
+        if (index < l->released) {
             l->covered++;
         }
     }
@@ -106,6 +107,9 @@ void etcd_list_files(const struct member *m, bool at_once)
     if (!at_once && l.now.time_ns - l.before.time_ns < LISTING_INTERVAL_NS) {
         return;
     }
+    /* A crash can leave the file of a snapshot without its record in the WAL. etcd ignores it. */
+    bool has_wal = m->view->running && m->followed != NULL;
+    l.released = has_wal ? MIN(l.before.snapshot, member_wal_snapshot(m)) : l.before.snapshot;
     l.now.snapshots.created = l.before.snapshots.created;
     l.now.segments.created = l.before.segments.created;
     machine_disk_visit(m->host, m->data, list_file, &l);

@@ -48,7 +48,7 @@ static void list_idle_port(struct timeline *t, size_t index)
     const struct action *a = &t->s->steps[index].action;
     const uint16_t port = a->kind == ACTION_LINK ? a->link.fault.dialled_port : 0;
     if (port == 0 || t->steps[index].record->firings == 0 || action_names_instances(a) ||
-        !journal_can(t->journal, HAS_ETCD_API)) {
+        (t->journal->system->lacks & NEEDS_ETCD_API) != 0) {
         return;
     }
     bool names_site = false;

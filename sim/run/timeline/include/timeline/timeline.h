@@ -307,7 +307,7 @@ bool keys_begin(struct timeline *t);
 void settle_begin(struct timeline *t);
 /* The first part of settle_begin, which may come earlier. */
 void settle_end_clients(struct timeline *t);
-/* True if a probe goes on writing after that. */
+/* True if a probe keeps writing after the timeline. */
 bool settle_has_writers(const struct timeline *t);
 #define SETTLE_READ_WORDS 5
 /* Writes the command that reads all keys with their revisions, by which the checkers find lost

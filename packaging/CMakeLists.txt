@@ -23,7 +23,10 @@ foreach(program quorate quorated quoratectl)
 endforeach()
 install(CODE "set(STRIP [[${CMAKE_STRIP}]])\nset(BINDIR [[${CMAKE_INSTALL_BINDIR}]])" SCRIPT tuned.cmake
         COMPONENT quorate)
-add_custom_target(man_pages ALL DEPENDS ${pages})
+# A cross build cannot run its programs.
+if(NOT CMAKE_CROSSCOMPILING)
+    add_custom_target(man_pages ALL DEPENDS ${pages})
+endif()
 
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/scenarios ${CMAKE_SOURCE_DIR}/examples
                   ${CMAKE_SOURCE_DIR}/reports/queries

@@ -35,6 +35,8 @@ install(CODE "set(SOURCE [[${CMAKE_SOURCE_DIR}]])
               set(DESTINATION [[${CMAKE_INSTALL_DATADIR}/doc/quorate]])
               cmake_path(ABSOLUTE_PATH DESTINATION BASE_DIRECTORY \${CMAKE_INSTALL_PREFIX})"
         SCRIPT manual.cmake COMPONENT quorate)
+# `./dev docs` builds the site. An installation without MkDocs has only the Markdown.
+install(DIRECTORY ${CMAKE_BINARY_DIR}/site/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/quorate/html COMPONENT quorate OPTIONAL)
 set(unit ${CMAKE_CURRENT_BINARY_DIR}/quorated.service)
 install(CODE "set(UNIT [[${unit}]])\nset(BINDIR [[${CMAKE_INSTALL_BINDIR}]])" SCRIPT unit.cmake COMPONENT quorated)
 install(FILES ${unit} DESTINATION ${systemd_dir} COMPONENT quorated)

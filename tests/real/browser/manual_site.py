@@ -1,0 +1,137 @@
+#!/usr/bin/env python3
+"""Builds the manual's site, and browses and searches it in Chromium: manual_site.py [DIRECTORY FOR SCREENSHOTS]"""
+
+import contextlib
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.parse
+
+SOURCE = pathlib.Path(__file__).resolve().parents[3]
+sys.path.insert(0, str(SOURCE / "tests/support"))
+from browser import Browser
+
+BUILD = SOURCE / "packaging/site/build.py"
+SCREENSHOTS = pathlib.Path(sys.argv.pop(1)).resolve() if sys.argv[1:] and sys.argv[1][0] != "-" else None
+
+
+class Site(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        top = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.enterClassContext(contextlib.chdir(top))
+        cls.site = top.resolve() / "site"
+        log = cls.enterClassContext(open("server.log", "w"))
+        server = cls.enterClassContext(subprocess.Popen([BUILD, cls.site, "--serve", "0"], text=True,
+                                                        stdout=subprocess.PIPE, stderr=log))
+        cls.addClassCleanup(server.terminate)
+        served = re.search(r"http://127\.0\.0\.1:\d+/", server.stdout.readline() + server.stdout.readline())
+        assert served, pathlib.Path("server.log").read_text()
+        cls.roots = served[0], f"{cls.site.as_uri()}/"
+        cls.browser = Browser()
+        cls.addClassCleanup(cls.browser.close)
+
+    @contextlib.contextmanager
+    def loading(self, root, name):
+        """Waits for the next page, which must load everything that it needs, and only from the site."""
+        with self.browser.loading():
+            yield
+        for event in self.browser.events:
+            self.assertNotEqual(event.get("method"), "Network.loadingFailed", event)
+            if event.get("method") == "Network.requestWillBeSent":
+                self.assertTrue(event["params"]["request"]["url"].startswith((root, "data:")), event)
+            if event.get("method") == "Network.responseReceived":
+                self.assertIn(event["params"]["response"]["status"], (200, 304), event)
+        if SCREENSHOTS:
+            self.browser.screenshot(SCREENSHOTS / f"{name}.png")
+
+    def open(self, root, page, name):
+        with self.loading(root, name):
+            self.browser.call("Page.navigate", url=root + page)
+
+    def type(self, text):
+        self.browser.value("document.querySelector('input').focus(); document.querySelector('input').select(); 0")
+        self.browser.call("Input.insertText", text=text)
+
+    def results(self):
+        return self.browser.value("[...document.querySelectorAll('#results a')].map(a => a.getAttribute('href'))")
+
+    def test_search_leads_to_a_section_with_and_without_a_server(self):
+        self.browser.resize(1400, 900)
+        for root in self.roots:
+            self.open(root, "docs/guides/ci.html", "guide")
+            self.type("Quorate shrink")
+            with self.loading(root, "search"):
+                self.browser.call("Input.dispatchKeyEvent", type="keyDown", key="Enter", text="\r", windowsVirtualKeyCode=13)
+            self.assertEqual(self.results()[0], "docs/reference/commands.html#quorate-shrink")
+            for query in "--power-off", "overlapping sweeps", "--to", "quorate swe":
+                self.type(query)
+                self.assertIn("docs/reference/commands.html#quorate-sweep", self.results(), query)
+            self.type("<img src=x> xyzzy (*")
+            self.assertEqual(self.results(), [])
+            self.type("quorate prune")
+            with self.loading(root, "reference"):
+                self.browser.value("document.querySelector('#results a').click(); 0")
+            self.assertEqual(self.browser.value("document.querySelector(':target').innerText"), "quorate prune")
+
+    def test_home_is_the_readme_and_fits_a_phone(self):
+        for root, width in zip(self.roots, (1400, 390)):
+            self.browser.resize(width, 900)
+            self.open(root, "index.html", f"home-{width}")
+            self.assertEqual(self.browser.value("document.querySelector('h1').innerText"), "Quorate")
+            self.assertLessEqual(self.browser.value("document.documentElement.scrollWidth"), width)
+            widths = self.browser.value("[...document.images].map(image => image.naturalWidth)")
+            self.assertTrue(widths and all(widths), widths)
+
+    def test_navigation_has_every_page_of_the_manual(self):
+        navigation = re.search(r"<nav.*</nav>", (self.site / "index.html").read_text(), re.S)[0]
+        for page in SOURCE.glob("docs/**/*.md"):
+            address = page.relative_to(SOURCE).with_suffix(".html").as_posix().replace("README", "index")
+            self.assertIn(f'href="{address}"', navigation)
+
+    def test_site_is_self_contained(self):
+        self.assertEqual([path for path in self.site.rglob("*") if path.is_symlink()], [])
+        self.assertIn("Permission is hereby granted", (self.site / "search/lunr.copyright").read_text())
+        uses = {(page.parent, *use) for page in self.site.rglob("*.html")
+                for use in re.findall(r'<(\w+) [^>]*(?:href|src)="(?!data:)([^"#]+)', page.read_text())}
+        for directory, tag, address in uses:
+            if tag != "a" or not address.startswith("http"):
+                self.assertTrue((directory / urllib.parse.unquote(address)).is_file(), f"{directory}: {address}")
+
+
+class SmallManual(unittest.TestCase):
+    PAGES = {"README.md": "# Home\n\n[index](docs/README.md)\n", "docs/README.md": "# Index\n\n[a](guides/a.md)\n",
+             "examples/x/run.sh": "echo '<b>'\n"}
+
+    def build(self, pages):
+        self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name, text in (self.PAGES | pages).items():
+            (self.top / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.top / name).write_text(text)
+        return subprocess.run([BUILD, self.top / "site", "--source", self.top], capture_output=True, text=True)
+
+    def test_broken_links_and_unlisted_pages_fail_the_build(self):
+        done = self.build({"docs/guides/new.md": "# New\n", "docs/guides/a.md":
+                           "# A\n\n[file](b.md)\n[heading](../README.md#gone)\n![picture](https://example.org/a.png)\n"})
+        self.assertEqual(done.returncode, 1)
+        for error in ("a.md:3: broken link b.md", "a.md:4: broken link ../README.md#gone", "a.md:5: the picture",
+                      "no link to docs/guides/new.md"):
+            self.assertIn(error, done.stderr)
+
+    def test_pages_render_as_on_github(self):
+        done = self.build({"docs/guides/a.md": "# A\n\n## `--on` & more\n\n## `--on` & more\n\nText:\n* one\n  * two\n\n"
+                           "    ```\n    code\n    ```\n\n| a |\n| --- |\n| `x\\|y` |\n\n"
+                           "[second](#--on--more-1), [directory](../../examples/x)\n"})
+        self.assertEqual(done.returncode, 0, done.stderr)
+        page = (self.top / "site/docs/guides/a.html").read_text().replace("\n", "")
+        for part in ('<h2 id="--on--more-1">', "<li>one<ul><li><p>two</p><pre><code>code</code></pre></li>",
+                     "<td><code>x|y</code></td>", 'href="../../examples/x/index.html"'):
+            self.assertIn(part, page)
+        self.assertIn('href="run.sh.html"', (self.top / "site/examples/x/index.html").read_text())
+        self.assertIn("&lt;b&gt;", (self.top / "site/examples/x/run.sh.html").read_text())
+
+
+unittest.main()

@@ -40,6 +40,16 @@ install(DIRECTORY ${CMAKE_BINARY_DIR}/site/ DESTINATION ${CMAKE_INSTALL_DATADIR}
 set(unit ${CMAKE_CURRENT_BINARY_DIR}/quorated.service)
 install(CODE "set(UNIT [[${unit}]])\nset(BINDIR [[${CMAKE_INSTALL_BINDIR}]])" SCRIPT unit.cmake COMPONENT quorated)
 install(FILES ${unit} DESTINATION ${systemd_dir} COMPONENT quorated)
+install(FILES ${CMAKE_SOURCE_DIR}/sim/cmd/completion.bash DESTINATION ${completion_dir} RENAME quorate COMPONENT quorate)
+# Below /usr, Debian's zsh searches only vendor-completions. The prefix is known only during the installation.
+install(CODE "set(directory [[${CMAKE_INSTALL_DATADIR}/zsh/site-functions]])
+              if(CMAKE_INSTALL_PREFIX MATCHES /usr$)
+                  set(directory [[${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions]])
+              endif()
+              cmake_path(ABSOLUTE_PATH directory BASE_DIRECTORY \${CMAKE_INSTALL_PREFIX})
+              file(INSTALL DESTINATION \${directory} TYPE FILE RENAME _quorate
+                   FILES [[${CMAKE_SOURCE_DIR}/sim/cmd/completion.zsh]])"
+        COMPONENT quorate)
 install(FILES quoratectl.bash DESTINATION ${completion_dir} RENAME quoratectl COMPONENT quoratectl)
 
 # The binary of `./dev dist` has the same object files as quorate.

@@ -7,13 +7,17 @@ add_custom_target(build_id BYPRODUCTS ${build_header}
 add_library(cmd_wal STATIC cmd_wal.c wal_dir.c)
 target_include_directories(cmd_wal PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(cmd_wal PUBLIC storage raft base)
+foreach(shell bash zsh)
+    embed(${CMAKE_CURRENT_SOURCE_DIR}/completion.${shell} completion_${shell})
+endforeach()
 add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c cmd_campaign.c cmd_merge.c cmd_prune.c cmd_replay.c
                replay_check.c command_warnings.c
                cmd_compare.c campaign_line.c gnuplot_files.c symptoms.c
                cmd_diff.c cmd_report.c cmd_history.c history_picture.c command.c help.c trace_printer.c saved_run.c twice.c file.c cpu_count.c
                inherited.c installed.c issue_text.c progress.c cmd_plan.c input_run.c cmd_record.c cmd_shrink.c cmd_sweep.c cmd_blame.c
                platforms.c disagreements.c cmd_explain.c platform_table.c saved_run_files.c app_options.c app_checksum.c etcd_config.c known_option.c
-               cmd_checkup.c checkup_inputs.c checkup_outputs.c log_files.c log_symptoms.c cmd_bugs.c bug_survey.c)
+               cmd_checkup.c checkup_inputs.c checkup_outputs.c log_files.c log_symptoms.c cmd_bugs.c bug_survey.c
+               cmd_completion.c candidates.c ${embedded})
 add_dependencies(quorate build_id)
 target_include_directories(quorate PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(quorate PRIVATE etcd_bugs responses campaign comparison plan checkup settings clients shrink runner report scenario resultdb cmd_wal server simulated ctl base)

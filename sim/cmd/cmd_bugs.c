@@ -291,6 +291,7 @@ static const struct option options[] = {
      .text = "try only these bugs, given by name or issue number"},
     {.name = "--on",
      .value = "PLATFORM",
+     .choices = "sim:etcd sim:etcd= etcd etcd=",
      .ignored_with = "--markdown",
      .at = offsetof(struct asking, platforms.on),
      .text = "use only this platform: sim:etcd, or etcd for real processes"},

@@ -1,5 +1,6 @@
 /* `quorate explain [NAME]`: prints rows of the table of rules, or the questions for a message of
  * etcd. */
+#include "candidates.h"
 #include "cmd.h"
 #include "command.h"
 #include "etcd_bugs/table.h"
@@ -180,6 +181,7 @@ const struct command command_explain = {
     .name = "explain",
     .summary = "explain an etcd message, a fingerprint or a rule",
     .operands = "[NAME]",
+    .complete = candidates_of_rules_and_bugs,
     .operands_max = SIZE_MAX,
     .text = "Prints a rule's guarantee, scope, verdict, preconditions and exemptions. NAME is\n"
             "a failure's fingerprint, or all or part of a rule ID. It can also be a caveat,\n"

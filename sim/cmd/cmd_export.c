@@ -2,6 +2,7 @@
  * all of them. */
 #include "base/text.h"
 #include "campaign/campaign.h"
+#include "candidates.h"
 #include "cmd.h"
 #include "command.h"
 #include "gnuplot_files.h"
@@ -90,6 +91,7 @@ const struct command command_scenario_show = {
     .name = "scenario show",
     .summary = "print a shipped scenario",
     .operands = "NAME",
+    .complete = candidates_of_scenarios,
     .operands_min = 1,
     .operands_max = 1,
     .text = "Prints the YAML of a shipped scenario. Redirect it to a file to edit a copy.\n"

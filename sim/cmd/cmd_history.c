@@ -273,6 +273,7 @@ static const struct option options[] = {
      .text = "initial value of Jepsen registers, such as nil or 0"},
     {.name = "--values",
      .value = "SHAPE",
+     .choices = "plain keyed versioned keyed-versioned",
      .at = offsetof(struct checking, r.values),
      .text = "layout of Jepsen values, if it cannot be inferred: plain, keyed\n"
              "([KEY V]), versioned ([VERSION V]) or keyed-versioned ([KEY [VERSION V]])"},

@@ -210,6 +210,7 @@ static const struct option options[] = {
      .text = "the members run with --strict-reconfig-check=false"},
     {.name = "--on",
      .value = "PLATFORM",
+     .choices = "sim:etcd sim:etcd=",
      .at = offsetof(struct planning, platforms.on),
      .text = "sim:etcd or sim:etcd=PATH runs the steps on that etcd instead of quorated"},
     {.name = "--etcd",

@@ -2,6 +2,7 @@
  * its results file. Prints the story, chosen lines of the trace, the calls, or the whole state of
  * one member. It can also run a command inside of the run, or attach a debugger. */
 #define _DEFAULT_SOURCE
+#include "candidates.h"
 #include "cmd.h"
 #include "command.h"
 #include "etcd_bugs/table.h"
@@ -513,6 +514,7 @@ static const struct option options[] = {
      .text = "the results file"},
     {.name = "--on",
      .value = "sim:etcd=PATH",
+     .choices = "sim:etcd= sim:quorated=",
      .at = offsetof(struct replay, platforms.on),
      .text = "current path of the server binary, for a run on sim:etcd or sim:quorated"},
     {.name = "--program",
@@ -574,6 +576,7 @@ static const struct option options[] = {
      .take = take_lease,
      .text = "list the calls that use this lease ID (hexadecimal)"},
     {.name = "--method",
+     .complete = candidates_of_methods,
      .value = "NAME,...",
      .list = true,
      .at = offsetof(struct replay, filter.methods),

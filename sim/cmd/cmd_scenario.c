@@ -1,6 +1,7 @@
 /* `quorate scenario check FILE...`: parses scenarios, checks the flags of their members, and prints
  * every mistake. `quorate scenario list`: lists the scenarios that came with the program.
  * `quorate scenario schema`: prints a JSON Schema of the language. */
+#include "candidates.h"
 #include "cmd.h"
 #include "command.h"
 
@@ -110,6 +111,7 @@ const struct command command_scenario_list = {
     .name = "scenario list",
     .summary = "list the shipped scenarios",
     .operands = "[DIR]",
+    .complete = candidates_of_campaigns,
     .operands_min = 0,
     .operands_max = 1,
     .text = "Lists scenarios with the first sentence of each description, starting with the\n"

@@ -23,10 +23,19 @@ const struct exit_code exits_of_verdicts[] = {
     {EXIT_UNFINISHED, "unfinished: a run reached --max-events, or a signal stopped the campaign"},
     {0, NULL}};
 
-/* Finds the option that a word of the command line names. Sets *value to the text after `=`, or
- * NULL. */
-static const struct option *find(const struct command *command, const char *word,
-                                 const char **value)
+int command_named_by(const struct command *command, int count, char **words)
+{
+    int taken = 0;
+    for (struct slice rest = slice_str(command->name); rest.len > 0; taken++) {
+        if (taken == count || !slice_eq_str(text_word(&rest), words[taken])) {
+            return 0;
+        }
+    }
+    return taken;
+}
+
+const struct option *command_find_option(const struct command *command, const char *word,
+                                         const char **value)
 {
     size_t len = strcspn(word, "=");
     *value = word[len] == '=' ? word + len + 1 : NULL;
@@ -96,7 +105,7 @@ static int parse_option(const struct command *command, void *into, int *i, int c
                         const char **given)
 {
     const char *value = NULL;
-    const struct option *o = find(command, words[*i], &value);
+    const struct option *o = command_find_option(command, words[*i], &value);
     if (o == NULL) {
         cmd_say(stderr, "quorate: \"%s\" is not an option of `%s`; see quorate %s --help\n",
                 words[*i], command->name, command->name);

@@ -1,5 +1,6 @@
 /* Commands as tables: options with their explanations, exit codes and examples. The command line
- * parser, `--help` and the manual page all use the same table, so they cannot differ. */
+ * parser, `--help`, the manual page and the completion all use the same table, so they cannot
+ * differ. */
 #ifndef CMD_COMMAND_H
 #define CMD_COMMAND_H
 
@@ -9,6 +10,8 @@
 #include <stdio.h>
 
 #include "base/err.h"
+
+struct candidates;
 
 struct option {
     const char *name; /* name with dashes: "--seed", "-o" */
@@ -31,6 +34,10 @@ struct option {
     size_t at;    /* offset of the value in the struct that command_parse fills in */
     uint64_t max; /* not 0: the value is a number from 1 to `max`, stored as a `uint64_t` */
     bool time;    /* the value is a time with its unit, stored as an `int64_t` in ns */
+    /* What a shell completes as the value: the `choices`, separated by spaces, or what `complete`
+     * adds. If both are NULL, the placeholder decides (candidates.c). */
+    const char *choices;
+    void (*complete)(struct candidates *c);
 };
 
 struct exit_code {
@@ -45,6 +52,7 @@ struct command {
     const char *operands;
     size_t operands_min;
     size_t operands_max;
+    void (*complete)(struct candidates *c); /* for the operands, as in struct option */
     /* Explanation in paragraphs, in lines of at most 80 columns. The manual page wraps the lines
      * anew, except those that begin with spaces. */
     const char *text;
@@ -82,6 +90,7 @@ extern const struct command command_scenario_schema;
 extern const struct command command_history_check;
 extern const struct command command_wal_dump;
 extern const struct command command_wal_verify;
+extern const struct command command_completion;
 
 /* Explanation of the option --max-events, which several commands have. */
 #define MAX_EVENTS_TEXT                                                                         \
@@ -90,6 +99,13 @@ extern const struct command command_wal_verify;
 
 /* Exit codes of the commands that run scenarios: one for each verdict. */
 extern const struct exit_code exits_of_verdicts[];
+
+/* Returns how many of the first words are the name of the command; 0 if they are not. */
+int command_named_by(const struct command *command, int count, char **words);
+/* Finds the option that a word of the command line names. Sets *value to the text after `=`, or
+ * NULL. */
+const struct option *command_find_option(const struct command *command, const char *word,
+                                         const char **value);
 
 /* Parses the options into *into, and moves the operands to the front of `words`. Words after `--`
  * are operands. Returns the number of operands, or ERR_USAGE after a message on stderr. */
@@ -106,5 +122,10 @@ void command_help(const struct command *command, FILE *to);
 void program_help(const struct command *const *commands, size_t count, FILE *to);
 /* Prints the text of `quorate --help=man`: quorate(1) as roff source. */
 void program_manual(const struct command *const *commands, size_t count, FILE *to);
+/* Executes `quorate --complete WORD...`, which completes the last word. Prints a line with the
+ * beginning of that word that stays, such as "--on=", a line "files" if the rest can be a path or
+ * else "words", and then the candidates for the rest. */
+void program_complete(const struct command *const *commands, size_t command_count, int count,
+                      char **words);
 
 #endif

@@ -31,6 +31,7 @@ static const struct {
     {&command_explain, "if you change etcd, or a run has failed"},
     {&command_campaign, "if you test etcd or another Raft store in CI"},
     {&command_wal_verify, "if you run quorated"},
+    {&command_completion, "if you use bash or zsh"},
 };
 
 /* Prints a row of a table, such as "  --seed N       the seed". */

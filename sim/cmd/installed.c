@@ -24,6 +24,11 @@ static const char *const groups[] = {
     "raft/sweeps/", "raft/long/", "store-sweeps/", "hunt/",  "regress/", "applications/"};
 #define GROUP_COUNT (sizeof(groups) / sizeof(groups[0]))
 
+const char *installed_group(size_t index)
+{
+    return index < GROUP_COUNT ? groups[index] : NULL;
+}
+
 /* Sets `path` to that of a shipped scenario or directory. Returns false if there is none; `path`
  * then names the file that was looked for. */
 static bool find_shipped(const char *name, struct buf *path)

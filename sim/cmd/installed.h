@@ -14,6 +14,10 @@ int installed_find(const char *name, struct buf *path) MUST_CHECK;
 /* The same, but a folder is refused with ERR_INVALID. */
 int installed_find_file(const char *name, struct buf *path) MUST_CHECK;
 
+/* Returns a subdirectory whose scenarios are found by their name alone, such as "etcd/"; NULL after
+ * the last one. */
+const char *installed_group(size_t index);
+
 /* Executes `quorate scenario list [DIR]`: prints each scenario's name and the first sentence of its
  * description. Returns the program's exit code. */
 int installed_list(const char *folder, bool json);

@@ -2,13 +2,17 @@
 #include "platform_table.h"
 
 #include "base/json.h"
-#include "scenario/abilities.h"
 
 #define WHAT_COLUMNS 53
 
 static const char *const names[PLATFORM_KINDS] = {
     [ON_BUILT_IN] = "sim", [ON_SIM_ETCD] = "sim:etcd", [ON_SIM_QUORATED] = "sim:quorated",
     [ON_ETCD] = "etcd",    [ON_QUORATED] = "quorated", [ON_SIM_STORE] = "sim:store"};
+
+const char *platform_table_name(enum platform_kind platform)
+{
+    return names[platform];
+}
 
 void platform_table_text(struct buf *out)
 {

@@ -35,6 +35,7 @@ static const struct command *const commands[] = {
     &command_history_check,
     &command_wal_verify,
     &command_wal_dump,
+    &command_completion,
 };
 #define COMMAND_COUNT (sizeof(commands) / sizeof(commands[0]))
 
@@ -43,29 +44,20 @@ static bool is_help(const char *word)
     return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0;
 }
 
-/* Returns how many of the given words name the command; 0 if they name another one. With `group`,
- * the first word of a name with two words is enough: "wal" for "wal dump". */
-static int names(const struct command *command, bool group, int count, char **words)
+/* True if the word is the first of the command's name: "wal" for "wal dump". */
+static bool begins_with(const struct command *command, const char *word)
 {
-    size_t first = strcspn(command->name, " ");
-    if (count == 0 || strlen(words[0]) != first || memcmp(words[0], command->name, first) != 0) {
-        return 0;
-    }
-    if (command->name[first] == '\0') {
-        return 1;
-    }
-    if (count > 1 && strcmp(words[1], command->name + first + 1) == 0) {
-        return 2;
-    }
-    return group && (count == 1 || is_help(words[1])) ? 1 : 0;
+    return slice_eq_str(slice_of(command->name, strcspn(command->name, " ")), word);
 }
 
 /* Prints the help of every command that the given words name. */
 static int help(int count, char **words)
 {
+    const bool names_group = count == 1 || (count > 1 && is_help(words[1]));
     int found = 0;
     for (size_t i = 0; i < COMMAND_COUNT; i++) {
-        if (names(commands[i], true, count, words) > 0) {
+        if (names_group ? begins_with(commands[i], words[0])
+                        : command_named_by(commands[i], count, words) > 0) {
             cmd_say(stdout, "%s", found++ > 0 ? "\n" : "");
             command_help(commands[i], stdout);
         }
@@ -88,14 +80,14 @@ static int run_command(int count, char **words)
         }
     }
     for (size_t i = 0; i < COMMAND_COUNT; i++) {
-        int taken = names(commands[i], false, count, words);
+        int taken = command_named_by(commands[i], count, words);
         if (taken > 0) {
             return commands[i]->run(commands[i], count - taken, words + taken);
         }
     }
     bool known = false;
     for (size_t i = 0; i < COMMAND_COUNT; i++) {
-        if (names(commands[i], true, 1, words) > 0) {
+        if (begins_with(commands[i], words[0])) {
             command_usage(commands[i], stderr);
             known = true;
         }
@@ -115,6 +107,10 @@ int main(int argc, char **argv)
     }
     if (strcmp(argv[1], "--help=man") == 0) {
         program_manual(commands, COMMAND_COUNT, stdout);
+        return EXIT_PASS;
+    }
+    if (strcmp(argv[1], "--complete") == 0) {
+        program_complete(commands, COMMAND_COUNT, argc - 2, argv + 2);
         return EXIT_PASS;
     }
     if (strcmp(argv[1], "--version") == 0) {

@@ -476,6 +476,16 @@ static const struct {
     {"upgrade", upgrade, FIGURE_WRITE_OUTAGE, SIZE_LOADS, 0},
 };
 
+static const char bugs_question[] = "known-bugs";
+
+const char *checkup_question_name(size_t index)
+{
+    if (index < COUNT(questions)) {
+        return questions[index].name;
+    }
+    return index == COUNT(questions) ? bugs_question : NULL;
+}
+
 /* Returns NULL if a simulation can start from the present state. */
 static const char *obstacle(const struct checkup *c)
 {
@@ -541,7 +551,7 @@ void checkup_init(struct checkup *c, struct cluster_state *state, struct target 
             a->remedy.name = NULL;
         }
     }
-    struct answer *bugs = add_answer(c, "known-bugs");
+    struct answer *bugs = add_answer(c, bugs_question);
     bugs->of_bugs = true;
     bugs->event.title = "the known bugs of your version";
     bugs->limit =

@@ -53,6 +53,8 @@ class Tarball(unittest.TestCase):
     def test_checksum_manual_and_notices_are_complete(self):
         subprocess.run(["sha256sum", "--check", f"{self.tarball}.sha256"], cwd=self.top, check=True)
         self.assertIn(".TH ", (self.top / "share/man/man1/quorate.1").read_text())
+        for shell, script in ("bash", "bash-completion/completions/quorate"), ("zsh", "zsh/site-functions/_quorate"):
+            self.assertEqual((self.top / "share" / script).read_text(), self.quorate(f"completion {shell}"))
         doc = self.top / "share/doc/quorate"
         for package in "libc6-dev", "nettle-dev", "libseccomp-dev", "libssl-dev":
             self.assertIn("opyright", (doc / f"licenses/{package}.copyright").read_text())

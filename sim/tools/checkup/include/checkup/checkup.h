@@ -106,6 +106,8 @@ struct checkup {
     bool interrupted;
 };
 
+/* Returns the name of a question that a checkup can have; NULL after the last one. */
+const char *checkup_question_name(size_t index);
 /* Writes the scenarios, and moves the target's flags into them where they can have them. */
 void checkup_init(struct checkup *c, struct cluster_state *state, struct target *target,
                   const char *dir);

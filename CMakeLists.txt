@@ -11,6 +11,12 @@ option(QUORATE_SANITIZE "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(QUORATE_COVERAGE "gcov counters" OFF)
 option(QUORATE_FUZZ "build the libFuzzer targets (clang only)" OFF)
 set(QUORATE_PROFILE "" CACHE STRING "generate or use: the two builds of packaging/tune (gcc only)")
+# Code for one architecture lies in directories of this name. A build for a third architecture runs no unmodified
+# programs, and reads binaries as those of x86-64.
+set(QUORATE_ARCH x86_64)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+    set(QUORATE_ARCH arm64)
+endif()
 include(CMakeDependentOption)
 cmake_dependent_option(QUORATE_NATIVE "unmodified programs in the simulator (x86-64 only)" ON
                        "CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64;CMAKE_SIZEOF_VOID_P EQUAL 8" OFF)

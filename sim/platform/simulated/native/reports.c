@@ -43,10 +43,13 @@ static void add_callers(const char *program, const struct stub_crash *crash, str
 {
     const char *last = "";
     size_t count = 0;
-    for (size_t i = 0; i < sizeof(crash->stack) / sizeof(crash->stack[0]) && count < CALLERS_MAX &&
-                       strcmp(last, "main") != 0;
+    /* In a function that has made a call, the link register points into that function itself. */
+    bool is_leaf = function_at(program, crash->link - crash->running.base) !=
+                   function_at(program, crash->place - crash->running.base);
+    for (size_t i = is_leaf ? 0 : 1; i <= sizeof(crash->stack) / sizeof(crash->stack[0]) &&
+                                     count < CALLERS_MAX && strcmp(last, "main") != 0;
          i++) {
-        uint64_t address = crash->stack[i] - crash->running.base;
+        uint64_t address = (i == 0 ? crash->link : crash->stack[i - 1]) - crash->running.base;
         const char *name = function_at(program, address - 1);
         /* The address at which a function begins is a pointer to it. */
         if (name != NULL && name != last && strcmp(name, "_start") != 0 &&

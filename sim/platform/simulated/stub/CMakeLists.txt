@@ -7,10 +7,10 @@ endif()
 
 # The program, which `native` embeds. It has no C library, so no sanitizers, counters or stack
 # protectors either, and it leaves the vector registers to the program that it loads.
-file(GLOB sources CONFIGURE_DEPENDS *.c *.S)
+file(GLOB sources CONFIGURE_DEPENDS *.c ${QUORATE_ARCH}/*.c ${QUORATE_ARCH}/*.S)
 add_executable(quorate-stub ${sources})
 target_link_libraries(quorate-stub PRIVATE stub)
-target_include_directories(quorate-stub PRIVATE ${CMAKE_SOURCE_DIR}/core/base/include
+target_include_directories(quorate-stub PRIVATE . ${QUORATE_ARCH} ${CMAKE_SOURCE_DIR}/core/base/include
                            ${CMAKE_SOURCE_DIR}/sim/platform/child/include)
 get_target_property(options quorate-stub COMPILE_OPTIONS)
 list(FILTER options EXCLUDE REGEX "sanitize|coverage|profile")
@@ -20,7 +20,8 @@ set_target_properties(quorate-stub PROPERTIES
     POSITION_INDEPENDENT_CODE OFF
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 target_compile_definitions(quorate-stub PRIVATE _GNU_SOURCE)
+set(options_x86_64 -fcf-protection=none)
 target_compile_options(quorate-stub PRIVATE -O2 -ffreestanding -fno-pie -fno-lto -fno-stack-protector
-                       -U_FORTIFY_SOURCE -fcf-protection=none -mgeneral-regs-only)
+                       -U_FORTIFY_SOURCE ${options_${QUORATE_ARCH}} -mgeneral-regs-only)
 target_link_options(quorate-stub PRIVATE -nostdlib -static -fuse-ld=bfd -Wl,-z,noexecstack
                     -Wl,-Ttext-segment=0x70000000 -Wl,-Tdata=0x71000000)

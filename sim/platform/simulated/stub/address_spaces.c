@@ -203,7 +203,7 @@ struct space *space_copy(void)
 {
     struct space *copy = space_new();
     copy->running = space->running;
-    copy->loaded_fs = space->loaded_fs;
+    copy->thread_pointer = space->thread_pointer;
     copy->program = space->program;
     mappings_inherit(copy);
     fork_for(copy);
@@ -217,7 +217,7 @@ void space_renew(void)
         /* The others get the copy, so that this real process can finish the call. */
         struct space *own = space_new();
         own->users = 1;
-        own->loaded_fs = space->loaded_fs;
+        own->thread_pointer = space->thread_pointer;
         set_real_id(own, space->running.real_id);
         space->users--;
         fork_for(space);

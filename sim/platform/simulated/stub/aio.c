@@ -181,7 +181,8 @@ static long take_events(struct context *c, long least, long most, struct io_even
 
 long aio_call(long number, const long *args)
 {
-    if (number < SYS_io_setup || number > SYS_io_cancel) {
+    if (number != SYS_io_setup && number != SYS_io_destroy && number != SYS_io_submit &&
+        number != SYS_io_getevents && number != SYS_io_cancel) {
         return CALL_UNKNOWN;
     }
     if (number == SYS_io_setup) {

@@ -13,8 +13,6 @@ _Static_assert(SHARED_AT + offsetof(struct stub_shared, wall_offset_ns) == WALL_
 _Static_assert(SHARED_AT + offsetof(struct stub_shared, entry) == ENTRY_AT, "");
 _Static_assert(SHARED_AT + sizeof(struct stub_shared) <= STUB_AT, "");
 
-#define HAS_FSGSBASE 2 /* in AT_HWCAP2 */
-
 /* Returns a value of the auxiliary vector, which follows the arguments and the environment. */
 static long auxiliary(const long *stack, long type)
 {
@@ -61,7 +59,8 @@ _Noreturn void boot(const long *stack)
     spaces_start();
     REAL(prctl, PR_SET_NAME, "quorate-stub");
     close_inherited();
-    traps_install((auxiliary(stack, AT_HWCAP2) & HAS_FSGSBASE) != 0);
+    processor_require(auxiliary(stack, AT_HWCAP), auxiliary(stack, AT_HWCAP2));
+    traps_install();
     processor_hide();
     filter_install();
     if (SHARED->start.program.path[0] == '\0') {

@@ -5,7 +5,7 @@
 #include "parts.h"
 #include "thread.h"
 
-#define SYSCALL_BYTES 2 /* length of the instruction */
+static const int argument_registers[] = {REG_ARGUMENTS};
 
 /* The call that is being carried out. */
 static bool is_calling;
@@ -38,8 +38,8 @@ static void set_why(const char *why)
 _Noreturn void call_missing(const char *variant)
 {
     set_why(variant);
-    SHARED->place = (uint64_t)current->registers[REG_RIP];
-    stub_end(STUB_MISSING, current->registers[REG_RAX]);
+    SHARED->place = (uint64_t)current->registers[REG_PC];
+    stub_end(STUB_MISSING, current->registers[REG_NUMBER]);
 }
 
 _Noreturn void call_missing_value(const char *format, long value)
@@ -62,10 +62,11 @@ static long dispatch(long number, const long *args)
     }
     /* the most frequent calls first */
     static long (*const parts[])(long number, const long *args) = {
-        futex_call,   polling_call, clocks_call,      descriptors_call, threads_call,  signals_call,
-        memory_call,  sockets_call, processes_call,   machine_call,     pipes_call,    select_call,
-        alarms_call,  exec_call,    event_files_call, settings_call,    segments_call, copies_call,
-        notices_call, reports_call, aio_call,         files_call,
+        futex_call,    polling_call,      clocks_call,  descriptors_call, threads_call,
+        signals_call,  memory_call,       sockets_call, processes_call,   machine_call,
+        pipes_call,    select_call,       alarms_call,  exec_call,        event_files_call,
+        settings_call, segments_call,     copies_call,  notices_call,     reports_call,
+        aio_call,      architecture_call, files_call,
     };
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         long result = parts[i](number, args);
@@ -79,14 +80,13 @@ static long dispatch(long number, const long *args)
 long call_again(const long *args)
 {
     current->again = false;
-    return dispatch(current->registers[REG_RAX], args);
+    return dispatch(current->registers[REG_NUMBER], args);
 }
 
 static void begin(long *args)
 {
-    static const int order[] = {REG_RDI, REG_RSI, REG_RDX, REG_R10, REG_R8, REG_R9};
     for (size_t i = 0; i < 6; i++) {
-        args[i] = current->registers[order[i]];
+        args[i] = current->registers[argument_registers[i]];
     }
     is_calling = true;
     outbox_before = SHARED->outbox_len;
@@ -116,7 +116,7 @@ static void complete(long number, long result)
         thread->has_blocked_before = false;
     }
     if (number != SYS_rt_sigreturn) { /* which has restored all registers */
-        thread->registers[REG_RAX] = result;
+        thread->registers[REG_RESULT] = result;
     }
     thread->yields = number == SYS_sched_yield ? thread->yields : 0;
     if (SHARED->start.is_application && depends_on_folders(number)) {
@@ -137,8 +137,8 @@ static void interrupt(long number)
                  number == SYS_rt_sigsuspend || number == SYS_rt_sigtimedwait;
     if (signal_restarts() && current->deadline_ns == STUB_NEVER && !polls &&
         current->written == 0) {
-        current->registers[REG_RIP] -= SYSCALL_BYTES;
-        complete(number, number);
+        current->registers[REG_PC] -= SYSCALL_BYTES;
+        complete(number, current->registers[REG_RESULT]); /* which leaves that register alone */
     } else {
         complete(number, -EINTR);
     }
@@ -162,7 +162,7 @@ static void conclude(long number, long result)
 void call_try(void)
 {
     long args[6];
-    long number = current->registers[REG_RAX];
+    long number = current->registers[REG_NUMBER];
     begin(args);
     current->wants_io = false;
     if (!current->again) {
@@ -174,15 +174,16 @@ void call_try(void)
 bool call_try_unseen(void)
 {
     long args[6];
-    long number = current->registers[REG_RAX];
-    bool is_anonymous = number == SYS_mmap && (current->registers[REG_R10] & MAP_ANONYMOUS) != 0;
+    long number = current->registers[REG_NUMBER];
+    bool is_anonymous =
+        number == SYS_mmap && (current->registers[argument_registers[3]] & MAP_ANONYMOUS) != 0;
     if (!SHARED->start.is_application ||
         !(is_anonymous || number == SYS_brk || number == SYS_munmap || number == SYS_mremap ||
           number == SYS_mprotect || number == SYS_madvise)) {
         return false;
     }
     begin(args);
-    current->registers[REG_RAX] =
+    current->registers[REG_RESULT] =
         arguments_are_valid(number, args) ? memory_call(number, args) : -EINVAL;
     is_calling = false;
     return true;
@@ -191,11 +192,11 @@ bool call_try_unseen(void)
 void call_answer(const struct stub_message *answer)
 {
     long args[6];
-    long number = current->registers[REG_RAX];
+    long number = current->registers[REG_NUMBER];
     begin(args);
     current->state = THREAD_READY;
     conclude(number, current->finish != NULL ? current->finish(args, answer) : answer->args[0]);
-    if (current->registers[REG_RAX] == -EFBIG && limits_file_bytes() != INT64_MAX) {
+    if (current->registers[REG_RESULT] == -EFBIG && limits_file_bytes() != INT64_MAX) {
         signal_send(current, SIGXFSZ);
     }
 }
@@ -207,6 +208,6 @@ bool call_fault(void)
     }
     SHARED->outbox_len = outbox_before;
     current->state = THREAD_READY;
-    conclude(current->registers[REG_RAX], -EFAULT);
+    conclude(current->registers[REG_NUMBER], -EFAULT);
     return true;
 }

@@ -11,12 +11,13 @@ static struct crash_site {
     int signal;
     uint64_t place;
     uint64_t stack;
+    uint64_t link;
 } fault;
 
 static struct crash_site present_site(int signal)
 {
-    return (struct crash_site){current->id, signal, (uint64_t)current->registers[REG_RIP],
-                               (uint64_t)current->registers[REG_RSP]};
+    return (struct crash_site){current->id, signal, (uint64_t)current->registers[REG_PC],
+                               (uint64_t)current->registers[REG_SP], context_link()};
 }
 
 void crash_note_fault(int signal)
@@ -116,6 +117,7 @@ void crash_note_end(const struct process *process, int code)
     crash->is_fault = fault.thread == current->id && fault.signal == -code;
     const struct crash_site site = crash->is_fault ? fault : present_site(-code);
     crash->place = site.place;
+    crash->link = site.link;
     read_real("/proc/self/mem", site.stack, crash->stack, sizeof(crash->stack));
     read_real("/proc/self/maps", 0, crash->maps, sizeof(crash->maps));
 }

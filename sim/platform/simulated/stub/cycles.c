@@ -9,12 +9,10 @@
 #include "base/hash.h"
 #include "thread.h"
 
-#define LAP_MAX    600 /* instructions */
-#define FIRST_LOOK 8   /* ticks; a look costs as much as three of them */
+#define FIRST_LOOK 8 /* ticks; a look costs as much as three of them */
 /* A thread that is found in the same cycle again sleeps twice as long, for over a minute in all. */
 #define FIRST_SLEEP_NS (500 * US_NS)
 #define CYCLES_MAX     17
-#define STATUS_FLAGS   0xcd5 /* the flags that instructions of a program change */
 
 /* Where a thread is. States are ordered by address first, because registers can hold leftovers that
  * differ between processors. */
@@ -118,13 +116,13 @@ void cycle_forget(void)
 
 void cycle_tick(int signal, siginfo_t *info, void *context)
 {
-    greg_t *registers = ((ucontext_t *)context)->uc_mcontext.gregs;
+    const register_word *registers = context_registers(context);
     (void)signal;
     (void)info;
-    if (is_in_stub((uint64_t)registers[REG_RIP]) || search.phase != OFF) {
+    if (is_in_stub((uint64_t)registers[REG_PC]) || search.phase != OFF) {
         return;
     }
-    SHARED->place = (uint64_t)registers[REG_RIP];
+    SHARED->place = (uint64_t)registers[REG_PC];
     if (search.clock_ns != SHARED->clock_ns) {
         search.clock_ns = SHARED->clock_ns;
         search.quiet_ticks = 0;
@@ -133,9 +131,8 @@ void cycle_tick(int signal, siginfo_t *info, void *context)
     /* Steps are slow, so a long computation is looked at less and less often. */
     uint64_t ticks = ++search.quiet_ticks;
     if (ticks == FIRST_LOOK || ticks == 4 * FIRST_LOOK || ticks % (16 * FIRST_LOOK) == 0) {
-        enter_phase(SURVEY);
         search.least = (struct state){UINT64_MAX, 0};
-        registers[REG_EFL] |= TRAP_FLAG;
+        enter_phase(steps_take(context) ? SURVEY : OFF);
     }
 }
 
@@ -146,37 +143,37 @@ static bool is_less(struct state a, struct state b)
 
 bool cycle_step(ucontext_t *context)
 {
-    greg_t *registers = context->uc_mcontext.gregs;
+    const register_word *registers = context_registers(context);
     const struct state state = {
-        (uint64_t)registers[REG_RIP],
-        hash_words(registers[REG_EFL] & STATUS_FLAGS, (const uint64_t *)registers, REG_RIP)};
+        (uint64_t)registers[REG_PC],
+        hash_words(registers[REG_FLAGS] & STATUS_FLAGS, (const uint64_t *)registers, REG_PC)};
     if (search.phase == OFF || search.clock_ns != SHARED->clock_ns || is_in_stub(state.address)) {
         enter_phase(OFF);
     } else if (search.phase == SURVEY) {
         search.least = is_less(state, search.least) ? state : search.least;
-        if (++search.steps == LAP_MAX) {
+        if (++search.steps == LAP_STEPS_MAX) {
             enter_phase(SEEK);
         }
-    } else if (is_less(state, search.least) || ++search.steps > LAP_MAX) {
+    } else if (is_less(state, search.least) || ++search.steps > LAP_STEPS_MAX) {
         enter_phase(OFF);
     } else if (!is_less(search.least, state)) {
-        const uint64_t *vectors = (const uint64_t *)context->uc_mcontext.fpregs->_xmm;
-        uint64_t memory = hash_memory(hash_words(0, vectors, 32));
+        uint64_t memory = hash_memory(hash_words(0, context_vectors(context), VECTOR_WORDS));
         if (search.phase == LAP && memory == search.memory) {
             return true;
         }
         search.memory = memory;
         enter_phase(search.phase == SEEK ? LAP : OFF);
     }
-    if (search.phase == OFF) {
-        registers[REG_EFL] &= ~TRAP_FLAG;
+    if (search.phase == OFF || !steps_take(context)) {
+        enter_phase(OFF);
+        steps_end(context);
     }
     return false;
 }
 
 void cycle_suspend(void)
 {
-    SHARED->place = (uint64_t)current->registers[REG_RIP];
+    SHARED->place = (uint64_t)current->registers[REG_PC];
     current->cycles = current->cycle_place == SHARED->place ? current->cycles + 1 : 0;
     current->cycle_place = SHARED->place;
     if (current->cycles == CYCLES_MAX) {

@@ -4,10 +4,7 @@
 #include "parts.h"
 #include "thread.h"
 
-#define MXCSR_AT      24
-#define MXCSR_DEFAULT 0x1f80
-#define FLAGS_DEFAULT 0x202
-#define STRING_MAX    (32 * PAGE) /* bytes of one argument or variable */
+#define STRING_MAX (32 * PAGE) /* bytes of one argument or variable */
 
 /* Starts take about as long as on a real machine. Otherwise a script that runs a program again and
  * again would start many more of them, each at its real cost. */
@@ -52,13 +49,8 @@ static uint64_t load(void)
     text_format(current->process->heritage.program, STUB_PATH_MAX,
                 SHARED->start.is_application ? "%s" : "/usr/bin/%s",
                 SHARED->start.is_application ? program->name : SHARED->start.text);
-    memset(current->registers, 0, sizeof(current->registers));
-    memset(current->vectors, 0, sizeof(current->vectors));
-    current->registers[REG_RIP] = (greg_t)entry;
-    current->registers[REG_RSP] = (greg_t)stack;
-    current->registers[REG_EFL] = FLAGS_DEFAULT;
-    *(uint32_t *)(current->vectors + MXCSR_AT) = MXCSR_DEFAULT;
-    current->fs = current->signal_stack = current->signal_stack_size = 0;
+    context_reset(current, entry, stack);
+    current->thread_pointer = current->signal_stack = current->signal_stack_size = 0;
     current->clear_id = NULL;
     current->rseq.area = NULL;
     return code_bytes;

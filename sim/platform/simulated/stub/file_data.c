@@ -74,7 +74,7 @@ int file_transfer_flags(const struct file *file, const struct iovec *parts, int 
 
 static long read_at(const struct file *file, const struct iovec *parts, int count, int64_t offset)
 {
-    long call = current->registers[REG_RAX];
+    long call = current->registers[REG_NUMBER];
     struct stub_message *request = file_post(STUB_FILE_READ, file_number(file), 0);
     request->args[1] = offset;
     request->args[2] = (int64_t)next_len(parts, count);

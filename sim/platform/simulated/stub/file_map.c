@@ -119,8 +119,8 @@ static long map_answered(const long *args, const struct stub_message *answer)
     (void)REAL(close, fd);
     if (number == 0) {
         memcpy(mail_post(STUB_INPUT, strlen(path))->payload, path, strlen(path));
-        processor_trap_cpu_reads(cpu_reads, mapping.at, result >= 0 ? mapping.len : 0,
-                                 (uint64_t)args[5]);
+        code_trap_cpu_reads(cpu_reads, mapping.at, result >= 0 ? mapping.len : 0,
+                            (uint64_t)args[5]);
         return result;
     }
     mapping.file = file_adopt_unnamed(number);

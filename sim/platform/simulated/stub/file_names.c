@@ -13,7 +13,6 @@
     (O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW) /* all that count with O_PATH \
                                                      */
 
-#define LARGE_FILE      0100000 /* O_LARGEFILE, which the C library defines as 0 */
 #define MEMORY_NAME_MAX 249
 #define OPEN_FLAGS                                                                        \
     (O_ACCMODE | O_CREAT | O_EXCL | O_NOCTTY | O_TRUNC | O_APPEND | O_NONBLOCK | O_SYNC | \

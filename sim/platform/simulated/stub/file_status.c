@@ -78,7 +78,7 @@ static long check_access(struct path path, int mode)
 /* `args` are those of the system call. */
 static long give_target(const long *args, const void *target, size_t len)
 {
-    args += current->registers[REG_RAX] == SYS_readlinkat;
+    args += current->registers[REG_NUMBER] == SYS_readlinkat;
     if ((int)args[2] <= 0) {
         return -EINVAL;
     }

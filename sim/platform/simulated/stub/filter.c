@@ -1,7 +1,6 @@
 /* The seccomp filter. It turns every system call into SIGSYS, except some that `gate` makes. None
  * of those can create a socket, run a program or open a file for writing. A new process keeps the
  * filter, and is a child of the supervisor. */
-#include <asm/prctl.h>
 #include <fcntl.h>
 #include <linux/audit.h>
 #include <linux/filter.h>
@@ -26,12 +25,11 @@ void filter_install(void)
         LOAD(instruction_pointer, 4),
         REQUIRE(0),
         LOAD(arch, 0),
-        REQUIRE(AUDIT_ARCH_X86_64),
+        REQUIRE(AUDIT_MACHINE),
         LOAD(nr, 0),
         ALLOW(futex),
         ALLOW(rt_sigreturn),
-        ALLOW(arch_prctl),
-        ALLOW(mmap),
+        OWN_REAL_CALLS(ALLOW) ALLOW(mmap),
         ALLOW(munmap),
         ALLOW(mremap),
         ALLOW(mprotect),

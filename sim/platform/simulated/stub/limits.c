@@ -27,7 +27,7 @@ static long set_limit(struct process *process, uint32_t resource, struct rlimit 
         return -EPERM;
     }
     if (resource == RLIMIT_STACK && process->space == space) {
-        memory_fit_stack(new.rlim_cur, (uint64_t)current->registers[REG_RSP]);
+        memory_fit_stack(new.rlim_cur, (uint64_t)current->registers[REG_SP]);
     }
     process->heritage.limits[resource] = new;
     return 0;

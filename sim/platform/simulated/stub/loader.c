@@ -13,6 +13,7 @@ struct image {
     uint64_t base; /* is added to the addresses of the file */
     uint64_t lowest;
     uint64_t code_end;
+    uint64_t end;
     uint64_t entry;
     uint64_t segments; /* address of the program headers */
     uint64_t segment_count;
@@ -71,9 +72,9 @@ static void load(const char *path, const char *name, uint64_t base, struct image
     memcpy(mail_post(STUB_INPUT, strlen(path))->payload, path, strlen(path));
     maps_name_file(fd, path, name, 0);
     read_exactly(fd, &header, sizeof(header), 0);
-    if (memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 || header.e_machine != EM_X86_64 ||
+    if (memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 || header.e_machine != ELF_MACHINE ||
         header.e_phnum > SEGMENTS_MAX) {
-        stub_fail("the program or its dynamic linker is no x86-64 ELF file", 0);
+        stub_fail("the program or its dynamic linker is no " ARCHITECTURE " ELF file", 0);
     }
     read_exactly(fd, segments, header.e_phnum * sizeof(segments[0]), header.e_phoff);
     image->base = header.e_type == ET_EXEC ? 0 : base;
@@ -91,11 +92,12 @@ static void load(const char *path, const char *name, uint64_t base, struct image
             if ((segment->p_flags & PF_X) != 0) {
                 image->code_end = image->base + segment->p_vaddr + segment->p_filesz;
             }
+            image->end = MAX(image->end, image->base + segment->p_vaddr + segment->p_memsz);
             map_segment(fd, segment, image->base);
             if ((segment->p_flags & PF_X) != 0 && base == PROGRAM_AT) {
-                processor_trap_cpu_reads(&SHARED->start.program.cpu_reads,
-                                         image->base + segment->p_vaddr, segment->p_filesz,
-                                         segment->p_offset);
+                code_trap_cpu_reads(&SHARED->start.program.cpu_reads,
+                                    image->base + segment->p_vaddr, segment->p_filesz,
+                                    segment->p_offset);
             }
         }
     }
@@ -132,7 +134,7 @@ static uint64_t write_stack(const struct image *program, const struct image *lin
         {AT_EXECFN, (uint64_t)text},
         {AT_PAGESZ, PAGE},
         {AT_CLKTCK, 100},
-        {AT_MINSIGSTKSZ, PAGE},
+        CPU_AUXILIARY,
         {AT_UID, USER},
         {AT_EUID, USER},
         {AT_GID, USER},
@@ -154,16 +156,19 @@ static void adapt_go(const struct image *program)
 {
     const struct stub_program *start = &SHARED->start.program;
     space->program.is_go = true;
-    detours_allow(program->lowest, program->code_end);
+    space->program.code = (const uint8_t *)program->lowest;
+    space->program.code_end = (const uint8_t *)program->code_end;
+    space->program.end = (const uint8_t *)page_up(program->end);
+    detours_allow();
     failpoints_install();
     for (uint32_t i = 0; i < start->point_count; i++) {
-        go_entry_add((uint8_t *)(program->base + start->points[i]), point_code, point_code_end);
+        (void)go_entry_add_point((const uint8_t *)(program->base + start->points[i]));
     }
     if (start->go_key_log != 0) {
-        secrets_intercept((uint8_t *)(program->base + start->go_key_log));
+        go_entry_add_secrets((const uint8_t *)(program->base + start->go_key_log));
     }
     if (start->go_ticks != 0) {
-        processor_replace_ticks((uint8_t *)(program->base + start->go_ticks));
+        processor_replace_ticks((const uint8_t *)(program->base + start->go_ticks));
     }
 }
 

@@ -12,7 +12,7 @@ static long get_names(struct utsname *names)
     static const struct utsname fixed = {.sysname = "Linux",
                                          .release = "6.1.0",
                                          .version = "#1",
-                                         .machine = "x86_64",
+                                         .machine = UNAME_MACHINE,
                                          .domainname = "(none)"};
     memcpy(names, &fixed, sizeof(fixed));
     memcpy(names->nodename, SHARED->start.host_name, sizeof(SHARED->start.host_name));

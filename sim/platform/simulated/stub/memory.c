@@ -8,9 +8,8 @@
 
 #define HUGE_PAGE   (UINT64_C(2) << 20)
 #define LARGE_BYTES (UINT64_C(1) << 40) /* a longer mapping lies after LARGE_AT */
-#define LINUX_END   (UINT64_C(1) << 47) /* of the addresses that a program has on Linux */
 #define STACK_MAX   (UINT64_C(1) << 30)
-#define LOW_AT      0x40000000 /* for MAP_32BIT */
+#define LOW_AT      0x40000000 /* for MAP_LOW */
 #define ANONYMOUS   (MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE)
 #define COLLAPSE    25 /* MADV_COLLAPSE, since Linux 6.1 */
 
@@ -57,19 +56,6 @@ void memory_clear(void)
     result = result != 0 ? result : REAL(munmap, STUB_END, OWN_AT - STUB_END);
     if (result != 0) {
         stub_fail("the memory of the program cannot be unmapped", result);
-    }
-}
-
-void memory_patch(uint8_t *code, const void *bytes, size_t len)
-{
-    uint64_t page = (uint64_t)code & ~(uint64_t)(PAGE - 1);
-    long result = REAL(mprotect, page, (uint64_t)code + len - page, PROT_READ | PROT_WRITE);
-    if (result == 0) {
-        memcpy(code, bytes, len);
-        result = REAL(mprotect, page, (uint64_t)code + len - page, PROT_READ | PROT_EXEC);
-    }
-    if (result != 0) {
-        stub_fail("the kernel refuses a change of the program's instructions", result);
     }
 }
 
@@ -141,7 +127,7 @@ static bool is_accounted(int prot, int flags)
 /* Returns the address of a mapping that is not fixed; 0 if there is no room for it. */
 static uint64_t choose_address(uint64_t hint, uint64_t len, int prot, int flags)
 {
-    if ((flags & MAP_32BIT) != 0) {
+    if ((flags & MAP_LOW) != 0) {
         uint64_t at = LOW_AT + space->program.low_bytes;
         space->program.low_bytes += page_up(len);
         if (!is_programs(at, len) || !reserve(at, len)) {

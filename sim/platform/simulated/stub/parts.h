@@ -5,76 +5,56 @@
 
 #include "stub.h"
 
-/* entry.S, whose `_start` calls `boot` with the stack that the kernel has written. */
+/* boot.c: gets the stack that the kernel has written. */
 _Noreturn void boot(const long *stack);
-_Noreturn void enter_thread(const void *registers, const void *vectors, uint32_t components);
-void gate_return(void); /* the instruction after the `syscall` of `gate` */
-void handler_return(void);
-/* Takes the place of `syscall`, with the address of the next instruction in rcx. It saves the
- * registers on the stack that ends at `trap_stack_end`, and passes them to `trap_entered`. */
-void enter_stub(void);
-extern uint8_t *trap_stack_end;
-_Noreturn void trap_entered(const void *registers);
 
 /* From the linker: where the variables with initial values end, and where all do. */
 extern uint8_t data_end[] __asm__("_edata"), variables_end[] __asm__("_end");
-
-/* guest_code.S: instructions that are copied into the program's memory. */
-extern const uint8_t vdso_code[], vdso_gettimeofday[], vdso_code_end[];
-extern const uint8_t point_code[], point_code_end[];
-extern const uint8_t secret_code[], secret_code_end[];
-extern const uint8_t ticks_code[], ticks_code_end[];
-extern const uint8_t shortcut_code[], shortcut_code_end[];
 
 /* loader.c: loads the program, and sets where its first thread starts. Returns the size of the
  * program up to the end of its instructions. */
 uint64_t loader_load(uint64_t *entry, uint64_t *stack);
 
-/* detours.c */
-struct detour {
-    uint8_t code[128];
-    size_t len;
+/* code.c: the only way to write instructions into the program's memory. Its file does not change.
+ */
+#define CODE_PIECE_MAX 64
+struct code_piece {
+    const uint8_t *at;
+    size_t len; /* may be 0 */
+    uint8_t bytes[CODE_PIECE_MAX];
 };
-/* Allows detours in the program, which lies between these addresses. */
-void detours_allow(uint64_t from, uint64_t to);
-bool detour_reaches(const uint8_t *code);
-bool detour_contains(const uint8_t *code);
-/* Returns false if there is no room for another detour. */
-bool detour_begin(struct detour *detour);
-void detour_add(struct detour *detour, const void *code, size_t len);
-/* Adds an instruction that ends with the distance to `target`, in four bytes. */
-void detour_add_relative(struct detour *detour, const char *opcode, const uint8_t *target);
-/* Writes the jump to the detour over five bytes of the program. */
-void detour_install(const struct detour *detour, uint8_t *at);
+void code_write(const void *at, const void *bytes, size_t len);
+/* Writes `count` pieces into a range of instructions. `make` fills in each. */
+void code_write_pieces(const uint8_t *from, const uint8_t *to, size_t count,
+                       void (*make)(size_t index, struct code_piece *piece));
+/* Makes these instructions fault in a mapping of code, which begins at `offset` of its file. */
+void code_trap_cpu_reads(const struct stub_cpu_reads *cpu_reads, uint64_t at, uint64_t len,
+                         uint64_t offset);
 
 /* failpoints.c */
 /* To be called before any other detour is made. */
 void failpoints_install(void);
-/* Called at a privileged instruction. Returns only if that does not belong to a failpoint. */
-void failpoints_trap(void);
 void failpoints_release(int64_t number);
 
-/* go_entries.c */
-/* Has the function run this code first, unless its prologue is unknown. */
-void go_entry_add(uint8_t *entry, const uint8_t *code, const uint8_t *code_end);
-/* True if the function gets its arguments on the stack, as before Go 1.17. */
-bool go_entry_has_stack_abi(const uint8_t *entry);
-
 /* tls_secrets.c */
-void secrets_intercept(uint8_t *entry);
-/* Returns false if the call of the current thread does not come from that detour. */
-bool secrets_take_call(void);
+#define SECRET_FIELDS 3
+struct secret_field {
+    register_word address;
+    register_word len;
+};
+/* Sends a label, a client's random and a secret to the supervisor. */
+void secrets_post(const struct secret_field fields[SECRET_FIELDS]);
+/* Likewise, if these are the words of the function's arguments. */
+void secrets_post_arguments(const register_word *words);
 
-/* fast_syscalls.c: `after` follows the `syscall` that has just trapped. */
-void shortcut_add(uint8_t *after, long number);
 /* vdso.c */
 void vdso_install(void);
+/* Returns where the program sees an instruction of vdso_code. */
+uint64_t vdso_address(const uint8_t *code);
 /* filter.c */
 void filter_install(void);
 
 /* memory.c */
-/* Overwrites instructions of the program, in memory only. */
-void memory_patch(uint8_t *code, const void *bytes, size_t len);
 /* Maps zeroed, writable pages at this address. */
 void *memory_at(uint64_t at, uint64_t len);
 /* Makes the memory that memory_own will return common to all real processes. */
@@ -97,18 +77,6 @@ long memory_call(long number, const long *args);
 long segments_call(long number, const long *args);
 long copies_call(long number, const long *args);
 long notices_call(long number, const long *args);
-
-/* processor.c */
-void processor_hide(void);
-void processor_replace_ticks(uint8_t *function);
-void processor_end_traps(void);
-/* Makes these instructions fault in a mapping of code, which begins at `offset` of its file. */
-void processor_trap_cpu_reads(const struct stub_cpu_reads *cpu_reads, uint64_t at, uint64_t len,
-                              uint64_t offset);
-/* Carries out such an instruction; returns false if the thread is at another one. */
-bool processor_emulate_patched(void);
-/* Carries out the instruction at which the thread has faulted, if it is one that is hidden. */
-bool processor_emulate(void);
 
 /* arguments.c */
 bool arguments_are_valid(long number, const long *args);

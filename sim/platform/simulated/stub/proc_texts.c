@@ -9,12 +9,6 @@
 #define TICK_NS    (10 * MS_NS)
 #define WRITE(...) text_format(out, PROC_TEXT_MAX, __VA_ARGS__)
 
-#define CORE(n)                                                                                \
-    "processor\t: " #n                                                                         \
-    "\nvendor_id\t: AuthenticAMD\nmodel name\t: simulated\ncpu MHz\t\t: 2000.000\n"            \
-    "physical id\t: 0\ncore id\t\t: " #n "\ncpu cores\t: 2\n"                                  \
-    "flags\t\t: fpu tsc cx8 cmov mmx fxsr sse sse2 lm pni pclmulqdq ssse3 cx16 sse4_1 sse4_2 " \
-    "popcnt aes\n\n"
 #define MEMORY                                                                                     \
     "MemTotal: 8388608 kB\nMemFree: 4194304 kB\nMemAvailable: 4194304 kB\nBuffers: 0 kB\nCached: " \
     "0 kB\n"                                                                                       \
@@ -224,7 +218,7 @@ const struct proc_entry proc_entries[] = {
     {"stat", true, S_IFREG, NULL, write_stat, false},
     {"statm", true, S_IFREG, "65536 8192 0 0 0 0 0\n", NULL, false},
     {"status", true, S_IFREG, NULL, write_status, false},
-    {"cpuinfo", false, S_IFREG, CORE(0) CORE(1), NULL, false},
+    {"cpuinfo", false, S_IFREG, CPUINFO(0) CPUINFO(1), NULL, false},
     {"loadavg", false, S_IFREG, "0.00 0.00 0.00 1/1 100\n", NULL, false},
     {"meminfo", false, S_IFREG, MEMORY, NULL, false},
     {"mounts", false, S_IFREG, NULL, write_mounts, false},

@@ -22,21 +22,23 @@ struct space {
     uint32_t futex; /* 0: the entry is free; see address_spaces.c */
     uint32_t users; /* processes; more than one only between vfork and exec */
     struct stub_running running;
-    uint64_t loaded_fs;
+    uint64_t thread_pointer; /* that the CPU has at present, where writing it is slow */
     /* The rest is zero before a program is loaded. */
     struct space_program {
         bool is_go;
         uint64_t heap_bytes;  /* after HEAP_AT */
         uint64_t maps_bytes;  /* after MAPS_AT */
-        uint64_t low_bytes;   /* that MAP_32BIT has taken */
+        uint64_t low_bytes;   /* that MAP_LOW has taken */
         uint64_t stack_bytes; /* of the first thread; 0: STACK_BYTES */
         uint64_t huge_at;     /* the first contiguous part of Go's heap */
         uint64_t huge_end;
-        uint8_t *next_detour; /* NULL: the program gets no detours */
-        uint8_t *code;
-        uint8_t *code_end;
-        int barriers;       /* the commands of membarrier for which it has registered */
-        bool has_stack_abi; /* of Go before 1.17 */
+        /* Of a Go program: its first address, and where its instructions and its data end. */
+        const uint8_t *code;
+        const uint8_t *code_end;
+        const uint8_t *end;
+        const uint8_t *next_detour; /* NULL: the program gets no detours */
+        int barriers;               /* the commands of membarrier for which it has registered */
+        bool has_stack_abi;         /* Go passes arguments on the stack, as its early versions do */
         bool has_replaced_ticks;
         bool have_traps_ended;
     } program;

@@ -56,7 +56,7 @@ static bool is_optional(long number)
 
 static void remember(enum stub_refusal_kind kind, const char *format, long value)
 {
-    struct stub_refusal new = {.kind = kind, .call = (int32_t)current->registers[REG_RAX]};
+    struct stub_refusal new = {.kind = kind, .call = (int32_t)current->registers[REG_NUMBER]};
     size_t alike = 0;
     text_format(new.variant, sizeof(new.variant), format, value);
     for (size_t i = 0; i < SHARED->refusal_count; i++) {

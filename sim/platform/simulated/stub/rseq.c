@@ -56,8 +56,8 @@ static bool abort_section(struct rseq_area *area)
         ((const uint32_t *)section->abort)[-1] != current->rseq.signature) {
         return false;
     }
-    if ((uint64_t)current->registers[REG_RIP] - section->start < section->len) {
-        current->registers[REG_RIP] = (greg_t)section->abort;
+    if ((uint64_t)current->registers[REG_PC] - section->start < section->len) {
+        current->registers[REG_PC] = (register_word)section->abort;
     }
     area->section = NULL;
     return true;

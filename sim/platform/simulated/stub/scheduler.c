@@ -179,6 +179,6 @@ _Noreturn void schedule(bool preempt)
         if (busy_is_slowed()) { /* so that a loop which only reads the clock is slowed, too */
             SHARED->slice_end_ns = MIN(SHARED->slice_end_ns, SHARED->clock_ns + CALL_NS);
         }
-        trap_resume(current);
+        context_resume(current);
     }
 }

@@ -24,7 +24,7 @@ struct copy {
 /* Returns false if a descriptor is not open in the right way. */
 static bool read_arguments(const long *a, struct copy *copy)
 {
-    if (current->registers[REG_RAX] == SYS_sendfile) {
+    if (current->registers[REG_NUMBER] == SYS_sendfile) {
         *copy = (struct copy){file_of(a[1]), file_of(a[0]), (void *)a[2], NULL, (size_t)a[3], true};
     } else {
         *copy = (struct copy){file_of(a[0]), file_of(a[2]), (void *)a[1],

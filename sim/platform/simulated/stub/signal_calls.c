@@ -1,7 +1,6 @@
 /* The system calls that send, block and await signals, and set their handlers. */
 #include "thread.h"
 
-#define SIGNAL_STACK_MIN 2048
 /* The numbers are SA_RESTORER and SA_EXPOSE_TAGBITS. */
 #define ACTION_FLAGS                                                                   \
     (SA_NOCLDSTOP | SA_NOCLDWAIT | SA_SIGINFO | SA_ONSTACK | SA_RESTART | SA_NODEFER | \
@@ -55,7 +54,7 @@ static long set_signal_stack(const stack_t *stack, stack_t *old)
         stack != NULL ? (stack->ss_flags & AUTODISARM) != 0 : current->disarms_signal_stack;
     if (stack != NULL) {
         bool disable = (stack->ss_flags & SS_DISABLE) != 0;
-        if ((uint64_t)current->registers[REG_RSP] - start < size) {
+        if ((uint64_t)current->registers[REG_SP] - start < size) {
             return -EPERM;
         }
         if ((stack->ss_flags & ~AUTODISARM) > SS_DISABLE) {

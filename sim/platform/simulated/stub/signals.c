@@ -2,8 +2,6 @@
  * instruction that real time has chosen. */
 #include "thread.h"
 
-#define RED_ZONE       128
-#define DIRECTION_FLAG 0x400
 /* Signals that by default do nothing, and those that stop the process. */
 #define HARMLESS \
     (SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGURG) | SIGNAL_BIT(SIGWINCH) | SIGNAL_BIT(SIGCONT))
@@ -14,17 +12,6 @@
 
 #define HANDLER_DEFAULT 0
 #define HANDLER_IGNORE  1
-
-/* What Linux puts on the stack of a handler. From `flags` on it is a ucontext_t. */
-struct frame {
-    uint64_t restorer;
-    uint64_t flags;
-    uint64_t link;
-    stack_t stack;
-    mcontext_t machine;
-    uint64_t blocked;
-    siginfo_t info;
-};
 
 static volatile bool are_faults_fatal;
 
@@ -183,7 +170,7 @@ void signal_describe(siginfo_t *info, int signal, struct origin origin)
 
 static bool is_on_signal_stack(void)
 {
-    return (uint64_t)current->registers[REG_RSP] - current->signal_stack <
+    return (uint64_t)current->registers[REG_SP] - current->signal_stack <
            current->signal_stack_size;
 }
 
@@ -197,60 +184,52 @@ void signal_get_stack(stack_t *stack)
                                                        : 0;
 }
 
-/* Returns the frame; NULL if there is no handler, so that the process has ended or stopped. */
-static struct frame *enter_handler(int signal, struct origin origin)
+/* Returns false if there is no handler, so that the process has ended or stopped. `address` is that
+ * of a fault. */
+static bool enter_handler(int signal, struct origin origin, void *address)
 {
     struct action *action = &current->process->heritage.actions[signal];
-    greg_t *registers = current->registers;
+    struct frame_fields fields;
     if (action->handler <= HANDLER_IGNORE || (current->blocked & SIGNAL_BIT(signal)) != 0) {
         act_by_default(current->process, signal);
-        return NULL;
+        return false;
     }
     if (!rseq_interrupt()) {
-        return NULL;
+        return false;
     }
-    uint64_t top = (uint64_t)registers[REG_RSP] - RED_ZONE;
+    uint64_t top = (uint64_t)current->registers[REG_SP] - RED_ZONE;
     if ((action->flags & SA_ONSTACK) && current->signal_stack_size > 0 && !is_on_signal_stack()) {
         top = current->signal_stack + current->signal_stack_size;
     }
-    uint64_t vectors = (top - XSAVE_BYTES) & ~UINT64_C(63);
-    struct frame *frame = (struct frame *)(((vectors - sizeof(*frame)) & ~UINT64_C(15)) - 8);
+    memset(&fields, 0, sizeof(fields)); /* also the padding, which the program can read */
+    signal_get_stack(&fields.stack);
+    fields.blocked = current->has_blocked_before ? current->blocked_before : current->blocked;
+    signal_describe(&fields.info, signal, origin);
+    if (address != NULL) {
+        fields.info.si_addr = fields.fault_address = address;
+    }
     signal_set_faults_fatal(true);
-    memset(frame, 0, sizeof(*frame));
-    frame->machine.fpregs = memcpy((void *)vectors, current->vectors, XSAVE_BYTES);
+    frame_enter(top, action, &fields);
     signal_set_faults_fatal(false);
-    memcpy(frame->machine.gregs, registers, sizeof(current->registers));
-    signal_get_stack(&frame->stack);
     if (current->disarms_signal_stack) {
         current->signal_stack = current->signal_stack_size = 0;
     }
-    frame->restorer = action->restorer;
-    frame->blocked = current->has_blocked_before ? current->blocked_before : current->blocked;
-    signal_describe(&frame->info, signal, origin);
-    registers[REG_RSP] = (greg_t)frame;
-    registers[REG_RIP] = (greg_t)action->handler;
-    registers[REG_RDI] = signal;
-    registers[REG_RSI] = (greg_t)&frame->info;
-    registers[REG_RDX] = (greg_t)&frame->flags;
-    registers[REG_RAX] = 0;
-    registers[REG_EFL] &= ~DIRECTION_FLAG;
     current->blocked |= action->blocked | ((action->flags & SA_NODEFER) ? 0 : SIGNAL_BIT(signal));
     if ((action->flags & SA_RESETHAND) != 0) {
         action->handler = HANDLER_DEFAULT;
     }
     hash_add((uint64_t)signal);
-    return frame;
+    return true;
 }
 
 long signal_return(void)
 {
-    const struct frame *frame = (const struct frame *)(current->registers[REG_RSP] - 8);
-    memcpy(current->vectors, frame->machine.fpregs, XSAVE_BYTES);
-    memcpy(current->registers, frame->machine.gregs, sizeof(current->registers));
-    current->blocked = frame->blocked & ~UNBLOCKABLE;
-    if ((frame->stack.ss_flags & AUTODISARM) != 0) {
-        current->signal_stack = (uint64_t)frame->stack.ss_sp;
-        current->signal_stack_size = frame->stack.ss_size;
+    struct frame_fields fields;
+    frame_leave(&fields);
+    current->blocked = fields.blocked & ~UNBLOCKABLE;
+    if ((fields.stack.ss_flags & AUTODISARM) != 0) {
+        current->signal_stack = (uint64_t)fields.stack.ss_sp;
+        current->signal_stack_size = fields.stack.ss_size;
         current->disarms_signal_stack = true;
     }
     return 0;
@@ -288,7 +267,7 @@ int signal_next(void)
 void signal_deliver(void)
 {
     int signal = signal_next();
-    bool is_handled = signal != 0 && enter_handler(signal, signal_take(signal)) != NULL;
+    bool is_handled = signal != 0 && enter_handler(signal, signal_take(signal), NULL);
     if (!is_handled && current->has_blocked_before) {
         current->blocked = current->blocked_before;
     }
@@ -298,10 +277,7 @@ void signal_deliver(void)
 void signal_fault(int signal, int code, void *address)
 {
     SHARED->clock_ns += CALL_NS;
-    struct frame *frame = enter_handler(signal, (struct origin){.code = code});
-    if (frame != NULL) {
-        frame->info.si_addr = address;
-    }
+    (void)enter_handler(signal, (struct origin){.code = code}, address);
 }
 
 void signal_set_faults_fatal(bool are_fatal)

@@ -410,7 +410,7 @@ long sockets_call(long number, const long *args)
     if (number == SYS_socketpair) {
         return open_pair((int)args[0], (int)args[1], (int)args[2], (int *)args[3]);
     }
-    if ((number < SYS_connect || number > SYS_getsockopt) && number != SYS_accept4 &&
+    if ((number < FIRST_SOCKET_CALL || number > LAST_SOCKET_CALL) && number != SYS_accept4 &&
         number != SYS_sendmmsg && number != SYS_recvmmsg) {
         return CALL_UNKNOWN;
     }

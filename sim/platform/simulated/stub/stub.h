@@ -13,6 +13,7 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
+#include "arch.h"
 #include "layout.h"
 #include "stub/protocol.h"
 
@@ -33,7 +34,7 @@ static inline uint64_t page_up(uint64_t n)
     return (n + PAGE - 1) & ~(uint64_t)(PAGE - 1);
 }
 
-/* text.c: what a C library would provide ------------------------------------------------------- */
+/* What a C library would provide: text.c, and the first three in the architecture's bytes.c ---- */
 
 void *memcpy(void *restrict to, const void *restrict from, size_t len);
 void *memmove(void *to, const void *from, size_t len);

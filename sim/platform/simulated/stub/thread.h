@@ -5,15 +5,11 @@
 
 #include <signal.h>
 #include <time.h>
-#include <ucontext.h>
 
 #include "base/duration.h"
 #include "process.h"
 
 #define THREADS_MAX 1024
-#define REGISTERS   (REG_EFL + 1)
-#define XSAVE_BYTES 2688 /* for x87, SSE, AVX and AVX-512 */
-#define TRAP_FLAG   0x100
 
 enum thread_state {
     THREAD_FREE,
@@ -81,9 +77,9 @@ struct thread {
     uint64_t signal_stack;
     uint64_t signal_stack_size; /* 0: it has none */
     bool disarms_signal_stack;  /* SS_AUTODISARM */
-    uint64_t fs;
-    greg_t registers[REGISTERS];
-    _Alignas(64) uint8_t vectors[XSAVE_BYTES];
+    uint64_t thread_pointer;
+    register_word registers[REGISTERS];
+    _Alignas(64) uint8_t vectors[VECTOR_BYTES];
 };
 
 /* threads.c */
@@ -253,10 +249,12 @@ void clocks_follow_wall(int64_t jump_ns);
 long clocks_call(long number, const long *args);
 
 /* traps.c */
-void traps_install(bool has_fsgsbase);
+extern uint8_t *trap_stack_end;
+void traps_install(void);
 /* Starts the timer of cycle_tick, which a new real process does not inherit. */
 void traps_start_ticks(void);
-_Noreturn void trap_resume(struct thread *thread);
+/* Carries out the system call that the registers of `current` describe. */
+_Noreturn void trap_call(void);
 
 /* cycles.c */
 /* The handler of the timer that looks for threads without calls. */

@@ -1,5 +1,4 @@
 /* Creates and ends threads. */
-#include <asm/prctl.h>
 #include <linux/membarrier.h>
 #include <linux/sched.h>
 #include <sched.h>
@@ -56,10 +55,10 @@ struct thread *thread_copy(struct process *process, long stack)
     struct thread *thread = thread_new(process);
     memcpy(thread->registers, current->registers, sizeof(thread->registers));
     memcpy(thread->vectors, current->vectors, sizeof(thread->vectors));
-    thread->registers[REG_RAX] = 0;
-    thread->registers[REG_RSP] = stack != 0 ? stack : current->registers[REG_RSP];
+    thread->registers[REG_RESULT] = 0;
+    thread->registers[REG_SP] = stack != 0 ? stack : current->registers[REG_SP];
     thread->blocked = current->blocked;
-    thread->fs = current->fs;
+    thread->thread_pointer = current->thread_pointer;
     thread->barred_cores = current->barred_cores;
     thread->priority = current->priority;
     memcpy(thread->name, current->name, sizeof(thread->name));
@@ -141,7 +140,7 @@ static long clone_thread(long flags, long stack, uint32_t *parent_id, uint32_t *
         return -EAGAIN;
     }
     struct thread *thread = thread_copy(current->process, stack);
-    thread->fs = (flags & CLONE_SETTLS) != 0 ? (uint64_t)tls : current->fs;
+    thread->thread_pointer = (flags & CLONE_SETTLS) != 0 ? (uint64_t)tls : current->thread_pointer;
     thread->clear_id = (flags & CLONE_CHILD_CLEARTID) != 0 ? child_id : NULL;
     if ((flags & CLONE_PARENT_SETTID) != 0) {
         *parent_id = thread->id;
@@ -198,28 +197,6 @@ static long yield(void)
     wait_limit(US_NS << MIN(current->yields, 8));
     current->yields += !current->again;
     return wait_until_limit(0);
-}
-
-static long set_segment(long which, long address)
-{
-    if (which == ARCH_GET_FS || which == ARCH_GET_GS) {
-        *(uint64_t *)address = which == ARCH_GET_FS ? current->fs : 0;
-        return 0;
-    }
-    if (which == ARCH_GET_CPUID || which == ARCH_SET_CPUID) {
-        return which == ARCH_GET_CPUID ? 1 : -ENODEV;
-    }
-    if (which == ARCH_SET_GS) {
-        call_missing("for the register gs");
-    }
-    if (which != ARCH_SET_FS) {
-        return -EINVAL;
-    }
-    if ((uint64_t)address >= OWN_AT) {
-        return -EPERM;
-    }
-    current->fs = (uint64_t)address;
-    return 0;
 }
 
 static bool is_real_time(long policy)
@@ -370,15 +347,14 @@ long threads_call(long number, const long *args)
     }
     switch (number) {
     case SYS_clone:
-        return clone_thread((uint32_t)args[0], args[1], (uint32_t *)args[2], (uint32_t *)args[3],
-                            args[4]);
+        return clone_thread((uint32_t)args[0], args[1], (uint32_t *)args[2],
+                            (uint32_t *)args[CLONE_CHILD_ID_AT], args[CLONE_TLS_AT]);
     case SYS_clone3: return clone_with_arguments((void *)args[0], (size_t)args[1]);
     case SYS_rseq:
         return rseq_register((void *)args[0], (uint32_t)args[1], (int)args[2], (uint32_t)args[3]);
     case SYS_exit: return exit_thread(args[0]);
     case SYS_gettid: return current->id;
     case SYS_set_tid_address: current->clear_id = (uint32_t *)args[0]; return current->id;
-    case SYS_arch_prctl: return set_segment(args[0], args[1]);
     case SYS_sched_yield: return yield();
     case SYS_getcpu: return get_core((uint32_t *)args[0], (uint32_t *)args[1]);
     case SYS_membarrier: return order_memory((int)args[0], (int)args[1]);

@@ -1,5 +1,4 @@
-/* The real signals and the jump by which a thread enters the stub, and the way back. */
-#include <asm/prctl.h>
+/* The real signals by which a thread enters the stub, and the start of a system call. */
 #include <linux/audit.h>
 #include <sys/time.h>
 
@@ -8,59 +7,18 @@
 #include "thread.h"
 
 #define SA_RESTORER 0x04000000
-#define RESUME_FLAG 0x10000
 #define TICK_US     2000 /* of CPU time, between two looks for a thread without calls */
 
-/* Places in the area of `xsave`, as the kernel writes it into a signal frame. */
-#define XSAVE_SIZE_AT   480
-#define XSAVE_IN_USE_AT 512
-#define XSAVE_SSE_END   576
-#define XSAVE_AVX_END   832
-#define COMPONENTS_SSE  0x03
-#define COMPONENTS_AVX  0x07
-#define COMPONENTS_ALL  0xe7
-
-static uint32_t components; /* of COMPONENTS_ALL, those that the processor has */
-static bool can_write_fs;
 uint8_t *trap_stack_end;
 
-static void save(struct thread *thread, const ucontext_t *context)
+_Noreturn void trap_call(void)
 {
-    const uint8_t *vectors = (const uint8_t *)context->uc_mcontext.fpregs;
-    uint64_t in_use = *(const uint64_t *)(vectors + XSAVE_IN_USE_AT) & components;
-    size_t len = in_use <= COMPONENTS_SSE ? XSAVE_SSE_END : XSAVE_AVX_END;
-    if (in_use > COMPONENTS_AVX) {
-        len = MIN(XSAVE_BYTES, *(const uint32_t *)(vectors + XSAVE_SIZE_AT));
-    }
-    memcpy(thread->vectors, vectors, len);
-    *(uint64_t *)(thread->vectors + XSAVE_IN_USE_AT) = in_use;
-    memcpy(thread->registers, context->uc_mcontext.gregs, sizeof(thread->registers));
-    /* Single steps, which come at real times, must leave no trace. */
-    thread->registers[REG_EFL] &= ~(TRAP_FLAG | RESUME_FLAG);
-    cycle_forget();
-}
-
-_Noreturn void trap_resume(struct thread *thread)
-{
-    if (thread->fs != space->loaded_fs && can_write_fs) {
-        __asm__ volatile("wrfsbase %0" : : "r"(thread->fs));
-    } else if (thread->fs != space->loaded_fs) {
-        REAL(arch_prctl, ARCH_SET_FS, thread->fs);
-    }
-    space->loaded_fs = thread->fs;
-    enter_thread(thread->registers, thread->vectors, components);
-}
-
-static _Noreturn void on_call(void)
-{
-    greg_t *registers = current->registers;
-    registers[REG_R11] = registers[REG_EFL];
-    if (registers[REG_RAX] == SYS_SLICE) {
+    if (current->registers[REG_NUMBER] == SYS_SLICE) {
         busy_delay();
         schedule(true);
     }
-    if (secrets_take_call() || call_try_unseen()) {
-        trap_resume(current);
+    if (call_try_unseen()) {
+        context_resume(current);
     }
     SHARED->clock_ns += CALL_NS;
     busy_delay();
@@ -69,31 +27,24 @@ static _Noreturn void on_call(void)
     schedule(false);
 }
 
-_Noreturn void trap_entered(const void *registers)
-{
-    __asm__ volatile("xsave64 %0" : "+m"(current->vectors) : "a"(components), "d"(0));
-    memcpy(current->registers, registers, sizeof(current->registers));
-    on_call();
-}
-
 static _Noreturn void on_trapped_call(const siginfo_t *info)
 {
-    const greg_t *registers = current->registers;
-    if (info->si_arch != AUDIT_ARCH_X86_64) {
+    const register_word *registers = current->registers;
+    if (info->si_arch != AUDIT_MACHINE) {
         stub_fail("the program makes a 32-bit system call", 0);
     }
-    shortcut_add((uint8_t *)registers[REG_RIP], registers[REG_RAX]);
-    on_call();
+    shortcut_add((const uint8_t *)registers[REG_PC], registers[REG_NUMBER]);
+    context_call();
 }
 
 static void on_trap(int signal, siginfo_t *info, void *data)
 {
     ucontext_t *context = data;
-    bool stepped = signal == SIGTRAP && info->si_code == TRAP_TRACE;
+    bool stepped = steps_note_trap(signal, info, context);
     if (stepped && !cycle_step(context)) {
         return;
     }
-    if (is_in_stub((uint64_t)context->uc_mcontext.gregs[REG_RIP])) {
+    if (is_in_stub((uint64_t)context_registers(context)[REG_PC])) {
         if (signal == SIGSYS) {
             stub_fail("the filter has refused a system call of the stub", 0);
         }
@@ -102,9 +53,10 @@ static void on_trap(int signal, siginfo_t *info, void *data)
         }
         schedule(false);
     }
-    save(current, context);
-    if (signal == SIGSEGV && info->si_code == SI_KERNEL) {
-        failpoints_trap();
+    context_save(context, signal);
+    cycle_forget();
+    if (!stepped) {
+        detours_trap(signal, info);
     }
     if (signal == SIGSYS) {
         on_trapped_call(info);
@@ -121,7 +73,7 @@ static void on_trap(int signal, siginfo_t *info, void *data)
         signal_fault(signal, info->si_code, info->si_addr);
     } else {
         if (processor_emulate()) {
-            trap_resume(current);
+            context_resume(current);
         }
         crash_note_fault(signal);
         signal_fault(signal, info->si_code, NULL);
@@ -150,18 +102,15 @@ void traps_start_ticks(void)
     REAL(setitimer, ITIMER_VIRTUAL, &ticks, NULL);
 }
 
-void traps_install(bool has_fsgsbase)
+void traps_install(void)
 {
     static const int traps[] = {SIGSYS, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP};
     /* Unlike the variables, each real process has a stack of its own. */
     uint8_t *stack = memory_at(STUB_END - STUB_STACK_BYTES, STUB_STACK_BYTES);
     const stack_t own = {.ss_sp = stack, .ss_size = STUB_STACK_BYTES};
     const uint64_t none = 0;
-    can_write_fs = has_fsgsbase;
     trap_stack_end = stack + STUB_STACK_BYTES;
     SHARED->entry = (uint64_t)enter_stub;
-    __asm__("xgetbv" : "=a"(components) : "c"(0) : "edx");
-    components &= COMPONENTS_ALL;
     REAL(sigaltstack, &own, NULL);
     for (size_t i = 0; i < sizeof(traps) / sizeof(traps[0]); i++) {
         catch_signal(traps[i], on_trap, SA_NODEFER);

@@ -1,15 +1,12 @@
 /* The vDSO: a shared library of one page, through which the program reads the virtual clock without
  * a trap. */
 #include <elf.h>
-#include <sys/mman.h>
 
 #include "parts.h"
 
-#define GETTIME      "__vdso_clock_gettime"
-#define GETTIMEOFDAY "__vdso_gettimeofday"
-#define VERSION      "LINUX_2.6"
-#define VERSION_HASH 0x3ae75f6
-#define NAMES        "\0" GETTIME "\0" GETTIMEOFDAY "\0" VERSION
+#define GETTIME      VDSO_PREFIX "clock_gettime"
+#define GETTIMEOFDAY VDSO_PREFIX "gettimeofday"
+#define NAMES        "\0" GETTIME "\0" GETTIMEOFDAY "\0" VDSO_VERSION
 
 struct library {
     Elf64_Ehdr header;
@@ -31,7 +28,7 @@ struct library {
 static const struct library library = {
     .header = {.e_ident = {ELFMAG0, ELFMAG1, ELFMAG2, ELFMAG3, ELFCLASS64, ELFDATA2LSB, EV_CURRENT},
                .e_type = ET_DYN,
-               .e_machine = EM_X86_64,
+               .e_machine = ELF_MACHINE,
                .e_version = EV_CURRENT,
                .e_phoff = AT(segments),
                .e_ehsize = sizeof(Elf64_Ehdr),
@@ -52,7 +49,7 @@ static const struct library library = {
                 {1, FUNCTION, 0, 1, AT(code), 1},
                 {1 + sizeof(GETTIME), FUNCTION, 0, 1, AT(code), 1}},
     .hash = {1, 3, 1, 0, 2, 0}, /* one bucket with a chain of both symbols */
-    .version = {VER_DEF_CURRENT, 0, 2, 1, VERSION_HASH, sizeof(Elf64_Verdef), 0},
+    .version = {VER_DEF_CURRENT, 0, 2, 1, VDSO_VERSION_HASH, sizeof(Elf64_Verdef), 0},
     .version_name = {1 + sizeof(GETTIME) + sizeof(GETTIMEOFDAY), 0},
     .symbol_versions = {0, 2, 2},
     .names = NAMES,
@@ -60,8 +57,14 @@ static const struct library library = {
 
 void vdso_install(void)
 {
-    struct library *copy = memcpy(memory_at(VDSO_AT, PAGE), &library, sizeof(library));
-    memcpy(copy->code, vdso_code, (size_t)(vdso_code_end - vdso_code));
-    copy->symbols[2].st_value += (uint64_t)(vdso_gettimeofday - vdso_code);
-    REAL(mprotect, VDSO_AT, PAGE, PROT_READ | PROT_EXEC);
+    struct library copy;
+    memcpy(&copy, &library, sizeof(library));
+    memcpy(copy.code, vdso_code, (size_t)(vdso_code_end - vdso_code));
+    copy.symbols[2].st_value += (uint64_t)(vdso_gettimeofday - vdso_code);
+    code_write(memory_at(VDSO_AT, PAGE), &copy, sizeof(copy));
+}
+
+uint64_t vdso_address(const uint8_t *code)
+{
+    return VDSO_AT + AT(code) + (uint64_t)(code - vdso_code);
 }

@@ -9,7 +9,7 @@
 enum stub_patch_kind {
     STUB_PATCH_CHECK,   /* a check of the stack goes through a counter */
     STUB_PATCH_CALL,    /* a call does */
-    STUB_PATCH_EXCHANGE /* a `cmpxchg` always fails */
+    STUB_PATCH_EXCHANGE /* a compare-and-swap always fails */
 };
 
 /* symbols/go_code.h explains the addresses. */

@@ -163,6 +163,7 @@ struct stub_crash {
     struct stub_running running;
     uint64_t place;       /* of the instruction */
     bool is_fault;        /* false: the process has sent the signal to itself */
+    uint64_t link;        /* the return address, if a register holds it; otherwise 0 */
     uint64_t stack[1024]; /* the words from the stack pointer on */
     char maps[128 << 10]; /* the text of /proc/self/maps */
 };
@@ -193,7 +194,7 @@ struct stub_start {
     uint64_t bytes_key;
     uint64_t boot_key; /* for the ID of the host's present boot */
     bool has_xfs;      /* false: the disk has ext4 */
-    bool real_cpuid;   /* true: `cpuid` is not trapped, as on a processor that cannot do that */
+    bool real_cpuid;   /* true: acts as on a machine that cannot trap reads of the CPU */
 };
 
 /* What the supervisor asks of a real process that is parked at a checkpoint (stub/checkpoint.c). */

@@ -1,5 +1,14 @@
 /* Runs code of ours at the entry of a Go function, by a detour around its first instructions. */
-#include "parts.h"
+#include "impl.h"
+
+/* The words that `secret_code` has pushed, and the return address of the function. */
+enum {
+    PUSHED_R11,
+    PUSHED_RCX,
+    PUSHED_RAX,
+    RETURN_ADDRESS,
+    STACK_ARGUMENTS
+};
 
 /* The first instructions that Go's compilers write, all part of the check of the stack's size. */
 static const struct prologue {
@@ -24,26 +33,22 @@ static const struct prologue *find_prologue(const uint8_t *entry)
     return NULL;
 }
 
-bool go_entry_has_stack_abi(const uint8_t *entry)
-{
-    const struct prologue *prologue = detour_reaches(entry) ? find_prologue(entry) : NULL;
-    return prologue != NULL && prologue->has_stack_abi;
-}
-
-void go_entry_add(uint8_t *entry, const uint8_t *code, const uint8_t *code_end)
+/* Has the function run this code first. Returns false if its prologue is unknown. */
+static bool add(const uint8_t *entry, const uint8_t *code, const uint8_t *code_end)
 {
     const struct prologue *prologue = detour_reaches(entry) ? find_prologue(entry) : NULL;
     struct detour detour;
     if (prologue == NULL || !detour_begin(&detour)) {
-        return;
+        return false;
     }
+    space->program.has_stack_abi = prologue->has_stack_abi;
     const uint8_t *rest = entry + prologue->len;
     detour_add(&detour, code, (size_t)(code_end - code));
     detour_add(&detour, entry, prologue->len);
     if (prologue->then_jumps) {
         bool is_short = rest[0] == 0x76;
         if (!is_short && (rest[0] != 0x0f || rest[1] != 0x86)) {
-            return;
+            return false;
         }
         int32_t distance = is_short ? (int32_t)(int8_t)rest[1] : *(const int32_t *)(rest + 2);
         rest += is_short ? 2 : 6;
@@ -51,4 +56,31 @@ void go_entry_add(uint8_t *entry, const uint8_t *code, const uint8_t *code_end)
     }
     detour_add_relative(&detour, "\xe9", rest);
     detour_install(&detour, entry);
+    return true;
+}
+
+bool go_entry_add_point(const uint8_t *entry)
+{
+    return add(entry, point_code, point_code_end);
+}
+
+void go_entry_add_secrets(const uint8_t *entry)
+{
+    (void)add(entry, secret_code, secret_code_end);
+}
+
+bool go_entry_take_secrets(void)
+{
+    const greg_t *r = current->registers;
+    if (r[REG_RAX] != SYS_SECRET || !detour_contains((const uint8_t *)r[REG_RIP])) {
+        return false;
+    }
+    const greg_t *stack = (const greg_t *)r[REG_RSP];
+    if (space->program.has_stack_abi) {
+        secrets_post_arguments(stack + STACK_ARGUMENTS);
+    } else {
+        secrets_post((const struct secret_field[]){
+            {r[REG_RBX], stack[PUSHED_RCX]}, {r[REG_RDI], r[REG_RSI]}, {r[REG_R9], r[REG_R10]}});
+    }
+    return true;
 }

@@ -80,7 +80,7 @@ enter_stub:
     push %r9
     push %r8
     mov %rsp, %rdi
-    call trap_entered
+    call context_entered
 
     .lcomm next_instruction, 8
 

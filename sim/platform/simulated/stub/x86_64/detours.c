@@ -1,18 +1,22 @@
 /* Detours: instructions of the program are replaced, in memory only, by a jump to code of ours.
  * That code lies just below the program, so that a jump of five bytes reaches it. */
-#include <sys/mman.h>
-
-#include "parts.h"
-#include "process.h"
+#include "impl.h"
 
 #define AREA_BYTES (2 * PAGE)
 #define JUMP_BYTES 5
 
-void detours_allow(uint64_t from, uint64_t to)
+void detours_allow(void)
 {
-    space->program.code = (uint8_t *)from;
-    space->program.code_end = (uint8_t *)MIN(to, from + INT32_MAX / 2);
-    space->program.next_detour = memory_at(from - AREA_BYTES, AREA_BYTES);
+    struct space_program *program = &space->program;
+    program->code_end = MIN(program->code_end, program->code + INT32_MAX / 2);
+    program->next_detour = memory_at((uint64_t)program->code - AREA_BYTES, AREA_BYTES);
+}
+
+void detours_trap(int signal, const siginfo_t *info)
+{
+    if (signal == SIGSEGV && info->si_code == SI_KERNEL) {
+        holds_trap();
+    }
 }
 
 bool detour_reaches(const uint8_t *code)
@@ -46,12 +50,12 @@ void detour_add_relative(struct detour *detour, const char *opcode, const uint8_
     detour_add(detour, &distance, sizeof(distance));
 }
 
-void detour_install(const struct detour *detour, uint8_t *at)
+void detour_install(const struct detour *detour, const uint8_t *at)
 {
-    uint8_t *next = space->program.next_detour;
+    const uint8_t *next = space->program.next_detour;
     uint8_t jump[JUMP_BYTES] = {0xe9};
     *(int32_t *)(jump + 1) = (int32_t)(next - (at + JUMP_BYTES));
-    memory_patch(next, detour->code, detour->len);
-    memory_patch(at, jump, sizeof(jump));
+    code_write(next, detour->code, detour->len);
+    code_write(at, jump, sizeof(jump));
     space->program.next_detour += detour->len;
 }

@@ -75,9 +75,7 @@ vdso_gettimeofday:
     ret
 vdso_code_end:
 
-/* A point: the entry of a Go function counts as a read of the clock. A loop through one takes time,
- * and its thread can lose the processor there, so seeds vary the order of goroutines at channels.
- * At an entry, r12 and the flags are free. */
+/* A preemption point. At the entry of a Go function, r12 and the flags are free. */
 point_code:
     read_clock %r12
 point_code_end:

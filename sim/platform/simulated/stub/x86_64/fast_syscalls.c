@@ -4,10 +4,9 @@
  * When a `syscall` has trapped and the instruction before it is one of the known ones, that is
  * replaced by a jump to a copy of it, which `shortcut_code` follows. The `syscall` itself stays,
  * for calls that are repeated after a signal. */
-#include "parts.h"
+#include "impl.h"
 
-#define SYSCALL_BYTES 2
-#define MOVE_TO_EAX   0xb8
+#define MOVE_TO_EAX 0xb8
 
 /* Returns the length of the instructions before the `syscall`, if they are known; otherwise 0. */
 static size_t known_before(const uint8_t *call, long number)
@@ -25,9 +24,9 @@ static size_t known_before(const uint8_t *call, long number)
                : 0;
 }
 
-void shortcut_add(uint8_t *after, long number)
+void shortcut_add(const uint8_t *after, long number)
 {
-    uint8_t *call = after - SYSCALL_BYTES;
+    const uint8_t *call = after - SYSCALL_BYTES;
     bool is_syscall = detour_reaches(call) && call[0] == 0x0f && call[1] == 0x05;
     size_t len = is_syscall ? known_before(call, number) : 0;
     struct detour detour;

@@ -14,14 +14,14 @@
 #include <cpuid.h>
 #include <sys/prctl.h>
 
-#include "parts.h"
-#include "thread.h"
+#include "impl.h"
 
 #define FEATURES_ECX                                                                             \
     (bit_SSE3 | bit_PCLMUL | bit_SSSE3 | bit_CMPXCHG16B | bit_SSE4_1 | bit_SSE4_2 | bit_POPCNT | \
      bit_AES)
 #define FEATURES_EDX 0x078bfbff /* those of every x86-64 processor */
 
+#define HAS_FSGSBASE 2  /* in AT_HWCAP2 */
 #define TICKS_SEARCH 48 /* bytes of runtime.cputicks that contain its `rdtsc` */
 
 /* After 0x0f, the first byte of each pair is patched into the second, which is invalid. */
@@ -40,12 +40,16 @@
 static bool can_trap_cpuid;
 static uint32_t real_features;
 
-void processor_hide(void)
+void processor_require(long features, long more_features)
 {
     uint32_t unused[3];
-    if (real_features == 0) { /* later the instruction may be trapped */
-        __cpuid(1, unused[0], unused[1], real_features, unused[2]);
-    }
+    (void)features;
+    __cpuid(1, unused[0], unused[1], real_features, unused[2]);
+    context_start((more_features & HAS_FSGSBASE) != 0);
+}
+
+void processor_hide(void)
+{
     long result = REAL(prctl, PR_SET_TSC, PR_TSC_SIGSEGV);
     if (result != 0) {
         stub_fail("the kernel cannot trap the time stamp counter", result);
@@ -55,11 +59,11 @@ void processor_hide(void)
     }
 }
 
-void processor_replace_ticks(uint8_t *function)
+void processor_replace_ticks(const uint8_t *function)
 {
     for (size_t i = 0; i < TICKS_SEARCH && !space->program.has_replaced_ticks; i++) {
         if (function[i] == 0x0f && function[i + 1] == 0x31) {
-            memory_patch(function, ticks_code, (size_t)(ticks_code_end - ticks_code));
+            code_write(function, ticks_code, (size_t)(ticks_code_end - ticks_code));
             space->program.has_replaced_ticks = true;
         }
     }
@@ -74,21 +78,21 @@ void processor_end_traps(void)
     }
 }
 
-void processor_trap_cpu_reads(const struct stub_cpu_reads *cpu_reads, uint64_t at, uint64_t len,
-                              uint64_t offset)
+void processor_trap_cpu_read(const uint8_t *code)
 {
-    for (uint32_t i = 0; i < cpu_reads->count; i++) {
-        if (cpu_reads->offsets[i] - offset >= len) {
-            continue;
-        }
-        uint8_t *opcode = (uint8_t *)(at + cpu_reads->offsets[i] - offset);
-        switch (*opcode) {
-        case RANDOM_OPCODE: memory_patch(opcode, &(uint8_t){RANDOM_TRAP}, 1); break;
-        case LSL_OPCODE: memory_patch(opcode, &(uint8_t){LSL_TRAP}, 1); break;
-        case CPUID_OPCODE: memory_patch(opcode, &(uint8_t){CPUID_TRAP}, 1); break;
-        default: break;
-        }
+    switch (*code) {
+    case RANDOM_OPCODE: code_write(code, &(uint8_t){RANDOM_TRAP}, 1); break;
+    case LSL_OPCODE: code_write(code, &(uint8_t){LSL_TRAP}, 1); break;
+    case CPUID_OPCODE: code_write(code, &(uint8_t){CPUID_TRAP}, 1); break;
+    default: break;
     }
+}
+
+void processor_flush_code(const void *code, size_t len)
+{
+    /* The CPU keeps its caches of instructions and data coherent by itself. */
+    (void)code;
+    (void)len;
 }
 
 static void answer_cpuid(greg_t *registers)
@@ -172,7 +176,7 @@ bool processor_emulate_patched(void)
     if (code[1] == CPUID_TRAP) {
         (can_trap_cpuid ? answer_cpuid : answer_real_cpuid)(registers);
         registers[REG_RIP] = (greg_t)(code + 2);
-        trap_resume(current); /* like the unpatched one, it takes no time and ends no slice */
+        context_resume(current); /* like the unpatched one, it takes no time and ends no slice */
     }
     if (!(code[1] == LSL_TRAP && code[2] >= 0xc0) && !(code[1] == RANDOM_TRAP && code[2] >= 0xf0)) {
         return false;

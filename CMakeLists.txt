@@ -93,7 +93,7 @@ find_program(PROTOC_C protoc-c REQUIRED)
 # headers are private. DEPS are the modules that it may use: no other is on its include path.
 function(quorate_module name)
     cmake_parse_arguments(M "" "" "DEPS;LIBS;SOURCES" ${ARGN})
-    file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
+    file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c ${CMAKE_CURRENT_SOURCE_DIR}/${QUORATE_ARCH}/*.c)
     add_library(${name} STATIC ${sources} ${M_SOURCES})
     target_include_directories(${name} PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/include
                                        PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -9,40 +9,21 @@
 #include "base/fmt.h"
 #include "child/roles.h"
 #include "impl.h"
+#include "isa/isa.h"
 #include "symbols/debug_info.h"
 
-/* The stub gets system calls, failpoints and emulated instructions as signals. It also single-steps
- * a thread that seems to spin. Those traps have the CPU's trap flag, unlike gdb's own, and must
- * reach the stub even after a `delete` of all breakpoints. */
+/* The stub gets system calls, failpoints and emulated instructions as signals. */
 static const char stub_settings[] =
     "set exec-file-mismatch off\n"
     "set displaced-stepping off\n"
     "set print inferior-events off\n"
     "pipe handle SIGSYS SIGSEGV SIGBUS SIGILL SIGFPE SIGVTALRM nostop noprint pass | cat "
-    ">/dev/null\n"
-    "define quorate-pass-steps\n"
-    "  pipe catch signal SIGTRAP | cat >/dev/null\n"
-    "  set $quorate_steps = $bpnum\n"
-    "  with language c -- condition $bpnum ((int)$eflags & 0x100) && $_siginfo.si_code == 2\n"
-    "  commands\n"
-    "    silent\n"
-    "    signal SIGTRAP\n"
-    "  end\n"
-    "end\n"
-    "define hookpost-delete\n"
-    "  pipe delete $quorate_steps | cat >/dev/null\n"
-    "  quorate-pass-steps\n"
-    "end\n";
+    ">/dev/null\n";
 
-/* A fault is the program's own unless it happens in the stub, or at an instruction that the stub
- * emulates: hlt, cpuid, rdtsc and rdtscp, which raise SI_KERNEL, and illegal ones other than ud2.
- */
-static const char catch_faults[] =
-    "    pipe catch signal SIGSEGV SIGBUS SIGILL SIGFPE | cat >/dev/null\n"
-    "    with language c -- condition $bpnum (unsigned long)$pc >> 28 != 7 && "
-    "($_siginfo.si_signo == 4 ? *(unsigned short *)$pc == 0x0b0f : $_siginfo.si_code != 128 || "
-    "!(*(unsigned char *)$pc == 0xf4 || *(unsigned short *)$pc == 0xa20f || "
-    "*(unsigned short *)$pc == 0x310f || *(unsigned short *)$pc == 0x010f))\n";
+/* The format gets isa.gdb_is_fault. A signal at the stub's own addresses is no fault either. */
+#define CATCH_FAULTS                                                        \
+    "    pipe catch signal SIGSEGV SIGBUS SIGILL SIGFPE | cat >/dev/null\n" \
+    "    with language c -- condition $bpnum (unsigned long)$pc >> 28 != 7 && (%s)\n"
 
 struct loaded_file {
     const char *path;
@@ -168,7 +149,7 @@ static void add_crash_stops(const struct loaded_files *files, struct buf *out)
                      "  if $quorate_armed == 0\n"
                      "    set $quorate_armed = 1\n");
     if (!has_file(files, "libjvm.") && !has_file(files, "libjli.")) {
-        buf_add_str(out, catch_faults);
+        buf_printf(out, CATCH_FAULTS, isa.gdb_is_fault);
     }
     if (symbols_write_go_debug_info(files->list.items[0].path, &elf)) {
         add_break("runtime.fatalpanic", out);
@@ -183,9 +164,8 @@ static int attach_to(struct debugger *debugger, int pid, const struct loaded_fil
                      const char *title, struct buf *why)
 {
     struct buf commands = {.mem = why->mem};
-    buf_printf(&commands,
-               "%sexec-file /proc/%d/exe\nattach %d\nquorate-pass-steps\necho %s: ", stub_settings,
-               pid, pid, title);
+    buf_printf(&commands, "%s%sexec-file /proc/%d/exe\nattach %d\nquorate-pass-steps\necho %s: ",
+               stub_settings, isa.gdb_pass_steps, pid, pid, title);
     add_escaped(&commands, files->list.items[0].path);
     buf_add_str(&commands, "\\n\n");
     int fd = add_binary(&files->list.items[0], &commands);

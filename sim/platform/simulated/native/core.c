@@ -9,8 +9,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/fmt.h"
 #include "base/hash.h"
 #include "impl.h"
+#include "isa/isa.h"
 #include "native/processes.h"
 
 #define BOUND_TURNS 4096
@@ -64,12 +66,20 @@ void core_share(struct child *child)
     }
 }
 
+static bool is_listed(const char *fields, const char *name)
+{
+    char field[40];
+    fmt(field, sizeof(field), "|%s|", name);
+    return strstr(fields, field) != NULL;
+}
+
 /* The first entry of /proc/cpuinfo gives the model, and a checksum of its features. */
 void native_describe_model(struct buf *out)
 {
     FILE *file = fopen("/proc/cpuinfo", "re");
     char *line = NULL;
     size_t size = 0;
+    uint32_t features = 0;
     while (file != NULL && getline(&line, &size, file) > 1) {
         char name[32];
         int value = 0;
@@ -77,13 +87,16 @@ void native_describe_model(struct buf *out)
         if (sscanf(line, "%31[^\t:]%*[\t:] %n", name, &value) != 1 || value == 0) {
             continue;
         }
-        if (strcmp(name, "vendor_id") == 0 || strcmp(name, "model name") == 0) {
+        if (is_listed(isa.cpuinfo_names, name)) {
             buf_printf(out, "%s, ", line + value);
-        } else if (strcmp(name, "cpu family") == 0 || strcmp(name, "model") == 0) {
+        } else if (is_listed(isa.cpuinfo_numbers, name)) {
             buf_printf(out, "%s %s, ", name, line + value);
-        } else if (strcmp(name, "flags") == 0) {
-            buf_printf(out, "features %08x", (uint32_t)hash64(line, strlen(line), 0));
+        } else if (is_listed(isa.cpuinfo_features, name)) {
+            features = (uint32_t)hash64(line, strlen(line), 0);
         }
+    }
+    if (features != 0) {
+        buf_printf(out, "features %08x", features);
     }
     free(line);
     if (file != NULL) {

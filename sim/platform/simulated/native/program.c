@@ -9,6 +9,7 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "impl.h"
+#include "isa/isa.h"
 #include "symbols/symbols.h"
 
 #define STUCK_NS (10 * SEC_NS)
@@ -81,9 +82,12 @@ static const char *check_file(const char *path)
     if (!is_whole || memcmp(header.e_ident, ELFMAG, SELFMAG) != 0) {
         return "it is no ELF program; scripts cannot run as members in the simulator";
     }
-    bool fits = header.e_ident[EI_CLASS] == ELFCLASS64 && header.e_machine == EM_X86_64 &&
+    bool fits = header.e_ident[EI_CLASS] == ELFCLASS64 && header.e_machine == isa.elf_machine &&
                 (header.e_type == ET_EXEC || header.e_type == ET_DYN);
-    return fits ? NULL : "it is no program for x86-64; use its build for linux-amd64";
+    static char foreign[80];
+    fmt(foreign, sizeof(foreign), "it is no program for %s; use its build for linux-%s", isa.name,
+        isa.download_name);
+    return fits ? NULL : foreign;
 }
 
 static void find_go_functions(struct stub_program *file, const struct native_tap *tap)
@@ -120,7 +124,7 @@ const struct stub_program *program_file(struct native_program *program, const ch
     fmt(file->path, sizeof(file->path), "%s", path);
     file->number = (uint32_t)program->files.count;
     find_go_functions(file, program->options.tap);
-    if (program->user_files != NULL) {
+    if (program->user_files != NULL || isa.patches_counter) {
         file->cpu_reads.count =
             symbols_find_cpu_reads(path, file->cpu_reads.offsets, STUB_CPU_READS_MAX);
     }
@@ -237,7 +241,7 @@ static void explain_place(const struct native_program *program, const struct stu
 
 void program_add_call_name(int64_t number, struct buf *out)
 {
-    char *name = seccomp_syscall_resolve_num_arch(SCMP_ARCH_X86_64, (int)number);
+    char *name = seccomp_syscall_resolve_num_arch(SCMP_ARCH_NATIVE, (int)number);
     if (name != NULL) {
         buf_add_str(out, name);
     } else {

@@ -4,37 +4,17 @@
 #include "base/fmt.h"
 #include "base/turn.h"
 #include "impl.h"
+#include "isa/isa.h"
 
 #define OUTPUT_KEPT (1 << 20) /* bytes */
 /* The exit codes of a shell. */
 #define NOT_FOUND      127
 #define NOT_EXECUTABLE 126
 
-/* Variables that every program gets. They turn off the features of the processor that the stub's
- * `cpuid` does not show, so that libraries choose the same code where it cannot be trapped. A value
- * of the caller is appended after the separator, or replaces the one here if there is none. */
-static const struct fixed_var {
-    const char *name;
-    const char *value;
-    const char *separator;
-} fixed_vars[] = {
-    {"GODEBUG",
-     "cpu.all=off,cpu.aes=on,cpu.pclmulqdq=on,cpu.popcnt=on,cpu.sse3=on,cpu.sse41=on,cpu.sse42=on,"
-     "cpu.ssse3=on,netdns=go",
-     ","},
-    {"GLIBC_TUNABLES",
-     "glibc.cpu.hwcaps=-AVX,-AVX2,-AVX512F,-AVX512CD,-AVX512BW,-AVX512DQ,-AVX512VL,-BMI1,-BMI2,"
-     "-FMA,-FMA4,-LZCNT,-MOVBE,-RTM,-ERMS,-XSAVE,-XSAVEC",
-     ":"},
-    {"OPENSSL_ia32cap", "~0x5000100000000000:0", NULL}, /* without RDRAND, AVX, FMA and leaf 7 */
-};
-
-#define FIXED_VARS (sizeof(fixed_vars) / sizeof(fixed_vars[0]))
-
 static bool is_fixed(const char *name)
 {
-    for (size_t i = 0; i < FIXED_VARS; i++) {
-        if (strcmp(fixed_vars[i].name, name) == 0) {
+    for (const struct isa_variable *var = isa.variables; var->name != NULL; var++) {
+        if (strcmp(var->name, name) == 0) {
             return true;
         }
     }
@@ -44,8 +24,8 @@ static bool is_fixed(const char *name)
 /* Appends the variables, and returns their number. */
 static uint32_t add_vars(const struct env *env, struct buf *text)
 {
-    uint32_t count = FIXED_VARS;
-    for (const struct fixed_var *var = fixed_vars; var < fixed_vars + FIXED_VARS; var++) {
+    uint32_t count = 0;
+    for (const struct isa_variable *var = isa.variables; var->name != NULL; var++, count++) {
         const char *own = env_var(env, var->name);
         if (own != NULL && var->separator != NULL) {
             buf_printf(text, "%s=%s%s%s", var->name, var->value, var->separator, own);

@@ -109,7 +109,7 @@ void elf_relocate(struct symbols *symbols)
     Elf64_Rela relocation;
     for (size_t i = 0; element(relocations, i, &relocation, sizeof(relocation)); i++) {
         struct slice pointer = elf_loaded_at(symbols, relocation.r_offset, 8);
-        if (ELF64_R_TYPE(relocation.r_info) == R_X86_64_RELATIVE && pointer.len == 8) {
+        if (ELF64_R_TYPE(relocation.r_info) == isa.relative_relocation && pointer.len == 8) {
             store_u64(symbols->image + (pointer.ptr - symbols->image),
                       (uint64_t)relocation.r_addend);
         }

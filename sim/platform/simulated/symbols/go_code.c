@@ -1,11 +1,8 @@
-/* Finds the spots of each function by the byte patterns that Go's compiler writes for x86-64. */
+/* Finds the spots of each function by the patterns that Go's compiler writes. */
 #include "base/sort.h"
 #include "impl.h"
 
-#define CALL       0xe8
-#define CALL_BYTES 5
-#define LOCKERS    8
-#define NEVER      SIZE_MAX
+#define LOCKERS 8
 
 struct scan {
     struct mem *mem;
@@ -16,93 +13,39 @@ struct scan {
         struct go_spot check;
     } lockers[LOCKERS];
     size_t locker_count;
-    ARRAY(struct go_spot) spots; /* of the present function */
-    /* The present function. */
-    uint32_t address;
-    struct slice code;
+    ARRAY(struct go_spot) spots;  /* of the present function */
+    struct isa_function function; /* the present one */
 };
-
-static bool has_at(const struct scan *s, size_t at, const char *bytes)
-{
-    return slice_starts_with(slice_from(s->code, at), bytes);
-}
-
-/* Returns the offset of the next byte with this value that `room` more bytes follow; or NEVER. */
-static size_t find_byte(const struct scan *s, size_t from, uint8_t byte, size_t room)
-{
-    const uint8_t *found = from + room < s->code.len
-                               ? memchr(s->code.ptr + from, byte, s->code.len - room - from)
-                               : NULL;
-    return found != NULL ? (size_t)(found - s->code.ptr) : NEVER;
-}
-
-static size_t next_call(const struct scan *s, size_t from)
-{
-    return find_byte(s, from, CALL, CALL_BYTES - 1);
-}
-
-/* Returns the target of an instruction that ends at `end` with a distance of four bytes. */
-static uint32_t target_of(const struct scan *s, size_t end)
-{
-    return s->address + (uint32_t)end + load_u32(s->code.ptr + end - 4);
-}
-
-/* Returns the length of the instructions that compute the end of a large frame in r12. */
-static size_t frame_bytes(const struct scan *s)
-{
-    if (has_at(s, 0, "\x49\x89\xe4\x49\x81\xec")) { /* mov, sub, and a short or long jb */
-        return has_at(s, 10, "\x72") ? 12 : 16;
-    }
-    return has_at(s, 0, "\x4c\x8d\xa4\x24") ? 8 : has_at(s, 0, "\x4c\x8d\x64\x24") ? 5 : 0;
-}
 
 static bool find_check(const struct scan *s, struct go_spot *spot)
 {
-    size_t at = frame_bytes(s);
-    bool is_short = has_at(s, at + 4, "\x76");
-    size_t end = at + (is_short ? 6 : 10);
-    if (end > s->code.len || !has_at(s, at, at > 0 ? "\x4d\x3b\x66\x10" : "\x49\x3b\x66\x10") ||
-        (!is_short && !has_at(s, at + 4, "\x0f\x86"))) {
+    const struct isa_function *f = &s->function;
+    struct isa_stack_check check;
+    if (!isa_find_stack_check(f, &check) || check.spill - f->address >= f->code.len) {
         return false;
     }
-    uint32_t next = s->address + (uint32_t)end;
+    size_t call = isa_next_call(f, check.spill - f->address);
+    while (call != ISA_NONE && isa_call_target(f, call) != s->morestack) {
+        call = isa_next_call(f, call + 1);
+    }
     *spot = (struct go_spot){.kind = GO_STACK_CHECK,
-                             .address = s->address + (uint32_t)at,
-                             .len = (uint32_t)(end - at),
-                             .next = next,
-                             .spill = is_short ? next + s->code.ptr[end - 1] : target_of(s, end)};
-    size_t call = next_call(s, spot->spill - s->address);
-    while (call != NEVER && target_of(s, call + CALL_BYTES) != s->morestack) {
-        call = next_call(s, call + 1);
-    }
-    spot->grow = call != NEVER ? s->address + (uint32_t)call : 0;
-    return spot->spill - s->address < s->code.len;
-}
-
-/* Returns the length of a `lock cmpxchg` of 32 bits that `sete` follows; 0: there is none. */
-static size_t exchange_bytes(const struct scan *s, size_t at)
-{
-    const uint8_t *c = s->code.ptr;
-    size_t end = at + 1 + ((c[at + 1] & 0xf8) == 0x40);
-    if (!has_at(s, end, "\x0f\xb1")) {
-        return 0;
-    }
-    unsigned mode = c[end + 2] >> 6;
-    unsigned base = c[end + 2] & 7;
-    end += 3 + (base == 4) + (mode == 1 ? 1 : mode == 2 || base == 5 ? 4 : 0);
-    return has_at(s, end + ((c[end] & 0xf0) == 0x40), "\x0f\x94") ? end - at : 0;
+                             .address = check.address,
+                             .len = check.len,
+                             .next = check.next,
+                             .spill = check.spill,
+                             .grow = call != ISA_NONE ? isa_grow_address(f, call) : 0};
+    return true;
 }
 
 static size_t add_exchanges(struct scan *s)
 {
-    const size_t room = 12;
     size_t before = s->spots.count;
-    for (size_t at = 0; (at = find_byte(s, at, 0xf0, room)) != NEVER; at++) {
-        size_t len = exchange_bytes(s, at);
-        if (len > 0) {
-            *ARRAY_PUSH(s->mem, s->spots) = (struct go_spot){
-                .kind = GO_FAST_LOCK, .address = s->address + (uint32_t)at, .len = (uint32_t)len};
-        }
+    size_t len;
+    for (size_t at = 0; (at = isa_next_exchange(&s->function, at, &len)) != ISA_NONE; at++) {
+        *ARRAY_PUSH(s->mem, s->spots) =
+            (struct go_spot){.kind = GO_FAST_LOCK,
+                             .address = s->function.address + (uint32_t)at,
+                             .len = (uint32_t)len};
     }
     return s->spots.count - before;
 }
@@ -112,14 +55,14 @@ static uint32_t add_locks(struct scan *s)
 {
     uint32_t locks = 0;
     size_t inlined = 0;
-    for (size_t at = 0; (at = next_call(s, at)) != NEVER; at++) {
-        uint32_t target = target_of(s, at + CALL_BYTES);
+    for (size_t at = 0; (at = isa_next_call(&s->function, at)) != ISA_NONE; at++) {
+        uint32_t target = isa_call_target(&s->function, at);
         for (const struct locker *l = s->lockers; l < s->lockers + s->locker_count; l++) {
             if (target == l->address) {
                 *ARRAY_PUSH(s->mem, s->spots) =
                     (struct go_spot){.kind = GO_LOCK_CALL,
-                                     .address = s->address + (uint32_t)at,
-                                     .len = CALL_BYTES,
+                                     .address = s->function.address + (uint32_t)at,
+                                     .len = isa.call_bytes,
                                      .next = target,
                                      .spill = l->check.spill,
                                      .grow = l->check.grow,
@@ -139,8 +82,7 @@ static uint32_t add_locks(struct scan *s)
 static bool enter(struct scan *s, const struct symbols *symbols, const struct function *f,
                   struct go_spot *check)
 {
-    s->address = (uint32_t)f->address;
-    s->code = elf_loaded_at(symbols, f->address, f->end - f->address);
+    s->function = symbols_code(symbols, f);
     return f->end <= INT32_MAX && find_check(s, check);
 }
 

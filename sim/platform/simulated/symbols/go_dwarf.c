@@ -4,7 +4,7 @@
 #include "base/varint.h"
 #include "impl.h"
 
-/* Numbers from the DWARF standard and the x86-64 ABI. */
+/* Numbers from the DWARF standard. */
 enum {
     VERSION = 3,
     TAG_COMPILE_UNIT = 0x11,
@@ -27,8 +27,6 @@ enum {
     CFA_DEF_CFA = 0x0c,
     CFA_DEF_CFA_OFFSET = 0x0e,
     CFA_OFFSET = 0x80,
-    REGISTER_RSP = 7,
-    REGISTER_RIP = 16,
 };
 
 enum abbreviation {
@@ -59,7 +57,7 @@ static bool cursor_next(struct cursor *cursor)
     }
     int64_t half = zigzag / 2;
     cursor->value += zigzag % 2 == 0 ? half : -half - 1;
-    cursor->end += (uint32_t)read_varint(&cursor->reader);
+    cursor->end += (uint64_t)(uint32_t)read_varint(&cursor->reader) * isa.unit_bytes;
     return !cursor->reader.failed;
 }
 
@@ -150,9 +148,9 @@ static void add_common_frame(struct buf *out)
     buf_add_u32(out, UINT32_MAX);
     ADD_BYTES(out, VERSION, '\0', 1); /* no augmentation; code is counted in bytes */
     add_number(out, -8);              /* and the stack in words */
-    buf_add_u8(out, REGISTER_RIP);
-    ADD_BYTES(out, CFA_DEF_CFA, REGISTER_RSP, 8);
-    ADD_BYTES(out, CFA_OFFSET | REGISTER_RIP, 1);
+    buf_add_u8(out, isa.dwarf_return_address);
+    ADD_BYTES(out, CFA_DEF_CFA, isa.dwarf_stack_pointer, 8);
+    ADD_BYTES(out, CFA_OFFSET | isa.dwarf_return_address, 1);
     end_length(out, start);
 }
 
@@ -164,7 +162,7 @@ static void add_frames(const struct go_record *function, struct buf *out)
     buf_add_u64(out, function->address);
     buf_add_u64(out, function->end - function->address);
     if (strcmp(function->name, "runtime.goexit") == 0) { /* the bottom of each goroutine's stack */
-        add_operation(out, CFA_UNDEFINED, REGISTER_RIP);
+        add_operation(out, CFA_UNDEFINED, isa.dwarf_return_address);
     }
     for (struct cursor sizes = cursor_of(function->frame_sizes); cursor_next(&sizes);
          at = sizes.end) {

@@ -49,20 +49,17 @@ static bool read_list(int fd, uint64_t address, struct go_slice *list)
            read_goroutine(fd, first, &g);
 }
 
-/* Tries each variable that runtime.allgadd loads with `mov offset(%rip), register`. */
+/* Tries each variable that runtime.allgadd loads. */
 static bool find_list(const struct symbols *symbols, int fd, uint64_t base, struct go_slice *list)
 {
-    const size_t len = 7;
     const struct function *f = symbols_find(symbols, symbols_address(symbols, "runtime.allgadd"));
     if (f == NULL) {
         return false;
     }
-    struct slice code = elf_loaded_at(symbols, f->address, f->end - f->address);
-    for (size_t i = 0; i + len <= code.len; i++) {
-        const uint8_t *at = code.ptr + i;
-        bool loads = (at[0] == 0x48 || at[0] == 0x4c) && at[1] == 0x8b && (at[2] & 0xc7) == 0x05;
-        int64_t offset = (int32_t)load_u32(at + 3);
-        if (loads && read_list(fd, base + f->address + i + len + (uint64_t)offset, list)) {
+    const struct isa_function code = symbols_code(symbols, f);
+    uint64_t address;
+    for (size_t at = 0; (at = isa_next_variable(&code, at, &address)) != ISA_NONE; at++) {
+        if (read_list(fd, base + address, list)) {
             return true;
         }
     }
@@ -82,7 +79,7 @@ static uint64_t frame_bytes(const struct function *f, uint64_t pc)
             return UINT64_MAX;
         }
         bytes += (change & 1) != 0 ? ~(change >> 1) : change >> 1;
-        end += read_varint(&table);
+        end += read_varint(&table) * isa.unit_bytes;
     }
     return bytes;
 }

@@ -1,9 +1,9 @@
 /* Go's function table (pclntab).
  *
- * It begins with a magic number, the bytes 0, 0, 1, 8 and words of 8 bytes, of which the first is
- * the number of functions. The index has a pair (entry, offset of a record) for each function,
- * sorted by entry, and then the end of the last function. A record begins with the entry, followed
- * by the offset of the name in 4 bytes.
+ * It begins with a magic number, the bytes 0, 0, the unit of instructions and 8, and words of 8
+ * bytes, of which the first is the number of functions. The index has a pair (entry, offset of a
+ * record) for each function, sorted by entry, and then the end of the last function. A record
+ * begins with the entry, followed by the offset of the name in 4 bytes.
  *
  *   format  magic       fields   the index begins  records from  names from  entries from
  *   1.2     0xfffffffb  8 bytes  after word 0      the table     the table   address 0
@@ -49,7 +49,8 @@ static uint64_t index_field(const struct table *table, uint64_t n)
 
 static int format_of(struct slice bytes)
 {
-    if (bytes.len < HEADER_BYTES || load_u32(bytes.ptr + 4) != 0x08010000) {
+    if (bytes.len < HEADER_BYTES ||
+        load_u32(bytes.ptr + 4) != (0x08000000U | (uint32_t)isa.unit_bytes << 16)) {
         return 0;
     }
     switch (load_u32(bytes.ptr)) {

@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "base/slice.h"
+#include "isa/isa.h"
 #include "symbols/go_code.h"
 #include "symbols/symbols.h"
 
@@ -80,9 +81,6 @@ struct dwarf {
 };
 void go_dwarf_write(const struct symbols *symbols, struct mem *mem, struct dwarf *out);
 
-/* instructions.c: returns the length of the first instruction of x86-64; 0 if it is cut short. */
-size_t instruction_length(struct slice code);
-
 /* go_names.c */
 #define GO_NAME_MAX 256
 /* These three take a name with the path of its package. */
@@ -99,6 +97,7 @@ int go_name_compare(const char *a, const char *b);
 struct symbols *symbols_map(const char *path);
 /* Returns the function that contains the address, or NULL. */
 const struct function *symbols_find(const struct symbols *symbols, uint64_t address);
+struct isa_function symbols_code(const struct symbols *symbols, const struct function *function);
 void symbols_add(struct symbols *symbols, struct function function);
 
 #endif

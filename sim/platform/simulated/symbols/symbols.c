@@ -121,6 +121,13 @@ const struct function *symbols_find(const struct symbols *symbols, uint64_t addr
     return at > 0 && address < all[at - 1].end ? &all[at - 1] : NULL;
 }
 
+struct isa_function symbols_code(const struct symbols *symbols, const struct function *function)
+{
+    return (struct isa_function){
+        (uint32_t)function->address,
+        elf_loaded_at(symbols, function->address, function->end - function->address)};
+}
+
 const char *symbols_name(const struct symbols *symbols, uint64_t address)
 {
     const struct function *function = symbols_find(symbols, address);

@@ -1,4 +1,4 @@
-/* Unmodified x86-64 programs as processes of simulated hosts.
+/* Unmodified programs as processes of simulated hosts.
  *
  * Each is a real process in which the stub takes the place of the kernel. Its supervisor, this
  * module, is an ordinary program of the node: it gives the stub turns, and carries out its requests
@@ -78,7 +78,7 @@ struct native_options {
     struct kernel_refusals *refusals; /* may be NULL */
     bool is_etcd; /* faults of links with `messages` apply to the Raft messages that it receives */
     bool shares_sockets; /* nodes on one host can connect to each other's Unix stream sockets */
-    bool real_cpuid;     /* true: acts as on a processor that cannot trap `cpuid` */
+    bool real_cpuid;     /* true: acts as on a machine that cannot trap reads of the CPU */
     /* Called once for each start of an application that never sleeps, when its calls begin to take
      * longer (stub/busy.c). It is called outside of turns, and may be NULL. */
     void (*slowed)(struct node *node, void *data);
@@ -100,8 +100,8 @@ struct native_options {
 /* A program file, for any number of processes in one world. */
 struct native_program;
 
-/* Opens the program at a path of the real machine. Returns NULL and says why if it is no x86-64
- * ELF program. */
+/* Opens the program at a path of the real machine. Returns NULL and says why if it is no ELF
+ * program for this architecture. */
 struct native_program *native_program_open(struct mem *mem, const char *path,
                                            const struct native_options *options, char *why,
                                            size_t why_size);

@@ -8,9 +8,9 @@
 #include "base/slice.h"
 
 enum go_spot_kind {
-    GO_STACK_CHECK, /* `cmp` and `jbe` at the entry */
+    GO_STACK_CHECK, /* at the entry */
     GO_LOCK_CALL,   /* a call that takes a mutex */
-    GO_FAST_LOCK    /* the `cmpxchg` by which an inlined Mutex.Lock avoids such a call */
+    GO_FAST_LOCK    /* the compare-and-swap by which an inlined Mutex.Lock avoids such a call */
 };
 
 /* Addresses are those of the file. */
@@ -19,8 +19,9 @@ struct go_spot {
     uint32_t address;
     uint32_t len;
     uint32_t next; /* where the program goes on: after the check, or in the called function */
-    /* Of the function that is entered: where it begins to save its arguments, and its call of
-     * morestack after that. `grow` is 0 in a closure, whose context only morestack keeps alive. */
+    /* Of the function that is entered: where it begins to save its arguments, and the place
+     * after that of isa_grow_address. `grow` is 0 in a closure, whose context only morestack keeps
+     * alive. */
     uint32_t spill;
     uint32_t grow;
     uint32_t lock; /* GO_LOCK_CALL: its number in the function, from 1 */

@@ -1,5 +1,5 @@
 /* Reads the stacks of a Go program's goroutines from its memory, as a debugger does. The program
- * must be stopped meanwhile, and does not notice. Needs x86-64 and Go 1.18 or later. */
+ * must be stopped meanwhile, and does not notice. Needs Go 1.18 or later. */
 #ifndef SYMBOLS_GO_STACKS_H
 #define SYMBOLS_GO_STACKS_H
 

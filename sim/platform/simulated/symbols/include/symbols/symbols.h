@@ -28,9 +28,9 @@ int symbols_go_format(const struct symbols *symbols);
  * with this value; 0 if there is none, or more than one. It needs no symbols. */
 uint64_t symbols_find_go_variable(const char *path, uint64_t value);
 
-/* Finds the instructions rdrand, rdseed, rdpid, lsl and cpuid in those functions of a program or
- * library that its table for unwinding has. Sets the offsets in the file of their byte after 0x0f,
- * and returns their number. Each file is searched once, unless it changes. */
+/* Finds the instructions of a program or library that read from the real CPU (isa/isa.h). Sets
+ * their offsets in the file, and returns their number. Each file is searched once, unless it
+ * changes. */
 uint32_t symbols_find_cpu_reads(const char *path, uint32_t *offsets, uint32_t most);
 
 #endif

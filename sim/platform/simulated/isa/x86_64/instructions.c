@@ -2,7 +2,7 @@
  */
 #include <string.h>
 
-#include "impl.h"
+#include "instructions.h"
 
 /* What follows each opcode, 16 in a row:
  *

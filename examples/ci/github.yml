@@ -1,7 +1,7 @@
 # GitHub Actions: a campaign with new seeds each night, and a short one with fixed seeds for each pull
 # request. Copy to .github/workflows/campaign.yml.
-# It runs your directory `scenarios`, and compares the shipped random faults with a reference build of etcd.
-# The reference is pinned: it changes only when you edit REFERENCE_VERSION.
+# It runs your directory `scenarios`, and compares the shipped random faults with a baseline build of etcd.
+# The baseline is pinned: it changes only when you edit REFERENCE_VERSION.
 # Build Quorate's tarball with `./dev dist`, upload it to a place that the runner can read, and set the
 # repository variables QUORATE_URL and QUORATE_SHA256.
 # A failure is annotated at its line in the scenario, and a scenario that could not be run gets a warning.
@@ -45,7 +45,7 @@ jobs:
           tar -xzf quorate.tar.gz -C quorate --strip-components=1
           tar -xzf etcd.tar.gz -C etcd --strip-components=1
           printf '%s\n' "$PWD/quorate/bin" "$PWD/etcd" >>"$GITHUB_PATH"
-      - name: Install the reference
+      - name: Install the baseline
         env:
           REFERENCE_VERSION: v3.5.30 # a build that you trust, such as the last release
           ETCD_RELEASES: https://github.com/etcd-io/etcd/releases/download
@@ -55,7 +55,7 @@ jobs:
           tar -xzf reference.tar.gz -C baseline --strip-components=1
       - name: Install gnuplot for the charts
         run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gnuplot-nox
-      # Earlier results: open failures, and the runs of the reference. Each branch has its own file, which begins as a
+      # Earlier results: open failures, and the runs of the baseline. Each branch has its own file, which begins as a
       # copy of the default branch's.
       - uses: actions/cache/restore@v5
         with:
@@ -74,13 +74,13 @@ jobs:
           status=0
           quorate campaign scenarios --on sim:etcd --seeds "$seeds" --time 25m \
               --brief --annotate --known known-failures --db night.db --junit night.xml || status=$?
-          # Random faults also find etcd's own rare bugs, so the reference decides what is red.
+          # Random faults also find etcd's own rare bugs, so the baseline decides what is red.
           # Exit code 1 is a regression, and 125 a failure that is not decided yet.
           compared=0
           quorate campaign raft nightly --on sim:etcd --baseline sim:etcd=baseline/etcd --seeds "$seeds" --time 25m \
               --brief --known etcd-bugs --known known-failures --db night.db --junit random.xml || compared=$?
           if [ "$compared" = 125 ]; then
-              echo "::warning::The comparison with the reference is undecided; the summary above lists why."
+              echo "::warning::The comparison with the baseline is undecided; the summary above lists why."
               compared=0
           fi
           [ "$status" != 0 ] || status=$compared

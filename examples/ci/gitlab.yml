@@ -1,7 +1,7 @@
 # GitLab CI: a campaign with new seeds each night, and a short one with fixed seeds for each merge
 # request. Copy to .gitlab-ci.yml, or include it there, and add a schedule under Build > Pipeline schedules.
-# It runs your directory `scenarios`, and compares the shipped random faults with a reference build of etcd.
-# The reference is pinned: it changes only when you edit REFERENCE_VERSION.
+# It runs your directory `scenarios`, and compares the shipped random faults with a baseline build of etcd.
+# The baseline is pinned: it changes only when you edit REFERENCE_VERSION.
 # Change the image to one with Quorate and etcd (../Containerfile) and with curl, and use an x86-64 runner.
 # A failure is annotated at its line in the scenario, and a scenario that could not be run gets a warning.
 # To accept a failure, add a line "SCENARIO IDENTIFIER" to the file known-failures, with the whole identifier that the
@@ -21,7 +21,7 @@ campaign:
   # An undecided comparison is a warning.
   allow_failure:
     exit_codes: 125
-  # Earlier results: open failures, and the runs of the reference. Each branch has its own file, which begins as a copy
+  # Earlier results: open failures, and the runs of the baseline. Each branch has its own file, which begins as a copy
   # of the default branch's.
   cache:
     key: campaign-$CI_COMMIT_REF_SLUG
@@ -44,7 +44,7 @@ campaign:
       status=0
       quorate campaign scenarios --on sim:etcd --seeds "$seeds" --time 25m \
           --brief --annotate --known known-failures --db night.db --junit night.xml || status=$?
-      # Random faults also find etcd's own rare bugs, so the reference decides what is red.
+      # Random faults also find etcd's own rare bugs, so the baseline decides what is red.
       # Exit code 1 is a regression, and 125 a failure that is not decided yet.
       compared=0
       quorate campaign raft nightly --on sim:etcd --baseline sim:etcd=baseline/etcd --seeds "$seeds" --time 25m \

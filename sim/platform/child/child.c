@@ -419,11 +419,13 @@ static void on_limit(uv_timer_t *timer)
     child_kill(((struct collecting *)timer)->child);
 }
 
-int child_run(const char *const *args, const char *hidden, int64_t limit_ns, struct buf *output)
+int child_run(const char *const *args, const char *const *vars, const char *hidden,
+              int64_t limit_ns, struct buf *output)
 {
     uv_loop_t loop;
     struct collecting c = {.output = output, .code = 127};
     const struct child_options options = {.args = args,
+                                          .vars = vars,
                                           .hidden = hidden,
                                           .output = on_collected,
                                           .ended = on_collected_all,

@@ -3,6 +3,7 @@
 #include "base/macros.h"
 #include "impl.h"
 #include "native/native.h"
+#include "target/arch_variable.h"
 
 #define ANSWER_NS  (30 * SEC_NS)
 #define WHY_MAX    512
@@ -19,7 +20,11 @@ static int run(struct world *world, struct native_program *program, const char *
                struct buf *own_stdout, struct buf *output)
 {
     struct host *host = NULL;
-    struct node_start start = {.args = args, .log_level = LOG_ERROR};
+    const struct env_var arch = {ARCH_VARIABLE, ARCH_VARIABLE_VALUE};
+    struct node_start start = {.args = args,
+                               .vars = &arch,
+                               .var_count = strcmp(args[0], "etcd") == 0,
+                               .log_level = LOG_ERROR};
     while (args[start.arg_count] != NULL) {
         start.arg_count++;
     }

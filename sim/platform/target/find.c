@@ -8,6 +8,7 @@
 #include "impl.h"
 #include "scenario/driver.h"
 #include "scenario/name.h"
+#include "target/arch_variable.h"
 
 #define SIMULATED "sim:"
 #define ANSWER_NS (30 * SEC_NS) /* time limit for --version */
@@ -50,7 +51,8 @@ static int ask_real(const char *path, const char *const *args, struct buf *outpu
     if (files != NULL) {
         buf_printf(files, "%s\n", path);
     }
-    return child_run(words, "ETCD", ANSWER_NS, output);
+    const char *const vars[] = {ARCH_VARIABLE "=" ARCH_VARIABLE_VALUE, NULL};
+    return child_run(words, vars, "ETCD", ANSWER_NS, output);
 }
 
 int ask_server(const struct target *target, const char *first, const char *second,
@@ -83,6 +85,9 @@ static int read_version(struct target *target, const char *kind, struct buf *why
                              ? "\nif it is, a limit of this machine may stop it: see `ulimit -a`"
                              : "");
         return ERR_NOT_FOUND;
+    }
+    if (strstr(text, ARCH_VARIABLE) != NULL) {
+        variables_set(target, ARCH_VARIABLE, ARCH_VARIABLE_VALUE, why->mem);
     }
     number += strlen(mark);
     buf_printf(&version, "simulated %s %.*s", kind, (int)strcspn(number, "\n"), number);
@@ -182,6 +187,10 @@ int target_add_program(struct target *target, struct slice given,
     }
     why->len = before;
     program.label = name;
+    for (size_t i = 0; i < program.variables.count; i++) {
+        const struct flag *needed = &program.variables.items[i];
+        variables_set(target, needed->name, needed->value, why->mem);
+    }
     target->programs =
         mem_resize(why->mem, target->programs, (target->program_count + 1) * sizeof(program));
     target->programs[target->program_count++] = program;

@@ -1,6 +1,7 @@
 /* The command line of an unmodified server: which flags it gets, and how its version spells them.
  */
 #include "impl.h"
+#include "target/arch_variable.h"
 
 #include "base/fmt.h"
 #include "base/macros.h"
@@ -321,6 +322,10 @@ bool target_accepts(const struct target *target, const struct flag *flag, struct
         0) {
         buf_add_slice(target->tried, buf_slice(&arg));
         return true;
+    }
+    if (strstr(text, ARCH_VARIABLE) != NULL) {
+        text += strcspn(text, "\n");
+        text += strspn(text, "\n");
     }
     buf_printf(why, "%s refuses the flag: %.*s", target->version, (int)strcspn(text, "\n"), text);
     return false;

@@ -58,4 +58,7 @@ bool checksums_have(const char *checksums, const char *name);
 /* Returns target.checksums for these files, one a line. The first is the program. */
 const char *checksums_of(struct slice paths, struct mem *mem);
 
+/* variables.c: gives all members this variable. The texts are borrowed. */
+void variables_set(struct target *target, const char *name, const char *value, struct mem *mem);
+
 #endif

@@ -23,11 +23,29 @@ static const char *flag_of(const struct target *target, const char *name, struct
     return !target->etcd || etcd_has_flag(target, flag) ? flag : NULL;
 }
 
-int target_set_variables(struct target *target, const char *given, struct buf *why)
+/* Returns the number of variables if none has this name. */
+static size_t index_of(const struct flag_list *list, const char *name)
+{
+    size_t i = 0;
+    while (i < list->count && strcmp(list->items[i].name, name) != 0) {
+        i++;
+    }
+    return i;
+}
+
+void variables_set(struct target *target, const char *name, const char *value, struct mem *mem)
 {
     struct flag_list *list = &target->variables;
+    const size_t i = index_of(list, name);
+    if (i == list->count) {
+        list->items = mem_resize(mem, list->items, ++list->count * sizeof(list->items[0]));
+    }
+    list->items[i] = (struct flag){.name = name, .value = value};
+}
+
+int target_set_variables(struct target *target, const char *given, struct buf *why)
+{
     target->env = given;
-    list->items = mem_zalloc(why->mem, TARGET_VARIABLES_MAX, sizeof(list->items[0]));
     for (const char *at = given; at != NULL;) {
         size_t len = name_length(at);
         const char *end = strchr(at, ',');
@@ -36,11 +54,7 @@ int target_set_variables(struct target *target, const char *given, struct buf *w
         }
         const char *name = mem_strdup(why->mem, at, len);
         const char *flag = flag_of(target, name, why->mem);
-        size_t i = 0;
-        while (i < list->count && strcmp(list->items[i].name, name) != 0) {
-            i++;
-        }
-        if (len == 0 || i == TARGET_VARIABLES_MAX) {
+        if (len == 0 || index_of(&target->variables, name) == TARGET_VARIABLES_MAX) {
             buf_printf(why,
                        "--env takes up to %d of NAME=VALUE, with a name in capitals; not \"%s\"",
                        TARGET_VARIABLES_MAX, at);
@@ -53,10 +67,8 @@ int target_set_variables(struct target *target, const char *given, struct buf *w
             return ERR_USAGE;
         }
         at += len + 1;
-        list->count += i == list->count;
-        list->items[i] = (struct flag){
-            .name = name,
-            .value = mem_strdup(why->mem, at, end != NULL ? (size_t)(end - at) : strlen(at))};
+        const char *value = mem_strdup(why->mem, at, end != NULL ? (size_t)(end - at) : strlen(at));
+        variables_set(target, name, value, why->mem);
         at = end != NULL ? end + 1 : NULL;
     }
     return 0;

@@ -61,8 +61,10 @@ void child_wait_for_end(const struct child *child, int64_t limit_ns);
 /* Kills the child and calls `ended` before it returns. */
 void child_kill(struct child *child);
 
-/* Runs a program for at most limit_ns, and appends what it prints. Returns its exit code. */
-int child_run(const char *const *args, const char *hidden, int64_t limit_ns, struct buf *output);
+/* Runs a program for at most limit_ns, and appends what it prints. Returns its exit code. The
+ * first three arguments are as in child_options. */
+int child_run(const char *const *args, const char *const *vars, const char *hidden,
+              int64_t limit_ns, struct buf *output);
 /* For forked copies of the runner: leaves its process group, and closes all descriptors but these.
  */
 void child_detach(const int *kept, size_t count);

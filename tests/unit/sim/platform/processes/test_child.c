@@ -40,7 +40,7 @@ static int tear_down(void **state)
 static int shell(const char *script)
 {
     const char *const args[] = {"sh", "-c", script, NULL};
-    return child_run(args, "HIDDEN_", 10 * MIN_NS, &output);
+    return child_run(args, NULL, "HIDDEN_", 10 * MIN_NS, &output);
 }
 
 static void test_output_and_exit_code_are_reported(void **state)
@@ -57,7 +57,7 @@ static void test_a_missing_program_is_named(void **state)
 {
     const char *const args[] = {"./no-such-program", NULL};
     (void)state;
-    assert_int_equal(child_run(args, NULL, 10 * MIN_NS, &output), 127);
+    assert_int_equal(child_run(args, NULL, NULL, 10 * MIN_NS, &output), 127);
     assert_string_equal(buf_cstr(&output), "./no-such-program: No such file or directory\n");
 }
 

@@ -145,7 +145,7 @@ CREATE TABLE IF NOT EXISTS figure ( -- what clients and an operator would have m
 
 CREATE TABLE IF NOT EXISTS library ( -- the libraries that the members and clients of a run called
     run          INTEGER NOT NULL, -- run.run
-    versions     TEXT NOT NULL     -- JSON object: the version of each
+    versions     TEXT NOT NULL     -- JSON object: the version of each; architecture: x86-64 or arm64, missing in files of earlier releases
 );
 
 CREATE TABLE IF NOT EXISTS artifact ( -- texts about a run; most are left by a run on real processes, which cannot be repeated

@@ -322,6 +322,11 @@ static int tell_difference(struct side *a, struct side *b)
     size_t at = 0;
     tell_side(a, "a");
     tell_side(b, "b");
+    const char *on_a = saved_run_architecture(&a->kept);
+    const char *on_b = saved_run_architecture(&b->kept);
+    if (on_a != NULL && on_b != NULL && strcmp(on_a, on_b) != 0) {
+        cmd_say(stdout, "a ran on %s and b on %s: other binaries give another run\n", on_a, on_b);
+    }
     if (!slice_eq(a->kept.run.text, b->kept.run.text)) {
         cmd_say(stdout, "the two runs have different scenario files\n");
     }

@@ -1,5 +1,5 @@
-/* `quorate scenario show NAME` prints a shipped scenario, and `quorate scenario export DIR` writes
- * all of them. */
+/* `quorate scenario show NAME` prints a shipped scenario or that of a stored run, and `quorate
+ * scenario export DIR` writes all shipped ones. */
 #include "base/text.h"
 #include "campaign/campaign.h"
 #include "candidates.h"
@@ -7,18 +7,36 @@
 #include "command.h"
 #include "gnuplot_files.h"
 #include "installed.h"
+#include "saved_run.h"
 #include "shipped/shipped.h"
+
+static bool read_shipped(const char *name, struct buf *text)
+{
+    struct buf path = {.mem = text->mem};
+    return installed_find_file(name, &path) == 0 &&
+           cmd_read_text(buf_cstr(&path), SCENARIO_BYTES_MAX, text) == 0;
+}
+
+static bool read_stored(const char *db, const char *id, struct buf *text)
+{
+    struct saved_run kept;
+    bool found = saved_run_open(db, id, text->mem, &kept) == 0;
+    if (found) {
+        buf_add_slice(text, kept.run.text);
+    }
+    saved_run_close(&kept);
+    return found;
+}
 
 static int run_show(const struct command *command, int count, char **words)
 {
-    if (command_parse(command, NULL, count, words) < 0) {
+    const char *db = NULL;
+    if (command_parse(command, &db, count, words) < 0) {
         return EXIT_INVALID;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
-    struct buf path = {.mem = mem_pool_mem(pool)};
-    struct buf text = {.mem = path.mem};
-    bool found = installed_find_file(words[0], &path) == 0 &&
-                 cmd_read_text(buf_cstr(&path), SCENARIO_BYTES_MAX, &text) == 0;
+    struct buf text = {.mem = mem_pool_mem(pool)};
+    bool found = db != NULL ? read_stored(db, words[0], &text) : read_shipped(words[0], &text);
     if (found) {
         cmd_say(stdout, "%s", buf_cstr(&text));
     }
@@ -84,6 +102,13 @@ static int run_export(const struct command *command, int count, char **words)
     return code;
 }
 
+static const struct option show_options[] = {
+    {.name = "--db",
+     .value = "FILE",
+     .text = "print the scenario of a run in this results file; NAME is then a run ID, a prefix "
+             "of one, or the run's number in the file"},
+    {.name = NULL}};
+
 static const struct exit_code show_exits[] = {
     {EXIT_PASS, "the scenario was printed"}, {EXIT_INVALID, "no such scenario"}, {0, NULL}};
 
@@ -96,6 +121,7 @@ const struct command command_scenario_show = {
     .operands_max = 1,
     .text = "Prints the YAML of a shipped scenario. Redirect it to a file to edit a copy.\n"
             "`quorate scenario list` shows the names.",
+    .options = show_options,
     .exits = show_exits,
     .examples = "quorate scenario show leader-crash >my-crash.yaml",
     .run = run_show};

@@ -165,7 +165,9 @@ static struct run_calls stored_calls(const struct replay *r)
 static int print_stored_lines(const struct replay *r, struct line_printer *print)
 {
     struct call_printer both = call_printer_of(print, r->mem);
-    both.calls = stored_calls(r);
+    if (saved_run_is_real(&r->kept)) {
+        both.calls = stored_calls(r);
+    }
     struct resultdb_line *lines = NULL;
     size_t count = 0;
     int err = resultdb_read_lines(r->db, &r->kept.run, r->mem, &lines, &count);
@@ -330,6 +332,24 @@ static int show_stored(const struct replay *r, struct line_printer *print)
     return verdict_exit(verdict);
 }
 
+/* True if the options only ask for lines of the trace, and the results file has them. */
+static bool can_show_stored_trace(const struct replay *r)
+{
+    return r->trace && r->kept.run.events > 0 && r->state == NULL && r->files == NULL &&
+           r->break_event == 0 && r->exec == NULL && r->debug == NULL;
+}
+
+static int show_foreign_trace(const struct replay *r, struct line_printer *print)
+{
+    if (print_stored_lines(r, print) != 0) {
+        cmd_say(stderr, "quorate: %s: the trace cannot be read\n", r->db);
+        return EXIT_INVALID;
+    }
+    cmd_say(stdout, "replay:  the stored trace; this run can only be repeated on %s\n",
+            saved_run_architecture(&r->kept));
+    return verdict_exit(saved_run_verdict(&r->kept));
+}
+
 static const char *end_time(const struct replay *r, const struct run *run)
 {
     struct buf text = {.mem = r->mem};
@@ -411,6 +431,9 @@ static int replay(struct replay *r)
     }
     if (saved_run_is_real(&r->kept)) {
         return show_stored(r, &print);
+    }
+    if (saved_run_is_foreign(&r->kept) && can_show_stored_trace(r)) {
+        return show_foreign_trace(r, &print);
     }
     if (saved_run_choose_platform(&r->kept, &r->platforms, r->mem) != 0) {
         return EXIT_INVALID;
@@ -607,7 +630,9 @@ const struct command command_replay = {
             "timeline or the details that the options select. RUN is a run ID\n"
             "(scenario/seed@build), a prefix of one, or the run's number in the file. You can\n"
             "omit it if the file has only one run. A different Quorate commit or different\n"
-            "libraries may produce a different run, which replay reports.\n\n"
+            "libraries may produce a different run, which replay reports. A run with\n"
+            "etcd, a store or an application replays only on its own architecture, x86-64 or\n"
+            "arm64; on the other one, --trace prints its stored trace.\n\n"
             "A run on real processes is not executed again. Its stored responses are\n"
             "rechecked, and its verdicts on steps, expectations and availability are kept.",
     .options = options,

@@ -165,8 +165,8 @@ static void add_recipe(struct issue *it)
         buf_printf(&command, " --program %.*s=PATH", (int)name.len, (const char *)name.ptr);
     }
     buf_add_str(&command, run->apps);
-    buf_printf(&it->out, "* Quorate, build %s\n\n### How to reproduce it\n\n`scenario.yaml`:\n",
-               run->build);
+    buf_printf(&it->out, "* Quorate, build %s%s%s\n\n### How to reproduce it\n\n`scenario.yaml`:\n",
+               run->build, *run->architecture != '\0' ? ", on " : "", run->architecture);
     add_block(&it->out, "yaml", run->text);
     add_block(&it->out, "sh", buf_slice(&command));
     if (!saved_run_is_real(&it->kept)) {

@@ -2,18 +2,12 @@
 #include <stdio.h>
 
 #include "base/fmt.h"
-#include "base/macros.h"
 #include "cmd.h"
 #include "journal/journal.h"
 #include "replay.h"
 #include "runner/moments.h"
 #include "shipped/shipped.h"
 #include "simulated/inspection.h"
-
-#define SEEDS_LEAST 200
-/* A failure that takes N seeds on average is missed by 5 N seeds with a chance below 1 %. */
-#define SEEDS_FACTOR 5
-#define SEEDS_MOST   100000
 
 /* Only the final trace hash is stored, but the stored trace shows how many events had run. */
 static bool has_same_event_count(const struct replay *r, uint64_t events)
@@ -113,10 +107,9 @@ static void advise_campaign(const struct replay *r)
 {
     const struct saved_run *kept = &r->kept;
     struct buf command = {.mem = r->mem};
-    uint64_t seeds = SEEDS_FACTOR * MIN(kept->run.seed, SEEDS_MOST / SEEDS_FACTOR);
     buf_add_str(&command, "quorate campaign ");
     shipped_add_argument(&command, kept->run.path);
-    buf_printf(&command, " --seeds 1..%llu", (unsigned long long)MAX(seeds, SEEDS_LEAST));
+    buf_printf(&command, " --seeds 1..%llu", (unsigned long long)saved_run_seeds_to_recur(kept));
     target_add_options(kept->target, &command);
     app_commands_add_options(&kept->apps, kept->s, &command);
     cmd_say(stdout,

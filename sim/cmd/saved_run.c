@@ -3,9 +3,33 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/arch.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "build.h"
 #include "cmd.h"
+
+#define SEEDS_LEAST 200
+/* A failure that takes N seeds on average is missed by 5 N seeds with a chance below 1 %. */
+#define SEEDS_FACTOR 5
+#define SEEDS_MOST   100000
+
+/* Appends the options that chose the programs of the run. No other option can follow them. */
+static void add_program_options(const struct resultdb_run *run, struct buf *out)
+{
+    const char *const options[][2] = {{"--on", run->platform},
+                                      {"--program", run->programs},
+                                      {"--flag", run->flags},
+                                      {"--env", run->env}};
+    for (size_t i = 0; i < COUNT(options); i++) {
+        if (*options[i][1] != '\0') {
+            buf_printf(out, " %s ", options[i][0]);
+            text_shell_word(out, options[i][1]);
+        }
+    }
+    buf_add_str(out, run->had_tls ? " --tls" : "");
+    buf_add_str(out, run->apps);
+}
 
 int saved_run_open(const char *path, const char *id, struct mem *mem, struct saved_run *kept)
 {
@@ -14,6 +38,7 @@ int saved_run_open(const char *path, const char *id, struct mem *mem, struct sav
     size_t count = 0;
     buf_init(&why, mem);
     buf_init(&mistakes, mem);
+    kept->db = path;
     kept->s = NULL;
     kept->target = NULL;
     int err = resultdb_read_run(path, id, mem, &kept->run, &why);
@@ -24,26 +49,13 @@ int saved_run_open(const char *path, const char *id, struct mem *mem, struct sav
     if (kept->run.text.len == 0) {
         buf_clear(&why);
         resultdb_run_command(kept->run.path, kept->run.scenario, kept->run.seed, &why);
-        if (*kept->run.platform != '\0') {
-            buf_add_str(&why, " --on ");
-            text_shell_word(&why, kept->run.platform);
-        }
-        if (*kept->run.programs != '\0') {
-            buf_add_str(&why, " --program ");
-            text_shell_word(&why, kept->run.programs);
-        }
-        if (*kept->run.flags != '\0') {
-            buf_add_str(&why, " --flag ");
-            text_shell_word(&why, kept->run.flags);
-        }
-        if (*kept->run.env != '\0') {
-            buf_add_str(&why, " --env ");
-            text_shell_word(&why, kept->run.env);
-        }
-        buf_add_str(&why, kept->run.had_tls ? " --tls" : "");
-        buf_add_str(&why, kept->run.apps);
+        add_program_options(&kept->run, &why);
         cmd_say(stderr, "quorate: %s: only its summary was kept; run it again: %s\n", kept->run.id,
                 buf_cstr(&why));
+        if (saved_run_is_foreign(kept)) {
+            cmd_say(stderr, "Do that on %s: here on %s, its seed gives another run.\n",
+                    saved_run_architecture(kept), arch_name());
+        }
         return ERR_NOT_FOUND;
     }
     kept->files = (const char *)resultdb_read_artifact(path, &kept->run, "files", mem).ptr;
@@ -64,6 +76,55 @@ int saved_run_open(const char *path, const char *id, struct mem *mem, struct sav
 bool saved_run_is_real(const struct saved_run *kept)
 {
     return *kept->run.platform != '\0' && !target_names_simulator(kept->run.platform);
+}
+
+const char *saved_run_architecture(const struct saved_run *kept)
+{
+    const struct resultdb_run *run = &kept->run;
+    if (*run->platform == '\0' && *run->apps == '\0' && !run->had_command &&
+        (kept->s == NULL || kept->s->app_count == 0)) {
+        return NULL;
+    }
+    /* Releases that did not store it could simulate binaries only on x86-64. */
+    return *run->architecture != '\0' || saved_run_is_real(kept) ? run->architecture : ARCH_X86_64;
+}
+
+bool saved_run_is_foreign(const struct saved_run *kept)
+{
+    const char *own = saved_run_architecture(kept);
+    return own != NULL && !saved_run_is_real(kept) && strcmp(own, arch_name()) != 0;
+}
+
+uint64_t saved_run_seeds_to_recur(const struct saved_run *kept)
+{
+    return MAX(SEEDS_FACTOR * MIN(kept->run.seed, SEEDS_MOST / SEEDS_FACTOR), SEEDS_LEAST);
+}
+
+static void explain_foreign(const struct saved_run *kept, struct mem *mem)
+{
+    const struct resultdb_run *run = &kept->run;
+    const char *there = saved_run_architecture(kept);
+    struct buf db = {.mem = mem};
+    struct buf programs = {.mem = mem};
+    buf_add_str(&db, "--db ");
+    text_shell_path(&db, kept->db);
+    buf_printf(&db, " %lld", (long long)run->number);
+    add_program_options(run, &programs);
+    cmd_say(stderr,
+            "quorate: %s was recorded on %s, and cannot be repeated on %s.\n"
+            "The programs for %s are other binaries, so the same seed gives another run.\n"
+            "Use an %s machine to repeat it exactly. Here, you can read what is stored:\n"
+            "  quorate report %s -o report\n",
+            run->id, there, arch_name(), arch_name(), there, buf_cstr(&db));
+    if (run->events > 0) {
+        cmd_say(stderr, "  quorate replay %s --trace\n", buf_cstr(&db));
+    }
+    cmd_say(stderr,
+            "or run its scenario with many seeds, and with %s builds of its programs:\n"
+            "  quorate scenario show %s >again.yaml\n"
+            "  quorate campaign again.yaml --seeds 1..%llu%s\n",
+            arch_name(), buf_cstr(&db), (unsigned long long)saved_run_seeds_to_recur(kept),
+            buf_cstr(&programs));
 }
 
 /* platforms_open has allocated the server for this run, so it may be changed. */
@@ -95,6 +156,10 @@ int saved_run_choose_platform(struct saved_run *kept, struct platforms *platform
 {
     struct resultdb_run *run = &kept->run;
     struct buf changed = {.mem = mem};
+    if (saved_run_is_foreign(kept)) {
+        explain_foreign(kept, mem);
+        return ERR_USAGE;
+    }
     /* A results file never chooses a program that is to run outside of the simulator. */
     if (platforms->on == NULL && saved_run_is_real(kept) && strchr(run->platform, '=') != NULL) {
         cmd_say(stderr, "quorate: the run was on %s; specify the binary: --on %s\n", run->server,

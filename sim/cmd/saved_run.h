@@ -8,6 +8,7 @@
 #include "runner/runner.h"
 
 struct saved_run {
+    const char *db;
     struct resultdb_run run;
     struct scenario *s;
     const struct target *target; /* set by saved_run_choose_platform; NULL: the built-in server */
@@ -25,10 +26,18 @@ int saved_run_open(const char *path, const char *id, struct mem *mem,
                    struct saved_run *kept) MUST_CHECK;
 /* True if the run was on real processes, so that it cannot be repeated. */
 bool saved_run_is_real(const struct saved_run *kept);
+/* Returns the architecture of the run's binaries, or NULL if it had none but the built-in server,
+ * which behaves the same on all. */
+const char *saved_run_architecture(const struct saved_run *kept);
+/* True if the run has simulated binaries of another architecture, so that it cannot be repeated. */
+bool saved_run_is_foreign(const struct saved_run *kept);
 /* Opens one platform: that of the run, unless the user has chosen one. Adds the server's files that
- * have changed to run.changed_libraries. Returns 0, or an error after a message on stderr. */
+ * have changed to run.changed_libraries. Returns 0, or an error after a message on stderr, as for a
+ * foreign run. */
 int saved_run_choose_platform(struct saved_run *kept, struct platforms *platforms,
                               struct mem *mem) MUST_CHECK;
+/* Returns how many seeds a campaign should get to find the run's failure again. */
+uint64_t saved_run_seeds_to_recur(const struct saved_run *kept);
 void saved_run_close(struct saved_run *kept);
 enum verdict saved_run_verdict(const struct saved_run *kept);
 /* Adds to run.changed_libraries the files of applications that differ in a repetition of the run.

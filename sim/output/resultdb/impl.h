@@ -112,6 +112,8 @@ int resultdb_shards_note(struct resultdb *store, bool keeps_open_failures);
 /* libraries.c: writes a run's row of table `library`; returns resultdb_run.changed_libraries. */
 void resultdb_libraries_write(struct resultdb *store, int64_t run);
 const char *resultdb_libraries_changed(sqlite3 *db, int64_t run, struct mem *mem);
+/* Returns resultdb_run.architecture. */
+const char *resultdb_architecture(sqlite3 *db, int64_t run, struct mem *mem);
 /* Runs statements that return no rows. Returns 0 or ERR_IO. */
 int resultdb_sql(struct resultdb *store, const char *sql);
 

@@ -166,6 +166,7 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct resultd
     } else {
         read_run(query, mem, run);
         run->changed_libraries = resultdb_libraries_changed(db, number, mem);
+        run->architecture = resultdb_architecture(db, number, mem);
         struct buf apps = {.mem = mem};
         resultdb_add_apps(db, number, &apps);
         run->apps = buf_cstr(&apps);

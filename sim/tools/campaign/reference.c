@@ -3,6 +3,7 @@
  *
  * For each scenario, the baseline gets at least as many sampled runs as the tested build has had.
  * A small share of each campaign's runs is added to these, so that later comparisons gain power. */
+#include "base/arch.h"
 #include "base/each.h"
 #include "base/hash.h"
 #include "campaign/baseline.h"
@@ -49,7 +50,7 @@ uint64_t reference_hash_setup(const struct campaign *c, const struct target *tar
 {
     const struct app_commands *apps = &c->options.apps;
     struct buf text = {.mem = c->mem};
-    buf_printf(&text, "%s %llu %lld %llx\n", c->options.build,
+    buf_printf(&text, "%s %s %llu %lld %llx\n", c->options.build, arch_name(),
                (unsigned long long)c->options.events_limit, (long long)apps->wait_ns,
                (unsigned long long)files_checksum);
     if (target != NULL) {

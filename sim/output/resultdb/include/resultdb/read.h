@@ -14,6 +14,7 @@ struct resultdb_run {
     const char *scenario;
     uint64_t seed;
     const char *build;
+    const char *architecture; /* see arch_name; "": an earlier release has not stored it */
     /* a line for each library of which this process has another version; NULL: none is known */
     const char *changed_libraries;
     const char *path; /* path of the scenario, as given by the user */

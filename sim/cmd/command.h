@@ -72,6 +72,7 @@ extern const struct command command_bugs;
 extern const struct command command_compare;
 extern const struct command command_merge;
 extern const struct command command_prune;
+extern const struct command command_self_check;
 extern const struct command command_explain;
 extern const struct command command_replay;
 extern const struct command command_diff;

@@ -32,6 +32,7 @@ static const struct command *const commands[] = {
     &command_sweep,
     &command_merge,
     &command_prune,
+    &command_self_check,
     &command_history_check,
     &command_wal_verify,
     &command_wal_dump,

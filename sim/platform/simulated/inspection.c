@@ -16,6 +16,11 @@ void simulated_allow_debugger(void)
     native_allow_ptrace();
 }
 
+void simulated_omit_points(bool omit)
+{
+    native_omit_points(omit);
+}
+
 void simulated_describe_cpu(bool with_cores, struct buf *out)
 {
     native_describe_model(out);

@@ -120,7 +120,7 @@ class Candidates(unittest.TestCase):
         return {line.split("\t")[0] for line in quorate("--complete", *words).splitlines()[2:]}
 
     def test_every_command_and_option_of_the_help_is_offered(self):
-        commands = re.findall(r'^\.SS "quorate (.*)"', quorate("--help=man"), re.M)
+        commands = re.findall(r'^\.SS "quorate (.*)"', quorate("--help=man").replace("\\-", "-"), re.M)
         self.assertEqual(self.candidates(""), {command.split()[0] for command in commands})
         for *group, name in map(str.split, commands):
             self.assertIn(name, self.candidates(*group, ""))

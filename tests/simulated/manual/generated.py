@@ -31,7 +31,7 @@ def quorate(*words):
 
 def commands():
     text = f"{COMMANDS}```text\n{quorate('--help')}```\n"
-    for name in re.findall(r'^\.SS "quorate (.*)"', quorate("--help=man"), re.M):
+    for name in re.findall(r'^\.SS "quorate (.*)"', quorate("--help=man").replace("\\-", "-"), re.M):
         text += f"\n## quorate {name}\n\n```text\n{quorate(*name.split(), '--help')}```\n"
     return text
 

@@ -10,6 +10,7 @@
 #include "base/fmt.h"
 #include "impl.h"
 #include "isa/isa.h"
+#include "native/processes.h"
 #include "symbols/symbols.h"
 
 #define STUCK_NS (10 * SEC_NS)
@@ -90,6 +91,13 @@ static const char *check_file(const char *path)
     return fits ? NULL : foreign;
 }
 
+static bool omits_points;
+
+void native_omit_points(bool omit)
+{
+    omits_points = omit;
+}
+
 static void find_go_functions(struct stub_program *file, const struct native_tap *tap)
 {
     static const char *const names[] = {"runtime.selectgo", "runtime.chansend", "runtime.chanrecv"};
@@ -102,7 +110,7 @@ static void find_go_functions(struct stub_program *file, const struct native_tap
     if (tap != NULL && tap->keyring != NULL) {
         file->go_key_log = symbols_address(symbols, "crypto/tls.(*Config).writeKeyLog");
     }
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && !omits_points; i++) {
         uint64_t address = symbols_address(symbols, names[i]);
         if (address != 0) {
             file->points[file->point_count++] = address;

@@ -3,16 +3,17 @@ add_compile_definitions(QUORATE_BIN="${QUORATE}" SCENARIOS="${CMAKE_SOURCE_DIR}/
 # The sanitizers reserve more addresses than `ulimit -v` in the test `limits` allows. `evidence` runs quoratectl as an
 # application, and a sanitized program cannot start in the simulator.
 quorate_tests(LIBS rules base PkgConfig::SQLITE
-              INTEGRATION baseline campaign evidence open_failures outages plan replay report run shrink stores
-              REAL limits UNSANITIZED limits evidence)
+              INTEGRATION baseline campaign evidence open_failures outages plan replay report run self_check
+                          shrink stores
+              REAL limits UNSANITIZED limits evidence self_check)
 target_sources(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim/cmd/progress.c ${CMAKE_SOURCE_DIR}/sim/cmd/file.c)
 target_include_directories(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim/cmd)
 target_link_libraries(unit.sim.cmd.progress PRIVATE runner)
-if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+if(NOT QUORATE_NATIVE)
     # Their programs run in the simulator.
     set_tests_properties(unit.sim.cmd.applications unit.sim.cmd.baseline unit.sim.cmd.open_failures unit.sim.cmd.stores
-                         PROPERTIES DISABLED ON)
+                         unit.sim.cmd.architectures PROPERTIES DISABLED ON)
     if(PLAIN_BUILD)
-        set_tests_properties(unit.sim.cmd.evidence PROPERTIES DISABLED ON)
+        set_tests_properties(unit.sim.cmd.evidence unit.sim.cmd.self_check PROPERTIES DISABLED ON)
     endif()
 endif()

@@ -6,6 +6,7 @@ static const char *const commands[] = {"run",
                                        "compare",
                                        "merge",
                                        "prune",
+                                       "self-check",
                                        "replay",
                                        "diff",
                                        "report",
@@ -75,7 +76,9 @@ static void test_the_manual_page_has_every_command_and_option(void **state)
     assert_int_equal(strncmp(output, ".TH \"QUORATE\" \"1\"", 17), 0);
     for (size_t i = 0; i < COMMAND_COUNT; i++) {
         char title[64];
-        snprintf(title, sizeof(title), "\n.SS \"quorate %s\"\n", commands[i]);
+        const int word = (int)strcspn(commands[i], "-");
+        snprintf(title, sizeof(title), "\n.SS \"quorate %.*s%s%s\"\n", word, commands[i],
+                 commands[i][word] == '-' ? "\\" : "", commands[i] + word);
         assert_says(title);
     }
     assert_says("\n.TP\n\\fB\\-\\-max\\-failures\\fR \\fIN\\fR\n");

@@ -14,6 +14,8 @@ int simulated_read_tree(const struct machine *machine, const char *directory, fi
 void simulated_describe_cpu(bool with_cores, struct buf *out);
 /* True if the runs of this process can differ by the real core that Linux has picked for them. */
 bool simulated_may_show_core(void);
+/* While this is set, the Go programs of new runs get no preemption points. */
+void simulated_omit_points(bool omit);
 
 /* To be called before the processes start to which gdb may be attached. */
 void simulated_allow_debugger(void);

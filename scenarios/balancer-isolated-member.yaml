@@ -2,7 +2,7 @@ version: 1
 scenario: balancer-isolated-member
 about: |
   One of three members is partitioned from the other two for 20 s, but clients reach it. It accepts
-  their requests, which time out, and it answers keep-alives, so its connections look healthy. With
+  their requests, which time out, and it responds to keep-alives, so its connections look healthy. With
   `pinned`, the clients that use it, a third on average, are without service until the partition ends.
   `round-robin`, the balancer of etcd 3.4 and later, keeps sending it every third request of every
   client: each client is served, and each has errors. Both lose a quarter of the requests that are sent

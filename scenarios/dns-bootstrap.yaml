@@ -1,9 +1,9 @@
 version: 1
 scenario: dns-bootstrap
 about: |
-  Three members know only a domain. At first it lists a server that no longer exists; their own records appear 5 s later, as for
-  containers whose names are created last, and the name server needs a second for an answer. The address of n3 is missing even
-  longer, but its record lists it as a member, so the other two begin with a cluster of three.
+  Three members know only a domain. At first it lists a server that no longer exists; their own records appear 5 s
+  later, as for containers whose names are created last, and the name server needs a second for a response. The address
+  of n3 is missing even longer, but its record lists it as a member, so the other two begin with a cluster of three.
 members:
   n1: {name: n1.test}
   n2: {name: n2.test}

@@ -1,10 +1,10 @@
 version: 1
 scenario: large-reads-and-deletions
 about: |
-  Clients read all keys at once and delete all keys at once while others write. Members do this work
-  in steps of a few keys. Between the steps the leader changes, members are killed or lose their
-  power, snapshots are taken, and old revisions are compacted. Still, a read returns the state of
-  one revision, and a deletion is visible either completely or not at all.
+  Clients read all keys at once and delete all keys at once while others write. Members do this work in steps of a few
+  keys. Between the steps the leader changes, members are killed or lose power, snapshots are taken, and old revisions
+  are compacted. Still, a read returns the state of one revision, and a deletion is visible either completely or not at
+  all.
 members: [n1, n2, n3]
 leader: n1
 flags: {max-turn-keys: 4, snapshot-count: 100, experimental-snapshot-catchup-entries: 20}

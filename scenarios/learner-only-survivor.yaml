@@ -1,7 +1,7 @@
 version: 1
 scenario: learner-only-survivor
 about: |
-  The only voter is lost, and a learner with all the data survives. It answers serializable reads,
+  The only voter is lost, and a learner with all the data survives. It serves serializable reads,
   so the data can be copied, but no other requests: it cannot be promoted without a leader.
 members: [n1]
 timeline:

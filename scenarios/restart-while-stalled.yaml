@@ -2,7 +2,7 @@ version: 1
 scenario: restart-while-stalled
 about: |
   A member of a stalled cluster is restarted, which makes things worse: a member serves only after
-  it has published itself through Raft, so now it does not even answer serializable reads.
+  it has published itself through Raft, so now it does not even serve serializable reads.
 members: {node01: {peer: 192.168.0.61:2380}}
 probe: {put: 500ms, get: 500ms, get-serializable: 500ms}
 timeline:

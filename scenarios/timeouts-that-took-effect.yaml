@@ -1,8 +1,8 @@
 version: 1
 scenario: timeouts-that-took-effect
 about: |
-  A write that timed out can still take effect. The leader writes it to its log, but its followers
-  do not answer, and the client gives up. When the partition ends, the write is committed.
+  A write that timed out can still take effect. The leader writes it to its log, but its followers do not respond, and
+  the client gives up. When the partition ends, the write is committed.
 members: [n1, n2, n3]
 flags: {election-timeout: 10000, heartbeat-interval: 500}
 leader: n1

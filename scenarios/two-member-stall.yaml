@@ -2,7 +2,7 @@ version: 1
 scenario: two-member-stall
 about: |
   A one-member cluster adds a member that nobody starts. Quorum is 2 from the commit of that change:
-  writes, linearizable reads and every cure by a member command stop. Starting the member ends it.
+  writes, linearizable reads and all member commands stop. Starting the member ends it.
 members: {node01: {peer: 192.168.0.61:2380}}
 probe: {put: 500ms, get: 500ms, get-serializable: 500ms}
 timeline:

@@ -14,7 +14,7 @@ timeline:
   - at: 8s
     start: {member: n3, dir: empty, flags: {initial-cluster-state: existing}}
     expect: {exit: "!= 0", log: [member remove, member add], within: 10s}
-  - {at: 20s, ctl: get x, via: n2, expect: {outcome: unknown}}        # n2 alone may not answer "old"
+  - {at: 20s, ctl: get x, via: n2, expect: {outcome: unknown}}        # n2 alone must not return "old"
   - {at: 26s, start: n1}
   - {at: 32s, ctl: get x, via: [n1, n2], expect: {stdout: "x\nnew\n"}}
 until: 36s

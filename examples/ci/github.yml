@@ -93,7 +93,7 @@ jobs:
         with:
           path: night.db
           key: campaign:${{ github.ref_name }}:${{ github.run_id }}
-      # The results file has the open failures whole: `quorate replay --db night.db RUN --trace`.
+      # The results file has the open failures in full: `quorate replay --db night.db RUN --trace`.
       - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:

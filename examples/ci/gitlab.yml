@@ -54,7 +54,7 @@ campaign:
   after_script:
     - quorate report --campaign --db night.db -o night
     - quorate prune night.db --size 50MiB
-  # The results file has the open failures whole: `quorate replay --db night.db RUN --trace`.
+  # The results file has the open failures in full: `quorate replay --db night.db RUN --trace`.
   artifacts:
     when: always
     expire_in: 2 weeks

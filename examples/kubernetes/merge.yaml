@@ -1,4 +1,4 @@
-# Merges the shards of campaign.yaml into /results/merged.db and draws them as /results/report.
+# Merges the shards of campaign.yaml into /results/merged.db and writes their report to /results/report.
 # The job fails if a shard has failed or is missing.
 apiVersion: batch/v1
 kind: Job

@@ -1,6 +1,6 @@
 """An election over the JSON API of etcd: the worker whose lease has the key `leader` leads.
 
-worker.py and corrected.py differ in what a leader does when it gets no answer.
+worker.py and corrected.py differ in what a leader does when it gets no response.
 """
 import base64
 import http.client
@@ -18,7 +18,7 @@ endpoints = [url.removeprefix("http://") for url in os.environ["ETCDCTL_ENDPOINT
 
 
 def call(path: str, **request: Any) -> Optional[dict[str, Any]]:
-    """Returns the answer, or None after an error or a timeout. The next call then asks another member."""
+    """Returns the response, or None after an error or a timeout. The next call then asks another member."""
     connection = http.client.HTTPConnection(endpoints[0], timeout=TIMEOUT_SECONDS)
     try:
         connection.request("POST", "/v3/" + path, json.dumps(request).encode())
@@ -47,7 +47,7 @@ def acquire() -> Optional[str]:
 
 
 def renew(lease: str) -> Optional[bool]:
-    """Returns whether the lease still exists, or None without an answer."""
+    """Returns whether the lease still exists, or None without a response."""
     answer = call("lease/keepalive", ID=lease)
     return None if answer is None else int(answer.get("TTL", 0)) > 0
 

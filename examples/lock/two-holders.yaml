@@ -1,8 +1,8 @@
 version: 1
 scenario: two-holders
 about: |
-  `etcdctl lock NAME COMMAND` lets its command run on when the lock's lease has ended. So a holder
-  that is cut off for longer than that works beside the next one. Run it with --app job=./holder.sh.
+  `etcdctl lock NAME COMMAND` lets its command continue when the lock's lease has expired. So a holder
+  that is cut off for longer than that works at the same time as the next one. Run it with --app job=./holder.sh.
 members: [n1, n2, n3]
 known-stalls: warn
 apps:

@@ -21,7 +21,7 @@ apps:
 
 # Another client writes unrelated keys, so that compaction passes a watcher that has fallen behind.
 load: {name: other, mix: {put: 1}, rate: 2/s open, timeout: 1s}
-outcome: applications    # the outcome grades the calls of the program, not those of this client
+outcome: applications    # the outcome rates the calls of the program, not those of this client
 
 # Faults begin in the first 70 s, and end by 100 s. The longest outlast the 60 s of a session of etcd's Go client.
 nemesis:

@@ -1,7 +1,7 @@
 version: 1
 scenario: etcd-alarm-lifts-other-alarm
 about: |
-  Both alarms are raised, and NOSPACE is disarmed. The members then apply writes, although CORRUPT is still in force.
+  Both alarms are raised, and NOSPACE is disarmed. The members then apply writes, although CORRUPT is still active.
   One that restarts loads that alarm and refuses them, so the members diverge.
 members: [n1, n2]
 leader: n1

@@ -1,7 +1,7 @@
 version: 1
 scenario: etcd-auto-tls-files-not-synced
 about: |
-  A member with --peer-auto-tls loses its power soon after its first start. etcd has written the certificate and the key
+  A member with --peer-auto-tls loses power soon after its first start. etcd has written the certificate and the key
   without fsync, so they can be empty. It makes new ones only if the files are missing, and never starts again.
 members: [n1]
 boot: cold

@@ -1,8 +1,8 @@
 version: 1
 scenario: etcd-failed-defragmentation-panics
 about: |
-  The disk refuses the temporary file of a defragmentation. The member answers with an error and goes on without a
-  transaction of its backend, so the next write meets a nil pointer.
+  The disk refuses the temporary file of a defragmentation. The member returns an error and continues without a
+  transaction of its backend, so the next write dereferences a nil pointer.
 members: 1
 timeline:
   - {at: 0s, ctl: put a 1}

@@ -2,7 +2,7 @@ version: 1
 scenario: etcd-forced-cluster-drops-entry
 about: |
   After a power failure, --force-new-cluster discards the last entry of the log, although the database has applied
-  it. A member that joins later lacks that write. The log is not synced when only its commit index changes.
+  it. A member that joins later lacks that write. The WAL is not fsynced when only its commit index changes.
 members: [n1, n2]
 leader: n1
 timeline:

@@ -2,7 +2,7 @@ version: 1
 scenario: etcd-forced-cluster-interrupted
 about: |
   A member crashes after its start with --force-new-cluster, before its first election. Its WAL has the removal of the
-  other member, but not the commit. After a normal start it waits for that member for ever.
+  other member, but not the commit. After a normal start it waits for that member forever.
 members: [n1, n2]
 flags: {initial-election-tick-advance: false}
 timeline:

@@ -1,7 +1,7 @@
 version: 1
 scenario: etcd-former-leader-describes-lease
 about: |
-  A restarted former leader answers LeaseTimeToLive, which a follower still forwards to it. The client gets the TTL
+  A restarted former leader serves LeaseTimeToLive, which a follower still forwards to it. The client gets the TTL
   9223372036, and the keys lack an acknowledged one.
 members: [n1, n2, n3]
 leader: n1

@@ -2,7 +2,7 @@ version: 1
 scenario: etcd-join-waits-for-version
 about: |
   Two added members start together, and neither ever joins. Each listens for its peers, and asks the other for its
-  version before it answers requests. That request has no timeout.
+  version before it serves requests. That request has no timeout.
 members: [n1, n2, n3]
 leader: n1
 flags: {strict-reconfig-check: false}

@@ -1,7 +1,7 @@
 version: 1
 scenario: etcd-live-lease-reported-expired
 about: |
-  A restarted former leader says that a live lease has ended. It is back before its followers notice, and does not know
+  A restarted former leader reports a live lease as expired. It is back before its followers notice, and does not know
   yet that its grant was committed. A follower still forwards LeaseTimeToLive to it, and the client gets the TTL -1.
 members: [n1, n2, n3]
 leader: n1

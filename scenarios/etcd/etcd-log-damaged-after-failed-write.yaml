@@ -1,9 +1,9 @@
 version: 1
 scenario: etcd-log-damaged-after-failed-write
 about: |
-  After one failed write to its log, a member ends and never starts again. It has written a further record before
-  its end, whose checksum includes the record that is missing. That record belongs to a snapshot, which waits for the
-  log during the failing write. Without the pause, the member usually ends first.
+  After one failed write to its WAL, a member exits and never starts again. It has written a further record before it
+  exited, whose checksum includes the record that is missing. That record belongs to a snapshot, which waits for the log
+  during the failing write. Without the pause, the member usually exits first.
 members: [n1]
 flags: {snapshot-count: 8}
 timeline:

@@ -3,7 +3,7 @@ scenario: etcd-new-token-rejected
 about: |
   A client authenticates at the leader, and at once uses its simple token at a distant follower. A token contains the
   index for which a member has to wait, but since 3.5.3 that is the entry before the Authenticate. The follower does not
-  wait, and answers "invalid auth token".
+  wait, and returns "invalid auth token".
 members: [n1, n2, n3]
 sites: {office: [], east: [n1, n2], west: [n3]}
 round-trip: {east <-> west: 100ms, office <-> east: 2ms, office <-> west: 2ms}

@@ -1,7 +1,7 @@
 version: 1
 scenario: etcd-no-leader-with-quorum
 about: |
-  Without pre-vote, a member with an older log and a shorter election timeout campaigns again and again.
+  Without pre-vote, a member with an older log and a shorter election timeout keeps starting elections.
   Each new term restarts the timer of the only member that could win, so a quorum runs without a leader.
   3.4.23 and 3.5.16 do this; equal timeouts or pre-vote prevent it.
 members: {n1: , n2: , n3: {flags: {election-timeout: 400, heartbeat-interval: 40}}}

@@ -1,7 +1,7 @@
 version: 1
 scenario: etcd-progress-before-events
 about: |
-  A watch begins at an old revision and asks for its progress at once. The answer names the newest
+  A watch begins at an old revision and asks for its progress at once. The response names the newest
   revision before the events up to it were sent. etcd issue 15220, fixed in 3.4.25 and 3.5.8.
 members: [n1]
 timeline:

@@ -1,7 +1,7 @@
 version: 1
 scenario: etcd-progress-below-start
 about: |
-  A watch begins at a future revision and asks for its progress. The answer names an older revision,
+  A watch begins at a future revision and asks for its progress. The response names an older revision,
   from which a client would resume. etcd issue 20221, fixed in 3.4.38 and 3.5.22.
 members: [n1]
 timeline:

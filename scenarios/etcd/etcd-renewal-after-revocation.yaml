@@ -1,7 +1,7 @@
 version: 1
 scenario: etcd-renewal-after-revocation
 about: |
-  A follower has answered the revocation of a lease, and the leader has not applied it yet, because it is
+  A follower has acknowledged the revocation of a lease, and the leader has not applied it yet, because it is
   defragmenting. Since 3.7.0 the leader renews a lease that it still has without waiting for such entries.
 members: [n1, n2, n3]
 leader: n1

@@ -2,7 +2,7 @@ version: 1
 scenario: etcd-second-voter-waits
 about: |
   A cluster of one member adds a voter and starts it at once. The new member first asks the old one whether a downgrade
-  is enabled. The answer needs a quorum of both, so writes fail until that request has timed out.
+  is enabled. The response needs a quorum of both, so writes fail until that request has timed out.
 members: [n1]
 probe: {put: 500ms}
 timeline:

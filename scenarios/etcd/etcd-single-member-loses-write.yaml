@@ -1,7 +1,7 @@
 version: 1
 scenario: etcd-single-member-loses-write
 about: |
-  A cluster of one member acknowledges a write before it has synced its log, and loses the write in a
+  A cluster of one member acknowledges a write before it has fsynced its WAL, and loses the write in a
   power failure. etcd issue 14370, fixed in 3.4.21.
 members: [n1]
 timeline:

@@ -2,8 +2,8 @@ version: 1
 scenario: etcd-skipped-ticks-depose-leader
 about: |
   A restarted follower advances its election timer by all but two ticks when its second peer connects, even if it has
-  followed a leader for long. It campaigns if the next heartbeat takes two ticks. Here its ticks are shorter than the
-  leader's, which makes that likely. --initial-election-tick-advance=false prevents it.
+  followed a leader for long. It starts an election if the next heartbeat takes two ticks. Here its ticks are shorter
+  than the leader's, which makes that likely. --initial-election-tick-advance=false prevents it.
 members: {n1: , n2: , n3: {flags: {heartbeat-interval: 26}}}
 leader: n1
 flags: {heartbeat-interval: 130, election-timeout: 650}

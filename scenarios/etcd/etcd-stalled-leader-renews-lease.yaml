@@ -7,7 +7,7 @@ members: [n1, n2, n3]
 leader: n1
 timeline:
   - {at: 0s, calls: {LeaseGrant: {ID: 7, TTL: 60}}}
-  - {after: 500ms, disk: {member: n1, stall: true}, as: stalled}   # earlier, the grant's sync blocks reads
+  - {after: 500ms, disk: {member: n1, stall: true}, as: stalled}   # earlier, the grant's fsync blocks reads
   - {ctl: put a 1, via: n1}
   - {when: leader != n1 and leader != none, within: 15s}
   - {via: leader, calls: {LeaseRevoke: {ID: 7}}}

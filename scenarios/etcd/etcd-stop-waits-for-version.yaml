@@ -1,7 +1,7 @@
 version: 1
 scenario: etcd-stop-waits-for-version
 about: |
-  A leader does not end after SIGTERM while a follower is paused. It has asked that follower for its version, and
+  A leader does not exit after SIGTERM while a follower is paused. It has asked that follower for its version, and
   the request has no timeout.
 members: [n1, n2, n3]
 leader: n1

@@ -1,7 +1,7 @@
 version: 1
 scenario: etcd-unstarted-learner-promoted
 about: |
-  The leader lists a new learner, but has not passed it to Raft yet. It finds no progress for it, takes it for caught
+  The leader lists a new learner, but has not passed it to Raft yet. It finds no progress for it, considers it caught
   up, and promotes it. The quorum grows to three although the new voter has never run.
 members: [n1, n2, n3]
 leader: n1

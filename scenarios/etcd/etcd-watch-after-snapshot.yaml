@@ -21,6 +21,6 @@ timeline:
   - {at: 500ms, via: n1, calls: {Put: {key: a, value: before}, times: 3}}
   - {at: 1s, partition: {isolate: n3}, keep: clients, as: cut}
   - {via: n1, calls: {Put: {key: b, value: x}, times: 5400, at-once: 100}}
-  - {after: 6s, link: others -> leader, reset: true, for: 1ms}   # drops what the cut has held
+  - {after: 6s, link: others -> leader, reset: true, for: 1ms}   # drops the messages that the partition has delayed
   - {heal: cut}
   - {after: 3s, ctl: put a after, via: n1}

@@ -5,7 +5,7 @@ about: >
   with `--on quorated=OLD`.
 answer: >
   Under load, each release leads the other and sends it a snapshot, opens the directory that the other has left in a
-  power failure, and takes in a new member. No write may be lost, and every answer is compared with the model.
+  power failure, and takes in a new member. No write may be lost, and every response is compared with the model.
 members: 3
 leader: n1
 flags: {snapshot-count: 50, snapshot-catchup-entries: 10}

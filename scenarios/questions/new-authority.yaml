@@ -1,15 +1,15 @@
 version: 2
 scenario: new-authority
 about: >
-  How do I replace the authority of my certificates without an outage? Run it with `--on etcd`, or with `--on sim:etcd`,
+  How do I replace the CA of my certificates without an outage? Run it with `--on etcd`, or with `--on sim:etcd`,
   where only members use TLS.
 answer: >
-  First all trust both authorities, then all get new certificates, then all drop the old authority. etcd reads its
-  authorities only when it starts, so the first and the last stage each need a rolling restart, and that is all it
-  costs: on etcd 3.4.23, writes wait for at most 0.6 s. If the first restart is forgotten, or the certificates come
-  first, new clients are refused at once, while open connections hide the mistake. The first member that restarts cannot
-  return, and the second takes the quorum with it until both have elected a leader of their own: 3 to 4 s without writes
-  for connected clients, and 11 to 14 s for new ones.
+  First all trust both CAs, then all get new certificates, then all drop the old CA. etcd loads its CA bundle only at
+  startup, so the first and the last stage each need a rolling restart, and that is all it costs: on etcd 3.4.23, writes
+  wait for at most 0.6 s. If the first restart is forgotten, or the certificates come first, new clients are refused at
+  once, while open connections hide the error. The first member that restarts cannot return, and the second takes the
+  quorum with it until both have elected a leader of their own: 3 to 4 s without writes for connected clients, and 11 to
+  14 s for new ones.
 members: 3
 leader: n1
 tls: true

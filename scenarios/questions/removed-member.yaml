@@ -3,7 +3,7 @@ scenario: removed-member
 about: >
   Why does a member that was removed exit at every start?
 answer: >
-  Its data directory has its old ID, and the cluster refuses a removed ID for ever. Run `member add` for the machine,
+  Its data directory has its old ID, and the cluster refuses a removed ID forever. Run `member add` for the machine,
   move the directory aside, and start it with the settings that the command prints. It joins under a new ID. If nobody
   removed it, first look for a member that was started with --force-new-cluster, which drops all others; the removed
   ones may then have the newer data.

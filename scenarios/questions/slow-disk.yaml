@@ -3,7 +3,7 @@ scenario: slow-disk
 about: >
   How slow may a disk be?
 answer: >
-  Here each request to each member's disk takes longer. An entry needs a write and a sync, and waits for those of the
+  Here each request to each member's disk takes longer. An entry needs a write and an fsync, and waits for those of the
   entry before, so a put takes several times the delay. With a timeout of 1 s, clients of etcd begin to fail at a delay
   of 200 ms, and those of quorated at 600 ms. That is before there is an election, so a higher election timeout does not
   help them. A leader whose disk blocks for longer than the election timeout is replaced; see `lease-holder`. etcd asks

@@ -1,7 +1,7 @@
 version: 1
 scenario: raft-inherited-entries
 about: |
-  A new leader inherits entries that are too large for one append, and falls while it replicates them (figure 8 of the
+  A new leader inherits entries that are too large for one append, and is lost while it replicates them (figure 8 of the
   Raft paper).
 members: [n1, n2, n3]
 leader: n1

@@ -2,7 +2,7 @@ version: 1
 scenario: raft-interrupted-transfer
 about: |
   Leadership is handed to a member that is down, and then to one that never hears of it. The leader stops accepting
-  writes for a transfer, so it has to give both up (thesis 3.10).
+  writes for a transfer, so it has to give both up (Raft dissertation, section 3.10).
 members: [n1, n2, n3]
 leader: n1
 boot: quick

@@ -1,7 +1,7 @@
 version: 1
 scenario: raft-paused-leader
 about: |
-  The leader is paused until it has a successor, while clients renew a lease. A calm period lets the lease run out.
+  The leader is paused until it has a successor, while clients renew a lease. A quiet period lets the lease run out.
 members: [n1, n2, n3]
 leader: n1
 boot: quick

@@ -1,7 +1,7 @@
 version: 1
 scenario: raft-pending-change
 about: |
-  A membership change is not committed yet when the leader falls. Its successor is asked for further changes before it
+  A membership change is not committed yet when the leader is lost. Its successor is asked for further changes before it
   can commit anything.
 members: [n1, n2, n3, n4]
 leader: n1

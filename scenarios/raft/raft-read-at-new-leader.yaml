@@ -1,7 +1,7 @@
 version: 1
 scenario: raft-read-at-new-leader
 about: |
-  The leader commits a write and falls before the followers know that. Its successor gets reads while its first entry
+  The leader commits a write and is lost before the followers know that. Its successor gets reads while its first entry
   cannot commit, and so does the old leader.
 members: [n1, n2, n3]
 leader: n1

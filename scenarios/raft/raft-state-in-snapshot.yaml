@@ -1,8 +1,8 @@
 version: 1
 scenario: raft-state-in-snapshot
 about: |
-  Keys, leases, users and members change while a follower is away, so that it gets all of that in one snapshot. It serves
-  reads before anybody writes again. It then leads without a restart, and the audit compares the members.
+  Keys, leases, users and members change while a follower is away, so that it gets all of that in one snapshot. It
+  serves reads before anybody writes again. It then leads without a restart, and the final check compares the members.
 members: [n1, n2, n3]
 learners: [n4]
 leader: n1

@@ -2,7 +2,7 @@ version: 1
 scenario: answer-larger-than-all-writes
 about: |
   A transaction reads a large value 16 times, over a connection with a narrow window. The limit for a call allowed for
-  the transfer of all that had been written, but not for a larger answer.
+  the transfer of all that had been written, but not for a larger response.
 members: [n1]
 machines: {latency: 5ms}
 flags: {election-timeout: 250, heartbeat-interval: 50}

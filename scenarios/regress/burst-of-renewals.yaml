@@ -1,8 +1,8 @@
 version: 1
 scenario: burst-of-renewals
 about: |
-  A client sends 6,000 renewals on one stream without waiting for answers, as Go's client does after a pause. The stream
-  must stay open, at the leader and at a follower.
+  A client sends 6,000 renewals on one stream without waiting for responses, as Go's client does after a pause. The
+  stream must stay open, at the leader and at a follower.
 members: [n1, n2, n3]
 leader: n1
 vary: {via: [n1, n2]}

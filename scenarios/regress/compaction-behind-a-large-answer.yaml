@@ -2,7 +2,7 @@ version: 1
 scenario: compaction-behind-a-large-answer
 about: |
   A client with a small window needs seconds to receive a transaction that reads a large value 20 times. The member
-  keeps the compacted records for that answer, so its compaction has not stalled.
+  keeps the compacted records for that response, so its compaction has not stalled.
 members: [n1]
 machines: {latency: 20ms}
 load: {mix: {put: 1}, rate: 10/s open}

@@ -1,7 +1,7 @@
 version: 1
 scenario: crowd-of-large-transactions
 about: |
-  Many transactions at once read a value 127 times and write a key. Their answers are too large for one turn, and each
+  Many transactions at once read a value 127 times and write a key. Their responses are too large for one turn, and each
   must be sent. A transaction whose 384 parts have very few bytes must be served, too.
 members: [n1]
 flags: {max-turn-keys: 250}

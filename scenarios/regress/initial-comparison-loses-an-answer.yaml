@@ -2,7 +2,7 @@ version: 1
 scenario: initial-comparison-loses-an-answer
 about: |
   All members restart while their links lose messages, and compare their keys before they serve clients. A member
-  whose question or answer is lost has to ask again, or no member serves for five seconds.
+  whose request or response is lost has to ask again, or no member serves for five seconds.
 members: 3
 flags: {experimental-initial-corrupt-check: true, election-timeout: 250, heartbeat-interval: 50}
 probe: {get: 250ms}

@@ -2,7 +2,7 @@ version: 1
 scenario: keep-alive-answers-in-order
 about: |
   Clients renew several leases on one stream, through followers whose links to the leader reorder messages.
-  The answers must come in the order of the requests, as in etcd.
+  The responses must come in the order of the requests, as in etcd.
 members: [n1, n2, n3]
 leader: n1
 load: {mix: {random-lease: 1}, rate: 30/s open, endpoints: [n2, n3]}

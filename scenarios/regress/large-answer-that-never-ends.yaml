@@ -1,7 +1,7 @@
 version: 1
 scenario: large-answer-that-never-ends
 about: |
-  A client gives up while it receives a transaction that reads a large value 20 times. The journal has no answer
+  A client gives up while it receives a transaction that reads a large value 20 times. The journal has no response
   whose size would explain the time, but the member has not stalled.
 members: [n1]
 machines: {latency: 40ms}

@@ -2,7 +2,7 @@ version: 1
 scenario: large-put-at-a-stopping-member
 about: |
   The last bytes of a put arrive just after the member was told to stop. The put exceeds the quota and has no user, so
-  its refusal waited for a read round. A member that stops makes none, and the client got no answer.
+  its refusal waited for a ReadIndex exchange. A member that stops makes none, and the client got no response.
 members: [n1, n2, n3]
 leader: n1
 flags: {quota-backend-bytes: 16384, bcrypt-cost: 4, self-check: true}

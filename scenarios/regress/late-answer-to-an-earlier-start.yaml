@@ -2,7 +2,7 @@ version: 1
 scenario: late-answer-to-an-earlier-start
 about: |
   The leader asks a paused member for its hash, restarts, and asks again at another revision. The member
-  then answers the first question. If the leader takes this for an answer to the second one, it raises the
+  then responds to the first question. If the leader takes this for a response to the second one, it raises the
   alarm CORRUPT, and all writes are refused.
 members: [n1]
 spares: [n2]

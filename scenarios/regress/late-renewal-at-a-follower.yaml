@@ -2,7 +2,7 @@ version: 1
 scenario: late-renewal-at-a-follower
 about: |
   A follower forwards the renewal of a lease that has expired, but whose end is not committed yet. The leader
-  dropped the question, and the client got its answer only when the follower asked again, half a second later.
+  dropped the question, and the client got its response only when the follower asked again, half a second later.
 members: [n1, n2, n3]
 leader: n1
 timeline:

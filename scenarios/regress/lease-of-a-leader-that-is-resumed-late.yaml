@@ -1,7 +1,7 @@
 version: 1
 scenario: lease-of-a-leader-that-is-resumed-late
 about: |
-  With some seeds the settle phase first heals n2 and n3. n2 then ends, and the paused leader is resumed only seconds
+  With some seeds the recovery phase first heals n2 and n3. n2 then ends, and the paused leader is resumed only seconds
   later. That leader has not measured the pause, so its lease is not overdue.
 from: {seed: 3}
 members: [n1, n2]

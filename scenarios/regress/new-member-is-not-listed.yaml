@@ -2,7 +2,7 @@ version: 1
 scenario: new-member-is-not-listed
 about: |
   A new member starts when its cluster has no quorum. The cluster is then restored from a backup that is older than the
-  `member add`. The new member has to exit with advice, instead of waiting for ever.
+  `member add`. The new member has to exit with advice, instead of waiting forever.
 members: [n1, n2]
 timeline:
   - {at: 0s, ctl: snapshot save b.db, host: vault, via: n1, expect: ok}

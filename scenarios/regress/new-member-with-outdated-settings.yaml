@@ -2,7 +2,7 @@ version: 1
 scenario: new-member-with-outdated-settings
 about: |
   A member is added and never started. Another one is removed, so the settings that `member add` has printed no
-  longer fit. The settle phase has to start the new member with the present list.
+  longer fit. The recovery phase has to start the new member with the present list.
 members: [n1, n2, n3, n4]
 leader: n1
 timeline:

@@ -1,8 +1,8 @@
 version: 1
 scenario: old-copy-repeats-a-boot-number
 about: |
-  A member starts on an old copy of its directory, and so has the boot number of an earlier start. Its peer has restarted
-  and does not refuse it. The entries of that earlier start must not answer the requests of the new one.
+  A member starts on an old copy of its directory, and so has the boot number of an earlier start. Its peer has
+  restarted and does not refuse it. The entries of that earlier start must not complete the requests of the new one.
 members: [n1, n2, n3]
 flags: {election-timeout: 500, heartbeat-interval: 50}
 load: {clients: 2, rate: 40/s open, timeout: 3s, endpoints: [n1], mix: {put: 3, txn: 1, random-txn: 1}}

@@ -2,7 +2,7 @@ version: 1
 scenario: old-member-at-the-address-of-a-new-one
 about: |
   A restored cluster adds n1 and n2 again, but n1 starts with its old data. n2 gets the old cluster's member list from
-  n1, and cannot join. The settle phase has to stop n1, as an operator would.
+  n1, and cannot join. The recovery phase has to stop n1, as an operator would.
 members: [n1, n2, n3]
 flags: {strict-reconfig-check: false}
 timeline:

@@ -2,7 +2,7 @@ version: 1
 scenario: removal-known-to-a-cut-off-voter
 about: |
   Only the leader knows that a removal is committed, and has told the removed member, which has ended. The other voters
-  still count that member. The settle phase healed three of them, a quorum of the new configuration but not of the old
+  still count that member. The recovery phase healed three of them, a quorum of the new configuration but not of the old
   one, cut off the rest, and called the run stalled. It has to heal the voter that knows, or one more.
 from: {seed: 1}
 members: [n1, n2, n3, n4, n5, n6]

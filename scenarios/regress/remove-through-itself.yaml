@@ -2,7 +2,7 @@ version: 1
 scenario: remove-through-itself
 about: |
   A follower is asked to remove itself. It learns of the commit from the leader, which then closes its links
-  to removed members. The commit must still arrive, so that the client gets an answer and the member exits.
+  to removed members. The commit must still arrive, so that the client gets a response and the member exits.
 members: [n1, n2, n3]
 leader: n1
 timeline:

@@ -1,7 +1,7 @@
 version: 1
 scenario: removed-learner-of-a-forced-cluster
 about: |
-  A learner of a forced cluster was removed while it was cut off. It then ignored the refusals of the leader for ever:
+  A learner of a forced cluster was removed while it was cut off. It then ignored the refusals of the leader forever:
   in such a cluster a member goes on while it has a leader, and a learner never gives up the one that it knows.
 members: [n1, lost]
 timeline:

@@ -1,8 +1,8 @@
 version: 1
 scenario: second-change-behind-a-slow-leader
 about: |
-  A follower has answered a membership change that a slow leader applies a second later. As in etcd, the leader ignores
-  another change until then. The cluster has not stalled.
+  A follower has acknowledged a membership change that a slow leader applies a second later. As in etcd, the leader
+  ignores another change until then. The cluster has not stalled.
 members: [n1, n2, n3]
 leader: n1
 flags: {max-turn-keys: 4}

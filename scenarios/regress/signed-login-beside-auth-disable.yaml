@@ -3,7 +3,7 @@ scenario: signed-login-beside-auth-disable
 about: |
   While a member checks the passwords of logins, authentication is disabled and the user is then
   deleted. A login either succeeds or hears that authentication is not enabled. With signed tokens
-  the member used to answer that the password is wrong, which it was at no time.
+  the member used to report that the password is wrong, which it was at no time.
 members: 1
 flags: {auth-token: "jwt,sign-method=ES256,priv-key=jwt.key"}
 timeline:

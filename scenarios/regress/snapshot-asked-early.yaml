@@ -2,7 +2,7 @@ version: 1
 scenario: snapshot-asked-early
 about: |
   The leader's disk is slower than the network, so a follower asks for the first piece of a snapshot before the
-  leader has opened the file. The leader has to answer when the file is open; the follower asks again only after
+  leader has opened the file. The leader has to respond when the file is open; the follower asks again only after
   an election timeout.
 members: [n1, n2, n3]
 leader: n1

@@ -1,7 +1,7 @@
 version: 1
 scenario: snapshot-offer-lost-one-way
 about: |
-  The host name of a follower leads to an address where nothing listens, so the leader can only answer on the link
+  The host name of a follower leads to an address where nothing listens, so the leader can only respond on the link
   that the follower dials. The follower crashes when the leader has offered it a snapshot there. After its restart
   the leader has to repeat the offer soon.
 members:

@@ -1,8 +1,8 @@
 version: 1
 scenario: snapshot-over-varying-delay
 about: |
-  A follower needs a snapshot of 1.6 MB over a wide link whose delay varies. Late answers must not be taken for a narrow
-  link: with the smallest pieces the transfer is slower than the writes, and the follower never catches up.
+  A follower needs a snapshot of 1.6 MB over a wide link whose delay varies. Late responses must not be taken for a
+  narrow link: with the smallest pieces the transfer is slower than the writes, and the follower never catches up.
 members: [n1, n2, n3]
 leader: n1
 flags: {snapshot-count: 20, experimental-snapshot-catchup-entries: 5}

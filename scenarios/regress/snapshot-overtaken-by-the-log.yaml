@@ -3,7 +3,7 @@ scenario: snapshot-overtaken-by-the-log
 about: |
   A follower has received a part of a snapshot when the leader crashes. The next leader still has the entries, so the
   follower catches up from the log. It has to give up the transfer, because it takes no snapshot of its own meanwhile,
-  and so would not answer a defragmentation for ten election timeouts.
+  and so would not finish a defragmentation for ten election timeouts.
 members:
   n1: {flags: {snapshot-count: 10, experimental-snapshot-catchup-entries: 1}}
   n2:

@@ -1,7 +1,7 @@
 version: 1
 scenario: time-to-live-behind-a-slow-leader
 about: |
-  A follower forwards LeaseTimeToLive to the leader, which answers when it has applied all committed entries. The call
+  A follower forwards LeaseTimeToLive to the leader, which responds when it has applied all committed entries. The call
   is late if the leader needs many slow turns for them, although the follower is fast.
 members: [n1, n2, n3]
 leader: n1

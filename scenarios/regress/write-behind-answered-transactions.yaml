@@ -1,7 +1,7 @@
 version: 1
 scenario: write-behind-answered-transactions
 about: |
-  A fast member has answered 60 transactions, for each of which a slow follower needs several turns. A put at that
+  A fast member has served 60 transactions, for each of which a slow follower needs several turns. A put at that
   follower is late, but the cluster has not stalled.
 members: [n1, n2, n3]
 leader: n1

@@ -2,7 +2,7 @@ version: 1
 scenario: store-sweep-catch-up
 about: |
   A member misses so many writes that it needs a snapshot. At each file operation of its catch-up it crashes, loses
-  power, or is held during an election. It then has to carry writes between two bare quorums. The driver needs `status`.
+  power, or is paused during an election. It then has to carry writes between two quorums. The driver needs `status`.
 rounds: {cases: 24}
 vary:
   how: [crash, power-off, election]

@@ -2,7 +2,7 @@ version: 1
 scenario: store-sweep-snapshot
 about: |
   A member gets so many writes that it takes a snapshot. At each of its file operations it crashes, loses power, or is
-  held during an election. It then has to carry writes between two bare quorums. The driver needs `status`.
+  paused during an election. It then has to carry writes between two bare quorums. The driver needs `status`.
 rounds: {cases: 8, from: 2}
 vary:
   how: [crash, power-off, election]

@@ -2,7 +2,7 @@ version: 1
 scenario: store-sweep-start
 about: |
   A member starts after a power failure, takes part in the election of a bare quorum, and catches up from the leader's
-  log. At each of its file operations it crashes, loses power, or is held during another election. It then has to
+  log. At each of its file operations it crashes, loses power, or is paused during another election. It then has to
   carry writes between two bare quorums, first with the member that was away. The driver needs `status`.
 rounds: {cases: 24}
 vary:

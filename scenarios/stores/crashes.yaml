@@ -2,7 +2,7 @@ version: 1
 scenario: stores-crashes
 about: |
   Random crashes and power failures, also of all members at once. Beside two registers, clients write many keys once,
-  and all are read at the end. It finds a missing fsync, a forgotten vote and a failed recovery, on etcd and any store.
+  and all are read at the end. It finds a missing fsync, a lost vote and a failed recovery, on etcd and any store.
 members: 3
 load:
   - {name: register, clients: 4, mix: {put: 1, get: 2}, rate: 10/s, keys: {count: 2}, timeout: 2s}

@@ -1,8 +1,8 @@
 version: 1
 scenario: stores-replace-member
 about: |
-  A fourth member joins under load, and a founder is removed. Then another founder is killed, so that the store needs
-  the new member for its quorum. It runs on etcd, and on any store whose driver has `add` and `remove`.
+  A fourth member joins under load, and an initial member is removed. Then another one is killed, so that the store
+  needs the new member for its quorum. It runs on etcd, and on any store whose driver has `add` and `remove`.
 members: [n1, n2, n3]
 load: {clients: 2, mix: {put: 1, get: 1}, rate: 4/s, keys: {count: 3}, timeout: 2s}
 probe: {put: 1s}

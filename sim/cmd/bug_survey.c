@@ -175,7 +175,7 @@ static void tell_table(const struct survey *survey, bool hazards, struct buf *ou
         if (!headed) {
             buf_printf(out, "\n  %-36s%-15s%4s  %-10s%-16s%s\n",
                        hazards ? "hazard (documented or intended)" : "bug", "result", "runs",
-                       "expected", "upstream", "corrected in");
+                       "expected", "upstream", "fixed in");
         }
         headed = true;
         add_short_reference(f->bug, &reference);
@@ -292,8 +292,8 @@ void survey_tell(const struct survey *survey, struct buf *out)
     tell_part("not decided", &d.open, out);
     tell_part("! result and expectation differ", &d.differing, out);
     buf_printf(out,
-               "\n%zu bug%s and %zu hazard%s showed in %llu run%s (%llds); %zu not as expected, "
-               "%zu not decided%s\n",
+               "\n%zu bug%s and %zu hazard%s reproduced in %llu run%s (%llds); %zu not as "
+               "expected, %zu not decided%s\n",
                shown[0], shown[0] == 1 ? "" : "s", shown[1], shown[1] == 1 ? "" : "s",
                (unsigned long long)survey->runs, survey->runs == 1 ? "" : "s",
                (long long)((survey->wall_ns + SEC_NS / 2) / SEC_NS), differing, open,

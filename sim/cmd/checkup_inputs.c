@@ -165,8 +165,8 @@ static int add_settings_or_log(struct reading *r, struct input input, struct log
     struct slice head = buf_slice(&in->head);
     struct text_place place;
     if (log_input_unpacker(in) != NULL) {
-        buf_printf(r->why, "%s is packed; pass the output of `%s`, as a file or as -", input.path,
-                   log_input_unpacker(in));
+        buf_printf(r->why, "%s is compressed; pass the output of `%s`, as a file or as -",
+                   input.path, log_input_unpacker(in));
         return ignore(r, &input);
     }
     if (input.kind == KIND_LOG) {
@@ -176,7 +176,7 @@ static int add_settings_or_log(struct reading *r, struct input input, struct log
         if (log_likeness(r->p->mem, head) >= 2) {
             return read_log(r, &input, in);
         }
-        buf_printf(r->why, "%s: longer than %zu bytes, and no log; pass a backup as --backup",
+        buf_printf(r->why, "%s: longer than %zu bytes, and not a log; pass a backup as --backup",
                    input.path, LOG_HEAD_BYTES - 2);
         return ignore(r, &input);
     }

@@ -350,14 +350,13 @@ static const struct option options[] = {
     {.name = "--baseline",
      .value = "PLATFORM",
      .at = offsetof(struct running, baseline_name),
-     .text = "compare with this reference build: first how many runs have each failure, accepted "
-             "ones included, and then the recordings of new failures with fresh seeds. "
-             "--db keeps the reference's runs for later campaigns. "
-             "The exit code then suits `git bisect run`: 1 if a failure is significantly more "
-             "frequent on the --on binary, "
-             "0 if all are inherited, 125 if that is undecided or the binary cannot be tested, and "
-             "128 for a usage error. "
-             "For hunt/hunt-requests, also list how the responses differ"},
+     .text = "compare with this baseline build: first how many runs have each failure, including "
+             "accepted ones, and then by rerunning the recordings of new failures on both builds "
+             "with fresh seeds. --db keeps the baseline's runs for later campaigns. The exit code "
+             "then suits `git bisect run`: 1 if a failure is significantly more frequent on the "
+             "--on binary, 0 if all are pre-existing, 125 if that is undecided or the binary "
+             "cannot be tested, and 128 for a usage error. For hunt/hunt-requests, also list how "
+             "the responses differ"},
     {.name = "--jobs",
      .value = "N",
      .take = campaign_take_jobs,
@@ -416,11 +415,11 @@ static const struct option options[] = {
      .value = "FILE",
      .take = take_unreached,
      .repeats = true,
-     .text = "fail if no run reaches some coverage probe in the built-in server, unless this file "
-             "lists that probe with a reason"},
+     .text = "fail if no run reaches some instrumented branch of the built-in server, unless this "
+             "file lists that branch with a reason"},
     {.name = "--probes",
      .at = offsetof(struct running, line.options.probes),
-     .text = "print how often each coverage probe was reached"},
+     .text = "print how often each instrumented branch of the built-in server was reached"},
     {.name = "--rules",
      .at = offsetof(struct running, line.options.rules),
      .text = "for each rule, print in how many runs it passed, was exempted or was not checked; "
@@ -430,8 +429,8 @@ static const struct option options[] = {
      .text = "print the summary as one JSON object"},
     {.name = "--brief",
      .at = offsetof(struct running, brief),
-     .text = "print the short summary of a terminal to a pipe or CI log too, and progress there "
-             "only every 10 minutes"},
+     .text = "print the short summary even to a pipe or CI log, and progress there only every 10 "
+             "minutes"},
     {.name = "--verbose",
      .at = offsetof(struct running, verbose),
      .text = "print all statistics, every scenario and every seed that failed"},

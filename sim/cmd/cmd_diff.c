@@ -259,7 +259,7 @@ static void tell_line(const struct side *side, const char *name, size_t at)
                                 line->kind,    line->text,  ""};
         run_line_write(&told, &text);
     } else {
-        buf_add_str(&text, "    (nothing more)");
+        buf_add_str(&text, "    (no further lines)");
     }
     cmd_say(stdout, "  %s %s\n", name, buf_cstr(&text));
     buf_fini(&text);
@@ -289,10 +289,8 @@ static void tell_decision(struct side *a, struct side *b)
         }
     }
     if (!first.found) {
-        cmd_say(
-            stdout,
-            "\nall decisions are the same: roles, votes, configurations, steps, starts and ends "
-            "of each\n");
+        cmd_say(stdout, "\nall decisions are the same: roles, votes, configurations, steps, starts "
+                        "and exits of each member\n");
         return;
     }
     cmd_say(stdout, "\nfirst decision that differs, by %s, after %zu that are the same\n",

@@ -82,13 +82,12 @@ static int explain_message(const struct explaining *e, const char *name, struct 
         }
     }
     if (!symptoms_explain(buf_slice(&text), log, e->json, out)) {
-        cmd_say(
-            stderr,
-            "quorate: no rule, fingerprint, excuse, caveat, precondition or bug of etcd is named "
-            "\"%s\"; `quorate explain` lists the rules\n"
-            "No question has it as a symptom either; `quorate scenario list questions` lists "
-            "them\n",
-            name);
+        cmd_say(stderr,
+                "quorate: no rule, fingerprint, exemption, warning, precondition or etcd bug is "
+                "named \"%s\"; `quorate explain` lists the rules\n"
+                "No shipped question has it as a symptom either; `quorate scenario list questions` "
+                "lists them\n",
+                name);
         return EXIT_INVALID;
     }
     if (e->json) {
@@ -162,8 +161,8 @@ static int run(const struct command *command, int count, char **words)
 static const struct option options[] = {
     {.name = "--json",
      .at = offsetof(struct explaining, json),
-     .text = "print one JSON object with rules, exemptions (excuses), caveats and preconditions "
-             "(needs)"},
+     .text = "print one JSON object with rules, exemptions (`excuses`), warnings (`caveats`) and "
+             "preconditions (`needs`)"},
     {.name = "--markdown",
      .at = offsetof(struct explaining, markdown),
      .text = "print all rules as a page of the manual"},
@@ -184,7 +183,7 @@ const struct command command_explain = {
     .complete = candidates_of_rules_and_bugs,
     .operands_max = SIZE_MAX,
     .text = "Prints a rule's guarantee, scope, verdict, preconditions and exemptions. NAME is\n"
-            "a failure's fingerprint, or all or part of a rule ID. It can also be a caveat,\n"
+            "a failure's fingerprint, or all or part of a rule ID. It can also be a warning,\n"
             "an exemption, a precondition, or the name or issue number of a known etcd bug.\n"
             "Without NAME, all rules are listed.\n\n"
             "NAME can also be an etcd error message or log line, or - to read a log from\n"

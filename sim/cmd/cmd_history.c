@@ -224,7 +224,7 @@ static int tell(struct checking *c)
         cmd_json(&out);
         return code;
     }
-    buf_printf(&out, "%s: %zu requests, %zu answered, %zu unknown; %s\n", c->path, c->r.requests,
+    buf_printf(&out, "%s: %zu requests, %zu completed, %zu unknown; %s\n", c->path, c->r.requests,
                c->answered, c->r.unknown, buf_cstr(&c->methods));
     if (code == EXIT_UNSAFE) {
         buf_printf(&out, "NOT %s: ", c->broken);

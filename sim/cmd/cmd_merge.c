@@ -142,8 +142,8 @@ static const struct option options[] = {
 static const struct exit_code exits[] = {
     {EXIT_PASS, "all runs are in FILE"},
     {EXIT_INVALID, "an error in the command, or a file that cannot be read or written"},
-    {EXIT_UNFINISHED, "with --verdict: a shard is missing, unfinished or of other binaries; other "
-                      "codes as for `campaign`"},
+    {EXIT_UNFINISHED, "with --verdict: a shard is missing, unfinished or was run with other "
+                      "binaries; other codes as for `campaign`"},
     {0, NULL}};
 
 const struct command command_merge = {

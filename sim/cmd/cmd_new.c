@@ -112,7 +112,8 @@ static int run_new(const struct command *command, int count, char **words)
 static const struct option option_list[] = {
     {.name = "--service",
      .at = offsetof(struct new_options, is_service),
-     .text = "write the faults that break long-running clients of etcd, with room for your checks"},
+     .text = "write a scenario with the faults that break long-running etcd clients, and room for "
+             "your checks"},
     {.name = NULL}};
 
 static const struct exit_code exits[] = {

@@ -78,11 +78,11 @@ const struct command command_prune = {
     .operands = "DB",
     .operands_min = 1,
     .operands_max = 1,
-    .text = "If the file is too large, removes what it knows of all but the last 30\n"
+    .text = "If the file is too large, removes the data of all but the last 30\n"
             "campaigns and their baselines, then the traces of runs, and then whole runs,\n"
             "oldest first. A run with an open failure is never removed, and the newest 5 of\n"
             "each failure keep their traces. A simulated run can be replayed without its\n"
-            "trace. Open failures also keep their recordings and the seeds of their trials.",
+            "trace. Open failures also keep their recordings and the seeds of their reruns.",
     .options = options,
     .exits = exits,
     .examples = "quorate prune night.db --size 20MiB",

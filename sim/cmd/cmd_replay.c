@@ -219,7 +219,7 @@ static bool had_broken(const struct replay *r, const struct rule *rule)
 /* Prints a broken rule, with its details if the stored story does not have them. */
 static void add_broken(const struct replay *r, const struct responses_finding *f, struct buf *out)
 {
-    buf_printf(out, "         judged again: unsafe, %s\n", f->rule->id);
+    buf_printf(out, "         checked again: unsafe, %s\n", f->rule->id);
     if (!had_broken(r, f->rule)) {
         buf_printf(out, "%s\n", f->text);
     }
@@ -250,13 +250,13 @@ static enum verdict check_again(const struct replay *r, enum verdict stored, str
     struct responses_findings now;
     enum verdict verdict = VERDICT_PASS;
     if (answers_check_stored(text, version, &etcd_known_bugs, r->mem, &now) != 0) {
-        buf_printf(out, "         not judged again: its calls are %s\n",
+        buf_printf(out, "         not checked again: its calls are %s\n",
                    text.len > 0 ? "corrupt, or written by a later version"
                                 : "not stored; see --keep-bytes");
         return stored;
     }
     if (now.list.count > 0 && is_exempted(r, &now)) {
-        buf_printf(out, "         judged again: %s, which the machine can explain\n",
+        buf_printf(out, "         checked again: %s, which the machine can explain\n",
                    now.list.items->rule->id);
     } else if (now.list.count > 0) {
         for (size_t i = 0; i < now.list.count; i++) {
@@ -266,10 +266,10 @@ static enum verdict check_again(const struct replay *r, enum verdict stored, str
         }
     } else if (now.verdict->skipped[RESPONSES_REVISIONS] != NULL) {
         verdict = VERDICT_UNDECIDED;
-        buf_printf(out, "         judged again: undecided, %s\n",
+        buf_printf(out, "         checked again: undecided, %s\n",
                    now.verdict->skipped[RESPONSES_REVISIONS]);
     } else {
-        buf_printf(out, "         judged again: no contradiction in %zu answers\n",
+        buf_printf(out, "         checked again: no contradiction in %zu responses\n",
                    now.verdict->checked);
     }
     enum verdict others = other_verdicts(r, stored, out);

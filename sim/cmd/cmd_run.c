@@ -594,7 +594,7 @@ const struct command command_run = {
     .operands = "SCENARIO",
     .operands_min = 1,
     .operands_max = 1,
-    .text = "Runs the scenario once and prints what happened. The outcome grades the impact\n"
+    .text = "Runs the scenario once and prints what happened. The outcome rates the impact\n"
             "on clients, and the verdict says whether a check failed.\n\n"
             "The same binaries, scenario and seed give the same trace hash. SCENARIO is a\n"
             "file or the name of a shipped scenario (see quorate scenario list). A failed\n"

@@ -69,7 +69,7 @@ static void add_changes(struct buf *out, const struct shrink_size *first,
 {
     add_change(out, "steps", first->steps, now->steps);
     if (now->rounds > 1) {
-        buf_printf(out, ", in %zu rounds", now->rounds);
+        buf_printf(out, ", in %zu iterations", now->rounds);
     }
     buf_add_u8(out, '\n');
     add_change(out, "requests", first->requests, now->requests);
@@ -111,7 +111,8 @@ static void add_commands(struct buf *out, const struct shrinker *s)
 static void add_verification(struct buf *out, const struct shrink *shrink)
 {
     if (shrink->verified == 0) {
-        buf_add_str(out, "not verified: the time was over before the file could be run again\n");
+        buf_add_str(out,
+                    "not verified: the time limit was reached before the file could be run again");
     } else {
         buf_printf(out, "verified %s, trace-hash %016llx\n",
                    shrink->verified == 1 ? "once" : "twice",
@@ -147,7 +148,7 @@ static void tell(const struct shrinker *s)
                           "despite the bug\n");
     }
     if (shrink->story.len > 0) {
-        buf_add_str(&out, "\nthe story\n");
+        buf_add_str(&out, "\nthe minimized run\n");
         buf_add_slice(&out, buf_slice(&shrink->story));
     }
     if (s->out != NULL) {

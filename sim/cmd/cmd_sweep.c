@@ -65,7 +65,9 @@ static bool is_possible(const struct sweep *w)
         return false;
     }
     if (w->overlap != NULL && w->power_off) {
-        cmd_say(stderr, "quorate: --overlap holds the member, so it excludes --power-off\n");
+        cmd_say(
+            stderr,
+            "quorate: --overlap pauses the member, so it cannot be combined with --power-off\n");
         return false;
     }
     for (size_t i = 0; i < s->member_count; i++) {
@@ -181,8 +183,8 @@ static int count_calls(struct sweep *w, unsigned long long *calls)
     }
     if (w->overlap != NULL && !overlaps(w, s)) {
         cmd_say(stderr,
-                "quorate: the step of --overlap runs while the call is held, so it takes "
-                "no failpoint, and no trigger but an `after` that is shorter than --down\n");
+                "quorate: the step of --overlap runs while the call is paused, so it takes no "
+                "failpoint, and no trigger but an `after` that is shorter than --down\n");
         scenario_free(s);
         return EXIT_INVALID;
     }
@@ -292,14 +294,15 @@ static const struct option options[] = {
     {.name = "--overlap",
      .value = "STEP",
      .at = offsetof(struct sweep, overlap),
-     .text = "hold the call for the time of --down instead, and run this step meanwhile, "
-             "such as 'transfer: n2'"},
+     .text = "pause the call for --down instead of crashing, and run this step meanwhile, such as "
+             "'transfer: n2'"},
     {.name = "--distinct",
      .at = offsetof(struct sweep, distinct),
      .text = "skip the calls that repeat a pattern, such as further writes of one file"},
     {.name = "--relay",
      .at = offsetof(struct sweep, relay),
-     .text = "end each case with a relay: the member alone carries writes between two quorums"},
+     .text = "end each case with a relay, which checks that the member alone can carry writes from "
+             "one quorum to the next"},
     {.name = "--down",
      .value = "TIME",
      .time = true,

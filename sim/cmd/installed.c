@@ -67,7 +67,8 @@ int installed_find(const char *name, struct buf *path)
     if ((!exists || program) && named) {
         bool found = find_shipped(name, path);
         if (found && as_path && !exists) {
-            cmd_say(stderr, "quorate: %s is not in this folder; using %s\n", name, buf_cstr(path));
+            cmd_say(stderr, "quorate: %s is not in this directory; using %s\n", name,
+                    buf_cstr(path));
         }
         if (found && (!exists || shipped_path_is_directory(buf_cstr(path)))) {
             return 0;
@@ -95,7 +96,7 @@ int installed_find_file(const char *name, struct buf *path)
     int err = installed_find(name, path);
     if (err == 0 && shipped_path_is_directory(buf_cstr(path))) {
         cmd_say(stderr,
-                "quorate: %s is a folder; `quorate scenario list` shows its scenarios, and "
+                "quorate: %s is a directory; `quorate scenario list` shows its scenarios, and "
                 "`quorate campaign` runs them\n",
                 name);
         return ERR_INVALID;
@@ -259,7 +260,7 @@ int installed_list(const char *folder, bool as_json)
         text_shell_path(&out, is_shipped ? "NAME" : buf_cstr(&path));
         cmd_say(stdout, "\nRun one: quorate run %s\n", buf_cstr(&out));
         cmd_say(stdout, "%s",
-                all ? "Run a folder: quorate campaign etcd --seeds 1..10\n"
+                all ? "Run a directory: quorate campaign etcd --seeds 1..10\n"
                       "Find the question for a message of etcd: quorate explain \"MESSAGE\"\n"
                     : "");
     }

@@ -43,7 +43,7 @@ static void add_failure(struct issue *it, struct run *run)
     run_reason(run, &text);
     add_block(&it->out, "text", buf_slice(&text));
     if (sum.match.bug != NULL || sum.match.resembles != NULL) {
-        buf_add_str(&it->out, "\nIn Quorate's table: ");
+        buf_add_str(&it->out, "\nIn Quorate's list of known bugs: ");
         bug_match_write_title(&sum.match, &it->out);
         buf_add_str(&it->out, ".\n");
     }
@@ -160,7 +160,7 @@ static void add_recipe(struct issue *it)
         struct slice line = slice_cut(&rest, '\n');
         struct slice name = slice_cut(&line, '=');
         struct slice version = slice_cut(&line, '=');
-        buf_printf(&it->out, "* %.*s as the program `%.*s`\n", (int)version.len,
+        buf_printf(&it->out, "* %.*s as the binary `%.*s`\n", (int)version.len,
                    (const char *)version.ptr, (int)name.len, (const char *)name.ptr);
         buf_printf(&command, " --program %.*s=PATH", (int)name.len, (const char *)name.ptr);
     }

@@ -33,12 +33,12 @@ void platform_table_markdown(struct buf *out)
 {
     buf_add_str(out,
                 "# Platforms\n\n"
-                "`--on` chooses the platform. A scenario that needs what its platform lacks is "
-                "refused, with the line.\n"
-                "Random faults of that kind are not drawn, and [rules](rules.md#preconditions) "
-                "that need it are not judged;\n"
-                "the run names both, except for variants of a fault that `kinds` does not "
-                "name.\n\n| ability |");
+                "`--on` chooses the platform. A scenario that needs something its platform lacks "
+                "is rejected, with the line.\n"
+                "Random faults of that kind are left out, and [rules](rules.md#preconditions) that "
+                "need it are not checked.\n"
+                "The run lists both, except for variants of a fault that `kinds` does not name.\n\n"
+                "| ability |");
     for (enum platform_kind p = 0; p < PLATFORM_KINDS; p++) {
         buf_printf(out, " `%s` |", names[p]);
     }
@@ -53,11 +53,13 @@ void platform_table_markdown(struct buf *out)
         }
     }
     buf_add_str(
-        out, "\n\nA trigger needs the event to be seen, a flag needs a server that has it, and "
-             "`--interactive` needs real time.\n"
-             "On real processes, `power-off` and `disk` need seccomp, and faults of packets need\n"
-             "[network namespaces](../guides/real-processes.md#the-network). The other refusals "
-             "are:\n\n");
+        out,
+        "\n\n"
+        "A trigger needs an event that is visible, a flag needs a server that has it, and "
+        "`--interactive` needs real time.\n"
+        "On real processes, `power-off` and `disk` need seccomp, and packet-level faults need\n"
+        "[network namespaces](../guides/real-processes.md#the-network). Other features are "
+        "rejected with these messages:\n\n");
     for (enum ability a = 0; a < ABILITY_COUNT; a++) {
         if (abilities[a].refusal != NULL) {
             buf_printf(out, "* %s\n", abilities[a].refusal);

@@ -80,7 +80,8 @@ void run_meter_add(int64_t time_ns, int64_t total_ns, int64_t wall_ns, struct bu
 static void add_real_time(int64_t time_ns, int64_t total_ns, struct buf *out)
 {
     if (time_ns < 0 || time_ns >= total_ns) {
-        buf_add_str(out, time_ns < 0 ? "the cluster warms up" : "the timeline has ended; settling");
+        buf_add_str(out, time_ns < 0 ? "the cluster warms up"
+                                     : "the timeline has ended; recovery phase");
     } else if (total_ns == INT64_MAX) {
         buf_printf(out, "%llds of the timeline", (long long)(time_ns / SEC_NS));
     } else {

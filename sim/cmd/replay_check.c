@@ -87,7 +87,7 @@ static int explain_difference(const struct replay *r, const struct run *run, con
     struct buf apps = {.mem = r->mem};
     app_commands_add_options(&r->kept.apps, r->kept.s, &apps);
     if (strcmp(buf_cstr(&apps), r->kept.run.apps) != 0) {
-        cmd_say(stdout, "recorded with other programs:%s\n",
+        cmd_say(stdout, "recorded with other binaries:%s\n",
                 *r->kept.run.apps != '\0' ? r->kept.run.apps : " none");
         return verdict_exit(verdict);
     }

@@ -232,7 +232,7 @@ void saved_run_tell_libraries(const struct saved_run *kept)
     } else if (kept->run.changed_libraries != NULL) {
         cmd_say(stdout,
                 "recorded with other %slibraries; repeat it on a system that has them:\n%s\n",
-                kept->target != NULL ? "programs or " : "", kept->run.changed_libraries);
+                kept->target != NULL ? "binaries or " : "", kept->run.changed_libraries);
     }
 }
 

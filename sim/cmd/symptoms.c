@@ -157,7 +157,7 @@ static void write_text(const struct matches *all, struct buf *out)
         }
         buf_printf(out, "symptom    \"%s\"\n", m->symptom);
         output_answer(m->s, false, out);
-        buf_printf(out, "play it    %s\nthe steps  quorate scenario show %s\n",
+        buf_printf(out, "run it     %s\nthe steps  quorate scenario show %s\n",
                    command_of(m, out->mem), m->name);
     }
 }

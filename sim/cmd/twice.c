@@ -226,7 +226,7 @@ int twice_compare(const struct twice_run *a, uint64_t hash, uint64_t events, str
     uint64_t ran = 0;
     char line[8];
     if (ask(a, true, 0, false, &other, &ran, line, sizeof(line)) != 0) {
-        buf_add_str(out, "the second run could not be made\n");
+        buf_add_str(out, "the second run could not be started\n");
         return ERR_IO;
     }
     if (other == hash && ran == events) {

@@ -77,7 +77,7 @@ static void write_sighting(const struct scene *scene, const struct sighting *see
     }
     if (seen->shown_by != seen->writer) {
         const struct call *shown_by = &scene->journal->calls.calls.items[seen->shown_by];
-        buf_printf(text, " in its answer to a %s (call %u)", call_method_name(shown_by->method),
+        buf_printf(text, " in its response to a %s (call %u)", call_method_name(shown_by->method),
                    seen->shown_by + 1);
     }
 }
@@ -86,7 +86,7 @@ static const char *proof_of(const struct scene *scene, const struct divergence *
 {
     struct buf text = {.mem = scene->mem};
     if (d->proof == PROOF_POLLS) {
-        buf_printf(&text, "after entry %llu, %s was at revision %lld and %s at %lld",
+        buf_printf(&text, "after entry %llu, %s was at revision %lld, but %s at %lld",
                    (unsigned long long)d->index, name_of(scene, d->seen[0].member),
                    (long long)d->seen[0].revision, name_of(scene, d->seen[1].member),
                    (long long)d->seen[1].revision);
@@ -146,19 +146,20 @@ static void write_difference(const struct scene *scene, const struct divergence 
     buf_printf(text, "%s applied %s that %s did not", name_of(scene, d->applied_by),
                d->call != CALL_NONE ? "a call" : "a write", name_of(scene, d->skipped_by));
     if (d->call != CALL_NONE && d->rivals > 0) {
-        buf_printf(text, "; %zu calls fit, and this is only the first", d->rivals + 1);
+        buf_printf(text, "; %zu calls could be the cause, and this is only the first",
+                   d->rivals + 1);
     }
     if (d->call == CALL_NONE && has_leases(scene->journal)) {
-        buf_add_str(text, ", perhaps the expiry of a lease, which no call makes");
+        buf_add_str(text, ", perhaps the expiry of a lease, which needs no call");
     }
     if (d->kind == DIVERGED_BY_REFUSED_READ) {
         buf_printf(text,
-                   ". It writes, and reads at revision %.*s, which only the member that it is sent "
-                   "to checks",
+                   ". The transaction writes, and reads at revision %.*s; only the member that "
+                   "receives it checks that revision",
                    (int)keys->revisions.len, (const char *)keys->revisions.ptr);
     } else if (d->kind == DIVERGED_BY_DENIED_READ) {
-        buf_add_str(text, ". It writes, and has a range, whose permission only the member that it "
-                          "is sent to checks");
+        buf_add_str(text, ". The transaction writes, and has a range; only the member that "
+                          "receives it checks the permission for that range");
     }
 }
 
@@ -413,11 +414,10 @@ static void find_built_in(struct scene *scene)
         return;
     }
     size_t count = find_calls(scene, index, revisions, calls);
-    buf_add_str(&text, count == 0
-                           ? ". No call fits that entry: a leader makes entries by itself for the "
-                             "ends and checkpoints of leases, and for automatic compactions"
-                       : count == 1 ? ". One call fits that entry"
-                                    : ". Several calls fit that entry");
+    buf_add_str(&text, count == 0 ? ". No call matches that entry: a leader creates entries itself "
+                                    "for lease expiry, lease checkpoints and automatic compaction"
+                       : count == 1 ? ". One call matches that entry"
+                                    : ". Several calls match that entry");
     tell(scene, buf_cstr(&text), calls[0], &none);
     scene->diverged.parts = parts;
     scene->diverged.certain = count == 1;

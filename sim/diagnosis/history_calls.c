@@ -155,7 +155,7 @@ void history_write_sender(struct history *h, const struct call *call, const char
         h->journal->platform.driver != NULL ? call_responder(h->journal, call) : SIZE_MAX;
     if (server != SIZE_MAX && bit(server) != call_member_set(h->journal, call)) {
         h->text.len -= strlen(": ");
-        buf_printf(&h->text, ", passed on to %s: ", h->journal->members[server].spec->name);
+        buf_printf(&h->text, ", forwarded to %s: ", h->journal->members[server].spec->name);
     }
 }
 
@@ -293,7 +293,7 @@ static void add_refusals(struct history *h)
     if (first == NULL) {
         return;
     }
-    buf_printf(&h->text, "alarm %s: %s refuses a %s of %s with it",
+    buf_printf(&h->text, "alarm %s: %s refuses a %s of %s because of it",
                has_error(h, first, ERR_ETCD_NO_SPACE) ? "NOSPACE" : "CORRUPT",
                call_member_name(h->journal->s, first), call_method_name(first->method),
                first->route->client->name);

@@ -133,7 +133,7 @@ static void add_undialled(struct history *h, const struct member_view *m,
             (h->scene->members & (bit(m->index) | bit(i))) != 0 &&
             config_has(&sample->newest, sample->ids[i]) && config_has(&m->config, sample->ids[i])) {
             if (count++ == 0) {
-                buf_printf(&h->text, "%s starts; since then it has completed no dial of",
+                buf_printf(&h->text, "%s starts; since then it has not connected to",
                            m->spec->name);
             }
             buf_printf(&h->text, " %s", journal->members[i].spec->name);

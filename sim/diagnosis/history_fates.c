@@ -139,7 +139,7 @@ static void add_losses(struct history *h, const struct instance_view *instance, 
         add_loss(h, instance, newest[i], until_ns);
     }
     history_leave_out(h, count - MIN(count, LOSSES_SHOWN),
-                      of_leases ? "earlier lost leases" : "earlier ends of watches",
+                      of_leases ? "earlier lost leases" : "earlier canceled watches",
                       instance->name);
 }
 

@@ -161,7 +161,7 @@ static void add_rows(struct history *h)
         }
     }
     history_leave_out(h, cut[CLUE_STEPS] + cut[CLUE_OTHER_STEPS], "earlier steps", NULL);
-    history_leave_out(h, cut[CLUE_LEADERS], "earlier changes of the leader", NULL);
+    history_leave_out(h, cut[CLUE_LEADERS], "earlier leader changes", NULL);
     history_leave_out(h, cut[CLUE_RESTARTS], "earlier exits, starts and snapshots", NULL);
 }
 
@@ -180,9 +180,9 @@ static void add_epoch(struct history *h, size_t index)
     const struct epoch *e = &h->journal->epochs.items[index];
     bool restored = e->origin == EPOCH_RECOVERED && !e->forced;
     buf_printf(&h->text, "%s %s", h->journal->members[e->member].spec->name,
-               e->origin == EPOCH_FOUNDED ? "founds another cluster"
+               e->origin == EPOCH_FOUNDED ? "bootstraps another cluster"
                : e->origin == EPOCH_REWOUND
-                   ? "begins a new cluster with a quorum of emptied disks or old copies"
+                   ? "begins a new cluster with a quorum of wiped disks or old copies"
                : e->forced  ? "forces a new cluster"
                : e->of_etcd ? "begins a cluster that is restored from a backup in etcd's format"
                             : "begins a cluster that is restored from a backup");

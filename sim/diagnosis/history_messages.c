@@ -7,7 +7,7 @@
 
 static void add_message(struct history *h, const struct logged_message *m, bool is_own)
 {
-    buf_printf(&h->text, is_own ? "%s sends to %s %s: " : "%s reads from %s %s: ",
+    buf_printf(&h->text, is_own ? "%s sends to %s %s: " : "%s receives from %s %s: ",
                is_own ? m->sender : m->receiver, is_own ? m->receiver : m->sender,
                etcd_message_name(&m->message));
     etcd_message_write_fields(&m->message, &h->text);

@@ -90,7 +90,7 @@ static void add_loss(struct history *h, const struct member_view *m)
         bool drops = drops_hard_state(&before->fields, &after->fields);
         bool is_shorter = !truncates && after->fields.index < before->fields.index;
         if (start != NULL && (drops || is_shorter)) {
-            buf_printf(&h->text, "%s starts with less than it had synced: %s; before: %s",
+            buf_printf(&h->text, "%s restarts with less than it had fsynced: %s; before: %s",
                        m->spec->name, after->text, before->text);
             history_note(h, CLUE_LOSS, after->time_ns);
             add_start(h, m, start, after->time_ns);
@@ -171,7 +171,7 @@ static void add_activity(struct history *h, const struct call *call, const struc
     }
     buf_printf(
         &h->text,
-        "%s since the call: entries applied %zu, linearizable reads %zu, later calls answered %zu",
+        "%s since the call: entries applied %zu, linearizable reads %zu, later calls completed %zu",
         m->spec->name, entries, reads, answers);
     history_note(h, CLUE_SERVER, h->scene->time_ns);
 }

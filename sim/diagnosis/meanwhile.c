@@ -37,7 +37,7 @@ static void add_turns_of(const struct scene *scene, size_t member, struct buf *t
     int64_t compacted_ns = NEVER_NS;
     if (epoch != journal->epochs.items && is_meanwhile(scene, epoch->time_ns, epoch->time_ns)) {
         add_turn(scene, "the cluster",
-                 epoch->origin != EPOCH_RECOVERED ? "began anew"
+                 epoch->origin != EPOCH_RECOVERED ? "was bootstrapped again"
                  : epoch->forced                  ? "was forced"
                                                   : "was restored from a backup",
                  epoch->time_ns, text);

@@ -41,7 +41,7 @@ static void inquire_run(struct inquiry *q)
         q->origin.to_ns = MIN(journal->end_ns, q->f->time_ns);
     }
     if (q->origin.why == NULL) {
-        q->origin.why = "this is about the run, not about what a member did";
+        q->origin.why = "the failure is about the run as a whole, not about one member";
     }
 }
 
@@ -76,7 +76,7 @@ static void inquire(struct inquiry *q)
         inquire_exit(q, only);
     } else if (only != SIZE_MAX && search == SEARCH_LEAK) {
         q->origin.from_ns = q->journal->zero_ns;
-        inquiry_blame(q, only, "has the leak; the audit cannot tell when it began");
+        inquiry_blame(q, only, "has the leak; the final check cannot tell when it began");
     } else if (only != SIZE_MAX) {
         q->origin.culprit = inquiry_name(q, only);
     }
@@ -111,8 +111,9 @@ static void complete(struct inquiry *q)
     if (o->why == NULL && o->culprit != NULL) {
         o->why = "broke the rule";
     } else if (o->why == NULL) {
-        o->why = __builtin_popcountll(o->members) > 1 ? "the run does not show which one is wrong"
-                                                      : "the run does not show who caused it";
+        o->why = __builtin_popcountll(o->members) > 1
+                     ? "the run does not show which one is wrong"
+                     : "the run does not show which member caused it";
     }
     if (never_began(q->journal) && !journal_can(q->journal, SEES_EVENTS)) {
         o->why = inquiry_text(q, "%s; the run ended at 0s, while the cluster was first starting",
@@ -148,7 +149,8 @@ static void write_interval(const struct scene *scene, struct buf *out)
     }
     const bool is_early = o->to_ns < scene->journal->zero_ns || never_began(scene->journal);
     buf_add_str(out, is_early ? ", in the warm-up" : "");
-    buf_add_str(out, is_only_symptom(scene) ? " (the stall; its cause is not dated)" : "");
+    buf_add_str(out,
+                is_only_symptom(scene) ? " (the time of the stall; its cause may be earlier)" : "");
 }
 
 static void write_involved(const struct scene *scene, struct buf *out)

@@ -65,12 +65,13 @@ static void tell_fate(struct inquiry *q, int64_t time_ns)
     int64_t from_ns = o->from_ns != 0 ? o->from_ns : time_ns;
     if (fate.lease != NULL) {
         from_ns = MIN(from_ns, fate.lease->time_ns);
-        o->why = inquiry_text(q, "%s; its lease had ended at %s, and it got no other", o->why,
-                              inquiry_time(q, fate.lease->time_ns));
+        o->why = inquiry_text(
+            q, "%s; its lease had expired or been revoked at %s, and it got no new one", o->why,
+            inquiry_time(q, fate.lease->time_ns));
     }
     if (fate.watch != NULL) {
         from_ns = MIN(from_ns, fate.watch->time_ns);
-        o->why = inquiry_text(q, "%s; its last watch had ended at %s", o->why,
+        o->why = inquiry_text(q, "%s; its last watch had been canceled at %s", o->why,
                               inquiry_time(q, fate.watch->time_ns));
     }
     if (fate.failed != NULL && fate.served != NULL) {

@@ -117,6 +117,6 @@ void inquire_lease(struct inquiry *q)
                                      "was then reported as expired",
                                      inquiry_name(q, last), inquiry_time(q, elected_ns));
     } else {
-        q->origin.why = "the leader revokes leases, and it changed meanwhile";
+        q->origin.why = "the leader revokes leases, but the leader changed in this time";
     }
 }

@@ -94,7 +94,7 @@ static void inquire_states(struct inquiry *q, const struct invariants_violation 
         reloaded = count == 1 ? reloaded : v->actor;
         q->origin.from_ns = inquiry_last_reload(q, reloaded, v->time_ns, &words);
         q->origin.from_ns = q->origin.from_ns != NEVER_NS ? q->origin.from_ns : v->time_ns;
-        inquiry_blame(q, reloaded, inquiry_text(q, "has another state after %s", words));
+        inquiry_blame(q, reloaded, inquiry_text(q, "has a different state after %s", words));
     }
 }
 

@@ -85,7 +85,7 @@ static const char *read_index_words(const struct inquiry *q, const struct call *
     if (told == NULL || told->received_ns < call->sent_ns - CLOSE_NS) {
         return words;
     }
-    return inquiry_text(q, "%s, and at %s had got the read index %llu for an earlier request",
+    return inquiry_text(q, "%s, and at %s had received the read index %llu for an earlier request",
                         words, inquiry_time(q, told->received_ns),
                         (unsigned long long)told->message.index);
 }

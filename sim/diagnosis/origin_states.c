@@ -267,7 +267,7 @@ bool inquire_configurations(struct inquiry *q, const struct journal *then, size_
         const char *reload = NULL;
         const int64_t reload_ns = inquiry_last_reload(q, i, q->origin.to_ns, &reload);
         const char *why = inquiry_text(
-            q, "has applied the same entries as the leader %s, but has another configuration",
+            q, "has applied the same entries as the leader %s, but has a different configuration",
             inquiry_name(q, leader));
         if (reload_ns != NEVER_NS) {
             inquiry_narrow_to_reload(q, i, reload_ns);

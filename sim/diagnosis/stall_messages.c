@@ -171,19 +171,21 @@ static bool inquire_pair(struct inquiry *q, const struct flows *flows, size_t a,
     if (!flows->has_leader && out->vote_requests.count >= REPEATED && back->vote_responses == 0) {
         narrow_to_requests(q, &out->vote_requests);
         inquiry_blame(q, b,
-                      inquiry_text(q, "read %zu requests of %s for its vote, and responded to none",
+                      inquiry_text(q, "received %zu vote requests from %s, and responded to none",
                                    out->vote_requests.count, name));
     } else if (!flows->has_leader && out->vote_requests.count >= REPEATED && back->grants == 0 &&
                back->vote_requests.count == 0) {
         narrow_to_requests(q, &out->vote_requests);
-        inquiry_blame(q, b,
-                      inquiry_text(q,
-                                   "refused its vote to %s %zu times, and did not campaign itself",
-                                   name, back->vote_responses));
+        inquiry_blame(
+            q, b,
+            inquiry_text(q,
+                         "refused its vote to %s %zu times, and did not start an election itself",
+                         name, back->vote_responses));
     } else if (out->appends.count >= REPEATED && back->append_responses == 0) {
         narrow_to_requests(q, &out->appends);
         inquiry_blame(q, b,
-                      inquiry_text(q, "read %zu appends of the leader %s, and responded to none",
+                      inquiry_text(q,
+                                   "received %zu appends from the leader %s, and responded to none",
                                    out->appends.count, name));
     } else if (out->appends_sent == 0 && back->heartbeat_responses >= REPEATED &&
                leader_at(q->journal, q->origin.to_ns) == a &&
@@ -244,11 +246,11 @@ static bool inquire_leader(struct inquiry *q, const struct flows *flows, size_t 
             (unsigned long long)commit);
     } else if (all.proposals.count >= REPEATED && all.entries_ns < all.proposals.first_ns) {
         undone = all.proposals;
-        why = inquiry_text(q, "leads, and read %zu proposals without sending an entry",
+        why = inquiry_text(q, "leads, and received %zu proposals without sending an entry",
                            all.proposals.count);
     } else if (all.read_requests.count >= REPEATED && all.read_responses == 0) {
         undone = all.read_requests;
-        why = inquiry_text(q, "leads, and read %zu requests for a read index without a response",
+        why = inquiry_text(q, "leads, and received %zu ReadIndex requests without responding",
                            all.read_requests.count);
     }
     if (why != NULL && responders >= quorum) {

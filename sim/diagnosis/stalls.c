@@ -138,10 +138,10 @@ static void write_awaited(const struct journal *journal, size_t member, size_t l
     if (m->paused) {
         buf_add_str(text, "it is paused");
     } else if (m->applied < m->commit) {
-        buf_printf(text, "it does not apply the entries up to %llu, which it knows as committed",
+        buf_printf(text, "it does not apply the entries up to %llu, which it knows to be committed",
                    (unsigned long long)m->commit);
     } else if (own->durable < own->last) {
-        buf_printf(text, "it waits for its disk to sync the entries up to %llu",
+        buf_printf(text, "it waits for its disk to fsync the entries up to %llu",
                    (unsigned long long)own->last);
     } else if (leader == SIZE_MAX) {
         buf_add_str(text, journal_can(journal, SEES_ROLES)
@@ -170,7 +170,7 @@ static void write_idle(const struct scene *scene, size_t member, size_t leader, 
         journal_now(journal) - since_ns < journal->oracle.timeouts.election_ns) {
         return;
     }
-    buf_printf(out, "%s has stayed at entry %llu of %llu since ", m->spec->name,
+    buf_printf(out, "%s has been stuck at entry %llu of %llu since ", m->spec->name,
                (unsigned long long)m->applied,
                (unsigned long long)(last > journal->commit_max ? last : journal->commit_max));
     format_time(journal, since_ns, out);
@@ -183,7 +183,7 @@ static void write_running(const struct scene *scene, size_t i, size_t leader, st
     const struct journal *journal = scene->journal;
     const struct member_view *m = &journal->members[i];
     if (m->stopping) {
-        buf_printf(out, "%s was told to stop, and has not ended", m->spec->name);
+        buf_printf(out, "%s got SIGTERM, and has not exited", m->spec->name);
     } else if (leader == SIZE_MAX && m->config.voter_count > 0 &&
                (m->role == OBS_CANDIDATE || m->role == OBS_PRE_CANDIDATE ||
                 (config_votes(&m->config, m->id) && m->leader == 0))) {
@@ -213,7 +213,7 @@ static uint64_t write_left_out(const struct scene *scene, struct buf *out)
         if ((healed & bit(i)) == 0 && journal->members[i].running &&
             !is_connected(journal, i, (size_t)__builtin_ctzll(healed))) {
             buf_printf(out, "%s %s",
-                       left_out == 0 ? "the settle phase heals only a quorum, and leaves cut off:"
+                       left_out == 0 ? "the recovery phase heals only a quorum, and leaves cut off:"
                                      : "",
                        name_of(journal, i));
             left_out |= bit(i);
@@ -265,7 +265,7 @@ static struct member_reasons find_reasons(struct scene *scene)
             continue;
         }
         if ((m->wiped || m->rejoining) && m->ever_started) {
-            buf_printf(&text, "%s came back without its data: its disk was emptied or replaced",
+            buf_printf(&text, "%s came back without its data: its disk was wiped or replaced",
                        m->spec->name);
             (void)add_reason(&reasons, &text);
         }
@@ -380,7 +380,7 @@ static void inquire_election(struct inquiry *q)
         if (m->running && !m->paused && m->open_to != 0 && config_votes(&then->newest, m->id) &&
             config_has(&m->config, m->id) && !config_votes(&m->config, m->id)) {
             inquiry_blame(q, i,
-                          "is a voter but takes itself for a learner, and no leader was elected");
+                          "is a voter but considers itself a learner, and no leader was elected");
         }
     }
 }
@@ -409,7 +409,8 @@ static void inquire_members(struct inquiry *q)
                       "did not serve the call while other members served theirs");
     } else if (q->f->row == rule_at(RULE_AUDIT_RESPONDS) &&
                __builtin_popcountll(q->f->members) == 1) {
-        inquiry_blame(q, (size_t)__builtin_ctzll(q->f->members), "did not respond to the audit");
+        inquiry_blame(q, (size_t)__builtin_ctzll(q->f->members),
+                      "did not respond in the final consistency check");
     } else if (q->journal->member_count == 1 && q->f->verdict == VERDICT_STALLED) {
         inquiry_blame(q, 0, "is the only member, and does not serve");
     } else if (laggard != SIZE_MAX && laggard == leader) {

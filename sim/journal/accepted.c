@@ -40,8 +40,10 @@ void journal_accept_failures(struct journal *journal)
         const char *text =
             f->acceptance == ACCEPTED_AS_KNOWN
                 ? journal_text(journal, "--known has accepted the failure %s", f->checker)
-                : journal_text(journal, "the failure %s is only a warning: etcd's known stall %s",
-                               f->checker, f->match.bug->name);
+                : journal_text(
+                      journal,
+                      "the failure %s is only a warning, because it is etcd's known stall %s",
+                      f->checker, f->match.bug->name);
         /* The page has lines of its own about it. */
         *PUSH(journal, journal->caveats) =
             (struct caveat){CAVEAT_ACCEPTED, text, 1, .is_routine = true};

@@ -379,7 +379,7 @@ static void end_call(struct app_decoder *d, struct open_call *call,
     const char *error = result != APP_SERVED ? shown_error(d, event->bytes) : NULL;
     if (is_stream && event->status == GRPC_OK) {
         result = APP_FAILED;
-        error = "the member has ended the stream";
+        error = "the member closed the stream";
     }
     bool is_abandoned = event->kind == CLIENT_ABANDONED;
     if (result == APP_SERVED && call->method == METHOD_LEASE_GRANT) {

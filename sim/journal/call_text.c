@@ -211,10 +211,10 @@ static void write_missing_end(const struct call *call, struct buf *scratch, stru
     bool is_stream = call->first_message != CALL_NONE;
     bool is_read_from_connection = call->route->client->source == SOURCE_TOOL;
     if (call->end == CALL_END_NONE && !is_stream && !is_read_from_connection) {
-        buf_add_str(out, "no answer");
+        buf_add_str(out, "no response");
         return;
     }
-    buf_add_str(out, is_stream ? "" : "no answer; ");
+    buf_add_str(out, is_stream ? "" : "no response; ");
     if (call->end == CALL_END_NONE) {
         buf_add_str(out, "still open at the end");
     } else if (call->was_interrupted) {

@@ -111,7 +111,7 @@ void epoch_words_lost(const struct journal *journal, size_t epoch, struct buf *o
 {
     uint64_t lost = epoch_lost(journal, epoch);
     if (journal->epochs.items[epoch].polled && journal->epochs.items[epoch].first == 0) {
-        buf_add_str(out, "an unknown number of writes, because no poll has reached it");
+        buf_add_str(out, "an unknown number of writes, because its status could never be read");
         return;
     }
     if (lost == 0) {

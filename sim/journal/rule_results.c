@@ -57,7 +57,7 @@ void rules_end(struct journal *journal)
         struct buf text = {.mem = journal->mem};
         if (rules_write_unchecked(&journal->tally, need, &text)) {
             *PUSH(journal, journal->caveats) = (struct caveat){
-                CAVEAT_NOT_CHECKED, journal_text(journal, "not judged: %s", buf_cstr(&text)), 1,
+                CAVEAT_NOT_CHECKED, journal_text(journal, "not checked: %s", buf_cstr(&text)), 1,
                 .is_routine = need == NEED_KNOWN_CLIENTS || need == NEED_NO_WRITERS};
         }
         buf_fini(&text);

@@ -45,7 +45,7 @@ static void describe_calls(const struct figures *figures, size_t group, struct b
     } parts[] = {{FIGURE_CALLS_SERVED, true, "", " served"},
                  {FIGURE_CALLS_FAILED, true, ", ", " failed"},
                  {FIGURE_CALLS_REJECTED, false, ", ", " rejected"},
-                 {FIGURE_CALLS_IN_FAULTS, true, "; ", " met a fault"},
+                 {FIGURE_CALLS_IN_FAULTS, true, "; ", " overlapped a fault"},
                  {FIGURE_LOST_LEASES, false, "; leases lost: ", ""},
                  {FIGURE_CANCELED_WATCHES, false, "; watches canceled: ", ""},
                  {FIGURE_UNSERVED, false, "; longest wait while the cluster could serve: ", ""}};
@@ -95,12 +95,12 @@ void print_applications(const struct journal *journal, bool story, struct buf *o
         print_goals(journal, story, out);
     }
     if (dropped) {
-        buf_printf(out, "%-*sall lines were checked; --story has the first %d of each instance\n",
+        buf_printf(out, "%-*sall lines were checked; --verbose has the first %d of each instance\n",
                    TITLE_COLUMNS, "apps", INSTANCE_LINES_KEPT);
     } else if (hidden > 0 && !story) {
         buf_printf(out, "%-*s", TITLE_COLUMNS, "apps");
         print_count(out, hidden);
-        buf_printf(out, " more line%s of the instances: --story shows them\n",
+        buf_printf(out, " more line%s of the instances: --verbose shows them\n",
                    hidden == 1 ? "" : "s");
     }
 }

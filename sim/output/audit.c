@@ -12,7 +12,7 @@ void write_audit(const struct journal *journal, struct buf *out)
                  {"could not read", audit->unread},
                  {"read the database of", audit->stored},
                  {"called every RPC at", audit->exercised},
-                 {"tested a quorum without", journal->examination.isolated},
+                 {"tested a bare quorum without", journal->examination.isolated},
                  {"restarted", audit->restarted},
                  {"shut down", audit->stopped}};
     const char *separator = "";

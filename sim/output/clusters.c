@@ -131,7 +131,7 @@ void print_epochs(const struct journal *journal, struct buf *out)
         const char *name = journal->members[epoch->member].spec->name;
         buf_clear(&line);
         if (epoch->origin == EPOCH_FOUNDED) {
-            buf_printf(&line, "another cluster, founded by %s", name);
+            buf_printf(&line, "another cluster, bootstrapped by %s", name);
         } else {
             buf_printf(&line, "begun by %s", name);
             epoch_words_start(journal, i, &line);
@@ -178,12 +178,11 @@ void print_clusters(const struct journal *journal, struct buf *out)
             continue;
         }
         if (line.len == 0) {
-            print_titled(
-                "clusters",
-                "the figures mix clusters that ran side by side: they count the writes and "
-                "leaders of each. The columns and predictions follow the current one. At "
-                "the end:",
-                out);
+            print_titled("clusters",
+                         "several clusters ran at the same time, and the metrics count the writes "
+                         "and leaders of all. The timeline's columns and the oracle follow the "
+                         "current cluster. At the end:",
+                         out);
         }
         buf_clear(&line);
         write_cluster(journal, i, &line);

@@ -107,7 +107,7 @@ static void state_requests(const struct journal *journal, const struct member_vi
                            struct buf *out)
 {
     const struct record_member *r = &journal->record->members[m->index];
-    buf_printf(out, "  served     %llu requests answered, %llu reads\n", U(r->answered),
+    buf_printf(out, "  served     %llu requests completed, %llu reads\n", U(r->answered),
                U(r->reads));
     buf_printf(out, "  waiting    %llu requests\n", U(r->waiting_count + r->waiting_more));
     for (size_t i = 0; i < r->waiting_count; i++) {

@@ -25,10 +25,10 @@ const char *output_version(const struct target *target)
 
 void output_computing_note(struct buf *out)
 {
-    print_titled(
-        "note",
-        "computing takes no virtual time: throughput and the length of heavy work mean nothing",
-        out);
+    print_titled("note",
+                 "computation takes no simulated time, so do not read throughput or the duration "
+                 "of heavy work from this run",
+                 out);
 }
 
 void output_etcd_note(unsigned differences, struct buf *out)
@@ -76,8 +76,8 @@ static void print_slowed_note(const struct journal *journal, struct buf *out)
         }
     }
     if (text.len > 0) {
-        buf_add_str(&text, " ran without sleeping, and meanwhile got a much slower processor: what "
-                           "depends on its speed may differ on real processes");
+        buf_add_str(&text, " ran without ever sleeping, so the simulator slowed it down; anything "
+                           "that depends on its speed may differ on real processes");
         print_titled("note", buf_cstr(&text), out);
     }
     buf_fini(&text);
@@ -206,10 +206,10 @@ void json_silent_members(const struct journal *journal, struct json *j)
 void output_concurrency(size_t most, struct buf *out)
 {
     if (most > 1) {
-        buf_printf(out, "the driver had up to %zu open at one server at once", most);
+        buf_printf(out, "the driver had up to %zu requests open at one server at once", most);
     } else if (most == 1) {
-        buf_add_str(out,
-                    "the driver had only 1 open at a server at once, so races were not tested");
+        buf_add_str(out, "the driver never had more than 1 request open at a server, so races "
+                         "between requests were not tested");
     }
 }
 

@@ -41,15 +41,16 @@ static void print_header(struct printing *t, const char *build)
         buf_printf(t->out, "on %s (%s): the seed repeats the faults, not the timing\n",
                    journal->options.target->version, journal->options.target->path);
     } else if (journal_can(journal, RUNS_PROGRAM)) {
-        buf_printf(t->out, "on %s (%s), in virtual time\n", journal->options.target->title,
+        buf_printf(t->out, "on %s (%s), in simulated time\n", journal->options.target->title,
                    journal->options.target->path);
     } else if (journal->member_count > 0) {
-        buf_printf(t->out, "on %s, in virtual time\n", output_server(NULL));
+        buf_printf(t->out, "on %s, in simulated time\n", output_server(NULL));
     }
     print_programs(journal->options.target, t->out);
     if (adds_pre_vote(journal)) {
-        buf_add_str(t->out, "pre-vote is on, as from etcd 3.5; --flag pre-vote=false gives this "
-                            "version's default\n");
+        buf_add_str(
+            t->out,
+            "pre-vote is on, as by default since etcd 3.5; --flag pre-vote=false turns it off\n");
     }
 }
 
@@ -61,12 +62,13 @@ static void print_about(struct printing *t)
     duration_format(bound, sizeof(bound), journal->oracle.bound_ns);
     duration_format(part, sizeof(part), journal->oracle.timeouts.election_ns);
     if (journal->system->declares_recovery_time && !t->concise) {
-        buf_printf(t->out, "oracle bound %s (the recovery time that the driver declares)\n", bound);
+        buf_printf(t->out, "failover deadline %s (the recovery time that the driver declares)\n",
+                   bound);
     } else if (journal->member_count > 0 && !t->concise) {
-        buf_printf(
-            t->out,
-            "oracle bound %s (%d elections of at most 2 x %s, redial, round trips and syncs)\n",
-            bound, oracle_elections(&journal->oracle.timeouts), part);
+        buf_printf(t->out,
+                   "failover deadline %s (%d elections of at most 2 x %s, plus redial, round trips "
+                   "and fsyncs)\n",
+                   bound, oracle_elections(&journal->oracle.timeouts), part);
     }
     buf_clear(&t->scratch);
     buf_add_str(&t->scratch, journal->s->about);
@@ -127,8 +129,8 @@ static void print_unchecked(struct printing *t)
     struct buf text = {.mem = journal->mem};
     size_t unchecked = count_unchecked(journal);
     if (!t->story && unchecked > 0) {
-        buf_printf(t->out, "unchecked  %zu rule%s in this run; --story has the names\n", unchecked,
-                   unchecked == 1 ? "" : "s");
+        buf_printf(t->out, "unchecked  %zu rule%s in this run; --verbose has the names\n",
+                   unchecked, unchecked == 1 ? "" : "s");
     }
     for (enum need need = 0; need < NEED_COUNT && t->story; need++) {
         buf_clear(&text);
@@ -227,9 +229,9 @@ static void print_not_done(struct printing *t)
 static void print_reach(struct printing *t)
 {
     static const char *const words[REACHES] = {
-        [REACH_SEEN] = "yes, the scenario's situation has arisen",
+        [REACH_SEEN] = "yes, the scenario's target situation occurred",
         [REACH_UNCHECKED] = "unchecked: not every event of `reaches` is visible in this run",
-        [REACH_MISSED] = "NO, so the verdict says nothing about the scenario's situation"};
+        [REACH_MISSED] = "NO, so the verdict says nothing about the scenario's target situation"};
     if (t->journal->reach != REACH_UNNAMED) {
         print_list(t, "reached", words[t->journal->reach]);
     }
@@ -338,13 +340,13 @@ static void print_sums(struct printing *t, const struct run_outcome *outcome)
     if (journal->ops.count > sum.ops) {
         buf_add_str(t->out, "; ");
         print_count(t->out, journal->ops.count - sum.ops);
-        buf_add_str(t->out, " more still waited");
+        buf_add_str(t->out, " more were still waiting");
     }
     buf_add_str(t->out, "\n");
     if (outcome->failed_requests > 0) {
         print_list(t, "",
-                   "below, only clients during the timeline count, and a request without an ok has "
-                   "failed");
+                   "the lines below count only clients during the timeline; any result but ok is a "
+                   "failure");
     }
 }
 
@@ -368,11 +370,11 @@ static void print_settle(struct printing *t)
         return;
     }
     if (journal->settle.healed == 0) {
-        buf_add_str(t->out, "settle     excused: fewer than a quorum of the voters can be "
-                            "started\n");
+        buf_add_str(t->out,
+                    "settle     exempt: fewer than a quorum of the voters can be started\n");
         return;
     }
-    buf_add_str(t->out, "settle     final test on the quorum ");
+    buf_add_str(t->out, "settle     recovery of the quorum ");
     bool first = true;
     for (size_t i = 0; i < journal->member_count; i++) {
         if ((journal->settle.healed & bit(i)) != 0) {
@@ -380,7 +382,7 @@ static void print_settle(struct printing *t)
             first = false;
         }
     }
-    buf_printf(t->out, ": a %s passed%s after ",
+    buf_printf(t->out, ": a %s succeeded%s after ",
                only_deletion_passed(journal) ? "deletion (out of space)" : "write",
                journal_can(journal, SEES_ROLES) ? " and they agree" : "");
     format_took(journal->settle.agreed_ns - journal->end_ns, t->out);
@@ -423,8 +425,8 @@ static void print_lesson(struct printing *t)
                            started_in_timeline(journal, k)
                                ? "Add %s with --learner and promote it later, so that writes need "
                                  "not wait for it."
-                               : "The cure that keeps everything is to start %s with the settings "
-                                 "that the command printed.",
+                               : "To recover without losing data, start %s with the settings that "
+                                 "the command printed.",
                            journal->members[k].spec->name);
                 print_list(t, "lesson", buf_cstr(&t->scratch));
                 return;

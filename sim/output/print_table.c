@@ -96,7 +96,7 @@ static void print_output(struct printing *t, const char *output, struct buf *out
         if (is_full) {
             buf_add_str(out, t->has_cut || t->concise
                                  ? " ...\""
-                                 : " ...\"\n(--story shows all of the output)");
+                                 : " ...\"\n(--verbose shows all of the output)");
             t->has_cut = true;
             return;
         }
@@ -208,7 +208,7 @@ static void print_op(struct printing *t, const struct row *row)
     const char *output = op->outcome == LOAD_OK ? op->result : NULL;
     if (op->return_ns == NEVER_NS) {
         output = command_endless_output(t->journal, row->op);
-        buf_add_str(&text, output == NULL    ? "not answered"
+        buf_add_str(&text, output == NULL    ? "no response"
                            : *output == '\0' ? "no output"
                                              : "still runs");
     } else {
@@ -235,14 +235,7 @@ static void print_op(struct printing *t, const struct row *row)
     buf_fini(&detail);
 }
 
-static const char *loud(enum oracle_state state)
-{
-    static const char *const names[] = {"MAY", "CANNOT", "MUST", "ELECTING"};
-    return names[state];
-}
-
-static void print_prediction(struct printing *t, const struct row *row, enum oracle_state before,
-                             enum oracle_state after)
+static void print_prediction(struct printing *t, const struct row *row, enum oracle_state after)
 {
     const struct journal *journal = t->journal;
     const struct oracle_sample *sample = &journal->oracle.samples.items[row->sample];
@@ -254,10 +247,13 @@ static void print_prediction(struct printing *t, const struct row *row, enum ora
         buf_add_str(&text, "no write can succeed");
         format_quorum(journal, sample, &why);
     } else if (sample->answer.writes == ORACLE_SOUND) {
-        buf_printf(&text, "writes: %s -> MUST by ", loud(before));
+        buf_add_str(&text, "writes must succeed from ");
         format_time(journal, row->time_ns + journal->oracle.bound_ns, &text);
     } else {
-        buf_printf(&text, "writes: %s -> %s", loud(before), loud(after));
+        static const char *const words[] = {[ORACLE_MAY] = "writes may succeed or fail",
+                                            [ORACLE_CANNOT] = "writes cannot succeed",
+                                            [ORACLE_MUST] = "writes must succeed"};
+        buf_add_str(&text, words[after]);
         format_quorum(journal, sample, &why);
     }
     buf_clear(&t->scratch);
@@ -290,10 +286,10 @@ static void print_election(struct printing *t, const struct row *row)
         return;
     }
     if (election->limit_ns != INT64_MAX) {
-        buf_add_str(&text, "electing, must end by ");
+        buf_add_str(&text, "election in progress, must end by ");
         format_time(t->journal, election->limit_ns, &text);
     } else {
-        buf_add_str(&text, "electing, without a limit while these faults last");
+        buf_add_str(&text, "election in progress, with no deadline while these faults last");
     }
     print_row(t, row, buf_cstr(&text), NULL);
     buf_fini(&text);
@@ -407,7 +403,7 @@ void print_rows(struct printing *t)
             if (row->time_ns > journal->zero_ns && after != state &&
                 (t->story || !is_brief(journal, i))) {
                 if (!t->concise || after == ORACLE_CANNOT) {
-                    print_prediction(t, row, state, after);
+                    print_prediction(t, row, after);
                 }
                 state = after;
             }

@@ -231,7 +231,7 @@ static void save_track(struct saving *s, const struct oracle_track *track, enum 
         if (sample != NULL && sample->newest.voter_count > 0) {
             format_quorum(s->journal, sample, &why);
             if (span->state == ORACLE_ELECTING) {
-                buf_add_str(&why, "\nNo member leads them that can commit an entry.");
+                buf_add_str(&why, "\nNo leader among them can commit an entry.");
             }
         }
         RESULTDB_ROW(s->store, RESULTDB_AVAILABILITY, resultdb_int(s->number),

@@ -29,9 +29,9 @@ void bug_match_write_title(const struct bug_match *match, struct buf *out)
     bug_write_reference(match->bug, out);
     buf_add_str(out, ")");
     if (fix != NULL) {
-        buf_printf(out, ", corrected in %s", fix);
+        buf_printf(out, ", fixed in %s", fix);
     } else if (!match->bug->hazard) {
-        buf_add_str(out, ", no correction known");
+        buf_add_str(out, ", no fix known");
     }
 }
 
@@ -105,10 +105,9 @@ void bug_write_text(const struct bug *bug, struct buf *out)
     if (bug->since[0] != NULL) {
         write_line("since", versions_text(bug->since, &text), 2, out);
     }
-    write_line("fixed",
-               bug->fixed[0] != NULL ? versions_text(bug->fixed, &text) : "no correction known", 2,
-               out);
-    write_line("named if", bug->evidence, 2, out);
+    write_line("fixed", bug->fixed[0] != NULL ? versions_text(bug->fixed, &text) : "no fix known",
+               2, out);
+    write_line("evidence", bug->evidence, 2, out);
     if (bug->unnamed != NULL) {
         write_line("unnamed", bug->unnamed, 2, out);
     }

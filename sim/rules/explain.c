@@ -47,22 +47,22 @@ static void title(struct buf *out, const char *kind, const char *name)
 static void write_rule(const struct rule *rule, struct buf *out)
 {
     title(out, "rule", rule->id);
-    field(out, "law", "%s", rule->law);
+    field(out, "must hold", "%s", rule->law);
     if (rule->limit != NULL) {
-        field(out, "limit", "%s", rule->limit);
+        field(out, "scope", "%s", rule->limit);
     }
     field(out, "verdict", "%s (exit %d)", verdict_name(rule->verdict), verdict_exit(rule->verdict));
     field(out, "fingerprint", "%s%s", rule_fingerprint(rule),
           rule_parts(rule).name.len == 0 ? "/..." : "");
     for (enum need i = 0; i < NEED_COUNT; i++) {
         if ((rule->needs & 1U << i) != 0) {
-            field(out, "judged if", "%s (%s)", need_at(i)->condition, need_at(i)->name);
+            field(out, "checked if", "%s (%s)", need_at(i)->condition, need_at(i)->name);
         }
     }
     for (size_t i = 0; i < RULE_EXEMPTIONS_MAX && rule->exemptions[i] != EXEMPTION_NONE; i++) {
         const struct exemption *exemption = exemption_at(rule->exemptions[i]);
-        field(out, "excused if", "%s (%s%s%s)", exemption->reason, exemption->id,
-              exemption->has_caveat ? "; caveat " : "",
+        field(out, "exempt if", "%s (%s%s%s)", exemption->reason, exemption->id,
+              exemption->has_caveat ? "; warning " : "",
               exemption->has_caveat ? caveat_name(exemption->caveat) : "");
     }
 }
@@ -90,16 +90,16 @@ void rules_write_text(const struct rule_choice *choice, struct buf *out)
     }
     for (enum caveat_kind i = 0; i < CAVEAT_COUNT; i++) {
         if (choice->caveats[i]) {
-            title(out, "caveat", caveat_name(i));
+            title(out, "warning", caveat_name(i));
             field(out, "means", "%s", caveat_words(i));
         }
     }
     for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
         const struct exemption *exemption = exemption_at(i);
         if (choice->exemptions[i]) {
-            title(out, "excuse", exemption->id);
+            title(out, "exemption", exemption->id);
             field(out, "applies if", "%s", exemption->reason);
-            field(out, "caveat", "%s",
+            field(out, "warning", "%s",
                   exemption->has_caveat ? caveat_name(exemption->caveat)
                                         : "none; --json and `campaign --rules` count it");
             field_rules(out, i, 0);

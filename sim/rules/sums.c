@@ -52,8 +52,8 @@ static void write_rules(const struct rule_sums *sums, struct buf *out)
         const struct rule_sum *sum = &sums->rules[i];
         if (begins_subject(i)) {
             buf_printf(out, "\n%-*s %7s %7s %7s %10s %7s %13s\n", ID_COLUMNS + 2,
-                       rule_at(i)->subject, "held", "excused", "broken", "not judged", "no case",
-                       "cases held");
+                       rule_at(i)->subject, "held", "exempt", "broken", "unchecked", "unused",
+                       "checks held");
         }
         buf_printf(out, "  %-*s", ID_COLUMNS, rule_at(i)->id);
         cell(out, 7, sum->held);
@@ -70,7 +70,7 @@ static void write_exemptions(const struct rule_sums *sums, struct buf *out)
 {
     struct buf list = {.mem = out->mem};
     const size_t indent = 2 + EXEMPTION_COLUMNS + 8 + 11 + 2;
-    buf_printf(out, "\n%-*s %7s %10s  %s\n", EXEMPTION_COLUMNS + 2, "Excuses", "runs", "cases",
+    buf_printf(out, "\n%-*s %7s %10s  %s\n", EXEMPTION_COLUMNS + 2, "Exemptions", "runs", "times",
                "of");
     for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
         buf_printf(out, "  %-*s", EXEMPTION_COLUMNS, exemption_at(i)->id);
@@ -98,7 +98,7 @@ static void write_undecided(const struct rule_sums *sums, struct buf *out)
             buf_add_str(&list, rule_at(i)->id);
         }
     }
-    buf_add_str(out, "\nnever decided (neither held nor broken in any run)\n  ");
+    buf_add_str(out, "\nnever checked (neither held nor broken in any run)\n  ");
     text_wrap(out, list.len > 0 ? buf_cstr(&list) : "none", 2, LINE_COLUMNS - 2);
     buf_fini(&list);
 }

@@ -14,7 +14,7 @@ bool action_begin(struct parser *p, struct step_reading *r, const struct tree *t
                   enum action_kind kind, const char *name)
 {
     if (r->action != NULL) {
-        diagnostic_add(p->m, t->at, "step has both `%s` and `%s`; one step, one action",
+        diagnostic_add(p->m, t->at, "step has both `%s` and `%s`; a step can have only one action",
                        r->action_name, name);
         return false;
     }
@@ -39,9 +39,10 @@ static void read_start_member(struct parser *p, void *into, const struct tree *t
                 "`start` takes names of members or sites, or `all`; to start a member that "
                 "was chosen by its role, give that step a `for`");
         } else if (who->kind == WHO_MEMBER && !member_allow_start(p, who->member)) {
-            diagnostic_add(p->m, who->at,
-                           "\"%s\" cannot be started: its peer URL is not an address of its own",
-                           p->s->members[who->member].name);
+            diagnostic_add(
+                p->m, who->at,
+                "\"%s\" cannot be started, because its peer URL is not an address of its own",
+                p->s->members[who->member].name);
         }
     }
 }
@@ -178,7 +179,7 @@ void action_start(struct parser *p, void *into, const struct tree *t)
     if (t->kind != TREE_MAP) {
         read_start_member(p, r, t);
     } else if (tree_get(t, "member") == NULL) {
-        diagnostic_add(p->m, t->at, "`start` does not say which `member`");
+        diagnostic_add(p->m, t->at, "`start` needs `member`");
     } else {
         MAP_READ(p, t, "`start`", start_keys, r);
     }
@@ -316,7 +317,7 @@ void action_exit(struct parser *p, void *into, const struct tree *t)
         return;
     }
     if (who.kind != WHO_MEMBER && !who_is_instance(&who)) {
-        diagnostic_add(p->m, t->at, "`exit` takes one member's name: the one that ends by itself");
+        diagnostic_add(p->m, t->at, "`exit` takes one member's name: the one that exits by itself");
         return;
     }
     who_add(p, &r->step->action.who, who);
@@ -331,7 +332,7 @@ void action_save_dir(struct parser *p, void *into, const struct tree *t)
     }
     if (who.kind != WHO_MEMBER || !p->s->members[who.member].startable) {
         diagnostic_add(p->m, t->at,
-                       "`save-dir` takes the name of one member with a place of its own");
+                       "`save-dir` takes the name of one member that has its own machine");
         return;
     }
     who_add(p, &r->step->action.who, who);
@@ -362,10 +363,9 @@ void action_heal(struct parser *p, void *into, const struct tree *t)
             labeled || (p->s->steps[i].label != NULL && strcmp(p->s->steps[i].label, t->text) == 0);
     }
     if (!labeled && (strcmp(t->text, "all") == 0 || strcmp(t->text, "true") == 0)) {
-        diagnostic_add(
-            p->m, t->at,
-            "a bare `heal:` ends all faults of links; `start: all` starts the members that "
-            "are down");
+        diagnostic_add(p->m, t->at,
+                       "`heal:` without a label ends all network faults; `start: all` starts the "
+                       "members that are down");
         return;
     }
     const char *text;

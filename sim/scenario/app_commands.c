@@ -20,7 +20,7 @@ size_t app_commands_missing(const struct app_commands *commands, const struct sc
     for (size_t k = 0; k < s->app_count; k++) {
         const struct app_spec *app = &s->apps[k];
         if (app->tool == APP_NO_TOOL && app_commands_find(commands, app->name) == NULL) {
-            buf_printf(out, "%s:%d:%d: application \"%s\" needs its program: --app %s=COMMAND\n",
+            buf_printf(out, "%s:%d:%d: application \"%s\" needs its command: --app %s=COMMAND\n",
                        s->path, app->at.line, app->at.column, app->name, app->name);
             count++;
         }

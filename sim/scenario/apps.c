@@ -44,7 +44,7 @@ static const char *pattern_problem(const char *pattern)
         }
     }
     return strlen(pattern) > PATTERN_BYTES_MAX    ? "it has more than 256 characters"
-           : pattern_copies(pattern) > COPIES_MAX ? "its repetitions are too many"
+           : pattern_copies(pattern) > COPIES_MAX ? "it has too many repetitions"
                                                   : NULL;
 }
 
@@ -84,7 +84,8 @@ static void read_patterns(struct parser *p, const struct tree *t, const char *wh
     for (size_t i = 0; i < count; i++) {
         read_pattern(p, t->kind == TREE_LIST ? t->items[i] : t, what, &list->items[i]);
         if (list->items[i] != NULL && strchr(list->items[i], '\n') != NULL) {
-            diagnostic_add(p->m, t->at, "%s is tried on single lines, so it has no line break",
+            diagnostic_add(p->m, t->at,
+                           "%s is matched against single lines, so it cannot have a line break",
                            what);
         }
     }
@@ -123,7 +124,7 @@ static void read_restart(struct parser *p, void *into, const struct tree *t)
     struct app_spec *app = into;
     app->restarts = value_duration(p, t, "`restart`", &app->restart_ns);
     if (app->restarts && app->restart_ns < 10 * MS_NS) {
-        diagnostic_add(p->m, t->at, "`restart` is 10ms or more");
+        diagnostic_add(p->m, t->at, "`restart` must be at least 10ms");
     }
 }
 
@@ -264,7 +265,7 @@ static void read_app(struct parser *p, const struct tree *key, const struct tree
     }
     if (app.checks[APP_FINALLY].count > 0 && !p->s->settle && !p->s->from.given) {
         diagnostic_add(p->m, tree_get(t, "finally")->at,
-                       "`finally` needs a settle phase; remove `settle: none`");
+                       "`finally` needs a recovery phase; remove `settle: none`");
     }
     tool_check(p, &app, t);
     app.running = app.running < app.count ? app.running : app.count;
@@ -307,7 +308,7 @@ static const char *namesake(const struct scenario *s, const struct app_spec *app
                                         "client",   "config",    "learner", "candidate"};
     const char *found = NULL;
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        found = collides(app, words[i]) ? "a word of the language" : found;
+        found = collides(app, words[i]) ? "a reserved word" : found;
     }
     for (size_t i = 0; i < s->member_count; i++) {
         found = collides(app, s->members[i].name) ? "a member" : found;
@@ -316,9 +317,9 @@ static const char *namesake(const struct scenario *s, const struct app_spec *app
         found = collides(app, s->sites[i].name) ? "a site" : found;
     }
     for (size_t i = 0; i < scenario_group_count(s) - s->app_count; i++) {
-        found = collides(app, scenario_group_name(s, i)) ? "a group of clients" : found;
+        found = collides(app, scenario_group_name(s, i)) ? "a client group" : found;
     }
-    return scenario_member_name_problem(app->name) != NULL ? "a word of the language" : found;
+    return scenario_member_name_problem(app->name) != NULL ? "a reserved word" : found;
 }
 
 void apps_check_names(struct parser *p)

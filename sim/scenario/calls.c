@@ -58,7 +58,7 @@ static void read_timeout(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *timeout_ns = &((struct call_item *)into)->timeout_ns;
     if (value_duration(p, t, "`timeout`", timeout_ns) && *timeout_ns == 0) {
-        diagnostic_add(p->m, t->at, "`timeout` is longer than 0s");
+        diagnostic_add(p->m, t->at, "`timeout` must be longer than 0s");
     }
 }
 
@@ -139,7 +139,7 @@ static void check_options(struct parser *p, const struct tree *t, const struct c
                        "%s is a stream, which has no `wait` or `timeout`; {%s: close} ends it",
                        item->method, item->method);
     } else if (!item->streams && item->stream > 0) {
-        diagnostic_add(p->m, t->at, "%s has one answer, and so no `stream`", item->method);
+        diagnostic_add(p->m, t->at, "%s is a unary call, so it has no `stream`", item->method);
     } else if (item->unawaited &&
                (item->at_once > 0 || item->until_snapshot || item->times > SCRIPT_AT_ONCE_MAX)) {
         diagnostic_add(p->m, t->at,

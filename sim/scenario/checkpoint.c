@@ -28,7 +28,7 @@ void checkpoint_read(struct parser *p, const struct tree *t)
     } else if (s->focused && s->checkpoint.at_ns > 0) {
         diagnostic_add(
             p->m, t->at,
-            "a focus of `swarm` picks the length of the run, so `checkpoint` must be at 0s");
+            "a swarm profile picks the length of the run, so `checkpoint` must be at 0s");
     }
 }
 

@@ -37,7 +37,7 @@ static size_t read_reference(struct maker *k, size_t i)
     const char *close = strchr(text + i, '}');
     struct position at = tree_at(k->t, i + 2);
     if (close == NULL) {
-        diagnostic_add(p->m, tree_at(k->t, i), "`${` has no `}`");
+        diagnostic_add(p->m, tree_at(k->t, i), "`${` has no closing `}`");
         return k->t->len;
     }
     size_t end = (size_t)(close - text);
@@ -89,7 +89,7 @@ static size_t read_quoted(struct maker *k, size_t i, char quote)
         }
     }
     if (i >= k->t->len) {
-        diagnostic_add(k->p->m, tree_at(k->t, start), "this quote has no end");
+        diagnostic_add(k->p->m, tree_at(k->t, start), "this quote is not closed");
         return i;
     }
     return i + 1;

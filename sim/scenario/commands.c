@@ -201,9 +201,8 @@ void action_transfer(struct parser *p, void *into, const struct tree *t)
     }
     bool follower = who.kind == WHO_FOLLOWER;
     if (!follower && !who_is_named(p->s, &who)) {
-        diagnostic_add(
-            p->m, t->at,
-            "`transfer` takes the one that is to lead: a member's name, a site or `follower`");
+        diagnostic_add(p->m, t->at,
+                       "`transfer` takes the new leader: a member's name, a site or `follower`");
         return;
     }
     const char *name = scenario_who_name(p->s, &who);

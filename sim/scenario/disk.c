@@ -116,7 +116,7 @@ static void read_fail(struct parser *p, void *into, const struct tree *t)
     struct disk_fault *fault = begin(into, t, DISK_FAULT_FAIL);
     fault->count = 1;
     if (MAP_READ(p, t, "`fail`", fail_keys, fault) && tree_get(t, "op") == NULL) {
-        diagnostic_add(p->m, t->at, "`fail` does not say which `op`: {op: sync, count: 1}");
+        diagnostic_add(p->m, t->at, "`fail` needs `op`, for instance {op: sync, count: 1}");
     }
 }
 
@@ -180,7 +180,7 @@ static void read_slow(struct parser *p, void *into, const struct tree *t)
     if (t->kind != TREE_MAP) {
         value_span(p, t, "`slow`", &fault->low_ns, &fault->high_ns);
     } else if (t->count == 0) {
-        diagnostic_add(p->m, t->at, "`slow` says neither `by` nor `factor`");
+        diagnostic_add(p->m, t->at, "`slow` needs `by` or `factor`");
     } else {
         MAP_READ(p, t, "`slow`", slow_keys, fault);
     }
@@ -292,7 +292,7 @@ static const struct key_rule disk_keys[] = {
     {"member", read_owners, "texts", "Members or instances whose disk is affected"},
     {"fail", read_fail, "fail", "Makes disk operations fail with an error"},
     {"lie", read_lie, "=true | some-requests", "Acknowledges fsyncs without persisting the data"},
-    {"rot", read_rot, "=true | rot", "Corrupts data that is already on disk (bit rot)"},
+    {"rot", read_rot, "=true | rot", "Corrupts data that is already on disk"},
     {"flip", read_flip, "=true | flip", "Flips bits in the data that reads return"},
     {"misdirect", read_misdirect, "=true | some-requests", "Sends writes to the wrong location"},
     {"stale", read_stale, "=true | some-requests", "Makes reads return outdated data"},
@@ -330,11 +330,12 @@ static void check(struct parser *p, const struct action *a, const struct tree *t
         return;
     }
     if (!replaced && !disk_action_lasts(&a->disk)) {
-        diagnostic_add(p->m, t->at, "`disk` does not say what is wrong: %s",
+        diagnostic_add(p->m, t->at, "`disk` needs a fault: %s",
                        key_names(p, disk_keys + 1, DISK_KEYS - 1, "or"));
     } else if (replaced && (disk_action_lasts(&a->disk) || (a->disk.wipe && a->disk.clone))) {
-        diagnostic_add(p->m, t->at,
-                       "`wipe` and `clone` replace the disk; no other fault can stand beside them");
+        diagnostic_add(
+            p->m, t->at,
+            "`wipe` and `clone` replace the disk, so they cannot be combined with another fault");
     }
     if ((uint64_t)shares->drop_ppm + shares->tear_ppm + shares->trash_ppm > 1000000) {
         diagnostic_add(

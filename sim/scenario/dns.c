@@ -61,7 +61,7 @@ void dns_read(struct parser *p, struct dns_list *list, const struct tree *t)
         }
         record->name = name->text;
         if (name->len > HOST_LEN_MAX || is_ipv4(name->text)) {
-            diagnostic_add(p->m, name->at, "\"%s\" is no name in DNS", name->text);
+            diagnostic_add(p->m, name->at, "\"%s\" is not a valid DNS name", name->text);
         } else if (t->items[i]->kind == TREE_LIST) {
             read_servers(p, t->items[i], record);
         } else {

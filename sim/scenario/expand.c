@@ -92,8 +92,8 @@ static const struct tree *fill_scalar(struct expansion *e, const struct tree *t)
         } else if (i == 0 && end + 1 == t->len) {
             return value;
         } else if (value->kind != TREE_SCALAR) {
-            diagnostic_add(p->m, tree_at(t, i), "${%s} is %s and cannot stand inside a text", name,
-                           tree_kind_name(value));
+            diagnostic_add(p->m, tree_at(t, i), "${%s} is %s, and cannot be used inside a string",
+                           name, tree_kind_name(value));
         } else {
             buf_add_str(&text, value->text);
         }
@@ -308,7 +308,7 @@ static void gather_repeat(struct gathering *g, const struct tree *t, const struc
     const struct tree *times = tree_get(repeat, "times");
     const struct tree *steps = tree_get(repeat, "steps");
     if (g->e->round != 0) {
-        diagnostic_add(p->m, repeat->at, "`repeat` inside `repeat` is not part of the language");
+        diagnostic_add(p->m, repeat->at, "`repeat` cannot be nested");
         return;
     }
     if (times == NULL || steps == NULL || repeat->count != 2) {

@@ -89,9 +89,8 @@ void step_expect_read(struct parser *p, struct step_expect *e, const struct tree
     e->at = t->at;
     if (action != ACTION_CTL && action != ACTION_START && action != ACTION_EXIT) {
         diagnostic_add(p->m, t->at,
-                       "`expect` belongs to `ctl`, `transfer`, `compact`, `start` or `exit`; what "
-                       "should hold over "
-                       "time stands under the scenario's own `expect`");
+                       "`expect` belongs to `ctl`, `transfer`, `compact`, `start` or `exit`; "
+                       "expectations about an interval go under the scenario's own `expect`");
         return;
     }
     e->present = action != ACTION_CTL || t->kind != TREE_MAP || t->count > 0;
@@ -158,7 +157,7 @@ static void read_limit(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *limit_ns = into;
     if (value_duration(p, t, "`must`", limit_ns) && *limit_ns == 0) {
-        diagnostic_add(p->m, t->at, "`must: 0` leaves no time to answer; for instance {must: 1s}");
+        diagnostic_add(p->m, t->at, "`must: 0` leaves no time to respond; for instance {must: 1s}");
     }
 }
 
@@ -173,10 +172,10 @@ static void read_demand(struct parser *p, struct expect_reading *r, const struct
     r->of_interval = t;
     if (t->kind == TREE_MAP) {
         size_t before = p->m->count;
-        bool read =
-            MAP_READ(p, t, "a demand with a limit", limit_keys, &r->interval.limit_ns[service]);
+        bool read = MAP_READ(p, t, "a `must` with a time limit", limit_keys,
+                             &r->interval.limit_ns[service]);
         if (read && p->m->count == before && t->count == 0) {
-            diagnostic_add(p->m, t->at, "a demand with a limit is written {must: 1s}");
+            diagnostic_add(p->m, t->at, "a `must` with a time limit is written {must: 1s}");
         }
         r->interval.demand[service] = DEMAND_MUST;
         r->interval.demand_at[service] = t->at;
@@ -410,8 +409,9 @@ static void refuse_long_limits(struct parser *p, const struct interval_expect *e
     for (int i = 0; i < SERVICE_COUNT && absolute; i++) {
         if (e->limit_ns[i] > 0 && e->to.offset_ns > e->from.offset_ns &&
             e->limit_ns[i] >= e->to.offset_ns - e->from.offset_ns) {
-            diagnostic_add(p->m, e->demand_at[i],
-                           "this limit is as long as the interval: no late answer could be judged");
+            diagnostic_add(
+                p->m, e->demand_at[i],
+                "this limit is as long as the interval, so no late response could be detected");
         }
     }
 }
@@ -425,12 +425,11 @@ static void keep_interval(struct parser *p, struct expect_reading *r, const stru
     read_during(p, e, r->during);
     if (r->of_end != NULL) {
         diagnostic_add(p->m, r->of_end->at,
-                       "this is judged at the end (`at: end`), not during an "
-                       "interval");
+                       "this is checked at the end (`at: end`), not during an interval");
     } else if (t->count == 1) {
         diagnostic_add(p->m, t->at,
-                       "nothing is expected here: writes, linearizable-reads, "
-                       "serializable-reads, member-changes, or a figure such as served");
+                       "nothing is expected here: writes, linearizable-reads, serializable-reads, "
+                       "member-changes, or a metric such as served");
     }
     e->at = t->at;
     e->figures = r->figures;
@@ -502,9 +501,9 @@ static const struct key_rule expectation_keys[] = {
     {"losses", read_losses, "comparison | {comparison}",
      "Number of times that clients lost a lease, lock or leadership"},
     {"time-without-holder", read_without_holder, "span | {span}",
-     "Total time in which nobody held the lease, lock or leadership"},
+     "Total time in which no client held the lease, lock or leadership"},
     {"longest-without-holder", read_holder_gap, "span | {span}",
-     "Longest period in which nobody held the lease, lock or leadership"},
+     "Longest period in which no client held the lease, lock or leadership"},
     {"most-leaders", read_most_leaders, "comparison | {comparison}",
      "Maximum number of application instances that were leader at once"},
     {"time-with-several-leaders", read_several_leaders, "span | {span}",

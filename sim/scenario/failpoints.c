@@ -61,7 +61,7 @@ void failpoint_read(struct parser *p, struct step_reading *r, const struct tree 
     } else if (in_code && r->step->action.failpoint.distinct) {
         diagnostic_add(p->m, t->at, "`distinct` belongs to `op`");
     } else if (tree_get(t, "within") != NULL && r->step->action.failpoint.within_ns == 0) {
-        diagnostic_add(p->m, t->at, "`within` has to be longer than 0s");
+        diagnostic_add(p->m, t->at, "`within` must be longer than 0s");
     }
 }
 
@@ -99,7 +99,7 @@ static void read_kinds(struct parser *p, void *into, const struct tree *t)
     struct failpoint_draws *draws = into;
     size_t count = t->kind == TREE_LIST ? t->count : 1;
     if (count == 0) {
-        diagnostic_add(p->m, t->at, "`kinds` names nothing; leave it out for all");
+        diagnostic_add(p->m, t->at, "`kinds` is empty; leave it out for all");
     }
     draws->kinds = 0;
     for (size_t i = 0; i < count; i++) {

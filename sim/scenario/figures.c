@@ -32,19 +32,19 @@ static bool fits_scope(struct parser *p, enum figure_kind kind, size_t group, st
     const struct app_spec *app = scenario_group_app(p->s, group);
     if (type->scopes == OF_CALLS && group != GROUP_EACH &&
         (app == NULL || app->tool != APP_NO_TOOL)) {
-        diagnostic_add(p->m, at, "`%s` is a figure of your own programs under `apps`", type->name);
+        diagnostic_add(p->m, at, "`%s` is a metric of your own programs under `apps`", type->name);
         return false;
     }
     if (app != NULL && (type->scopes & OF_APP) != 0) {
         return app_has_leaders(p, (size_t)(app - p->s->apps), at);
     }
     if (app != NULL && type->scopes != OF_CALLS) {
-        diagnostic_add(p->m, at, "`%s` is a figure of `load`, not of an application", type->name);
+        diagnostic_add(p->m, at, "`%s` is a metric of `load`, not of an application", type->name);
         return false;
     }
     if (type->scopes == OF_APP && (group != GROUP_EACH || p->s->app_count == 0)) {
         diagnostic_add(p->m, at,
-                       "`%s` is a figure of `apps`; for the members write elections: \"<= 1\"",
+                       "`%s` is a metric of `apps`; for the members write elections: \"<= 1\"",
                        type->name);
         return false;
     }

@@ -8,7 +8,7 @@
 
 #define NO_TLS    "`tls: true` at the top of the file sets the flags for TLS"
 #define DISCOVERY "the scenario's `discovery: 3` runs a discovery service"
-#define NO_MEMBER "the process would print a text and end"
+#define NO_MEMBER "the server would only print a text and exit"
 
 /* Flags that no scenario can set. A `*` stands for any beginning or end of the name. */
 static const struct {
@@ -114,7 +114,7 @@ static void convert_unit(struct parser *p, const struct tree *t, struct flag *fl
     } else if (strcmp(flag->name, "election-timeout") == 0 ||
                strcmp(flag->name, "heartbeat-interval") == 0) {
         if (value_duration(p, t, "this flag", &ns) && ns % MS_NS != 0) {
-            diagnostic_add(p->m, t->at, "`%s` is whole milliseconds", flag->name);
+            diagnostic_add(p->m, t->at, "`%s` must be a whole number of milliseconds", flag->name);
         }
         buf_printf(&number, "%lld", (long long)(ns / MS_NS));
     }
@@ -143,7 +143,7 @@ static void read_flag(struct parser *p, struct flag_list *list, const struct tre
     }
     for (size_t i = 0; i < list->count; i++) {
         if (strcmp(list->items[i].name, flag.name) == 0) {
-            diagnostic_add(p->m, flag.at, "flag \"%s\" is there twice", flag.name);
+            diagnostic_add(p->m, flag.at, "flag \"%s\" is given twice", flag.name);
         }
     }
     if (value_any_text(p, value, "a flag's value", &flag.value)) {

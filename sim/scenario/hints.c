@@ -16,7 +16,7 @@ static const struct {
      "sites: {east: [n1, n2], west: [n3]} and round-trip: {east <-> west: 80ms}"},
     {"a scenario", " app application applications ", "apps: {worker: {instances: 3}}"},
     {"an application", " command cmd run exec program args image ",
-     "it on the command line, --app NAME=COMMAND: a scenario never names a program"},
+     "it on the command line, --app NAME=COMMAND: a scenario never names a binary"},
     {"an application", " replicas count ", "instances: 3"},
     {"an application", " site sites ",
      "sites: {east: [n1, worker.1], west: [n2, worker.2]}, at the top of the file"},

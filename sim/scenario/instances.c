@@ -22,8 +22,8 @@ bool app_has_leaders(struct parser *p, size_t app, struct position at)
     const struct app_spec *spec = &p->s->apps[app];
     if (spec->patterns[SIGN_LEADS] == NULL) {
         diagnostic_add(p->m, at,
-                       "nothing says which instance of \"%s\" leads; give the application `leads`, "
-                       "for instance leads: \"^leading\"",
+                       "nothing shows which instance of \"%s\" leads; give the application "
+                       "`leads`, for instance leads: \"^leading\"",
                        spec->name);
     }
     return spec->patterns[SIGN_LEADS] != NULL;
@@ -52,8 +52,8 @@ bool host_at(struct parser *p, const char *word, struct position at, struct who 
         }
     }
     diagnostic_add(p->m, at,
-                   "unknown instance \"%s\"; after \"%s.\" stands a number up to %llu, leader, "
-                   "follower or followers",
+                   "unknown instance \"%s\"; \"%s.\" must be followed by a number up to %llu, "
+                   "leader, follower or followers",
                    word, app->name, (unsigned long long)app->count);
     return false;
 }

@@ -82,7 +82,7 @@ static void read_mix(struct parser *p, void *into, const struct tree *t)
         sum += weight;
     }
     if (sum == 0 && p->m->count == before) {
-        diagnostic_add(p->m, t->at, "`mix` asks for nothing, for instance {put: 1, get: 3}");
+        diagnostic_add(p->m, t->at, "`mix` is empty; write for instance {put: 1, get: 3}");
     }
 }
 
@@ -190,10 +190,9 @@ static void read_rate(struct parser *p, void *into, const struct tree *t)
     }
     if (!good || load->rate_ns / (int64_t)load->rate < SEC_NS / RATE_MAX ||
         load->rate_ns > PERIOD_MAX_NS) {
-        diagnostic_add(
-            p->m, t->at,
-            "`rate` is what all clients together call in a second, for instance 200/s or "
-            "0.5/s, or 200/s open: also while answers are late");
+        diagnostic_add(p->m, t->at,
+                       "`rate` is the requests per second of all clients together, for instance "
+                       "200/s or 0.5/s; with 200/s open, they do not wait for responses");
     }
 }
 
@@ -201,7 +200,7 @@ static void read_timeout(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *timeout_ns = &((struct load_spec *)into)->timeout_ns;
     if (value_duration(p, t, "`timeout`", timeout_ns) && *timeout_ns < MS_NS) {
-        diagnostic_add(p->m, t->at, "`timeout` is 1ms or more");
+        diagnostic_add(p->m, t->at, "`timeout` must be at least 1ms");
     }
 }
 
@@ -236,7 +235,7 @@ static void read_ttl(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *ttl_ns = &((struct load_spec *)into)->ttl_ns;
     if (value_duration(p, t, "`ttl`", ttl_ns) && (*ttl_ns == 0 || *ttl_ns % SEC_NS != 0)) {
-        diagnostic_add(p->m, t->at, "`ttl` is whole seconds, for instance 10s");
+        diagnostic_add(p->m, t->at, "`ttl` must be whole seconds, for instance 10s");
     }
 }
 
@@ -244,7 +243,7 @@ static void read_renew(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *renew_ns = &((struct load_spec *)into)->renew_ns;
     if (value_duration(p, t, "`renew`", renew_ns) && *renew_ns < MS_NS) {
-        diagnostic_add(p->m, t->at, "`renew` is 1ms or more");
+        diagnostic_add(p->m, t->at, "`renew` must be at least 1ms");
     }
 }
 
@@ -305,7 +304,7 @@ static void check_hold(struct parser *p, struct load_spec *load, const struct tr
     for (size_t i = 0; i < sizeof(of_requests) / sizeof(of_requests[0]); i++) {
         if (tree_get(t, of_requests[i]) != NULL) {
             diagnostic_add(p->m, tree_get(t, of_requests[i])->at,
-                           "a group with `hold` only %s; `%s` belongs into another group",
+                           "a group with `hold` only %s; put `%s` into another group",
                            load->hold == HOLD_WATCH ? "watches" : "renews its lease",
                            of_requests[i]);
         }
@@ -352,7 +351,7 @@ static void read_endpoints(struct parser *p, void *into, const struct tree *t)
         if (!who_is_named(p->s, &first) || !p->s->members[first.member].startable) {
             diagnostic_add(p->m, who->at,
                            "`endpoints` is `all`, or names members, their sites, or applications "
-                           "that serve clients; `leader: n1` at the top says who leads at first");
+                           "that serve clients; `leader: n1` at the top sets the first leader");
         }
     }
 }
@@ -441,7 +440,7 @@ static void read_one(struct parser *p, const struct tree *t)
     }
     for (const struct load_spec *other = p->s->loads; other < load; other++) {
         if (strcmp(other->name, load->name) == 0) {
-            diagnostic_add(p->m, t->at, "two groups of clients have the name \"%s\"", load->name);
+            diagnostic_add(p->m, t->at, "two client groups have the name \"%s\"", load->name);
         }
     }
 }

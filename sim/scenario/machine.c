@@ -94,7 +94,7 @@ void action_clock(struct parser *p, void *into, const struct tree *t)
     if (tree_get(t, "member") == NULL) {
         diagnostic_add(p->m, t->at, "`clock` needs `member`, for instance {member: n1, jump: -5s}");
     } else if (clock_action_is_empty(&r->step->action.clock)) {
-        diagnostic_add(p->m, t->at, "`clock` does not say what is wrong: %s",
+        diagnostic_add(p->m, t->at, "`clock` needs a fault: %s",
                        key_names(p, clock_keys + 1, clock_key_count - 1, "or"));
     }
 }
@@ -103,7 +103,7 @@ static void read_slow(struct parser *p, void *into, const struct tree *t)
 {
     int64_t *slow_ns = &((struct step_reading *)into)->step->action.cpu_slow_ns;
     if (value_duration(p, t, "`slow`", slow_ns) && *slow_ns == 0) {
-        diagnostic_add(p->m, t->at, "`slow` is longer than 0s");
+        diagnostic_add(p->m, t->at, "`slow` must be longer than 0s");
     }
 }
 

@@ -46,7 +46,7 @@ const char *scenario_member_name_problem(const char *name)
                                         "all",    "end",  "not",    "and",      "or"};
     for (size_t i = 0; i < sizeof(taken) / sizeof(taken[0]); i++) {
         if (strcmp(name, taken[i]) == 0) {
-            return "is a word of the language and cannot name a member";
+            return "is a reserved word and cannot name a member";
         }
     }
     size_t len = strlen(name);
@@ -265,7 +265,7 @@ static void read_listed(struct parser *p, const struct tree *name, const struct 
         return;
     }
     if (member_spec_find(p->s, name->text) >= 0) {
-        diagnostic_add(p->m, name->at, "member \"%s\" is there twice", name->text);
+        diagnostic_add(p->m, name->at, "member \"%s\" is listed twice", name->text);
         return;
     }
     struct member_reading r = {.spec = member_new(p, name->text, name->at)};
@@ -352,7 +352,7 @@ void members_read(struct parser *p, const struct tree *t)
         p->s->members[p->s->listed_count++].listed = true;
     }
     if (p->s->listed_count == 0 && p->s->member_count > 0) {
-        diagnostic_add(p->m, t->at, "a cluster needs a member that is no learner");
+        diagnostic_add(p->m, t->at, "a cluster needs at least one voter");
     }
 }
 

@@ -100,7 +100,7 @@ static void read_set(struct parser *p, const struct tree *t, const char *what,
         names[i] = variants[i].name;
     }
     if (given == 0) {
-        diagnostic_add(p->m, t->at, "%s names nothing; leave it out for all", what);
+        diagnostic_add(p->m, t->at, "%s is empty; leave it out for all", what);
     }
     *set = 0;
     for (size_t i = 0; i < given; i++) {
@@ -129,7 +129,7 @@ static void read_mean(struct parser *p, void *into, const struct tree *t)
 {
     struct nemesis_spec *spec = ((struct nemesis_reading *)into)->spec;
     if (value_duration(p, t, "`mean-every`", &spec->mean_ns) && spec->mean_ns < MEAN_LEAST_NS) {
-        diagnostic_add(p->m, t->at, "`mean-every` is 10ms or more");
+        diagnostic_add(p->m, t->at, "`mean-every` must be at least 10ms");
     }
 }
 
@@ -162,7 +162,7 @@ void nemesis_hits_read(struct parser *p, struct nemesis_spec *spec, const struct
     spec->spares_members = true;
     spec->instances = 0;
     if (count == 0) {
-        diagnostic_add(p->m, t->at, "`hits` names nothing; leave it out for all");
+        diagnostic_add(p->m, t->at, "`hits` is empty; leave it out for all");
     }
     for (size_t i = 0; i < count; i++) {
         const struct tree *item = t->kind == TREE_LIST ? t->items[i] : t;
@@ -351,7 +351,8 @@ static void read_kind(struct parser *p, enum nemesis_kind number, const struct t
     if ((number == NEMESIS_LINK && r.reading.of_link == NULL) ||
         (number == NEMESIS_CLOCK && clock_action_is_empty(&r.spec->clock)) ||
         (number == NEMESIS_CPU && r.spec->cpu_slow_ns == 0)) {
-        diagnostic_add(p->m, t->at, "`%s` does not say what is wrong at worst: %s", kind->name,
+        diagnostic_add(p->m, t->at, "`%s` needs the upper limit of at least one fault: %s",
+                       kind->name,
                        key_names(p, rules + 2, count - (number == NEMESIS_LINK ? 6 : 3), "or"));
     }
 }
@@ -404,9 +405,9 @@ static const struct key_rule further_keys[] = {
     {"failpoints", failpoint_draws_read, "random-failpoints",
      "Random pauses and crashes in etcd's functions, mostly in rarely called ones"},
     {"walk", read_walk, "quorum-walk",
-     "Keeps only a bare quorum running, and replaces it by overlapping ones"},
+     "Quorum walk: keeps only a bare quorum running, and replaces it by overlapping ones"},
     {"calm", IN(struct nemesis_plan, calm_ns), "duration",
-     "The last part of the timeline, in which no random fault begins; default: 0s"},
+     "Quiet period at the end of the timeline, in which no random fault begins; default: 0s"},
     {"subsets", IN(struct nemesis_plan, subsets), "bool",
      "Each seed uses only some of the faults, variants and aims; default: false"},
 };
@@ -438,7 +439,7 @@ void nemesis_read(struct parser *p, const struct tree *t)
     }
     bool has_only_one_fault = t->count == 1 && p->s->failpoints.once.present;
     if (!p->s->until_given && !has_only_one_fault) {
-        diagnostic_add(p->m, t->at, "`nemesis` needs `until`: when the run ends");
+        diagnostic_add(p->m, t->at, "`nemesis` needs `until`, the time at which the timeline ends");
     } else if (p->s->plan.calm_ns > 0 && p->s->plan.calm_ns >= p->s->until_ns) {
         diagnostic_add(p->m, t->at,
                        "`calm` leaves no time for faults; make it shorter than `until`");

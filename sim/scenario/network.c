@@ -148,7 +148,7 @@ static void read_messages(struct parser *p, void *into, const struct tree *t)
     uint32_t *set = &((struct link_action *)link_of(into, t))->fault.messages;
     size_t count = t->kind == TREE_LIST ? t->count : 1;
     if (count == 0) {
-        diagnostic_add(p->m, t->at, "`messages` names nothing; leave it out for all traffic");
+        diagnostic_add(p->m, t->at, "`messages` is empty; leave it out for all traffic");
     }
     for (size_t i = 0; i < count; i++) {
         int kind = value_choice(p, t->kind == TREE_LIST ? t->items[i] : t, "`messages`",

@@ -128,7 +128,7 @@ static void read_probe(struct parser *p, void *into, const struct tree *t)
                                  probe->metrics_ns};
     for (size_t i = 0; i < sizeof(intervals) / sizeof(intervals[0]); i++) {
         if (intervals[i] != 0 && intervals[i] < MS_NS) {
-            diagnostic_add(p->m, t->at, "a probe's interval is 1ms or more");
+            diagnostic_add(p->m, t->at, "a probe's interval must be at least 1ms");
         }
     }
 }
@@ -219,9 +219,9 @@ static void read_weight(struct parser *p, void *into, const struct tree *t)
 
 static const struct key_rule rounds_keys[] = {
     {"cases", NUMBER(IN(struct rounds_spec, cases), 1, CASES_MAX), "1..256",
-     "Number of cases that run in each round; default: 1"},
+     "Number of cases that run in each round of a campaign; default: 1"},
     {"from", NUMBER(IN(struct rounds_spec, from), 1, 100), "1..100",
-     "First round in which they run, at the latest; default: 1"},
+     "Latest round in which the first cases run; default: 1"},
 };
 
 static void read_rounds(struct parser *p, void *into, const struct tree *t)
@@ -283,19 +283,21 @@ static const struct key_rule root_keys[] = {
     {"control", read_control, "bool",
      "Lets applications ask for steps at QUORATE_CONTROL; default: false"},
     {"outcome", read_outcome, "=all | =applications",
-     "Whose calls the outcome grades; with applications, `load` is only background; default: all"},
+     "Whose calls the outcome rates; with applications, `load` is only background; default: all"},
     {"known-stalls", read_known_stalls, "=fail | =warn",
-     "With warn, a stall by a known bug of etcd does not fail the run; default: fail"},
+     "With warn, a stall that a known etcd bug causes does not fail the run; default: fail"},
     {"settle", read_settle, "duration | =none",
-     "Timeout for the cluster to recover and converge after the timeline; default: 20s"},
+     "Time limit of the recovery phase, in which the cluster has to serve and converge; default: "
+     "20s"},
     {"audit", read_audit, "=state | =full | =none",
-     "What is checked after the settle phase; default: state"},
+     "Extent of the final consistency check; default: state"},
     {"expect", read_later, "[expectation]",
      "Expectations, checked during an interval or at the end"},
     {"reaches", read_later, "[text | reached-event]",
-     "Events that show that the scenario's situation has arisen; a run without one is not reached"},
+     "Events that show that the scenario's target situation occurred; a run that misses one is not "
+     "reached"},
     {"sweep", read_later, "text",
-     "The range of `vary` that numbers a failpoint's passes; campaigns count them on the binary"},
+     "Makes the cases a sweep: names the range of `vary` that gives a failpoint's `nth`"},
     {"vary", read_later, "{text | [text] | {nothing | {any}}}",
      "Values for ${NAME} placeholders; each value or combination is run as a case"},
     {"load", read_later, "load | =mixed-writes | [load | =mixed-writes]",
@@ -322,7 +324,8 @@ static const struct key_rule root_keys[] = {
     {"weight", read_weight, "1..100",
      "Number of its seeds in each round of a campaign with --time; default: 1"},
     {"rounds", read_rounds, "rounds",
-     "Lets the cases take turns in a campaign with --time; default: all run in each round"},
+     "Makes the cases a test matrix, of which a campaign with --time runs a few per round; "
+     "default: all run in each round"},
     {"machines", machines_read, "machines", "Network and disk performance when no fault is active"},
     {"spares", read_later, "member-list", "Spare machines for members that steps may add"},
     {"sites", read_later, "{nothing | texts}",
@@ -352,7 +355,7 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
         diagnostic_add(p->m, top, "`version: 2` is missing");
     }
     if (tree_get(root, "scenario") == NULL) {
-        diagnostic_add(p->m, top, "`scenario` is missing: the story's name");
+        diagnostic_add(p->m, top, "`scenario` is missing: the scenario's name");
     }
     if (members == NULL) {
         diagnostic_add(p->m, top, "`members` is missing: a list of names, or a map");
@@ -407,7 +410,7 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
         nemesis_allow_all(p, tree_get(root, "swarm")->at);
     }
     if (tree_get(root, "until") == NULL && (p->s->step_count == 0 || p->s->control)) {
-        diagnostic_add(p->m, top, "`until` is missing: nothing says when the run ends");
+        diagnostic_add(p->m, top, "`until` is missing: the time at which the timeline ends");
     }
     if (tree_get(root, "checkpoint") != NULL) {
         checkpoint_read(p, tree_get(root, "checkpoint"));
@@ -424,8 +427,9 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     for (size_t i = 0; i < p->s->step_count; i++) {
         const struct trigger *g = &p->s->steps[i].trigger;
         if (g->kind == TRIGGER_AT && p->s->until_given && g->point.offset_ns >= p->s->until_ns) {
-            diagnostic_add(p->m, g->at,
-                           "this step is never reached: the run ends before (`until`)");
+            diagnostic_add(
+                p->m, g->at,
+                "this step is never reached, because the timeline ends earlier (`until`)");
         }
     }
 }

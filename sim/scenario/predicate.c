@@ -104,7 +104,7 @@ static struct predicate *node(struct lexer *x, enum predicate_op op, size_t offs
     n->op = op;
     n->at = tree_at(x->t, offset);
     if (++x->nodes > NODES_MAX) {
-        fail(x, offset, "this predicate is too long");
+        fail(x, offset, "this condition is too long");
     }
     return n;
 }
@@ -174,9 +174,9 @@ static void check_instances(struct lexer *x, const struct predicate *n)
 {
     const struct who *who = &n->who;
     if (n->op == PRED_PRINTED && who->kind == WHO_SITE) {
-        fail(x, x->i, "members, an application of `apps`, or one of its instances are meant here");
+        fail(x, x->i, "expected members, an application of `apps`, or one of its instances");
     } else if (n->op != PRED_PRINTED && !who_is_instance(who)) {
-        fail(x, x->i, "an application of `apps`, or one of its instances, is meant here");
+        fail(x, x->i, "expected an application of `apps`, or one of its instances");
     } else if (n->op == PRED_LEADERS) {
         size_t app = who->kind == WHO_INSTANCE ? x->p->s->instances[who->member].app : who->member;
         x->failed = !app_has_leaders(x->p, app, who->at) || x->failed;
@@ -208,7 +208,7 @@ static void parse_argument(struct lexer *x, struct predicate *n)
     } else if (good && n->op != PRED_STABLE && n->op != PRED_APPLIED && n->op != PRED_RUNNING &&
                n->op != PRED_JOINED && n->who.kind != WHO_MEMBER && n->who.kind != WHO_LEADER &&
                n->who.kind != WHO_FOLLOWER) {
-        fail(x, x->i, "one member is meant here: a name, `leader` or `follower`");
+        fail(x, x->i, "expected one member: a name, `leader` or `follower`");
     }
     x->i += len;
     if (n->op == PRED_PRINTED) {
@@ -302,7 +302,7 @@ static struct predicate *parse_atom(struct lexer *x)
     if (len == 0) {
         fail(x, x->i,
              x->t->text[x->i] == '\0'
-                 ? "the predicate ends too early: a name or a number is missing"
+                 ? "the condition ends too early: a name or a number is missing"
                  : "a name or a number is missing here");
         return NULL;
     }
@@ -387,7 +387,7 @@ static struct predicate *parse_truth(struct lexer *x)
             fail(x, start,
                  "write joined(n4), running(n4), or a comparison such as role(n4) == leader");
         } else if (type_of(a) != TYPE_TRUTH) {
-            fail(x, start, "a comparison is missing behind this, for instance \"== none\"");
+            fail(x, start, "a comparison is missing after this, for instance \"== none\"");
         }
         return a;
     }
@@ -406,7 +406,7 @@ static struct predicate *parse_truth(struct lexer *x)
             type_name(type_of(b)));
         fail(x, right, text);
     } else if (type_of(a) != TYPE_NUMBER && op != COMPARE_EQ && op != COMPARE_NE) {
-        fail(x, right, "members and roles are equal or not: use == or !=");
+        fail(x, right, "members and roles can only be compared with == or !=");
     }
     n->compare = op;
     n->a = a;
@@ -420,7 +420,7 @@ static struct predicate *parse_not(struct lexer *x)
     blanks(x);
     size_t start = x->i;
     if (++x->depth > DEPTH_MAX) {
-        fail(x, x->i, "this predicate is nested too deep");
+        fail(x, x->i, "this condition is nested too deeply");
         return NULL;
     }
     if (take_word(x, "not")) {
@@ -475,7 +475,7 @@ const struct predicate *predicate_read(struct parser *p, const struct tree *t)
     struct predicate *n = parse_or(&x);
     blanks(&x);
     if (!x.failed && text[x.i] != '\0') {
-        fail(&x, x.i, "this is not part of the predicate; join with `and` or `or`");
+        fail(&x, x.i, "this is not part of the condition; join it with `and` or `or`");
     }
     return x.failed ? NULL : n;
 }

@@ -25,7 +25,7 @@ void command_program_read(struct parser *p, struct step_reading *r)
         action_program(p, r, r->program);
     } else if (a->kind == ACTION_START || a->restart.kind != RESTART_NONE) {
         diagnostic_add(p->m, r->program->at,
-                       "`program` stands inside of the action: %s: {member: %s, program: %s}",
+                       "`program` goes inside the action: %s: {member: %s, program: %s}",
                        r->action_name, r->action->kind == TREE_SCALAR ? r->action->text : "all",
                        r->program->text);
     } else {

@@ -191,7 +191,7 @@ void requests_read(struct parser *p, void *into, const struct tree *t)
         struct load_request *r = &load->requests[i];
         read_request(p, r, t->items[i]);
         if (i > 0 && r->at_ns < r[-1].at_ns) {
-            diagnostic_add(p->m, t->items[i]->at, "`requests` are in the order of their times");
+            diagnostic_add(p->m, t->items[i]->at, "`requests` must be sorted by time");
         }
     }
 }

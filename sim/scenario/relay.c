@@ -89,8 +89,8 @@ static bool has_only_trigger(struct parser *p, const struct tree *step)
         }
         if (k == COUNT(allowed)) {
             diagnostic_add(p->m, step->keys[i]->at,
-                           "`relay` goes with `at`, `after`, `when`, `within`, `as` and `if`, not "
-                           "with `%s`",
+                           "`relay` can be combined with `at`, `after`, `when`, `within`, `as` and "
+                           "`if`, but not with `%s`",
                            step->keys[i]->text);
             return false;
         }

@@ -65,8 +65,8 @@ static void read_restart(struct parser *p, struct step_reading *r, const struct 
     }
     if (length != NULL) {
         diagnostic_add(p->m, length->at,
-                       "how long a member is away is written %s: {member: %s, down: %s}", name,
-                       t->kind == TREE_SCALAR ? t->text : "all", length->text);
+                       "the time for which a member is down is written %s: {member: %s, down: %s}",
+                       name, t->kind == TREE_SCALAR ? t->text : "all", length->text);
     }
 }
 

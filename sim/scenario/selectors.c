@@ -40,14 +40,14 @@ static void unknown_member(struct parser *p, const char *word, struct position a
         buf_printf(&more, "%s%s", i > 0 ? ", " : "; applications: ", p->s->apps[i].name);
     }
     if (app_named_by(p->s, word) >= 0) {
-        diagnostic_add(p->m, at, "\"%s\" belongs to an application; only members can stand here",
+        diagnostic_add(p->m, at, "\"%s\" belongs to an application; only members are allowed here",
                        word);
         return;
     }
     if (p->s->control && strcmp(word, COMMAND_NAME) == 0) {
         diagnostic_add(p->m, at,
                        "\"" COMMAND_NAME
-                       "\" is the command after `--`; it can only be isolated, or stand in the "
+                       "\" is the command after `--`; it can only be isolated, or appear in the "
                        "groups or the arrow of a `partition` or `link`");
         return;
     }

@@ -30,7 +30,8 @@ bool site_at(struct parser *p, const char *name, struct position at, size_t *sit
     if (p->s->site_count == 0) {
         diagnostic_add(
             p->m, at,
-            "\"%s\" is no site; name the sites first: sites: {east: [n1, n2], west: [n3]}", name);
+            "\"%s\" is not a site; name the sites first: sites: {east: [n1, n2], west: [n3]}",
+            name);
     } else {
         unknown_word(p, at, "site", name, names, p->s->site_count);
     }
@@ -151,7 +152,7 @@ static void read_pair(struct parser *p, const struct tree *key, const struct tre
         return;
     }
     if (p->s->sites[a].round_trip[b].present) {
-        diagnostic_add(p->m, key->at, "the round trip between these sites is there twice");
+        diagnostic_add(p->m, key->at, "the round trip between these sites is given twice");
     }
     p->s->sites[a].round_trip[b] = time;
     p->s->sites[b].round_trip[a] = time;

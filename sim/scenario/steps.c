@@ -102,7 +102,7 @@ static void read_time(struct parser *p, struct step_reading *r)
     if (r->step->round != 0) {
         diagnostic_add(p->m, r->at->at,
                        "inside `repeat` a step has `after` or `when`: `at` would be the same time "
-                       "in each round");
+                       "in each iteration");
     }
     value_duration(p, r->at, "`at`", &point->offset_ns);
     point->at = r->at->at;
@@ -121,14 +121,14 @@ static void check_wait(struct parser *p, struct step_reading *r)
                  strchr("0123456789", r->after->text[0]) == NULL;
     if (label && r->at != NULL) {
         diagnostic_add(p->m, r->after->at,
-                       "`at` and `after: LABEL` both say from when on to wait; choose one");
+                       "`at` and `after: LABEL` both set when the step starts to wait; choose one");
     } else if (label) {
         g->dated = value_point(p, r->after, 0, r->after->len, p->step, &g->point);
     } else if (r->after != NULL) {
         value_duration(p, r->after, "`after` beside `when`", &g->delay_ns);
     }
     if (g->each && (r->at != NULL || r->after != NULL)) {
-        diagnostic_add(p->m, r->each->at, "`each` cannot stand beside `at` or `after`");
+        diagnostic_add(p->m, r->each->at, "`each` cannot be combined with `at` or `after`");
     }
 }
 
@@ -181,7 +181,7 @@ static void check_trigger(struct parser *p, struct step_reading *r)
     } else if (r->every != NULL) {
         g->kind = TRIGGER_EVERY;
         if (value_range(p, r->every, "`every`", true, &g->every) && g->every.low < MS_NS) {
-            diagnostic_add(p->m, r->every->at, "`every` is 1ms or more");
+            diagnostic_add(p->m, r->every->at, "`every` must be at least 1ms");
         }
     } else if (r->at != NULL) {
         g->kind = TRIGGER_AT;
@@ -216,13 +216,13 @@ static void check_again(struct parser *p, const struct step_reading *r)
     }
     if (!p->s->until_given) {
         diagnostic_add(p->m, g->at,
-                       "a step that fires again and again needs `until`: when the run ends");
+                       "a recurring step needs `until`, the time at which the timeline ends");
     }
     if (r->step->round != 0) {
-        diagnostic_add(p->m, g->at, "`every` and `each` do not stand inside `repeat`");
+        diagnostic_add(p->m, g->at, "`every` and `each` are not allowed inside `repeat`");
     }
     if (r->step->action.kind == ACTION_EXIT || r->step->action.kind == ACTION_SAVE_DIR) {
-        diagnostic_add(p->m, r->step->action.at, "`%s` happens once, not again and again",
+        diagnostic_add(p->m, r->step->action.at, "`%s` can happen only once, so it cannot recur",
                        r->action_name);
     }
 }
@@ -233,7 +233,7 @@ static void check_link(struct parser *p, const struct step_reading *r)
         diagnostic_add(p->m, r->of_link->at, "%s belong to `link` (`link: n1 -> n2`)",
                        key_names(p, link_keys, link_key_count, "and"));
     } else if (r->of_link == NULL && r->step->action.kind == ACTION_LINK) {
-        diagnostic_add(p->m, r->action->at, "`link` does not say what is wrong: %s",
+        diagnostic_add(p->m, r->action->at, "`link` needs a fault: %s",
                        key_names(p, link_keys, link_key_count - 2, "or"));
     } else {
         link_complete(p, r);
@@ -281,8 +281,7 @@ static void check_companions(struct parser *p, struct step_reading *r)
         diagnostic_add(p->m, a->at, "`exit` needs `within`: how long may it take (`within: 5s`)?");
     }
     if (a->kind == ACTION_EXIT && r->when != NULL) {
-        diagnostic_add(p->m, r->when->at,
-                       "`exit` is a wait of its own; put `when` into a step above");
+        diagnostic_add(p->m, r->when->at, "`exit` already waits; put `when` into an earlier step");
     }
     if (a->kind == ACTION_SAVE_DIR && r->step->label == NULL) {
         diagnostic_add(p->m, a->at, "`save-dir` needs `as`: the name by which a start finds it");
@@ -297,8 +296,8 @@ static void check_companions(struct parser *p, struct step_reading *r)
     if (r->step->duration.present && action_end_of(a) == ENDS_AT_ONCE) {
         diagnostic_add(
             p->m, r->step->duration.at,
-            "`for` needs something that can be undone: a start, stop, crash, power-off, "
-            "pause, partition, link, expire-certificate, or a fault of a disk, clock or processor");
+            "`for` needs something that can be undone: a start, stop, crash, power-off, pause, "
+            "partition, link, expire-certificate, or a fault of a disk, clock or CPU");
     }
 }
 
@@ -321,7 +320,7 @@ static const struct key_rule own_keys[] = {
     {"within", keep_within, "duration", "Timeout for `when` or `exit`"},
     {"as", read_as, "text", "Label by which other steps and expectations refer to this step"},
     {"for", read_for, "span",
-     "Duration of the fault; default: until a step or the settle phase heals it"},
+     "Duration of the fault; default: until a step or the recovery phase heals it"},
     {"until-recovered", read_until_recovered, "bool",
      "Extends `for` until `probe` is served again, or the recovery time is over; default: false"},
     {"expect", keep_expect, "=ok | of-command | of-start", "Expected result of the step"},
@@ -353,7 +352,7 @@ static const struct key_rule own_keys[] = {
     {"if", read_nothing, "text", "Applies only to the `vary` cases that match this condition"},
     {"repeat", read_nothing, "repeat", "Runs a list of steps several times"},
     {"relay", read_nothing, "text",
-     "Has this member alone carry acknowledged writes from one bare quorum to another"},
+     "Makes this member alone carry acknowledged writes from one bare quorum to another"},
     {"relay-part", relay_part_read, "=wait | =put | =get",
      "In a recorded run, the part that the step had in a `relay`"},
     {"strict", read_strict, "bool",
@@ -438,8 +437,8 @@ void timeline_read(struct parser *p, struct expansion *e, const struct tree *t)
 void steps_schema(struct json *j)
 {
     static const struct key_rule repeat_keys[] = {
-        {"times", NULL, "1..1000", "Number of rounds"},
-        {"steps", NULL, "[step]", "The steps of each round"}};
+        {"times", NULL, "1..1000", "Number of iterations"},
+        {"steps", NULL, "[step]", "The steps of each iteration"}};
     schema_tables(j, "step", "", own_keys, OWN_KEYS, link_keys, link_key_count);
     SCHEMA_TABLE(j, "repeat", "times steps", repeat_keys);
 }

@@ -53,13 +53,14 @@ static void read_shares(struct parser *p, const struct tree *t)
         sum += share;
     }
     if (sum == 0 && p->m->count == before) {
-        diagnostic_add(p->m, t->at,
-                       "`swarm` asks for no focus, for instance {narrow: 3, storm: 1}");
+        diagnostic_add(
+            p->m, t->at,
+            "`swarm` needs the weight of at least one profile, for instance {narrow: 3, storm: 1}");
     }
     if (tree_get(p->s->root, "timeline") != NULL || tree_get(p->s->root, "expect") != NULL) {
         diagnostic_add(p->m, t->at,
-                       "a focus replaces the clients and the length of a run; with `timeline` or "
-                       "`expect`, write `swarm: true`");
+                       "a swarm profile replaces the clients and the length of a run; with "
+                       "`timeline` or `expect`, write `swarm: true`");
     }
 }
 

@@ -131,9 +131,9 @@ void action_trust(struct parser *p, void *into, const struct tree *t)
     }
     if (t->kind != TREE_MAP || !MAP_READ(p, t, "`trust`", trust_keys, r) ||
         tree_get(t, "member") == NULL || tree_get(t, "authorities") == NULL) {
-        diagnostic_add(p->m, t->at,
-                       "`trust` says who trusts whom: {member: [all, clients], authorities: [old, "
-                       "new]}");
+        diagnostic_add(
+            p->m, t->at,
+            "`trust` needs members and CAs: {member: [all, clients], authorities: [old, new]}");
     }
     check_clients(p, &r->step->action);
 }
@@ -150,9 +150,9 @@ void tls_title(const struct scenario *s, const struct action *a, struct buf *tit
     }
     buf_printf(title, "%s", !a->tls.clients ? "" : a->who.count > 0 ? ", " CLIENTS : CLIENTS);
     if (a->tls.authorities == (1U << AUTHORITIES) - 1) {
-        buf_printf(title, "%sboth authorities", joint);
+        buf_printf(title, "%sboth CAs", joint);
     } else if (a->tls.authorities != 0) {
-        buf_printf(title, "%s%sthe %s authority", joint, a->tls.change == TLS_TRUST ? "only " : "",
+        buf_printf(title, "%s%sthe %s CA", joint, a->tls.change == TLS_TRUST ? "only " : "",
                    scenario_authorities[__builtin_ctz(a->tls.authorities)]);
     }
 }

@@ -35,7 +35,7 @@ static bool next_event(struct reading *r, yaml_event_t *event)
         mark = r->parser.mark;
     }
     if (strstr(problem, "cannot start any token") != NULL) {
-        problem = "this character cannot stand here; indent with blanks, not with tabs";
+        problem = "this character is not allowed here; indent with spaces, not with tabs";
     }
     /* In {at: ${time}} the brace of the variable begins another map. */
     const char *hint = strstr(problem, "expected ',' or '}'") != NULL
@@ -64,7 +64,7 @@ static struct tree *tree_new(struct reading *r, enum tree_kind kind, yaml_mark_t
 static void refuse_tag(struct reading *r, const yaml_char_t *tag, struct position at)
 {
     if (tag != NULL) {
-        diagnostic_add(r->m, at, "tags are not part of the language; write the value alone");
+        diagnostic_add(r->m, at, "YAML tags are not supported; write the value alone");
     }
 }
 
@@ -180,9 +180,9 @@ static void read_children(struct reading *r, struct tree *t, int depth)
                 const struct tree *before = tree_get(t, key->text);
                 if (key->quote == 0 && strcmp(key->text, "<<") == 0) {
                     diagnostic_add(r->m, key->at,
-                                   "merge keys are not part of the language; write the keys out");
+                                   "YAML merge keys are not supported; write the keys out");
                 } else if (key->kind == TREE_SCALAR && before != NULL) {
-                    diagnostic_add(r->m, key->at, "key \"%s\" is there twice", key->text);
+                    diagnostic_add(r->m, key->at, "key \"%s\" is given twice", key->text);
                 } else if (key->kind == TREE_SCALAR) {
                     tree_add(r, t, key, item);
                 }
@@ -227,12 +227,12 @@ static void report_pasted(struct slice text, struct diagnostics *m)
         struct slice line = slice_cut(&text, '\n');
         if (slice_starts_with(line, "```")) {
             diagnostic_add(m, (struct position){number, 1},
-                           "this is a fence of Markdown; remove the line");
+                           "this is a Markdown code fence; remove the line");
         }
         for (size_t i = 0; i + 1 < line.len && line.ptr[i] != '#'; i++) {
             if (line.ptr[i] == 0xC2 && line.ptr[i + 1] == 0xA0) {
                 diagnostic_add(m, (struct position){number, (int)i + 1},
-                               "this is a no-break space (U+00A0); replace it by a blank");
+                               "this is a no-break space (U+00A0); replace it with a space");
                 break;
             }
         }
@@ -263,7 +263,7 @@ struct tree *tree_read(struct slice text, struct diagnostics *m, struct mem *mem
         if (event.type == YAML_STREAM_END_EVENT) {
             done = true;
         } else if (event.type == YAML_DOCUMENT_START_EVENT && root != NULL) {
-            diagnostic_add(m, place(event.start_mark), "one file holds one document");
+            diagnostic_add(m, place(event.start_mark), "a file can have only one YAML document");
             done = true;
         } else if (event.type != YAML_STREAM_START_EVENT &&
                    event.type != YAML_DOCUMENT_START_EVENT &&

@@ -377,7 +377,7 @@ bool value_rate(struct parser *p, const struct tree *t, uint64_t *bytes_per_seco
         return false;
     }
     if (*bytes_per_second == 0) {
-        diagnostic_add(p->m, t->at, "`rate` is 0: say `%s: true`", p->disk ? "stall" : "hang");
+        diagnostic_add(p->m, t->at, "`rate` is 0: write `%s: true`", p->disk ? "stall" : "hang");
     }
     return *bytes_per_second > 0;
 }
@@ -438,8 +438,8 @@ bool value_range(struct parser *p, const struct tree *t, const char *what, bool 
     }
     if (!exact) {
         diagnostic_add(p->m, t->at,
-                       "%s is a range, for instance 4.9s..5.1s or \"<= 5s\": no time is "
-                       "met exactly",
+                       "%s must be a range, for instance 4.9s..5.1s or \"<= 5s\", because no time "
+                       "is met exactly",
                        what);
         return false;
     }

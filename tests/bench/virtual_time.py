@@ -91,7 +91,7 @@ def audit(build, etcd, runs):
                 file.write(text.replace("audit: full", f"audit: {level}\nflags: {{bcrypt-cost: 4}}"))
         measured = list(pool.map(lambda path: campaign(quorate, path, 4 * runs, f"sim:etcd={etcd}"), paths))
     added = [cost.cpu / measured[0].cpu - 1 for cost in measured]
-    print(f"\nthe final audit, in {4 * runs} seeds of `ordinary` on sim:etcd")
+    print(f"\nthe final consistency check, in {4 * runs} seeds of `ordinary` on sim:etcd")
     for (level, limit), cost, share in zip(limits.items(), measured, added):
         print(f"  audit: {level:6} {cost.cpu / cost.runs:.2f} CPU seconds a run, {share:+4.0%}   (at most {limit:+.0%})")
     if any(share > limit for share, limit in zip(added, limits.values())):

@@ -57,9 +57,11 @@ static void test_leader_that_never_steps_down_is_reported(void **state)
     assert_int_equal(code, 3);
     assert_says("stalled  election/check-quorum\n     20 runs\n");
     assert_says("node01 leads in term ");
-    assert_says("     rule: a leader that hears no quorum for two election timeouts steps down");
+    assert_says("     rule: a leader that does not hear from a quorum for two election timeouts "
+                "steps down");
     assert_int_equal(run("stubborn", "run " SCENARIOS "/two-member-stall.yaml"), 3);
-    assert_says("rule: a leader that hears no quorum for two election timeouts steps down");
+    assert_says(
+        "rule: a leader that does not hear from a quorum for two election timeouts steps down");
 }
 
 static void test_a_run_that_ends_its_process_is_aborted_and_the_campaign_goes_on(void **state)

@@ -22,7 +22,7 @@ static void test_a_stale_read_is_shown_with_the_write_that_it_missed(void **stat
     }
     assert_int_equal(caught, 1);
     assert_says("\nFAIL  linearizability: stale-read   at ");
-    assert_says("rule: a read sees every write that was answered before its call");
+    assert_says("rule: a read sees every write that was acknowledged before the read was sent");
     assert_says(": Put {key: \"probe\", value: \"probe-put-");
     assert_says("  probe-get to n");
     assert_says("  commit   "); /* an event of the write that the read missed */
@@ -43,7 +43,7 @@ static void test_a_stale_read_is_shown_with_the_write_that_it_missed(void **stat
     assert_int_equal(quorate("report --db stale.db -o page"), 0);
     assert_int_equal(shell("grep -q 'The wrong answer' page/*.html && cat page/*-calls.svg"), 0);
     assert_says(">probe-put to n");
-    assert_says(">Wrong: it contradicts call 1, answered ");
+    assert_says(">Wrong: it contradicts call 1, which returned ");
 }
 
 int main(void)

@@ -2,7 +2,7 @@ version: 1
 scenario: dqlite-unheard-promotion
 about: |
   dqlite elects no leader although three of four voters are up. n4 is promoted while it is down, and the leader crashes
-  before n4 returns. n4 still takes itself for a standby, and refuses its vote.
+  before n4 returns. n4 still considers itself a standby, and refuses its vote.
 members: [n1, n2, n3]
 learners: [n4]
 probe: {put: 2s}

@@ -1,7 +1,7 @@
 version: 1
 scenario: nomad-unsynced-node-id
 about: |
-  A new Nomad server cannot start after a power failure, because it has synced its Raft log but not its node ID. Run it
+  A new Nomad server cannot start after a power failure, because it has fsynced its Raft log but not its node ID. Run it
   with `--env FLUSH=no`.
 members: [n1]
 timeline:

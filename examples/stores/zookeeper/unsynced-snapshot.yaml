@@ -1,7 +1,7 @@
 version: 1
 scenario: zookeeper-unsynced-snapshot
 about: |
-  A new ZooKeeper server cannot start after a power failure, because it has synced its transaction log but not its only
+  A new ZooKeeper server cannot start after a power failure, because it has fsynced its transaction log but not its only
   snapshot. Run it with `--env FLUSH=no`.
 members: [n1, n2, n3]
 timeline:

@@ -1,7 +1,7 @@
 version: 1
 scenario: raft-swarm
 about: |
-  Each seed picks a few rows from all tables of faults, membership changes, workloads and flags, and the size of the
+  Each seed picks a few of all faults, membership changes, workloads and flags, and the size of the
   cluster, its faults and its load. It runs on any store, with the faults and changes that its driver offers.
 weight: 8
 members: 1..5

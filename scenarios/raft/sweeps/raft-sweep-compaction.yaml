@@ -1,8 +1,8 @@
 version: 1
 scenario: raft-sweep-compaction
 about: |
-  A follower compacts its history. At each of its file operations it crashes, loses power, or is held during an election
-  or during commands. Keys then change, and are compacted again. It has to carry writes between two bare quorums.
+  A follower compacts its history. At each of its file operations it crashes, loses power, or is paused during an
+  election or during commands. Keys then change, and are compacted again. It has to carry writes between two quorums.
 rounds: {cases: 4, from: 2}
 vary:
   how: [crash, power-off, election, commands]

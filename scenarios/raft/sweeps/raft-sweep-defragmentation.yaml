@@ -1,8 +1,8 @@
 version: 1
 scenario: raft-sweep-defragmentation
 about: |
-  A follower defragments its database. At each of its file operations it crashes, loses power, or is held during an
-  election or during commands. A key is then deleted, and a second defragmentation meets what the first has left behind.
+  A follower defragments its database. At each of its file operations it crashes, loses power, or is paused during an
+  election or during commands. A key is then deleted, and a second defragmentation finds what the first has left behind.
 rounds: {cases: 8, from: 2}
 vary:
   how: [crash, power-off, election, commands]

@@ -1,11 +1,11 @@
 version: 1
 scenario: raft-sweep-receiver
 about: |
-  A follower installs the leader's snapshot. At each of its file operations it crashes, loses power, or is held during
+  A follower installs the leader's snapshot. At each of its file operations it crashes, loses power, or is paused during
   a second transfer, an election or commands. It then has to carry writes between two bare quorums.
 rounds: {cases: 12}
 vary:
-  how:   # no second snapshot comes while the follower's Raft loop is held at its WAL or its .snap file
+  how:   # no second snapshot comes while the follower's Raft loop is paused at its WAL or its .snap file
     crash: {again: false, kept: 5000, file: member}
     power-off: {again: false, kept: 5000, file: member}
     resend: {again: true, kept: 6, file: db}

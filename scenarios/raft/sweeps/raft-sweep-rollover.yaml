@@ -2,7 +2,7 @@ version: 1
 scenario: raft-sweep-rollover
 about: |
   The leader fills its first WAL segment and begins the next. At each of its file operations it crashes, loses
-  power, or is held during commands or an election. Only the election has followers.
+  power, or is paused during commands or an election. Only the election has followers.
 rounds: {cases: 4, from: 2}
 vary:
   how:

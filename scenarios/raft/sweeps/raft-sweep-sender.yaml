@@ -2,7 +2,7 @@ version: 1
 scenario: raft-sweep-sender
 about: |
   The leader sends a snapshot. That changes no file, so the points are functions. At each, the leader crashes, loses
-  power, or is held during an election or during commands. The follower then has to carry writes between two quorums.
+  power, or is paused during an election or during commands. The follower then has to carry writes between two quorums.
 rounds: {cases: 6, from: 2}
 vary:
   how: [crash, power-off, election, commands]

@@ -1,7 +1,7 @@
 version: 1
 scenario: raft-sweep-snapshot
 about: |
-  A follower takes a snapshot of its own. At each of its file operations it crashes, loses power, or is held during an
+  A follower takes a snapshot of its own. At each of its file operations it crashes, loses power, or is paused during an
   election or during commands. It then has to carry writes between two bare quorums.
 rounds: {cases: 8, from: 2}
 vary:

@@ -2,7 +2,7 @@ version: 1
 scenario: raft-sweep-start
 about: |
   A follower starts after a power failure, and catches up from the leader's log. At each of its file operations it
-  crashes, loses power, or is held during an election or during commands. It has to carry writes between two quorums.
+  crashes, loses power, or is paused during an election or during commands. It has to carry writes between two quorums.
 rounds: {cases: 10, from: 2}
 vary:
   how: [crash, power-off, election, commands]

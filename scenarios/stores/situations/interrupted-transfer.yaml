@@ -2,7 +2,7 @@ version: 1
 scenario: stores-interrupted-transfer
 about: |
   Leadership is handed to a member that is down, and then to one that hears nothing. A leader stops accepting writes for
-  a transfer, so it has to give both up (thesis 3.10). The driver needs `transfer`.
+  a transfer, so it has to give both up (Raft dissertation, section 3.10). The driver needs `transfer`.
 members: [n1, n2, n3]
 load:
   - {name: once, clients: 2, mix: {put: 1}, rate: 6/s, keys: {count: 100000}, timeout: 1s}

@@ -2,7 +2,7 @@ version: 1
 scenario: stores-unheard-promotion
 about: |
   A learner is promoted while it is cut off. The leader crashes as the learner returns, so the quorum needs the vote of
-  a member that takes itself for a learner. The driver needs `promote`.
+  a member that considers itself a learner. The driver needs `promote`.
 members: [n1, n2, n3]
 learners: [n4]
 load:

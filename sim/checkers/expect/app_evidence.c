@@ -122,11 +122,11 @@ static void check_presence(struct journal *journal, struct subject s, bool needs
     }
     if (faults_are_drawn(journal)) {
         add_evidence(journal,
-                     journal_text(journal, "%s still at work when the first fault begins", s.name),
+                     journal_text(journal, "%s still running when the first fault begins", s.name),
                      is_met, has_exited || is_absent ? EVIDENCE_CHANCES : 0);
     } else if (has_exited && fault_ns != INT64_MAX) {
         fail_unmet(journal,
-                   journal_text(journal, "%s ended at %ss, before the first fault at %ss", s.name,
+                   journal_text(journal, "%s exited at %ss, before the first fault at %ss", s.name,
                                 failure_time(journal, ended_ns), failure_time(journal, fault_ns)),
                    "it was tested without faults; for a short test suite, use the scenario "
                    "test-suite, whose faults follow the application's requests");

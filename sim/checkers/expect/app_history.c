@@ -6,7 +6,7 @@
 static void undecided(struct journal *journal, const char *why)
 {
     const char *text =
-        journal_text(journal, "the history of the applications cannot be judged\n%s", why);
+        journal_text(journal, "the history of the applications cannot be checked\n%s", why);
     rule_broken(journal, RULE_APPLICATION_DECIDED,
                 (struct breach){.text = text, .place = "history"});
 }
@@ -165,7 +165,7 @@ static void check_calls(struct journal *journal, struct history *history)
     bool is_on_timeline = move_to_timeline(journal, history);
     clients_check(history, &limits, &v);
     journal->app_history =
-        journal_text(journal, "%zu calls, %zu answered, %zu unknown; %s\n%s",
+        journal_text(journal, "%zu calls, %zu completed, %zu unknown; %s\n%s",
                      history_count(history), v.answered, v.unknown, v.methods, buf_cstr(&why));
     if (v.result == HISTORY_LINEARIZABLE) {
         accept_if_tested(journal, history,

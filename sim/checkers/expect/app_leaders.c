@@ -108,7 +108,7 @@ void check_application_leaders(struct journal *journal, const struct app_spec *a
                    journal_text(journal,
                                 "the instances of %s neither wrote a key nor talked to each other",
                                 app->name),
-                   "no election has chosen their leader, so the faults could not affect it");
+                   "their leader was not chosen by an election, so the faults could not affect it");
     }
     if (!app_limits_leaderless_time(journal->s, app)) {
         check_exposure(journal, app);

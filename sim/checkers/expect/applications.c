@@ -66,7 +66,7 @@ static bool missed_faults(struct journal *journal, const char *name, int64_t end
     const char *at = failure_time(journal, ended_ns);
     note_partly_tested(
         journal,
-        journal_text(journal, "%s ended at %ss, before %s", name, at,
+        journal_text(journal, "%s exited at %ss, before %s", name, at,
                      later == all ? "the first fault"
                                   : journal_text(journal, "%zu of the %zu faults", later, all)));
     return true;
@@ -129,9 +129,10 @@ static void check_app(struct journal *journal, const struct app_spec *app)
     bool has_worked = all.stayed_up || all.connected || all.led || all.wrote_calls ||
                       app->patterns[SIGN_READY] != NULL;
     if (all.failed_starts > 0 && !has_worked) {
-        fail_untested(journal, app,
-                      "did any work: each start ended at once with an error\n--story shows its "
-                      "output; if that is right, name the code in `exit`");
+        fail_untested(
+            journal, app,
+            "did any work: each start exited at once with an error\n"
+            "--verbose shows its output; if that is intended, put the exit code in `exit`");
         return;
     }
     if (all.may_have_lost_assertions && !all.wrote_assertions) {

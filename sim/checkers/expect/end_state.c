@@ -74,7 +74,7 @@ static void check_roles(struct journal *journal, const struct end_expect *e)
             failure->origin.from_ns =
                 last != NULL ? MAX(last->time_ns, journal->zero_ns) : journal->zero_ns;
             failure->origin.culprit = m->spec->name;
-            failure->origin.why = "had another role than expected";
+            failure->origin.why = "had a different role than expected";
         }
     }
 }

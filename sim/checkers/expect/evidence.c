@@ -66,14 +66,13 @@ void fail_unserved(struct journal *journal, const char *kind, struct position at
                    const char *error)
 {
     if (!journal_has_failure(journal, rule_at(RULE_KIND_SERVED), kind)) {
-        rule_broken(
-            journal, RULE_KIND_SERVED,
-            (struct breach){
-                .at = at,
-                .text = what,
-                .place = kind,
-                .got = error,
-                .why = "the run has not tested this; if that is right, expect the failure"});
+        rule_broken(journal, RULE_KIND_SERVED,
+                    (struct breach){.at = at,
+                                    .text = what,
+                                    .place = kind,
+                                    .got = error,
+                                    .why = "the run has not tested this; if the failures are "
+                                           "intended, say so in `expect`"});
     }
 }
 

@@ -82,7 +82,7 @@ static const char *why_missing(enum figure_kind kind)
                "connections that cannot be read hide them)";
     }
     if (kind == FIGURE_HOLD_LOSSES) {
-        return "nothing was held in this time";
+        return "no client held a lease, lock or leadership in this time";
     }
     if (kind >= FIGURE_DATABASE && kind <= FIGURE_BACKEND_COMMIT) {
         return "no metrics show it (`probe: {metrics: 1s}` reads them)";
@@ -106,11 +106,11 @@ static void check_missing(struct figure_checking *j, const struct figure_expect 
         return;
     }
     begin_text(j, subject_of(j->journal, e->kind, group), &text);
-    buf_printf(&text, " cannot be judged: %s", why_missing(e->kind));
+    buf_printf(&text, " cannot be checked: %s", why_missing(e->kind));
     if (group != e->group) {
         buf_add_str(&text,
-                    "\nWithout a name, the expectation means each group. A client whose rate is "
-                    "not `open` sends nothing while it waits for an answer.");
+                    "\nWithout a group name, the expectation applies to each client group. A "
+                    "client whose rate is not `open` sends nothing while it waits for a response.");
     }
     rule_broken(j->journal, RULE_EXPECT_ATTEMPTS,
                 (struct breach){.at = e->compare.at,

@@ -82,10 +82,9 @@ static void fail_interval(struct interval_checking *j)
                                     scenario_service_name(j->service), demand, j->e->text);
     struct buf got;
     buf_init(&got, journal->mem);
-    buf_printf(&got, "%s: %s, called at %s", op->client, op->arg,
-               failure_time(journal, op->call_ns));
+    buf_printf(&got, "%s: %s, sent at %s", op->client, op->arg, failure_time(journal, op->call_ns));
     if (op->return_ns == NEVER_NS) {
-        buf_add_str(&got, ", never answered");
+        buf_add_str(&got, ", no response");
     } else {
         buf_printf(&got, ", %s at %s", load_outcome_name(op->outcome),
                    failure_time(journal, op->return_ns));
@@ -97,9 +96,9 @@ static void fail_interval(struct interval_checking *j)
     duration_format(bound, sizeof(bound), j->bound);
     bool served = j->e->demand[j->service] == DEMAND_CANNOT;
     const char *expected =
-        served
-            ? "nothing called inside is acknowledged inside"
-            : journal_text(journal, "each request called inside is acknowledged within %s", bound);
+        served ? "no request is both sent and acknowledged within the interval"
+               : journal_text(journal,
+                              "each request sent in the interval is acknowledged within %s", bound);
     int64_t why_ns = served ? op->call_ns : failure_time_to_explain(journal, op);
     struct failure_origin origin = {0};
     if (!served && op->return_ns != NEVER_NS &&
@@ -158,13 +157,11 @@ static void check_interval(struct journal *journal, const struct interval_expect
     if (j.wrong != NULL) {
         fail_interval(&j);
     } else if (j.attempts < ATTEMPTS_MIN) {
-        const char *text = journal_text(
-            journal,
-            "%s during %s: %zu attempt%s, too few to judge by (at least %d; `probe` or "
-            "`load` makes "
-            "them)",
-            scenario_service_name(service), e->text, j.attempts, j.attempts == 1 ? "" : "s",
-            ATTEMPTS_MIN);
+        const char *text = journal_text(journal,
+                                        "%s during %s: %zu attempt%s, too few to check (at least "
+                                        "%d; `probe` or `load` makes them)",
+                                        scenario_service_name(service), e->text, j.attempts,
+                                        j.attempts == 1 ? "" : "s", ATTEMPTS_MIN);
         rule_broken(journal, RULE_EXPECT_ATTEMPTS,
                     (struct breach){.at = e->demand_at[service],
                                     .text = text,
@@ -177,8 +174,8 @@ static void check_interval(struct journal *journal, const struct interval_expect
         note_untested(
             journal, e->demand_at[service],
             journal_text(journal,
-                         "%zu %s of the interval %s not served, but their limit ended after "
-                         "it; {must: 1s} sets a shorter one",
+                         "%zu %s of the interval %s not served, but this is unchecked, because the "
+                         "time limit ended after the interval; {must: 1s} sets a shorter limit",
                          j.open, j.open == 1 ? "request" : "requests",
                          j.open == 1 ? "was" : "were"));
     }

@@ -67,7 +67,7 @@ static struct failure_origin origin_of_epoch(const struct journal *journal, size
 
 static void fail(struct journal *journal, size_t epoch, struct position at, const char *expected)
 {
-    const char *text = "the writes lost by a new cluster epoch were not as expected";
+    const char *text = "a new cluster epoch did not lose the expected number of writes";
     struct buf got = {.mem = journal->mem};
     if (epoch == SIZE_MAX) {
         buf_add_str(&got, "no new cluster epoch began");
@@ -137,7 +137,7 @@ void check_lost_writes(const struct facts *facts)
         }
         if (epoch_lost(journal, i) > 0) {
             fail(journal, i, (struct position){0},
-                 "nothing: no start has `expect: {lost: ...}` for it");
+                 "no lost writes, because no `start` step has `expect: {lost: ...}`");
         } else {
             rule_held(journal, RULE_EPOCH_LOST);
         }
@@ -157,21 +157,22 @@ void check_split_brain(const struct facts *facts)
         }
         buf_clear(&since);
         format_time(journal, epoch->served_ns, &since);
-        const char *text = journal_text(
-            journal,
-            "split brain: from %s on, the cluster that %s began served beside an earlier one, and "
-            "neither has the later writes of the other",
-            buf_cstr(&since), journal->members[epoch->member].spec->name);
+        const char *text =
+            journal_text(journal,
+                         "split brain: from %s on, the cluster that %s began served at the same "
+                         "time as an earlier one, and neither has the later writes of the other",
+                         buf_cstr(&since), journal->members[epoch->member].spec->name);
         if (is_expected(journal, i)) {
             rule_exempted_as(journal, RULE_ONE_CLUSTER, EXEMPTION_SPLIT_EXPECTED, text, 1);
         } else {
-            rule_broken(journal, RULE_ONE_CLUSTER,
-                        (struct breach){.what = text,
-                                        .members = bit(epoch->member),
-                                        .origin = origin_of_epoch(
-                                            journal, (size_t)(epoch - journal->epochs.items)),
-                                        .details = "if the scenario means this, give that start "
-                                                   "`expect: {lost: ...}`"});
+            rule_broken(
+                journal, RULE_ONE_CLUSTER,
+                (struct breach){
+                    .what = text,
+                    .members = bit(epoch->member),
+                    .origin = origin_of_epoch(journal, (size_t)(epoch - journal->epochs.items)),
+                    .details =
+                        "if this is intended, add `expect: {lost: ...}` to that `start` step"});
         }
     }
 }

@@ -31,7 +31,7 @@ static void check_command(struct journal *journal, const struct step *step,
     const struct step_expect *e = &step->expect;
     bool silent = e->stdout_text != NULL && *e->stdout_text == '\0';
     if (st->endless && silent && !was_answered(journal, st->client)) {
-        fail_untested(journal, step->at, "the command printed nothing because no member answered");
+        fail_untested(journal, step->at, "the command printed nothing because no member responded");
     } else if (st->failures > 0 && e->errors.count == 0 && e->exit.op == COMPARE_NONE &&
                e->outcome == STEP_OUTCOME_NONE) {
         if (silent) {
@@ -39,7 +39,8 @@ static void check_command(struct journal *journal, const struct step *step,
                           "the command printed nothing because it failed; if that is right, expect "
                           "its `error` or `exit` too");
         } else if (e->took.present && e->took.low == 0) {
-            note_untested(journal, step->at, "`took` was met by a command that failed");
+            note_untested(journal, step->at,
+                          "the command finished within `took`, but only because it failed");
         }
     }
 }

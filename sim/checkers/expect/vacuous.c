@@ -113,7 +113,7 @@ static void check_never_fired(struct journal *journal)
             continue;
         }
         const char *text =
-            "the run ended before this step fired once: `every` is longer than the run";
+            "the run ended before this step fired once, because `every` is longer than the run";
         rule_broken(journal, RULE_EVERY_FIRES, (struct breach){.at = step->at, .text = text});
         return;
     }
@@ -190,9 +190,9 @@ static void note_settle(struct journal *journal)
         rule_held(journal, RULE_SETTLE);
         return;
     }
-    const char *text =
-        journal_text(journal, "no progress was demanded and no key was read after the timeline: %s",
-                     exemption_at(exemption)->reason);
+    const char *text = journal_text(
+        journal, "recovery after the timeline was not checked, and no key was read: %s",
+        exemption_at(exemption)->reason);
     if (journal->member_count > 0) {
         rule_exempted_as(journal, RULE_SETTLE, exemption, text, 1);
     }
@@ -216,8 +216,8 @@ void check_vacuous(const struct facts *facts)
      * no member answers it. */
     bool silent = asked.by_clients == 0 && journal->client_count > 0;
     if ((silent || asked.by_clients >= ATTEMPTS_MIN) && clients_must_succeed(journal)) {
-        const char *text =
-            "not one request was acknowledged, though writes had to pass for long enough";
+        const char *text = "no request was acknowledged, although the cluster should have been "
+                           "available for long enough";
         rule_broken(journal, RULE_ACKNOWLEDGED_SOME, (struct breach){.text = text});
         return;
     }
@@ -232,14 +232,12 @@ void check_vacuous(const struct facts *facts)
     }
     if (asked.called > 0) {
         /* Nothing says that these requests had to succeed, so the run has only shown too little. */
-        const char *text =
-            journal_text(journal,
-                         "not one of %zu requests was acknowledged, and no expectation says that "
-                         "this is right",
-                         asked.called);
+        const char *text = journal_text(
+            journal, "none of %zu requests was acknowledged, and no expectation allows that",
+            asked.called);
         rule_broken(journal, RULE_SOME_SUCCESS, (struct breach){.text = text});
     } else if (!settle_was_checked && !checked_members(journal)) {
-        const char *text = "nothing was expected, and not one request was acknowledged";
+        const char *text = "the scenario has no expectation, and no request was acknowledged";
         rule_broken(journal, RULE_SOME_CHECK, (struct breach){.text = text});
     }
 }

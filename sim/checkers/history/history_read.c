@@ -146,7 +146,7 @@ static void check_names(struct reading *g, struct datum *object, const char *nam
     }
     for (const struct datum *key = object->first; key != NULL; key = key->next->next) {
         if (!key->next->read) {
-            refuse(g, "this name is not known%s: %.*s", place,
+            refuse(g, "unknown field%s: %.*s", place,
                    (int)(key->text.len < 40 ? key->text.len : 40), (const char *)key->text.ptr);
         }
     }
@@ -183,7 +183,7 @@ static void read_kvs(struct reading *g, const struct datum *list)
             g->line_of_no_value = g->line;
         }
     }
-    warn_if(g, !sorted, "kvs are not sorted by key; their order is not judged");
+    warn_if(g, !sorted, "kvs are not sorted by key; their order is not checked");
     sort_stable(g->kvs.items, g->kvs.count, sizeof(*g->kvs.items), compare_keys, NULL, g->mem);
 }
 
@@ -222,11 +222,11 @@ static void check_request(struct reading *g, struct datum *d, const struct histo
     } else if (answered && field(d, "return") == NULL) {
         refuse(g, "a request with outcome ok needs a return time");
     } else if (answered && op->return_ns < op->call_ns) {
-        refuse(g, "its return is before its call");
+        refuse(g, "its `return` is before its `call`");
     } else if (op->kind == HISTORY_PUT && op->end.len > 0) {
-        refuse(g, "a put has no end");
+        refuse(g, "a put cannot have `end`");
     } else if (op->kind == HISTORY_DELETE && answered && field(d, "deleted") == NULL) {
-        refuse(g, "an answered delete tells in `deleted` how many keys it deleted");
+        refuse(g, "a completed delete needs `deleted`, the number of keys that it deleted");
     } else if (op->swap && (op->kind == HISTORY_DELETE || op->end.len > 0)) {
         refuse(g, "only a put or get of one key has an expected value");
     } else if (op->kind != HISTORY_RANGE && g->kvs.count > 0) {
@@ -270,7 +270,7 @@ static void read_request(struct reading *g, struct datum *d)
     warn_if(g,
             field(d, "outcome") == NULL && op.outcome != HISTORY_OK &&
                 (g->kvs.count > 0 || op.revision > 0 || (get && op.value.len > 0)),
-            "an answer without a return time is ignored");
+            "a response without a return time is ignored");
     if (get) {
         read_value_of_get(g, d, &op);
     }
@@ -297,7 +297,7 @@ static void read_entry(struct reading *g, struct datum *d)
     if (field(d, "started") == NULL) {
         read_request(g, d);
     } else if (field(d, "op") != NULL) {
-        refuse(g, "a line has either op or started");
+        refuse(g, "a line has either `op` or `started`, not both");
     } else {
         uint64_t member = number_up_to(g, d, "started", UINT64_MAX);
         warn_if(g, field(d, "at") == NULL, "started has no time in `at`; 0 is assumed");
@@ -327,7 +327,7 @@ int history_read(struct history *h, struct slice text, struct buf *mistake, stru
                "kvs, or none");
     } else if (!g.puts_empty && g.line_of_no_value > 0) {
         g.line = g.line_of_no_value;
-        refuse(&g, "a key in kvs has no value; gets of keys alone are not judged");
+        refuse(&g, "a key in kvs has no value; gets of keys alone are not checked");
     }
     mem_free(g.mem, g.texts.items);
     mem_free(g.mem, g.kvs.items);

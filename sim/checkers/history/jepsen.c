@@ -398,7 +398,7 @@ int recorded_jepsen(struct recorded *r, struct slice text)
     }
     if (r->unknown == r->requests) {
         r->result = RECORDED_UNDECIDED;
-        buf_add_str(&r->reason, "no request was answered");
+        buf_add_str(&r->reason, "no request got a response");
         return 0;
     }
     check_requests(&g);

@@ -52,7 +52,7 @@ static int add_event(struct events *events, const struct fields *f)
                              f->type->source);
     }
     if (function < 0) {
-        return events_refuse(events, "only registers with :read, :write and :cas are judged, not ",
+        return events_refuse(events, "only registers with :read, :write and :cas are checked, not ",
                              f->function->source);
     }
     if (events->list.count == (size_t)2 * RECORDED_REQUESTS_MAX) {
@@ -191,7 +191,8 @@ static int end_log(const struct log *log)
     if (!log->any && log->others > 0) {
         log->events->line = log->first_other;
         return events_refuse(
-            log->events, "this is no history: neither JSON objects, nor a log or EDN of Jepsen: ",
+            log->events,
+            "this is not a history: neither JSON objects, nor a log or EDN of Jepsen: ",
             log->first_text);
     }
     if (log->others > 0) {

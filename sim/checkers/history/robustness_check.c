@@ -95,8 +95,8 @@ static void note_events(struct etcd_report *p)
         }
     }
     if (late > 0) {
-        buf_printf(&p->r->warnings, "events after the last answered revision are not judged: %zu\n",
-                   late);
+        buf_printf(&p->r->warnings,
+                   "events after the last revision in a response are not checked: %zu\n", late);
     }
 }
 
@@ -110,7 +110,7 @@ static const char *obstacle(const struct etcd_report *p)
         first = revision != NULL && revision->number < first ? revision->number : first;
     }
     if (first == INT64_MAX) {
-        return "no request was answered";
+        return "no request got a response";
     }
     return first > (int64_t)p->r->requests + 2 ? "the store was not empty when the report began"
                                                : NULL;

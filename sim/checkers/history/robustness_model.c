@@ -61,8 +61,8 @@ static bool range_fits(struct etcd_report *p, const struct etcd_operation *o, st
         shown++;
     }
     return (shown == o->shown.count && count == o->count) ||
-           reject(why, "the answer shows %zu of %lld keys, the store %zu of %lld", o->shown.count,
-                  (long long)o->count, shown, (long long)count);
+           reject(why, "the response shows %zu of %lld keys, but the store has %zu of %lld",
+                  o->shown.count, (long long)o->count, shown, (long long)count);
 }
 
 /* Values that no client saw cannot be told apart, so they have one hash. */
@@ -264,7 +264,7 @@ static bool revision_fits(struct etcd_report *p, const struct etcd_request *q, s
 {
     const struct etcd_revision *revision = etcd_revision(p, p->revision);
     if (etcd_revision(p, p->revision - 1)->waiting > 0) {
-        return reject(why, "an answer with revision %lld has to come first",
+        return reject(why, "a response with revision %lld has to come first",
                       (long long)p->revision - 1);
     }
     if (q->op.end == NO_RETURN && !is_plausible(p, revision, first_change)) {
@@ -332,7 +332,7 @@ static bool apply(struct search_model *model, const struct search_op *op, struct
         q->revision->waiting--;
         fits =
             fits && (q->revision->number == p->revision ||
-                     reject(why, "the store answers with revision %lld", (long long)p->revision));
+                     reject(why, "the store responds with revision %lld", (long long)p->revision));
     }
     /* No answer depends on an unanswered request that changes nothing, or only ends an empty lease.
      */

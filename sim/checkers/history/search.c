@@ -197,7 +197,8 @@ static void explain(struct search *s, const struct frame *f)
     sort_stable(open.items, open.count, sizeof(void *), compare_ranks, NULL, s->mem);
     buf_clear(out);
     s->r->named.count = 0;
-    buf_printf(out, "the best order explains %zu answer%s; none of these can follow:", s->taken,
+    buf_printf(out,
+               "the best order explains %zu response%s; none of these can come next:", s->taken,
                s->taken == 1 ? "" : "s");
     for (size_t i = 0; i < open.count && i < RECORDED_NAMED_MAX; i++) {
         buf_add_str(out, "\n  ");
@@ -313,7 +314,7 @@ void search_order(struct recorded *r, struct search_model *model, struct search_
     }
     if (r->result == RECORDED_UNDECIDED) {
         buf_printf(&r->reason,
-                   "too many orders are possible for %llu steps; --max-steps allows more",
+                   "the search for a valid order gave up after %llu steps; --max-steps allows more",
                    (unsigned long long)r->steps_max);
     }
 }

@@ -330,8 +330,8 @@ static void tell_stuck(struct value_search *box, size_t answered)
     struct slice value = box->values[box->best_pair];
     buf_init(&text, box->mem);
     buf_printf(&text,
-               "no order of the requests explains their answers: of %zu that depend on each other, "
-               "at best %zu fit; then %.*s is ",
+               "no order of the requests explains their responses: of %zu that depend on each "
+               "other, at best %zu fit; then %.*s is ",
                answered, box->best, (int)(key.len < 64 ? key.len : 64), (const char *)key.ptr);
     if (box->best_pair == box->absent[box->best_key]) {
         buf_add_str(&text, "absent");
@@ -447,7 +447,7 @@ static void check_part(struct value_search *box)
     } else if (result == VALUE_SEARCH_UNDECIDED && box->verdict->result == VALUE_SEARCH_ACCEPTS) {
         box->verdict->result = VALUE_SEARCH_UNDECIDED;
         fmt(box->verdict->text, sizeof(box->verdict->text),
-            "the search met its limit after %llu steps and %zu states",
+            "the search reached its limit after %llu steps and %zu states",
             (unsigned long long)box->verdict->steps, box->verdict->states);
     }
 }

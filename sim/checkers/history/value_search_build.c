@@ -139,14 +139,14 @@ static bool plan_op(struct value_search *box, size_t number, size_t *reach)
     }
     if (op->kind == HISTORY_RANGE && op->swap &&
         slice_eq(op->expected, op->count > 0 ? op->kvs[0].value : (struct slice){0})) {
-        return reject(box, op, "a transaction was not carried out, though its compare holds");
+        return reject(box, op, "a transaction was not carried out, although its compare holds");
     }
     find_range(box, op, &first, &last);
     if (op->kind == HISTORY_RANGE) {
         if (last - first > box->limits.wants - box->want_count) {
             box->verdict->result = VALUE_SEARCH_UNDECIDED;
             fmt(box->verdict->text, sizeof(box->verdict->text),
-                "the reads speak of more than %zu keys together", box->limits.wants);
+                "the reads cover more than %zu keys in total", box->limits.wants);
             return false;
         }
         box->want_count += last - first;

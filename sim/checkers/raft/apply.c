@@ -78,8 +78,8 @@ void invariants_state_at(struct invariants *c, struct member *m, index_t index,
                                                  {own.state_hash, outcome->state_hash},
                                                  write_difference(&own, outcome, &difference)};
         violate(c, RULE_STATE_HASH,
-                "after entry %llu %s is at revision %lld with state %016llx, %s was at revision "
-                "%lld with state %016llx%s",
+                "after entry %llu, %s is at revision %lld with state hash %016llx, but %s was at "
+                "revision %lld with state hash %016llx%s",
                 (unsigned long long)index, m->place->name, (long long)own.revision,
                 (unsigned long long)own.state_hash, place_name(c, outcome->by->place),
                 (long long)outcome->revision, (unsigned long long)outcome->state_hash,
@@ -93,7 +93,8 @@ void invariants_apply(struct invariants *c, struct member *m, const struct obs_e
     index_t index = obs->apply.index;
     c->performed++;
     if (index <= m->applied || obs->apply.revision < m->revision) {
-        violate(c, RULE_MONOTONIC, "%s applies %llu (revision %lld) after %llu (revision %lld)",
+        violate(c, RULE_MONOTONIC,
+                "%s applies entry %llu (revision %lld) after entry %llu (revision %lld)",
                 m->place->name, (unsigned long long)index, (long long)obs->apply.revision,
                 (unsigned long long)m->applied, (long long)m->revision);
         return;
@@ -102,8 +103,9 @@ void invariants_apply(struct invariants *c, struct member *m, const struct obs_e
     m->revision = obs->apply.revision;
     c->tested[RULE_COMMIT_SAME]++;
     if (index > m->commit || index > c->committed.count) {
-        violate(c, RULE_COMMIT_SAME, "%s applies entry %llu, being committed only through %llu",
-                m->place->name, (unsigned long long)index, (unsigned long long)m->commit);
+        violate(c, RULE_COMMIT_SAME,
+                "%s applies entry %llu, although its commit index is only %llu", m->place->name,
+                (unsigned long long)index, (unsigned long long)m->commit);
         return;
     }
     struct cell cell = c->committed.items[index - 1];
@@ -176,7 +178,7 @@ static const struct config *config_at(struct invariants *c, const struct member 
             !same_ids(known->voters + known->voter_count, known->learner_count,
                       obs->config.learners, obs->config.learner_count)) {
             violate(c, RULE_CONF_SAME,
-                    "%s has another configuration at entry %llu than the one told before: %s",
+                    "%s has a different configuration at entry %llu than was reported before: %s",
                     m->place->name, (unsigned long long)obs->config.index, config_words(c, known));
         }
         return known;
@@ -224,8 +226,8 @@ void invariants_config(struct invariants *c, struct member *m, const struct obs_
     }
     m->config = obs->config.restored ? config_before(c, m, obs) : config_at(c, m, obs);
     if (m->role == OBS_LEADER && !config_lets_lead(c, m->config, m->id)) {
-        violate(c, RULE_LEADER_VOTER, "%s leads in term %llu and is no voter", m->place->name,
-                (unsigned long long)m->term);
+        violate(c, RULE_LEADER_VOTER, "%s leads in term %llu, although it is not a voter",
+                m->place->name, (unsigned long long)m->term);
     }
 }
 
@@ -234,7 +236,8 @@ void invariants_read(struct invariants *c, struct member *m, const struct obs_ev
     c->performed++;
     c->tested[RULE_READ_APPLIED] += !obs->read.serializable;
     if (!obs->read.serializable && obs->read.applied < obs->read.read_index) {
-        violate(c, RULE_READ_APPLIED, "%s serves a read of index %llu having applied %llu",
+        violate(c, RULE_READ_APPLIED,
+                "%s serves a read with read index %llu, although it has applied only entry %llu",
                 m->place->name, (unsigned long long)obs->read.read_index,
                 (unsigned long long)obs->read.applied);
     }

@@ -19,8 +19,8 @@ static void check_quorum(struct invariants *c, const struct member *m, index_t i
     c->performed++;
     c->tested[RULE_COMMIT_QUORUM]++;
     if (m->config == NULL) {
-        violate(c, RULE_COMMIT_QUORUM, "%s commits %llu without a configuration", m->place->name,
-                (unsigned long long)index);
+        violate(c, RULE_COMMIT_QUORUM, "%s commits entry %llu without a configuration",
+                m->place->name, (unsigned long long)index);
         return;
     }
     for (size_t i = 0; i < m->config->voter_count; i++) {
@@ -37,11 +37,12 @@ static void check_quorum(struct invariants *c, const struct member *m, index_t i
                    member_name(c, m->config->voters[i]),
                    (unsigned long long)(voter == NULL ? 0 : voter->durable),
                    voter != NULL && voter->durable >= index && !holds(voter, index, cell)
-                       ? ", another entry there"
+                       ? ", but with a different entry there"
                        : "");
     }
     violate(c, RULE_COMMIT_QUORUM,
-            "%s commits entry %llu in term %llu, which is durable on %zu of a quorum of %zu (%s)",
+            "%s commits entry %llu in term %llu, which is durable on only %zu voters; the quorum "
+            "is %zu (%s)",
             m->place->name, (unsigned long long)index, (unsigned long long)m->term, count,
             config_quorum(m->config), buf_cstr(&who));
 }
@@ -59,8 +60,8 @@ void invariants_config_age(struct invariants *c, const struct member *m)
     const struct config *before = c->configs.items[c->configs.count - 2];
     if (m->config != newest && m->config != before) {
         violate(c, RULE_CONF_STALE,
-                "%s acts by the configuration of entry %llu: %s; the newest is %s", m->place->name,
-                (unsigned long long)m->config->index, config_words(c, m->config),
+                "%s uses the outdated configuration of entry %llu: %s; the newest is %s",
+                m->place->name, (unsigned long long)m->config->index, config_words(c, m->config),
                 config_words(c, newest));
     }
 }
@@ -100,10 +101,11 @@ static void commit_new(struct invariants *c, struct member *m, index_t index)
         term_t term = cell_at(m, index).term;
         c->tested[RULE_COMMIT_TERM]++;
         if (term != m->term && term != 0) {
-            violate(c, RULE_COMMIT_TERM,
-                    "%s commits entry %llu of term %llu by counting, in term %llu", m->place->name,
-                    (unsigned long long)index, (unsigned long long)term,
-                    (unsigned long long)m->term);
+            violate(
+                c, RULE_COMMIT_TERM,
+                "%s commits entry %llu of the earlier term %llu by counting replicas, in term %llu",
+                m->place->name, (unsigned long long)index, (unsigned long long)term,
+                (unsigned long long)m->term);
         }
         check_quorum(c, m, index);
         invariants_config_age(c, m);
@@ -129,13 +131,13 @@ void invariants_commit(struct invariants *c, struct member *m, const struct obs_
     c->performed++;
     c->tested[RULE_COMMIT_LEADER] += m->role != OBS_LEADER;
     if (index < m->commit) {
-        violate(c, RULE_MONOTONIC, "%s goes back from commit %llu to %llu", m->place->name,
+        violate(c, RULE_MONOTONIC, "%s lowers its commit index from %llu to %llu", m->place->name,
                 (unsigned long long)m->commit, (unsigned long long)index);
         return;
     }
     if (index > member_last(m)) {
-        violate(c, RULE_LOG_SHAPE, "%s commits %llu with a log that ends at %llu", m->place->name,
-                (unsigned long long)index, (unsigned long long)member_last(m));
+        violate(c, RULE_LOG_SHAPE, "%s commits entry %llu, although its log ends at %llu",
+                m->place->name, (unsigned long long)index, (unsigned long long)member_last(m));
         return;
     }
     /* Equal chained hashes at the last entry mean equal entries before it. */

@@ -104,7 +104,7 @@ static void boot(struct invariants *c, struct member *m, const struct obs_event 
     if (m->was_running) {
         c->performed++;
         if (obs->boot.boot <= m->boot) {
-            violate(c, RULE_MONOTONIC, "%s boots with number %llu after number %llu",
+            violate(c, RULE_MONOTONIC, "%s starts with boot number %llu after boot number %llu",
                     m->place->name, (unsigned long long)obs->boot.boot,
                     (unsigned long long)m->boot);
         }

@@ -95,8 +95,8 @@ static void match(struct invariants *c, const struct member *m, struct term_log 
         *ARRAY_PUSH(c->mem, log->chains) = chain;
     } else if (log->chains.items[index - log->first] != chain) {
         violate(c, RULE_LOG_MATCHING,
-                "%s has another entry %llu of term %llu, or others before it, than the member "
-                "that told it first",
+                "%s has a different entry %llu of term %llu, or different entries before it, than "
+                "the first member that had it",
                 m->place->name, (unsigned long long)index, (unsigned long long)log->term);
     }
 }
@@ -145,9 +145,10 @@ static void log_was_read(struct invariants *c, struct member *m)
     const struct cell then = m->durable_cell;
     c->performed++;
     if (m->boot_durable > m->base && cells_differ(then, now)) {
-        violate(c, RULE_DURABLE_KEPT,
-                "%s boots with another log through entry %llu than the one that was durable",
-                m->place->name, (unsigned long long)m->boot_durable);
+        violate(
+            c, RULE_DURABLE_KEPT,
+            "%s restarts with a log that differs, up to entry %llu, from the one that was durable",
+            m->place->name, (unsigned long long)m->boot_durable);
     }
 }
 
@@ -161,7 +162,8 @@ void invariants_append(struct invariants *c, struct member *m, const struct obs_
     if (boot) {
         replace_log(c, m, obs->append.first);
     } else if (first > last + 1 || first <= m->base) {
-        violate(c, RULE_LOG_SHAPE, "%s appends from entry %llu on to a log of %llu to %llu",
+        violate(c, RULE_LOG_SHAPE,
+                "%s appends from entry %llu, which does not fit its log of entries %llu to %llu",
                 m->place->name, (unsigned long long)first, (unsigned long long)m->base + 1,
                 (unsigned long long)last);
         return;
@@ -185,7 +187,7 @@ void invariants_append(struct invariants *c, struct member *m, const struct obs_
     c->tested[RULE_APPEND_ONLY] += obs->append.by_leader;
     if (obs->append.by_leader && (m->role != OBS_LEADER || newest != m->term)) {
         violate(c, RULE_APPEND_ONLY,
-                "%s appends entry %llu of term %llu by itself, being %s in term %llu",
+                "%s appends its own entry %llu of term %llu, although it is %s in term %llu",
                 m->place->name, (unsigned long long)first, (unsigned long long)newest,
                 obs_role_name(m->role), (unsigned long long)m->term);
     }
@@ -201,11 +203,11 @@ void invariants_truncate(struct invariants *c, struct member *m, const struct ob
     c->tested[RULE_COMMITTED_KEPT]++;
     c->tested[RULE_ACKNOWLEDGED]++;
     if (m->role == OBS_LEADER) {
-        violate(c, RULE_APPEND_ONLY, "%s leads in term %llu and cuts its log from entry %llu on",
+        violate(c, RULE_APPEND_ONLY, "%s leads in term %llu, and truncates its log from entry %llu",
                 m->place->name, (unsigned long long)m->term, (unsigned long long)from);
     }
     if (from <= m->commit || from <= m->base) {
-        violate(c, RULE_COMMIT_SAME, "%s cuts entry %llu, which it knows is committed",
+        violate(c, RULE_COMMIT_SAME, "%s truncates entry %llu, which it knows is committed",
                 m->place->name, (unsigned long long)from);
         return;
     }
@@ -215,15 +217,15 @@ void invariants_truncate(struct invariants *c, struct member *m, const struct ob
     if (from <= committed_through(c, m->term) && cut.chain != 0 &&
         cut.chain == c->committed.items[from - 1].chain) {
         violate(c, RULE_COMMITTED_KEPT,
-                "%s cuts entry %llu of term %llu, which is committed, though the member knows only "
-                "of commits through %llu",
+                "%s truncates entry %llu of term %llu, which is committed, although the member's "
+                "own commit index is only %llu",
                 m->place->name, (unsigned long long)from, (unsigned long long)cut.term,
                 (unsigned long long)m->commit);
     }
     if (m->own_term == m->term && from <= m->own_last) {
         violate(c, RULE_ACKNOWLEDGED,
-                "%s cuts entry %llu in term %llu, in which it took entries through %llu from the "
-                "leader",
+                "%s truncates entry %llu in term %llu, in which it had accepted entries through "
+                "%llu from the leader",
                 m->place->name, (unsigned long long)from, (unsigned long long)m->term,
                 (unsigned long long)m->own_last);
     }
@@ -239,14 +241,15 @@ void invariants_boot_log(struct invariants *c, struct member *m, const struct ob
     c->performed++;
     c->tested[RULE_DURABLE_KEPT] += m->durable > 0;
     if (last < m->durable) {
-        violate(c, RULE_DURABLE_KEPT, "%s boots with a log through %llu, though %llu was durable",
+        violate(c, RULE_DURABLE_KEPT,
+                "%s restarts with a log that ends at entry %llu, although entry %llu was durable",
                 m->place->name, (unsigned long long)last, (unsigned long long)m->durable);
         m->durable = last;
     }
     if (obs->boot.commit > c->committed.count && c->committed.count > 0 &&
         obs->boot.commit > c->recovered_last) {
         violate(c, RULE_COMMIT_LEADER,
-                "%s boots with entry %llu committed, but no leader committed it", m->place->name,
+                "%s restarts with entry %llu committed, but no leader committed it", m->place->name,
                 (unsigned long long)obs->boot.commit);
     }
     m->boot_durable = m->durable;
@@ -278,7 +281,8 @@ void invariants_persisted(struct invariants *c, struct member *m, const struct o
         !place->survives(place->disk, obs->persisted.file, obs->persisted.offset,
                          obs->persisted.length)) {
         violate(c, RULE_DURABLE_TRUE,
-                "%s calls its log durable through %llu, but %s would lose bytes of [%llu, %llu)",
+                "%s reports its log as durable through entry %llu, but %s would lose bytes of "
+                "[%llu, %llu)",
                 place->name, (unsigned long long)obs->persisted.index, obs->persisted.file,
                 (unsigned long long)obs->persisted.offset,
                 (unsigned long long)(obs->persisted.offset + obs->persisted.length));

@@ -37,7 +37,8 @@ void logs_polled(struct invariants *c, struct sender *s, const struct obs_event 
         c->kind = OBS_COMMIT;
         c->tested[RULE_COMMIT_LEADER]++;
         if (p->shown > p->told) {
-            violate(c, RULE_COMMIT_LEADER, "%s counts entry %llu as committed, and was told %llu",
+            violate(c, RULE_COMMIT_LEADER,
+                    "%s counts entry %llu as committed, but was only sent the commit index %llu",
                     s->place->name, U(p->shown), U(p->told));
         }
     }
@@ -75,7 +76,8 @@ static void check_entry(struct invariants *c, const struct sender *s, const stru
         of != NULL && of->leader != NULL ? election_campaign(of, of->leader->id) : NULL;
     c->tested[RULE_LOG_MATCHING] += before != NULL;
     if (before != NULL && entry.index <= before->index) {
-        violate(c, RULE_LOG_MATCHING, "%s has entry %llu of term %llu, whose first entry is %llu",
+        violate(c, RULE_LOG_MATCHING,
+                "%s has entry %llu of term %llu, but the first entry of that term is %llu",
                 s->place->name, U(entry.index), U(entry.term), U(before->index + 1));
     }
     known->term = entry.term;
@@ -93,8 +95,8 @@ static void check_commit_index(struct invariants *c, struct sender *s, struct el
     c->tested[RULE_COMMIT_TERM] += last != NULL;
     if (last != NULL && commit <= last->index) {
         violate(c, RULE_COMMIT_TERM,
-                "%s commits entry %llu in term %llu, whose first entry is %llu", s->place->name,
-                U(commit), U(e->term), U(last->index + 1));
+                "%s commits entry %llu in term %llu, before entry %llu, the first of that term",
+                s->place->name, U(commit), U(e->term), U(last->index + 1));
     }
     sender_count_holders(c, s, e, rises);
 }
@@ -169,7 +171,7 @@ static void check_term(struct invariants *c, struct sender *s, term_t term)
     c->tested[RULE_MONOTONIC]++;
     if (term < s->disk.boot_term) {
         violate(c, RULE_MONOTONIC,
-                "%s has answered in term %llu, and has term %llu after a restart", s->place->name,
+                "%s has responded in term %llu, but has term %llu after a restart", s->place->name,
                 U(s->disk.boot_term), U(term));
     }
     s->disk.boot_term = 0;
@@ -184,7 +186,8 @@ void logs_sent(struct invariants *c, struct sender *s, struct election *e,
     if (campaigns || m->type == ETCD_APPEND) {
         c->tested[RULE_LOG_SHAPE]++;
         if (m->log_term > m->term) {
-            violate(c, RULE_LOG_SHAPE, "%s has entry %llu of term %llu in term %llu",
+            violate(c, RULE_LOG_SHAPE,
+                    "%s has entry %llu of term %llu, although it is only in term %llu",
                     s->place->name, U(m->index), U(m->log_term), U(m->term));
         }
     }

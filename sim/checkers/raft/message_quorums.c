@@ -145,7 +145,7 @@ void sender_count_votes(struct invariants *c, struct sender *s)
     size_t count = votes_in(with_leader, e, &names);
     struct invariants_violation *v =
         violate(c, RULE_LEADER_VOTES,
-                "%s leads in term %llu with %zu votes of a quorum of %zu (%s)", s->place->name,
+                "%s leads in term %llu with only %zu votes; the quorum is %zu (%s)", s->place->name,
                 (unsigned long long)e->term, count, with_leader->count / 2 + 1, buf_cstr(&names));
     v->margin = 2 * (int)count - (int)with_leader->count;
     for (size_t i = 0; i < with_leader->count; i++) {

@@ -150,7 +150,7 @@ static void sent_as_leader(struct invariants *c, struct sender *s, const struct 
     if (e->leader != s) {
         c->tested[RULE_ONE_LEADER]++;
         if (e->leader != NULL) {
-            violate(c, RULE_ONE_LEADER, "%s leads in term %llu, which %s was elected in",
+            violate(c, RULE_ONE_LEADER, "%s leads in term %llu, in which %s was elected",
                     s->place->name, U(e->term), place_name(c, e->leader->place));
         }
         e->leader = s;
@@ -167,7 +167,7 @@ static void sent_as_follower(struct invariants *c, const struct sender *s,
     const struct election *e = election_of(c->messages, m);
     c->tested[RULE_KNOWN_LEADER] += e->leader != NULL;
     if (e->leader != NULL && e->leader->id != m->to) {
-        violate(c, RULE_KNOWN_LEADER, "%s follows %s in term %llu, which %s was elected in",
+        violate(c, RULE_KNOWN_LEADER, "%s follows %s in term %llu, in which %s was elected",
                 s->place->name, sender_name(c, m->to), U(e->term), place_name(c, e->leader->place));
     }
 }

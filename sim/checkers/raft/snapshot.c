@@ -37,8 +37,8 @@ void invariants_snapshot(struct invariants *c, struct member *m, const struct ob
         c->tested[RULE_SNAPSHOT_COVERED]++;
         if (index > m->applied || index > m->durable) {
             violate(c, RULE_SNAPSHOT_COVERED,
-                    "%s takes a snapshot at %llu, having applied %llu and its log durable through "
-                    "%llu",
+                    "%s takes a snapshot at entry %llu, but has applied entry %llu, and its log is "
+                    "durable through %llu",
                     m->place->name, (unsigned long long)index, (unsigned long long)m->applied,
                     (unsigned long long)m->durable);
         }

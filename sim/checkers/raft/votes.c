@@ -24,8 +24,8 @@ void votes_durable(struct invariants *c, struct member *m, term_t term, member_i
 {
     c->performed++;
     if (term < m->durable_term) {
-        violate(c, RULE_MONOTONIC, "%s made term %llu durable after term %llu", m->place->name,
-                (unsigned long long)term, (unsigned long long)m->durable_term);
+        violate(c, RULE_MONOTONIC, "%s persisted term %llu after the higher term %llu",
+                m->place->name, (unsigned long long)term, (unsigned long long)m->durable_term);
         return;
     }
     /* A vote in a lower term counts as durable: the member can never return to that term. */
@@ -46,7 +46,7 @@ void votes_durable(struct invariants *c, struct member *m, term_t term, member_i
     }
     member_id_t before = ballots_find(&m->durable_votes, term);
     if (before != 0 && before != vote) {
-        violate(c, RULE_ONE_VOTE, "%s made a vote for %s in term %llu durable, after one for %s",
+        violate(c, RULE_ONE_VOTE, "%s persisted a vote for %s in term %llu, after one for %s",
                 m->place->name, member_name(c, vote), (unsigned long long)term,
                 member_name(c, before));
     }
@@ -59,14 +59,14 @@ void invariants_boot_votes(struct invariants *c, struct member *m, const struct 
     member_id_t vote = obs->boot.vote;
     c->performed++;
     if (term < m->durable_term) {
-        violate(c, RULE_DURABLE_KEPT, "%s boots in term %llu, though term %llu was durable",
+        violate(c, RULE_DURABLE_KEPT, "%s restarts in term %llu, although term %llu was durable",
                 m->place->name, (unsigned long long)term, (unsigned long long)m->durable_term);
     }
     member_id_t durable = ballots_find(&m->durable_votes, term);
     if (durable != 0 && durable != vote) {
         violate(c, RULE_DURABLE_KEPT,
-                "%s boots without its vote for %s in term %llu, which was durable", m->place->name,
-                member_name(c, durable), (unsigned long long)term);
+                "%s restarts without its vote for %s in term %llu, which was durable",
+                m->place->name, member_name(c, durable), (unsigned long long)term);
     }
     m->said.count = 0;
     m->term = term;
@@ -118,8 +118,8 @@ void invariants_vote(struct invariants *c, struct member *m, const struct obs_ev
                 member_name(c, said));
     }
     if (term < m->term) {
-        violate(c, RULE_MONOTONIC, "%s votes in term %llu, being in term %llu", m->place->name,
-                (unsigned long long)term, (unsigned long long)m->term);
+        violate(c, RULE_MONOTONIC, "%s votes in term %llu, although it is in term %llu",
+                m->place->name, (unsigned long long)term, (unsigned long long)m->term);
     }
     if (said == 0) {
         check_up_to_date(c, m, candidate, term);
@@ -158,15 +158,16 @@ static void check_votes(struct invariants *c, const struct member *m, const stru
     c->tested[RULE_LEADER_VOTES]++;
     if (granted < config_quorum(m->config)) {
         violate(c, RULE_LEADER_VOTES,
-                "%s leads in term %llu with %zu durable votes of a quorum of %zu (%s)",
+                "%s leads in term %llu with only %zu durable votes; the quorum is %zu (%s)",
                 m->place->name, (unsigned long long)m->term, granted, config_quorum(m->config),
                 votes_words(c, m));
     }
     for (size_t i = 0; i < obs->role.vote_count; i++) {
         if (durable_vote(c, obs->role.votes[i], m->term) != m->id) {
             violate(c, RULE_LEADER_VOTES,
-                    "%s counts a vote of %s in term %llu that is not on its disk", m->place->name,
-                    member_name(c, obs->role.votes[i]), (unsigned long long)m->term);
+                    "%s counts a vote of %s in term %llu that the voter has not persisted",
+                    m->place->name, member_name(c, obs->role.votes[i]),
+                    (unsigned long long)m->term);
         }
     }
 }
@@ -189,7 +190,7 @@ static void elected(struct invariants *c, struct member *m, const struct obs_eve
     c->tested[RULE_ONE_LEADER]++;
     c->tested[RULE_LEADER_VOTER]++;
     if (term->leader != NULL) {
-        violate(c, RULE_ONE_LEADER, "%s leads in term %llu, which %s was elected in",
+        violate(c, RULE_ONE_LEADER, "%s leads in term %llu, in which %s was elected",
                 m->place->name, (unsigned long long)m->term, place_name(c, term->leader->place));
     }
     term->leader = m;
@@ -231,7 +232,7 @@ static void check_known_leader(struct invariants *c, const struct member *m)
     c->tested[RULE_KNOWN_LEADER]++;
     if (m->role == OBS_LEADER ? m->leader != m->id
                               : m->leader != 0 && (campaigns || other || m->leader == m->id)) {
-        violate(c, RULE_KNOWN_LEADER, "%s is %s in term %llu and names %s as its leader",
+        violate(c, RULE_KNOWN_LEADER, "%s is %s in term %llu and reports %s as its leader",
                 m->place->name, obs_role_name(m->role), (unsigned long long)m->term,
                 member_name(c, m->leader));
     }
@@ -244,7 +245,7 @@ void invariants_role(struct invariants *c, struct member *m, const struct obs_ev
     c->performed++;
     c->tested[RULE_MONOTONIC]++;
     if (obs->role.term < before || obs->role.term < m->durable_term) {
-        violate(c, RULE_MONOTONIC, "%s goes from term %llu to term %llu", m->place->name,
+        violate(c, RULE_MONOTONIC, "%s goes back from term %llu to term %llu", m->place->name,
                 (unsigned long long)before, (unsigned long long)obs->role.term);
     }
     m->role = obs->role.role;

@@ -52,8 +52,8 @@ void commits_check(struct raft_process *p, index_t commit, const char *where)
         process_held(p, RULE_COMMIT_LEADER);
     } else if (t == NULL || t->leader != 0 || (commit > t->last && p->state.term > t->term)) {
         DEMAND(p, RULE_COMMIT_LEADER, commit <= p->counted,
-               "commits entry %llu %s, but leaders have told it only of entry %llu (etcdraft.tla, "
-               "AcceptAppendEntriesRequest)",
+               "commits entry %llu %s, but leaders have only sent it the commit index %llu "
+               "(etcdraft.tla, AcceptAppendEntriesRequest)",
                U(commit), where, U(p->told));
     } else if (!log_knows_configs(&p->log, floor_of(p, t))) {
         process_undecided(p, RULE_COMMIT_QUORUM);
@@ -65,13 +65,13 @@ void commits_check(struct raft_process *p, index_t commit, const char *where)
         if (commit < t->first && quorum_agrees(&q, floor_of(p, t))) {
             process_violated(p, RULE_COMMIT_TERM,
                              "commits entry %llu of term %llu %s, before a quorum has entry %llu, "
-                             "the first of its term %llu (thesis 3.6.2)",
+                             "the first of its term %llu (Raft dissertation, section 3.6.2)",
                              U(commit), U(log_term(&p->log, commit)), where, U(t->first),
                              U(t->term));
         } else {
             process_violated(p, RULE_COMMIT_QUORUM,
-                             "commits entry %llu %s, before it has read that a quorum has it (%s; "
-                             "etcdraft.tla, AdvanceCommitIndex)",
+                             "commits entry %llu %s, before it has received a quorum of "
+                             "acknowledgements for it (%s; etcdraft.tla, AdvanceCommitIndex)",
                              U(commit), where, quorum_words(&q, floor_of(p, t), &words));
         }
     }

@@ -31,7 +31,7 @@ static void demand_durable_vote(struct raft_process *p, const struct etcd_messag
     DEMAND(p, RULE_DURABLE_TRUE,
            p->state.term > m->term || (p->state.term == m->term && p->state.vote == candidate),
            "sends %s to %s with its vote for %s in term %llu, but its durable WAL has term %llu "
-           "and a vote for %s (thesis 3.8)",
+           "and a vote for %s (Raft dissertation, section 3.8)",
            etcd_message_name(m), peer_name(p, m->to), peer_name(p, candidate), U(m->term),
            U(p->state.term), peer_name(p, p->state.vote));
 }
@@ -67,8 +67,8 @@ void elections_sent_request(struct raft_process *p, const struct etcd_message *m
     if (p->state.term == term && log_knows_configs(&p->log, floor)) {
         struct buf words = {.mem = p->mem};
         DEMAND(p, RULE_MESSAGE_JUSTIFIED, may_both_vote(p, m->to, floor),
-               "sends %s to %s in term %llu, but its log does not make both voters; at entry %llu "
-               "the members are %s (etcdraft.tla, Timeout and RequestVote)",
+               "sends %s to %s in term %llu, but according to its log one of the two is not a "
+               "voter; at entry %llu the members are %s (etcdraft.tla, Timeout and RequestVote)",
                etcd_message_name(m), peer_name(p, m->to), U(m->term), U(floor),
                members_words(p, &log_point(&p->log, floor)->config, &words));
     }
@@ -84,7 +84,7 @@ static void check_grant(struct raft_process *p, const struct etcd_message *m,
     }
     DEMAND(p, RULE_VOTE_UP_TO_DATE, p->start.forced || !entry_is_older(c->asked, own),
            "sends %s that grants term %llu to %s, whose log ends at entry %llu of term %llu, but "
-           "the log in its WAL ends at entry %llu of term %llu (thesis 3.6.1)",
+           "the log in its WAL ends at entry %llu of term %llu (Raft dissertation, section 3.6.1)",
            etcd_message_name(m), U(m->term), peer_name(p, m->to), U(c->asked.index),
            U(c->asked.term), U(own.index), U(own.term));
 }
@@ -99,7 +99,7 @@ void elections_sent_response(struct raft_process *p, const struct etcd_message *
         return; /* it has the sender's term, and does not show which request it answers */
     }
     DEMAND(p, RULE_MESSAGE_JUSTIFIED, c->read,
-           "sends %s to %s in term %llu, but has read no such request (etcdraft.tla, "
+           "sends %s to %s in term %llu, but has received no such request (etcdraft.tla, "
            "HandleRequestVoteRequest)",
            etcd_message_name(m), peer_name(p, m->to), U(m->term));
     if (!m->rejected) {
@@ -112,7 +112,7 @@ void elections_sent_response(struct raft_process *p, const struct etcd_message *
         DEMAND(p, RULE_MESSAGE_JUSTIFIED, entry_is_older(c->asked, own),
                "sends MsgVoteResp that rejects %s in term %llu, but has neither a vote nor a "
                "leader, and the log in its WAL ends at entry %llu of term %llu, the candidate's at "
-               "entry %llu of term %llu (thesis 3.4)",
+               "entry %llu of term %llu (Raft dissertation, section 3.4)",
                peer_name(p, m->to), U(m->term), U(own.index), U(own.term), U(c->asked.index),
                U(c->asked.term));
     }
@@ -136,7 +136,7 @@ void elections_won(struct raft_process *p, struct term_view *t, const struct etc
         return;
     }
     DEMAND(p, RULE_LEADER_VOTES, quorum_agrees(&q, floor),
-           "sends %s to %s as the leader of term %llu, before it has read the votes of a quorum "
-           "(%s; etcdraft.tla, BecomeLeader)",
+           "sends %s to %s as the leader of term %llu, before it has received the votes of a "
+           "quorum (%s; etcdraft.tla, BecomeLeader)",
            etcd_message_name(m), peer_name(p, m->to), U(t->term), quorum_words(&q, floor, &words));
 }

@@ -49,14 +49,14 @@ static void check_acknowledgement(struct raft_process *p, struct term_view *t,
     }
     bool is_committed = m->index <= MAX(p->told, p->counted);
     DEMAND(p, RULE_MESSAGE_JUSTIFIED, offer != NULL || is_committed || m->index <= t->unlisted,
-           "sends MsgAppResp for entry %llu to %s, but has read no append of term %llu that ends "
-           "there (etcdraft.tla, AcceptAppendEntriesRequest)",
+           "sends MsgAppResp for entry %llu to %s, but has received no append of term %llu that "
+           "ends there (etcdraft.tla, AcceptAppendEntriesRequest)",
            U(m->index), peer_name(p, m->to), U(m->term));
     /* A later leader may have replaced the entries before they were saved. */
     if (p->state.term == m->term) {
         DEMAND(p, RULE_DURABLE_TRUE, m->index <= p->log.last,
                "sends MsgAppResp for entry %llu to %s in term %llu, but its durable log ends at "
-               "entry %llu (thesis 3.8)",
+               "entry %llu (Raft dissertation, section 3.8)",
                U(m->index), peer_name(p, m->to), U(m->term), U(p->log.last));
     }
     if (p->state.term == m->term && offer != NULL && m->index > p->state.commit) {
@@ -64,7 +64,7 @@ static void check_acknowledgement(struct raft_process *p, struct term_view *t,
             log_holds(&p->log, offer->last) ? &offer->previous : &offer->last;
         DEMAND(p, RULE_DURABLE_TRUE, holds_offer(&p->log, offer),
                "sends MsgAppResp for entry %llu to %s, whose entry %llu has term %llu, but in its "
-               "durable log it has term %llu (thesis 3.5 and 3.8)",
+               "durable log it has term %llu (Raft dissertation, sections 3.5 and 3.8)",
                U(m->index), peer_name(p, m->to), U(named->index), U(named->term),
                U(log_term(&p->log, named->index)));
     }
@@ -85,11 +85,12 @@ void follower_sent(struct raft_process *p, const struct etcd_message *m)
     }
     struct term_view *t = term_view(p, m->term);
     DEMAND(p, RULE_MESSAGE_JUSTIFIED, t->leader != 0,
-           "sends %s to %s in term %llu, but has read no message of a leader of that term "
+           "sends %s to %s in term %llu, but has received no message of a leader of that term "
            "(etcdraft.tla, HandleAppendEntriesRequest)",
            etcd_message_name(m), peer_name(p, m->to), U(m->term));
     DEMAND(p, RULE_DURABLE_TRUE, p->state.term >= m->term,
-           "sends %s to %s in term %llu, but its durable WAL has term %llu (thesis 3.8)",
+           "sends %s to %s in term %llu, but its durable WAL has term %llu (Raft dissertation, "
+           "section 3.8)",
            etcd_message_name(m), peer_name(p, m->to), U(m->term), U(p->state.term));
     if (m->type == ETCD_HEARTBEAT_RESULT) {
         return;

@@ -73,7 +73,7 @@ static void check_change(struct raft_process *p, struct term_view *t, const stru
     t->change = m->change;
     DEMAND(p, RULE_CONF_STALE, before <= m->commit,
            "sends MsgApp to %s with a membership change at entry %llu, but the change at entry "
-           "%llu is not committed (thesis 4.1)",
+           "%llu is not committed (Raft dissertation, section 4.1)",
            peer_name(p, m->to), U(m->change), U(before));
 }
 
@@ -106,7 +106,7 @@ static void check_heartbeat(struct raft_process *p, struct term_view *t,
     commits_count(p);
     DEMAND(p, RULE_READ_INDEX, t->first != 0 && p->counted >= t->first,
            "sends MsgHeartbeat to %s to confirm a read, before it has committed an entry of its "
-           "term %llu (thesis 6.4, step 1)",
+           "term %llu (Raft dissertation, section 6.4, step 1)",
            peer_name(p, m->to), U(m->term));
 }
 
@@ -145,14 +145,14 @@ static void check_read_index(struct raft_process *p, const struct term_view *t,
     struct buf words = {.mem = p->mem};
     DEMAND(p, RULE_READ_INDEX, m->index >= request->commit,
            "sends MsgReadIndexResp with the index %llu to %s, but had committed entry %llu before "
-           "it read the request (thesis 6.4, step 2)",
+           "it received the request (Raft dissertation, section 6.4, step 2)",
            U(m->index), peer_name(p, m->to), U(request->commit));
     if (exchange_of(t, m->to)->repeated_at > request->read_at) {
         p->circumstance = RAFT_REPEATED_ROUND;
     }
     DEMAND(p, RULE_READ_INDEX, quorum_agrees(&q, floor),
            "sends MsgReadIndexResp to %s in term %llu, before a quorum has responded to a "
-           "heartbeat that followed the request (%s; thesis 6.4, step 3)",
+           "heartbeat that followed the request (%s; Raft dissertation, section 6.4, step 3)",
            peer_name(p, m->to), U(m->term), quorum_words(&q, floor, &words));
     p->circumstance = RAFT_NOTHING_ELSE;
 }
@@ -187,11 +187,12 @@ static void check_transfer(struct raft_process *p, const struct term_view *t, in
     index_t floor = campaign_floor(t);
     struct buf words = {.mem = p->mem};
     if (p->state.term == m->term && log_knows_configs(&p->log, floor)) {
-        DEMAND(p, RULE_MESSAGE_JUSTIFIED, may_both_vote(p, m->to, floor),
-               "sends MsgTimeoutNow to %s in term %llu, but its log does not make that a voter; at "
-               "entry %llu the members are %s (thesis 3.10 and 4.2.1)",
-               peer_name(p, m->to), U(m->term), U(floor),
-               members_words(p, &log_point(&p->log, floor)->config, &words));
+        DEMAND(
+            p, RULE_MESSAGE_JUSTIFIED, may_both_vote(p, m->to, floor),
+            "sends MsgTimeoutNow to %s in term %llu, but according to its log the target is not a "
+            "voter; at entry %llu the members are %s (Raft dissertation, sections 3.10 and 4.2.1)",
+            peer_name(p, m->to), U(m->term), U(floor),
+            members_words(p, &log_point(&p->log, floor)->config, &words));
     }
     if (!m->on_stream || x->heartbeat_ns == 0 || now_ns - x->heartbeat_ns < SAME_BATCH_NS) {
         process_undecided(p, RULE_MESSAGE_JUSTIFIED);
@@ -199,7 +200,7 @@ static void check_transfer(struct raft_process *p, const struct term_view *t, in
     }
     DEMAND(p, RULE_MESSAGE_JUSTIFIED, x->match >= x->last_at_heartbeat,
            "sends MsgTimeoutNow to %s, which has acknowledged entry %llu in term %llu, but its own "
-           "log had entry %llu before (thesis 3.10, step 2)",
+           "log had entry %llu before (Raft dissertation, section 3.10, step 2)",
            peer_name(p, m->to), U(x->match), U(m->term), U(x->last_at_heartbeat));
 }
 

@@ -70,7 +70,8 @@ void snapshot_check_members(struct raft_process *p, const char *verb, index_t in
     }
     struct buf words[2] = {{.mem = p->mem}, {.mem = p->mem}};
     DEMAND(p, RULE_CONF_SAME, allowed,
-           "%s a snapshot at entry %llu with the members %s, but its log implies %s (thesis 5.1)",
+           "%s a snapshot at entry %llu with the members %s, but its log implies %s (Raft "
+           "dissertation, section 5.1)",
            verb, U(index), members_words(p, named, &words[0]),
            members_words(p, &own->config, &words[1]));
 }

@@ -119,8 +119,8 @@ static void count_round(struct raft_process *p, int64_t now_ns, member_id_t from
     }
     if (!may_ignore(p, kind, request)) {
         process_violated(p, RULE_MESSAGE_ANSWERED,
-                         "has read %s of %s in term %llu, and goes on sending to it without a "
-                         "response (etcdraft.tla, ReceiveDirect)",
+                         "has received %s from %s in term %llu, and keeps sending it other "
+                         "messages, but no response (etcdraft.tla, ReceiveDirect)",
                          etcd_message_name(&(struct etcd_message){.type = types[kind].request}),
                          peer_name(p, from), U(request->term));
     }

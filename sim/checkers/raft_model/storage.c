@@ -60,8 +60,8 @@ static void demand_file(struct raft_process *p, struct entry_id snapshot, const 
         p->circumstance = RAFT_UNSYNCED_NAME;
     }
     DEMAND(p, RULE_RESTARTABLE, state == FILE_DURABLE,
-           "has synced a WAL that restarts from the snapshot at entry %llu, but the file %s %s "
-           "(thesis 5.1)",
+           "has fsynced a WAL that restarts from the snapshot at entry %llu, but the file %s %s "
+           "(Raft dissertation, section 5.1)",
            U(snapshot.index), name,
            state == FILE_MISSING ? "is missing" : "would not survive a power failure");
     p->circumstance = RAFT_NOTHING_ELSE;
@@ -112,7 +112,7 @@ static void check_database(struct raft_process *p, index_t snapshot)
     }
     DEMAND(p, RULE_SNAPSHOT_COVERED, applied >= snapshot,
            "saves a snapshot at entry %llu, but its durable database has applied only entry %llu "
-           "(thesis 5.1)",
+           "(Raft dissertation, section 5.1)",
            U(snapshot), U(applied));
 }
 
@@ -124,7 +124,7 @@ static void check_snapshot(struct raft_process *p, struct entry_id snapshot, boo
     }
     DEMAND(p, RULE_SNAPSHOT_COVERED, is_own || has_read_snapshot(p, snapshot),
            "saves a snapshot at entry %llu of term %llu, which no leader has sent, and its durable "
-           "log ends at entry %llu of term %llu (thesis 5.1)",
+           "log ends at entry %llu of term %llu (Raft dissertation, section 5.1)",
            U(snapshot.index), U(snapshot.term), U(p->log.last), U(log_last(&p->log).term));
     if (is_own) {
         struct config config;
@@ -159,12 +159,14 @@ static void check_entry(struct raft_process *p, struct entry_id entry)
 {
     term_t before = log_term(&p->log, entry.index - 1);
     term_t replaced = log_term(&p->log, entry.index);
-    DEMAND(p, RULE_RESTARTABLE, entry.index <= p->log.last + 1,
-           "has synced a WAL in which entry %llu follows entry %llu (thesis 3.5)", U(entry.index),
-           U(p->log.last));
+    DEMAND(
+        p, RULE_RESTARTABLE, entry.index <= p->log.last + 1,
+        "has fsynced a WAL in which entry %llu follows entry %llu (Raft dissertation, section 3.5)",
+        U(entry.index), U(p->log.last));
     DEMAND(p, RULE_LOG_SHAPE, entry.term >= before,
-           "saves entry %llu of term %llu after an entry of term %llu (thesis 3.5)", U(entry.index),
-           U(entry.term), U(before));
+           "saves entry %llu of term %llu after an entry of term %llu (Raft dissertation, section "
+           "3.5)",
+           U(entry.index), U(entry.term), U(before));
     if (entry.index <= p->log.last && replaced != entry.term) {
         p->truncated_from = MIN(p->truncated_from, entry.index);
         DEMAND(p, RULE_COMMITTED_KEPT, entry.index > p->state.commit,
@@ -242,7 +244,8 @@ static void check_state(struct raft_process *p, struct hard_state next)
            U(next.term), U(next.commit), U(old->term), U(old->commit));
     if (next.term == old->term && old->vote != 0) {
         DEMAND(p, RULE_MONOTONIC, next.vote == old->vote,
-               "saves a vote for %s in term %llu, in which it has voted for %s (thesis 3.4)",
+               "saves a vote for %s in term %llu, in which it has voted for %s (Raft dissertation, "
+               "section 3.4)",
                peer_name(p, next.vote), U(next.term), peer_name(p, old->vote));
     }
     struct term_view *t = term_view(p, next.term);
@@ -250,8 +253,8 @@ static void check_state(struct raft_process *p, struct hard_state next)
     if (next.term > old->term) {
         DEMAND(p, RULE_MESSAGE_JUSTIFIED,
                next.term == 1 || next.vote == p->id || next.term <= p->highest_term,
-               "saves term %llu without a campaign, but the members whose messages it has read "
-               "have reached only term %llu (etcdraft.tla, UpdateTerm)",
+               "saves term %llu without starting an election, but the members whose messages it "
+               "has received have reached only term %llu (etcdraft.tla, UpdateTerm)",
                U(next.term), U(p->highest_term));
         begin_term(p, t);
     }
@@ -352,7 +355,7 @@ void storage_synced(struct raft_process *p)
         return;
     }
     DEMAND(p, RULE_RESTARTABLE, p->state.commit <= p->log.last,
-           "has synced a WAL with the commit index %llu, whose log ends at entry %llu "
+           "has fsynced a WAL with the commit index %llu, whose log ends at entry %llu "
            "(etcdraft.tla, CommittedIsDurableInv)",
            U(p->state.commit), U(p->log.last));
     commits_count(p);

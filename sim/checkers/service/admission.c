@@ -52,13 +52,14 @@ static const char *mistake_of_refusal(const struct facts *facts, size_t member,
     if (slice_eq_str(error, err_text(ERR_ETCD_LEARNER_RPC))) {
         return periods_meet(&roles->learner, from_ns, to_ns)
                    ? NULL
-                   : "the member refused the call as unsupported for a learner, but was no learner";
+                   : "the member refused the call as unsupported for a learner, but was not a "
+                     "learner";
     }
     if (!slice_eq_str(error, err_text(ERR_ETCD_NO_LEADER))) {
         return NULL;
     }
     if (call->method == METHOD_WATCH && !call->needs_leader) {
-        return "a watch that needs no leader was ended for the lack of one";
+        return "a watch that does not require a leader was canceled because there was none";
     }
     /* Renewals that need a leader end with each change of it. */
     bool renews = call->method == METHOD_LEASE_KEEP_ALIVE && call->needs_leader;
@@ -111,7 +112,7 @@ static void check_waiting(const struct facts *facts, const struct call *call, si
         }
         if (due_ns < call->end_ns) {
             fail_member_answer(journal, call, RULE_LEADERLESS,
-                               "a watch that needs a leader has stayed open for four election "
+                               "a watch that requires a leader stayed open for four election "
                                "timeouts without one");
         } else if (call->end == CALL_END_ERROR) {
             rule_held(journal, RULE_LEADERLESS);
@@ -146,7 +147,7 @@ static void check_call(const struct facts *facts, const struct call *call, size_
     const char *mistake = NULL;
     if (served && call->needs_leader && !periods_meet(&roles->down, call->sent_ns, served_ns) &&
         periods_cover(&roles->leaderless, call->sent_ns - lag_ns, served_ns + lag_ns)) {
-        mistake = "the call needs a leader, and was served by a member that knew none";
+        mistake = "the call requires a leader, but was served by a member that had none";
     } else if (call->end == CALL_END_ERROR) {
         mistake = mistake_of_refusal(facts, member, call, error_of(journal, call));
     }

@@ -80,9 +80,10 @@ static void check_alarm(struct naming *n, const struct call *call, member_id_t i
     const char *name = member != SIZE_MAX
                            ? journal->members[member].spec->name
                            : journal_text(journal, "the ID %llx", (unsigned long long)id);
-    fail_member_answer(journal, call, RULE_ALARM_MEMBER,
-                       journal_text(journal, "the alarm %s names %s, and has no cause there",
-                                    type == NOSPACE ? "NOSPACE" : "CORRUPT", name))
+    fail_member_answer(
+        journal, call, RULE_ALARM_MEMBER,
+        journal_text(journal, "the %s alarm was raised for %s, where nothing can have caused it",
+                     type == NOSPACE ? "NOSPACE" : "CORRUPT", name))
         ->members = member != SIZE_MAX ? bit(member) : 0;
 }
 

@@ -12,13 +12,16 @@ static void contradict(const struct facts *facts, const struct op *op, enum rule
     buf_init(&text, journal->mem);
     duration_format(within, sizeof(within), bound);
     const char *service = scenario_service_name(op->service);
-    const char *what = rule == RULE_CANNOT
-                           ? journal_text(journal, "%s acknowledged though it CANNOT pass", service)
-                           : journal_text(journal, "%s not served within %s though they MUST pass",
-                                          service, within);
+    const char *what =
+        rule == RULE_CANNOT
+            ? journal_text(journal,
+                           "%s acknowledged although the cluster had no quorum or no leader",
+                           service)
+            : journal_text(journal, "%s not served within %s, although a healthy quorum existed",
+                           service, within);
     buf_printf(&text, "%s: %s, called %s", op->client, op->arg, failure_time(journal, op->call_ns));
     if (op->return_ns == NEVER_NS) {
-        buf_add_str(&text, ", never answered");
+        buf_add_str(&text, ", no response");
     } else {
         buf_printf(&text, ", %s %s", load_outcome_name(op->outcome),
                    failure_time(journal, op->return_ns));

@@ -65,7 +65,7 @@ static bool fail(struct journal *journal, const struct call *call, enum rule_nam
                  struct slice error)
 {
     fail_member_answer(journal, call, rule,
-                       journal_text(journal, "the call has ended with: %.*s", (int)error.len,
+                       journal_text(journal, "the call failed with: %.*s", (int)error.len,
                                     (const char *)error.ptr));
     return false;
 }

@@ -45,8 +45,8 @@ static void check_publication(struct service_checkers *checkers, const struct me
         m->epoch == dir->published_in && !journal->members[leader].copied) {
         const char *details = journal_text(
             journal,
-            "%s has started with a new log and serves clients, although its leader %s has "
-            "entry %llu, by which it joined with an earlier log",
+            "%s has started with an empty log and serves clients, although its leader %s has entry "
+            "%llu, by which it had joined with its earlier log",
             m->spec->name, journal->members[leader].spec->name, (unsigned long long)dir->published);
         rule_broken(journal, RULE_EMPTIED_DISK,
                     (struct breach){.details = details, .members = bit(m->index)});
@@ -87,9 +87,10 @@ static void check_alone(struct journal *journal, const struct member_view *m, si
         rule_held(journal, RULE_FORCED_ALONE);
         return;
     }
-    const char *details =
-        journal_text(journal, "%s has applied its log, and has %zu voters and %zu learners",
-                     m->spec->name, m->config.voter_count, m->config.learner_count);
+    const char *details = journal_text(
+        journal,
+        "%s has applied its log after --force-new-cluster, but has %zu voters and %zu learners",
+        m->spec->name, m->config.voter_count, m->config.learner_count);
     rule_broken(journal, RULE_FORCED_ALONE,
                 (struct breach){.details = details, .members = bit(m->index)});
 }

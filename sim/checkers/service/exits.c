@@ -310,7 +310,7 @@ static void fail_exit(struct journal *journal, const struct member_view *m, cons
                    m->spec->name);
         why = m->exit_reason != NULL ? m->exit_reason : why;
     } else {
-        buf_printf(&text, "%s ended by itself with code %d%s%s", m->spec->name, m->exit_code,
+        buf_printf(&text, "%s exited by itself with code %d%s%s", m->spec->name, m->exit_code,
                    request != NULL ? " during " : "", request != NULL ? request : "");
     }
     const bool is_store = m->final_lines != NULL;
@@ -358,13 +358,13 @@ void check_exit(struct journal *journal, const struct member_view *m, bool expec
                others_may_have_sent(journal, METHOD_MEMBER_REMOVE)) {
         rule_exempted(journal, RULE_NODE_EXIT, EXEMPTION_OTHER_CLIENT);
     } else if (!defect && exemption != EXEMPTION_NONE) {
-        const char *text = journal_text(journal, "%s ended %s, which was accepted because %s",
+        const char *text = journal_text(journal, "%s exited %s, which is exempt because %s",
                                         m->spec->name, code != 0 ? "with an error" : "by itself",
                                         exemption_at(exemption)->reason);
         rule_exempted_as(journal, RULE_NODE_EXIT, exemption, text, 1);
     } else if (!defect && code == 0) {
-        const char *text =
-            journal_text(journal, "%s ended by itself, and was not removed", m->spec->name);
+        const char *text = journal_text(journal, "%s exited by itself, although it was not removed",
+                                        m->spec->name);
         rule_broken(
             journal, RULE_NODE_EXIT,
             (struct breach){.text = text, .place = "not-removed", .members = bit(m->index)});

@@ -135,7 +135,7 @@ static bool is_checked(const struct search *s, const struct call *call, size_t m
 static void fail(struct journal *journal, const struct series *series, const struct call *last,
                  size_t member)
 {
-    const char *what = journal_text(journal, "%s has served no %s although it MUST",
+    const char *what = journal_text(journal, "%s has served no %s, although its quorum was healthy",
                                     journal->members[member].spec->name,
                                     last->method == METHOD_PUT ? "write" : "linearizable read");
     const char *details = journal_text(

@@ -127,7 +127,7 @@ void flags_observed(struct service_checkers *checkers, const struct member_view 
         check_campaign(checkers, m);
     } else if (e->kind == OBS_PUBLISHED && !is_polled && flag_is(journal, initial, "true")) {
         demand(journal, has_worked(m, OBS_WORK_COMPARISON, note->booted_ns, INT64_MAX), m->index,
-               initial, "it serves clients without a comparison of its keys");
+               initial, "it serves clients without comparing its hash with its peers");
     } else if (e->kind == OBS_REQUEST && m->has_level_0 &&
                strcmp(e->request.method, "LeaseGrant") == 0) {
         note->too_new = e->request.id;
@@ -150,7 +150,7 @@ static bool report_gap(struct journal *journal, size_t leader, const char *flag,
 {
     struct failure *f = fail(
         journal, leader, flag,
-        journal_text(journal, "as a leader without faults, it has left out an interval after %ss",
+        journal_text(journal, "as a leader without faults, it has skipped an interval after %ss",
                      failure_time(journal, from_ns)));
     f->origin.from_ns = from_ns;
     return journal_explains(journal, f);

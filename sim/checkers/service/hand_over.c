@@ -124,8 +124,8 @@ static void fail(struct journal *journal, const struct hand_over *h)
 {
     const char *what = journal_text(journal, "no member has taken over from %s",
                                     journal->members[h->leader].spec->name);
-    const char *text = journal_text(journal, "it has been told to stop since %s",
-                                    failure_time(journal, h->since_ns));
+    const char *text =
+        journal_text(journal, "it got SIGTERM at %s", failure_time(journal, h->since_ns));
     rule_broken(journal, RULE_HANDS_OVER,
                 (struct breach){.what = what,
                                 .details = text,

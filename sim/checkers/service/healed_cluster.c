@@ -49,7 +49,7 @@ static const struct failure *fail(struct journal *journal, enum rule_name rule, 
 {
     size_t leader = leader_at(journal, due_ns);
     const struct breach breach = {
-        .what = journal_text(journal, "%s needed %s for %s after the timeline",
+        .what = journal_text(journal, "%s took %s to respond to %s after the timeline",
                              journal->members[member].spec->name,
                              duration_text(journal, open.to_ns - open.from_ns), request),
         .details = journal_text(journal, "its quorum had no fault, so the response was due at %s",

@@ -11,10 +11,11 @@ static void fail_write(struct service_checkers *checkers, const struct accepted 
 {
     char within[32];
     duration_format(within, sizeof(within), checkers->facts->limits.accepted_ns);
-    const char *first = journal_text(checkers->journal, "%s %s a write that MUST pass",
-                                     checkers->journal->members[a->member].spec->name, what);
+    const char *first =
+        journal_text(checkers->journal, "%s %s a write, although its quorum was healthy",
+                     checkers->journal->members[a->member].spec->name, what);
     const char *text =
-        journal_text(checkers->journal, "accepted %s, due within %s, leader %s",
+        journal_text(checkers->journal, "accepted at %s, due within %s, leader %s",
                      failure_time(checkers->journal, a->call_ns), within,
                      checkers->journal->members[checkers->facts->leader.now.leader].spec->name);
     uint64_t members = bit(a->member) | bit(checkers->facts->leader.now.leader);
@@ -32,7 +33,7 @@ void deadline_check(struct service_checkers *checkers)
             return;
         }
         if (deadline_applies(checkers->facts, RULE_WRITE_DEADLINE, a->call_ns, due_ns)) {
-            fail_write(checkers, a, "has not answered");
+            fail_write(checkers, a, "has not completed");
             checkers->accepted.count = 0;
         }
     }

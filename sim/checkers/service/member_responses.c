@@ -134,7 +134,7 @@ static const char *mistake_of_status(const struct journal *journal, struct claim
         return "raftIndex names an entry that was never committed";
     }
     return invariants_revision(check, status->raftappliedindex) != status->header->revision
-               ? "the revision is not that after the entry raftAppliedIndex"
+               ? "the revision does not match the entry raftAppliedIndex"
                : NULL;
 }
 
@@ -165,8 +165,9 @@ static const char *mistake_of_success(const struct journal *journal, struct clai
     }
     claim.about = target_of(journal, claim.call);
     if (method == METHOD_MOVE_LEADER) {
-        return knew_leader(journal, &claim, claim.about, 0, false) ? NULL
-                                                                   : "the target has not led";
+        return knew_leader(journal, &claim, claim.about, 0, false)
+                   ? NULL
+                   : "the target has not become the leader";
     }
     claim.roles = method == METHOD_MEMBER_PROMOTE ? LEARNER : LEARNER | VOTER;
     return in_some_config(journal, &claim, has_role)
@@ -195,7 +196,7 @@ static const char *mistake_of_response(const struct journal *journal, struct cla
     claim->listed = adds ? added->members : list->members;
     claim->listed_count = adds ? added->n_members : list->n_members;
     if (!in_some_config(journal, claim, is_listed_config)) {
-        return "the listed voters and learners are no configuration that Raft had on this member";
+        return "the listed voters and learners match no configuration that this member had";
     }
     return is_change(claim->call->method) ? mistake_of_success(journal, *claim) : NULL;
 }

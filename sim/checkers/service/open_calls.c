@@ -99,7 +99,7 @@ void check_open_calls(const struct facts *facts)
             rule_exempted(journal, RULE_PATIENCE, EXEMPTION_CUT_ANSWER);
         } else {
             fail_member_answer(journal, call, RULE_PATIENCE,
-                               journal_text(journal, "the call has timed out after %lldms of %lld",
+                               journal_text(journal, "the call timed out after only %lldms of %lld",
                                             (long long)(took_ns / MS_NS),
                                             (long long)(wait_ns / MS_NS)));
             break;

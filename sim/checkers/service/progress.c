@@ -80,11 +80,12 @@ static void end_late(struct service_checkers *checkers, const struct member_view
         return;
     }
     fail(journal, RULE_CATCHES_UP, bit(m->index) | bit(leader->index),
-         stuck ? journal_text(journal, "%s stays at entry %llu, and %llu is committed",
-                              m->spec->name, (unsigned long long)member_reached(m),
-                              (unsigned long long)journal->commit_max)
-               : journal_text(journal, "%s does not serve clients", m->spec->name),
-         journal_text(journal, "it has had no fault, and a link to the leader %s,",
+         stuck
+             ? journal_text(journal, "%s is stuck at entry %llu, although entry %llu is committed",
+                            m->spec->name, (unsigned long long)member_reached(m),
+                            (unsigned long long)journal->commit_max)
+             : journal_text(journal, "%s does not serve clients", m->spec->name),
+         journal_text(journal, "it has had no fault, and a working link to the leader %s,",
                       leader->spec->name),
          stuck ? p->advanced_ns : p->closed_ns);
 }

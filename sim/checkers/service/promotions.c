@@ -140,10 +140,11 @@ void check_promotions(const struct service_checkers *checkers)
             rule_exempted(journal, RULE_PROMOTION, EXEMPTION_EARLIER_DECISION);
             continue;
         }
-        const char *text = journal_text(journal, "%s promoted %s by itself at %s, although it %s",
-                                        journal->members[promotion->by.leader].spec->name,
-                                        journal->members[promotion->member].spec->name,
-                                        failure_time(journal, promotion->by.time_ns), mistake);
+        const char *text =
+            journal_text(journal, "%s promoted %s automatically at %s, although it %s",
+                         journal->members[promotion->by.leader].spec->name,
+                         journal->members[promotion->member].spec->name,
+                         failure_time(journal, promotion->by.time_ns), mistake);
         uint64_t members = bit(promotion->by.leader) | bit(promotion->member);
         const struct failure_origin origin = {.culprit =
                                                   journal->members[promotion->by.leader].spec->name,

@@ -128,14 +128,14 @@ static const char *mistake_of(struct refusing *r, const struct call *call, int e
     switch (err) {
     case ERR_ETCD_NO_SPACE:
         return may_lack_space(r, call, known_ns) ? NULL
-                                                 : "no client's alarm is in force, no disk was "
+                                                 : "no client has raised an alarm, no disk was "
                                                    "faulty, and the quota is not reached";
     case ERR_ETCD_CORRUPT:
         return facts_alarm_raised(r->facts, ETCDSERVERPB__ALARM_TYPE__CORRUPT, known_ns,
                                   call->end_ns) ||
                        facts_had(facts, DAMAGES_DATA, call->end_ns)
                    ? NULL
-                   : "no alarm of a client is in force, and no disk was damaged or replaced";
+                   : "no client has raised an alarm, and no disk was damaged or replaced";
     case ERR_ETCD_LEARNER_RPC: return must ? "the member is a voter" : NULL;
     case ERR_ETCD_TOO_MANY:
         return must && !was_overloaded(r, call) ? "few requests were open" : NULL;
@@ -196,8 +196,7 @@ static void fail(struct refusing *r, const struct call *call, const char *mistak
 static const char *refusal_words(struct refusing *r, int err)
 {
     buf_clear(&r->scratch);
-    buf_printf(&r->scratch,
-               "refused although there was a quorum, as the state of the cluster allows: %s",
+    buf_printf(&r->scratch, "refused for a valid reason, although there was a quorum: %s",
                err_text(err));
     return journal_shared(r->journal, buf_slice(&r->scratch));
 }

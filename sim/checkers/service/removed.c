@@ -169,9 +169,9 @@ void removed_update(struct service_checkers *checkers)
         }
         const char *what =
             journal_text(journal, "%s still runs although it was removed", m->spec->name);
-        const char *text =
-            journal_text(journal, "it has reached %s since %s", journal->members[leader].spec->name,
-                         failure_time(journal, note->removed_ns));
+        const char *text = journal_text(journal, "it has been able to reach %s since %s",
+                                        journal->members[leader].spec->name,
+                                        failure_time(journal, note->removed_ns));
         rule_broken(journal, RULE_REMOVED_ENDS,
                     (struct breach){.what = what,
                                     .details = text,

@@ -166,7 +166,7 @@ static void check_compaction(struct enforcing *e, const struct call *call)
     if (facts_key_space_during(e->facts, member, call->sent_ns, call->end_ns).most_removed <=
         revision) {
         fail_member_answer(e->journal, call, RULE_COMPACTION_ENDS,
-                           "a physical compaction was answered before its records were removed");
+                           "a physical compaction returned before its records were removed");
     } else {
         rule_held(e->journal, RULE_COMPACTION_ENDS);
     }

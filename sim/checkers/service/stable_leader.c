@@ -9,7 +9,7 @@ static void fail(struct journal *journal, const struct member_view *m,
     const char *first =
         journal_text(journal, "election: stable-leader\n%s %s", m->spec->name, what);
     const char *text =
-        journal_text(journal, "%s has led such a quorum in term %llu since %s",
+        journal_text(journal, "%s has led a healthy quorum in term %llu since %s",
                      journal->members[time->leader].spec->name, (unsigned long long)time->term,
                      failure_time(journal, time->from_ns));
     rule_broken(journal, RULE_STABLE_LEADER,
@@ -136,12 +136,12 @@ static void check_follower(struct service_checkers *checkers, const struct membe
         rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_OTHER_CLIENT);
     } else if (campaigns) {
         fail(checkers->journal, m, time, "campaign",
-             "campaigns although no fault delays its heartbeats");
+             "starts an election although no fault delays the leader's heartbeats");
     } else if (may_get_late_answer(checkers, m)) {
         rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_FORMER_CANDIDATE);
     } else {
         fail(checkers->journal, m, time, "term",
-             "takes the term of a candidate although it hears its leader");
+             "adopts the term of a candidate although it hears its leader");
     }
 }
 
@@ -171,7 +171,8 @@ static void check_step_down(struct service_checkers *checkers, const struct memb
     } else if (other_client_may_have_removed(checkers->facts)) {
         rule_exempted(checkers->journal, RULE_STABLE_LEADER, EXEMPTION_OTHER_CLIENT);
     } else {
-        fail(checkers->journal, m, time, "step-down", "steps down although a quorum answers it");
+        fail(checkers->journal, m, time, "step-down",
+             "steps down although a quorum responds to it");
     }
 }
 
@@ -209,7 +210,8 @@ void check_stable_leaders(const struct facts *facts)
                 int64_t at_ns = m->worked_ns[OBS_WORK_PRE_VOTE].items[n];
                 if (at_ns > time->from_ns && at_ns < to_ns &&
                     (time->leader == i || is_steady(facts, time, at_ns))) {
-                    fail(journal, m, time, "pre-vote", "has granted a pre-vote against its leader");
+                    fail(journal, m, time, "pre-vote",
+                         "has granted a pre-vote although it hears its leader");
                     return;
                 }
             }

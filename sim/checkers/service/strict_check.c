@@ -333,7 +333,7 @@ static const char *mistake_of(const struct change *c, int err)
         (flag_is_always(c->journal, "strict-reconfig-check", "false") ? 0 : outcomes_of(c, true)) |
         (flag_is_only(c->journal, "strict-reconfig-check", "true") ? 0 : outcomes_of(c, false));
     if (err == 0) {
-        return (outcomes & PASSES) == 0 ? "the member had to refuse the change" : NULL;
+        return (outcomes & PASSES) == 0 ? "the member should have refused the change" : NULL;
     }
     return (outcomes & (err == ERR_ETCD_UNHEALTHY ? UNHEALTHY : TOO_FEW_STARTED)) == 0
                ? "the strict reconfiguration check was off, or had no such reason to refuse the "
@@ -400,7 +400,7 @@ static const char *mistake_of_call(const struct facts *facts, const struct call 
     }
     if (err == 0 && call->method == METHOD_MEMBER_PROMOTE && journal->epochs.count == 1 &&
         was_far_behind(&c)) {
-        return "the promoted learner had less than nine tenths of the leader's log";
+        return "the promoted learner had less than 90% of the leader's log";
     }
     if (!has_view_of_call(facts, RULE_STRICT_CHECK, call)) {
         return NULL;

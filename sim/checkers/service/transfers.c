@@ -57,7 +57,8 @@ void check_transfers(const struct facts *facts)
                 journal_text(journal, "%s: MoveLeader at %s", call->route->client->name,
                              failure_time(journal, call->sent_ns));
             rule_broken(journal, RULE_TRANSFER,
-                        (struct breach){.what = "the leader did not hand over though it MUST",
+                        (struct breach){.what = "the leadership transfer did not complete in time, "
+                                                "although both members were healthy",
                                         .details = text,
                                         .call = call});
             return;

@@ -272,8 +272,8 @@ static void check_prompt(struct waiting *w, const struct call *call, size_t memb
     } else if (is_change(call->method) && met_other_change(w, call, due_ns)) {
         rule_exempted(journal, RULE_CALL_PROMPT, EXEMPTION_CHANGE_IN_LOG);
     } else {
-        fail(journal, call, member, "has not answered a call that MUST pass", RULE_CALL_PROMPT,
-             due_ns);
+        fail(journal, call, member, "has not responded to a call, although it was healthy",
+             RULE_CALL_PROMPT, due_ns);
     }
 }
 
@@ -284,10 +284,10 @@ static void check_call(struct waiting *w, const struct call *call, size_t member
     }
     if (is_local(w->journal, call)) {
         check_running(w, call, member, RULE_CALL_LOCAL, call->sent_ns + w->limits->local_ns,
-                      "has not answered a call that needs no other member");
+                      "has not responded to a call that needs no other member");
     }
     check_running(w, call, member, RULE_CALL_TIMEOUT, timeout_due_ns(w, call),
-                  "has not ended a call at its request timeout");
+                  "has not responded to a call, not even with an error at its request timeout");
 }
 
 /* Counts a call that was answered before any deadline, for the rules that it could have broken. */
@@ -367,7 +367,7 @@ void check_unanswered(const struct facts *facts)
         if (was_refused_for_leader(&w, call, member)) {
             const char *error = (const char *)error_of(journal, call).ptr;
             fail(journal, call, member,
-                 journal_text(journal, "has refused a call that MUST pass: %s", error),
+                 journal_text(journal, "has refused a call, although it was healthy: %s", error),
                  RULE_CALL_PROMPT, call->end_ns);
         } else if (call->end_ns - call->sent_ns > facts->limits.local_ns) {
             check_call(&w, call, member);

@@ -186,7 +186,7 @@ static void check_files(const struct last_state *s, const struct taken_snapshot 
              snapshots);
     if (segments != SIZE_MAX) {
         conclude(s, RULE_OLD_FILES, last->files.segments <= segments + FILES_SLACK,
-                 "has %zu segments of its log on its disk, and needs %zu", last->files.segments,
+                 "has %zu WAL segments on its disk, and needs only %zu", last->files.segments,
                  segments);
     }
 }
@@ -238,7 +238,7 @@ static void check_compaction(const struct last_state *s)
         rule_needs(s->journal, RULE_COMPACTION_ENDS, NEED_SOUND_DISK, done || !slow) &&
         rule_needs(s->journal, RULE_COMPACTION_ENDS, NEED_SOUND_LINKS, s->sound_links)) {
         conclude(s, RULE_COMPACTION_ENDS, done,
-                 "is compacted at %lld, and still has the records of %lld",
+                 "is compacted at revision %lld, but still has the records of revision %lld",
                  (long long)store->compacted, (long long)store->removed);
     }
 }
@@ -287,7 +287,7 @@ static void check_calls(const struct last_state *s)
     }
     conclude(s, RULE_CALLS_FREED,
              u->calls.pending <= needed.pending && u->calls.watches <= needed.watches,
-             "keeps %zu calls and %zu watches, and its clients need at most %zu and %zu",
+             "keeps %zu calls and %zu watches, but its clients need at most %zu and %zu",
              u->calls.pending, u->calls.watches, needed.pending, needed.watches);
 }
 
@@ -322,7 +322,7 @@ void check_written_files(const struct facts *facts)
         const struct step_record *step = &journal->steps[i];
         if (step->unsynced != NULL) {
             fail(journal, RULE_FILE_DURABLE, 0,
-                 journal_text(journal, "`%s` has succeeded, and the file %s is not durable",
+                 journal_text(journal, "`%s` has succeeded, but the file %s is not durable",
                               journal->s->steps[i].action.ctl.text, step->unsynced));
             return;
         }

@@ -90,9 +90,9 @@ static void count_failure(struct explaining *x, const struct op *op)
 static void write_cause(const struct journal *journal, const struct tally *t, struct buf *out)
 {
     if (t->cause.kind == CAUSE_UNKNOWN && *t->error == '\0') {
-        buf_add_str(out, "had no answer");
+        buf_add_str(out, "got no response");
     } else if (t->cause.kind == CAUSE_UNKNOWN) {
-        buf_printf(out, "ended with \"%.*s\"", (int)strcspn(t->error, "\n"), t->error);
+        buf_printf(out, "failed with \"%.*s\"", (int)strcspn(t->error, "\n"), t->error);
     } else {
         wait_cause_write(journal, t->cause, true, out);
     }
@@ -167,8 +167,8 @@ static void explain_outage(const struct explaining *x, int64_t length_ns, struct
     longest_ns = journal_can(journal, SEES_ROLES) ? longest_ns : 0;
     /* With several clusters, another one may have served the writes. */
     if (longest_ns > 2 * length_ns + SEC_NS && journal->epochs.count == 1) {
-        buf_add_str(out, "the write outage is so short because no step or client of the scenario "
-                         "tried to write during most of ");
+        buf_add_str(out, "the write outage is so short only because no step or client tried to "
+                         "write during most of the ");
         figure_write(FIGURE_WITHOUT_LEADER, longest_ns, out);
         buf_add_str(out, " without a leader; `probe: {put: 500ms}` would measure it\n");
     } else if (length_ns > longest_ns + SEC_NS && is_one_wait(journal, length_ns)) {

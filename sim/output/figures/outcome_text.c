@@ -25,7 +25,7 @@ static const struct {
 } recoveries[] = {
     [RECOVERY_UNKNOWN] = {"unknown", "the run ended before its timeline began", ""},
     [RECOVERY_NO_CLUSTER] = {"no-cluster", "only applications ran", ""},
-    [RECOVERY_SERVES] = {"serves", "the cluster takes writes at the end", ""},
+    [RECOVERY_SERVES] = {"serves", "the cluster accepts writes at the end", ""},
     [RECOVERY_AFTER_REPAIR] = {"after-repair", "no writes at the end",
                                "; service returned once a quorum was repaired"},
     [RECOVERY_NOT_TRIED] = {"not-tried", "no writes at the end", ", and no repair was tried"},

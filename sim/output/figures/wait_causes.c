@@ -284,14 +284,17 @@ static const struct {
                          "were sent to@, which did not follow the leader yet"},
     [CAUSE_OLD_REQUEST] = {"in which the client waited for a request from before the election", ""},
     [CAUSE_NO_REQUEST] = {"in which the client sent no request", ""},
-    [CAUSE_UNKNOWN] = {"with a leader and without a known obstacle", ""}};
+    [CAUSE_UNKNOWN] = {"in which the cluster had a leader but did not serve the request, as with a "
+                       "slow disk, CPU or link",
+                       ""}};
 
 void wait_cause_write(const struct journal *journal, struct wait_cause cause, bool of_requests,
                       struct buf *out)
 {
     const char *text = of_requests ? words[cause.kind].of_requests : words[cause.kind].of_time;
     if (cause.kind == CAUSE_UNKNOWN && !of_requests && !journal_can(journal, SEES_ROLES)) {
-        text = "without a known obstacle";
+        text = "in which a running quorum did not serve the request, as during an election or with "
+               "a slow disk";
     }
     for (; *text != '\0'; text++) {
         if (*text != '@') {

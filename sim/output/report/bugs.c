@@ -28,10 +28,12 @@ void bugs_write_totals(struct report_file *file, struct buf *out)
     bool good = sqlite3_prepare_v2(file->db, sql, -1, &query, NULL) == SQLITE_OK;
     while (good && sqlite3_step(query) == SQLITE_ROW) {
         if (count++ == 0) {
-            buf_add_str(out,
-                        "<h2>Failures by known bug of etcd</h2>\n<div class=\"wide\"><table>\n"
-                        "<tr><th class=\"n\">runs</th><th>name</th><th>kind</th><th>upstream</th>"
-                        "<th>corrected in</th><th>fingerprints</th></tr>\n");
+            buf_add_str(
+                out,
+                "<h2>Failures by known bug of etcd</h2>\n"
+                "<div class=\"wide\"><table>\n"
+                "<tr><th class=\"n\">runs</th><th>name</th><th>kind</th><th>upstream</th><th>fixed "
+                "in</th><th>fingerprints</th></tr>\n");
         }
         say(out, "<tr><td class=\"n\">", query, 0);
         say(out,
@@ -53,7 +55,7 @@ void bugs_read(struct report_file *file, struct report *r)
     static const char sql[] =
         "SELECT fingerprint, iif(affected, 'a known ' || kind || ' of ' || server, "
         "'new: ' || server || ' should not have the ' || kind || ' that it resembles'), name, "
-        "reference || iif(fixed_in = '', '', '; corrected in ' || fixed_in), evidence "
+        "reference || iif(fixed_in = '', '', '; fixed in ' || fixed_in), evidence "
         "FROM bug WHERE run = ? ORDER BY rowid";
     sqlite3_stmt *query = NULL;
     buf_init(&r->bugs, r->mem);

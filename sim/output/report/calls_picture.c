@@ -92,10 +92,10 @@ static const char *objection_to(const struct picture *p, const struct shown_call
     const struct shown_call *other = &p->w->calls.items[index];
     buf_printf(&text, "Wrong: it contradicts call %zu", index + 1);
     if (other->answered_ns < call->sent_ns && p->frame->clock != NULL) {
-        buf_printf(&text, ", answered %s s before this one was sent",
+        buf_printf(&text, ", which returned %s s before this one was sent",
                    axis_seconds(&p->axis, p->mem, call->sent_ns - other->answered_ns));
     } else if (other->answered_ns < call->sent_ns) {
-        buf_add_str(&text, ", answered before this one was sent");
+        buf_add_str(&text, ", which returned before this one was sent");
     }
     buf_add_u8(&text, '.');
     return buf_cstr(&text);
@@ -178,7 +178,7 @@ static void draw_bar(struct picture *p, const struct shown_call *call, int y)
         put_dot(p, axis_x(&p->axis, m->at_ns), y + BAR / 2, m);
     }
     if (!answered) {
-        put(p, to, y + BAR + 13, "text-anchor=\"end\" font-size=\"11\"", "no answer");
+        put(p, to, y + BAR + 13, "text-anchor=\"end\" font-size=\"11\"", "no response");
     }
     if (p->frame->clock == NULL) {
         return;
@@ -304,7 +304,7 @@ static void draw_notes(struct picture *p)
     buf_printf(&text, "%zu of %lld calls%s", w->needed, (long long)w->among,
                w->fewest ? ": the fewest that show it" : "");
     if (w->needed > w->calls.count) {
-        buf_printf(&text, "; %zu older ones are not drawn", w->needed - w->calls.count);
+        buf_printf(&text, "; %zu older ones are not shown", w->needed - w->calls.count);
     } else {
         buf_add_str(&text, w->proviso);
     }
@@ -313,7 +313,7 @@ static void draw_notes(struct picture *p)
     if (p->frame->clock != NULL) {
         buf_printf(&text, "%s in seconds; short intervals are stretched", p->frame->clock);
     } else {
-        buf_add_str(&text, "the order of requests and answers, not their times");
+        buf_add_str(&text, "the order of requests and responses, not their times");
     }
     put(p, AXIS_RIGHT, p->y, "text-anchor=\"end\" font-size=\"11\" fill=\"" GREY "\"",
         buf_cstr(&text));

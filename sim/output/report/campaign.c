@@ -187,7 +187,7 @@ static void write_totals(struct report_file *file, enum grade outcome, struct bu
                    grade_name(is_tolerated ? GRADE_UNKNOWN : page_verdict_grade(verdict, outcome)),
                    text_at(query, 3));
         say(out, verdict);
-        buf_add_str(out, is_tolerated ? ", accepted or inherited" : "");
+        buf_add_str(out, is_tolerated ? ", accepted or pre-existing" : "");
         buf_add_str(out, left == 0 ? "</span></p>\n" : "</span> ");
         any = true;
     }

@@ -126,7 +126,7 @@ static void write_row(const struct close_up *c, sqlite3_stmt *query)
 
 static void write_heading(const struct close_up *c, struct slice name, size_t number)
 {
-    buf_add_str(c->out, "<h2>Close-up of ");
+    buf_add_str(c->out, "<h2>Detail view of ");
     xml_escape(c->out, name);
     buf_printf(c->out,
                "</h2>\n<p class=\"quiet\">The events of each kind that are nearest to the "

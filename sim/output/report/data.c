@@ -554,10 +554,10 @@ int report_load(struct report_file *file, int64_t run, struct report **out, stru
     find_window(r);
     instances_read(file, r);
     if (r->changes.count == 0 && r->instances.count == 0) {
-        buf_printf(
-            why,
-            "%s: only the summary of this run is kept; run it again with --db: %s; kept whole are",
-            file->path, r->sum.command);
+        buf_printf(why,
+                   "%s: only the summary of this run is stored; run it again with --db: %s; stored "
+                   "in full are",
+                   file->path, r->sum.command);
         pick_list(file, NULL, true, why);
         return ERR_NOT_FOUND;
     }

@@ -41,7 +41,7 @@ void figure_list_write(struct report_file *file, struct report *r)
                 sqlite3_bind_int64(query, 1, r->number) == SQLITE_OK;
     while (good && sqlite3_step(query) == SQLITE_ROW) {
         if (group == NULL || strcmp(group, column(query, 0)) != 0) {
-            buf_add_str(out, group == NULL ? "<h2>Figures</h2>\n<dl>\n<dt>" : "</dd>\n<dt>");
+            buf_add_str(out, group == NULL ? "<h2>Metrics</h2>\n<dl>\n<dt>" : "</dd>\n<dt>");
             group = mem_strdup(r->mem, column(query, 0), strlen(column(query, 0)));
             xml_escape(out, slice_str(*group != '\0' ? group : "the cluster"));
             buf_add_str(out, "</dt><dd>");
@@ -52,8 +52,8 @@ void figure_list_write(struct report_file *file, struct report *r)
     }
     buf_add_str(out, group != NULL ? "</dd>\n</dl>\n" : "");
     if (group != NULL && r->sum.unmodified && !r->sum.real) {
-        buf_add_str(out, "<p class=\"quiet\">Computing takes no virtual time, so throughput and "
-                         "latency under load mean nothing.</p>\n");
+        buf_add_str(out, "<p class=\"quiet\">Computation takes no simulated time, so throughput "
+                         "and latency under load are not realistic.</p>\n");
     }
     sqlite3_finalize(query);
 }

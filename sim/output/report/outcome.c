@@ -138,7 +138,8 @@ static void write_grades(const struct graded_runs *runs, struct buf *out)
     page_grades(out, &counted);
     for (enum grade grade = 0; grade < GRADES; grade++) {
         if (runs->tolerated.grades[grade] > 0) {
-            buf_printf(out, "<span class=\"badge unknown\">%llu %s, accepted or inherited</span> ",
+            buf_printf(out,
+                       "<span class=\"badge unknown\">%llu %s, accepted or pre-existing</span> ",
                        (unsigned long long)runs->tolerated.grades[grade], grade_name(grade));
         }
     }
@@ -173,10 +174,12 @@ struct graded_runs outcomes_write_table(struct report_file *file, struct buf *ou
             continue;
         }
         if (rows == 0) {
-            buf_add_str(out, "<h2>Outcomes</h2>\n<p class=\"quiet\">What happened to the users of "
-                             "the cluster, whether or not a rule was broken.</p>\n"
-                             "<div class=\"wide\"><table>\n<tr><th>scenario</th><th>server</th>"
-                             "<th>outcomes</th><th>harm</th></tr>\n");
+            buf_add_str(out, "<h2>Outcomes</h2>\n"
+                             "<p class=\"quiet\">What happened to the users of the cluster, "
+                             "whether or not a rule was broken.</p>\n"
+                             "<div class=\"wide\"><table>\n"
+                             "<tr><th>scenario</th><th>server</th><th>outcomes</th><th>client "
+                             "impact</th></tr>\n");
         }
         if (rows++ < ROWS_SHOWN) {
             write_row(query, &part, out);

@@ -357,9 +357,7 @@ void report_script(const struct report *r, struct buf *out)
     chart_init(f, r);
     /* The legend is written first, because its lines change the height of the figure. */
     write_legend(f, &legend);
-    buf_printf(out,
-               "# The figure of one run. Draw it again, here: gnuplot -d %s.gp\n"
-               "file = '%s'\n",
+    buf_printf(out, "# The chart of one run. Plot it again, here: gnuplot -d %s.gp\nfile = '%s'\n",
                r->name, r->name);
     write_settings(f, badge_width, out);
     write_title(f, badge_width, out);

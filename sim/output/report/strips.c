@@ -188,7 +188,7 @@ void report_strips(const char *title, const struct strip_panel *panels, size_t c
         d.y += next != NULL && *next != '\0' ? 20 : 30;
         rest = next;
     }
-    buf_printf(out, "# Draw it again, here: gnuplot -d %s.gp\nfile = '%s'\n", name, name);
+    buf_printf(out, "# Plot it again, here: gnuplot -d %s.gp\nfile = '%s'\n", name, name);
     buf_printf(out, "width = %d\nheight = %lld\n", WIDTH, (long long)d.y - 10);
     write_block(out, "title", &head);
     write_block(out, "legend", &legend);

@@ -123,7 +123,7 @@ static bool has_right_checksum(struct source *file)
 static const char *read_source(struct database *db, struct source *file)
 {
     if (!bolt_is_database(read_part(file, 0, BOLT_MAGIC_BYTES))) {
-        return "it is no database of etcd; give the unpacked file of `etcdctl snapshot save`";
+        return "it is not an etcd database; pass the unpacked file of `etcdctl snapshot save`";
     }
     db->sampled = file->bytes > DATABASE_BYTES_MAX;
     db->has_checksum = file->bytes % SECTOR_BYTES == SHA256_DIGEST_SIZE;
@@ -153,7 +153,7 @@ static const char *read_source(struct database *db, struct source *file)
     }
     db->bytes = bolt_bytes(reader);
     keep_newest(db);
-    return has_keys ? NULL : "it is a database of another program than etcd";
+    return has_keys ? NULL : "it is a database, but not one of etcd";
 }
 
 int database_read(struct database *db, const char *path, struct buf *why)
@@ -164,7 +164,7 @@ int database_read(struct database *db, const char *path, struct buf *why)
     if (fd < 0 || fstat(fd, &status) != 0) {
         mistake = strerror(errno);
     } else if (!S_ISREG(status.st_mode) || status.st_size < SECTOR_BYTES) {
-        mistake = "it is no file of `etcdctl snapshot save`";
+        mistake = "it is not a file from `etcdctl snapshot save`";
     } else if ((uint64_t)status.st_size > DATABASE_BYTES_MAX && !db->only_metadata) {
         mistake =
             "the backup is larger than 256MiB, and a run keeps all disks in memory; use generated "

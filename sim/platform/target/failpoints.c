@@ -11,8 +11,10 @@ static bool program_has(const char *path, const char *title, const struct action
     const struct go_code *code = go_code_of(path);
     const struct go_function *f = go_code_find(code, at->function);
     if (code->count == 0) {
-        buf_printf(why, "`in`: %s is no program of Go 1.18 or later; `op` names a call on a file",
-                   title);
+        buf_printf(
+            why,
+            "`in`: %s is not a binary built with Go 1.18 or later; `op` names a call on a file",
+            title);
     } else if (f == NULL) {
         buf_printf(why, "%s has no function \"%s\", or it is inlined\n  the nearest names:", title,
                    at->function);
@@ -62,8 +64,9 @@ bool target_lacks_failpoint(const char *const *paths, size_t count, const struct
         most = rank > most ? rank : most;
     }
     if (meant == NULL) {
-        buf_add_str(why,
-                    "`in`: no program of Go 1.18 or later has run; `op` names a call on a file");
+        buf_add_str(
+            why,
+            "`in`: no binary built with Go 1.18 or later has run; `op` names a call on a file");
         return true;
     }
     const char *name = strrchr(meant, '/');
@@ -79,8 +82,8 @@ bool failpoint_prefix_accepted(const struct target *target, const char *prefix, 
             return true;
         }
     }
-    buf_printf(why, "`in`: no function of %s that can be drawn begins with \"%s\"", target->version,
-               prefix);
+    buf_printf(why, "`in`: no function of %s that can have a random failpoint begins with \"%s\"",
+               target->version, prefix);
     go_code_nearest(code, prefix, why);
     return false;
 }

@@ -79,7 +79,7 @@ static int read_version(struct target *target, const char *kind, struct buf *why
         return ERR_NOT_FOUND;
     }
     if (code != 0 || number == NULL) {
-        buf_printf(why, "%s is not %s: --version ends with code %d and prints \"%.*s\"",
+        buf_printf(why, "%s is not %s: --version exits with code %d and prints \"%.*s\"",
                    target->path, kind, code, (int)strcspn(text, "\n"), text);
         buf_add_str(why, code != 0
                              ? "\nif it is, a limit of this machine may stop it: see `ulimit -a`"
@@ -127,8 +127,8 @@ int target_find(const char *name, target_ask_fn *ask_simulated, struct target *t
     buf_init(target->tried, why->mem);
     if (!target->etcd && strcmp(kind, "quorated") != 0) {
         buf_printf(why,
-                   "\"%s\" is no platform; use sim, sim:etcd, sim:quorated, etcd or quorated\n"
-                   "all but sim can name the program, as in sim:etcd=PATH\n"
+                   "\"%s\" is not a platform; use sim, sim:etcd, sim:quorated, etcd or quorated\n"
+                   "all but sim can name the binary, as in sim:etcd=PATH\n"
                    "sim:store=DRIVER runs another Raft store",
                    name);
         return ERR_NOT_FOUND;

@@ -83,7 +83,7 @@ static void check_programs(struct checking *c)
             }
         } else if (strcmp(a->program, missing) != 0) {
             missing = a->program;
-            refuse(c, a->at, "the program `%s` was not given: %s--program %s=PATH", missing,
+            refuse(c, a->at, "the binary `%s` was not given: %s--program %s=PATH", missing,
                    c->target == NULL ? "--on sim:etcd " : "", missing);
         }
     }
@@ -163,7 +163,7 @@ static void check_disk(struct checking *c, const struct disk_action *disk)
             refuse(c, spec->at, "a power failure of a real process drops all unsynced writes");
         } else if ((BIT(kind) & DISK_KINDS) == 0 ||
                    (kind == DISK_FAULT_FAIL && spec->fault.op != DISK_SYNC)) {
-            refuse(c, spec->at, "`%s`: real disks have only slow, stalled and failed syncs",
+            refuse(c, spec->at, "`%s`: real disks have only slow, stalled and failed fsyncs",
                    disk_fault_name(kind));
         } else {
             need_seccomp(c, spec->at);
@@ -560,7 +560,7 @@ static const struct {
     {CAN_FAULT_DISKS, NEMESIS_DISK, DISK_KINDS, "damaged data"},
     /* etcd lets old members follow a forced cluster, and random faults start them again. */
     {SEES_TWO_CLUSTERS, NEMESIS_RECOVERY, ~BIT(DRAW_FORCE), "forced clusters"},
-    {CAN_CRASH_AT_PROBES, NEMESIS_CRASH, ~BIT(CRASH_PROBE), "crashes at probes"},
+    {CAN_CRASH_AT_PROBES, NEMESIS_CRASH, ~BIT(CRASH_PROBE), "crashes at instrumented branches"},
     {HAS_ETCD_API, NEMESIS_COMMANDS, 0, "commands"},
     {HAS_ETCD_API, NEMESIS_MEMBERSHIP,
      ADDS | REMOVALS | OF_LEARNERS | BIT(DRAW_TRANSFER) | BIT(DRAW_EMPTY_START),
@@ -601,7 +601,7 @@ static void limit_to_abilities(const struct target *target, struct scenario *s, 
         }
     }
     if (!target_can(target, CAN_FAULT_PACKETS) && target_fault_needs_packets(worst)) {
-        add_name(removed, "faults of packets (network namespaces are refused)");
+        add_name(removed, "packet-level faults (network namespaces are refused)");
         remove_packet_faults(&n[NEMESIS_LINK]);
     }
     if (worst->messages != 0 && !target_can(target, SEES_ELECTIONS)) {

@@ -67,9 +67,10 @@ static void tell_change(struct cluster *cluster, size_t before)
                            : journal_text(journal, "the cluster of %s is now the current one",
                                           journal->members[member].spec->name);
     journal_add_row(journal, ROW_PLAIN, "cluster", text)->detail =
-        is_alive(cluster, before)
-            ? "The columns and `leader` follow it. The other cluster still has a quorum."
-            : "The columns and `leader` follow it. The other cluster has no working quorum.";
+        is_alive(cluster, before) ? "The timeline's columns and `leader` now refer to it. The "
+                                    "other cluster still has a quorum."
+                                  : "The timeline's columns and `leader` now refer to it. The "
+                                    "other cluster has no working quorum.";
 }
 
 /* Of the epochs that are alive, the newest forced or restored one is current, because an operator

@@ -22,7 +22,7 @@ static bool others_are_undamaged(const struct cluster *cluster, size_t member, s
     }
     size_t quorum = oracle_quorum(newest->voter_count);
     if (who != NULL) {
-        buf_printf(who, "%zu of the voters beside %s %s; quorum is %zu", good,
+        buf_printf(who, "%zu of the voters other than %s %s; quorum is %zu", good,
                    cluster->members[member].spec->name,
                    good == 1 ? "has an undamaged disk" : "have undamaged disks", quorum);
     }

@@ -62,7 +62,7 @@ void restore_check_id(const struct member *m, member_id_t id)
         return;
     }
     evaluate(m, id == founder_id(restore->peer_urls, restore->token),
-             "has another ID than its peer URL and --initial-cluster-token give");
+             "has a different ID than its peer URL and --initial-cluster-token imply");
 }
 
 void restore_check_bump(const struct member *m, const struct obs_event *e)

@@ -284,12 +284,15 @@ void consensus_describe(const struct nemesis *nemesis, struct buf *out)
     if (s->has_drills) {
         buf_add_str(out, " in drills");
     } else {
-        buf_printf(out, " in %zu round%s", count, count == 1 ? "" : "s");
+        buf_printf(out, " in %zu fault cycle%s", count, count == 1 ? "" : "s");
     }
     buf_add_str(out, nemesis->rounds.load == LOAD_FILLS_WAL ? ", with a WAL rollover" : "");
     buf_add_str(out, nemesis->rounds.load == LOAD_FLOOD ? ", with a flood of writes" : "");
-    buf_add_str(out, nemesis->age.restart_ns != 0 ? ", aged and restarted" : "");
-    buf_add_str(out, nemesis->age.passes_slow_timers ? ", with a jump past slow timers" : "");
+    buf_add_str(out, nemesis->age.restart_ns != 0
+                         ? ", then idle until files are purged, and restarted"
+                         : "");
+    buf_add_str(out, nemesis->age.passes_slow_timers ? ", with a clock jump that fires slow timers"
+                                                     : "");
     buf_add_str(out, s->walk.present ? ", with a quorum walk" : "");
     buf_add_str(out, s->failpoints.chance_ppm != 0 ? ", with failpoints" : "");
 }

@@ -153,7 +153,7 @@ static void begin(struct nemesis *nemesis)
             journal_not_done(nemesis->journal, NOT_DONE_LIMITED, 0,
                              drills->done == 0
                                  ? "no drill was carried out, because `until` is too short"
-                                 : "the run idled after its limit of 16 drills");
+                                 : "the run was idle after it had reached its limit of 16 drills");
         }
         return;
     }

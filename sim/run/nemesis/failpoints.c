@@ -226,8 +226,8 @@ static void on_round(struct engine_event *event)
         journal_not_done(t->journal,
                          t->s->failpoints.is_optional ? NOT_DONE_NOT_DRAWN : NOT_DONE_SKIPPED,
                          t->s->failpoints.at.line,
-                         "`failpoints` found no function: it needs a binary of Go 1.18 or later "
-                         "that matches `in`");
+                         "`failpoints` found no function: it needs a binary built with Go 1.18 or "
+                         "later, with a function that matches `in`");
     }
     engine_set(t->engine, event, r->began_ns + (left_ns < ROUND_NS ? left_ns : ROUND_NS));
 }

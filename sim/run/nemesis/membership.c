@@ -288,8 +288,9 @@ static size_t draw(struct nemesis *nemesis, enum nemesis_change change)
     case DRAW_OTHER_URL: {
         others = updatable & ~nemesis->move.members;
         if (!journal_can(nemesis->journal, HAS_EXTENSIONS)) {
-            journal_not_done(nemesis->journal, NOT_DONE_NOT_DRAWN, 0,
-                             "other-url: this platform lacks this random change");
+            journal_not_done(
+                nemesis->journal, NOT_DONE_NOT_DRAWN, 0,
+                "other-url: this platform does not support this random membership change");
             return SIZE_MAX;
         }
         if (others == 0 || !can_change_urls(nemesis)) {

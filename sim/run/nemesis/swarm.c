@@ -152,7 +152,7 @@ static void draw_swarm(struct nemesis *nemesis, struct rng *rng, struct scenario
     }
     buf_add_str(&text, s->tls != TLS_NOWHERE ? "; TLS between members" : "");
     describe_kinds(s, &text);
-    buf_printf(&text, "%s%s", traits.len > 0 ? "; traits " : "", buf_cstr(&traits));
+    buf_printf(&text, "%s%s", traits.len > 0 ? "; options " : "", buf_cstr(&traits));
     for (size_t i = given; i < s->flags.count; i++) {
         const struct flag *flag = &s->flags.items[i];
         const struct target *target = nemesis->journal->options.target;

@@ -122,7 +122,8 @@ void examination_report_reads(const struct phase_host *host, uint64_t serving)
     size_t leader = leader_at(journal, record->silent_until_ns);
     const struct breach breach = {
         .what = what,
-        .details = "its quorum had no fault, and no client wrote; it served again after a write",
+        .details =
+            "its quorum had no fault and no client wrote; only a later write made it serve again",
         .members = cured | (leader != SIZE_MAX ? bit(leader) : 0),
         .origin.from_ns = journal->end_ns};
     failure_backdate(journal, rule_broken(journal, RULE_EXAMINED_READ, breach),
@@ -228,9 +229,9 @@ static void require_since(struct examiner *e, enum final_kind kind, uint64_t via
     } else if (keeps_three_voters(e)) {
         e->is_over = false;
         rule_exempted(journal, RULE_STORE_RECOVERS, EXEMPTION_THREE_VOTERS);
-        journal_not_done(
-            journal, NOT_DONE_LIMITED, 0,
-            "the final membership change: the removal of one of three voters is refused");
+        journal_not_done(journal, NOT_DONE_LIMITED, 0,
+                         "the store refused the last part of the final check, the removal of one "
+                         "of its three voters");
     } else if (goes_on(e->timeline) && (journal->system->settles_with_all ||
                                         (e->quorum & ~had_to_serve(e->timeline)) == 0)) {
         fail(e);

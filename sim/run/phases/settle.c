@@ -57,7 +57,9 @@ void phase_settle(const struct phase_host *host)
     bool exempted = t->s->unbounded && t->beyond_budget;
     if (journal->settle.timed_out && !exempted) {
         const char *text =
-            journal_text(journal, "no progress within %llds after everything was healed\n%s",
+            journal_text(journal,
+                         "the cluster did not recover within %llds after all faults had ended\n"
+                         "%s",
                          (long long)(settle_limit_ns(t) / SEC_NS), settle_awaited(t));
         rule_broken(journal, RULE_SETTLE, (struct breach){.text = text});
     }

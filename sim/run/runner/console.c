@@ -12,7 +12,7 @@
 #define HELP                                                                                     \
     "Type steps of the scenario language, such as `crash leader`, `start n1`, `ctl put a 1`,\n"  \
     "`pause n2, for: 3s`, `partition {isolate: leader}` or `heal`. `sleep 2s` delays the next\n" \
-    "line, `save FILE` writes the run as a scenario, and `quit` ends and judges it.\n"
+    "line, `save FILE` writes the run as a scenario, and `quit` ends and checks it.\n"
 
 struct console {
     struct engine_event look;

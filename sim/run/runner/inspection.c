@@ -77,7 +77,7 @@ int run_exec(struct run *run, const char *command, void (*print)(struct slice li
     }
     if (task->state == TASK_RUNNING) {
         task_signal(task, SIGNAL_KILL);
-        buf_printf(why, "the command was killed after %ds of virtual time", EXEC_SECONDS);
+        buf_printf(why, "the command was killed after %ds of simulated time", EXEC_SECONDS);
         return ERR_TIMEOUT;
     }
     return task->exit_code >= 0 ? task->exit_code : SIGNALED - task->exit_code;

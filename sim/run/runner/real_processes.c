@@ -102,7 +102,7 @@ void real_check(struct run *run)
         format_time(run->journal, s->from_ns, &at);
         const char *text =
             journal_text(run->journal,
-                         "the machine was too busy: %s waited %lldms for a processor at %ss\n"
+                         "the machine was too busy: %s waited %lldms for a CPU at %ss\n"
                          "that may explain the following; use fewer --jobs or an idle machine",
                          s->who, (long long)(s->waited_ns / MS_NS), buf_cstr(&at));
         rule_broken_instead(run->journal, f, RULE_MACHINE_PROMPT, text);

@@ -335,11 +335,11 @@ void run_loop(struct run *run, int64_t until_ns)
         char reached[32];
         duration_format(reached, sizeof(reached),
                         journal_time(run->journal, journal_now(run->journal)) / SEC_NS * SEC_NS);
-        const char *text =
-            journal_text(run->journal,
-                         "the limit of %llu events was reached %s into the timeline\n"
-                         "--max-events N allows more, if no message is repeated without end",
-                         (unsigned long long)limit, reached);
+        const char *text = journal_text(
+            run->journal,
+            "the limit of %llu events was reached %s into the timeline\n"
+            "--max-events N allows more; first check that no message repeats endlessly",
+            (unsigned long long)limit, reached);
         rule_broken(run->journal, RULE_EVENT_LIMIT, (struct breach){.text = text});
     }
     run->journal->cut_short = run->journal->cut_short || (end == ENGINE_COUNTED && asked);

@@ -61,7 +61,8 @@ static void try_flags(struct run *run, const struct target *server, const struct
         } else if (is_ignored) {
             buf_printf(&text, "%s lacks the flag --%s", server->version, flag->name);
         } else if (strcmp(flag->name, "log-level") == 0 && strcmp(flag->value, "error") == 0) {
-            buf_add_str(&text, "--log-level=error is not passed on: the run reads the whole log");
+            buf_add_str(&text,
+                        "--log-level=error is not passed on, because Quorate needs the whole log");
         } else if (target_renames(server, flag, &text)) {
             kind = NOT_DONE_RENAMED;
         }
@@ -155,7 +156,7 @@ const struct scenario *unmodified_scenario(struct run *run, const struct scenari
     choose_tls(run, own);
     target_limit_nemesis(target, own, &removed);
     if (removed.len > 0) {
-        buf_add_str(&removed, ": this platform lacks these random faults");
+        buf_add_str(&removed, ": this platform does not support these random faults");
         journal_not_done(run->journal, NOT_DONE_NOT_DRAWN, 0, buf_cstr(&removed));
     }
     return own;

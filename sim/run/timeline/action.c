@@ -217,7 +217,7 @@ static void do_start(struct timeline *t, size_t index)
     record->victims = starters(t, &t->s->steps[index].action.who);
     note_victims(t, index, record->victims);
     if (record->victims == 0 || (record->victims & journal_running(t->journal)) != 0) {
-        record->got = "it runs already";
+        record->got = "it is already running";
         record->finished_ns = journal_now(t->journal);
         step_conclude(t, index);
         return;
@@ -286,7 +286,7 @@ void action_end_members(struct timeline *t, size_t index, uint64_t set)
     if (down != 0 && down != set && a->restart.kind == RESTART_NONE) {
         step_not_done(
             t, index, NOT_DONE_NO_MEMBER,
-            journal_text(t->journal, "missed %s, which did not run", members_named(t, down)));
+            journal_text(t->journal, "missed %s, which was not running", members_named(t, down)));
     }
     /* The loop counts its members from 1, so that the step cannot finish before the loop has ended.
      */

@@ -223,7 +223,7 @@ bool instance_check_end(struct instance *instance)
     if (!instance->doomed) {
         process->view->ended_ns = journal_now(journal);
         journal_add_row(journal, ROW_PLAIN, instance->spec->name,
-                        journal_text(journal, "ends by itself, %s", how));
+                        journal_text(journal, "exits by itself, %s", how));
     }
     if (is_expected(instance, code) || exit_steps_of(instance, code).compare) {
         rule_held(journal, RULE_INSTANCE_EXIT);
@@ -231,7 +231,7 @@ bool instance_check_end(struct instance *instance)
     }
     app_process_fail(
         process, RULE_INSTANCE_EXIT,
-        journal_text(journal, "%s ended %s, %s", instance->spec->name,
+        journal_text(journal, "%s exited %s, %s", instance->spec->name,
                      instance->doomed ? "after SIGTERM" : "by itself", how),
         is_crash(code)
             ? ""

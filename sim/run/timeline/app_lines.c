@@ -190,7 +190,7 @@ static void note_forbidden(struct instance *instance, const char *pattern, const
     checks->forbidden.due = (struct engine_event){.run = on_sequel_over, .kind = ENGINE_STEP};
     engine_set(t->engine, &checks->forbidden.due, journal_now(t->journal) + SEQUEL_NS);
     journal_add_row(t->journal, ROW_PLAIN, instance->spec->name,
-                    journal_text(t->journal, "breaks `never`: %s", checks->forbidden.line));
+                    journal_text(t->journal, "matches `never`: %s", checks->forbidden.line));
 }
 
 void app_checks_read(struct instance *instance, const char *line)
@@ -220,7 +220,7 @@ void app_checks_read(struct instance *instance, const char *line)
             rule_held(t->journal, RULE_APPLICATION_FINALLY);
             journal_add_row(
                 t->journal, ROW_PLAIN, instance->spec->name,
-                journal_text(t->journal, "meets `finally`: %s", app_shown(t, slice_str(line))));
+                journal_text(t->journal, "matches `finally`: %s", app_shown(t, slice_str(line))));
             instances_look(t);
         }
     }

@@ -257,7 +257,7 @@ static void read_line(struct app_process *process, struct open_line *open)
         if (is_object(line)) {
             (is_call ? read_call : read_assertion)(process, line);
         } else {
-            give_up(process, open->kind, "a line that is no JSON object", line);
+            give_up(process, open->kind, "a line that is not a JSON object", line);
         }
     }
     buf_clear(&open->text);

@@ -97,8 +97,8 @@ static void give_up_finally(struct timeline *t)
 {
     app_checks_give_up(t, "finally",
                        t->s->settle
-                           ? "`finally` cannot be judged, because the cluster cannot settle"
-                           : "`finally` cannot be judged with `settle: none`");
+                           ? "`finally` cannot be checked, because the cluster cannot recover"
+                           : "`finally` cannot be checked with `settle: none`");
 }
 
 bool cluster_may_serve_instances(const struct timeline *t)
@@ -139,9 +139,9 @@ static void report_missing_line(struct timeline *t, struct instance *late, const
     duration_format(waited, sizeof(waited), t->s->settle_ns);
     const char *text = journal_text(
         journal,
-        "%s did not print \"%s\" of `finally` after all had settled\n%s; `settle` is %s, and "
-        "earlier lines do not count%s",
-        late->spec->name, pattern, instance_runs(late) ? "it still runs" : "it has ended", waited,
+        "%s did not print \"%s\" of `finally` after the cluster had recovered\n"
+        "%s; `settle` is %s, and earlier lines do not count%s",
+        late->spec->name, pattern, instance_runs(late) ? "it still runs" : "it has exited", waited,
         *tail != '\0' ? "" : "\nit has printed nothing");
     rule_broken(
         journal, RULE_APPLICATION_FINALLY,

@@ -140,7 +140,7 @@ void takeovers_check(struct timeline *t)
             leader != NULL
                 ? journal_text(journal,
                                "only %s ever led, and no other instance took over within %llds "
-                               "after the run had ended it",
+                               "after the run had stopped it",
                                leader->spec->name, waited_s)
                 : journal_text(journal,
                                "no instance of %s led at the end of the timeline, or within %llds "
@@ -150,7 +150,7 @@ void takeovers_check(struct timeline *t)
                     (struct breach){.at = app->at,
                                     .text = text,
                                     .place = app->name,
-                                    .why = "without elections there are never two leaders; if a "
-                                           "takeover takes longer, raise `settle`"});
+                                    .why = "without a takeover, the check for two leaders proves "
+                                           "nothing; if a takeover takes longer, raise `settle`"});
     }
 }

@@ -102,7 +102,7 @@ static bool charge(struct timeline *t, size_t index, struct member *m)
     t->steps[index].beyond_budget = true;
     t->beyond_budget = true;
     journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
-                    journal_text(t->journal, "beyond the budget: %s", buf_cstr(&who)));
+                    journal_text(t->journal, "beyond the disk budget: %s", buf_cstr(&who)));
     return true;
 }
 
@@ -136,7 +136,7 @@ void disk_power_fails(struct timeline *t, struct member *m)
     }
     machine_disk_spare(disk);
     journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
-                    journal_text(t->journal, "skipped: its disk keeps the data of false syncs: %s",
+                    journal_text(t->journal, "data loss skipped to stay within the disk budget: %s",
                                  buf_cstr(&who)));
     for (size_t i = 0; i < t->s->step_count; i++) {
         if (falsifies_syncs(&t->steps[i], m)) {
@@ -173,9 +173,10 @@ void disk_starts(struct timeline *t, struct member *m)
         }
     }
     if (spared) {
-        journal_add_row(
-            t->journal, ROW_PLAIN, m->spec->name,
-            journal_text(t->journal, "skipped: the faults of its disk end: %s", buf_cstr(&who)));
+        journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
+                        journal_text(t->journal,
+                                     "disk faults ended early to stay within the disk budget: %s",
+                                     buf_cstr(&who)));
     }
 }
 
@@ -253,7 +254,8 @@ void disk_list_idle(struct timeline *t, size_t index)
         const struct member *m = &t->members[mark->member];
         if (machine_disk_fault_is_idle(m->host, mark->number)) {
             step_not_done(t, index, NOT_DONE_NO_EFFECT,
-                          journal_text(t->journal, "had no effect: no request of %s met `%s`",
+                          journal_text(t->journal,
+                                       "had no effect: no disk operation of %s matched `%s`",
                                        m->spec->name, disk_fault_name(mark->kind)));
         }
     }

@@ -98,9 +98,7 @@ static void on_reached(struct failpoint_trap *reached)
     reaches_note_step(t, trap->step);
     keep_only(&t->steps[trap->step], trap);
     note_fault(trap, a);
-    tell(trap, a->kind == ACTION_HOLD ? "a thread is held"
-               : crashes              ? "crashes"
-                                      : "loses its power");
+    tell(trap, a->kind == ACTION_HOLD ? "a thread is paused" : crashes ? "crashes" : "loses power");
     if (a->has_random_outcome) {
         machine_disk_randomize(trap->member != NULL ? trap->member->host : trap->instance->machine);
     }
@@ -155,7 +153,7 @@ static void give_up(struct timeline *t, size_t index)
     const struct action *a = &t->s->steps[index].action;
     struct buf why = {.mem = t->mem};
     if (a->failpoint.within_ns != 0 && had_traps && !lacks_function(t, a, &why)) {
-        buf_printf(&text, "no fault: the failpoint was passed only %llu times",
+        buf_printf(&text, "no fault: the failpoint was reached only %llu times",
                    (unsigned long long)st->record->passes);
         journal_add_row(t->journal, ROW_STORY, "step", buf_cstr(&text))->event = ROW_SAYS_HARMLESS;
         step_not_done(t, index, NOT_DONE_NO_EFFECT, FAILPOINT_NOT_REACHED);
@@ -164,14 +162,16 @@ static void give_up(struct timeline *t, size_t index)
     buf_clear(&why);
     buf_add_str(&text, "never happened: ");
     if (st->record->passes > 0) {
-        buf_printf(&text, "the last pass was number %llu", (unsigned long long)st->record->passes);
+        buf_printf(&text, "the failpoint was reached only %llu times",
+                   (unsigned long long)st->record->passes);
     } else if (had_traps && lacks_function(t, a, &why)) {
         const char *reason = buf_cstr(&why);
         buf_add(&text, reason, strcspn(reason, "\n"));
         t->journal->platform.scenario_error = journal_text(
             t->journal, "%s:%d:%d: %s", t->s->path, a->at.line, a->at.column, buf_cstr(&why));
     } else {
-        buf_add_str(&text, had_traps ? "no thread got there" : "nobody had this role");
+        buf_add_str(&text,
+                    had_traps ? "no thread reached the failpoint" : "no member had this role");
     }
     step_not_done(t, index, NOT_DONE_SKIPPED, buf_cstr(&text));
 }
@@ -252,7 +252,7 @@ void failpoint_step_end(struct timeline *t, size_t index)
         give_up(t, index);
         step_pass_over(t, index);
     } else if (st->traps != NULL && st->traps->holds) {
-        tell(st->traps, "the thread goes on");
+        tell(st->traps, "the thread continues");
     }
     keep_only(st, NULL);
 }

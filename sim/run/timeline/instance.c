@@ -144,7 +144,7 @@ static void on_stop_overdue(struct engine_event *event)
     struct journal *journal = timeline_of(instance)->journal;
     if (journal->phase != RUN_OVER) {
         journal_add_row(journal, ROW_PLAIN, instance->spec->name,
-                        "is killed, because it has not ended after SIGTERM");
+                        "is killed, because it has not exited after SIGTERM");
     }
     app_process_stop(&instance->process, SIGNAL_KILL);
 }

@@ -82,7 +82,8 @@ void instance_disks_list_idle(const struct step_state *st)
         const struct machine *machine = t->instances[mark->member].machine;
         if (machine_disk_fault_is_idle(machine, mark->number)) {
             step_not_done(t, st->index, NOT_DONE_NO_EFFECT,
-                          journal_text(t->journal, "had no effect: no request of %s met `%s`",
+                          journal_text(t->journal,
+                                       "had no effect: no disk operation of %s matched `%s`",
                                        machine->name, disk_fault_name(mark->kind)));
         }
     }
@@ -165,7 +166,7 @@ void instances_survey(struct timeline *t)
                         : task->state == TASK_RUNNING ? "running"
                         : task->state == TASK_KILLED
                             ? "killed"
-                            : journal_text(t->journal, "ended %s", app_process_end_words(process));
+                            : journal_text(t->journal, "exited %s", app_process_end_words(process));
         view->disk = machine_disk_is(task->machine, DISK_IS_WELL) ? "works" : "has a fault";
         view->links = links_of(t, task->machine);
         view->tail = app_process_tail(process);

@@ -286,7 +286,8 @@ static void start(struct step_state *st, uint64_t set)
 {
     struct timeline *t = st->timeline;
     if (set == 0 && st->instances.alone) {
-        st->record->got = "it runs already; `running: 0` of an application leaves starts to steps";
+        st->record->got =
+            "it is already running; give the application `running: 0` if steps should start it";
         st->record->finished_ns = journal_now(t->journal);
         step_conclude(t, st->index);
         return;

@@ -195,7 +195,7 @@ static void on_ended(struct cluster *cluster, struct member *m)
             true; /* the event loop (run.c) reports why the process was aborted */
     } else if (!m->view->stopping && m->node->state == TASK_KILLED) {
         journal_add_member_row(t->journal, ROW_PLAIN, ROW_SAYS_CRASH, m->index,
-                               "crashes at the place that a step has named");
+                               "crashes at the point that a step asked for");
         steps_note_trapped(t, m);
     } else if (!m->view->stopping) {
         exited(t, m);

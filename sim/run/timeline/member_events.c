@@ -22,7 +22,7 @@ static void tell_role(struct timeline *t, struct member *m, enum obs_role before
         /* Polling does not show a new term before one of its entries is applied. */
         if (m->view->term == term_before && m->view->leader == 0 &&
             config_votes(&m->view->config, m->view->id) && journal_can(t->journal, SEES_EVENTS)) {
-            buf_add_str(&text, " (no majority heard for an election timeout)");
+            buf_add_str(&text, " (heard from no quorum for an election timeout)");
         }
     } else if (m->view->leader != 0 &&
                (m->view->leader != leader_before || m->view->term != term_before)) {
@@ -120,9 +120,9 @@ void epoch_tell(struct timeline *t, const struct member *m, size_t index)
     const struct epoch *epoch = &t->journal->epochs.items[index];
     struct buf text = {.mem = t->mem};
     if (epoch->origin == EPOCH_FOUNDED) {
-        buf_add_str(&text, "founds another cluster");
+        buf_add_str(&text, "bootstraps another cluster");
     } else if (epoch->origin == EPOCH_REWOUND) {
-        buf_add_str(&text, "begins a new cluster epoch: a quorum has emptied disks or old copies");
+        buf_add_str(&text, "begins a new cluster epoch: a quorum has wiped disks or old copies");
     } else if (epoch->polled) {
         buf_add_str(&text, "begins a new cluster epoch");
     } else {

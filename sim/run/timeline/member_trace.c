@@ -119,7 +119,7 @@ void trace_observed(struct timeline *t, const struct member *m, const struct obs
         buf_printf(&out, "%llx after %llx: kept through %llu, decreed through %llu",
                    U(e->epoch.epoch), U(e->epoch.parent), U(e->epoch.kept), U(e->epoch.last));
         break;
-    case OBS_TRANSFER: buf_add_str(&out, "begins to hand over"); break;
+    case OBS_TRANSFER: buf_add_str(&out, "begins a leadership transfer"); break;
     case OBS_PUBLISHED: buf_add_str(&out, "serves clients"); break;
     default: trace_log(e, &out); break;
     }

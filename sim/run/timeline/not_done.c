@@ -84,7 +84,7 @@ void steps_list_not_done(struct timeline *t)
         if (whole && t->s->steps[i].action.kind == ACTION_TRAP && spared != 0 &&
             st->record->misses < st->record->firings) {
             step_not_done(t, i, NOT_DONE_NO_EFFECT,
-                          journal_text(t->journal, "had no effect: %s did not reach that place",
+                          journal_text(t->journal, "had no effect: %s did not reach that point",
                                        members_named(t, spared)));
         }
         const struct action *a = &t->s->steps[i].action;

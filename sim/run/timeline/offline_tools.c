@@ -60,7 +60,7 @@ const char *tool_obstacle(struct timeline *t, size_t index, enum tool_command to
         }
     }
     bool is_missing = !is_built_in(t, index, tool) && path_of(t, index, tool) == NULL;
-    return is_missing ? "the server's tool is not beside it" : NULL;
+    return is_missing ? "etcdutl or etcdctl is not in the server's directory" : NULL;
 }
 
 static bool has_flag(const struct task_start *start, const char *flag)

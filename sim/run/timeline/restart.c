@@ -79,9 +79,10 @@ static void bring_up(struct engine_event *event)
                    (a->flags.count > 0 || a->program != NULL)) {
             step_not_done(
                 t, st->index, NOT_DONE_SKIPPED,
-                journal_text(t->journal,
-                             "could not give %s its flags or program: another step had started it",
-                             m->spec->name));
+                journal_text(
+                    t->journal,
+                    "could not give %s its flags or binary, because another step had started it",
+                    m->spec->name));
         }
     }
     if (restart_of(st)->kind != RESTART_ROLLING || st->restart.away == 0) {

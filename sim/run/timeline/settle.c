@@ -17,8 +17,8 @@ static bool has_succeeded(struct timeline *t, const char *command, struct task *
         node->exit_code == 0
             ? NULL
             : journal_text(t->journal,
-                           "the last command of the settle phase, %s, has ended with: %.*s",
-                           command, (int)error.len, (const char *)error.ptr);
+                           "the last command of the recovery phase, %s, failed with: %.*s", command,
+                           (int)error.len, (const char *)error.ptr);
     return node->exit_code == 0;
 }
 
@@ -27,8 +27,8 @@ const char *settle_awaited(const struct timeline *t)
     enum settle_stage stage = t->settle.stage;
     return t->settle_error != NULL ? t->settle_error
            : stage == SETTLE_AGREE || stage == SETTLE_FOLLOW
-               ? "the settle phase waits for the members to serve clients and have the same state"
-               : "the settle phase waits for the answer to its command";
+               ? "the recovery phase waits for the members to serve clients and have the same state"
+               : "the recovery phase waits for the response to its command";
 }
 
 static void on_read(struct task *node, void *data)

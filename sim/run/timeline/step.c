@@ -72,7 +72,8 @@ static void on_trigger(struct engine_event *event)
     if (!under_way) {
         step_fire(t, st->index);
     } else {
-        step_not_done(t, st->index, NOT_DONE_LIMITED, "was due while its last firing still lasted");
+        step_not_done(t, st->index, NOT_DONE_LIMITED,
+                      "was skipped once, because its previous firing was still in progress");
         printed_reset(t, trigger->when);
         /* `each`: the event is used up, or its condition would stay true for good. */
         st->watched_ns = journal_now(t->journal);
@@ -218,7 +219,7 @@ static void on_late(struct engine_event *event)
     } else if (st->record->phase == STEP_WATCHED) {
         st->record->phase = STEP_FINISHED;
         t->watched--;
-        st->record->got = "it never came";
+        st->record->got = "the condition never became true";
     } else {
         st->record->got = "the process still runs";
     }
@@ -450,7 +451,8 @@ void step_skip(struct timeline *t, size_t index)
         t->journal, ROW_STORY, "step",
         journal_text(t->journal, "skipped: %s", scenario_step_title(t->s, index, &title)))
         ->event = ROW_SAYS_HARMLESS;
-    step_not_done(t, index, NOT_DONE_SKIPPED, "was skipped: it makes no sense in this run");
+    step_not_done(t, index, NOT_DONE_SKIPPED,
+                  "was skipped, because it cannot be carried out in this run");
     st->record->phase = STEP_FINISHED;
     st->record->fired_ns = NEVER_NS;
     step_pass_over(t, index);

@@ -64,7 +64,7 @@ bool results_fill(struct timeline *t, size_t index, const char **texts, size_t c
             bool ended = t->journal->steps[use->step].phase == STEP_FINISHED;
             t->journal->steps[index].got =
                 journal_text(t->journal, "%s is not known: that step %s", use->text,
-                             ended ? "has returned none" : "has not finished");
+                             ended ? "returned no such value" : "has not finished");
             return false;
         }
         for (size_t k = 0; k < count; k++) {

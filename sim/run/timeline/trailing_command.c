@@ -71,11 +71,11 @@ static void on_ended(struct app_process *process)
     app_process_note(process, NULL);
     struct row *row = journal_add_row(
         t->journal, ROW_PLAIN, process->view->name,
-        journal_text(t->journal, "ends %s%s", how, early ? ", before the last step" : ""));
+        journal_text(t->journal, "exits %s%s", how, early ? ", before the last step" : ""));
     if (process->task->exit_code != 0) {
         publish_output(process);
         app_process_fail(process, RULE_APPLICATION_EXIT,
-                         journal_text(t->journal, "the application ended %s", how), "");
+                         journal_text(t->journal, "the application exited %s", how), "");
     } else {
         rule_held(t->journal, RULE_APPLICATION_EXIT);
         show_output(process, row);

@@ -71,7 +71,7 @@ static void not_formed(struct timeline *t, const char *why)
         t->journal, "the cluster had not formed when the timeline was to begin: %s%s", why,
         oracle_elections_are_sure(&t->journal->oracle.timeouts)
             ? ""
-            : "\nthe election timeout is short for the round trip between the sites");
+            : "\nthe election timeout is short for the RTT between the sites");
     rule_broken(t->journal, RULE_FORMED, (struct breach){.text = text});
 }
 
@@ -84,7 +84,7 @@ void boot_end(struct timeline *t)
         return;
     }
     if (t->s->leader_given && journal_leader(t->journal) != t->s->leader) {
-        not_formed(t, "leadership could not be handed to the member that was to have it");
+        not_formed(t, "leadership could not be transferred to the scenario's `leader`");
         return;
     }
     if (!t->s->cold) {

@@ -63,10 +63,11 @@ static void each_note(const struct campaign *c, note_fn *take, void *ctx)
         }
     }
     if (probes_fail(c)) {
-        buf_add_str(&text, "no run reached these probes, and this list does not name them:");
+        buf_add_str(
+            &text, "no run reached these instrumented branches, and this list does not name them:");
         probes_add_missing(c, &text);
         take(ctx, &(struct note){c->options.unreached_path, 1, 0, VERDICT_UNMET, "error", "probes",
-                                 "probes that no run reached", buf_cstr(&text)});
+                                 "instrumented branches that no run reached", buf_cstr(&text)});
     }
     ARRAY_EACH (entry, c->not_run) {
         buf_clear(&text);

@@ -439,7 +439,7 @@ static int run_all(struct campaign *c, struct buf *why)
 int campaign_go(struct campaign *c, struct buf *why)
 {
     if (c->parts.count == 0) {
-        buf_add_str(why, "no scenario can run on this platform with these programs");
+        buf_add_str(why, "no scenario can run on this platform with these binaries");
         campaign_tell_not_run(c, why);
         return ERR_INVALID;
     }

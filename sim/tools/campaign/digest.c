@@ -70,7 +70,7 @@ static void tell_outcomes(const struct campaign *c, struct buf *out)
         return;
     }
     buf_add_str(out, "\nThe faults had these effects on clients. None of them is a failure: no "
-                     "guarantee was broken.\n");
+                     "rule was violated.\n");
     outcome_sums_write_harms(&c->outcomes, 2, out);
     while (worst->runs == 0) {
         worst++;
@@ -214,9 +214,9 @@ static void tell_failures(const struct campaign *c, struct buf *out)
     tell_names(c, STANDING_ACCEPTED, ONLY_BUGS, 0, "known bugs of etcd, accepted:", out);
     tell_names(c, STANDING_ACCEPTED, NO_BUGS, 0, "accepted by --known:", out);
     tell_names(c, STANDING_INHERITED, ALL, 0,
-               "inherited, because the baseline fails in the same way:", out);
+               "inherited (pre-existing), because the baseline fails in the same way:", out);
     tell_names(c, STANDING_UNDECIDED, ALL, UNDECIDED_MAX,
-               "new or inherited, like those below:", out);
+               "new or pre-existing, like those below:", out);
     for (size_t i = c->result.findings.count; i-- > 0;) {
         const struct finding *f = &c->result.findings.items[i];
         if (f->kind->standing == STANDING_UNDECIDED ? undecided-- <= UNDECIDED_MAX

@@ -97,7 +97,7 @@ void tell_flags(const struct failed_run *run, size_t indent, struct buf *out)
 {
     if (run->flags != NULL) {
         struct buf text = {.mem = out->mem};
-        buf_printf(&text, "seed %llu drew %s", (unsigned long long)run->seed, run->flags);
+        buf_printf(&text, "seed %llu picked %s", (unsigned long long)run->seed, run->flags);
         buf_printf(out, "%*s", (int)indent, "");
         text_wrap(out, buf_cstr(&text), indent + 2, 98 - indent);
         buf_fini(&text);
@@ -115,7 +115,7 @@ void tell_origin(const struct failed_run *run, size_t indent, struct buf *out)
     }
     if (run->retest_of != NULL) {
         struct buf text = {.mem = out->mem};
-        buf_printf(&text, "this run has tested the open failure %s again%s",
+        buf_printf(&text, "this run was a rerun of the open failure %s%s",
                    run->retest_of->identifier,
                    run->recording != NULL ? ", with its recording" : "");
         tell_labelled(indent, "retest:  ", buf_cstr(&text), out);
@@ -153,7 +153,7 @@ void tell_retest(const struct campaign *c, const struct trial *trial, size_t ind
                    (unsigned long long)sum->since.failed, (unsigned long long)sum->since.seeds);
     }
     if (trial->closed_as == NULL && has_failed_retest(c, trial)) {
-        buf_add_str(&text, "; retests with another failure do not count until that is fixed, or "
+        buf_add_str(&text, "; reruns with another failure do not count until that one is fixed, or "
                            "accepted with --known");
     }
     if (trial->closing == CLOSING_PENDING && trial->closed_as == NULL) {
@@ -166,7 +166,7 @@ void tell_retest(const struct campaign *c, const struct trial *trial, size_t ind
 static void tell_run_count(const struct finding *f, struct buf *out)
 {
     campaign_plural(f->runs.count, "run", out);
-    buf_add_str(out, f->kind->known ? ", known: ignored" : "");
+    buf_add_str(out, f->kind->known ? ", accepted by --known" : "");
 }
 
 static void tell_seeds(const struct campaign *c, const struct finding *f,
@@ -256,7 +256,7 @@ static void tell_details(const struct campaign *c, const struct finding *f, bool
     tell_origin(f->shortest, INDENT, out);
     tell_flags(f->shortest, INDENT, out);
     buf_add_str(out, "     ");
-    tell_command(c, f->shortest, k->verdict == VERDICT_NONDETERMINISTIC ? " --twice" : " --story",
+    tell_command(c, f->shortest, k->verdict == VERDICT_NONDETERMINISTIC ? " --twice" : " --verbose",
                  out);
     buf_add_str(out, "\n");
     tell_replay(c, f, out);

@@ -118,7 +118,7 @@ void goals_tell(const struct campaign *c, bool verbose, struct buf *out)
                        "allow less\n"
                      : "");
     } else if (c->options.shards > 1 && counts.sometimes + counts.missed_evidence > 0) {
-        buf_add_str(out, "  `quorate merge --verdict` judges these for all shards together\n");
+        buf_add_str(out, "  `quorate merge --verdict` checks these for all shards together\n");
     }
 }
 

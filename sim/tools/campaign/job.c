@@ -376,7 +376,7 @@ void job_crashed(struct mem *mem, const struct scenario *s, const struct pool_re
         buf_add_slice(&how, memory);
     } else if (WIFSIGNALED(status)) {
         buf_printf(&text, "signal-%d", WTERMSIG(status));
-        buf_printf(&how, "the process of the run was ended by signal %d (%s)%s", WTERMSIG(status),
+        buf_printf(&how, "the process of the run was killed by signal %d (%s)%s", WTERMSIG(status),
                    strsignal(WTERMSIG(status)),
                    WTERMSIG(status) == SIGKILL
                        ? "; Linux does this when memory runs out: fewer --jobs, smaller values, "
@@ -384,7 +384,7 @@ void job_crashed(struct mem *mem, const struct scenario *s, const struct pool_re
                        : "");
     } else {
         buf_printf(&text, "exit-%d", WEXITSTATUS(status));
-        buf_printf(&how, "the process of the run ended with exit %d", WEXITSTATUS(status));
+        buf_printf(&how, "the process of the run exited with code %d", WEXITSTATUS(status));
     }
     buf_printf(&text, "/%s", s->name);
     memset(out, 0, sizeof(*out));

@@ -109,8 +109,8 @@ int campaign_check_unreached(const struct campaign *c, struct buf *mistakes)
         if (!exists || reason.len == 0) {
             buf_printf(mistakes, "%s: \"%.*s\" %s\n", c->options.unreached_path, (int)name.len,
                        (const char *)name.ptr,
-                       !exists ? "is no probe of this program (--probes lists them)"
-                               : "needs a reason behind it");
+                       !exists ? "is not an instrumented branch of this build (--probes lists them)"
+                               : "needs a reason after it");
             err = ERR_INVALID;
         }
     }
@@ -203,7 +203,7 @@ void probes_tell(const struct campaign *c, struct buf *out)
         tell_each(c, &all, out);
     }
     if (probes_fail(c)) {
-        buf_add_str(out, "  FAIL       probes that had to be reached and were not:");
+        buf_add_str(out, "  FAIL       instrumented branches that had to be reached and were not:");
         for (size_t i = 0; i < all.count; i++) {
             if (is_missing(c, &all.items[i])) {
                 buf_add_str(out, "\n               ");

@@ -63,7 +63,7 @@ void reach_tell(const struct campaign *c, bool lists_all, struct buf *out)
     const struct reach_sums sums = sums_of(c);
     const uint64_t cases = checked(sums.cases);
     if (cases > 0) {
-        buf_printf(out, "\nreached their situation: %llu of ",
+        buf_printf(out, "\nreached their target situation: %llu of ",
                    (unsigned long long)sums.cases[REACH_SEEN]);
         campaign_plural(cases, "scripted case", out);
         buf_printf(out, " (%llu%%), in %llu of ",
@@ -75,7 +75,7 @@ void reach_tell(const struct campaign *c, bool lists_all, struct buf *out)
     }
     if (sums.cases[REACH_UNCHECKED] > 0) {
         buf_add_str(out, cases > 0 ? "  " : "\n");
-        buf_add_str(out, "this platform does not show the situation of ");
+        buf_add_str(out, "this platform does not show the target situation of ");
         campaign_plural(sums.cases[REACH_UNCHECKED], "scripted case", out);
         buf_add_str(out, "\n");
     }

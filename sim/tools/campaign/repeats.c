@@ -83,7 +83,7 @@ void repeats_tell(const struct campaign *c, struct buf *out)
         failed += has_failed(c, REPEAT_NUMBER + i);
     }
     if (c->open_failures > 0) {
-        buf_printf(out, "began with %zu run%s that had failed in %s: %zu failed again\n",
+        buf_printf(out, "first repeated %zu run%s that had failed in %s: %zu failed again\n",
                    c->open_failures, c->open_failures == 1 ? "" : "s", c->options.db, failed);
     }
     ARRAY_EACH (trial, c->trials) {

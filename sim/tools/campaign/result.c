@@ -120,13 +120,15 @@ static void conclude_comparison(const struct campaign *c, struct campaign_result
         r->comparison = "undecided whether a failure is more frequent than on the baseline";
     } else if (has_inherited && has_stopped_early) {
         r->comparison =
-            "an inherited failure has stopped the campaign; run it without --max-failures";
+            "a pre-existing failure has stopped the campaign; run it without --max-failures";
     } else if (r->has_tested_too_little) {
         r->comparison = "the runs have tested too little";
     } else {
         r->exit = BASELINE_NO_WORSE;
-        r->comparison = has_inherited ? "no regression; failures are inherited from the baseline"
-                                      : "no failure that the baseline lacks";
+        r->comparison =
+            has_inherited
+                ? "no regression; the failures are pre-existing, because the baseline has them too"
+                : "no failure that the baseline lacks";
     }
 }
 

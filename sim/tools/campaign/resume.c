@@ -177,7 +177,8 @@ void resume_tell(const struct campaign *c, struct buf *out)
                    c->resumed == 1 ? "" : "s", c->options.db);
     } else if (c->options.resumes) {
         buf_printf(out,
-                   "began anew: %s has no interrupted campaign with these binaries and options\n",
+                   "started from the beginning: %s has no interrupted campaign with these binaries "
+                   "and options\n",
                    c->options.db);
     }
 }

@@ -50,7 +50,7 @@ void situations_tell(const struct campaign *c, bool verbose, struct buf *out)
         visible += is_visible(c, i);
         reached += is_visible(c, i) && c->situations[i].runs > 0;
     }
-    buf_printf(out, "\nhard situations: %zu of %zu reached\n", reached, visible);
+    buf_printf(out, "\nrare Raft situations: %zu of %zu reached\n", reached, visible);
     for (size_t i = 0; i < SITUATIONS; i++) {
         uint64_t runs = c->situations[i].runs;
         if (runs > 0 && is_visible(c, i)) {

@@ -40,7 +40,7 @@ static void tell_expectations(const struct campaign *c, struct buf *out)
     for (enum expectations e = EXPECTATIONS_HELD; e < EXPECTATIONS_COUNT; e++) {
         if (c->beside_stalls[e] > 0) {
             buf_printf(&text, "%s %s in ",
-                       text.len > 0 ? "," : "beside a known stall of etcd, your expectations",
+                       text.len > 0 ? "," : "despite a known stall of etcd, your expectations",
                        words[e]);
             campaign_plural(c->beside_stalls[e], "run", &text);
         }
@@ -53,9 +53,9 @@ static void tell_expectations(const struct campaign *c, struct buf *out)
 
 void stalls_describe(const struct campaign *c, const struct stall_warning *warning, struct buf *out)
 {
-    buf_printf(out, "etcd stalled by its known bug %s in ", warning->bug->name);
+    buf_printf(out, "etcd stalled because of its known bug %s in ", warning->bug->name);
     campaign_plural(warning->runs, "run", out);
-    buf_printf(out, " of %s, which is no failure there: %s",
+    buf_printf(out, " of %s, which that scenario accepts: %s",
                c->parts.items[warning->first.part].s->name, warning->bug->what);
 }
 

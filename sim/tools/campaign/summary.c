@@ -202,9 +202,8 @@ static void tell_unchecked(const struct campaign *c, bool verbose, struct buf *o
 
 static void tell_settles(const struct campaign *c, struct buf *out)
 {
-    static const char *const words[] = {[RUN_SETTLE_PROGRESS] = "settled by progress",
-                                        [RUN_SETTLE_EXEMPTED] =
-                                            "excused (no quorum can be started)",
+    static const char *const words[] = {[RUN_SETTLE_PROGRESS] = "recovered",
+                                        [RUN_SETTLE_EXEMPTED] = "exempt (no quorum can be started)",
                                         [RUN_SETTLE_NONE] = "without"};
     static const int order[] = {RUN_SETTLE_PROGRESS, RUN_SETTLE_EXEMPTED, RUN_SETTLE_NONE};
     buf_add_str(out, "  settle     ");
@@ -335,9 +334,9 @@ static void tell_results(const struct campaign *c, struct buf *out)
     if (c->options.db != NULL && c->not_stored.len == 0) {
         buf_printf(out, "results: %s (", c->options.db);
         campaign_number(c->done - c->whole, out);
-        buf_printf(out, " summaries, %llu whole", (unsigned long long)c->whole);
+        buf_printf(out, " summaries, %llu in full", (unsigned long long)c->whole);
         if (c->options.target == NULL) {
-            buf_printf(out, "; at most %d whole per fingerprint", CAMPAIGN_WHOLE_MAX);
+            buf_printf(out, "; at most %d in full per fingerprint", CAMPAIGN_WHOLE_MAX);
         }
         buf_add_str(out, ")\n");
     }

@@ -125,11 +125,14 @@ void sweeps_warn(const struct campaign *c, struct buf *out)
 {
     ARRAY_EACH (count, c->sweeps) {
         if (count->points == 0) {
-            buf_printf(out, "warning: %s passed no point when they were counted; all cases run\n",
+            buf_printf(out,
+                       "warning: the sweep %s never reached its failpoint while its points were "
+                       "counted; all cases run\n",
                        count->name);
         } else if (count->points == count->listed) {
-            buf_printf(out, "warning: %s may have more than its %llu points; widen its range\n",
-                       count->name, (unsigned long long)count->listed);
+            buf_printf(
+                out, "warning: the sweep %s may have more than its %llu points; widen its range\n",
+                count->name, (unsigned long long)count->listed);
         }
     }
 }

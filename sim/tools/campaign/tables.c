@@ -61,7 +61,7 @@ static bool has_no_fault(const struct table_sums *sums)
 
 void tables_tell(const struct campaign *c, struct buf *out)
 {
-    const char *heading = "\ntables: cases that have run\n";
+    const char *heading = "\ntest matrices: cases that have run\n";
     for (size_t i = 0; i < c->parts.count; i += MAX(table_size(c, i), 1)) {
         const struct table_sums sums = sums_of(c, i);
         if (sums.cases == 0) {
@@ -91,11 +91,11 @@ void tables_tell_briefly(const struct campaign *c, struct buf *out)
     if (all.cases == 0) {
         return;
     }
-    buf_printf(out, "\nOf the %zu cases in tables, %zu have run", all.cases, all.ran);
+    buf_printf(out, "\nOf the %zu cases in test matrices, %zu have run", all.cases, all.ran);
     if (all.not_reached > 0) {
         buf_printf(out, ", %zu without their fault", all.not_reached);
     }
-    buf_add_str(out, "; --verbose lists the tables.\n");
+    buf_add_str(out, "; --verbose lists the matrices.\n");
     for (size_t i = 0; i < c->parts.count; i += MAX(table_size(c, i), 1)) {
         const struct table_sums sums = sums_of(c, i);
         if (has_no_fault(&sums)) {

@@ -69,7 +69,7 @@ const char *trial_result(struct mem *mem, const struct checkup_bug *b, enum tria
 {
     const struct play *play = &b->plays[trial];
     if (play->runs == 0) {
-        return "not played";
+        return "not simulated";
     }
     if (play->bug == NULL && play->failure != NULL) {
         return checkup_words(mem, "%s (%s)", verdict_name(play->verdict), play->failure);

@@ -120,7 +120,7 @@ void checkup_find_bugs(struct checkup *c, struct answer *a)
                      "sim:etcd=PATH";
         c->bugs_version = p->version == NULL ? simulated : NULL;
     } else if (version_is_before(p->version, "3.4.0")) {
-        a->skipped = "the table of bugs begins with etcd 3.4";
+        a->skipped = "the list of known bugs begins with etcd 3.4";
     } else {
         c->bugs_version = p->version;
         c->runs_bugs =

@@ -247,10 +247,10 @@ static void check_status(struct cluster_state *s)
         "the status has only an error%s", p->has_leader ? "" : ", so the cluster may be down");
     finding_explain(f,
                     "%s names no member. etcdctl fails like this if it reaches none, or if it has "
-                    "to log in and the quorum is lost.",
+                    "to authenticate and the quorum is lost.",
                     p->empty_status);
     advise(&f->advice, "Collect the files with the script `collect` of the checkup's guide, which "
-                       "asks each member alone and saves its metrics without a login.");
+                       "asks each member alone and saves its metrics without authentication.");
     if (p->lacks_voters && !p->has_leader) {
         advise_possible_stall(&f->advice);
     }

@@ -17,7 +17,7 @@ static int read_names(const struct checkup *c, const char *list, bool accepts, u
         bool is_of_state =
             accepts ? findings_accept(c->state, name) : slice_eq_str(name, CHECKUP_STATE);
         if (i == c->count && !is_of_state) {
-            buf_printf(why, "\"%.*s\" is no question of this checkup; they are", (int)name.len,
+            buf_printf(why, "\"%.*s\" is not a question of this checkup; they are", (int)name.len,
                        (const char *)name.ptr);
             for (i = 0; i < c->count; i++) {
                 buf_printf(why, " %s", c->answers[i].event.name);

@@ -374,8 +374,8 @@ int profile_take_metrics(struct profile *p, struct profile_member *m, const char
     }
     r.m = m != NULL ? m : find_owner(&r, path, id);
     if (r.m == NULL) {
-        buf_printf(why, "%s: its member %llx is no voter of the cluster in the other files", path,
-                   (unsigned long long)id);
+        buf_printf(why, "%s: its member %llx is not a voter of the cluster in the other files",
+                   path, (unsigned long long)id);
         return ERR_USAGE;
     }
     member_note_id(r.m, id);
@@ -392,7 +392,7 @@ int profile_take_metrics(struct profile *p, struct profile_member *m, const char
         buf_printf(why, "%s: %s; save the page /metrics of a member of etcd 3", path,
                    find(&r, "apiserver_request_total", NULL) != NULL
                        ? "these are the metrics of an API server"
-                       : "it has no round trips, syncs or size of etcd");
+                       : "it has no etcd metrics for RTT, fsync latency or database size");
         return ERR_USAGE;
     }
     if (!r.m->metrics.present) {

@@ -171,10 +171,12 @@ static void write_overview(const struct checkup *c, struct buf *out)
         }
         buf_add_str(out, "</td></tr>\n");
     }
-    buf_add_str(out, "</table></div>\n<p class=\"quiet\"><em>act</em>: your cluster fares worse "
-                     "than it has to. <em>expected</em>: any cluster suffers this harm. "
-                     "<em>ok</em>: nothing is lost, and service returns within the time of a "
-                     "failover. The shares below are those of a short run around the event.</p>\n");
+    buf_add_str(
+        out,
+        "</table></div>\n"
+        "<p class=\"quiet\"><em>act</em>: the harm is avoidable. <em>expected</em>: any cluster "
+        "suffers this harm. <em>ok</em>: nothing is lost, and service returns within the time of a "
+        "failover. The shares below are those of a short run around the event.</p>\n");
 }
 
 /* A column that would have only blanks and zeros is left out. So is the size of a database that

@@ -81,7 +81,7 @@ const char *checkup_conclusion(const struct checkup *c)
         return "not all runs were done";
     }
     switch (worst) {
-    case ANSWER_FAILED: return "a run has broken a rule";
+    case ANSWER_FAILED: return "a run has violated a rule";
     case ANSWER_ACT: return "there is a reason to act";
     case ANSWER_UNKNOWN: return "a question has no answer";
     default: return "no new reason to act";
@@ -102,7 +102,7 @@ const char *checkup_next_step(const struct checkup *c)
         return "Run the checkup again, to its end.";
     }
     if (status == ANSWER_FAILED) {
-        return checkup_words(c->mem, "Repeat the run of %s to see which rule it broke.",
+        return checkup_words(c->mem, "Repeat the run of %s to see which rule it violated.",
                              a->event.name);
     }
     if (status == ANSWER_ACT && a->of_bugs) {
@@ -179,7 +179,7 @@ const char *play_summary(struct mem *mem, const struct answer *a, const struct p
         return play->finding;
     }
     if (play->runs == 0) {
-        return "not played";
+        return "not simulated";
     }
     if (play == &a->event && a->consequence != NULL) {
         buf_add_str(&out, a->consequence);

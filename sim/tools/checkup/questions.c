@@ -294,7 +294,7 @@ static void power_cut(const struct checkup *c, struct answer *a)
         cut_power(c, &a->remedy, "remove unsafe-no-fsync", syncing);
         a->concern = "unsafe-no-fsync is set";
     }
-    a->limit = "The disks keep what they have synced. " START_LIMIT;
+    a->limit = "The disks keep what they have fsynced. " START_LIMIT;
 }
 
 static void defragment_each(const struct checkup *c, struct play *play)

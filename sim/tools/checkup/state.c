@@ -403,7 +403,7 @@ void cluster_state_assess(struct cluster_state *s, const struct profile *profile
         advice_finish(&f->advice);
         if (s->has_diverged && !f->is_of_histories && f->advice.steps.count > 0) {
             f->advice = (struct advice){.profile = s->profile};
-            advise(&f->advice, "Settle [%s] first, and then run the checkup again.",
+            advise(&f->advice, "Resolve [%s] first, and then run the checkup again.",
                    finding_name(s->findings.items));
         } else if (f->advice.asks_silent && f->check != CHECK_NO_QUORUM && !f->is_of_histories) {
             f->advice = (struct advice){.profile = s->profile};

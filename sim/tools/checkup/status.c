@@ -367,8 +367,8 @@ static bool read_line(struct reading *r, struct slice line)
     } else if (has_endpoint && has(cells[2], ".")) {
         return read_row(r, line, cells);
     } else if (r->ignored++ < WARNINGS_MAX) {
-        profile_note(r->p, PROFILE_WARNING, "%s:%zu: this is ignored: it is no endpoint's status",
-                     r->path, r->line);
+        profile_note(r->p, PROFILE_WARNING,
+                     "%s:%zu: this is ignored: it is not an endpoint's status", r->path, r->line);
     }
     return true;
 }

@@ -184,7 +184,7 @@ void comparison_script(const struct comparison *c, const char *name, struct buf 
     for (size_t i = 0; i < c->sides.count; i++) {
         const struct side *side = &c->sides.items[i];
         for (size_t k = 0; k < side->not_done.list.count; k++) {
-            buf_printf(&rest, "caveat for %s: %s\n", side->label,
+            buf_printf(&rest, "warning for %s: %s\n", side->label,
                        side->not_done.list.items[k].text);
         }
     }

@@ -67,7 +67,7 @@ static void write_subject(const struct comparison *c, const struct subject *subj
 
 static void write_figures(const struct comparison *c, struct buf *out)
 {
-    buf_add_str(out, "<h2>Figures</h2>\n<div class=\"wide\"><table>\n<tr><th>median / worst run");
+    buf_add_str(out, "<h2>Metrics</h2>\n<div class=\"wide\"><table>\n<tr><th>median / worst run");
     for (size_t i = 0; i < c->sides.count; i++) {
         say(out, "</th><th class=\"n\">", c->sides.items[i].label);
     }
@@ -103,9 +103,9 @@ void comparison_page(const struct comparison *c, struct slice svg, const char *n
         say(out, "", question->answer);
         buf_add_str(out, "</p></div>\n");
     }
-    buf_add_str(out, "<h2>Outcomes</h2>\n" PAGE_VERDICT_NOTE
-                     "<div class=\"wide\"><table>\n<tr><th>case</th>"
-                     "<th>server</th><th>verdicts</th><th>outcomes</th><th>harm</th></tr>\n");
+    buf_add_str(out, "<h2>Outcomes</h2>\n" PAGE_VERDICT_NOTE "<div class=\"wide\"><table>\n"
+                     "<tr><th>case</th><th>server</th><th>verdicts</th><th>outcomes</th><th>client "
+                     "impact</th></tr>\n");
     for (size_t i = 0; i < c->sides.count; i++) {
         write_side(&c->sides.items[i], out);
     }
@@ -120,7 +120,7 @@ void comparison_page(const struct comparison *c, struct slice svg, const char *n
     say(out, "", notes);
     buf_add_str(out, "</pre>\n");
     if (svg.len > 0) {
-        buf_add_str(out, "<figure role=\"img\" aria-label=\"The figures of each run\">\n");
+        buf_add_str(out, "<figure role=\"img\" aria-label=\"The metrics of each run\">\n");
         page_svg(out, svg);
         buf_add_str(out, "</figure>\n");
     } else {

@@ -184,7 +184,7 @@ void comparison_table(const struct comparison *c, struct buf *out)
         write_all_verdicts(c, columns, out);
     }
     if (c->subjects.count == 0) {
-        buf_add_str(out, "\nno figures: no run has reached this part of its timeline\n");
+        buf_add_str(out, "\nno metrics: no run has reached this part of its timeline\n");
     }
     for (size_t i = 0; i < c->shown.count; i++) {
         write_subject(c, &c->shown.items[i], columns, out);

@@ -110,7 +110,7 @@ void log_fact_write(const struct log_history *h, const struct log_fact *fact, st
         }
     }
     if (fact->kind == FACT_CLOCK_OFFSET) {
-        buf_add_str(out, fact->is_corrected ? "; its times are corrected by that"
+        buf_add_str(out, fact->is_corrected ? "; its times are adjusted by that"
                                             : ", but not all the time");
     } else if (fact->is_open && fact->kind != FACT_GAP) {
         buf_add_str(out, "; no log shows the end");

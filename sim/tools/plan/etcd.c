@@ -26,7 +26,7 @@ int plan_take_target(struct plan *plan, const struct target *target, struct buf 
         return ERR_USAGE;
     }
     if (target_tool(target, TOOL_RESTORE, plan->mem) == NULL) {
-        buf_printf(why, "the cures need etcdutl or etcdctl beside %s", target->path);
+        buf_printf(why, "the recovery procedures need etcdutl or etcdctl beside %s", target->path);
         return ERR_USAGE;
     }
     plan->target = target;
@@ -80,7 +80,7 @@ static void advise_member_list(struct plan *plan)
         }
     }
     if (plan->version == NULL) {
-        note(plan, "Versions of etcd differ here; --on sim:etcd=PATH plays yours.");
+        note(plan, "Versions of etcd differ here; --on sim:etcd=PATH simulates yours.");
     }
     if (plan->version == NULL || is_since(plan, "etcd 3.5")) {
         note(plan,

@@ -13,8 +13,8 @@
 
 void plan_step_words(const struct plan *plan, struct plan_step step, struct buf *out)
 {
-    static const char *const words[PLAN_VERBS] = {"add",     "add",    "add",     "start",
-                                                  "promote", "remove", "death of"};
+    static const char *const words[PLAN_VERBS] = {"add",     "add",    "add",       "start",
+                                                  "promote", "remove", "failure of"};
     const char *option = state_option(step.verb);
     buf_printf(out, "%s %s%s%s", words[step.verb], plan->members[step.member].name,
                *option != '\0' ? " " : "", option);
@@ -99,7 +99,7 @@ static void add_death(const struct plan *plan, const struct plan_row *row, struc
     if (!row->result.writes) {
         buf_add_str(&text, "-");
     } else if (row->fatal == 0) {
-        buf_add_str(&text, "writes go on");
+        buf_add_str(&text, "writes continue");
     } else if ((size_t)__builtin_popcount(row->fatal) == row->result.up) {
         buf_add_str(&text, row->result.up == 1 ? "stall" : "stall, whichever");
     } else {
@@ -142,7 +142,7 @@ static void add_row(const struct shown *s, const char *name, const struct plan_r
     buf_printf(out, "%6zu %6zu %3zu %5d  ", r->voters, r->quorum, r->up,
                (int)r->up - (int)r->quorum);
     bool served = !s->adds || (is_step && state_adds(row->step));
-    add_column(out, !r->writes ? "STALL" : served ? "writes go on" : "-", NEVER_WIDTH);
+    add_column(out, !r->writes ? "STALL" : served ? "writes continue" : "-", NEVER_WIDTH);
     add_death(s->plan, row, out);
     end_line(out);
 }
@@ -211,8 +211,8 @@ static void add_trap(const struct shown *s, struct buf *out)
             if (row->is_trap) {
                 const char *learner = s->plan->members[row->step.member].name;
                 buf_printf(out,
-                           "%s: look whether %s runs before `promote %s`: a dead learner is "
-                           "promoted, too, and stalls it.\n",
+                           "%s: check that %s runs before `promote %s`: a learner that is down is "
+                           "promoted too, and stalls the cluster.\n",
                            letters(i, name), learner, learner);
                 return;
             }
@@ -252,10 +252,10 @@ static void add_conclusion(const struct shown *s, struct buf *out)
         size_t more = s->orders[i]->exposed - s->orders[0]->exposed;
         buf_printf(out, "%s is safe, too, with ", letters(i, name));
         if (more > 0) {
-            buf_printf(out, "%zu more moment%s at which a death stalls it.\n", more,
+            buf_printf(out, "%zu more moment%s at which one member's failure stalls it.\n", more,
                        more == 1 ? "" : "s");
         } else {
-            buf_add_str(out, "as few moments at which a death stalls it.\n");
+            buf_add_str(out, "equally few moments at which one member's failure stalls it.\n");
         }
     }
     add_predecessors(s->plan, out);
@@ -377,9 +377,10 @@ void plan_tell(const struct plan *plan, bool all, struct buf *out)
         buf_printf(out, "%s%s\n", i == 0 ? "\n" : "", plan->notes.items[i]);
     }
     if (plan->target != NULL) {
-        buf_printf(out, "Played on %s.\n", plan->target->title);
+        buf_printf(out, "Simulated on %s.\n", plan->target->title);
     } else if (plan->etcd) {
-        buf_add_str(out, "Played on quorated; --on sim:etcd plays the steps on your etcd.\n");
+        buf_add_str(out,
+                    "Simulated on quorated; --on sim:etcd simulates the steps on your etcd.\n");
     }
     buf_printf(out, "%llu simulated runs with %llu seed%s, strict reconfiguration check %s\n",
                (unsigned long long)plan->runs, (unsigned long long)plan->seeds,

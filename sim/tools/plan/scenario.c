@@ -142,8 +142,9 @@ void plan_scenario(const struct plan *plan, const struct plan_step *steps, size_
 {
     static const char *const expects[] = {"ok", "{outcome: refused}", "{outcome: unknown}"};
     struct writer w = {.plan = plan, .out = out};
-    buf_add_str(out, "version: 2\nscenario: plan\n"
-                     "about: Membership changes, as `quorate plan` has played them.\n");
+    buf_add_str(out, "version: 2\n"
+                     "scenario: plan\n"
+                     "about: Membership changes, as `quorate plan` has simulated them.\n");
     choose_names(&w);
     add_members(&w);
     buf_printf(out, "flags: {strict-reconfig-check: %s}\n%stimeline:\n", lax ? "false" : "true",

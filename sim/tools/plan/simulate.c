@@ -225,7 +225,7 @@ static void start_error(struct task *node, struct buf *out)
     buf_add_slice(&text, task_output(node, ENV_STDERR));
     buf_add_str(out, strstr(buf_cstr(&text), "member count is unequal") != NULL
                          ? "its settings are out of date, as others were added since"
-                         : "its process ends");
+                         : "its process exits");
     buf_fini(&text);
 }
 
@@ -418,10 +418,11 @@ static bool add_others(struct play *play, bool started, struct buf *why)
         buf_init(&error, play->mem);
         struct plan_step add = {state_addition(&plan->now, i), i};
         if (play_step(play, add, &error) != PLAN_DONE) {
-            buf_printf(why,
-                       "no cluster gets into this state: when %s is to be added, the answer is "
-                       "\"%s\"\n(a member that has run before belongs to --down)",
-                       plan->members[i].name, buf_cstr(&error));
+            buf_printf(
+                why,
+                "no cluster gets into this state: when %s is to be added, the response is \"%s\"\n"
+                "(a member that has run before belongs to --down)",
+                plan->members[i].name, buf_cstr(&error));
             return false;
         }
         if (started) {

@@ -121,5 +121,5 @@ const char *lines_read(struct settings *s, struct slice text, size_t line)
     if (commands) {
         return "a command line";
     }
-    return variables || (assignments > 0 && others == 0) ? "a file of variables" : NULL;
+    return variables || (assignments > 0 && others == 0) ? "an environment file" : NULL;
 }

@@ -6,10 +6,10 @@
 
 #define NO_BREAK_SPACE "\xC2\xA0"
 
-#define FORMS                                                                                   \
-    "this must be a file for `etcd --config-file`, a manifest or Compose file with etcd, a "    \
-    "systemd unit,\na file of ETCD_ variables, or the configuration of kubeadm, Talos, k3s or " \
-    "RKE2.\n" GENERATORS
+#define FORMS                                                                                \
+    "this must be a file for `etcd --config-file`, a manifest or Compose file with etcd, a " \
+    "systemd unit,\n"                                                                        \
+    "an environment file, or the configuration of kubeadm, Talos, k3s or RKE2.\n" GENERATORS
 
 void settings_init(struct settings *s, struct mem *mem)
 {
@@ -216,7 +216,7 @@ int settings_add(struct settings *s, const char *path, struct slice text, struct
     if (slice_find(text, 0) >= 0 || line_with(text, metrics) > 0) {
         buf_printf(why, "%s: %s\n" FORMS, path,
                    slice_find(text, 0) >= 0
-                       ? "it is no text; checkup takes a backup as --backup"
+                       ? "it is not text; checkup takes a backup as --backup"
                        : "these are metrics, which checkup takes as --metrics");
         return ERR_USAGE;
     }

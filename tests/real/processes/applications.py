@@ -40,7 +40,7 @@ class Instances(Case):
                                         ' "condition": false, "message": "m"}}\n')
         app = "w=cp call $QUORATE_DIR; cp call $QUORATE_HISTORY"
         words = "run", self.scenario("w: ", "exit: w, within: 1m", members="[]", more=""), "--on", "quorated", "--app"
-        self.assertIn("1 calls, 1 answered", self.quorate(*words, app, "--files", "out"))
+        self.assertIn("1 calls, 1 completed", self.quorate(*words, app, "--files", "out"))
         self.assertEqual((self.dir / "out/w.1/call").read_text(), (self.dir / "out/history.json").read_text())
         self.assertIn("assertion/w/m", self.quorate(*words, "w=cp false $ANTITHESIS_SDK_LOCAL_OUTPUT", code=7))
 

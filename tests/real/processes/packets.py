@@ -106,7 +106,7 @@ class Proxy(Case):
         said = self.confined(write(self, *(f"link: n1 -> n2, {fault}" for fault in faults), members=2), code=2)
         self.assertEqual(said.count("needs network namespaces"), len(faults), said)
         said = self.confined(write(self, more="nemesis: {link: {mean-every: 100ms, loss: 5%}}\nuntil: 300ms"))
-        self.assertRegex(said, r"not drawn +faults of packets \(network namespaces are refused\)")
+        self.assertRegex(said, r"not drawn +packet-level faults \(network namespaces are refused\)")
 
     def test_random_delays_stay_when_the_firewall_rules_beside_them_go(self):
         link = "mean-every: 50ms, for: 10ms, delay: 1ms..2ms, connections: existing, reject: true"

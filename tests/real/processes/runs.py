@@ -58,7 +58,7 @@ class Commands(Case):
         self.assertRegex(said, r"own.yaml:8:\d+: `clock`")
         for words, text in ((["--on", "etcd=./none"], "cannot run ./none"),
                             (["--on", "etcd=/bin/true"], "is not etcd"),
-                            (["--on", "consul"], "is no platform"),
+                            (["--on", "consul"], "is not a platform"),
                             (["--on", "etcd", "--flag", "colour=red"], "not defined: -colour"),
                             (["--on", "etcd", "--flag", "wal-dir=wal"], "the run itself chooses"),
                             (["--interactive"], "needs real processes")):
@@ -85,7 +85,7 @@ class Commands(Case):
             known.write("watch/progress\n")
         said = self.quorate("campaign", file, "--on", "etcd", "--known", "known", "--db", "r.db", code=1)
         self.assertRegex(said, r"(?s)election-without-lease, a hazard.* 1 run; as lock/no key\n"
-                               r".*progress-below-start, a bug.* 1 run, known: ignored; as watch/progress\n")
+                               r".*progress-below-start, a bug.* 1 run, accepted by --known; as watch/progress\n")
         said = self.quorate("replay", "--db", "r.db", code=1)
         self.assertRegex(said, r"(?s)FAIL  watch: progress.*ALSO  lock: no key.*again: unsafe, lock/no key\n +known: +election")
         for _ in "as stored", "as an earlier release has stored it":
@@ -183,7 +183,7 @@ class Faults(Case):
         file = self.scenario(f"ctl: put a 1 {PATIENT}, expect: ok", "power-off: all, for: 100ms", members="[n1, n2, n3]")
         self.quorate("run", file, "--on", "quorated,etcd")
         self.quorate("run", file, "--on", "etcd", "--flag", "unsafe-no-fsync=true", "--db", "r.db", code=1)
-        self.assertIn("judged again: unsafe", self.quorate("replay", "--db", "r.db", code=1))
+        self.assertIn("checked again: unsafe", self.quorate("replay", "--db", "r.db", code=1))
         self.assertIn("10.0.0.2:2380", self.quorate("replay", "--db", "r.db", "--kinds", "log", code=1))
         self.assertIn('Put {key: "a"', self.quorate("replay", "--db", "r.db", "--kinds", "call", code=1))
         self.assertRegex(self.quorate("replay", "--db", "r.db", "--key", "a", code=1), r'value: "1"}\n.* -> revision 2')

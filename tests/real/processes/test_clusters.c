@@ -14,7 +14,7 @@ static void test_cluster_that_is_founded_again_has_its_own_history(void **state)
                                   "  - {when: joined(n1), within: 30s}\n"
                                   "  - {ctl: get a " PATIENT ", expect: {exit: 0, stdout: ''}}\n");
     assert_int_equal(quorate("run again.yaml --on quorated"), 0);
-    assert_says("another cluster, founded by n1; lost: 1 write");
+    assert_says("another cluster, bootstrapped by n1; lost: 1 write");
 }
 
 static void test_added_member_that_founds_its_own_cluster_is_a_split_brain(void **state)

@@ -46,7 +46,7 @@ class Clients(Case):
                              "after: 1s", members=1)
         # After any wait for a processor this failure is reported as undecided, with the same text.
         said = self.quorate("run", file, "--on", f"quorated={careless}", code=1, or_code=6)
-        self.assertIn("acknowledged though it CANNOT pass", said)
+        self.assertIn("acknowledged although the cluster had no quorum or no leader", said)
         self.quorate("run", file, "--on", "quorated")
 
 

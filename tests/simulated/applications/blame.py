@@ -97,8 +97,8 @@ class Acceptance(Case):
     def test_a_campaign_counts_its_warnings_and_a_stored_run_has_no_violation(self):
         file = known_bug(self, STALL, WARN + "expect: [{at: end, ops-ok: '>= 1'}]")
         said = self.quorate("campaign", *file, "--seeds", "1..1", "--known", STALL, "--brief", "--junit", "j.xml")
-        self.assertIn(f"warning: etcd stalled by its known bug {STALL}", (self.dir / "j.xml").read_text())
-        self.assertRegex(said, rf"(?s)warning: etcd stalled by its known bug {STALL} in 1 run.*held in 1 run")
+        self.assertIn(f"warning: etcd stalled because of its known bug {STALL}", (self.dir / "j.xml").read_text())
+        self.assertRegex(said, rf"(?s)warning: etcd stalled because of its known bug {STALL} in 1 run.*held in 1 run")
         self.assertNotIn("matched no failure", said)
         self.quorate("run", *file, "--db", "r.db")
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", "r.db"))
@@ -141,10 +141,10 @@ class OpenCalls(Case):
         post = """curl -s $ETCDCTL_ENDPOINTS/v3/kv/range -d '{"key": "YQ=="}'"""
         for steps in (), ("at: 5s, crash: w",), ("at: 5s, stop: w",), ("at: 5s, power-off: w",):
             said, failed = self.hang(f"exec {post}", *steps)
-            self.assertRegex(said, r"Range \{[^}]*\} -> [\d.]+ no answer; still open when the program was stopped")
+            self.assertRegex(said, r"Range \{[^}]*\} -> [\d.]+ no response; still open when the program was stopped")
             self.assertEqual(failed, 0)
         said, failed = self.hang(f"{post} --max-time 3")
-        self.assertIn("no answer; the stream or its connection was closed", said)
+        self.assertIn("no response; the stream or its connection was closed", said)
         self.assertEqual(failed, 1)
 
 

@@ -209,7 +209,7 @@ class Checks(Case):
         self.assertEqual(hosts.split(",")[1:], [second, third])
         with sqlite3.connect(self.dir / "r.db") as db:
             self.assertLessEqual(set(kinds), {kind for kind, in db.execute("SELECT kind FROM fault")})
-        self.assertNotRegex(self.said, "the cluster|voters|not judged")
+        self.assertNotRegex(self.said, "the cluster|voters|not checked")
         self.quorate("report", "--db", "r.db", "-o", "page")
         self.assertIn("Lines of the applications", (self.dir / "page/index.html").read_text())
         self.assertNotIn(">follower<", (self.dir / "page/index.html").read_text())
@@ -239,7 +239,7 @@ class Checks(Case):
 
     def test_what_cannot_be_checked_is_a_mistake(self):
         for more, text in (("probe: {put: 1s}", "needs members"), ("timeline: [{crash: leader}]", "needs members"),
-                           ("timeline: [{ctl: get a}]", "needs members"), ("settle: none", "needs a settle phase"),
+                           ("timeline: [{ctl: get a}]", "needs members"), ("settle: none", "needs a recovery phase"),
                            ("nemesis: {membership: {mean-every: 1s}}", "needs members"),
                            ("nemesis: {crash: {mean-every: 1s, kinds: call}}", "once and loop"),
                            ("expect: [{at: end, most-leaders: 1}]", "`leads`"),

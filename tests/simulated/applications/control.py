@@ -214,7 +214,7 @@ class Runner(Case):
 
     def test_the_caveats_of_every_application_need_verbose(self):
         self.assertNotIn("caveat", script(self, "quoratectl put a 1"))
-        self.assertIn("permissions were not decided", script(self, "quoratectl put a 1", "--verbose"))
+        self.assertIn("the check of permissions was inconclusive", script(self, "quoratectl put a 1", "--verbose"))
 
 
 class LostResponses(Case):

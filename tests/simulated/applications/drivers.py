@@ -85,8 +85,8 @@ class Concurrency(Case):
         self.assertIn("store/linearizable", run_toy(self, code=1))
         said = run_toy(self, "--env", "LOCK=1", "--trace")
         self.assertEqual(self.most_inside(said), 8)
-        self.assertIn("up to 8 open at one server at once", said)
-        self.assertIn("up to 8 open at one server", campaign(self, "--env", "LOCK=1"))
+        self.assertIn("up to 8 requests open at one server at once", said)
+        self.assertIn("up to 8 requests open at one server", campaign(self, "--env", "LOCK=1"))
 
     def test_a_server_gets_at_most_eight_writes_at_once(self):
         write(self, DRIVER, "members: 1\nuntil: 200ms\nload: {clients: 20, mix: {put: 1}}")
@@ -121,7 +121,7 @@ class Concurrency(Case):
 
     def test_a_run_says_if_no_requests_have_met(self):
         write(self, DRIVER, "members: 1\nuntil: 100ms\nsettle: none\nload: {clients: 1}")
-        self.assertIn("only 1 open at a server", run_toy(self))
+        self.assertIn("more than 1 request open at a server", run_toy(self))
         self.assertEqual(json.loads(run_toy(self, "--json"))["most_concurrent_requests"], 1)
 
 

@@ -234,7 +234,7 @@ print("took", first, second >= 100, call_us())
         for loop in "os.getppid()", "0":
             self.assertEqual(self.lines(file, f"w=python3 busy.py '{loop}'"), {"w.1": ["took 2 True 2"]})
             self.assertRegex(self.said, r"quorate: w\.1 is busy at 0\.\d+s of 2\.000s")
-            self.assertRegex(self.said, r"note +w\.1 ran without sleeping")
+            self.assertRegex(self.said, r"note +w\.1 ran without ever sleeping")
         self.assertIn("the same in another process", self.quorate("run", file, "--twice", "--app", "w=python3 busy.py 0"))
         self.assertEqual(self.lines(file, "w=python3 busy.py 'time.sleep(0.001)'"), {"w.1": ["took 2 False 2"]})
         self.assertNotIn("sleep", self.said.split("again:")[0])
@@ -270,7 +270,7 @@ class Commands(Case):
 
     def test_a_member_may_have_the_name_of_the_command(self):
         (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: [app]\nuntil: 1s\n")
-        self.assertIn("ends with code 0", self.quorate("run", "t.yaml", "--", "true"))
+        self.assertIn("exits with code 0", self.quorate("run", "t.yaml", "--", "true"))
 
     def test_printed_commands_repeat_the_run(self):
         beside = ["--wait", "9s", "--", "sh", "-c", "echo 'it'\\''s'; sleep 1"]

@@ -129,7 +129,7 @@ class LargeProgram(Case):
             file = self.scenario("w: ", *steps, members="[]", more=f"until: 2s\n{more}")
             return self.quorate("run", file, "--app", "w=true; ./worker", code=code)
 
-        self.assertIn("a thread is held", run("at: 500ms, pause: {member: w.1, in: main.replicate}, for: 10ms"))
+        self.assertIn("a thread is paused", run("at: 500ms, pause: {member: w.1, in: main.replicate}, for: 10ms"))
         self.assertRegex(run("at: 500ms, pause: {member: w.1, in: main.repilcate}, for: 10ms", code=2),
                          r't.yaml:\d+:\d+: worker has no function "main.repilcate".*\n.*\n  main.replicate')
         self.assertRegex(run(more="nemesis: {failpoints: {chance: 100%, kinds: pause, for: 1ms..2ms, hits: w}}"),

@@ -155,8 +155,8 @@ class Inputs(Case):
                 ("datastore-endpoint: mysql\n", "external datastore"),
                 ("--metrics", METRICS * 2, "one file for each member"),
                 ("--metrics", METRICS[:120], ":4: this metric is cut"),
-                ("--members", self.file(TALOS), "--metrics", METRICS.replace("a1", "ff"), "ff is no voter"),
-                ("--backup", METRICS, "no database of etcd")):
+                ("--members", self.file(TALOS), "--metrics", METRICS.replace("a1", "ff"), "ff is not a voter"),
+                ("--backup", METRICS, "not an etcd database")):
             self.assertIn(cause, self.quorate("checkup", *option, self.file(text), code=2))
         with open(self.dir / "large.db", "w") as file:
             file.truncate(257 << 20)
@@ -251,7 +251,7 @@ class Bugs(Case):
             self.assertEqual(done.returncode, code, done.stderr)
         bugs = {bug["name"]: bug for bug in json.loads(done.stdout)["bugs"]}
         self.assertEqual([bugs[name][trial]["result"] for name in (cured, uncured, "stale-read") for trial in ("event", "workaround")],
-                         ["shows", "avoids it", "shows", "shows", "not played", "not played"])
+                         ["shows", "avoids it", "shows", "shows", "not simulated", "not simulated"])
         self.assertIn(cured + ", a bug of", self.quorate(*shlex.split(bugs[cured]["event"]["command"])[1:], code=1))
 
 

@@ -48,8 +48,8 @@ class Failpoints(Case):
             "at: 300ms, calls: [{Put: {key: other, value: {bytes: 500000}}, times: 8}], expect: {took: <= 800ms}",
             "at: 1500ms, ctl: get held, expect: {contains: intact}")
         said = self.quorate("run", file, *ON, "--env", "GODEBUG=gctrace=1,clobberfree=1", "--trace", "--twice")
-        self.assertRegex(said, r"(?s)failpoint +a thread is held in etcdserver.\(\*EtcdServer\).Put.* gc \d+ @.*"
-                               r"failpoint +the thread goes on")
+        self.assertRegex(said, r"(?s)failpoint +a thread is paused in etcdserver.\(\*EtcdServer\).Put.* gc \d+ @.*"
+                               r"failpoint +the thread continues")
 
     def test_a_free_inlined_lock_and_a_call_on_a_file_hold_their_threads(self):
         self.quorate("run", self.scenario(
@@ -71,7 +71,7 @@ class Failpoints(Case):
         said = self.quorate("run", self.scenario(
             "at: 0s, crash: {member: n1, in: 'mvcc.(*store).restore', nth: 3}",
             "at: 0s, crash: n1, for: 10ms", "at: 1s, crash: n1, for: 10ms"), *ON, code=UNDECIDED)
-        self.assertRegex(said, r"never\s+happened:\s+the\s+last\s+pass\s+was\s+number\s+2")
+        self.assertRegex(said, r"never\s+happened:\s+the\s+failpoint\s+was\s+reached\s+only\s+2")
 
     def test_an_application_is_crashed_in_its_own_function(self):
         file = self.scenario("at: 0s, crash: {member: tool, in: command.putCommandFunc}", "at: 10ms, start: tool",
@@ -154,7 +154,7 @@ class Races(Case):
         file = self.scenario("at: 500ms, ctl: defrag", "at: 600ms, ctl: put a 1",
                              head="nemesis: {failpoints: {chance: 20%, kinds: pause, for: 2ms..20ms}}\nuntil: 2s")
         self.quorate("record", file, *ON, "-o", "recorded.yaml")
-        drawn, recorded = (re.findall(r"(\S+) +#\d+ +n1 +failpoint +(a thread is held \S+ \S+)",
+        drawn, recorded = (re.findall(r"(\S+) +#\d+ +n1 +failpoint +(a thread is paused \S+ \S+)",
                                       self.quorate("run", name, *ON, "--trace")) for name in (file, "recorded.yaml"))
         self.assertGreater(len(drawn), 5)
         self.assertEqual(drawn, recorded)

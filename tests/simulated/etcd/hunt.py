@@ -196,7 +196,7 @@ class Configurations(Case):
 class Once(Case):
     def faults(self, file, *words):
         said = self.quorate("run", file, ETCD, "--trace", *words)
-        return re.findall(r"(\S+) +#\d+ +n1 +failpoint +(a thread is held|crashes|loses) (\S+ \S+)", said)
+        return re.findall(r"(\S+) +#\d+ +n1 +failpoint +(a thread is paused|crashes|loses) (\S+ \S+)", said)
 
     def defragmentation(self, failpoints):
         return self.scenario("load: {rate: 50/s open}\ntimeline: [{at: 1s, ctl: defrag}, {at: 1300ms}]\n"

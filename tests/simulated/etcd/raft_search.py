@@ -150,7 +150,7 @@ until: 2s""", flags=", strict-reconfig-check: false")
 class Summary(Case):
     def test_it_lists_the_situations_that_were_reached_and_those_that_never_were(self):
         said = self.quorate("campaign", "raft-storm-elections", "--seeds=1..2", "--jobs=1")
-        self.assertRegex(said, r"hard situations: \d+ of 22 reached\n +4 runs  a new leader was elected")
+        self.assertRegex(said, r"rare Raft situations: \d+ of 22 reached\n +4 runs  a new leader was elected")
         self.assertRegex(said, r"NEVER  a follower received a snapshot")
 
     def test_the_campaign_reaches_all_of_them_on_quorated(self):

@@ -67,7 +67,7 @@ class Case(unittest.TestCase):
 class Repeats(Case):
     def test_the_stall_is_the_same_for_any_environment_and_place_of_the_program(self):
         said = self.quorate("run", "two-member-stall", *ON, "--twice")
-        self.assertRegex(said, r"(?s)on simulated etcd 3.*computing takes no virtual time.*the same in another process")
+        self.assertRegex(said, r"(?s)on simulated etcd 3.*computation takes no simulated time.*the same in another process")
         self.assertNotIn("not the timing", said)
         shutil.copy(shutil.which("etcd"), os.path.join(self.dir, "other name"))
         again = self.quorate("run", "two-member-stall", "--on", "sim:etcd=other name",
@@ -122,7 +122,7 @@ class Causes(Case):
             "at: 1s, host: n3, via: n1, calls: [{Put: {key: c, value: '1'}}, 200ms, "
             f"{{Txn: {{success: [{self.READS}, {{request_put: {{key: b, value: lost}}}}]}}}}]",
             "at: 2s, via: n2, ctl: put d 1", "via: n1, ctl: put e 1", members=THREE, head="leader: n2\nuntil: 3s\nsettle: none"))
-        self.assertRegex(said, r'diverge at revision 6: n[23] applied a call that n1 did not.*request_put: {key: "b"}.*-> no answer')
+        self.assertRegex(said, r'diverge at revision 6: n[23] applied a call that n1 did not.*request_put: {key: "b"}.*-> no response')
 
     def test_a_divergence_names_an_acknowledged_call_and_the_alarm(self):
         file = os.path.join(ROOT, "scenarios/etcd/etcd-alarm-skips-permissions.yaml")
@@ -187,7 +187,7 @@ class Commands(Case):
         self.assertIn("reproduces the run", self.quorate("record", "--db", "r.db", "own/1", "-o", "again.yaml"))
         self.quorate("report", "--db", "r.db", "own/1", "-o", "pages")
         with open(os.path.join(self.dir, "pages", "index.html")) as text:
-            self.assertRegex(text.read(), "(?s)--on sim:etcd.*Computing takes no virtual time")
+            self.assertRegex(text.read(), "(?s)--on sim:etcd.*Computation takes no simulated time")
 
     def test_a_campaign_stores_failures_that_replay_repeats(self):
         said = self.quorate("campaign", DIVERGES, *ON, "--seeds", "1..2", "--jobs", "2", "--db", "r.db", code=1)
@@ -286,7 +286,7 @@ class Bugs(Case):
         self.assertIn("1 not as expected, 1 not decided", said)
 
     def test_a_known_bug_is_named_everywhere_and_accepted_by_its_number(self):
-        title = r"refused-transaction-applied, a bug of etcd 3\.\S+ \(issue 18667\), corrected in 3\.7\.0"
+        title = r"refused-transaction-applied, a bug of etcd 3\.\S+ \(issue 18667\), fixed in 3\.7\.0"
         self.assertRegex(self.quorate("run", DIVERGES, *ON, code=1), rf"known: +{title}\nseen: (?s:.*)\nhides: +after ")
         said = self.quorate("campaign", DIVERGES, *ON, "--seeds", "1..1", "--known", "18667", "--json",
                             "--db", "r.db", "--junit", "r.xml")
@@ -303,7 +303,7 @@ class Bugs(Case):
         file = self.scenario("ctl: put b 1", "via: n1, calls: {Txn: {success: [{request_range: {key: a, revision: 1000}}, "
                              "{request_put: {key: a, value: x}}]}}", members=THREE)
         said = self.quorate("campaign", file, *ON, "--seeds", "1..3", "--jobs", "1", "--known", "18667")
-        self.assertIn("3 runs, known: ignored", said)
+        self.assertIn("3 runs, accepted by --known", said)
 
     def test_a_divergence_is_named_although_the_revisions_become_equal_again(self):
         """Only n1 still has a key to delete in the last but one step."""
@@ -333,7 +333,7 @@ class Bugs(Case):
                              "{Watch: {progress_request: {}}}, 300ms]",
                              "after: 1s, ctl: put a 1, expect: {error: none}")
         said = self.quorate("campaign", file, *ON, "--seeds", "1..1", "--known", "etcd-bugs", code=7)
-        self.assertRegex(said, r"(?s)progress-below-start.*known: ignored")
+        self.assertRegex(said, r"(?s)progress-below-start.*accepted by --known")
         self.assertIn("unmet  step/ctl/", said)
 
     def test_requests_after_a_known_stall_are_judged_again(self):
@@ -392,7 +392,7 @@ class Faults(Case):
         file = self.scenario()
         with open(os.path.join(self.dir, file), "a") as text:
             text.write("\nnemesis: {membership: {mean-every: 100ms, kinds: [other-url]}}\nuntil: 1s\n")
-        self.assertIn("other-url: this platform lacks", self.quorate("run", file, *ON))
+        self.assertIn("other-url: this platform does not support", self.quorate("run", file, *ON))
 
     def test_a_missing_text_in_the_log_is_reported(self):
         for text, missing in ("zzzzz", True), ("starting an etcd server", False):
@@ -432,7 +432,7 @@ class Faults(Case):
                              "at: 104ms, crash: n1, for: 100ms",
                              "at: 6s, ctl: put a 1 --command-timeout=100ms, expect: {exit: 1}")
         self.assertRegex(self.quorate("run", file, *ON, "--story"),
-                         r"(?s)start n1.*writes: MUST -> CANNOT.*quorum n1, n2: a write passed")
+                         r"(?s)start n1.*writes cannot succeed.*quorum n1, n2: a write succeeded")
 
     def test_a_promotion_is_read_from_the_log_but_not_the_changes_before_it(self):
         file = self.scenario('ctl: "member add n3 --learner --peer-urls=${n3.peer}", via: n1',
@@ -447,7 +447,7 @@ class Faults(Case):
         self.assertEqual(re.findall(r"(?m)^known: +([\w-]+)", said), ["member-change-not-stored"] if is_affected else [])
         changes = re.findall(r"(?m)^ +1\.\d+ +n1 +configuration: (.*?)  ", said)
         self.assertIn(changes, (["voters n1 n2"], ["voters n2 n1"]))
-        self.assertIn("quorum n1, n2: a write passed", said)
+        self.assertIn("quorum n1, n2: a write succeeded", said)
 
     def test_a_member_with_a_loopback_address_is_followed(self):
         self.quorate("run", self.scenario("ctl: put a 1", members='{n1: {client: "127.0.0.1:2379", peer: "127.0.0.1:2380"}}'), *ON)
@@ -507,7 +507,7 @@ class Disks(Case):
         # With seed 1 the damage hits a record's length, which etcd 3.5 takes for a torn write and repairs.
         said = self.quorate("run", file, *ON, "--seed", "2")
         self.assertRegex(said, r"n3 +exits by itself.*\n.* failed \(caller: .*, error:\s+(wal|proto)")
-        self.assertRegex(said, r"n2 +skipped: 1 of the voters beside n2 has an undamaged\s")
+        self.assertRegex(said, r"n2 +skipped: 1 of the voters other than n2 has an undamaged\s")
 
     def test_a_member_that_restarts_after_a_failed_fsync_loses_its_wal_in_a_power_failure(self):
         file = "etcd-failed-fsync-trusted"

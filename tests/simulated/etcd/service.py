@@ -103,7 +103,7 @@ timeline:
   - {at: 600ms, ctl: "member promote ${n2.id}", via: n1, expect: ok}
   - {ctl: "member remove ${n1.id}", via: n1, expect: ok}
 until: 4s""", members="n1")
-        self.assertRegex(said, r"final test on the quorum n2")
+        self.assertRegex(said, r"recovery of the quorum n2")
 
     def test_a_member_that_the_model_cannot_check_is_reported(self):
         said = self.run_scenario(FAST % "" + """timeline:
@@ -122,7 +122,7 @@ until: 4s""", members="n1")
   - {start: [n1, n2]}
 configuration: [several-urls]
 until: 3s""")
-        self.assertRegex(said, r"final test on the quorum n., n3")
+        self.assertRegex(said, r"recovery of the quorum n., n3")
 
 
 class Store(Case):
@@ -138,7 +138,7 @@ class Store(Case):
         self.assertIn("fingerprint: store/recovery/change", said)
 
     def test_a_store_may_refuse_to_shrink_below_three_voters(self):
-        self.assertIn("one of three voters", self.run_store("keeps-three", WRITES + "until: 1s", 0))
+        self.assertIn("one of its three voters", self.run_store("keeps-three", WRITES + "until: 1s", 0))
 
     def test_a_store_has_to_serve_beside_a_lossy_link(self):
         text = WRITES + "timeline: [{at: 500ms, link: n1 -> n3, delay: 200ms..300ms, loss: 10%}]\nsettle: none\nuntil: 5s"

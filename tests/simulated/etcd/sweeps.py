@@ -142,9 +142,9 @@ class Tables(Case):
         words = "campaign", self.table(), "--jobs=1", "--time=2s"
         self.assertEqual(self.quorate(*words, "--json")["tables"], [{"name": "table", "cases": 3, "ran": 2, "not_reached": 0}])
         said = self.quorate(*words)
-        self.assertRegex(said, r"tables: cases that have run\n +2 of +3  table\n")
+        self.assertRegex(said, r"test matrices: cases that have run\n +2 of +3  table\n")
         self.assertIn("no seed of every scenario", said)
-        self.assertIn("Of the 3 cases in tables, 2 have run", self.quorate(*words, "--brief"))
+        self.assertIn("Of the 3 cases in test matrices, 2 have run", self.quorate(*words, "--brief"))
 
     def test_cases_with_the_same_step_left_out_share_one_line(self):
         file = self.scenario("vary: {size: [a, b, c]}\ntimeline: [{ctl: put a 1}, {crash: n3}, {crash: n3}]")
@@ -305,7 +305,7 @@ class Etcd(Case):
 
     def test_a_step_with_a_time_limit_gives_up_without_a_failure(self):
         steps = "timeline: [{crash: {member: n1, op: mkdir%s}, for: 10ms, as: fault}, {after: fault.end, ctl: put a 1, expect: ok}]"
-        self.assertIn("was not reached in its time", self.quorate("run", self.scenario(FAST + steps % ", within: 1s", 1), ETCD))
+        self.assertIn("was not reached within its time limit", self.quorate("run", self.scenario(FAST + steps % ", within: 1s", 1), ETCD))
         self.assertIn("this platform has no failpoints", self.quorate("run", "s.yaml"))
         self.quorate("run", self.scenario(FAST + steps % "", 1), ETCD, code=UNDECIDED)
         self.assertIn("longer than 0s", self.quorate("run", self.scenario(FAST + steps % ", within: 0s", 1), ETCD, code=INVALID))
@@ -328,13 +328,13 @@ timeline: [{at: 0s, crash: {member: n1, op: write, file: "${file}", within: 1s},
     def test_a_step_overlaps_each_call_and_the_relay_follows(self):
         file = self.scenario(FAST + "leader: n1\ntimeline: [{at: 300ms, ctl: put a 1, via: n1, as: put}]\nuntil: 400ms")
         words = "sweep", file, ETCD, "--member=n1", "--step=put", "-o", "sweep.yaml", "--jobs=1"
-        self.assertIn("excludes --power-off", self.quorate(*words, "--overlap=transfer: n2", "--power-off", code=INVALID))
+        self.assertIn("cannot be combined with --power-off", self.quorate(*words, "--overlap=transfer: n2", "--power-off", code=INVALID))
         self.assertIn('"transfre"', self.quorate(*words, "--overlap=transfre: n2", code=INVALID))
         for step in "at: 350ms, transfer: n2", "after: 100ms, transfer: n2", "crash: {member: n2, op: write}":
-            self.assertIn("while the call is held", self.quorate(*words, f"--overlap={step}", code=INVALID))
+            self.assertIn("while the call is paused", self.quorate(*words, f"--overlap={step}", code=INVALID))
         self.assertEqual(self.quorate(*words, "--overlap=ctl: put b 1, via: n2", "--relay", "--json")["runs"], 2)
         said = self.quorate("run", "sweep.yaml", "--case=2", "--verbose", ETCD)
-        self.assertRegex(said, r"(?s)a thread is held before sync.*put b 1.*the thread goes on.*get relay-")
+        self.assertRegex(said, r"(?s)a thread is paused before sync.*put b 1.*the thread continues.*get relay-")
 
     def test_a_removed_member_that_restarts_has_to_exit(self):
         file = self.scenario(FAST + """leader: n1

@@ -98,7 +98,7 @@ class Refusals(Case):
                 ("restart: {member: n1, program: /bin/etcd}", old, "the command line gives the path"),
                 ("restart: n1, program: new", old, "restart: {member: n1, program: new}"),
                 ("ctl: put a 1, program: new", old, "`program` belongs to"),
-                ("restart: {member: n1, program: new}", old, "own.yaml:7:15: the program `new` was not given"),
+                ("restart: {member: n1, program: new}", old, "own.yaml:7:15: the binary `new` was not given"),
                 ("restart: {member: n1, program: new}", (), "--on sim:etcd --program new=PATH"),
                 ("restart: n1", new, "--program needs a platform"),
                 ("restart: n1", old + ("--program", "new"), "takes a name and a path"),
@@ -190,7 +190,7 @@ class Epochs(Case):
                                   "], clients: 4, session: fresh}\nuntil: 4s")
         said = self.quorate("run", file, *ON)
         self.assertIn("after revision 2; lost: nothing", said)
-        self.assertIn("two methods agree", said)
+        self.assertIn("again with values only", said)
 
     def test_a_restored_cluster_grows_and_is_restored_again(self):
         file = self.scenario(*self.PUTS, restore(), "start: {member: n1, dir: vault, data: ./n1.etcd}, expect: {lost: 2}",

@@ -14,13 +14,14 @@ BUGS = """# Known bugs of etcd
 
 [`quorate bugs`](../guides/check-etcd.md) tries to reproduce these bugs on your etcd. The tables give one version per
 release branch, and the last version also applies to later branches. Numbers refer to etcd's issues and pull requests on
-GitHub. A *hazard* is behaviour that violates one of Quorate's rules, but that etcd documents or intends.
+GitHub. A [*hazard*](../concepts/glossary.md#known-bug) is behaviour that etcd documents or intends, although it
+violates one of Quorate's rules. `quorate explain NAME` shows the evidence by which a run is matched to a bug.
 
 """
 COMMANDS = """# Commands
 
 Options that take a list (`--down`, `--known`, `--only`) can be repeated. If an option that takes a single value is
-repeated, the last value is used and a warning is printed.
+repeated, the last value is used and a warning is printed. The [glossary](../concepts/glossary.md) defines the terms.
 
 """
 

@@ -68,7 +68,7 @@ class Facts(Case):
         page = self.page("""
             def one(): lease = grant(2); sleep(4); renew(lease); get("b"); print("bad")""")
         self.assertRegex(page, r"w\.1: its lease \w+ ended .*; it got no other")
-        self.assertIn("its lease had ended at", page)
+        self.assertIn("its lease had expired or been revoked at", page)
 
     def test_a_lease_that_was_replaced_is_listed_but_is_not_the_origin(self):
         page = self.page("""

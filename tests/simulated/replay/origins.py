@@ -182,7 +182,7 @@ class Stores(Case):
     def test_a_put_that_was_passed_on_is_blamed_on_the_member_that_got_it_last(self):
         words = self.words("load: {endpoints: [n3], mix: {put: 1, get: 1}, rate: 10/s, keys: {count: 1}}\nuntil: 2s")
         page = self.assert_origin([*words, "--env", "BUG=failed"], 1, "n1", (0, 1), (0, 1.5))
-        self.assertIn("to n3, passed on to n1: Put", page)
+        self.assertIn("to n3, forwarded to n1: Put", page)
 
     def test_a_lost_write_is_dated_until_the_crash_of_its_leader(self):
         words = self.words("load: {mix: {put: 1}, rate: 5/s, keys: {count: 100000}}\nuntil: 8s", "at: 2s, crash: n1, for: 200ms")

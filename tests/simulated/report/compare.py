@@ -60,7 +60,7 @@ def check_table_leads_to_a_failed_run():
     assert "\n0 in every run: elections, time-without-leader\n" in table and "\nelections " not in table, table
     assert re.search(r"\n  slow +7 unmet \(first: seed 3\)\n", table), table
     assert "verdict: unmet" in quorate(7, *table.split("to see one run: quorate ")[1].split())
-    assert "\nno figures: " in compare(7, "--during=20s..30s")
+    assert "\nno metrics: " in compare(7, "--during=20s..30s")
 
 
 def check_names_stay_text():

@@ -161,7 +161,7 @@ class BuiltIn(Case):
             "at: 40s", members=1, rest="load: {hold: leadership, ttl: 5s}"))
         for words in "via n1\n", "without a leader in total", "--learner", "a client lost its leadership":
             self.assertIn(words, said)
-        self.assertNotRegex(said, r"\block|is to start n2")
+        self.assertNotRegex(said, r"\block|data, start n2")
 
     def test_only_acknowledged_changes_count_as_lost(self):
         outcome = self.outcome(self.scenario(*LOSES_THREE))
@@ -178,7 +178,7 @@ class BuiltIn(Case):
             texts += db.execute("SELECT summary FROM outcome WHERE grade = 'bad' AND lost_writes IS NULL").fetchone()
         for text in brief, *pages, *texts, self.page("report", "--campaign", "--db=c.db"):
             self.assertIn("the cluster did not come back", text)
-            self.assertIn("1 member ended with an error", text)
+            self.assertIn("1 member exited with an error", text)
             self.assertNotIn("badge good", text)
         for command, key in ("campaign", "scenarios"), ("compare", "sides"):
             sums = json.loads(self.quorate(command, file, "--seeds=2..3", "--json"))[key][0]["outcomes"]
@@ -230,7 +230,7 @@ class BuiltIn(Case):
                 if message != "space exceeded" or not stdin:
                     found = json.loads(self.quorate("explain", *words, "--json", stdin=stdin))["questions"]
                     self.assertEqual(found[0]["name"], name)
-        self.assertIn("No question has it", self.quorate("explain", "piano leadership", code=2))
+        self.assertIn("No shipped question has it", self.quorate("explain", "piano leadership", code=2))
         listed = self.quorate("scenario", "list")
         self.assertTrue(listed.startswith("questions/") and "regress/" not in listed, listed)
 

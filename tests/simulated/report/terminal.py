@@ -147,7 +147,7 @@ class Campaign(Case):
         said = in_pipe("campaign", "leader-crash", "nightly", "first.yaml", "raft-storm-elections", "--seeds=1", "--jobs=1")
         for row in r"leader-crash +1 +1 ", r"first +1 +0 ", r"focus +runs ":
             self.assertRegex(said, r"\n  " + row)
-        self.assertRegex(said, r"\nhard situations: ")
+        self.assertRegex(said, r"\nrare Raft situations: ")
 
     def test_writes_that_a_passing_run_lost_come_with_the_reason(self):
         said = on_terminal("campaign", "force-new-cluster-loses-writes", "--seeds=1")

@@ -60,8 +60,8 @@ class Members(Case):
                              "when: joined(n2) and joined(n3), within: 10s", "ctl: put a 2, expect: ok",
                              head="probe: {put: 500ms}\nexpect: [{during: 500ms .. 2s, writes: may}]")
         said = self.quorate("run", file, *SIMULATED, "--twice")
-        self.assertRegex(said, r"0\.0\d\d  oracle +writes: MAY -> CANNOT")
-        self.assertRegex(said, r"4\.000  oracle +writes: CANNOT ->")
+        self.assertRegex(said, r"0\.0\d\d  oracle +writes cannot succeed")
+        self.assertRegex(said, r"4\.000  oracle +writes (may|must) succeed")
 
     def test_settle_phase_restarts_members_that_trust_different_authorities(self):
         file = self.scenario("trust: {member: n2, authorities: new}", "restart: n2", "after: 1s", members=2)

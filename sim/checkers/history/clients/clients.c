@@ -48,9 +48,10 @@ static void violate(struct clients_verdict *v, struct slice checker, struct slic
 static void tell_broken_rule(const struct history *h, const struct calls_verdict *by,
                              struct clients_verdict *v)
 {
-    static const char *const alone[] = {"\nthe values alone do not show it",
-                                        "\nthe values alone show it too",
-                                        "\nwhether the values alone show it was not decided"};
+    static const char *const alone[] = {
+        "\na second check that ignores revisions finds no violation",
+        "\na second check that ignores revisions confirms it",
+        "\na second check that ignores revisions was inconclusive"};
     const struct rule_parts parts = rule_parts(by->answers.rule);
     const uint32_t shown[] = {by->answers.call, by->answers.witness};
     struct mem_pool *pool = mem_pool_new(UINT64_MAX / 2, -1);
@@ -92,21 +93,21 @@ static enum history_result check_revisions(const struct history *h, struct clien
 void clients_check(const struct history *h, const struct value_search_limits *limits,
                    struct clients_verdict *v)
 {
-    static const char *const by_revisions[] = {"linearizable", "NOT linearizable", "not decided"};
-    static const char *const by_values[] = {"possible", "impossible", "not decided"};
+    static const char *const by_revisions[] = {"passed", "FAILED", "inconclusive"};
+    static const char *const by_values[] = {"passed", "FAILED", "inconclusive"};
     *v = (struct clients_verdict){.result = HISTORY_LINEARIZABLE};
     survey(h, v);
     value_search_check(h, limits, &v->box);
     enum history_result result = check_revisions(h, v);
-    fmt(v->methods, sizeof(v->methods), "by revisions %s, by values %s",
-        v->has_revisions || result == HISTORY_VIOLATED ? by_revisions[result] : "not told",
+    fmt(v->methods, sizeof(v->methods), "revision check %s, value check %s",
+        v->has_revisions || result == HISTORY_VIOLATED ? by_revisions[result] : "skipped",
         by_values[v->box.result]);
     if (result == HISTORY_VIOLATED) {
         return;
     }
     if (v->answered == 0) {
         v->result = HISTORY_UNDECIDED;
-        fmt(v->text, sizeof(v->text), "no request was answered");
+        fmt(v->text, sizeof(v->text), "no request got a response");
     } else if (v->box.result == VALUE_SEARCH_REJECTS) {
         violate(v, slice_str("linearizability"), slice_str("no-order"));
         memcpy(v->shown, v->box.shown, sizeof(v->shown));

@@ -24,7 +24,7 @@ struct objection {
 void objection_add_key(struct objection *objection, struct slice key);
 
 /* The words that follow an objection if `regardless` is set. */
-#define CONTRADICTION_PROVISO ", whatever the answers to the other calls were"
+#define CONTRADICTION_PROVISO ", whatever the responses to the other calls were"
 
 /* A message of a stream before the one that is the call's answer. */
 struct contradicting_message {

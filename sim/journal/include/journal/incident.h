@@ -42,7 +42,7 @@
     X(REPLAYED_UPDATE, "replayed-update", "has applied a member's update again at its start")   \
     X(JOIN_REFUSED, "join-refused", "gives up joining, because a peer lists other members")     \
     X(TRANSFER, "transfer", "begins a leadership transfer")                                     \
-    X(SENDING, "sending", "sends a snapshot, or waits for the answer")                          \
+    X(SENDING, "sending", "sends a snapshot, or waits for the response")                        \
     X(DEFRAGMENTING, "defragmenting", "defragments its database")                               \
     X(RETURNING, "returning", "has restarted Raft, and does not serve clients yet")             \
     X(NO_VOTERS, "no-voters", "has restarted with an empty log, and knows no member")           \
@@ -69,13 +69,13 @@
     /* From the faults and roles in the journal; the checkers add these. */                     \
     X(PAUSE, "pause", "is paused")                                                              \
     X(DISK_FAULT, "disk-fault", "has a fault of its disk")                                      \
-    X(LEASES_HELD, "leases-held", "has a thread held in the code of leases")                    \
-    X(WATCHES_HELD, "watches-held", "has a thread held where it creates watches")               \
+    X(LEASES_HELD, "leases-held", "has a goroutine paused in the lease code")                   \
+    X(WATCHES_HELD, "watches-held", "has a goroutine paused where it creates watches")          \
     X(FAILED_PAGES, "failed-pages", "starts after a failed fsync; `number` pages are lost")     \
     X(LOST_NAMES, "lost-names", "starts after a power failure has undone changes of names")     \
     X(MESSAGES_READ, "messages-read", "has had its Raft messages read in the whole run")        \
     X(POWER_OFF, "power-off", "has no power")                                                   \
-    X(LEADER, "leader", "takes itself for the leader")
+    X(LEADER, "leader", "considers itself the leader")
 
 enum incident_kind {
 #define X(NAME, ...) INCIDENT_##NAME,

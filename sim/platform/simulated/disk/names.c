@@ -532,18 +532,22 @@ static void trace_undone(struct disk *disk, const struct name_change *change, co
         engine_trace(disk->engine, disk->user, "damage",
                      "the power failure undoes a change of the %s of %s: %s%s",
                      change->old_mode != 0 ? "mode" : "size or blocks", names_of_file(change->file),
-                     change->false_sync != 0 ? "a sync was false" : "it was not synced", suffix);
+                     change->false_sync != 0 ? "an fsync was acknowledged without persisting it"
+                                             : "it was not fsynced",
+                     suffix);
         return;
     }
     size_t last = change->count - 1;
     const char *what = last > 0                        ? "renaming"
                        : change->binding[0].to != NULL ? "creation"
                                                        : "removal";
-    engine_trace(
-        disk->engine, disk->user, "damage", "the power failure undoes the %s of %s%s%s: %s%s", what,
-        change->binding[last].entry->name, last > 0 ? " to " : "",
-        last > 0 ? change->binding[0].entry->name : "",
-        change->false_sync != 0 ? "a sync was false" : "its directory was not synced", suffix);
+    engine_trace(disk->engine, disk->user, "damage",
+                 "the power failure undoes the %s of %s%s%s: %s%s", what,
+                 change->binding[last].entry->name, last > 0 ? " to " : "",
+                 last > 0 ? change->binding[0].entry->name : "",
+                 change->false_sync != 0 ? "an fsync was acknowledged without persisting it"
+                                         : "its directory was not fsynced",
+                 suffix);
 }
 
 void names_note_undone(struct disk *disk, const struct name_change *change, const char *suffix)

@@ -157,8 +157,9 @@ void power_trace_losses(const struct inode *file, const struct disk_counts *befo
         engine_trace(disk->engine, disk->user, "damage",
                      "%s: %llu torn and %llu lost of %llu %s writes, from offset %llu%s",
                      names_of_file(file), torn, dropped, kept + dropped + torn,
-                     now->false_syncs_lost > before->false_syncs_lost ? "falsely synced"
-                                                                      : "unsynced",
+                     now->false_syncs_lost > before->false_syncs_lost
+                         ? "acknowledged but not persisted"
+                         : "unsynced",
                      (unsigned long long)from, suffix);
     }
 }

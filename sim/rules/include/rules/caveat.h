@@ -12,36 +12,42 @@
     X(NOT_DONE, "not-done", "a flag, fault or step was not carried out as written")               \
     X(NO_MEMBER, "no-member-hit", "a fault hit no member")                                        \
     X(NO_SUCCESS, "nothing-acknowledged", "random faults let no request succeed")                 \
-    X(ORDER, "revisions", "the order of the answers was not decided")                             \
-    X(VALUES, "values", "the second check of the answers, by values alone, did not decide")       \
-    X(PERMISSIONS, "permissions", "permissions were not decided")                                 \
-    X(ERRORS, "errors", "an error in an answer was not decided")                                  \
-    X(LEASE_TIMES, "lease-times", "the times of leases were not checked")                         \
+    X(ORDER, "revisions", "the linearizability check by revisions was inconclusive")              \
+    X(VALUES, "values",                                                                           \
+      "the second linearizability check, which uses values and ignores revisions, was "           \
+      "inconclusive")                                                                             \
+    X(PERMISSIONS, "permissions", "the check of permissions was inconclusive")                    \
+    X(ERRORS, "errors", "it could not be decided whether an error in a response was right")       \
+    X(LEASE_TIMES, "lease-times", "the expiry times of leases were not checked")                  \
     X(LATE_LEASE, "late-lease", "a lease expired late, which a fault or a lost call can explain") \
-    X(TIMEOUT, "short-timeout", "a client gave up before its answer was due")                     \
-    X(TRANSFER, "transfer", "a write failed while the leader handed over")                        \
-    X(OTHER_CHANGE, "other-change", "a membership change failed beside another one")              \
+    X(TIMEOUT, "short-timeout", "a client timed out before its response was due")                 \
+    X(TRANSFER, "transfer", "a write failed during a leadership transfer")                        \
+    X(OTHER_CHANGE, "other-change",                                                               \
+      "a membership change failed while another one was in progress")                             \
     X(ENDPOINTS, "own-endpoints",                                                                 \
-      "a command with endpoints of its own failed although the cluster worked")                   \
+      "a command with its own endpoints failed although the cluster was available")               \
     X(REFUSAL, "refusal",                                                                         \
-      "requests were refused, as during an alarm, overload or a member's absence")                \
+      "requests were refused for a valid reason, such as an alarm, overload or an absent member") \
     X(LATE_CALL, "late-call",                                                                     \
-      "a membership change got no timely answer, perhaps because of another one")                 \
+      "a membership change got no response in time, perhaps because another one was in progress") \
     X(BROKEN_CALL, "broken-call",                                                                 \
-      "a call was broken off after a fault, or a mistake of its client")                          \
-    X(BACKUP, "backup", "a backup was not compared with all answers")                             \
-    X(EXIT, "exit", "a member ended by itself; its disk, data or membership can cause that")      \
-    X(NOT_CHECKED, "not-judged", "a rule was not judged, because the run lacks its precondition") \
-    X(SPLIT_BRAIN, "split-brain", "two clusters served side by side")                             \
-    X(UNTESTED, "untested", "a step or expectation was not fully put to the test")                \
-    X(APPLICATION, "application", "an application was not fully put to the test")                 \
-    X(LATE_END, "late-end", "a removed member got more time to end")                              \
-    X(SETTLE, "settle", "no progress was demanded after the timeline")                            \
+      "a call was aborted after a fault, or after an error of its client")                        \
+    X(BACKUP, "backup", "a backup was compared with only some of the responses")                  \
+    X(EXIT, "exit", "a member exited by itself, which its disk, data or membership can explain")  \
+    X(NOT_CHECKED, "not-judged",                                                                  \
+      "a rule was not checked, because the run did not meet its precondition")                    \
+    X(SPLIT_BRAIN, "split-brain", "two clusters served clients at the same time (split brain)")   \
+    X(UNTESTED, "untested", "a step or expectation was only partly checked")                      \
+    X(APPLICATION, "application",                                                                 \
+      "an application missed some faults or checks, as when it exits early or is never ready")    \
+    X(LATE_END, "late-end", "a removed member was allowed more time to exit")                     \
+    X(SETTLE, "settle", "the run did not check that the cluster recovers after the timeline")     \
     X(LATE_MEMBER, "late-member",                                                                 \
       "a member lagged after a fault, and may have waited for a snapshot")                        \
     X(INSTANT_HEAL, "instant-heal",                                                               \
       "a partition healed at once, whereas TCP on Linux would have stayed silent")                \
-    X(ACCEPTED, "accepted", "a rule was broken, but --known or `known-stalls` has accepted that") \
+    X(ACCEPTED, "accepted",                                                                       \
+      "a rule was violated, but --known or `known-stalls` accepted the failure")                  \
     X(UNREAD, "unread-connection", "a connection's calls or Raft messages could not be read")     \
     X(PLAINTEXT, "plaintext", "an application bypassed TLS")
 

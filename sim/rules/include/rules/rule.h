@@ -17,71 +17,73 @@
 
 /* The preconditions of rules: X(NAME, name for programs, the condition, why a run lacks it).
  * Those before ORDINARY hold for a whole run, the others for each case (journal/rule_results.h). */
-#define NEEDS(X)                                                                               \
-    X(ETCD_API, "etcd-api", "the server is etcd or quorated",                                  \
-      "the store is reached through a driver")                                                 \
-    X(ELECTIONS, "elections", "terms, votes and leaders are seen",                             \
-      "polling does not show every term, vote and leader")                                     \
-    X(EVENTS, "member-events", "members report all their events",                              \
-      "polling does not show the logs, disks and states of members")                           \
-    X(STORAGE, "storage", "the snapshots, files and database of each member are seen",         \
-      "the files and databases of members are not read")                                       \
-    X(SIMULATED_TIME, "simulated-time", "time is simulated", "time is real")                   \
-    X(BUILT_IN, "built-in-server", "the server is the one built into the simulator",           \
-      "the server is an unmodified program")                                                   \
-    X(QUORATED, "quorated", "the server is quorated", "the server is etcd")                    \
-    X(ONE_EPOCH, "one-epoch", "only one cluster is founded, and none forced or restored",      \
-      "a further cluster was founded, forced or restored")                                     \
-    X(EQUAL_TIMEOUTS, "equal-timeouts", "all members have the same election timeout",          \
-      "members have different election timeouts")                                              \
-    X(WHOLE_RUN, "whole-run", "the run is played to its end", "an option ended the run early") \
-    X(FREE_STREAMS, "free-streams",                                                            \
-      "no client has more open calls at a member than --max-concurrent-streams",               \
-      "a client had to hold calls back for --max-concurrent-streams")                          \
-    X(NO_RECOVERY, "no-drawn-recovery", "the focus `recovery` has not begun a new cluster",    \
-      "the focus `recovery` began a new cluster")                                              \
-    X(KNOWN_CLIENTS, "known-clients", "the testbed makes all calls",                           \
-      "an application or the console makes calls of its own")                                  \
-    X(ORDINARY, "ordinary-work",                                                               \
-      "turns and batches have their default sizes, no request or answer exceeds 32 KiB and "   \
-      "no snapshot 1 MiB, and no processor that may matter is slow",                           \
-      "the run had short turns, large data or a slow processor")                               \
-    X(SOUND_LINKS, "sound-links",                                                              \
-      "no fault delays the messages of the case, and its command has no `host`",               \
-      "messages may have been delayed by a fault or a `host`")                                 \
-    X(SOUND_DISK, "sound-disk",                                                                \
-      "the member's disk has had no fault, and its data was not replaced",                     \
-      "a disk had a fault, or its data was replaced")                                          \
-    X(SOUND_CLOCKS, "sound-clocks", "no clock has had a fault", "a clock had a fault")         \
-    X(QUICK_WRITES, "quick-writes", "a write needs at most a quarter of the election timeout", \
-      "a write needs over a quarter of the election timeout")                                  \
-    X(ADDRESSES, "known-addresses",                                                            \
-      "the scenario has no `dns`, and the member knows the leader's address",                  \
-      "`dns` or a move leaves addresses in doubt")                                             \
-    X(FEATURE_LEVEL, "feature-level", "the cluster has the feature level for the request",     \
-      "a member had not served yet, or had --max-feature-level")                               \
-    X(LONE_REQUEST, "lone-request",                                                            \
-      "no other transfer or membership change is requested within the oracle's bound",         \
-      "transfers or membership changes overlapped")                                            \
-    X(CURRENT_MEMBERS, "current-members",                                                      \
-      "a running member has the newest configuration, and none joins with an outdated one",    \
-      "running members had outdated member lists")                                             \
-    X(COMPARABLE, "comparable",                                                                \
-      "the run shows the log, configuration or hash that the case needs",                      \
-      "a log, configuration or hash to compare with was not known")                            \
-    X(MODELLED, "modelled-process",                                                            \
-      "on etcd, the member calls fsync, and its disk has no silent fault and no lost data",    \
-      "the model of Raft cannot check a member without fsync or with a silent disk fault")     \
-    X(FRESH_VIEW, "fresh-view", "polling shows the member's state before and after the call",  \
-      "a fault or a concurrent change hid a member's state from polling")                      \
-    X(PROMPT_MEMBER, "prompt-member", "no fault or election affects the member or its leader", \
-      "a fault or an election affected a member during a call")                                \
-    X(TERMS, "terms", "the driver's `status` has terms", "the driver reports no terms")        \
-    X(VOTERS, "voters", "the driver's `status` has voters, or its store does not change them", \
-      "the store changes its voters by itself, and the driver does not report them")           \
-    X(NO_WRITERS, "no-writers", "no application writes during the case",                       \
-      "an application may have written during the case")                                       \
-    X(USUAL_FLAGS, "usual-flags", "the flags are as the rule's limit says",                    \
+#define NEEDS(X)                                                                                \
+    X(ETCD_API, "etcd-api", "the server is etcd or quorated",                                   \
+      "the store is reached through a driver")                                                  \
+    X(ELECTIONS, "elections", "Quorate sees every term, vote and leader",                       \
+      "polling does not show every term, vote and leader")                                      \
+    X(EVENTS, "member-events", "members report their internal events",                          \
+      "polling does not show the logs, disks and states of members")                            \
+    X(STORAGE, "storage", "Quorate sees the snapshots, files and database of each member",      \
+      "the files and databases of members are not read")                                        \
+    X(SIMULATED_TIME, "simulated-time", "time is simulated", "time is real")                    \
+    X(BUILT_IN, "built-in-server", "the server is quorated, built into the simulator",          \
+      "the server is an unmodified binary")                                                     \
+    X(QUORATED, "quorated", "the server is quorated", "the server is etcd")                     \
+    X(ONE_EPOCH, "one-epoch",                                                                   \
+      "the run has one cluster epoch: no cluster is forced, restored or bootstrapped again",    \
+      "a further cluster was bootstrapped, forced or restored")                                 \
+    X(EQUAL_TIMEOUTS, "equal-timeouts", "all members have the same election timeout",           \
+      "members have different election timeouts")                                               \
+    X(WHOLE_RUN, "whole-run", "the run continues to its end", "an option ended the run early")  \
+    X(FREE_STREAMS, "free-streams",                                                             \
+      "no client has more open calls at a member than --max-concurrent-streams",                \
+      "a client had to hold calls back for --max-concurrent-streams")                           \
+    X(NO_RECOVERY, "no-drawn-recovery",                                                         \
+      "the swarm profile `recovery` has not started a new cluster",                             \
+      "the swarm profile `recovery` started a new cluster")                                     \
+    X(KNOWN_CLIENTS, "known-clients", "only the built-in clients send requests",                \
+      "an application or the console sends its own requests")                                   \
+    X(ORDINARY, "ordinary-work",                                                                \
+      "batch sizes and the work per event loop iteration are at their defaults, no request or " \
+      "response exceeds 32 KiB, no snapshot exceeds 1 MiB, and no relevant CPU is slowed down", \
+      "the run had small batches, large data or a slow CPU")                                    \
+    X(SOUND_LINKS, "sound-links",                                                               \
+      "no fault delays the messages involved, and the command has no `host`",                   \
+      "messages may have been delayed by a fault or a `host`")                                  \
+    X(SOUND_DISK, "sound-disk",                                                                 \
+      "the member's disk has had no fault, and its data was not replaced",                      \
+      "a disk had a fault, or its data was replaced")                                           \
+    X(SOUND_CLOCKS, "sound-clocks", "no clock has had a fault", "a clock had a fault")          \
+    X(QUICK_WRITES, "quick-writes", "a write needs at most a quarter of the election timeout",  \
+      "a write needs over a quarter of the election timeout")                                   \
+    X(ADDRESSES, "known-addresses",                                                             \
+      "the scenario has no `dns`, and the member knows the leader's address",                   \
+      "`dns` or a change of address makes the addresses uncertain")                             \
+    X(FEATURE_LEVEL, "feature-level", "the cluster has the feature level for the request",      \
+      "a member had not served yet, or had --max-feature-level")                                \
+    X(LONE_REQUEST, "lone-request",                                                             \
+      "no other leadership transfer or membership change is requested within the failover "     \
+      "deadline",                                                                               \
+      "leadership transfers or membership changes overlapped")                                  \
+    X(CURRENT_MEMBERS, "current-members",                                                       \
+      "a running member has the newest configuration, and none joins with an outdated one",     \
+      "running members had outdated member lists")                                              \
+    X(COMPARABLE, "comparable", "the log, configuration or hash to compare with is known",      \
+      "a log, configuration or hash to compare with was not known")                             \
+    X(MODELLED, "modelled-process",                                                             \
+      "on etcd, the member calls fsync, and its disk has no silent fault and no lost data",     \
+      "the model of Raft cannot check a member without fsync or with a silent disk fault")      \
+    X(FRESH_VIEW, "fresh-view", "polling shows the member's state before and after the call",   \
+      "a fault or a concurrent change hid a member's state from polling")                       \
+    X(PROMPT_MEMBER, "prompt-member", "no fault or election affects the member or its leader",  \
+      "a fault or an election affected a member during a call")                                 \
+    X(TERMS, "terms", "the driver's `status` has terms", "the driver reports no terms")         \
+    X(VOTERS, "voters", "the driver's `status` has voters, or its store does not change them",  \
+      "the store changes its voters by itself, and the driver does not report them")            \
+    X(NO_WRITERS, "no-writers", "no application writes during the check",                       \
+      "an application may have written during the check")                                       \
+    X(USUAL_FLAGS, "usual-flags", "the members' flags are among those that the rule covers",    \
       "the members have flags that the rule does not cover")
 
 enum need {

@@ -73,13 +73,12 @@ static struct bug_match match_other_cluster(const struct bug *bug, struct journa
             incident_during(all, INCIDENT_PROCESS, m, check->from_ns, check->from_ns);
         if (old != NULL && epoch_of_machine(journal, m, check->from_ns) !=
                                epoch_of_machine(journal, check->member, check->from_ns)) {
-            return etcd_match(
-                journal, bug, check->member, check->from_ns,
-                journal_text(journal,
-                             "%s got an answer for the follower %llx at %s, which has "
-                             "never run, while %s ran in another cluster",
-                             check->name, (unsigned long long)check->number,
-                             etcd_seconds(journal, check->from_ns), old->name));
+            return etcd_match(journal, bug, check->member, check->from_ns,
+                              journal_text(journal,
+                                           "%s got a response for the follower %llx at %s, which "
+                                           "has never run, while %s ran in another cluster",
+                                           check->name, (unsigned long long)check->number,
+                                           etcd_seconds(journal, check->from_ns), old->name));
         }
     }
     return NO_MATCH;
@@ -229,7 +228,7 @@ static const struct bug rows[] = {
              "CORRUPT on a healthy member",
      .scenario = "etcd-false-corrupt-alarm",
      .evidence = "the members have logged different hashes only while one of them was compacting, "
-                 "and their revisions and answers agree",
+                 "and their revisions and responses agree",
      .needs = WITH_HASH_CHECK,
      .avoided_by = AVOIDING(PERIODIC_HASH_CHECK),
      .claims = CLAIMS(

@@ -91,7 +91,7 @@ static bool cached_range(const struct bug *bug, struct verifier *a, struct devia
         if (txn->method == METHOD_TXN && txn->sent_ns < call->end_ns &&
             strcmp(txn->route->endpoint, call->route->endpoint) == 0) {
             return verifier_allows(a, bug, NO_MEMBER, call->end_ns,
-                                   "the proxy had passed on a transaction when it responded at %s "
+                                   "the proxy had forwarded a transaction when it responded at %s "
                                    "with a header that has only a revision",
                                    verifier_seconds(a, call->end_ns));
         }
@@ -154,7 +154,7 @@ static const struct bug rows[] = {
     {.name = "proxy-drops-watch-cancellation",
      .issue = 18231,
      .what = "the gRPC proxy resumes a watch with an expired token, and does not tell its client "
-             "that the member has refused it, so the client waits for ever",
+             "that the member has refused it, so the client waits forever",
      .scenario = "etcd-proxy-drops-watch-cancellation",
      .evidence = "the command waits on a watch with a token at the proxy, and such a watch was "
                  "open there during a fault, after which a member has logged a token as invalid; "

@@ -55,9 +55,9 @@ static struct bug_match torn_first_pages(const struct bug *bug, struct journal *
                                                     m->index, INT64_MIN, s->process->from_ns);
     bool fits = is_in_database && outage != NULL && !m->db_is_damaged && !m->disk_has_failed &&
                 !m->copied && !has_opened_database(journal, m->index, outage->from_ns);
-    return fits ? match_exit(bug, journal, s,
-                             "cannot read its database, and lost its power before it had first "
-                             "opened that")
+    return fits ? match_exit(
+                      bug, journal, s,
+                      "cannot read its database, and lost power before it had first opened that")
                 : NO_MATCH;
 }
 
@@ -85,8 +85,8 @@ static struct bug_match failed_defragmentation(const struct bug *bug, struct jou
                 incident_during(journal->incidents, INCIDENT_DEFRAGMENTS, m->index,
                                 s->failure->time_ns, s->failure->time_ns) != NULL;
     return fits ? match_exit(bug, journal, s,
-                             "met a nil pointer in its backend, after its disk had failed a "
-                             "defragmentation")
+                             "dereferenced a nil pointer in its backend, after its disk had failed "
+                             "a defragmentation")
                 : NO_MATCH;
 }
 
@@ -300,10 +300,10 @@ static const struct bug rows[] = {
              "after it, and can elect a leader that lacks committed writes",
      .scenario = "etcd-overwritten-entries-return",
      .needs_votes = true,
-     .evidence = "the log in the member's WAL ends at its snapshot, an overwritten entry has a "
-                 "higher index, and the member campaigns or votes before it saves another entry; "
-                 "a later failure shows two histories after that election, or a member that is "
-                 "stuck since then",
+     .evidence =
+         "the log in the member's WAL ends at its snapshot, an overwritten entry has a higher "
+         "index, and the member starts an election or votes before it saves another entry; a later "
+         "failure shows two histories after that election, or a member that is stuck since then",
      .impact = IMPACT_LOSES_DATA,
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = overwritten_tail})},
@@ -322,23 +322,23 @@ static const struct bug rows[] = {
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = damaged_page, .rank = 4})},
     {.name = "new-database-torn",
      .issue = 16596,
-     .what = "a member that loses its power while it creates its database never starts again",
+     .what = "a member that loses power while it creates its database never starts again",
      .scenario = "etcd-new-database-torn",
-     .evidence = "the member exits within bbolt or cannot open its database, and has lost its "
-                 "power before it first opened that",
+     .evidence = "the member exits within bbolt or cannot open its database, and has lost power "
+                 "before it first opened that",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = torn_first_pages, .rank = 5})},
     {.name = "read-error-called-invalid-database",
      .what = "if a read of the database fails at startup, the member panics with \"invalid "
              "database\" although the file is intact",
-     .evidence = "the process has met an I/O error, and the member serves after a later start",
+     .evidence = "the process has had an I/O error, and the member serves after a later start",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = failed_read, .rank = 3})},
     {.name = "failed-defragmentation-panics",
      .pull = 18842,
      .fixed = {"3.4.35", "3.5.17"},
      .what = "after a defragmentation that the disk has failed, a member dies of a nil pointer",
      .scenario = "etcd-failed-defragmentation-panics",
-     .evidence = "the panic is a nil pointer in the backend, and the process has met a fault of "
-                 "its disk and has not finished a defragmentation",
+     .evidence = "the panic is a nil pointer in the backend, and the process has had a disk fault "
+                 "and has not finished a defragmentation",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = failed_defragmentation, .rank = 1})},
     {.name = "failed-fsync-trusted",
      .what = "after a failed fsync, a restarted member relies on bytes that only the page cache "

@@ -23,7 +23,7 @@ struct responses_split *etcd_split_of(struct journal *journal, const struct bug 
     *split = (struct responses_split){etcd_match(journal, bug, member, from_ns, evidence), from_ns,
                                       CALL_NONE};
     fmt(split->match.undecided, sizeof(split->match.undecided),
-        "after %s no answer is judged, nor whether the members agree",
+        "after %s, no response is checked, nor whether the members agree",
         etcd_seconds(journal, from_ns));
     return split;
 }

@@ -23,7 +23,7 @@ static void name_by_signature(struct journal *journal, struct failure *f)
         fmt(f->match.undecided, sizeof(f->match.undecided),
             f->verdict == VERDICT_STALLED
                 ? "after %s, further stalls of this kind may go unreported"
-                : "the run is not judged completely after %s",
+                : "the run is not fully checked after %s",
             etcd_seconds(journal, f->time_ns));
     }
 }
@@ -32,8 +32,8 @@ static void note_end_of_run(struct journal *journal, struct failure *f)
 {
     if (f->match.bug != NULL && (journal->halted || f->violation != NULL)) {
         fmt(f->match.undecided, sizeof(f->match.undecided),
-            journal->halted ? "the run ended at %s, without its later steps and the settle phase"
-                            : "after %s this rule is not judged",
+            journal->halted ? "the run ended at %s, without its later steps and the recovery phase"
+                            : "after %s this rule is not checked",
             etcd_seconds(journal, f->time_ns));
     }
 }
@@ -129,8 +129,8 @@ static void name_stall(struct journal *journal, struct failure *f)
         fmt(f->match.undecided, sizeof(f->match.undecided),
             is_step ? "the steps that wait for the one that failed at %s were not run"
             : settles
-                ? "after %s it is not judged whether the cluster recovers and its members agree"
-                : "from %s until the next successful write, it is not judged whether the cluster "
+                ? "after %s it is not checked whether the cluster recovers and its members agree"
+                : "from %s until the next successful write, it is not checked whether the cluster "
                   "serves",
             etcd_seconds(journal, is_step ? to_ns : from_ns));
     }

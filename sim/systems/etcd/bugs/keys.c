@@ -224,13 +224,12 @@ static bool read_in_older_term(const struct bug *bug, struct verifier *a, struct
     const struct exchange *read = newer->term > x->term ? repeated_read(a, x) : NULL;
     size_t member = verifier_member(a, x);
     return read != NULL && may_have_confused_reads(a, x->call) &&
-           verifier_allows(
-               a, bug, member, x->call->end_ns,
-               "%s answered in term %u after term %u had begun, and the read through %s "
-               "of %s had waited for long enough to be repeated",
-               verifier_member_name(a, member), x->term, newer->term,
-               verifier_member_name(a, verifier_member(a, read)),
-               verifier_seconds(a, read->call->sent_ns));
+           verifier_allows(a, bug, member, x->call->end_ns,
+                           "%s responded in term %u after term %u had begun, and the read through "
+                           "%s of %s had waited for long enough to be repeated",
+                           verifier_member_name(a, member), x->term, newer->term,
+                           verifier_member_name(a, verifier_member(a, read)),
+                           verifier_seconds(a, read->call->sent_ns));
 }
 
 static bool read_by_removed_leader(const struct bug *bug, struct verifier *a, struct deviation *d)
@@ -244,8 +243,8 @@ static bool read_by_removed_leader(const struct bug *bug, struct verifier *a, st
            incident_during(all, INCIDENT_LEADER, member, removed->from_ns, removed->from_ns) !=
                NULL &&
            verifier_allows(a, bug, member, removed->from_ns,
-                           "the leader %s left only another voter at %s, and answered in its old "
-                           "term %u",
+                           "the leader %s removed itself, leaving one other voter, at %s, and "
+                           "responded in its old term %u",
                            removed->name, verifier_seconds(a, removed->from_ns), x->term);
 }
 
@@ -287,7 +286,7 @@ static struct responses_split *unsynced_write(const struct bug *bug, struct jour
         return NULL;
     }
     const char *evidence = journal_text(
-        journal, "the only member lost its power %lld ms after it had answered revision %lld",
+        journal, "the only member lost power %lld ms after it had acknowledged revision %lld",
         (long long)((process->to_ns - told.put->end_ns) / MS_NS), (long long)told.put_revision);
     return etcd_split_of(journal, bug, process->member, process->to_ns, evidence);
 }
@@ -313,11 +312,11 @@ static struct responses_split *revision_used_twice(const struct bug *bug, struct
         (after >= compacted && !lags)) {
         return NULL;
     }
-    const char *evidence = journal_text(
-        journal,
-        "%s ended at %s in a compaction at its newest revision %lld, which was no put; after its "
-        "restart it had a lower one",
-        process->name, etcd_seconds(journal, process->to_ns), (long long)compacted);
+    const char *evidence =
+        journal_text(journal,
+                     "%s went down at %s in a compaction at its newest revision %lld, which was "
+                     "not a put; after its restart it had a lower one",
+                     process->name, etcd_seconds(journal, process->to_ns), (long long)compacted);
     return etcd_split_of(journal, bug, process->member, process->to_ns, evidence);
 }
 
@@ -416,12 +415,11 @@ static const struct bug rows[] = {
      .issue = 20418,
      .since = {"3.4.20", "3.5.0"},
      .fixed = {"3.4.42", "3.5.28", "3.6.9"},
-     .what = "a former leader answers a linearizable read with an overwritten value",
+     .what = "a former leader returns an overwritten value for a linearizable read",
      .scenario = "etcd-stale-read",
-     .evidence = "the read was answered in an older term than the write that it misses, and an "
-                 "earlier read through another member was repeated meanwhile; or "
-                 "the leader has taken the repeated heartbeats of one read as the confirmation of "
-                 "another",
+     .evidence = "the read was served in an older term than the write that it misses, and an "
+                 "earlier read through another member was repeated meanwhile; or the leader has "
+                 "taken the repeated heartbeats of one read as the confirmation of another",
      .impact = IMPACT_MISLEADS_CLIENTS,
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.deviation = DEVIATION_STALE_READ, .allows = read_in_older_term},
@@ -431,7 +429,7 @@ static const struct bug rows[] = {
              "asking the other, so they can be stale",
      .scenario = "etcd-removed-leader-reads-alone",
      .evidence = "the leader has switched to a configuration whose only voter is another member, "
-                 "and then answers a read in its old term, or a ReadIndex without a quorum",
+                 "and then serves a read in its old term, or a ReadIndex without a quorum",
      .unnamed = "such a read through a learner, if the Raft messages are encrypted",
      .impact = IMPACT_MISLEADS_CLIENTS,
      .needs = WITH_SEVERAL_MEMBERS,
@@ -453,7 +451,7 @@ static const struct bug rows[] = {
      .fixed = {"3.4.21", "3.5.5"},
      .what = "a cluster of one member loses an acknowledged write in a power failure",
      .scenario = "etcd-single-member-loses-write",
-     .evidence = "the only member lacks, after a restart, the writes that it had answered last",
+     .evidence = "the only member lacks, after a restart, the writes that it had acknowledged last",
      .impact = IMPACT_LOSES_DATA,
      .needs = WITH_ONE_MEMBER,
      .claims = CLAIMS({.symptoms = SYMPTOM_PROCESS_END, .splits = unsynced_write, .rank = 1})},

@@ -35,8 +35,8 @@ static const char *trouble_words(const struct incident *trouble)
 {
     switch (trouble->kind) {
     case INCIDENT_PAUSE: return "was paused";
-    case INCIDENT_LEASES_HELD: return "was held in the code of leases";
-    default: return "got a fault of its disk";
+    case INCIDENT_LEASES_HELD: return "was paused in the lease code";
+    default: return "had a disk fault";
     }
 }
 
@@ -177,7 +177,7 @@ static bool renewed_before_applying(const struct bug *bug, struct verifier *a, s
            verifier_member(a, ender) != leader->member && x->term >= ender->term &&
            sent_ns - ended_ns <= a->facts->election_ns &&
            verifier_allows(a, bug, leader->member, sent_ns,
-                           "the renewal was sent %lld ms after a follower had answered the "
+                           "the renewal was sent %lld ms after a follower had acknowledged the "
                            "revocation, in the same term",
                            (long long)((sent_ns - ended_ns) / MS_NS));
 }
@@ -262,7 +262,7 @@ static const struct bug rows[] = {
     {.name = "renewed-lease-ends",
      .issue = 15247,
      .fixed = {"3.4.31", "3.5.13"},
-     .what = "a leader whose disk stalls ends a lease that its successor has renewed",
+     .what = "a leader whose disk stalls revokes a lease that its successor has renewed",
      .scenario = "etcd-renewed-lease-ends",
      .evidence = "the lease ended after a leader with a stalled disk had been replaced, and that "
                  "leader had not seen the renewal",
@@ -272,7 +272,7 @@ static const struct bug rows[] = {
      .claims = CLAIMS(
          {.deviation = DEVIATION_EARLY_EXPIRY, .allows = ended_by_stalled_leader, .rank = 1})},
     {.name = "lease-ends-after-pause",
-     .what = "a leader that was paused ends a lease that its successor has renewed",
+     .what = "a leader that was paused revokes a lease that its successor has renewed",
      .scenario = "etcd-lease-ends-after-pause",
      .evidence = "the lease ended after a paused leader had been replaced and had resumed, and "
                  "that leader had not seen the renewal",
@@ -284,8 +284,8 @@ static const struct bug rows[] = {
      .fixed = {"3.4.31", "3.5.13"},
      .what = "a leader whose disk stalls renews a lease that its successor has revoked",
      .scenario = "etcd-stalled-leader-renews-lease",
-     .evidence = "the renewal was answered in an older term than the end of the lease, by a leader "
-                 "whose disk had stalled",
+     .evidence = "the renewal was acknowledged in an older term than the end of the lease, by a "
+                 "leader whose disk had stalled",
      .needs = WITH_LEASES,
      .claims = CLAIMS({.deviation = DEVIATION_LEASE_AFTER_ITS_END,
                        .allows = renewed_by_stalled_leader,
@@ -293,8 +293,8 @@ static const struct bug rows[] = {
     {.name = "paused-leader-renews-lease",
      .what = "a leader that was paused renews a lease that its successor has revoked",
      .scenario = "etcd-paused-leader-renews-lease",
-     .evidence = "the renewal was answered in an older term than the end of the lease, by a leader "
-                 "that had been paused",
+     .evidence = "the renewal was acknowledged in an older term than the end of the lease, by a "
+                 "leader that had been paused",
      .needs = WITH_LEASES,
      .claims = CLAIMS(
          {.deviation = DEVIATION_LEASE_AFTER_ITS_END, .allows = renewed_by_paused_leader},
@@ -312,7 +312,7 @@ static const struct bug rows[] = {
      .claims =
          CLAIMS({.deviation = DEVIATION_OLD_LEASE_STATE, .allows = described_by_former_leader})},
     {.name = "expiry-ends-new-lease",
-     .what = "the expiry of a lease ends a newer one with the same ID",
+     .what = "the expiry of a lease revokes a newer one with the same ID",
      .scenario = "etcd-expiry-ends-new-lease",
      .evidence =
          "an earlier lease with the same ID could expire while the new one was being granted",
@@ -328,8 +328,8 @@ static const struct bug rows[] = {
      .what =
          "a leader renews a lease whose revocation it has not yet applied; 3.7 allows this again",
      .scenario = "etcd-renewal-after-revocation",
-     .evidence = "the renewal was sent within an election timeout after a follower had answered "
-                 "the revocation, in the same term",
+     .evidence = "the renewal was sent within an election timeout after a follower had "
+                 "acknowledged the revocation, in the same term",
      .claims = CLAIMS({.deviation = DEVIATION_LEASE_AFTER_ITS_END,
                        .allows = renewed_before_applying,
                        .rank = 2})},
@@ -348,7 +348,7 @@ static const struct bug rows[] = {
      .what = "a lock is granted after the key of the waiting client has been deleted",
      .scenario = "etcd-lock-without-lease",
      .evidence = "the key existed during the call of Lock, behind an older key, and was gone "
-                 "before the answer",
+                 "before the response",
      .unnamed = "such a lock if its lease is granted again",
      .impact = IMPACT_MISLEADS_CLIENTS,
      .needs = WITH_LEASES,
@@ -359,7 +359,7 @@ static const struct bug rows[] = {
      .what = "an election is won after the key of the waiting candidate has been deleted",
      .scenario = "etcd-election-without-lease",
      .evidence = "the key existed during the call of Campaign, behind an older key, and was gone "
-                 "before the answer",
+                 "before the response",
      .needs = WITH_LEASES,
      .claims = CLAIMS({.deviation = DEVIATION_ELECTION_WITHOUT_KEY, .allows = lost_key})},
 };

@@ -275,8 +275,8 @@ static const struct bug rows[] = {
      .what = "the copy of the database that an interrupted defragmentation leaves is never removed",
      .scenario = "etcd-defragment-crash-leaves-file",
      .needs_votes = true,
-     .evidence = "the file is a db.tmp, and the member has ended during a defragmentation, lost "
-                 "its power after one, or had a disk fault while it was stopped for offline tools",
+     .evidence = "the file is a db.tmp, and the member went down during a defragmentation, lost "
+                 "power after one, or had a disk fault while it was stopped for offline tools",
      .claims = CLAIMS(
          {.symptoms = SYMPTOM_LEAK, .place = "db.tmp", .recognise = interrupted_defragmentation})},
     {.name = "restore-keeps-old-members",

@@ -468,7 +468,7 @@ static const struct bug rows[] = {
              "quorum from electing a leader",
      .scenario = "etcd-no-leader-with-quorum",
      .evidence = "pre-vote is off, no member leads, and the one with the shortest election timeout "
-                 "campaigns again and again",
+                 "keeps starting elections",
      .needs = WITH_NO_PRE_VOTE,
      .avoided_by = AVOIDING(NO_PRE_VOTE),
      .claims = CLAIMS(

@@ -370,15 +370,15 @@ static const struct bug rows[] = {
          CLAIMS({.signature = {"settle/", .of_any_member = true, .during = {INCIDENT_NO_VOTERS, 0},
                                .never = INCIDENT_LEADER}})},
     {.name = "hash-at-revision-one",
-     .what = "Hash answers with revision 1 while the member installs a snapshot",
+     .what = "Hash returns revision 1 while the member installs a snapshot",
      .scenario = "etcd-hash-at-revision-one",
-     .evidence = "the member installs a snapshot during the call, and the answer has revision 1",
+     .evidence = "the member installs a snapshot during the call, and the response has revision 1",
      .claims = CLAIMS({.signature = {"", .method = "Hash", .answer = {"revision", 1},
                                      .during = {INCIDENT_INSTALLING, 0}}})},
     {.name = "live-lease-reported-expired",
-     .what = "a former leader that has restarted or is cut off says that a live lease has ended",
+     .what = "a former leader that has restarted or is cut off reports a live lease as expired",
      .scenario = "etcd-live-lease-reported-expired",
-     .evidence = "an answer says that the lease has ended, while a former leader has restarted and "
+     .evidence = "a response reports the lease as expired, while a former leader has restarted and "
                  "does not serve clients yet, or has not learned of its successor",
      .unnamed = "a lease that could have expired, if only its later use shows that it had not",
      .needs = WITH_LEASES,
@@ -393,20 +393,19 @@ static const struct bug rows[] = {
     {.name = "former-leader-describes-lease",
      .pull = 17705,
      .fixed = {"3.4.32", "3.5.14"},
-     .what = "a member that no longer leads answers LeaseTimeToLive, with old keys and the TTL "
+     .what = "a member that no longer leads responds to LeaseTimeToLive with old keys and the TTL "
              "9223372036",
      .scenario = "etcd-former-leader-describes-lease",
-     .evidence = "the answer has the TTL 9223372036, as only a follower's leases do",
+     .evidence = "the response has the TTL 9223372036, as only a follower's leases do",
      .needs = WITH_LEASES,
      .claims = CLAIMS(
          {.signature = {"answer/field", .method = "LeaseTimeToLive", .answer = {"TTL", 9223372036}},
           .rank = 1})},
     {.name = "new-leader-tells-endless-lease",
-     .what =
-         "a member that becomes the leader during LeaseTimeToLive answers with the TTL 9223372036",
+     .what = "a member that becomes the leader during LeaseTimeToLive returns the TTL 9223372036",
      .scenario = "etcd-new-leader-tells-endless-lease",
-     .evidence = "the answer has the TTL 9223372036, and a member that led during the call was "
-                 "held in a method of a lease",
+     .evidence = "the response has the TTL 9223372036, and a member that led during the call was "
+                 "paused in a method of a lease",
      .needs = WITH_LEASES,
      .claims = CLAIMS({.signature = {"answer/field", .method = "LeaseTimeToLive",
                                      .answer = {"TTL", 9223372036}, .of_any_member = true,
@@ -414,8 +413,9 @@ static const struct bug rows[] = {
     {.name = "refused-watches-block-locks",
      .what =
          "after a member has refused two of its own watches together, Lock and Campaign hang on it",
-     .evidence = "the audit's Lock or Campaign does not return, and a goroutine of a refused watch "
-                 "is blocked in sending to the stream that waits for it",
+     .evidence =
+         "the Lock or Campaign of the final consistency check does not return, and a goroutine of "
+         "a refused watch is blocked in sending to the stream that waits for it",
      .needs = WITH_AUTH,
      .claims = CLAIMS(
          {.symptoms = SYMPTOM_FAILURE, .place = "Lock", .recognise = blocked_substream},
@@ -443,10 +443,10 @@ static const struct bug rows[] = {
          "the forced member has started Raft from a snapshot with the learner that it keeps",
      .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = keeps_learner_of_snapshot})},
     {.name = "snapshot-waits-for-dead-peer",
-     .what = "a follower gets no entries for 30 s if it loses its power while it stores a snapshot",
+     .what = "a follower gets no entries for 30 s if it loses power while it stores a snapshot",
      .scenario = "etcd-snapshot-waits-for-dead-peer",
-     .evidence = "the leader still waits for the answer to a snapshot, whose receiver lost its "
-                 "power meanwhile; for an outage, the quorum needs that receiver",
+     .evidence = "the leader still waits for the response to a snapshot, whose receiver lost power "
+                 "meanwhile; for an outage, the quorum needs that receiver",
      .claims =
          CLAIMS({.symptoms = SYMPTOM_LAGGING_MEMBER, .recognise = waits_for_dead_receiver},
                 {.symptoms = SYMPTOM_OUTAGE, .recognise = needs_dead_receiver},

@@ -178,7 +178,7 @@ static struct bug_match missing_database(const struct bug *bug, struct journal *
         incident_during(all, INCIDENT_LOST_NAMES, member, name->from_ns, process->from_ns) != NULL;
     return fits ? match_exit(bug, journal, s,
                              "lacks the database of its snapshot, whose name was not durable when "
-                             "it lost its power")
+                             "it lost power")
                 : NO_MATCH;
 }
 
@@ -251,8 +251,7 @@ static const struct bug rows[] = {
      .scenario = "etcd-received-snapshot-lost",
      .needs_votes = true,
      .evidence = "the contents of the .snap.db file are durable and only its name is not; or the "
-                 "member has then lost its "
-                 "power and the name, and exits because that file is missing",
+                 "member has then lost power and the name, and exits because that file is missing",
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.signature = {"durable/restartable", .during = {INCIDENT_UNSYNCED_NAME, 0}}},
                       {.symptoms = SYMPTOM_EXIT, .recognise = missing_database})},

@@ -296,9 +296,9 @@ static struct bug_match early_compaction(const struct bug *bug, struct journal *
     const char *words = s->failure->details;
     bool fits = mentions(words, "nil pointer") && mentions(words, "v3compactor.") &&
                 !has_served(journal, s->process->member, s->process->from_ns, s->failure->time_ns);
-    return fits ? match_exit(
-                      bug, journal, s,
-                      "met a nil pointer in a call from its compactor, before it served clients")
+    return fits ? match_exit(bug, journal, s,
+                             "dereferenced a nil pointer in a call from its compactor, before it "
+                             "served clients")
                 : NO_MATCH;
 }
 
@@ -412,8 +412,8 @@ static struct bug_match asks_dead_peer(const struct bug *bug, struct journal *jo
         if (off != NULL && off->from_ns >= it->from_ns) {
             return etcd_match(journal, bug, it->member, s->to_ns,
                               journal_text(journal,
-                                           "%s still asks for a version, and %s lost its power at "
-                                           "%s, after that member had opened its database",
+                                           "%s still asks for a version, and %s lost power at %s, "
+                                           "after that member had opened its database",
                                            it->name, off->name,
                                            etcd_seconds(journal, off->from_ns)));
         }
@@ -541,7 +541,7 @@ static struct bug_match damaged_log(const struct bug *bug, struct journal *journ
                       bug, journal, s,
                       journal_text(
                           journal,
-                          "refuses its log, and has not served since a write to that failed at %s",
+                          "rejects its WAL, and has not served since a write to it failed at %s",
                           etcd_seconds(journal, failed->from_ns)))
                 : NO_MATCH;
 }
@@ -663,10 +663,10 @@ static const struct bug rows[] = {
      .hazard = true,
      .issue = 9333,
      .what = "a restarted follower advances its election timer when its second peer connects, and "
-             "can then campaign although it hears its leader",
+             "can then start an election although it hears its leader",
      .scenario = "etcd-skipped-ticks-depose-leader",
      .evidence = "the follower has logged that it advances its timer, at most half an election "
-                 "timeout before it campaigns",
+                 "timeout before it starts an election",
      .needs = WITH_SEVERAL_MEMBERS,
      .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = campaigns_early})},
     {.name = "compactor-before-start",
@@ -678,8 +678,8 @@ static const struct bug rows[] = {
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = early_compaction})},
     {.name = "dead-stream-blocks-votes",
      .since = {"3.5.0"},
-     .what = "a member keeps reading the dead stream of a peer that lost its power, and for 30 s "
-             "gets no votes or heartbeats from it",
+     .what = "a member keeps reading the dead stream of a peer that lost power, and for 30 s gets "
+             "no votes or heartbeats from it",
      .scenario = "etcd-dead-stream-blocks-votes",
      .evidence = "a member that has no leader, lags or was removed still reads the stream that it "
                  "had from a peer before the power failure of that peer",
@@ -706,9 +706,9 @@ static const struct bug rows[] = {
              "start while a peer hangs, and two that start together wait for each other",
      .unnamed = "an outage while a peer is paused",
      .scenario = "etcd-join-waits-for-version",
-     .evidence = "two added members without faults have opened their databases, and for 4 s "
-                 "neither has started Raft; or one still asks for a version after a peer has lost "
-                 "its power",
+     .evidence =
+         "two added members without faults have opened their databases, and for 4 s neither has "
+         "started Raft; or one still asks for a version after a peer has lost power",
      .claims =
          CLAIMS({.symptoms = STALLS | SYMPTOM_ENDLESS_WAIT, .recognise = match_added, .rank = 6},
                 {.symptoms = SYMPTOM_UNSETTLED, .recognise = asks_dead_peer, .rank = 13},
@@ -727,8 +727,8 @@ static const struct bug rows[] = {
     {.name = "stop-waits-for-version",
      .pull = 13750,
      .fixed = {"3.6.0"},
-     .what = "a leader does not end after SIGTERM while another member leaves the request for its "
-             "version unanswered",
+     .what = "a leader does not exit after SIGTERM while another member does not respond to the "
+             "request for its version",
      .scenario = "etcd-stop-waits-for-version",
      .evidence = "a member still runs 4 s after SIGTERM, and was the leader while another one had "
                  "no power, or had a pause that still lasts",
@@ -739,7 +739,7 @@ static const struct bug rows[] = {
              "power failure leaves them empty never starts again",
      .scenario = "etcd-auto-tls-files-not-synced",
      .needs_votes = true,
-     .evidence = "the member makes its own certificates, has lost its power, and finds no PEM data",
+     .evidence = "the member makes its own certificates, has lost power, and finds no PEM data",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = empty_certificate})},
     {.name = "verification-fails-after-crash",
      .issue = 22028,
@@ -749,7 +749,7 @@ static const struct bug rows[] = {
      .scenario = "etcd-verification-fails-after-crash",
      .needs_votes = true,
      .evidence = "the assertion is about the consistent index, and the member has not served since "
-                 "it ended without SIGTERM",
+                 "it went down without SIGTERM",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = failed_verification})},
     {.name = "verification-fails-without-wal",
      .since = {"3.5.0"},
@@ -760,11 +760,11 @@ static const struct bug rows[] = {
                  "verification that finds no WAL",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = verified_without_wal})},
     {.name = "log-damaged-after-failed-write",
-     .what = "after a failed write to its log a member writes a further record, and then never "
+     .what = "after a failed write to its WAL, a member writes a further record, and then never "
              "starts again",
      .scenario = "etcd-log-damaged-after-failed-write",
-     .evidence = "the member refuses its log with \"crc mismatch\", and has not served since a "
-                 "write to that log failed",
+     .evidence = "the member rejects its WAL with \"crc mismatch\", and has not served since a "
+                 "write to the WAL failed",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = damaged_log})},
 };
 

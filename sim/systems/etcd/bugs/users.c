@@ -36,11 +36,10 @@ static bool has_old_password(const struct bug *bug, struct verifier *a, struct d
     q.span =
         verifier_span_between(a, verifier_order_at(a, call->sent_ns - OLD_RECORD_NS), q.span.to);
     return permissions_allow(a, &q) &&
-           verifier_allows(
-               a, bug, verifier_member(a, q.x), call->end_ns,
-               "the answer to the login of %s is right for the password that the user had "
-               "less than a second earlier",
-               verifier_seconds(a, call->sent_ns));
+           verifier_allows(a, bug, verifier_member(a, q.x), call->end_ns,
+                           "the response to the Authenticate of %s is right for the password that "
+                           "the user had less than a second earlier",
+                           verifier_seconds(a, call->sent_ns));
 }
 
 /* Returns the password that the call sets for this user; NULL: it sets none. */
@@ -443,8 +442,8 @@ static const struct bug rows[] = {
      .what = "a member finds the old record of a user until the next commit of the database, so an "
              "old password works, and a new password or the new role root does not",
      .scenario = "etcd-old-password-works",
-     .evidence = "the answer is right for the password or the roles that the user had less than a "
-                 "second earlier",
+     .evidence = "the response is right for the password or the roles that the user had less than "
+                 "a second earlier",
      .needs = WITH_AUTH,
      .avoided_by = AVOIDING(LOGIN_RACES),
      .claims = CLAIMS({.deviation = DEVIATION_AUTH_RESPONSE, .allows = has_old_password},
@@ -453,8 +452,8 @@ static const struct bug rows[] = {
      .hazard = true,
      .fixed = {"3.5.0"},
      .what = "a member of 3.4 rejects a password that was set through a member of 3.5",
-     .evidence = "the member that rejects the login ran etcd 3.4 after a newer one got that "
-                 "password",
+     .evidence =
+         "the member that rejects the password ran etcd 3.4 after a newer one got that password",
      .needs = WITH_AUTH,
      .claims = CLAIMS({.deviation = DEVIATION_AUTH_RESPONSE, .allows = lacks_hashed_password})},
     {.name = "old-user-record-diverges",

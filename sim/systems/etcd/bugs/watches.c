@@ -66,7 +66,7 @@ static bool progress_out_of_order(const struct bug *bug, struct verifier *a, str
         (revision < w->through && revision < shown_before(a, w->stream, asked))) {
         return false;
     }
-    return ALLOWS("%s answered the request for progress of %s with revision %lld, when the events "
+    return ALLOWS("%s responded to the progress request of %s with revision %lld, when the events "
                   "of a watch had reached revision %lld",
                   name_of(a, w), verifier_seconds(a, time_of(a, asked)), (long long)revision,
                   (long long)w->through);
@@ -458,19 +458,20 @@ static bool event_during_creation(const struct bug *bug, struct verifier *a, str
         incident_during(a->facts->incidents, INCIDENT_WATCHES_HELD, watched_member(a, w),
                         time_of(a, w->created), time_of(a, w->heard));
     return held != NULL && d->event->kv->version != 1 &&
-           ALLOWS("%s was held from %s where it creates watches, before the event of revision %lld",
-                  name_of(a, w), verifier_seconds(a, held->from_ns),
-                  (long long)d->event->kv->mod_revision);
+           ALLOWS(
+               "%s was paused from %s where it creates watches, before the event of revision %lld",
+               name_of(a, w), verifier_seconds(a, held->from_ns),
+               (long long)d->event->kv->mod_revision);
 }
 
 static const struct bug rows[] = {
     {.name = "progress-before-events",
      .issue = 15220,
      .fixed = {"3.4.25", "3.5.8"},
-     .what = "the answer to a request for progress is not in order with the events of its stream",
+     .what = "the response to a progress request is out of order with the events of its stream",
      .scenario = "etcd-progress-before-events",
      .evidence =
-         "the notification answers a request for progress, and the events are right without it",
+         "the notification responds to a progress request, and the events are right without it",
      .needs = WITH_WATCHES,
      .avoided_by = AVOIDING(PROGRESS_REQUESTS),
      .claims = CLAIMS(
@@ -576,7 +577,7 @@ static const struct bug rows[] = {
      .what = "an event of a watch that is being created lacks its prev_kv",
      .scenario = "etcd-new-watch-lacks-prev-kv",
      .evidence =
-         "only prev_kv is missing, and the member was held in the function that creates watches",
+         "only prev_kv is missing, and the member was paused in the function that creates watches",
      .unnamed = "a missing prev_kv that no failpoint has caused",
      .needs = WITH_WATCHES,
      .claims = CLAIMS({.deviation = DEVIATION_MISSING_PREV_KV, .allows = event_during_creation})},

@@ -72,7 +72,7 @@ bool check_etcdctl_request(struct etcdctl_check *j)
         return true;
     }
     const char *mistake =
-        journal_text(j->journal, "has sent another request\nexpected: %s\nsent: %s",
+        journal_text(j->journal, "has sent a different request\nexpected: %s\nsent: %s",
                      fields_of(j, meant), fields_of(j, sent));
     reject_request(j, call, mistake);
     return false;
@@ -99,7 +99,7 @@ static void check_attempt(struct etcdctl_check *j, const struct call *call, bool
         (call->end == CALL_END_ERROR && responses_checks_error(error_of(j->journal, call)));
     if (!is_last && call->method >= METHOD_PUT && call->method <= METHOD_COMPACT) {
         conclude(j, RULE_ETCDCTL_RETRY, "repeated-write", call,
-                 had_no_effect ? NULL : "has repeated a write that may have taken effect");
+                 had_no_effect ? NULL : "has retried a write that may have taken effect");
     }
     /* Its time may be over before a later attempt is sent. */
     bool has_time =

@@ -59,7 +59,8 @@ static void fail(struct journal *journal, const struct cut *cut)
     const char *member = journal->members[cut->member].spec->name;
     const char *peer = journal->members[cut->peer].spec->name;
     const struct breach breach = {
-        .what = journal_text(journal, "%s keeps its silent stream from %s, and has no leader",
+        .what = journal_text(journal,
+                             "%s keeps waiting on its silent stream from %s, and has no leader",
                              member, peer),
         .details = journal_text(
             journal,
@@ -71,7 +72,7 @@ static void fail(struct journal *journal, const struct cut *cut)
         .origin = {.from_ns = cut->to_ns,
                    .to_ns = cut->due_ns,
                    .culprit = member,
-                   .why = "did not give up the stream, and did not dial again"}};
+                   .why = "did not close the stream, and did not reconnect"}};
     failure_backdate(journal, rule_broken(journal, RULE_SILENT_STREAM, breach), cut->due_ns);
 }
 

@@ -192,7 +192,7 @@ static void report_hang(struct timeline *t, struct instance *instance, int64_t w
                             is_behind ? "caught up" : "ended");
     }
     report(instance, name_of(instance),
-           journal_text(t->journal, "%s, %llds after the cluster has settled", what,
+           journal_text(t->journal, "%s, %llds after the cluster has recovered", what,
                         (long long)(waited_ns / SEC_NS)));
 }
 

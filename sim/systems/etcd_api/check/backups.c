@@ -125,8 +125,9 @@ static const char *mistake_by_range(struct journal *journal, const struct backup
     for (size_t i = 0; response != NULL && i < response->n_kvs && mistake == NULL; i++) {
         const Mvccpb__KeyValue *kv = response->kvs[i];
         if (!has_version(b, kv, request->keys_only)) {
-            mistake = journal_text(journal, "a key of revision %lld differs from the answer to %s",
-                                   (long long)kv->mod_revision, call->route->client->name);
+            mistake =
+                journal_text(journal, "a key of revision %lld differs from the response to %s",
+                             (long long)kv->mod_revision, call->route->client->name);
         }
     }
     pb_free(b->mem, (ProtobufCMessage *)response);
@@ -239,7 +240,7 @@ void check_backups(const struct facts *facts)
         }
         if (call->method == METHOD_SNAPSHOT && has_empty_part(journal, call)) {
             rule_broken(journal, RULE_BACKUP,
-                        (struct breach){.details = "the stream has an empty part before its end",
+                        (struct breach){.details = "the stream has an empty chunk before its end",
                                         .place = "empty-part",
                                         .call = call});
             continue;

@@ -151,7 +151,7 @@ static void check_health(const struct facts *facts, const struct client_check *c
         journal, RULE_HEALTH, check, bit(h.member),
         journal_text(journal, "%s of %s has %s although %s", h.page,
                      journal->members[h.member].spec->name, check->held ? "succeeded" : "failed",
-                     check->held ? illness : "it was prompt and had no such alarm"));
+                     check->held ? illness : "it was healthy and had no such alarm"));
     if (!check->held) {
         failure->match =
             etcd_claim(journal, &(struct symptom){SYMPTOM_FAILED_HEALTH, .member = h.member,

@@ -416,10 +416,10 @@ static const char *summary(const struct journal *journal, const struct responses
     if (verdict->rule != NULL) {
         return slice_eq_str(rule_parts(verdict->rule).group, "linearizability")
                    ? "NOT linearizable"
-                   : "clients got impossible answers";
+                   : "clients got impossible responses";
     }
     if (verdict->checked == 0) {
-        return "none to judge: `probe` and `load` make requests";
+        return "no requests to check: `probe` and `load` send them";
     }
     if (verdict->skipped[RESPONSES_REVISIONS] != NULL) {
         return "linearizability not decided";
@@ -433,8 +433,8 @@ static const char *summary(const struct journal *journal, const struct responses
     }
     return lost ? "each cluster epoch is linearizable in itself; writes were lost between them"
            : verdict->skipped[RESPONSES_VALUES] != NULL
-               ? "linearizable, by revisions"
-               : "linearizable; two methods agree: by revisions, and by values alone";
+               ? "linearizable, checked by revisions"
+               : "linearizable, checked by revisions and again with values only";
 }
 
 static void add_counts(struct journal *journal, const struct responses_verdict *verdict)
@@ -472,6 +472,6 @@ void check_undecided(const struct facts *known)
         return;
     }
     const char *text =
-        journal_text(journal, "the answers could not be judged: %s", journal->undecided);
+        journal_text(journal, "the responses could not be checked: %s", journal->undecided);
     rule_broken(journal, RULE_DECIDED, (struct breach){.text = text});
 }

@@ -95,12 +95,12 @@ static bool check_error(struct repeating *r, const struct call *call)
     }
     size_t number = r->attempts[call - r->journal->calls.calls.items].number;
     if (is_read(call->method) && call->status == GRPC_UNAVAILABLE && number < ATTEMPTS_MAX) {
-        return fail(r->journal, RULE_RETRIES, call, "did not repeat", "that failed as unavailable");
+        return fail(r->journal, RULE_RETRIES, call, "did not retry", "that failed as unavailable");
     }
     if (number == 1 && call->route->user != NULL && call->method != METHOD_AUTHENTICATE &&
         call->first_message == CALL_NONE &&
         call_has_error(call, ERR_ETCD_AUTH_TOKEN, r->journal->mem)) {
-        return fail(r->journal, RULE_RETRIES, call, "did not repeat", "whose token was refused");
+        return fail(r->journal, RULE_RETRIES, call, "did not retry", "whose token was refused");
     }
     return true;
 }

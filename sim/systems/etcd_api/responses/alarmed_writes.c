@@ -107,8 +107,7 @@ void verifier_alarmed_writes(struct verifier *a, const struct alarm_changes *cha
         check_type(a, changes, ETCDSERVERPB__ALARM_TYPE__NOSPACE, "NOSPACE", 0);
         check_type(a, changes, ETCDSERVERPB__ALARM_TYPE__CORRUPT, "CORRUPT", level_shown(a));
     } else if (changes->count > 0 && a->verdict->skipped[RESPONSES_ERRORS] == NULL) {
-        a->verdict->skipped[RESPONSES_ERRORS] =
-            "writes are not compared with alarms on etcd, beside "
-            "other clients, or after a new cluster epoch";
+        a->verdict->skipped[RESPONSES_ERRORS] = "writes are not checked against alarms on etcd, "
+                                                "with other clients, or after a new cluster epoch";
     }
 }

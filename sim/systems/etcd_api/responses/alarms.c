@@ -36,7 +36,7 @@ static const char *mistake_of_alarms(struct verifier *a, const struct exchange *
     const Etcdserverpb__AlarmResponse *response = call_response(x->call, a->scratch);
     bool lists = request->action != ACTIVATE && request->action != DEACTIVATE;
     if (lists && request->action != ETCDSERVERPB__ALARM_REQUEST__ALARM_ACTION__GET) {
-        return response->n_alarms > 0 ? "the answer to an unknown action has an alarm" : NULL;
+        return response->n_alarms > 0 ? "the response to an unknown action has an alarm" : NULL;
     }
     for (size_t i = 0; i < response->n_alarms; i++) {
         uint64_t member = response->alarms[i]->memberid;
@@ -49,13 +49,13 @@ static const char *mistake_of_alarms(struct verifier *a, const struct exchange *
             continue;
         }
         if (type == 0 || !asked || shows(response, i, member, type)) {
-            return "the answer has an alarm that was not asked for";
+            return "the response has an alarm that was not asked for";
         }
         if (request->action != ACTIVATE && a->facts->start_count > 0 &&
             responses_name(a->facts, member, NULL) == NULL && !a->other_writers &&
             !blames_cluster(a, member, type) &&
             !alarm_may_change(&alarm_find(changes, member, type)->raises, NULL, x->call)) {
-            return "the answer has an alarm that nobody has raised";
+            return "the response has an alarm that was never raised";
         }
     }
     /* Only the last request that raised each alarm counts. */
@@ -69,7 +69,7 @@ static const char *mistake_of_alarms(struct verifier *a, const struct exchange *
                                         : NULL;
         if (raised != NULL && !shows(response, response->n_alarms, alarm->member, alarm->type) &&
             (raised == x->call || !alarm_may_change(&alarm->clears, raised, x->call))) {
-            return "the answer lacks an alarm that was raised and not cleared";
+            return "the response lacks an alarm that was raised and not cleared";
         }
     }
     return NULL;

@@ -290,7 +290,7 @@ static int op_error(struct verifier *a, const struct exchange *x, const Etcdserv
         model_steps(a->scratch, op, guess_branch, &guess, &steps);
         if (guess.used > GUESSES_MAX) {
             a->verdict->skipped[RESPONSES_ERRORS] =
-                "a failed transaction has too many compares of keys with unanswered writes";
+                "a failed transaction compares too many keys whose writes got no response";
             return x->error;
         }
         used = guess.used > used ? guess.used : used;

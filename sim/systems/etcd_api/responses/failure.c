@@ -53,10 +53,10 @@ static void add_call(struct verifier *a, struct buf *out, const struct exchange 
         return;
     }
     if (call->end != CALL_END_OK && call->end != CALL_END_ERROR) {
-        buf_add_str(out, "\n    no answer");
+        buf_add_str(out, "\n    no response");
         return;
     }
-    buf_add_str(out, "\n    answer at ");
+    buf_add_str(out, "\n    response at ");
     add_time(a, out, call->end_ns);
     if (call->end == CALL_END_ERROR) {
         buf_add_str(out, ": ");

@@ -100,8 +100,8 @@ static void fail_clue(struct verifier *a, const struct clue *clue)
     }
     if (source == NULL && late != NULL) {
         verifier_fail(a, RULE_REAL_TIME, clue->by, late,
-                      "an answer shows %s of revision %lld, whose put was called only after that "
-                      "revision had been answered",
+                      "a response shows %s of revision %lld, whose put was sent only after that "
+                      "revision had been returned",
                       verifier_key(a, clue->key->name), revision);
         return;
     }
@@ -110,7 +110,7 @@ static void fail_clue(struct verifier *a, const struct clue *clue)
                   source == NULL ? RULE_PHANTOM
                   : twice        ? RULE_TWICE
                                  : RULE_REFUSED_TOOK_EFFECT,
-                  clue->by, source, "an answer shows %s of revision %lld, %s",
+                  clue->by, source, "a response shows %s of revision %lld, %s",
                   verifier_key(a, clue->key->name), revision,
                   source == NULL ? "which no request wrote"
                   : twice        ? "whose put took effect at another revision too"
@@ -161,10 +161,10 @@ static bool place(struct verifier *a, const struct clue *clue, const struct pend
     call->first = call->last = a->model.revision + 1;
     model_steps(a->scratch, u.op, follow, &way, &steps);
     if (way.blocked) {
-        verifier_fail(a, RULE_WRONG_COMPARE, clue->by, call->by,
-                      "a transaction put %s at revision %lld, though its compares choose the other "
-                      "branch",
-                      verifier_key(a, clue->key->name), (long long)call->first);
+        verifier_fail(
+            a, RULE_WRONG_COMPARE, clue->by, call->by,
+            "a transaction put %s at revision %lld, although its compares choose the other branch",
+            verifier_key(a, clue->key->name), (long long)call->first);
     } else if (!way.ambiguous) {
         call->placed = true;
         carry_out(a, call->by, &steps);
@@ -219,7 +219,7 @@ void gaps_check_removal(struct verifier *a, const struct exchange *x, const stru
         if (key_doubt(a, key, x->revision) == 0) {
             verifier_fail(a, removal.lease != NULL ? RULE_LEASE_KEYS : RULE_WRONG_COUNT, x,
                           writer_of(a, x->revision),
-                          "a request had to delete %s, but made no revision",
+                          "a request had to delete %s, but created no revision",
                           verifier_key(a, key->name));
         }
         key_absent(a, x, key, x->revision);
@@ -333,9 +333,10 @@ void gaps_count(struct verifier *a)
             p->causes_ns.items[i] <= time_of(a, revision_at(a, revision)->seen)) {
             continue;
         }
-        verifier_fail(a, RULE_PHANTOM, witness_of(a, revision), NULL,
-                      "no request wrote revision %u: up to it, answers leave %zu of the revisions "
-                      "unexplained, and unanswered writes and ending leases can explain %zu",
-                      revision, i + 1, i);
+        verifier_fail(
+            a, RULE_PHANTOM, witness_of(a, revision), NULL,
+            "no request wrote revision %u: up to it, the responses leave %zu revisions "
+            "unexplained, and writes without a response and lease expiry can explain only %zu",
+            revision, i + 1, i);
     }
 }

@@ -132,7 +132,7 @@ static void find_epoch(struct verifier *a, struct exchange *x,
                                    x->call->route->endpoint, x->call->sent_ns);
     if (epoch == SIZE_MAX) {
         a->verdict->skipped[RESPONSES_ERRORS] =
-            "it is not known which cluster epoch gave an answer";
+            "it is not known which cluster epoch gave a response";
         x->outcome = x->outcome == OUTCOME_OK ? OUTCOME_UNKNOWN : OUTCOME_IGNORED;
     } else if (epoch != a->epoch) {
         inherit(a, x, epoch, header != NULL ? header->revision : 0);

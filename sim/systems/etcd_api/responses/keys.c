@@ -165,17 +165,18 @@ static void fail_version(struct verifier *a, const struct exchange *x, const Mvc
     long long mod = kv->mod_revision;
     if (mod > revision || mod < 2) {
         verifier_fail(a, RULE_WRONG_VALUE, x, NULL,
-                      "an answer for revision %lld shows %s of revision %lld", (long long)revision,
+                      "a response for revision %lld shows %s of revision %lld", (long long)revision,
                       name, mod);
     } else if (v == NULL || v->base.revision < mod) {
         verifier_fail(a, RULE_PHANTOM, x, writer_of(a, mod),
-                      "an answer shows %s of revision %lld, which has not changed that key", name,
+                      "a response shows %s of revision %lld, which has not changed that key", name,
                       mod);
     } else {
-        verifier_fail(a, RULE_STALE_READ, x, writer_of(a, v->base.revision),
-                      "an answer for revision %lld shows %s of revision %lld, which was %s at %lld",
-                      (long long)revision, name, mod, v->base.version > 0 ? "replaced" : "deleted",
-                      (long long)v->base.revision);
+        verifier_fail(
+            a, RULE_STALE_READ, x, writer_of(a, v->base.revision),
+            "a response for revision %lld shows %s of revision %lld, which was %s at %lld",
+            (long long)revision, name, mod, v->base.version > 0 ? "replaced" : "deleted",
+            (long long)v->base.revision);
     }
 }
 

@@ -250,11 +250,10 @@ static void check_renewal_time(struct verifier *a, const struct renewal *renewal
     }
     verifier_held(a, RULE_LEASE_SILENT);
     if (end_ns > due_ns) {
-        verifier_fail(
-            a, RULE_LEASE_SILENT, x, NULL,
-            "a renewal of the lease %llx got no answer for over an election timeout without "
-            "any fault",
-            verifier_lease(a, renewal->id));
+        verifier_fail(a, RULE_LEASE_SILENT, x, NULL,
+                      "a renewal of the lease %llx got no response for over an election timeout "
+                      "without any fault",
+                      verifier_lease(a, renewal->id));
     }
 }
 
@@ -307,7 +306,7 @@ static void check_keys(struct verifier *a, const struct exchange *x,
         struct model_key *key = model_key(&a->model, pb_slice(response->keys[i]));
         if (key->rank == listed || !key_may_have_lease(a, key, lease->id, true, span)) {
             verifier_fail(a, RULE_LEASE_KEYS, x, NULL,
-                          "%s is listed twice, or is no key of the lease",
+                          "%s is listed twice, or is not a key of the lease",
                           verifier_key(a, key->name));
         }
         key->rank = listed;

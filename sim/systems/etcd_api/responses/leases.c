@@ -327,19 +327,20 @@ void lease_exists(struct verifier *a, const struct exchange *x, int64_t id, stru
     const struct lease_fact *end = grant != NULL ? false_end(a, lease, grant) : NULL;
     if (grant == NULL) {
         verifier_fail(a, RULE_PHANTOM, x, NULL,
-                      "an answer needs the lease %llx, which was not granted",
+                      "a response refers to the lease %llx, which was never granted",
                       verifier_lease(a, id));
     } else if (overlaps(grant, span, span)) {
         verifier_fail(a, RULE_LEASE_LATE, x, grant->renewer,
-                      "the lease %llx or its key exists after the lease must have expired",
+                      "the lease %llx or its key still exists after the lease must have expired",
                       verifier_lease(a, id));
     } else if (end != NULL) {
         lease_is_absent(a, end->by, id, end->span);
     } else if (!deviation_is_claimed(a, &(struct deviation){DEVIATION_LEASE_AFTER_ITS_END, .x = x,
                                                             .grant = grant, .order = span.from})) {
-        verifier_fail(a, RULE_LEASE_ENDED, x, grant->over.by,
-                      "the lease %llx or its key exists after the lease has ended",
-                      verifier_lease(a, id));
+        verifier_fail(
+            a, RULE_LEASE_ENDED, x, grant->over.by,
+            "the lease %llx or its key still exists after the lease has expired or was revoked",
+            verifier_lease(a, id));
     }
 }
 

@@ -166,7 +166,7 @@ static void add(struct verifier *a, struct victories *all, struct victory won, i
     verifier_held(a, RULE_TWO_HOLDERS);
     if (won.revision < first || !model_covers(won.rivals, won.key->name)) {
         verifier_fail(a, RULE_LOCK_WITHOUT_KEY, won.by, NULL,
-                      "%s has won, but at revision %lld it was deleted or its lease had ended",
+                      "%s has won, but at revision %lld it was deleted or its lease had expired",
                       verifier_key(a, won.key->name), (long long)first);
     }
     *ARRAY_PUSH(a->mem, *all) = won;
@@ -289,7 +289,7 @@ static bool check_rival(struct verifier *a, const struct victory *won, struct ri
         const char *winner = verifier_key(a, won->key->name); /* the page begins with its key */
         verifier_fail(a, won->ended ? RULE_LOCK_WITHOUT_KEY : RULE_TWO_HOLDERS, won->by,
                       rival->holder != NULL ? rival->holder : writer_of(a, created),
-                      "%s has won, though the older key %s existed at revision %lld%s", winner,
+                      "%s has won, although the older key %s existed at revision %lld%s", winner,
                       verifier_key(a, v->base.key->name), (long long)won->revision,
                       won->ended ? ", after which the winner's key was gone" : "");
     }

@@ -68,7 +68,8 @@ static void check_status(struct verifier *a, const struct exchange *x,
         bool is_alarm = strstr(status->errors[i], "alarm:") != NULL ||
                         slice_starts_with(slice_str(status->errors[i]), "memberID:");
         if (!is_alarm && (i > 0 || !says_no_leader)) {
-            verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "an error of the status is no alarm");
+            verifier_fail(a, RULE_WRONG_FIELD, x, NULL,
+                          "the status lists an error that is not an alarm");
         }
     }
     /* etcd reads the fields at different moments. */

@@ -47,11 +47,11 @@ static const char *header_mistake(struct verifier *a, const struct exchange *x,
     }
     a->cluster = a->cluster != 0 || x->inherited ? a->cluster : header->cluster_id;
     if (header->cluster_id == 0 || (header->cluster_id != a->cluster && !x->inherited)) {
-        return "has another cluster ID than other answers";
+        return "has a different cluster ID than other responses";
     }
     if (header->member_id == 0 ||
         (x->member != 0 && header->member_id != x->member && !is_shared(x))) {
-        return "does not name the member that has the call";
+        return "does not have the ID of the member that got the call";
     }
     if (membership ? header->revision != 0 : header->revision < (method == METHOD_WATCH ? 0 : 1)) {
         return "has an impossible revision";
@@ -65,7 +65,7 @@ void verifier_header(struct verifier *a, struct exchange *x,
     verifier_held(a, RULE_WRONG_HEADER);
     const char *mistake = header_mistake(a, x, header);
     if (mistake != NULL) {
-        verifier_fail(a, RULE_WRONG_HEADER, x, NULL, "the header of an answer %s", mistake);
+        verifier_fail(a, RULE_WRONG_HEADER, x, NULL, "the header of a response %s", mistake);
         return;
     }
     if (is_made_by_proxy(x, header)) {
@@ -74,12 +74,13 @@ void verifier_header(struct verifier *a, struct exchange *x,
     int64_t beyond = header->revision - 1 - REVISIONS_PER_CALL * (int64_t)a->log->calls.count;
     if (beyond > 0 && !a->other_writers) {
         verifier_fail(a, RULE_PHANTOM, x, NULL,
-                      "all requests together cannot have made revision %lld",
+                      "all requests together cannot have created revision %lld",
                       (long long)header->revision);
         return;
     }
     if (beyond > OTHER_REVISIONS_MAX) {
-        a->verdict->skipped[RESPONSES_REVISIONS] = "other clients made over 30 million revisions";
+        a->verdict->skipped[RESPONSES_REVISIONS] =
+            "other clients created over 30 million revisions";
         a->stopped = true;
         return;
     }
@@ -218,20 +219,20 @@ static void check_real_time(struct verifier *a, const struct exchange *x)
     const struct exchange *witness = witness_of(a, told);
     if (x->role != ROLE_WRITER) {
         bool is_read = x->call->method == METHOD_RANGE || x->call->method == METHOD_TXN;
-        verifier_fail(a, RULE_STALE_READ, x, witness,
-                      "%s%s saw revision %u, though %lld had been answered before it was called",
-                      is_read ? "a read" : "a call of ",
-                      is_read ? "" : call_method_name(x->call->method), x->revision,
-                      (long long)told);
+        verifier_fail(
+            a, RULE_STALE_READ, x, witness,
+            "%s%s saw revision %u, although revision %lld had been returned before it was sent",
+            is_read ? "a read" : "a call of ", is_read ? "" : call_method_name(x->call->method),
+            x->revision, (long long)told);
     } else if (witness != NULL && is_kv(witness) && witness->role == ROLE_LOCAL) {
         verifier_fail(a, RULE_FUTURE_READ, witness, x,
-                      "a serializable read saw revision %lld, but the write of %u was called only "
-                      "after its answer",
+                      "a serializable read saw revision %lld, but the write of revision %u was "
+                      "sent only after the read had returned",
                       (long long)told, x->revision);
     } else {
         verifier_fail(
             a, RULE_REAL_TIME, x, witness,
-            "a write took revision %u, though %lld had been answered before it was called",
+            "a write got revision %u, although revision %lld had been returned before it was sent",
             x->revision, (long long)told);
     }
 }
@@ -291,13 +292,15 @@ static void check_members(struct verifier *a)
         } else if (order != x->call->sent_order) {
             continue;
         } else if (x->revision != 0 && x->revision < revision) {
-            verifier_fail(a, RULE_BACKWARDS, x, p->by_revision,
-                          "a member answered revision %u, and to a later request revision %u",
-                          revision, x->revision);
+            verifier_fail(
+                a, RULE_BACKWARDS, x, p->by_revision,
+                "a member returned revision %u, and for a later request the lower revision %u",
+                revision, x->revision);
         } else if (x->term < term) {
-            verifier_fail(a, RULE_WRONG_HEADER, x, p->by_term,
-                          "a member answered in term %u, and to a later request in term %u", term,
-                          x->term);
+            verifier_fail(
+                a, RULE_WRONG_HEADER, x, p->by_term,
+                "a member responded in term %u, and to a later request in the lower term %u", term,
+                x->term);
         } else if (revision != 0) {
             verifier_held(a, RULE_BACKWARDS);
             x->member_floor = revision;

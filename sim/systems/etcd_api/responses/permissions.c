@@ -63,7 +63,7 @@ void permissions_give_up(struct verifier *a, uint32_t order, const char *reason)
 static void give_up(struct verifier *a, uint32_t order)
 {
     permissions_give_up(a, order,
-                        "too many changes of users and roles ran at once or got no answer");
+                        "too many changes of users and roles ran at once or got no response");
 }
 
 static void add_state(struct verifier *a, struct state state)
@@ -465,9 +465,9 @@ static void check_answer(struct verifier *a, const struct exchange *x)
                                                         .order = x->call->end_order})) {
             return;
         }
-        verifier_fail(
-            a, RULE_AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
-            "only etcd gives this error, and only if users or roles have changed since the login");
+        verifier_fail(a, RULE_AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
+                      "only etcd gives this error, and only if users or roles have changed since "
+                      "the client authenticated");
         return;
     }
     bool rejects_token = x->error == ERR_ETCD_AUTH_TOKEN && x->call->route->user != NULL;
@@ -490,9 +490,9 @@ static void check_answer(struct verifier *a, const struct exchange *x)
     if (rejects_token) {
         if (!deviation_is_claimed(a, &(struct deviation){DEVIATION_TOKEN_REJECTED, .x = x,
                                                          .order = x->call->end_order})) {
-            verifier_fail(
-                a, RULE_AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
-                "a token was rejected although no fault, change or time can have ended it");
+            verifier_fail(a, RULE_AUTH_REFUSED, x, exchange_at(a, x->call->route->login),
+                          "a token was rejected although no fault, auth change or timeout can have "
+                          "invalidated it");
         }
         return;
     }
@@ -518,7 +518,8 @@ static void check_answer(struct verifier *a, const struct exchange *x)
                       q.token_ended ? exchange_at(a, x->call->route->login) : NULL,
                       "the model expects %s%s", q.expected != 0 ? err_text(q.expected) : "no error",
                       q.token_ended && q.expected == ERR_ETCD_AUTH_TOKEN
-                          ? "\nmodel: the user was deleted or got a new password after the login"
+                          ? "\nmodel: the user was deleted or got a new password after the client "
+                            "authenticated"
                           : model_line(a, x, q.auth));
     }
 }

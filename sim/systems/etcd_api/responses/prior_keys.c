@@ -91,7 +91,7 @@ static void show_keys(struct verifier *a, const struct exchange *x, const struct
         struct model_key *key = model_key(&a->model, pb_slice(view->kvs[i]->key));
         if (key->rank > c->rank || !model_covers(c->range, key->name)) {
             verifier_fail(a, RULE_WRONG_VALUE, x, NULL,
-                          "an answer shows %s twice, or outside of its range",
+                          "a response shows %s twice, or outside of its range",
                           verifier_key(a, key->name));
         }
         key->rank = a->pendings->ranks - i;
@@ -114,7 +114,7 @@ static void check_count(struct verifier *a, const struct exchange *x, const stru
     if (view->count < c->certain || (view->count > most && !unbounded)) {
         const struct version *v = c->hidden != NULL ? version_at(c->hidden, c->revision) : NULL;
         verifier_fail(a, RULE_WRONG_COUNT, x, v != NULL ? writer_of(a, v->base.revision) : NULL,
-                      "an answer counts %lld keys at revision %lld, and the model expects %s%lld",
+                      "a response counts %lld keys at revision %lld, and the model expects %s%lld",
                       (long long)view->count, (long long)c->revision,
                       c->doubtful == 0     ? ""
                       : view->count > most ? "at most "

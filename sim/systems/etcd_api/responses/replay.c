@@ -131,7 +131,7 @@ static void check_branch(struct verifier *a, const struct exchange *x, const str
             txn->n_compare > 0 ? model_first(&a->model, MODEL_RANGE(txn->compare[0])) : NULL;
         const struct model_version *v = key != NULL ? model_get(key, a->model.revision) : NULL;
         verifier_fail(a, RULE_WRONG_COMPARE, x, v != NULL ? writer_of(a, v->revision) : NULL,
-                      "a transaction %s, though its compares %s at revision %lld",
+                      "a transaction %s, although its compares %s at revision %lld",
                       succeeded ? "succeeded" : "failed", succeeded ? "do not hold" : "hold",
                       (long long)a->model.revision);
     }

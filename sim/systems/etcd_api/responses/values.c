@@ -122,9 +122,9 @@ static void add_step(struct values *v, const struct exchange *x, const struct un
 
 void verifier_values(struct verifier *a)
 {
-    static const char *const alone[] = {"the values alone do not show it",
-                                        "the values alone show it too",
-                                        "whether the values alone show it was not decided"};
+    static const char *const alone[] = {"a second check that ignores revisions finds no violation",
+                                        "a second check that ignores revisions confirms it",
+                                        "a second check that ignores revisions was inconclusive"};
     struct responses_verdict *verdict = a->verdict;
     struct values v = {.verifier = a};
     struct value_search_limits limits = value_search_limits_default();
@@ -154,7 +154,7 @@ void verifier_values(struct verifier *a)
     } else if (box.result == VALUE_SEARCH_REJECTS && v.calls.count > 0) {
         verifier_fail(a, RULE_NO_ORDER, exchange_at(a, v.calls.items[box.shown[0]]),
                       box.shown_count > 1 ? exchange_at(a, v.calls.items[box.shown[1]]) : NULL,
-                      "no order of the requests gives the values of this answer");
+                      "no order of the requests explains the values in this response");
     } else if (v.calls.count > 0) {
         verifier_held(a, RULE_NO_ORDER);
     }

@@ -87,12 +87,12 @@ static void check_requests(struct verifier *a, struct stream *s, uint32_t due)
     } else if (open != NULL && open->asked <= due) {
         a->watch = open->target->number;
         verifier_fail(a, RULE_WATCH_SILENT, s->exchange, NULL,
-                      "the cancellation of the watch %s was not answered in time",
+                      "the cancellation of the watch %s got no response in time",
                       fields_text(a->scratch, open->target->request));
     } else if (lacks_progress(a, s, due)) {
         a->watch = 0;
         verifier_fail(a, RULE_WATCH_SILENT, s->exchange, NULL,
-                      "a request for progress was not answered in time");
+                      "a progress request got no response in time");
     }
 }
 

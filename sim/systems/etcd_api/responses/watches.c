@@ -99,10 +99,10 @@ static const char *take_creation(struct verifier *a, struct stream *s,
                                  const Etcdserverpb__WatchResponse *response, uint32_t order)
 {
     if (s->answered == s->watchers.count || response->compact_revision != 0) {
-        return "answers no request";
+        return "matches no request";
     }
     if (stream_open_cancellation(s) != NULL) {
-        return "comes before the answer to an earlier cancellation";
+        return "comes before the response to an earlier cancellation";
     }
     struct watcher *w = s->watchers.items[s->answered++];
     a->watch = w->number;
@@ -162,16 +162,16 @@ static const char *take_cancellation(struct verifier *a, struct stream *s, struc
     w->ended = true;
     if (compacted == 0) {
         return map_get(&s->canceled_ids, (uint64_t)response->watch_id) == NULL
-                   ? "ends a watch that the client has not cancelled"
+                   ? "cancels a watch that the client has not canceled"
                    : NULL;
     }
     if (compacted <= w->through + 1 && w->request->start_revision >= 0 &&
         !deviation_is_claimed(a, &(struct deviation){DEVIATION_NEEDLESS_CANCELLATION, .watcher = w,
                                                      .revision = compacted})) {
-        return "ends a watch that needs no compacted revision";
+        return "cancels a watch as compacted that needs no compacted revision";
     }
     if (has_kept_up(a, s, w, order)) {
-        return "ends a watch as compacted that had no reason to be behind";
+        return "cancels a watch as compacted that had no reason to be behind";
     }
     return verifier_may_be_compacted_at(a, compacted, order)
                ? NULL
@@ -200,7 +200,7 @@ static void take_progress(struct verifier *a, struct watcher *w, int64_t revisio
 static const char *take_stream_progress(struct verifier *a, struct stream *s, int64_t revision)
 {
     if (s->progress_answered == s->progress.count) {
-        return "answers no request";
+        return "matches no request";
     }
     uint32_t asked = s->progress.items[s->progress_answered++];
     for (size_t i = 0; i < s->answered; i++) {

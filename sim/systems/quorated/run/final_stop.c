@@ -55,7 +55,7 @@ void quorated_final_stop(const struct phase_host *host)
          waited_ns += LOOK_NS) {
         if (waited_ns >= limit_ns) {
             const char *text =
-                journal_text(journal, "%s did not end within %llds after SIGTERM",
+                journal_text(journal, "%s did not exit within %llds after SIGTERM",
                              first_running(cluster)->spec->name, (long long)(limit_ns / SEC_NS));
             rule_broken(
                 journal, RULE_NODE_STOPS,

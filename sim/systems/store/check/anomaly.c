@@ -349,7 +349,7 @@ static const char *with_requests(const struct search *s, const char *sentence, c
 {
     struct buf text = {.mem = s->journal->mem};
     struct buf members = {.mem = s->journal->mem};
-    buf_printf(&text, "no order of the requests explains their answers: %s", sentence);
+    buf_printf(&text, "no order of the requests explains their responses: %s", sentence);
     for (size_t from = 0;;) {
         size_t next = SIZE_MAX;
         for (size_t i = 0; i < count; i++) {

@@ -90,7 +90,7 @@ static const char *route_of(struct journal *journal, const struct call *call)
     if (first == call_responder(journal, call)) {
         return receiver_of(journal, call);
     }
-    return journal_text(journal, "%s, which passed it on to %s", journal->members[first].spec->name,
+    return journal_text(journal, "%s, which forwarded it to %s", journal->members[first].spec->name,
                         receiver_of(journal, call));
 }
 
@@ -242,14 +242,14 @@ static void reject_denied_write(struct store_history *h, const struct value_sear
         v->text, result);
     fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", details, v->shown[0],
          v->shown[1])
-        ->origin = (struct failure_origin){
-        .from_ns = write->sent_ns,
-        .to_ns = write->end_ns,
-        .acted_ns = write->sent_ns,
-        .members = call_member_set(journal, write),
-        .culprit = receiver_of(journal, write),
-        .why = "denied a write that took effect, itself or in its driver; a result in doubt must "
-               "be \"unknown\""};
+        ->origin =
+        (struct failure_origin){.from_ns = write->sent_ns,
+                                .to_ns = write->end_ns,
+                                .acted_ns = write->sent_ns,
+                                .members = call_member_set(journal, write),
+                                .culprit = receiver_of(journal, write),
+                                .why = "reported a write as failed that took effect, itself or in "
+                                       "its driver; an uncertain result must be \"unknown\""};
 }
 
 /* Returns the verdict's text, with the write whose value the wrong read shows. */
@@ -314,7 +314,7 @@ void check_store_history(const struct facts *facts)
     switch (v.result) {
     case VALUE_SEARCH_ACCEPTS:
         journal->histories =
-            journal_text(journal, "linearizable, by values; %u keys were read at the end",
+            journal_text(journal, "linearizable, checked by values; %u keys were read at the end",
                          journal->tally.rules[RULE_STORE_DURABLE].held);
         rule_held(journal, RULE_STORE_LINEARIZABLE);
         break;

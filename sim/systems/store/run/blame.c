@@ -41,10 +41,10 @@ static const char *why_not_started(struct journal *journal, struct driver_record
     }
     const char *why = "before any fault, no put succeeded whose value a get then returned";
     if (record->works && journal_can(journal, SEES_ROLES)) {
-        why = "`status` never showed one leader, with all other founders as its voters in the same "
-              "term; or each get at one founder was `unknown`";
+        why = "`status` never showed one leader, with all other initial members as its voters in "
+              "the same term; or each get at one initial member was `unknown`";
     } else if (record->works) {
-        why = "each get at one founder was `unknown`";
+        why = "each get at one initial member was `unknown`";
     }
     return journal_text(journal, "%s%s", why, buf_cstr(&record->last_error));
 }

@@ -12,7 +12,7 @@ static void test_an_instance_may_only_end_as_the_file_expects(void **state)
     write_file("t.yaml", HEAD "apps: {job: {exit: 1}}\n");
     assert_int_equal(quorate("run t.yaml --app 'job=exit 1'"), 0);
     assert_int_equal(quorate("run t.yaml --app 'job=printf last; exit 0'"), 7);
-    assert_says("job.1 ended by itself, with code 0");
+    assert_says("job.1 exited by itself, with code 0");
     assert_says("    last\n");
     evidence_note_output(output);
     BROKEN(RULE_INSTANCE_EXIT);
@@ -103,7 +103,7 @@ static void test_assertions_of_an_sdk_are_judged_by_their_type(void **state)
     assert_says("details: {\"hit\": 42}");
     BROKEN(RULE_APPLICATION_ASSERTION);
     assert_job(ASSERTION("seldom", true, true, false), 6, "unknown form");
-    assert_job("echo '{' >$ANTITHESIS_SDK_LOCAL_OUTPUT", 6, "no JSON object");
+    assert_job("echo '{' >$ANTITHESIS_SDK_LOCAL_OUTPUT", 6, "not a JSON object");
     BROKEN(RULE_APPLICATION_DECIDED);
 }
 
@@ -115,10 +115,10 @@ static void test_written_calls_are_judged_as_one_history(void **state)
 {
     (void)state;
     write_file("t.yaml", ALONE "apps: {job: {exit: 0, history: true}}\n");
-    assert_job(CALL(PUT) CALL(GET), 0, "2 calls, 1 answered, 1 unknown");
-    assert_job(CALL(PUT) CALL(PUT ", \"return\": 2") CALL(GET), 1, "2 calls, 2 answered");
+    assert_job(CALL(PUT) CALL(GET), 0, "2 calls, 1 completed, 1 unknown");
+    assert_job(CALL(PUT) CALL(PUT ", \"return\": 2") CALL(GET), 1, "2 calls, 2 completed");
     BROKEN(RULE_APPLICATION_HISTORY);
-    assert_job(CALL(PUT), 6, "no request was answered");
+    assert_job(CALL(PUT), 6, "no request got a response");
     assert_job(CALL("\"op\": \"add\""), 6, "application/decided/history");
     assert_job("true", 6, "no instance of job wrote a call");
     write_file("t.yaml",

@@ -157,7 +157,8 @@ static void test_an_equally_frequent_failure_is_inherited(void **state)
         campaign("always", "--seeds 1..1 --baseline sim:store=always-too --junit j.xml --db i.db"),
         0);
     assert_says("inherited: step/ctl/@write\n  t fails with all of 7 fresh seeds on the baseline");
-    assert_int_equal(shell("grep -q 'failures=\"0\"' j.xml && grep -q 'inherited from' j.xml"), 0);
+    assert_int_equal(
+        shell("grep -q 'failures=\"0\"' j.xml && grep -q 'pre-existing, because' j.xml"), 0);
     assert_int_equal(quorate("merge -o merged.db i.db --verdict"), 0);
     assert_int_equal(
         quorate(
@@ -167,8 +168,8 @@ static void test_an_equally_frequent_failure_is_inherited(void **state)
     assert_int_equal(shell("grep -q 'Compared with the baseline.*no regression' i/index.html"), 0);
     assert_int_equal(shell("grep -q 'badge bad\"' i/index.html i/run-*/index.html"), 1);
     assert_int_equal(shell("grep -q 'unknown\">unmet, inherited<' i/run-*/index.html"), 0);
-    assert_int_equal(shell("grep -q '>1 [a-z]*, accepted or inherited</span> </td>' i/index.html"),
-                     0);
+    assert_int_equal(
+        shell("grep -q '>1 [a-z]*, accepted or pre-existing</span> </td>' i/index.html"), 0);
     assert_int_equal(campaign("always", "--seeds 1..1 --baseline sim:store=always"), 0);
     assert_says("the same build, so these are the same runs");
     assert_says("both           1         1  step/ctl/@write\n\ninherited: step/ctl/@write");
@@ -220,7 +221,7 @@ static void test_a_campaign_that_stops_at_an_inherited_failure_is_not_green(void
     (void)state;
     assert_int_equal(
         campaign("always", "--seeds 1..9 --max-failures 1 --baseline sim:store=always"), 125);
-    assert_says("an inherited failure has stopped the campaign");
+    assert_says("a pre-existing failure has stopped the campaign");
     assert_int_equal(
         campaign("always", "--seeds 1..1 --max-failures 1 --baseline sim:store=always"), 0);
 }
@@ -252,9 +253,9 @@ static void test_open_failures_run_first_until_they_are_fixed_or_accepted(void *
     assert_says("Clean since a fix");
     assert_null(strstr(output, "New since"));
     assert_int_equal(campaign("always", "--seeds 40..40 --db n.db --known step/ctl/@write"), 0);
-    assert_says("began with 1 run that had failed in n.db: 1 failed again");
+    assert_says("first repeated 1 run that had failed in n.db: 1 failed again");
     assert_int_equal(campaign("never", "--seeds 50..50 --db n.db"), 0);
-    assert_null(strstr(output, "began with"));
+    assert_null(strstr(output, "first repeated"));
 }
 
 static void test_the_report_follows_the_files_of_an_application(void **state)

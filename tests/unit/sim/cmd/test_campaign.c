@@ -123,7 +123,7 @@ static void test_five_failures_of_a_kind_are_stored_with_all_events(void **state
     assert_says("\n     expected  stdout \"x\\n\"\n     got       exit 0 after ");
     assert_says("files/b.yaml seeds 1, 2, 3, 4, 5, 6, 7, 8   shortest: seed ");
     assert_says("quorate run files/b.yaml --seed ");
-    assert_says("results: kept.db (11 summaries, 5 whole; at most 5 whole per fingerprint)\n");
+    assert_says("results: kept.db (11 summaries, 5 in full; at most 5 in full per fingerprint)\n");
     assert_says("exit 7 (worst: unmet;");
     assert_string_equal(rows("kept.db", "SELECT scenario, verdict, count(*), sum(text <> ''), "
                                         "sum(EXISTS (SELECT 1 FROM event e WHERE e.run = r.run)) "
@@ -280,7 +280,7 @@ static void test_failures_are_listed_with_the_flags_that_their_seeds_drew(void *
                              "timeline:\n  - {at: 0s, ctl: put a 1, expect: {error: none}}\n");
     assert_exit(7, "run drawn.yaml --seed 2");
     const char *flags = strstr(output, "\nflags      --") + strlen("\nflags      ");
-    (void)snprintf(drew, sizeof(drew), "seed 2 drew %.*s", (int)strcspn(flags, " \n"), flags);
+    (void)snprintf(drew, sizeof(drew), "seed 2 picked %.*s", (int)strcspn(flags, " \n"), flags);
     assert_exit(7, "campaign drawn.yaml --seeds 2..2 --junit drawn.xml");
     assert_says(drew);
     read_file("drawn.xml");
@@ -299,7 +299,7 @@ static void test_known_failures_do_not_fail(void **state)
     snprintf(line, sizeof(line), "# as ever\n%.*s\n", (int)strcspn(at + 7, "\n"), at + 7);
     write_file("known.txt", line);
     assert_exit(0, "campaign files --seeds 1..2 --known known.txt --junit known.xml");
-    assert_says("2 runs, known: ignored\n");
+    assert_says("2 runs, accepted by --known\n");
     assert_says("exit 0 (worst: pass;");
     read_file("known.xml");
     assert_says("tests=\"2\" failures=\"0\"");
@@ -320,7 +320,7 @@ static void test_failures_of_two_scenarios_are_known_one_by_one(void **state)
     snprintf(line, sizeof(line), "c %.*s  # the first one\n", (int)strcspn(at + 7, "\n"), at + 7);
     write_file("one.txt", line);
     assert_exit(7, "campaign alike --seeds 1..2 --known one.txt --junit one.xml");
-    assert_says("2 runs, known: ignored\n     alike/c.yaml seeds 1, 2");
+    assert_says("2 runs, accepted by --known\n     alike/c.yaml seeds 1, 2");
     assert_says("2 runs\n     alike/d.yaml seeds 1, 2");
     read_file("one.xml");
     assert_says("tests=\"2\" failures=\"1\"");
@@ -438,7 +438,7 @@ static void test_unreached_probe_fails_unless_it_is_listed_with_a_reason(void **
     assert_says(" 0  raft.second_leader  (on the list)\n");
     write_file("few.txt", "client.* -\ngrpc.* -\nhttp1.* -\nhttp2.* -\npb.* -\n");
     assert_exit(7, "campaign files/a.yaml --seeds 1..2 --unreached few.txt --junit probes.xml");
-    assert_says("FAIL       probes that had to be reached and were not:\n");
+    assert_says("FAIL       instrumented branches that had to be reached and were not:\n");
     assert_says("\n               raft.second_leader\n");
     assert_says("exit 7 (worst: unmet;");
     read_file("probes.xml");
@@ -449,8 +449,8 @@ static void test_unreached_probe_fails_unless_it_is_listed_with_a_reason(void **
     assert_exit(0, "campaign files/a.yaml --seeds 1..4 --shard 1/2 --unreached few.txt");
     write_file("wrong.txt", "raft.second_leader\nraft.no_such_probe why\n");
     assert_exit(2, "campaign files/a.yaml --seeds 1..2 --unreached wrong.txt");
-    assert_says("wrong.txt: \"raft.second_leader\" needs a reason behind it\n");
-    assert_says("wrong.txt: \"raft.no_such_probe\" is no probe of this program");
+    assert_says("wrong.txt: \"raft.second_leader\" needs a reason after it\n");
+    assert_says("wrong.txt: \"raft.no_such_probe\" is not an instrumented branch of this build");
     assert_says("nothing was run\n");
 }
 

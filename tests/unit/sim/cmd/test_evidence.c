@@ -52,7 +52,7 @@ static void test_a_campaign_needs_one_run_in_which_it_meets_a_random_fault(void 
     write_file("t.yaml", HEAD "nemesis: {crash: {mean-every: 3s}}\n");
     assert_int_equal(run("run t.yaml -- " GET), 0);
     assert_int_equal(run("campaign t.yaml --seeds 1..3 -- " GET), 6);
-    assert_says("no run had\n  t: the application still at work when the first fault begins");
+    assert_says("no run had\n  t: the application still running when the first fault begins");
     assert_int_equal(run("campaign t.yaml --seeds 1..2 --shard 1/2 --db 1.db -- " GET), 0);
     assert_int_equal(run("campaign t.yaml --seeds 1..2 --shard 2/2 --db 2.db -- " GET), 0);
     assert_int_equal(run("merge -o all.db 1.db 2.db --verdict"), 6);

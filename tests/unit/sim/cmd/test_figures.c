@@ -44,7 +44,7 @@ static void test_figure_without_requests_is_undecided(void **state)
 {
     (void)state;
     check(HEAD "probe: {get: 1s}\nexpect: [{at: end, longest-write-outage: <= 5s}]\n", 6,
-          "longest-write-outage at the end cannot be judged");
+          "longest-write-outage at the end cannot be checked");
 }
 
 static void test_mistakes_show_the_right_form(void **state)

@@ -14,7 +14,7 @@ static void test_a_linearizable_history_exits_0(void **state)
     (void)state;
     write_file("good", PUT_1 PUT_2 GET("2"));
     assert_int_equal(quorate("history check good"), 0);
-    assert_says("good: 3 requests, 3 answered, 0 unknown; by revisions not told, by values "
+    assert_says("good: 3 requests, 3 completed, 0 unknown; revision check skipped, value check "
                 "possible");
     assert_says("\nlinearizable\n");
 }
@@ -54,7 +54,8 @@ static void test_a_violation_is_drawn(void **state)
                       "{:process 1 :type :ok :f :read :value 5}\n");
     assert_int_equal(quorate("history check edn --svg edn.svg"), 1);
     assert_int_equal(shell("sed 's/<[^>]*>//g' edn.svg | tr -s '\\n'"), 0);
-    assert_says("the register has the value 1\nWrong: it contradicts call 1, answered before");
+    assert_says(
+        "the register has the value 1\nWrong: it contradicts call 1, which returned before");
     assert_int_equal(quorate("history check edn --svg no/folder.svg"), 2);
 }
 
@@ -63,7 +64,7 @@ static void test_a_history_without_answers_is_undecided(void **state)
     (void)state;
     write_file("empty", "\n");
     assert_int_equal(quorate("history check empty"), 6);
-    assert_says("undecided: no request was answered");
+    assert_says("undecided: no request got a response");
 }
 
 static void test_mistakes_exit_2(void **state)

@@ -64,14 +64,14 @@ static void test_folder_is_found_by_its_name_and_by_its_path_in_the_sources(void
     write_file("p/share/quorate/scenarios/etcd/etcd-bug.yaml",
                "version: 1\nscenario: etcd-bug\nabout: A bug.\nmembers: 1\nuntil: 1s\n");
     assert_int_equal(shell("p/bin/quorate campaign scenarios/etcd --seeds 1 --verbose"), 0);
-    assert_says("scenarios/etcd is not in this folder; using /");
+    assert_says("scenarios/etcd is not in this directory; using /");
     assert_says("etcd-bug");
     assert_int_equal(shell("p/bin/quorate scenario check etcd-bug scenarios/etcd/etcd-bug.yaml"),
                      0);
     assert_int_equal(shell("p/bin/quorate scenario list"), 0);
     assert_says("\netcd/etcd-bug ");
     assert_int_equal(shell("p/bin/quorate run etcd"), 2);
-    assert_says("etcd is a folder");
+    assert_says("etcd is a directory");
 
     /* The program etcd in the working folder does not hide the shipped folder. */
     assert_int_equal(shell("cp /bin/true etcd && p/bin/quorate campaign etcd --seeds 1"), 0);

@@ -66,7 +66,7 @@ test_a_regression_stays_red_after_a_harmless_change_and_closes_after_its_fix(voi
     assert_says(": 0 failed again\n");
     assert_says("REGRESSION  unmet  step/ctl/@write  (0 of 2 runs)\n");
     assert_says("::error file=t.yaml,line=8,col=5,");
-    assert_null(strstr(output, "no guarantee was broken"));
+    assert_null(strstr(output, "no rule was violated"));
     take_after("again:   quorate ", command, sizeof(command));
     assert_non_null(strstr(command, "run quorate-failures/t-"));
     assert_int_equal(quorate(command), 7);
@@ -120,8 +120,8 @@ static void test_a_retest_that_fails_in_another_way_is_a_failure_of_the_night(vo
     assert_int_equal(night("always", passing, ""), 7);
     assert_int_equal(night("botched", passing, "--brief"), 7);
     assert_null(strstr(output, "closed as"));
-    assert_says("retests with another");
-    assert_says("retest:  this run has tested the open failure step/ctl/@write again");
+    assert_says("reruns with another");
+    assert_says("retest:  this run was a rerun of the open failure step/ctl/@write");
     const char *found = strstr(output, "NEW  unmet  step/ctl/@other  (");
     assert_non_null(found);
     memmove(output, found, strlen(found) + 1);
@@ -322,7 +322,7 @@ static void test_a_file_without_the_tables_of_open_failures_is_read_and_continue
     assert_int_equal(quorate("report --campaign --db n.db -o n"), 0);
     assert_int_equal(quorate("merge --verdict -o merged.db n.db"), 1);
     assert_int_equal(night("always", 2, BESIDE), 1);
-    assert_says("began with 1 run that had failed in n.db: 1 failed again");
+    assert_says("first repeated 1 run that had failed in n.db: 1 failed again");
 }
 
 int main(void)

@@ -17,12 +17,12 @@ static void test_the_safest_order_is_first(void **state)
 {
     (void)state;
     assert_int_equal(quorate("plan --members node01 'add infra2'"), 0);
-    assert_says("\nA  add infra2 --auto-promote           1      1   1     0  writes go on ");
-    assert_says("\nB  add infra2 --learner                1      1   1     0  writes go on ");
+    assert_says("\nA  add infra2 --auto-promote           1      1   1     0  writes continue ");
+    assert_says("\nB  add infra2 --learner                1      1   1     0  writes continue ");
     assert_says("\nC  add infra2                          2      2   1    -1  STALL ");
     assert_says("\nA is safest: ");
     assert_says(
-        "\nB: look whether infra2 runs before `promote infra2`: a dead learner is promoted");
+        "\nB: check that infra2 runs before `promote infra2`: a learner that is down is promoted");
     assert_narrow();
     assert_int_equal(quorate("plan --members node01 --etcd 'add infra2'"), 0);
     assert_says("\nA  add infra2 --learner ");

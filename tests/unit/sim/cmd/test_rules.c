@@ -24,7 +24,7 @@ static void test_explain_takes_every_kind_of_name(void **state)
 {
     (void)state;
     assert_int_equal(quorate("explain lease/late"), 0);
-    assert_says("rule lease/late\n  law          a lease that is not renewed ends");
+    assert_says("rule lease/late\n  law          a lease that is not renewed expires");
     assert_says("  verdict      stalled (exit 3)\n");
     assert_null(strstr(output, "\nrule "));
     assert_int_equal(quorate("explain lock/two holders"), 0);
@@ -46,7 +46,7 @@ static void test_explain_takes_every_kind_of_name(void **state)
     assert_says("election/stable-leader");
     assert_int_equal(quorate("explain stale-read"), 0);
     assert_says("stale-read, a bug of etcd (issue 20418)\n");
-    assert_says("  fixed    3.4.42, 3.5.28, 3.6.9\n  named if the read was answered");
+    assert_says("  fixed    3.4.42, 3.5.28, 3.6.9\n  evidence the read was served");
     assert_int_equal(quorate("explain 15247 --json"), 0);
     assert_says("},{\"name\":\"stalled-leader-renews-lease\"");
     assert_int_equal(quorate("explain nonsense"), 2);
@@ -79,13 +79,13 @@ static void test_a_rule_without_its_precondition_is_named_in_every_output(void *
     (void)state;
     write_file("unequal.yaml", UNEQUAL);
     assert_int_equal(quorate("run unequal.yaml --db whole.db"), 0);
-    assert_says("caveat     not judged: election/stable-leader, because members have different");
+    assert_says("caveat     not checked: election/stable-leader, because members have different");
     assert_int_equal(quorate("run unequal.yaml --json"), 0);
     assert_says("\"kind\":\"not-judged\"");
     assert_says(
         "\"not_judged\":[{\"rule\":\"election/stable-leader\",\"lacks\":[\"equal-timeouts\"]}]");
     assert_int_equal(quorate("campaign unequal.yaml --seeds 1..1 --db summary.db"), 0);
-    assert_says("caveat     1 run: a rule was not judged");
+    assert_says("caveat     1 run: a rule was not checked");
     static const char lacking[] =
         "SELECT group_concat(id || ': ' || lacks) FROM rule WHERE lacks != ''";
     assert_query("whole.db", lacking, "election/stable-leader: equal-timeouts");

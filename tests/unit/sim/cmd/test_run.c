@@ -21,7 +21,7 @@ static void test_two_member_stall_passes(void **state)
 {
     (void)state;
     assert_passes("two-member-stall", 20);
-    assert_says("writes: MUST -> CANNOT");
+    assert_says("writes cannot succeed");
     assert_says("2 voters (node01, infra2), quorum 2, running and connected: node01.");
     assert_says("and has never started.");
 }
@@ -98,7 +98,7 @@ static void test_long_output_is_whole_in_the_story_and_in_json(void **state)
     write_file("t.yaml", "version: 1\nscenario: t\nmembers: [n1, n2, n3]\ntimeline:\n"
                          "  - {at: 1s, ctl: member list}\n");
     assert_int_equal(quorate("run t.yaml"), 0);
-    assert_says(" ...\"\n                   (--story shows all of the output)\n");
+    assert_says(" ...\"\n                   (--verbose shows all of the output)\n");
     for (int json = 0; json <= 1; json++) {
         assert_int_equal(quorate(json ? "run t.yaml --json" : "run t.yaml --story"), 0);
         assert_says("n1, http://10.0.0.1:2380, http://10.0.0.1:2379, false");
@@ -132,7 +132,8 @@ static void test_outage_that_nobody_measured_is_explained(void **state)
                  probed ? "probe: {put: 500ms}\n" : "");
         write_file("t.yaml", text);
         assert_int_equal(quorate("run t.yaml"), 0);
-        assert_int_equal(strstr(output, "the write outage is so short because") == NULL, probed);
+        assert_int_equal(strstr(output, "the write outage is so short only because") == NULL,
+                         probed);
     }
 }
 
@@ -147,7 +148,7 @@ static void test_clusters_that_run_side_by_side_are_told_apart(void **state)
                          "  - {at: 8s, ctl: put a 2, via: n2}\n");
     assert_int_equal(quorate("run t.yaml"), 7);
     assert_says("the cluster of n2 is now the current one");
-    assert_says("\nclusters   the figures mix clusters that ran side by side");
+    assert_says("\nclusters   several clusters ran at the same time");
     assert_says("the first: runs on n1; no leader since ");
     assert_says("; last acknowledged put at 1.0");
     assert_says("it lacks 1 write (revision 2), which the old");
@@ -222,7 +223,7 @@ static void test_an_interval_may_name_its_own_limit(void **state)
     write_file("limit.yaml", text);
     assert_int_equal(quorate("run limit.yaml"), 7);
     assert_says("limit.yaml:10:33: writes must be served during 0s .. 15s\n");
-    assert_says("expected  each request called inside is acknowledged within 500ms\n");
+    assert_says("expected  each request sent in the interval is acknowledged within 500ms\n");
 }
 
 static void test_false_expectation_of_the_end_is_unmet(void **state)
@@ -270,7 +271,7 @@ static void test_why_a_request_was_not_served_is_told_for_the_time_of_the_cause(
                                  "timeline:\n  - {at: 1s, stop: [n2, n3]}\n"
                                  "expect:\n  - {during: 0s .. 10s, writes: must}\n");
     assert_int_equal(quorate("run why.yaml"), 7);
-    assert_says("called at 1.000, unknown at 6.000");
+    assert_says("sent at 1.000, unknown at 6.000");
     assert_says("quorum 2, running and connected: n1.\n              n2 does not run.\n");
 }
 
@@ -282,8 +283,8 @@ static void test_the_timeline_agrees_with_the_diagram(void **state)
                                    "  - {at: 1s, partition: n2 -> n3, for: 3s}\n"
                                    "  - {at: 6s, pause: [n1, n2], for: 2s}\nuntil: 9s\n");
     assert_int_equal(quorate("run agree.yaml"), 0);
-    assert_null(strstr(output, "writes: MUST -> MAY"));
-    assert_says("writes: MUST -> CANNOT");
+    assert_null(strstr(output, "writes may succeed or fail"));
+    assert_says("writes cannot succeed");
     assert_says("n1 is paused.\n");
     assert_null(strstr(output, "does not run"));
 }
@@ -310,7 +311,7 @@ static void test_missing_output_and_missing_events_are_shown(void **state)
     write_file("never.yaml", THREE "timeline:\n  - {when: leader == none, within: 1s}\n"
                                    "  - {ctl: put x 1}\n");
     assert_int_equal(quorate("run never.yaml"), 7);
-    assert_says("got       it never came\n");
+    assert_says("got       the condition never became true\n");
     assert_says("; 1 later step not run\n");
     /* No write was sent, and every member kept its role. */
     assert_says("==\n            L leader, f follower\n            predicted writes: = must\n\n");
@@ -322,7 +323,7 @@ static void test_interval_without_requests_is_undecided(void **state)
     write_file("few.yaml", STALL "until: 12s\nsettle: none\nexpect:\n"
                                  "  - {during: 3s .. 12s, writes: cannot}\n");
     assert_int_equal(quorate("run few.yaml"), 6);
-    assert_says("0 attempts, too few to judge by");
+    assert_says("0 attempts, too few to check");
     assert_says("verdict: undecided\n");
 }
 
@@ -333,7 +334,7 @@ static void test_a_run_that_does_nothing_is_stalled(void **state)
                             "members: {node01: {peer: 192.168.0.61:2380}}\n"
                             "timeline:\n  - {at: 1s, crash: node01}\nsettle: none\n");
     assert_int_equal(quorate("run idle.yaml"), 3);
-    assert_says("nothing was expected, and not one request was acknowledged");
+    assert_says("the scenario has no expectation, and no request was acknowledged");
     assert_says("verdict: stalled\n");
 }
 
@@ -344,7 +345,7 @@ static void test_puts_over_the_quota_are_not_a_stall(void **state)
                             "flags: {quota-backend-bytes: 65536}\n"
                             "load: {mix: {put: 1}, values: 100KiB, rate: 5/s}\n");
     assert_int_equal(quorate("run full.yaml"), 6);
-    assert_says("requests was acknowledged, and no expectation says that this is right");
+    assert_says("requests was acknowledged, and no expectation allows that");
 }
 
 static void test_mistakes_are_invalid(void **state)

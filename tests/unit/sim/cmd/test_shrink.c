@@ -34,7 +34,7 @@ static void test_a_failing_run_becomes_small(void **state)
     assert_says("50 of 50 fresh seeds fail");
     assert_says("quorate campaign small.yaml --seeds 1..2 ");
     assert_says("verified twice");
-    assert_says("the story");
+    assert_says("the minimized run");
     assert_says("small.yaml:"); /* the place of the expectation in the new file */
     assert_null(strstr(output, "t.yaml:"));
     assert_int_equal(quorate("run small.yaml"), 7);

@@ -142,16 +142,16 @@ static void test_a_member_may_exit_with_an_error_only_after_its_removal(void **s
 {
     (void)state;
     prepare(DESCRIBES(", \"status\", \"add\", \"remove\"", ""), HEAD "until: 4s\nsettle: none\n");
-    assert_run("leaves", 5, "n3 ended by itself with code 3");
+    assert_run("leaves", 5, "n3 exited by itself with code 3");
     BEYOND(EXEMPTION_REMOVED_FROM_STORE);
     write_file("t.yaml", HEAD "until: 4s\nsettle: none\n"
                               "timeline: [{ctl: \"member remove ${n3.id}\", via: n1}]\n");
-    assert_run("leaves --json", 0, "n3 ended with an error");
+    assert_run("leaves --json", 0, "n3 exited with an error");
     EXEMPTED(EXEMPTION_REMOVED_FROM_STORE);
     write_file("t.yaml", HEAD "until: 4s\nsettle: none\n"
                               "timeline: [{ctl: \"member remove ${n3.id}\", via: n1},\n"
                               "  {ctl: \"member add n3 --peer-urls=${n3.peer}\", via: n1}]\n");
-    assert_run("leaves", 5, "n3 ended by itself with code 3");
+    assert_run("leaves", 5, "n3 exited by itself with code 3");
 }
 
 static void test_keys_that_are_written_once_are_read_at_the_end(void **state)
@@ -380,7 +380,7 @@ static void test_a_second_driver_starts_and_asks_upgraded_members(void **state)
     write_file("other", "#!/bin/sh\necho '" OPERATED "'\n");
     assert_int_equal(chmod("next", 0755), 0);
     assert_int_equal(chmod("other", 0755), 0);
-    assert_run("none", 2, "the program `new` was not given");
+    assert_run("none", 2, "the binary `new` was not given");
     assert_run("none --program new=other", 2, "./other has to offer the same `operations`");
     assert_run("none --program new=driver", 0, "verdict: pass");
     assert_run("none --program new=next --db up.db", 1, "had sent its request to n2");

@@ -54,7 +54,7 @@ static void test_mistakes_are_reported(void **state)
     } cases[] = {
         {HEAD "dns: n1\n", "`dns` is a map from names"},
         {HEAD "dns: {a.test: n9}\n", "known members: n1, n2, n3"},
-        {HEAD "dns: {10.0.0.1: n1}\n", "\"10.0.0.1\" is no name in DNS"},
+        {HEAD "dns: {10.0.0.1: n1}\n", "\"10.0.0.1\" is not a valid DNS name"},
         {HEAD "dns: {_s._tcp.test: [a.test]}\n", "a server is a host name and a port"},
         {HEAD "timeline: [{at: 1s, dns: {a.test: n1}, for: 1s}]\n", "something that can be undone"},
         {HEAD "timeline: [{at: 1s, start: {member: n1, address: here}}]\n",

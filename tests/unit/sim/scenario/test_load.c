@@ -46,13 +46,14 @@ static void test_invalid_load_is_refused(void **state)
     struct parsed p =
         parse(HEAD "load: {clients: 0, mix: {put: 0}, rate: 5, keys: {skew: zipf}}\n");
     assert_null(p.s);
-    assert_string_equal(buf_cstr(&p.mistakes),
-                        "t.yaml:5:17: `clients` is a number from 1 to 64, not \"0\"\n"
-                        "t.yaml:5:25: `mix` asks for nothing, for instance {put: 1, get: 3}\n"
-                        "t.yaml:5:41: `rate` is what all clients together call in a second, for "
-                        "instance 200/s or 0.5/s, or 200/s open: also while answers are late\n"
-                        "t.yaml:5:57: `skew` is uniform, or zipf with an exponent from 0.1 to 3.0: "
-                        "zipf 1.1\n");
+    assert_string_equal(
+        buf_cstr(&p.mistakes),
+        "t.yaml:5:17: `clients` is a number from 1 to 64, not \"0\"\n"
+        "t.yaml:5:25: `mix` is empty; write for instance {put: 1, get: 3}\n"
+        "t.yaml:5:41: `rate` is the requests per second of all clients together, for "
+        "instance 200/s or 0.5/s; with 200/s open, they do not wait for responses\n"
+        "t.yaml:5:57: `skew` is uniform, or zipf with an exponent from 0.1 to 3.0: "
+        "zipf 1.1\n");
     parsed_free(&p);
 }
 
@@ -65,7 +66,7 @@ static void test_groups_have_different_names(void **state)
                                  "  - {name: a b, balancer: random}\n");
     assert_null(p.s);
     assert_string_equal(buf_cstr(&p.mistakes),
-                        "t.yaml:7:5: two groups of clients have the name \"load-2\"\n"
+                        "t.yaml:7:5: two client groups have the name \"load-2\"\n"
                         "t.yaml:8:12: \"a b\" is not a valid name; use letters, digits, `-` and "
                         "`_`\n"
                         "t.yaml:8:27: unknown `balancer` \"random\"; known here: round-robin, "

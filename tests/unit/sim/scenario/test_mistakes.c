@@ -42,16 +42,17 @@ static void test_all_mistakes_of_a_file_are_reported_together(void **state)
 static void test_limit_as_long_as_the_interval_is_refused(void **state)
 {
     (void)state;
-    assert_mistakes(HEAD "expect:\n"
-                         "  - {during: 1s .. 2s, writes: {must: 1s}}\n"
-                         "  - {during: 1s .. 2s, writes: {must: 0}}\n"
-                         "  - {during: 1s .. 2s, writes: {must: 5}}\n"
-                         "  - {during: 1s .. 2s, writes: {cannot: 5s}}\n",
-                    "t.yaml:6:32: this limit is as long as the interval: no late answer could be "
-                    "judged\n"
-                    "t.yaml:7:39: `must: 0` leaves no time to answer; for instance {must: 1s}\n"
-                    "t.yaml:8:39: \"5\" needs a unit, for instance 5s or 5ms\n"
-                    "t.yaml:9:33: unknown key \"cannot\"; known here: must\n");
+    assert_mistakes(
+        HEAD "expect:\n"
+             "  - {during: 1s .. 2s, writes: {must: 1s}}\n"
+             "  - {during: 1s .. 2s, writes: {must: 0}}\n"
+             "  - {during: 1s .. 2s, writes: {must: 5}}\n"
+             "  - {during: 1s .. 2s, writes: {cannot: 5s}}\n",
+        "t.yaml:6:32: this limit is as long as the interval, so no late response could be detected"
+        "\n"
+        "t.yaml:7:39: `must: 0` leaves no time to respond; for instance {must: 1s}\n"
+        "t.yaml:8:39: \"5\" needs a unit, for instance 5s or 5ms\n"
+        "t.yaml:9:33: unknown key \"cannot\"; known here: must\n");
 }
 
 static void test_missing_keys_are_reported_with_their_meaning(void **state)
@@ -59,9 +60,9 @@ static void test_missing_keys_are_reported_with_their_meaning(void **state)
     (void)state;
     assert_mistakes("about: x\n",
                     "t.yaml:1:1: `version: 2` is missing\n"
-                    "t.yaml:1:1: `scenario` is missing: the story's name\n"
+                    "t.yaml:1:1: `scenario` is missing: the scenario's name\n"
                     "t.yaml:1:1: `members` is missing: a list of names, or a map\n"
-                    "t.yaml:1:1: `until` is missing: nothing says when the run ends\n");
+                    "t.yaml:1:1: `until` is missing: the time at which the timeline ends\n");
     assert_mistakes(HEAD "timeline:\n  - {when: leader == none}\n",
                     "t.yaml:6:12: `when` needs `within`: how long may it take (`within: 5s`)?\n");
 }
@@ -78,12 +79,12 @@ static void test_unsupported_yaml_is_refused(void **state)
         "discovery, tls, "
         "from, data, checkpoint, weight, rounds, machines, spares, sites, round-trip, learners\n"
         "t.yaml:1:1: `version: 2` is missing\n"
-        "t.yaml:1:1: `scenario` is missing: the story's name\n"
+        "t.yaml:1:1: `scenario` is missing: the scenario's name\n"
         "t.yaml:1:1: `members` is missing: a list of names, or a map\n"
-        "t.yaml:1:1: `until` is missing: nothing says when the run "
+        "t.yaml:1:1: `until` is missing: the time at which the timeline "
         "ends\n"
-        "t.yaml:2:1: key \"a\" is there twice\n");
-    assert_mistakes(HEAD "about: !!str text\n", "t.yaml:5:8: tags are not part of the language; "
+        "t.yaml:2:1: key \"a\" is given twice\n");
+    assert_mistakes(HEAD "about: !!str text\n", "t.yaml:5:8: YAML tags are not supported; "
                                                 "write the value alone\n");
     assert_mistakes(HEAD "about: *x\n", "t.yaml:5:8: no value above is marked with &x\n"
                                         "t.yaml:5:8: `about` is text, not nothing\n");
@@ -134,35 +135,36 @@ static void test_a_predicate_is_checked_with_its_column(void **state)
                     "t.yaml:6:22: unknown member \"n4\"; known here: n1, n2, n3\n"
                     "t.yaml:7:19: did you mean \"==\"?\n"
                     "t.yaml:8:23: a role cannot be compared with a member\n"
-                    "t.yaml:9:22: the predicate ends too early: a name or a number is missing\n"
-                    "t.yaml:10:20: members and roles are equal or not: use == or !=\n"
-                    "t.yaml:11:12: a comparison is missing behind this, for instance \"== none\"\n"
+                    "t.yaml:9:22: the condition ends too early: a name or a number is missing\n"
+                    "t.yaml:10:20: members and roles can only be compared with == or !=\n"
+                    "t.yaml:11:12: a comparison is missing after this, for instance \"== none\"\n"
                     "t.yaml:12:19: \"2\" needs a unit, for instance 2s or 2ms\n");
 }
 
 static void test_contradictory_keys_of_a_step_are_refused(void **state)
 {
     (void)state;
-    assert_mistakes(HEAD "timeline:\n"
-                         "  - {at: 1s, stop: n1, start: n2}\n"
-                         "  - {at: 1s, within: 5s, stop: n1}\n"
-                         "  - {at: 1s, stop: n1, via: n2}\n"
-                         "  - {at: 1s, stop: n1, expect: ok}\n"
-                         "  - {at: 20s, stop: n1}\n"
-                         "  - {}\n"
-                         "  - {at: 2s, ctl: put x 1, expect: {took: 5s, outcome: maybe}}\n",
-                    "t.yaml:6:31: step has both `stop` and `start`; one step, one action\n"
-                    "t.yaml:7:22: `within` belongs to `when`; for what a step should take there "
-                    "is `expect: {took: ..}`\n"
-                    "t.yaml:8:29: `via` belongs to `ctl`\n"
-                    "t.yaml:9:32: `expect` belongs to `ctl`, `transfer`, `compact`, `start` or "
-                    "`exit`; what should hold over "
-                    "time stands under the scenario's own `expect`\n"
-                    "t.yaml:10:10: this step is never reached: the run ends before (`until`)\n"
-                    "t.yaml:11:5: this step has neither a trigger nor an action\n"
-                    "t.yaml:12:43: `took` is a range, for instance 4.9s..5.1s or \"<= 5s\": no "
-                    "time is met exactly\n"
-                    "t.yaml:12:56: unknown outcome \"maybe\"; known here: ok, refused, unknown\n");
+    assert_mistakes(
+        HEAD "timeline:\n"
+             "  - {at: 1s, stop: n1, start: n2}\n"
+             "  - {at: 1s, within: 5s, stop: n1}\n"
+             "  - {at: 1s, stop: n1, via: n2}\n"
+             "  - {at: 1s, stop: n1, expect: ok}\n"
+             "  - {at: 20s, stop: n1}\n"
+             "  - {}\n"
+             "  - {at: 2s, ctl: put x 1, expect: {took: 5s, outcome: maybe}}\n",
+        "t.yaml:6:31: step has both `stop` and `start`; a step can have only one action\n"
+        "t.yaml:7:22: `within` belongs to `when`; for what a step should take there "
+        "is `expect: {took: ..}`\n"
+        "t.yaml:8:29: `via` belongs to `ctl`\n"
+        "t.yaml:9:32: `expect` belongs to `ctl`, `transfer`, `compact`, `start` or "
+        "`exit`; expectations about an interval go "
+        "under the scenario's own `expect`\n"
+        "t.yaml:10:10: this step is never reached, because the timeline ends earlier (`until`)\n"
+        "t.yaml:11:5: this step has neither a trigger nor an action\n"
+        "t.yaml:12:43: `took` must be a range, for instance 4.9s..5.1s or \"<= 5s\", because no "
+        "time is met exactly\n"
+        "t.yaml:12:56: unknown outcome \"maybe\"; known here: ok, refused, unknown\n");
 }
 
 static void test_a_compaction_takes_a_revision(void **state)
@@ -192,7 +194,7 @@ static void test_references_are_checked(void **state)
                          "  - {at: 1s, ctl: \"put 'x\"}\n",
                     "t.yaml:6:36: unknown member \"n4\"; known here: n1, n2, n3\n"
                     "t.yaml:7:39: unknown property \"idd\"; did you mean \"id\"?\n"
-                    "t.yaml:8:24: this quote has no end\n");
+                    "t.yaml:8:24: this quote is not closed\n");
 }
 
 static void test_two_members_at_one_address_are_refused(void **state)

@@ -58,13 +58,14 @@ static void test_mistakes_in_nemesis_are_reported(void **state)
              "  membership: {mean-every: 1s, for: 1s}\n"
              "  clock: {mean-every: 1s}\n",
         "t.yaml:6:10: `crash` needs `mean-every`, for instance 10s\n"
-        "t.yaml:7:23: `mean-every` is 10ms or more\n"
+        "t.yaml:7:23: `mean-every` must be at least 10ms\n"
         "t.yaml:8:39: unknown `kinds` \"halves\"; known here: isolate, majority, one-way, bridge, "
         "ring, flapping, staggered, held, burst\n"
-        "t.yaml:9:9: `link` does not say what is wrong at worst: loss, delay, duplicate, reorder, "
+        "t.yaml:9:9: `link` needs the upper limit of at least one fault: loss, delay, duplicate, "
+        "reorder, "
         "rate, reset, hang, reject, port, larger-than or connections\n"
         "t.yaml:10:32: unknown key \"for\"; known here: mean-every, aim, kinds\n"
-        "t.yaml:11:10: `clock` does not say what is wrong at worst: offset, drift, jump or "
+        "t.yaml:11:10: `clock` needs the upper limit of at least one fault: offset, drift, jump or "
         "forward\n");
 }
 
@@ -77,11 +78,12 @@ static void test_mistakes_in_swarm_are_reported(void **state)
     assert_mistakes(HEAD "swarm: consensus\nload: {rate: 1/s}\n",
                     "t.yaml:6:7: `swarm: consensus` picks all clients and faults itself; remove "
                     "`load`, or write `swarm: true`\n");
-    assert_mistakes(HEAD "swarm: {wide: 0}\n",
-                    "t.yaml:5:8: `swarm` asks for no focus, for instance {narrow: 3, storm: 1}\n");
-    assert_mistakes(HEAD "swarm: {wide: 1}\ntimeline: [{at: 1s, crash: n1}]\n",
-                    "t.yaml:5:8: a focus replaces the clients and the length of a run; with "
-                    "`timeline` or `expect`, write `swarm: true`\n");
+    assert_mistakes(HEAD "swarm: {wide: 0}\n", "t.yaml:5:8: `swarm` needs the weight of at least "
+                                               "one profile, for instance {narrow: 3, storm: 1}\n");
+    assert_mistakes(
+        HEAD "swarm: {wide: 1}\ntimeline: [{at: 1s, crash: n1}]\n",
+        "t.yaml:5:8: a swarm profile replaces the clients and the length of a run; with "
+        "`timeline` or `expect`, write `swarm: true`\n");
 }
 
 static void test_a_step_can_only_name_members_that_exist_with_every_seed(void **state)

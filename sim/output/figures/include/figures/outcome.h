@@ -25,13 +25,13 @@ enum grade {
     X(LOST_WRITES, "lost_writes", BAD, "# acknowledged write~ lost")                          \
     X(LOST_CHANGES, "lost_changes", BAD, "# change~ of leases, users or roles lost")          \
     X(UNSAFE, "unsafe", BAD, "a safety rule was broken")                                      \
-    X(SPLIT_BRAIN, "split_brain", BAD, "two clusters served side by side")                    \
+    X(SPLIT_BRAIN, "split_brain", BAD, "two clusters served at the same time")                \
     X(NO_SPACE, "no_space", BAD, "the database is still out of space")                        \
     X(MISSED_EVENTS, "missed_events", BAD, "# event~ missed")                                 \
     X(SEVERAL_LEADERS, "several_leaders_ns", BAD, "an application had several leaders for @") \
     X(APPLICATION, "application", BAD, "an application failed")                               \
     X(DOWN_AT_END, "down_at_end", DEGRADED, "no writes at the end of the timeline")           \
-    X(EXITS, "exits", DEGRADED, "# member~ ended with an error")                              \
+    X(EXITS, "exits", DEGRADED, "# member~ exited with an error")                             \
     X(LOST_LOCKS, "lost_locks", DEGRADED, "# lock~ lost")                                     \
     X(LOST_LEADERSHIPS, "lost_leaderships", DEGRADED, "a client lost its leadership # time~") \
     X(LOST_LEASES, "lost_leases", DEGRADED, "# lease~ lost")                                  \

@@ -40,7 +40,7 @@ static inline bool failpoint_is_optional(const struct failpoint *at)
 }
 
 /* The text in a run's `not_done` list for a failpoint that `within` has disarmed. */
-#define FAILPOINT_NOT_REACHED "was not reached in its time"
+#define FAILPOINT_NOT_REACHED "was not reached within its time limit"
 
 /* What a trap has seen of the files whose paths differ only in numbers and random parts. */
 struct file_history {

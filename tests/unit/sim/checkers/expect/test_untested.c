@@ -21,7 +21,7 @@ static void test_figure_without_a_name_needs_each_group_that_can_have_it(void **
           "{name: holder, hold: lease, endpoints: n1, renew: 1s}]\n"                            \
           "timeline: [{at: 0s, pause: n3, for: 4s}]\nuntil: 5s\nexpect: "
     assert_ends(STUCK "[{during: 1s .. 3s, served: 100%}]\n", VERDICT_UNDECIDED,
-                "percentage served of stuck during 1s .. 3s cannot be judged");
+                "percentage served of stuck during 1s .. 3s cannot be checked");
     assert_ends(STUCK "[{during: 1s .. 3s, latency: {max: '<= 1s'}}]\n", VERDICT_UNDECIDED,
                 "latency-max of stuck");
     assert_no_caveat(STUCK "[{during: 1s .. 3s, served: {fine: 100%}, losses: 0}, "
@@ -47,7 +47,7 @@ static void test_wait_for_the_first_hold_counts_only_if_something_hindered_it(vo
                             "expect: [{at: end, time-without-holder: '>= 500ms', "
                             "longest-without-holder: '< 600ms'}]\n");
     assert_ends(HOLDER "timeline: [{at: 0s, pause: all}]\nexpect: [{at: end, losses: 0}]\n",
-                VERDICT_UNDECIDED, "nothing was held in this time");
+                VERDICT_UNDECIDED, "no client held a lease, lock or leadership in this time");
 }
 
 static void test_event_that_never_comes_is_a_delay(void **state)
@@ -106,12 +106,12 @@ static void test_empty_output_of_a_command_without_an_answer_shows_nothing(void 
     BEYOND(EXEMPTION_PARTLY_TESTED);
     assert_no_caveat(NO_QUORUM "  - {ctl: get b, expect: {stdout: '', exit: 1}}\n");
     assert_ends(NO_QUORUM "  - {ctl: get b, expect: {took: '<= 6s'}}\n", VERDICT_PASS,
-                "`took` was met by a command that failed");
+                "the command finished within `took`, but only because it failed");
     EXEMPTED(EXEMPTION_PARTLY_TESTED);
 #define WATCH                                                                                     \
     THREE "until: 2s\ntimeline:\n  - {at: 0s, ctl: put a 1}\n  - {at: 1s, pause: n3}\n  - {ctl: " \
           "watch b, expect: {stdout: ''}, via: "
-    assert_ends(WATCH "n3}\n", VERDICT_UNDECIDED, "no member answered");
+    assert_ends(WATCH "n3}\n", VERDICT_UNDECIDED, "no member responded");
     assert_no_caveat(WATCH "n2}\n");
 }
 
@@ -151,7 +151,7 @@ static void test_empty_expectation_and_interval_after_the_end_are_named(void **s
     assert_ends(CALM "  - {at: 1s, as: a}\nexpect: [{during: a .. a + 9s, elections: 0}]\n",
                 VERDICT_PASS, "the interval ends after the timeline");
     assert_ends(THREE "timeline: [{at: 0s, crash: all}, {ctl: put a 1, expect: {}}]\n",
-                VERDICT_UNDECIDED, "not one of 1 requests was acknowledged");
+                VERDICT_UNDECIDED, "none of 1 requests was acknowledged");
 }
 
 int main(void)

@@ -101,7 +101,7 @@ static void test_both_methods_agree_on_a_good_history(void **state)
         "{'op':'put','key':'y','value':'3','call':90}");
     expect_good();
     assert_true(verdict.has_revisions);
-    assert_string_equal(verdict.methods, "by revisions linearizable, by values possible");
+    assert_string_equal(verdict.methods, "revision check passed, value check passed");
     assert_int_equal(verdict.answered, 4);
     assert_int_equal(verdict.unknown, 1);
 }
@@ -117,7 +117,7 @@ static void test_transactions_with_right_compares_are_accepted(void **state)
         "{'op':'put','key':'x','expected':'3','value':'4','call':50,'return':90,'revision':5}\n"
         "{'op':'put','key':'x','expected':'2','value':'3','call':50,'return':90,'revision':4}\n");
     expect_good();
-    assert_string_equal(verdict.methods, "by revisions linearizable, by values possible");
+    assert_string_equal(verdict.methods, "revision check passed, value check passed");
 }
 
 /* The first value of the key is unknown, because no client read it. The unanswered transaction was
@@ -148,8 +148,8 @@ static void test_a_transaction_against_its_compare_is_reported(void **state)
     (void)state;
     add(PUT_1 PUT_2
         "{'op':'put','key':'x','expected':'1','value':'3','call':50,'return':60,'revision':4}\n");
-    expect_bad("linearizability", "wrong-compare", "though its compares do not hold");
-    assert_string_equal(verdict.methods, "by revisions NOT linearizable, by values impossible");
+    expect_bad("linearizability", "wrong-compare", "although its compares do not hold");
+    assert_string_equal(verdict.methods, "revision check FAILED, value check FAILED");
 }
 
 static void test_a_transaction_that_ignores_a_true_compare_is_reported(void **state)
@@ -157,8 +157,8 @@ static void test_a_transaction_that_ignores_a_true_compare_is_reported(void **st
     (void)state;
     add(PUT_1 "{'op':'get','key':'x','expected':'1','call':30,'return':40,'revision':2,"
               "'kvs':[{'key':'x','value':'1','create':2,'mod':2,'version':1}]}\n");
-    expect_bad("linearizability", "wrong-compare", "though its compares hold");
-    assert_string_equal(verdict.methods, "by revisions NOT linearizable, by values impossible");
+    expect_bad("linearizability", "wrong-compare", "although its compares hold");
+    assert_string_equal(verdict.methods, "revision check FAILED, value check FAILED");
 }
 
 /* Two clients replace the same value, as if the compares had been made before either write. */
@@ -176,8 +176,9 @@ static void test_values_alone_show_a_stale_read(void **state)
     (void)state;
     add(PUT_1 PUT_2 "{'op':'get','key':'x','call':50,'return':60,'revision':2,"
                     "'kvs':[{'key':'x','value':'1','create':2,'mod':2,'version':1}]}");
-    expect_bad("linearizability", "stale-read", "the values alone show it too");
-    assert_string_equal(verdict.methods, "by revisions NOT linearizable, by values impossible");
+    expect_bad("linearizability", "stale-read",
+               "a second check that ignores revisions confirms it");
+    assert_string_equal(verdict.methods, "revision check FAILED, value check FAILED");
 }
 
 static void test_only_revisions_show_a_wrong_version(void **state)
@@ -185,7 +186,8 @@ static void test_only_revisions_show_a_wrong_version(void **state)
     (void)state;
     add(PUT_1 "{'op':'get','key':'x','call':50,'return':60,'revision':2,"
               "'kvs':[{'key':'x','value':'1','create':2,'mod':2,'version':5}]}");
-    expect_bad("linearizability", "wrong-value", "the values alone do not show it");
+    expect_bad("linearizability", "wrong-value",
+               "a second check that ignores revisions finds no violation");
 }
 
 static void test_without_revisions_values_decide(void **state)
@@ -195,7 +197,7 @@ static void test_without_revisions_values_decide(void **state)
         "{'op':'get','key':'x','call':30,'return':40,'kvs':[{'key':'x','value':'1'}]}\n");
     expect_good();
     assert_false(verdict.has_revisions);
-    assert_string_equal(verdict.methods, "by revisions not told, by values possible");
+    assert_string_equal(verdict.methods, "revision check skipped, value check passed");
     add("{'op':'get','key':'x','call':50,'return':60}\n");
     expect_bad(
         "linearizability", "no-order",
@@ -209,7 +211,7 @@ static void test_a_history_without_answers_is_undecided(void **state)
     add("{'op':'put','key':'x','value':'1','call':10}\n");
     check();
     assert_int_equal(verdict.result, HISTORY_UNDECIDED);
-    assert_string_equal(verdict.text, "no request was answered");
+    assert_string_equal(verdict.text, "no request got a response");
 }
 
 static void test_a_search_at_its_limit_is_undecided_only_without_a_witness(void **state)
@@ -282,7 +284,7 @@ static void test_a_member_that_returns_an_older_revision_is_reported(void **stat
     add(PUT_1 PUT_2 READ_NEW("8", "50", "60") READ_OLD("8", "55", "65"));
     expect_good();
     add(READ_OLD("8", "70", "80"));
-    expect_bad("serializable-reads", "backwards", "a member answered revision 3");
+    expect_bad("serializable-reads", "backwards", "a member returned revision 3");
 }
 
 static void test_a_member_that_answered_a_write_must_show_it(void **state)
@@ -305,7 +307,7 @@ static void test_a_read_of_a_write_not_yet_called_is_reported(void **state)
     add(PUT_1 READ_NEW("8", "21", "35") PUT_2);
     expect_good();
     add(READ_NEW("9", "21", "29"));
-    expect_bad("serializable-reads", "future-read", "was called only after its answer");
+    expect_bad("serializable-reads", "future-read", "was sent only after the read had returned");
 }
 
 static void test_a_serializable_read_of_a_state_that_never_existed_is_reported(void **state)
@@ -315,7 +317,8 @@ static void test_a_serializable_read_of_a_state_that_never_existed_is_reported(v
         "{'op':'put','key':'b','value':'1','call':30,'return':40,'revision':3}\n"
         "{'op':'get','serializable':true,'key':'a','end':'c','call':50,'return':60,'revision':3,"
         "'kvs':[{'key':'b','value':'1','create':3,'mod':3,'version':1}]}\n");
-    expect_bad("linearizability", "lost-write", "the values alone show it too");
+    expect_bad("linearizability", "lost-write",
+               "a second check that ignores revisions confirms it");
 }
 
 static void test_a_store_may_have_been_used_before(void **state)
@@ -326,7 +329,8 @@ static void test_a_store_may_have_been_used_before(void **state)
     expect_good();
     add("{'op':'get','key':'y','call':50,'return':60,'revision':7000000058}\n");
     expect_bad("linearizability", "stale-read",
-               "revision 58, though 59 had been answered before it was called (add 7000000000 to");
+               "revision 58, although revision 59 had been returned before it was sent (add "
+               "7000000000 to");
 }
 
 static void test_revisions_of_headers_alone_show_a_member_that_goes_back(void **state)
@@ -337,7 +341,7 @@ static void test_revisions_of_headers_alone_show_a_member_that_goes_back(void **
     expect_good();
     add("{'op':'get','serializable':true,'key':'x','value':'1','call':50,'return':60,'revision':2,'"
         "member':7}");
-    expect_bad("serializable-reads", "backwards", "a member answered revision 3");
+    expect_bad("serializable-reads", "backwards", "a member returned revision 3");
 }
 
 /* Tests of the text form of histories. */
@@ -364,7 +368,7 @@ static void test_json_is_read_in_any_layout_and_spelling(void **state)
         " {'op':'put','key':'x','value':'2','call':30,'return':null,'kvs':null}\n]\n");
     add(GET "'revision':2,'kvs':[{'key':'x','value':'1','create':2,'mod':2,'version':1}]}");
     expect_good();
-    assert_string_equal(verdict.methods, "by revisions linearizable, by values possible");
+    assert_string_equal(verdict.methods, "revision check passed, value check passed");
 }
 
 static void test_what_is_ignored_gets_one_warning(void **state)
@@ -382,8 +386,8 @@ static void test_what_is_ignored_gets_one_warning(void **state)
         0);
     assert_string_equal(buf_cstr(&warnings),
                         "line 2: serializable is ignored, except in a get\n"
-                        "line 4: kvs are not sorted by key; their order is not judged\n"
-                        "line 5: an answer without a return time is ignored\n");
+                        "line 4: kvs are not sorted by key; their order is not checked\n"
+                        "line 5: a response without a return time is ignored\n");
     buf_fini(&warnings);
     expect_good();
 }
@@ -395,7 +399,7 @@ static void test_malformed_lines_are_reported_with_their_number(void **state)
          "line 3: op is put, delete or get, not \"pot\""},
         {"{'op':'get','key':'x'}", "line 1: call is missing"},
         {"{'op':'get','call':1}", "line 1: a key is missing"},
-        {"{'op':'get','key':'x','call':5,'return':4}", "line 1: its return is before its call"},
+        {"{'op':'get','key':'x','call':5,'return':4}", "line 1: its `return` is before its `call`"},
         {"{'op':'get','key':'x','call':5,'outcome':'ok'}",
          "line 1: a request with outcome ok needs a return time"},
         {"{'op':'get','key':'x','call':5,'outcome':'fine'}",
@@ -403,17 +407,18 @@ static void test_malformed_lines_are_reported_with_their_number(void **state)
         {"{'op':'get','key':'x','call':-5}",
          "line 1: call is a whole number from 0 to below 2^62, not -5"},
         {"{'op':'get','key':7,'call':5}", "line 1: key is a string in quotes, not 7"},
-        {"{'op':'get','key':'x','call':5,'colour':1}", "line 1: this name is not known: colour"},
+        {"{'op':'get','key':'x','call':5,'colour':1}", "line 1: unknown field: colour"},
         {"{'op':'get','key':'x','call':5,'kvs':[{'value':'1'}]}",
          "line 1: kvs are objects with a key"},
         {"{'op':'get','key':'x','call':5,'kvs':[{'key':'x','lease':1}]}",
-         "line 1: this name is not known in kvs: lease"},
+         "line 1: unknown field in kvs: lease"},
         {"{'op':'get','key':'x','call':5,'kvs':{}}", "line 1: kvs is an array, not {}"},
         {"{'op':'get','key':'x','call':5,'serializable':1}",
          "line 1: serializable is true or false, not 1"},
         {"{'op':'delete','key':'x','call':5,'return':6}",
-         "line 1: an answered delete tells in `deleted` how many keys it deleted"},
-        {"{'op':'put','key':'x','end':'y','value':'1','call':5}", "line 1: a put has no end"},
+         "line 1: a completed delete needs `deleted`, the number of keys that it deleted"},
+        {"{'op':'put','key':'x','end':'y','value':'1','call':5}",
+         "line 1: a put cannot have `end`"},
         {"{'op':'put','key':'x','call':5} and", "line 1: the JSON is malformed before: and"},
         {"{'op':'put','call':NaN}", "line 1: the JSON is malformed before: NaN}"},
         {"{'op':'put',\n", "line 1: the JSON is malformed or cut off"},
@@ -426,7 +431,7 @@ static void test_malformed_lines_are_reported_with_their_number(void **state)
         {GET "'value':'1','end':'y'}",
          "line 1: a get with an end shows its keys in kvs, not in value"},
         {GET "'kvs':[{'key':'x'}]}",
-         "line 1: a key in kvs has no value; gets of keys alone are not judged"},
+         "line 1: a key in kvs has no value; gets of keys alone are not checked"},
         {"{'op':'put','key':'x','call':1}\n" GET "'value':''}",
          "line 2: value is ambiguous as \"\" in a get, because a put writes \"\"; show the key in "
          "kvs, or none"},

@@ -50,7 +50,7 @@ static void test_the_values_can_reject_what_the_revisions_accept(void **state)
     assert_string_equal(v.checker, "linearizability");
     assert_string_equal(v.rule, "no-order");
     assert_non_null(strstr(v.text, "no order of the requests"));
-    assert_string_equal(v.methods, "by revisions linearizable, by values impossible");
+    assert_string_equal(v.methods, "revision check passed, value check FAILED");
     buf_fini(&mistake);
     history_free(h);
     mem_pool_free(pool);

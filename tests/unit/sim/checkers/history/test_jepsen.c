@@ -255,7 +255,7 @@ static void test_failed_requests_have_no_effect(void **state)
     check(WRITE_1 "0 :invoke :cas [1 2]\n0 :fail :cas [1 2]", RECORDED_LINEARIZABLE,
           "a :cas fails without an error");
     check("0 :invoke :write 1\n0 :info :write :timed-out", RECORDED_UNDECIDED,
-          "no request was answered");
+          "no request got a response");
 }
 
 /* In each round the search first orders two writes wrongly, and then tries the timed-out ones. */
@@ -277,7 +277,7 @@ static void test_timed_out_writes_that_nobody_reads_cost_few_steps(void **state)
 static void test_malformed_histories_get_line_and_cause(void **state)
 {
     (void)state;
-    check("hello", ERR_INVALID, "line 1: this is no history");
+    check("hello", ERR_INVALID, "line 1: this is not a history");
     check(WRITE_1 "1 :ok :read 1", ERR_INVALID, "line 3: this completes a request that was not");
     check("0 :invoke :read nil\n" WRITE_1, ERR_INVALID, "line 2: a second :invoke");
     check(WRITE_1 "1 :invoke :append 1", ERR_INVALID, "line 3: only registers");

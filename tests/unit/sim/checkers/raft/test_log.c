@@ -218,9 +218,10 @@ static void test_a_commit_without_a_durable_quorum_is_reported(void **state)
     tell_append(t, 2, 5, 2, 5); /* n2 has entry 5, but has not synced it */
     tell_commit(t, 1, 5);
     expect_rule(t, RULE_COMMIT_QUORUM);
-    assert_string_equal(invariants_violation(t->check, 0)->text,
-                        "n1 commits entry 5 in term 2, which is durable on 1 of a quorum of 2 "
-                        "(n1: durable through 5, n2: durable through 4, n3: durable through 4)");
+    assert_string_equal(
+        invariants_violation(t->check, 0)->text,
+        "n1 commits entry 5 in term 2, which is durable on only 1 voters; the quorum is 2 "
+        "(n1: durable through 5, n2: durable through 4, n3: durable through 4)");
 }
 
 static void test_a_leaders_own_copy_counts_only_when_it_is_durable(void **state)

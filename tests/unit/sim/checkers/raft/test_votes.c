@@ -37,9 +37,10 @@ static void test_a_leader_without_a_quorum_of_durable_votes_is_reported(void **s
     tell_role(t, 2, OBS_LEADER, 3, 2);
     expect_rule(t, RULE_LEADER_VOTES);
     BROKEN(RULE_LEADER_VOTES);
-    assert_string_equal(invariants_violation(t->check, 0)->text,
-                        "n2 leads in term 3 with 1 durable votes of a quorum of 2 (n1: none, n2: "
-                        "n2, n3: none)");
+    assert_string_equal(
+        invariants_violation(t->check, 0)->text,
+        "n2 leads in term 3 with only 1 durable votes; the quorum is 2 (n1: none, n2: "
+        "n2, n3: none)");
 }
 
 static void test_a_counted_vote_that_is_not_durable_is_reported(void **state)

@@ -66,7 +66,7 @@ static void test_a_response_to_a_candidate_follows_from_the_logs(void **state)
     SENDS(m, 3, PRE_VOTE_RESULT, 3, .rejected = false);
     expect_violation(m, RULE_VOTE_UP_TO_DATE, "ends at entry 9 of term 1");
     SENDS(m, 3, PRE_VOTE_RESULT, 3, .rejected = false);
-    expect_violation(m, RULE_MESSAGE_JUSTIFIED, "has read no such request");
+    expect_violation(m, RULE_MESSAGE_JUSTIFIED, "has received no such request");
     READS(m, 3, VOTE, 3, .index = 3, .log_term = 1);
     READS(m, 2, VOTE, 3, .index = 4, .log_term = 2);
     save_state(m, 3, 0, 4);
@@ -179,7 +179,7 @@ static void test_a_member_without_a_leader_responds_to_a_candidate(void **state)
     respond_to_heartbeats(m, 10);
     expect_none(m);
     respond_to_heartbeats(m, 1);
-    expect_violation(m, RULE_MESSAGE_ANSWERED, "has read MsgVote of n3 in term 3");
+    expect_violation(m, RULE_MESSAGE_ANSWERED, "has received MsgVote from n3 in term 3");
     BROKEN(RULE_MESSAGE_ANSWERED);
 }
 
@@ -249,12 +249,12 @@ static void test_requests_of_an_earlier_term_are_rejected(void **state)
 
     READS(m, 2, HEARTBEAT, 2, .commit = 0);
     ask_for_pre_votes(m);
-    expect_violation(m, RULE_MESSAGE_ANSWERED, "has read MsgHeartbeat of n2 in term 2");
+    expect_violation(m, RULE_MESSAGE_ANSWERED, "has received MsgHeartbeat from n2 in term 2");
 
     enter_term_4(m);
     READS(m, 2, PRE_VOTE, 3, .index = 4, .log_term = 2);
     ask_for_pre_votes(m);
-    expect_violation(m, RULE_MESSAGE_ANSWERED, "has read MsgPreVote of n2 in term 3");
+    expect_violation(m, RULE_MESSAGE_ANSWERED, "has received MsgPreVote from n2 in term 3");
 }
 
 static void test_a_response_to_another_leader_may_replace_a_rejection(void **state)

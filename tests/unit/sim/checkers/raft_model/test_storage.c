@@ -58,7 +58,7 @@ static void test_a_follower_commits_only_what_an_append_has_verified(void **stat
     expect_none(m);
     save_state(m, 3, 0, 6);
     sync_wal(m);
-    expect_violation(m, RULE_COMMIT_LEADER, "told it only of entry 5");
+    expect_violation(m, RULE_COMMIT_LEADER, "only sent it the commit index 5");
 }
 
 static void test_records_are_followed_into_the_next_segment(void **state)
@@ -160,7 +160,7 @@ static void test_a_pre_vote_does_not_raise_the_term(void **state)
     READS(m, 3, PRE_VOTE, 3, .index = 4, .log_term = 2);
     save_state(m, 3, 0, 4);
     sync_wal(m);
-    expect_violation(m, RULE_MESSAGE_JUSTIFIED, "saves term 3 without a campaign");
+    expect_violation(m, RULE_MESSAGE_JUSTIFIED, "saves term 3 without starting an election");
 }
 
 static void test_only_an_addition_that_etcd_may_reject_has_two_outcomes(void **state)

@@ -83,7 +83,7 @@ static void test_only_a_learner_refuses_as_one(void **state)
 {
     (void)state;
     struct forgery refusal = {.method = METHOD_RANGE, .error = ERR_ETCD_LEARNER_RPC};
-    assert_true(fails(AT_6S(LEARNER ALONE("5s"), OLD_READ), refusal, "but was no learner"));
+    assert_true(fails(AT_6S(LEARNER ALONE("5s"), OLD_READ), refusal, "but was not a learner"));
     BROKEN(RULE_ROLE_SERVES);
     refusal.to_learner = true;
     assert_false(fails(AT_6S(LEARNER ALONE("5s"), OLD_READ), refusal, ""));
@@ -93,7 +93,7 @@ static void test_a_call_that_needs_a_leader_is_served_only_with_one(void **state
 {
     (void)state;
     struct forgery read = {.method = METHOD_RANGE, .needs_leader = true};
-    assert_true(fails(AT_6S(ALONE("5s"), OLD_READ), read, "a member that knew none"));
+    assert_true(fails(AT_6S(ALONE("5s"), OLD_READ), read, "a member that had none"));
     assert_false(fails(AT_6S("", OLD_READ), read, ""));
 }
 
@@ -113,7 +113,7 @@ static void test_a_watch_that_needs_a_leader_ends_without_one(void **state)
     "load: {endpoints: [n2], requests: [{at: 0s, put: 1}, {at: 2s, watch: 1}]}\ntimeline: " \
     "[" steps "]\n"
     struct forgery watch = {.method = METHOD_WATCH, .needs_leader = true};
-    assert_true(fails(WATCHED(ALONE("7s")), watch, "has stayed open"));
+    assert_true(fails(WATCHED(ALONE("7s")), watch, "stayed open"));
     BROKEN(RULE_LEADERLESS);
     assert_false(fails(WATCHED(ALONE("3s")), watch, ""));
     assert_false(fails(WATCHED(ALONE("7s") "{at: 7s, pause: n2, for: 2s}"), watch, ""));

@@ -65,7 +65,7 @@ static void expect(const char *steps, struct forgery how, const char *rule)
     if (rule != NULL) {
         assert_told(&f, rule);
     }
-    has_caveat = strstr(buf_cstr(&f.told), "a call was broken off") != NULL;
+    has_caveat = strstr(buf_cstr(&f.told), "a call was aborted") != NULL;
     teardown(&f);
 }
 
@@ -74,7 +74,7 @@ static void expect(const char *steps, struct forgery how, const char *rule)
 static void test_no_fault_excuses_an_answer_that_cannot_be_read(void **state)
 {
     (void)state;
-    expect(CRASH, (struct forgery){METHOD_RANGE, GRPC_INTERNAL, "EOF", 0}, "the protocol of gRPC");
+    expect(CRASH, (struct forgery){METHOD_RANGE, GRPC_INTERNAL, "EOF", 0}, "the gRPC protocol");
     BROKEN(RULE_GRPC);
 }
 
@@ -82,7 +82,7 @@ static void test_an_error_is_one_of_the_api(void **state)
 {
     (void)state;
     expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_BUSY), 0},
-           "the errors of etcd's API");
+           "the errors that etcd's API defines");
     BROKEN(RULE_API_ERROR);
     expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_ETCD_TIMEOUT), 0},
            NULL);
@@ -94,7 +94,8 @@ static void test_only_a_lock_passes_on_the_refusal_of_its_watch(void **state)
     const char *wrapped = "rpc error: code = InvalidArgument desc = etcdserver: user name is empty";
     (void)state;
     expect(lock, (struct forgery){METHOD_LOCK, GRPC_UNKNOWN, wrapped, 0}, NULL);
-    expect("", (struct forgery){METHOD_PUT, GRPC_UNKNOWN, wrapped, 0}, "the errors of etcd's API");
+    expect("", (struct forgery){METHOD_PUT, GRPC_UNKNOWN, wrapped, 0},
+           "the errors that etcd's API defines");
 }
 
 static void test_only_a_step_sends_malformed_requests(void **state)
@@ -104,7 +105,7 @@ static void test_only_a_step_sends_malformed_requests(void **state)
     expect("{at: 5s, ctl: put a 1}", malformed, NULL);
     assert_true(has_caveat);
     EXEMPTED(EXEMPTION_OTHER_ERROR);
-    expect("", malformed, "the errors of etcd's API");
+    expect("", malformed, "the errors that etcd's API defines");
     BEYOND(EXEMPTION_OTHER_ERROR);
 }
 
@@ -115,7 +116,7 @@ static void test_an_answer_in_pieces_is_given_up_with_an_error_of_the_api(void *
     flags = "snapshot-count: 5, experimental-snapshot-catchup-entries: 1";
     expect("{at: 3200ms, partition: {isolate: n2}, keep: clients, for: 2s}, "
            "{every: 100ms, ctl: put b 1, via: n1}",
-           again, "the errors of etcd's API");
+           again, "the errors that etcd's API defines");
     flags = "";
 }
 
@@ -130,18 +131,19 @@ static void test_a_connection_is_lost_only_for_a_cause_that_hits_it(void **state
 {
     (void)state;
     struct forgery closed = {METHOD_RANGE, GRPC_UNAVAILABLE, "transport is closing", 0};
-    expect("", closed, "keeps the connections");
+    expect("", closed, "keeps its client connections");
     BROKEN(RULE_CONNECTION);
-    expect(CRASH, closed, "keeps the connections");
-    expect("{at: 1s, link: n2 <-> n3, reset: 10%, for: 3s}", closed, "keeps the connections");
-    expect("{at: 6s, crash: n2, for: 500ms}", closed, "keeps the connections");
-    expect("{at: 1s, crash: n2, for: 500ms}", closed, "keeps the connections");
+    expect(CRASH, closed, "keeps its client connections");
+    expect("{at: 1s, link: n2 <-> n3, reset: 10%, for: 3s}", closed,
+           "keeps its client connections");
+    expect("{at: 6s, crash: n2, for: 500ms}", closed, "keeps its client connections");
+    expect("{at: 1s, crash: n2, for: 500ms}", closed, "keeps its client connections");
     expect("{at: 3050ms, crash: n2, for: 500ms}", closed, NULL);
     assert_false(has_caveat);
     expect("{at: 1s, link: n2 <-> n2, clients: true, delay: 1ms, for: 3s}", closed,
-           "keeps the connections");
+           "keeps its client connections");
     expect("{at: 1s, link: n2 <-> n2, clients: true, reset: 0.01%, for: 500ms}", closed,
-           "keeps the connections");
+           "keeps its client connections");
     expect("{at: 1s, link: n2 <-> n2, clients: true, reset: 0.01%, for: 3s}", closed, NULL);
 }
 
@@ -176,7 +178,7 @@ static void test_a_member_that_is_starting_loses_connections_only_if_it_ends(voi
     "{at: 3500ms, crash: n2, for: 500ms}, {at: 3600ms, disk: {member: n2, stall: true}, for: 3s}"
     dialled_ns = 4500 * MS_NS;
     expect(STARTING ", {at: 5s, crash: n2}", closed, NULL);
-    expect(STARTING, closed, "keeps the connections");
+    expect(STARTING, closed, "keeps its client connections");
     dialled_ns = 0;
 }
 
@@ -186,10 +188,10 @@ static void test_a_reset_waits_until_a_paused_member_reads_again(void **state)
     struct forgery closed = {METHOD_WATCH, GRPC_UNAVAILABLE, "transport is closing", 7 * SEC_NS};
 #define RESETS "{at: 3s, link: n2 <-> n2, clients: true, reset: 0.01%, for: 1s}, "
     expect(RESETS "{at: 3500ms, pause: n2, for: 3499ms}", closed, NULL);
-    expect(RESETS "{at: 3500ms, pause: n2, for: 2s}", closed, "keeps the connections");
+    expect(RESETS "{at: 3500ms, pause: n2, for: 2s}", closed, "keeps its client connections");
     expect(RESETS "{at: 3500ms, pause: n2, for: 2s}, {at: 5s, cpu: {member: n2, slow: 5ms}}",
            closed, NULL);
-    expect(RESETS "{at: 5500ms, pause: n2, for: 1499ms}", closed, "keeps the connections");
+    expect(RESETS "{at: 5500ms, pause: n2, for: 1499ms}", closed, "keeps its client connections");
 }
 
 static void test_a_member_says_that_it_stops_only_if_it_does(void **state)
@@ -197,18 +199,18 @@ static void test_a_member_says_that_it_stops_only_if_it_does(void **state)
     (void)state;
     struct forgery stopped = {METHOD_RANGE, GRPC_UNAVAILABLE, err_text(ERR_ETCD_STOPPED),
                               3010 * MS_NS};
-    expect("{at: 1s, restart: n2}", stopped, "keeps the connections");
+    expect("{at: 1s, restart: n2}", stopped, "keeps its client connections");
     expect("{at: 3005ms, restart: n2}", stopped, NULL);
     assert_false(has_caveat);
     /* The removal is requested in time, and the run sees it only later. */
     const char *removes = "{at: 2900ms, disk: {member: n1, stall: true}, for: 2s}, "
                           "{at: 2900ms, disk: {member: n3, stall: true}, for: 2s}, "
                           "{at: 2950ms, ctl: 'member remove ${n2.id}', via: n1}";
-    expect(removes, stopped, "keeps the connections");
+    expect(removes, stopped, "keeps its client connections");
     logs_removal = true;
     expect(removes, stopped, NULL);
     EXEMPTED(EXEMPTION_UNSEEN_REMOVAL);
-    expect("", stopped, "keeps the connections");
+    expect("", stopped, "keeps its client connections");
     BEYOND(EXEMPTION_UNSEEN_REMOVAL);
     logs_removal = false;
 }
@@ -220,10 +222,10 @@ static void test_a_ping_may_be_missed_only_after_a_long_fault_or_with_a_short_ti
     expect("{at: 500ms, pause: n2, for: 6s}", closed, NULL);
     assert_true(has_caveat);
     EXEMPTED(EXEMPTION_MISSED_PING);
-    expect("{at: 1500ms, pause: n2, for: 5s}", closed, "keeps the connections");
+    expect("{at: 1500ms, pause: n2, for: 5s}", closed, "keeps its client connections");
     BEYOND(EXEMPTION_MISSED_PING);
     flags = "grpc-keepalive-min-time: 1s";
-    expect("", closed, "keeps the connections");
+    expect("", closed, "keeps its client connections");
     flags = "grpc-keepalive-timeout: 50ms";
     expect("", closed, NULL);
     flags = "";
@@ -235,10 +237,10 @@ static void test_only_a_loss_that_can_hold_up_a_ping_excuses_a_closed_connection
     (void)state;
     struct forgery closed = {METHOD_WATCH, GRPC_UNAVAILABLE, "transport is closing", 7 * SEC_NS};
     expect(LOSS("larger-than: 1400B"), closed, NULL);
-    expect(LOSS("loss: 0.01%"), closed, "keeps the connections");
+    expect(LOSS("loss: 0.01%"), closed, "keeps its client connections");
     /* The heavy loss is not on the links of clients. */
     expect(LOSS("loss: 0.01%") ", {at: 600ms, link: n1 -> n3, larger-than: 1400B}", closed,
-           "keeps the connections");
+           "keeps its client connections");
 }
 
 static void test_a_member_may_close_the_connection_of_a_client_that_does_not_read(void **state)
@@ -249,7 +251,7 @@ static void test_a_member_may_close_the_connection_of_a_client_that_does_not_rea
     expect("", closed, NULL);
     EXEMPTED(EXEMPTION_SLOW_READER);
     is_slow_reader = false;
-    expect("", closed, "keeps the connections");
+    expect("", closed, "keeps its client connections");
     BEYOND(EXEMPTION_SLOW_READER);
 }
 

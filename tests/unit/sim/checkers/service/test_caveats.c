@@ -80,10 +80,10 @@ static void test_a_settle_phase_that_demands_nothing_is_named(void **state)
 {
     (void)state;
     expect(HEAD "probe: {put: 1s}\nsettle: none\nuntil: 2s\n", 0, "",
-           "caveat     no progress was demanded");
+           "caveat     recovery after the timeline was not checked,");
     expect(HEAD "until: 2s\ntimeline: [{at: 0s, ctl: put a 1}, {at: 1s, disk: {member: [n1, n2], "
                 "wipe: true}}]\n",
-           0, "", "caveat     no progress was demanded");
+           0, "", "caveat     recovery after the timeline was not checked,");
 }
 
 static void test_an_election_must_end_by_its_limit_without_any_client(void **state)
@@ -91,7 +91,7 @@ static void test_an_election_must_end_by_its_limit_without_any_client(void **sta
     (void)state;
 #define ELECTION(until) \
     HEAD "settle: none\ntimeline: [{at: 0s, ctl: put a 1}, {at: 2s, crash: n1}]\nuntil: " until "\n"
-    expect(ELECTION("10200ms"), bit(1) | bit(2), "", "electing, must end by 10.242");
+    expect(ELECTION("10200ms"), bit(1) | bit(2), "", "election in progress, must end by 10.242");
     expect(ELECTION("10300ms") "probe: {get-serializable: 100ms}\n", bit(1) | bit(2),
            "oracle/must/election", "had to end by 10.242");
     BROKEN(RULE_ELECTION_ENDS);
@@ -111,9 +111,9 @@ static void test_a_leader_without_a_quorum_is_excused_only_by_the_delays_of_that
     expect(CUT_OFF("{at: 0s, clock: {member: n1, offset: 1m}}"), bit(0), "election/check-quorum",
            "n1 leads");
     expect(CUT_OFF("{at: 0s, link: n2 -> n1, delay: 800ms, for: 4500ms}"), bit(0), "",
-           "not judged: election/check-quorum");
+           "not checked: election/check-quorum");
     UNCHECKED(RULE_CHECK_QUORUM, NEEDS_SOUND_LINKS);
-    expect(CUT_OFF("{at: 3s, cpu: {member: n1, slow: 1s}}"), bit(0), "", "not judged");
+    expect(CUT_OFF("{at: 3s, cpu: {member: n1, slow: 1s}}"), bit(0), "", "not checked");
     UNCHECKED(RULE_CHECK_QUORUM, NEEDS_ORDINARY);
     /* The faults of other members and of their links do not matter. */
     expect(CUT_OFF("{at: 0s, link: n2 -> n3, delay: 50ms, loss: 1%}"), bit(0),
@@ -141,7 +141,7 @@ static void test_a_removed_member_gets_more_time_only_under_a_new_leader_of_many
     "\ntimeline: [" transfer "{at: 2s, ctl: 'member remove ${n3.id}', via: n2}]\n"
 #define NEW_LEADER "{at: 1500ms, ctl: 'move-leader ${n2.id}', via: n1}, "
     expect(MANY("8", NEW_LEADER, "9500ms"), bit(2), "",
-           "caveat     a removed member got more time");
+           "caveat     a removed member was allowed more time");
     EXEMPTED(EXEMPTION_PAUSED_PINGS);
     expect(MANY("8", NEW_LEADER, "9800ms"), bit(2), "config/removed-ends", "n3 still runs");
     BEYOND(EXEMPTION_PAUSED_PINGS);
@@ -160,7 +160,7 @@ static void test_a_removed_member_is_excused_only_if_the_leader_has_just_moved(v
          "  - {at: 1ms, stop: n2}\n  - {start: {member: n2, address: 10.0.1.2}}\n"      \
          "  - {at: 2s, ctl: 'move-leader ${n2.id}', via: n1}\n"                         \
          "  - {at: 2500ms, ctl: 'member remove ${n3.id}', via: n2}\n"
-    expect(MOVED("1200ms"), bit(2), "", "not judged: config/removed-ends");
+    expect(MOVED("1200ms"), bit(2), "", "not checked: config/removed-ends");
     UNCHECKED(RULE_REMOVED_ENDS, NEEDS_ADDRESSES);
     expect(MOVED("700ms"), bit(2), "config/removed-ends", "n3 still runs");
 }
@@ -171,10 +171,11 @@ static void test_a_transfer_must_succeed_only_if_its_target_has_no_fault(void **
 #define TRANSFER(more)                                                                             \
     HEAD "settle: none\nuntil: 4s\ntimeline: [{at: 0s, ctl: put a 1}, {at: 2s, transfer: n3}" more \
          "]\n"
-    expect(TRANSFER(""), bit(2), "oracle/must/transfer", "the leader did not hand over");
+    expect(TRANSFER(""), bit(2), "oracle/must/transfer",
+           "the leadership transfer did not complete");
     BROKEN(RULE_TRANSFER);
     expect(TRANSFER("") "machines: {sync: 60ms}\n", bit(2), "oracle/must/transfer",
-           "the leader did not hand over");
+           "the leadership transfer did not complete");
     expect(TRANSFER(", {at: 1500ms, ctl: member remove 1234}"), bit(2), "", "verdict: pass");
     UNCHECKED(RULE_TRANSFER, NEEDS_LONE_REQUEST);
     expect(TRANSFER(", {at: 2400ms, crash: n3}"), bit(2), "", "verdict: pass");

@@ -34,7 +34,7 @@ static void test_timeout_excuses_a_command_only_below_the_bound(void **state)
 {
     (void)state;
     expect(HEAD "  - {at: 4s, ctl: put a 2 --command-timeout=4s}\n", VERDICT_PASS,
-           "a client gave up before its answer was due\n");
+           "a client timed out before its response was due\n");
     EXEMPTED(EXEMPTION_SHORT_TIMEOUT);
     expect(HEAD "  - {at: 4s, ctl: put a 2 --command-timeout=4200ms}\n", VERDICT_STALLED, WRITES);
     BEYOND(EXEMPTION_SHORT_TIMEOUT);
@@ -57,7 +57,7 @@ static void test_transfer_excuses_only_writes_within_an_election_timeout(void **
     (void)state;
 #define TRANSFER HEAD "  - {at: 1s, crash: n3}\n  - {at: 2500ms, transfer: n3}\n"
     expect(TRANSFER "  - {at: 3400ms, ctl: put a 2}\n", VERDICT_PASS,
-           "a write failed while the leader handed over\n");
+           "a write failed during a leadership transfer\n");
     EXEMPTED(EXEMPTION_TRANSFER);
     expect(TRANSFER "  - {at: 3600ms, ctl: put a 2}\n", VERDICT_STALLED, WRITES);
     BEYOND(EXEMPTION_TRANSFER);
@@ -72,7 +72,8 @@ static void test_membership_change_is_excused_only_beside_another_one(void **sta
 {
     (void)state;
 #define REMOVAL "  - {at: 4s, ctl: member remove 1234}\n"
-    expect(HEAD REMOVAL REMOVAL, VERDICT_PASS, "failed beside another one (2 times)");
+    expect(HEAD REMOVAL REMOVAL, VERDICT_PASS,
+           "failed while another one was in progress (2 times)");
     EXEMPTED(EXEMPTION_OTHER_CHANGE);
     expect(HEAD REMOVAL, VERDICT_STALLED, "oracle/must/member-changes");
     BEYOND(EXEMPTION_OTHER_CHANGE);
@@ -82,7 +83,7 @@ static void test_bound_applies_unless_a_command_chooses_its_endpoints(void **sta
 {
     (void)state;
     expect(HEAD "  - {at: 4s, ctl: 'put a 2 --endpoints=${n1.client}'}\n", VERDICT_PASS,
-           "a command with endpoints of its own failed although the cluster worked");
+           "a command with its own endpoints failed although the cluster was available");
     EXEMPTED(EXEMPTION_OWN_ENDPOINTS);
     expect(HEAD "  - {at: 4s, ctl: put a -- --endpoints=value}\n", VERDICT_STALLED, WRITES);
     BEYOND(EXEMPTION_OWN_ENDPOINTS);

@@ -51,7 +51,7 @@ static void test_a_learner_is_promoted_automatically_only_while_it_has_a_link(vo
     (void)state;
     expect(LEARNER("--auto-promote", ""), 6001 * MS_NS, delay_promotion, "", "");
     expect(LEARNER("--auto-promote", ""), 6100 * MS_NS, delay_promotion, "config/promotion",
-           "n1 promoted n2 by itself at 6.100, although it had no link to it");
+           "n1 promoted n2 automatically at 6.100, although it had no link to it");
     BROKEN(RULE_PROMOTION);
     BEYOND(EXEMPTION_EARLIER_DECISION);
     expect(LEARNER("--auto-promote", "{at: 200ms, restart: n1},"), 6100 * MS_NS, delay_promotion,
@@ -94,7 +94,7 @@ static void test_a_member_with_an_emptied_disk_does_not_serve_again(void **state
     (void)state;
 #define THREE "members: [n1, n2, n3]\nleader: n1\n"
     expect(THREE "timeline: [{at: 1s, crash: n3, for: 1s}]\n", SEC_NS, empty_disk,
-           "config/emptied-disk", "n3 has started with a new log and serves clients");
+           "config/emptied-disk", "n3 has started with an empty log and serves clients");
     BROKEN(RULE_EMPTIED_DISK);
     expect(THREE "timeline: [{at: 1s, crash: n3}, {at: 2s, start: {member: n3, dir: empty}, "
                  "expect: {exit: 1, within: 5s}}]\n",

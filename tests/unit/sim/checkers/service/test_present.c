@@ -68,12 +68,12 @@ static void test_write_that_a_working_quorum_does_not_answer_stalls_the_run(void
     run_with(&f, SCENARIO, accept_write);
     assert_int_equal(run_summary(f.run).verdict, VERDICT_STALLED);
     assert_string_equal(run_summary(f.run).fingerprint, "oracle/must/answer");
-    assert_told(&f, "n2 has not answered a write that MUST pass");
+    assert_told(&f, "n2 has not completed a write, although its quorum was healthy");
     BROKEN(RULE_WRITE_DEADLINE);
     teardown(&f);
     run_with(&f, SCENARIO, refuse_write);
     assert_string_equal(run_summary(f.run).fingerprint, "oracle/must/answer");
-    assert_told(&f, "n2 has refused a write that MUST pass");
+    assert_told(&f, "n2 has refused a write, although its quorum was healthy");
     teardown(&f);
 }
 

@@ -32,8 +32,7 @@ static void test_a_stall_names_the_command_that_has_failed(void **state)
     f.event.run = hang;
     engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 1999 * MS_NS);
     go(&f);
-    assert_told(&f,
-                "the last command of the settle phase, a write, has ended with: Error: context");
+    assert_told(&f, "the last command of the recovery phase, a write, failed with: Error: context");
     teardown(&f);
 }
 

@@ -214,7 +214,7 @@ static void test_failures_are_counted_by_known_bug(void **state)
     draw(&f);
     assert_row(&f, "Failures by known bug of etcd", "\n2|no known bug||||");
     assert_row(&f, "Failures by known bug of etcd", "\n2|old|bug|issue 7|4.0|new/&lt;b&gt;|\n");
-    assert_row(&f, "Failures", "is a known bug of etcd 3: old (issue 7; corrected in 4.0).");
+    assert_row(&f, "Failures", "is a known bug of etcd 3: old (issue 7; fixed in 4.0).");
     close_all(&f);
 }
 

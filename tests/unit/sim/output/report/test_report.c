@@ -324,8 +324,8 @@ static void test_a_wrong_answer_is_drawn_with_the_times_of_its_calls(void **stat
     assert_true(says(&f, ">reader to n1<"));
     assert_true(says(&f, ">at 4.600: created<"));
     assert_true(says(&f, ">leader, term 2<"));
-    assert_true(
-        says(&f, ">Wrong: it contradicts call 1, answered 1.499 s before this one was sent.<"));
+    assert_true(says(
+        &f, ">Wrong: it contradicts call 1, which returned 1.499 s before this one was sent.<"));
     close_all(&f);
 }
 
@@ -454,7 +454,7 @@ static void test_run_with_only_a_summary_has_no_figure(void **state)
     assert_int_equal(report_load(f.file, run, &f.report, &f.why), ERR_NOT_FOUND);
     assert_non_null(strstr(buf_cstr(&f.why), "only the summary"));
     assert_non_null(strstr(buf_cstr(&f.why), "quorate run tale.yaml --seed 7"));
-    assert_non_null(strstr(buf_cstr(&f.why), "kept whole are\n  1  whole/1@b  pass"));
+    assert_non_null(strstr(buf_cstr(&f.why), "stored in full are\n  1  whole/1@b  pass"));
     assert_null(strstr(buf_cstr(&f.why), "tale/7@b"));
     close_all(&f);
 }

@@ -68,7 +68,7 @@ static void test_recurring_damage_beyond_the_budget_is_skipped(void **state)
     expect_verdict(&f, VERDICT_PASS);
     assert_true(was_told(&f, "charged: n2, n3 still hold every committed entry"));
     assert_true(was_told(&f, "skipped: n3 still holds every committed entry without n2"));
-    assert_false(was_told(&f, "beyond the budget"));
+    assert_false(was_told(&f, "beyond the disk budget"));
     for (size_t i = 0; i < 3; i++) {
         assert_int_equal(disk_is_sound(host_disk(simulated_host(f.run->timeline->members[i].host))),
                          i > 0);
@@ -116,7 +116,7 @@ static void test_without_a_budget_nothing_is_skipped(void **state)
                   "  - {every: 2s, disk: {member: [n1, n2, n3], rot: {file: wal}}}\n");
     expect_verdict(&f, VERDICT_PASS); /* the members never read the corrupt bytes */
     assert_false(was_told(&f, "skipped"));
-    assert_true(was_told(&f, "beyond the budget: n3 still holds every"));
+    assert_true(was_told(&f, "beyond the disk budget: n3 still holds every"));
     assert_true(f.run->timeline->beyond_budget);
     for (size_t i = 0; i < 3; i++) {
         assert_false(disk_is_sound(host_disk(simulated_host(f.run->timeline->members[i].host))));
@@ -133,7 +133,7 @@ static void test_single_damage_beyond_the_budget_is_not_skipped(void **state)
                   "  - {at: 2s, disk: {member: n2, rot: {file: wal}}, for: 2s}\n");
     expect_verdict(&f, VERDICT_PASS);
     assert_true(was_told(&f, "charged: n2, n3 still hold every committed"));
-    assert_true(was_told(&f, "beyond the budget: n3 still holds every"));
+    assert_true(was_told(&f, "beyond the disk budget: n3 still holds every"));
     for (size_t i = 0; i < 3; i++) {
         assert_true(disk_is_well(host_disk(simulated_host(
             f.run->timeline->members[i].host)))); /* the fault has ended after the time in `for` */
@@ -151,7 +151,7 @@ static void test_false_syncs_keep_data_that_no_quorum_has(void **state)
                   "  - {at: 6s, power-off: n1, for: 500ms}\n"
                   "  - {at: 7s, start: n3}\n");
     expect_verdict(&f, VERDICT_PASS);
-    assert_true(was_told(&f, "skipped: its disk keeps the data of false syncs: n2"));
+    assert_true(was_told(&f, "data loss skipped to stay within the disk budget: n2"));
     assert_int_equal(
         disk_counts(host_disk(simulated_host(f.run->timeline->members[0].host)))->false_syncs_lost,
         0);
@@ -193,8 +193,8 @@ static void test_reads_may_succeed_while_disks_are_stalled(void **state)
              "probe: {put: 200ms, get: 100ms}\nuntil: 8s\ntimeline:\n"
              "  - {at: 2s, disk: {member: [n2, n3], stall: true}, for: 600ms}\n"
              "expect:\n  - {during: 2.1s .. 2.6s, linearizable-reads: must, writes: cannot}\n");
-    assert_false(was_told(&f, "acknowledged though it CANNOT pass"));
-    assert_true(was_told(&f, "oracle   writes: MUST -> CANNOT"));
+    assert_false(was_told(&f, "acknowledged although the cluster had no quorum or no leader"));
+    assert_true(was_told(&f, "oracle   writes cannot succeed"));
     teardown(&f);
 }
 

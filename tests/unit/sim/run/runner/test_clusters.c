@@ -41,12 +41,12 @@ static void test_member_that_founds_a_cluster_without_a_quorum_does_no_harm(void
                  "  - {at: 4s, crash: n4}\n"
                  "  - {start: {member: n4, dir: empty}}\n"
                  "  - {when: joined(n4), within: 5s}\n",
-           2, 0, "another cluster, founded by n4; it never served clients");
+           2, 0, "another cluster, bootstrapped by n4; it never served clients");
     /* This one keeps its member ID. */
     passes(COLD "  - {at: 0s, start: [n1, n2]}\n"
                 "  - {at: 1s, start: {member: n3, flags: {initial-cluster: "
                 "'n2=${n2.peer},n3=${n3.peer}'}}}\n",
-           2, 0, "histories  linearizable; two methods");
+           2, 0, "histories  linearizable, checked by revisions and again");
 }
 
 static void test_cluster_with_a_quorum_is_current_even_if_another_began_first(void **state)
@@ -55,7 +55,7 @@ static void test_cluster_with_a_quorum_is_current_even_if_another_began_first(vo
     passes(COLD "  - {at: 0s, start: {member: n3, flags: {initial-cluster-token: other}}}\n"
                 "  - {at: 1s, start: [n1, n2]}\n"
                 "  - {when: leader == n1 or leader == n2, within: 5s}\n",
-           2, 1, "founded by n1; lost: nothing");
+           2, 1, "bootstrapped by n1; lost: nothing");
 }
 
 static void test_cluster_that_is_founded_again_has_lost_all_writes(void **state)
@@ -68,7 +68,7 @@ static void test_cluster_that_is_founded_again_has_lost_all_writes(void **state)
                         "expect: [{at: end, keys: {a: }}]\n",
            2, 1, "lost: 2 writes (revisions 2 to 3)");
     assert_ends(PUT_AND_WIPE "  - {start: {member: all, dir: empty}}\n", VERDICT_UNMET,
-                "no start has `expect: {lost: ...}` for it");
+                "no lost writes, because no `start` step has `expect: {lost: ...}`");
     passes(THREE ALL_DOWN
            "  - {start: {member: all, dir: empty, flags: {initial-cluster-token: t}}" LOSES,
            2, 1, "writes were lost between them");
@@ -76,7 +76,7 @@ static void test_cluster_that_is_founded_again_has_lost_all_writes(void **state)
     passes(THREE ALL_DOWN "  - {start: {member: [n1, n2], dir: empty}" LOSES
                           "  - {at: 7s, start: {member: n3, dir: empty}}\n"
                           "  - {when: joined(n3), within: 4s}\n",
-           2, 1, "a quorum has emptied disks");
+           2, 1, "a quorum has wiped disks");
 }
 
 static void test_copies_begin_an_epoch_only_if_they_lack_committed_entries(void **state)
@@ -95,7 +95,7 @@ static void test_single_emptied_member_stays_in_its_cluster_and_is_refused(void 
 {
     (void)state;
     passes(THREE "  - {at: 2s, crash: n1}\n  - {start: {member: n1, dir: empty}}\n", 1, 0,
-           "accepted because its data was replaced");
+           "exempt because the member's data was replaced");
 }
 
 static void test_two_clusters_that_serve_are_a_split_brain(void **state)
@@ -159,7 +159,7 @@ static void test_bumped_revisions_are_judged_and_are_no_lost_writes(void **state
     passes(BUMPED "  - {at: 8s, crash: n1}\n"
                   "  - {start: {member: n1, dir: empty, flags: {" ALONE(
                       "n1") "}}, expect: {lost: '< 200'}}\n",
-           3, 2, "founded by n1");
+           3, 2, "bootstrapped by n1");
 }
 
 static void lower_bump(struct engine_event *event)

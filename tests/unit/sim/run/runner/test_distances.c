@@ -113,7 +113,7 @@ static void test_no_election_is_demanded_of_members_that_are_too_far_apart(void 
     assert_told(&f, "must 100%"); /* the leader that is in office still has its deadline */
     teardown(&f);
     assert_ends(CLUSTER "sites: {a: n1, b: n2, c: n3}\nround-trip: 5s\n", VERDICT_STALLED,
-                "the election timeout is short for the round trip");
+                "the election timeout is short for the RTT");
 }
 
 static void test_client_that_is_too_impatient_for_its_distance_is_no_stall(void **state)
@@ -121,7 +121,7 @@ static void test_client_that_is_too_impatient_for_its_distance_is_no_stall(void 
     (void)state;
     assert_ends(HEAD "members: 1\nsites: {a: n1, b: }\nround-trip: 80ms\n"
                      "load: {site: b, rate: 5/s, timeout: 50ms}\nuntil: 5s\n",
-                VERDICT_UNDECIDED, "not one of");
+                VERDICT_UNDECIDED, "none of");
 }
 
 static void test_requests_of_load_satisfy_must_or_fail_it(void **state)

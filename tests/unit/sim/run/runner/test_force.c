@@ -193,7 +193,8 @@ static void test_lost_writes_must_be_expected(void **state)
     lose_two(", expect: {lost: \">= 1\"}", VERDICT_PASS, "");
     lose_two(", expect: {lost: 0}", VERDICT_UNMET, "got       2 writes (revisions 2 to 3)");
     BROKEN(RULE_EPOCH_LOST);
-    lose_two("", VERDICT_UNMET, "no start has `expect: {lost: ...}` for it");
+    lose_two("", VERDICT_UNMET,
+             "no lost writes, because no `start` step has `expect: {lost: ...}`");
 }
 
 int main(void)

@@ -47,7 +47,7 @@ static void test_correct_run_is_linearizable_by_both_methods(void **state)
     setup(&f, text, false);
     go(&f);
     assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
-    assert_told(&f, "histories  linearizable; two methods agree: by revisions, and by values");
+    assert_told(&f, "histories  linearizable, checked by revisions and again with values");
     teardown(&f);
 }
 
@@ -57,7 +57,7 @@ static void test_an_old_answer_to_a_linearizable_read_is_stale(void **state)
     (void)state;
     run_with_old_answer(&f, SERVICE_LINEARIZABLE);
     assert_string_equal(run_summary(f.run).fingerprint, "linearizability/stale-read");
-    assert_told(&f, "the values alone show it too");
+    assert_told(&f, "a second check that ignores revisions confirms it");
     assert_told(&f, "histories  NOT linearizable");
     teardown(&f);
 }
@@ -68,7 +68,7 @@ static void test_old_answer_to_a_serializable_read_is_backwards(void **state)
     (void)state;
     run_with_old_answer(&f, SERVICE_SERIALIZABLE);
     assert_string_equal(run_summary(f.run).fingerprint, "serializable-reads/backwards");
-    assert_told(&f, "a member answered revision ");
+    assert_told(&f, "a member returned revision ");
     teardown(&f);
 }
 
@@ -94,7 +94,7 @@ static void test_a_check_that_gives_up_is_named(void **state)
     engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + 9 * SEC_NS - 50 * MS_NS);
     go(&f);
     assert_int_equal(run_summary(f.run).caveats, bit(CAVEAT_PERMISSIONS));
-    assert_told(&f, "permissions were not decided: too many changes");
+    assert_told(&f, "the check of permissions was inconclusive: too many changes");
     teardown(&f);
 }
 

@@ -26,10 +26,10 @@ static void test_an_election_is_drawn_apart_from_the_lack_of_a_quorum(void **sta
     (void)state;
 #define OUTAGE HEAD "leader: n1\ntimeline: [{at: 1s, crash: [n1, n2], for: 2s}]\n"
     expect(OUTAGE, "predicted =====xxxxxxxxxxe");
-    expect(OUTAGE, "oracle   electing, must end by 11.");
+    expect(OUTAGE, "oracle   election in progress, must end by 11.");
     expect(OUTAGE, "\ncannot     no quorum 25%  electing ");
     expect(HEAD "timeline: [{at: 0s, link: all <-> all, loss: 1%}, {at: 1s, crash: leader}]\n",
-           "electing, without a limit");
+           "election in progress, with no deadline");
 }
 
 static void test_writes_need_not_pass_if_the_clients_reach_no_voter(void **state)

@@ -229,7 +229,7 @@ static void test_members_crash_again_and_again_or_at_a_place_in_the_code(void **
               "nemesis: {crash: {mean-every: 1s, for: 1s, kinds: [call, probe]}}\n",
          1);
     assert_true(times(&f, " at call ") > 0 && times(&f, " at raft.") > 0);
-    assert_true(times(&f, "crashes at the place that a step has named") > 3);
+    assert_true(times(&f, "crashes at the point that a step asked for") > 3);
     teardown(&f);
 }
 

@@ -61,7 +61,7 @@ static void assert_culprit(struct stall *s, const char *words)
 static void test_a_voter_that_ignores_a_candidate_is_blamed(void **state)
 {
     repeat(*state, "n2", "n3", (struct etcd_message){.type = ETCD_VOTE}, true);
-    assert_culprit(*state, "n3, which read 4 requests of n2 for its vote");
+    assert_culprit(*state, "n3, which received 4 vote requests from n2");
 }
 
 static void test_a_stall_is_dated_by_the_first_ignored_requests(void **state)
@@ -103,14 +103,15 @@ static void test_a_leader_that_drops_proposals_is_blamed(void **state)
 {
     exchange_heartbeats(*state, "n2", 9);
     repeat(*state, "n2", "n1", (struct etcd_message){.type = ETCD_PROPOSAL}, true);
-    assert_culprit(*state, "n1, which leads, and read 4 proposals without sending an entry");
+    assert_culprit(*state, "n1, which leads, and received 4 proposals without sending an entry");
 }
 
 static void test_a_voter_that_no_request_reaches_is_not_blamed(void **state)
 {
     repeat(*state, "n2", "n3", (struct etcd_message){.type = ETCD_VOTE}, false);
     assert_culprit(*state, "no single member");
-    assert_told(&((struct stall *)*state)->f, "s (the stall; its cause is not dated)\nculprit: ");
+    assert_told(&((struct stall *)*state)->f,
+                "s (the time of the stall; its cause may be earlier)\nculprit: ");
 }
 
 static void test_a_voter_that_refuses_without_campaigning_is_blamed(void **state)
@@ -124,7 +125,7 @@ static void test_a_voter_that_refuses_without_campaigning_is_blamed(void **state
 static void test_a_follower_that_ignores_appends_is_blamed(void **state)
 {
     repeat(*state, "n1", "n2", (struct etcd_message){.type = ETCD_APPEND}, true);
-    assert_culprit(*state, "n2, which read 4 appends");
+    assert_culprit(*state, "n2, which received 4 appends");
 }
 
 static void test_a_leader_that_leaves_a_follower_behind_is_blamed(void **state)
@@ -146,7 +147,7 @@ static void test_a_leader_that_ignores_reads_is_blamed(void **state)
 {
     exchange_heartbeats(*state, "n2", 9);
     repeat(*state, "n2", "n1", (struct etcd_message){.type = ETCD_READ_INDEX}, true);
-    assert_culprit(*state, "n1, which leads, and read 4 requests for a read index");
+    assert_culprit(*state, "n1, which leads, and received 4 ReadIndex requests");
 }
 
 static void test_a_leader_without_a_quorum_is_not_blamed_for_reads(void **state)

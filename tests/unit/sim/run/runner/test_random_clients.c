@@ -277,11 +277,11 @@ static void test_health_agrees_with_leaders_and_alarms(void **state)
         bool healthy;
         const char *failure; /* NULL: the answer is right */
     } cases[] = {
-        {IDLE, PAGE("/health"), false, "has failed although it was prompt"},
+        {IDLE, PAGE("/health"), false, "has failed although it was healthy"},
         {ISOLATED, PAGE("/readyz"), true, "has succeeded although it had no leader"},
         {ISOLATED, PAGE("/health?serializable=true"), true, NULL},
         {ALARMED, PAGE("/health?exclude=CORRUPT"), true, "has succeeded although it had ack"},
-        {ALARMED, PAGE("/health?exclude=NOSPACE"), false, "has failed although it was prompt"},
+        {ALARMED, PAGE("/health?exclude=NOSPACE"), false, "has failed although it was healthy"},
         {ALARMED, PAGE("/health"), false, NULL}};
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

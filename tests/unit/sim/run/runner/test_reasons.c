@@ -49,7 +49,7 @@ static void test_a_member_with_an_empty_disk_and_its_last_words_are_shown(void *
              "  - {at: 1s, crash: n3}\n"
              "  - {at: 2s, start: {member: n3, dir: empty}}\n"
              "expect: [{at: end, leader: none}]\n");
-    assert_told(&f, "    n3 came back without its data: its disk was emptied or replaced\n");
+    assert_told(&f, "    n3 came back without its data: its disk was wiped or replaced\n");
     assert_told(&f, "    n3 has ended with code 1; its last lines:\n"
                     "      the log of this member is gone: ");
     teardown(&f);
@@ -62,7 +62,7 @@ static void test_a_member_that_does_not_end_is_named(void **state)
     play(&f, "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 4s\n"
              "timeline: [{at: 1s, pause: n3}, {at: 2s, stop: n3}]\n"
              "expect: [{at: end, leader: none}]\n");
-    assert_told(&f, "    n3 was told to stop, and has not ended\n");
+    assert_told(&f, "    n3 got SIGTERM, and has not exited\n");
     teardown(&f);
 }
 
@@ -76,9 +76,9 @@ static void test_a_member_without_progress_is_named_with_what_it_waits_for(void 
              "  - {at: 1s, pause: n5}\n"
              "  - {at: 2s, via: n1, ctl: put a b}\n"
              "expect: [{at: end, leader: none}]\n");
-    assert_told(&f, "    n4 has stayed at entry ");
+    assert_told(&f, "    n4 has been stuck at entry ");
     assert_told(&f, ": it is paused\n");
-    assert_null(strstr(buf_cstr(&f.told), "n2 has stayed"));
+    assert_null(strstr(buf_cstr(&f.told), "n2 has been stuck"));
     teardown(&f);
 }
 

@@ -39,7 +39,7 @@ static void test_missing_result_fails_the_step(void **state)
 {
     (void)state;
     assert_ends(STEPS "  - {ctl: put a 1, as: put}\n  - {ctl: \"lease revoke ${put.lease}\"}\n",
-                VERDICT_UNMET, "${put.lease} is not known: that step has returned none");
+                VERDICT_UNMET, "${put.lease} is not known: that step returned no such value");
     assert_ends(
         STEPS
         "  - {at: 2s, ctl: put a 1, as: put}\n  - {at: 1s, ctl: \"compaction ${put.revision}\"}\n",

@@ -87,8 +87,8 @@ static void test_violated_rule_ends_the_run_as_unsafe(void **state)
     assert_int_equal(strncmp(sum.fingerprint, "election/", 9), 0);
     assert_int_equal(f.run->journal->end_ns, f.run->journal->zero_ns + 2 * SEC_NS);
     assert_told(&f, "\nFAIL  election: ");
-    assert_told(
-        &f, "    rule: at most one leader is elected in a term (thesis 3.4, election safety)\n");
+    assert_told(&f, "    rule: at most one leader is elected in a term (Raft dissertation, section "
+                    "3.4, election safety)\n");
     assert_told(&f, "\n  the last events that matter (");
     assert_told(&f, "\n  state at 2.000 ");
     assert_told(&f, "\nfingerprint: election/");
@@ -146,7 +146,7 @@ static void test_member_that_ends_by_itself_is_aborted(void **state)
     go_and_reword(&f);
     assert_int_equal(run_summary(f.run).verdict, VERDICT_ABORTED);
     assert_int_equal(verdict_exit(VERDICT_ABORTED), 5);
-    assert_told(&f, "FAIL  n2 ended by itself with code 1");
+    assert_told(&f, "FAIL  n2 exited by itself with code 1");
     BEYOND(EXEMPTION_DISK_FAULT);
     BROKEN(RULE_NODE_EXIT);
     teardown(&f);
@@ -459,7 +459,7 @@ static void test_the_page_has_the_synced_entries_that_a_start_has_lost(void **st
         "  - {at: 100ms, via: n1, calls: [{Put: {key: a}, times: 20}]}\n"
         "  - {at: 1s, power-off: n2, for: 100ms}\n",
         2 * SEC_NS, forge_leader);
-    assert_has(lines, "n2 starts with less than it had synced: through ");
+    assert_has(lines, "n2 restarts with less than it had fsynced: through ");
     assert_has(lines, "1.000 n2 damage: ");
     teardown(&f);
 }

@@ -1,4 +1,4 @@
-# 7:39: `fail` does not say which `op`: {op: sync, count: 1}
+# 7:39: `fail` needs `op`, for instance {op: sync, count: 1}
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-# 7:21: one member is meant here: a name, `leader` or `follower`
+# 7:21: expected one member: a name, `leader` or `follower`
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-# 7:39: `rate` is 0: say `stall: true`
+# 7:39: `rate` is 0: write `stall: true`
 version: 1
 scenario: t
 members: [n1, n2, n3]

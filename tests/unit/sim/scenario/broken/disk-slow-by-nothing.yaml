@@ -1,4 +1,4 @@
-# 7:39: `slow` says neither `by` nor `factor`
+# 7:39: `slow` needs `by` or `factor`
 version: 1
 scenario: t
 members: [n1, n2, n3]

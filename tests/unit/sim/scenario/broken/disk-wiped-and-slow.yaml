@@ -1,4 +1,4 @@
-# 7:20: `wipe` and `clone` replace the disk; no other fault can stand beside them
+# 7:20: `wipe` and `clone` replace the disk, so they cannot be combined with another fault
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-# 7:20: `disk` does not say what is wrong: fail, lie, rot, flip, misdirect, stale, short-reads, full, copy-on-write, slow, rate, stall, drop, tear, trash, names, wipe or clone
+# 7:20: `disk` needs a fault: fail, lie, rot, flip, misdirect, stale, short-reads, full, copy-on-write, slow, rate, stall, drop, tear, trash, names, wipe or clone
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-# 6:13: a step that fires again and again needs `until`: when the run ends
+# 6:13: a recurring step needs `until`, the time at which the timeline ends
 version: 1
 scenario: t
 members: [n1]

@@ -1,4 +1,4 @@
-# 7:33: `expect` belongs to `ctl`, `transfer`, `compact`, `start` or `exit`; what should hold over time stands under the scenario's own `expect`
+# 7:33: `expect` belongs to `ctl`, `transfer`, `compact`, `start` or `exit`; expectations about an interval go under the scenario's own `expect`
 version: 1
 scenario: t
 members: [n1, n2, n3]

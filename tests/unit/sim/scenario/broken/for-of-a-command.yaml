@@ -1,4 +1,4 @@
-# 7:31: `for` needs something that can be undone: a start, stop, crash, power-off, pause, partition, link, expire-certificate, or a fault of a disk, clock or processor
+# 7:31: `for` needs something that can be undone: a start, stop, crash, power-off, pause, partition, link, expire-certificate, or a fault of a disk, clock or CPU
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-# 7:5: nothing is expected here: writes, linearizable-reads, serializable-reads, member-changes, or a figure such as served
+# 7:5: nothing is expected here: writes, linearizable-reads, serializable-reads, member-changes, or a metric such as served
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-# 6:1: key "until" is there twice
+# 6:1: key "until" is given twice
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-# 7:20: `link` does not say what is wrong: loss, delay, duplicate, reorder, rate, reset, hang, reject, port, larger-than or connections
+# 7:20: `link` needs a fault: loss, delay, duplicate, reorder, rate, reset, hang, reject, port, larger-than or connections
 version: 1
 scenario: t
 members: [n1, n2, n3]

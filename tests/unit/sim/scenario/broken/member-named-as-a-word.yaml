@@ -1,4 +1,4 @@
-# 4:19: "leader" is a word of the language and cannot name a member
+# 4:19: "leader" is a reserved word and cannot name a member
 version: 1
 scenario: t
 members: [n1, n2, leader]

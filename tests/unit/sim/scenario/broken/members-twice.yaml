@@ -1,4 +1,4 @@
-# 4:15: member "n1" is there twice
+# 4:15: member "n1" is listed twice
 version: 1
 scenario: t
 members: [n1, n1, n3]

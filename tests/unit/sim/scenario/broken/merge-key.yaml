@@ -1,4 +1,4 @@
-# 6:25: merge keys are not part of the language; write the keys out
+# 6:25: YAML merge keys are not supported; write the keys out
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-# 6:13: `mix` asks for nothing, for instance {put: 1, get: 3}
+# 6:13: `mix` is empty; write for instance {put: 1, get: 3}
 version: 1
 scenario: t
 members: [n1, n2, n3]

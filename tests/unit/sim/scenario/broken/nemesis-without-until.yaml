@@ -1,4 +1,4 @@
-# 5:10: `nemesis` needs `until`: when the run ends
+# 5:10: `nemesis` needs `until`, the time at which the timeline ends
 version: 1
 scenario: t
 members: [n1, n2, n3]

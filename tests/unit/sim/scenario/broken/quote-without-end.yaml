@@ -1,4 +1,4 @@
-# 7:25: this quote has no end
+# 7:25: this quote is not closed
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-# 6:14: `rate` is what all clients together call in a second, for instance 200/s or 0.5/s, or 200/s open: also while answers are late
+# 6:14: `rate` is the requests per second of all clients together, for instance 200/s or 0.5/s; with 200/s open, they do not wait for responses
 version: 1
 scenario: t
 members: [n1, n2, n3]

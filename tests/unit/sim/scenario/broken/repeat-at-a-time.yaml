@@ -1,4 +1,4 @@
-# 7:37: inside `repeat` a step has `after` or `when`: `at` would be the same time in each round
+# 7:37: inside `repeat` a step has `after` or `when`: `at` would be the same time in each iteration
 version: 1
 scenario: t
 members: [n1, n2, n3]

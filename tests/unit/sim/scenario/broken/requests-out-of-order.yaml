@@ -1,4 +1,4 @@
-# 6:37: `requests` are in the order of their times
+# 6:37: `requests` must be sorted by time
 version: 1
 scenario: t
 members: [n1, n2, n3]

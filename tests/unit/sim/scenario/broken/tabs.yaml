@@ -1,4 +1,4 @@
-# 5:1: not YAML: this character cannot stand here; indent with blanks, not with tabs (while scanning for the next token)
+# 5:1: not YAML: this character is not allowed here; indent with spaces, not with tabs (while scanning for the next token)
 version: 1
 scenario: t
 members:

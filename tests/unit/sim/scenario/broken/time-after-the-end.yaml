@@ -1,4 +1,4 @@
-# 7:10: this step is never reached: the run ends before (`until`)
+# 7:10: this step is never reached, because the timeline ends earlier (`until`)
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-# 7:41: `took` is a range, for instance 4.9s..5.1s or "<= 5s": no time is met exactly
+# 7:41: `took` must be a range, for instance 4.9s..5.1s or "<= 5s", because no time is met exactly
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-# 7:31: step has both `stop` and `start`; one step, one action
+# 7:31: step has both `stop` and `start`; a step can have only one action
 version: 1
 scenario: t
 members: [n1, n2, n3]

@@ -146,14 +146,14 @@ static void test_resumed_campaign_counts_its_earlier_runs_without_repeating_them
     assert_int_equal(close(mkstemp(db)), 0);
     assert_int_equal(run_resumable(&it, path, db, &out), 7);
     assert_in_range(it.counted, it.stop_at, RESUMED_SEEDS - 1);
-    assert_non_null(strstr(buf_cstr(&out), "began anew: "));
+    assert_non_null(strstr(buf_cstr(&out), "started from the beginning: "));
     it.stop_at = 0;
     assert_int_equal(run_resumable(&it, path, db, &out), 7);
     assert_int_equal(it.counted, RESUMED_SEEDS);
     assert_non_null(strstr(buf_cstr(&out), "resumed after "));
     memset(it.wall_ns, 0, sizeof(it.wall_ns));
     assert_int_equal(run_resumable(&it, path, db, &out), 7);
-    assert_non_null(strstr(buf_cstr(&out), "began anew: "));
+    assert_non_null(strstr(buf_cstr(&out), "started from the beginning: "));
     assert_int_equal(unlink(path), 0);
     assert_int_equal(unlink(db), 0);
     buf_fini(&out);

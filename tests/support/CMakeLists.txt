@@ -8,3 +8,8 @@ add_library(support_run INTERFACE)
 target_link_libraries(support_run INTERFACE runner timeline nemesis checkers systems etcd_check simulated host)
 target_include_directories(support_run INTERFACE ${CMAKE_SOURCE_DIR}/sim/run/runner ${CMAKE_SOURCE_DIR}/sim/run
                                                  ${CMAKE_SOURCE_DIR}/sim)
+
+# Guest programs link it too, so it gets no sanitizers.
+add_library(support_code STATIC EXCLUDE_FROM_ALL ${QUORATE_ARCH}/machine_code.c)
+target_include_directories(support_code PUBLIC ${CMAKE_SOURCE_DIR}/tests)
+guest_programs(support_code)

@@ -7,12 +7,12 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <string.h>
 #include <sys/sendfile.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
+#include "machine_code.h"
 #include "symbols/go_code.h"
 #include "symbols/symbols.h"
 
@@ -51,22 +51,17 @@ static uint64_t spare_address(int fd)
 
 /* Writes the new code of the function at `address`, and returns its length. */
 static size_t write_code(const char *etcd, int fd, uint64_t address, enum breakage how,
-                         uint8_t code[32])
+                         uint8_t *code)
 {
     if (how == FUNCTION_DENIES_ONCE) {
-        /* lea COUNTER(%rip), %rax; incl (%rax); cmpl $12, (%rax); setne %al; ret */
-        static const uint8_t counting[] = {0x48, 0x8d, 0x05, 0,    0,    0,    0,    0xff,
-                                           0x00, 0x83, 0x38, 0x0c, 0x0f, 0x95, 0xc0, 0xc3};
-        memcpy(code, counting, sizeof(counting));
-        store_u32(code + 3, (uint32_t)(spare_address(fd) - address - 7));
-        return sizeof(counting);
+        return machine_code_deny_once(code, address, spare_address(fd), 12);
     }
-    /* Two zeros are a nil error for `ret`, and a nil channel, which blocks forever, for `jmp`. */
-    const uint8_t zeros[9] = {0x31, 0xc0, 0x31, 0xdb, how == FUNCTION_HANGS ? 0xe9 : 0xc3};
-    memcpy(code, zeros, sizeof(zeros));
-    store_u32(code + 5, (uint32_t)(symbols_address(symbols_of(etcd), "runtime.chanrecv1") -
-                                   address - sizeof(zeros)));
-    return sizeof(zeros);
+    if (how == FUNCTION_HANGS) {
+        /* Receiving from a nil channel blocks forever. */
+        return machine_code_pass_zeros(code, address,
+                                       symbols_address(symbols_of(etcd), "runtime.chanrecv1"));
+    }
+    return machine_code_return_zeros(code);
 }
 
 void broken_etcd_write(const char *etcd, const char *function, enum breakage how, const char *path)
@@ -85,7 +80,7 @@ void broken_etcd_write(const char *etcd, const char *function, enum breakage how
     for (ssize_t copied; (copied = sendfile(to, from, NULL, 1 << 24)) != 0;) {
         assert_true(copied > 0);
     }
-    uint8_t code[32];
+    uint8_t code[MACHINE_CODE_MAX];
     size_t len = write_code(etcd, from, address, how, code);
     assert_int_equal(pwrite(to, code, len, offset_of_address(from, address)), len);
     assert_int_equal(close(from) | close(to), 0);

@@ -30,9 +30,9 @@ hashes() {
             printf '%s\0' "$programs" "$scenario" "$seed"
         done
     done | xargs -0 -n 3 -P "$(nproc)" bash -c 'hash_of "$@"' hash_of | sort || return
-    if [ "$(uname -m)" = x86_64 ]; then
-        hash_of "$programs" "$source/scenarios/two-member-stall.yaml" 1 --on sim:etcd
-    fi
+    case $(uname -m) in
+        x86_64 | aarch64) hash_of "$programs" "$source/scenarios/two-member-stall.yaml" 1 --on sim:etcd ;;
+    esac
 }
 
 # compare_hashes NAME BIN TOY

@@ -20,14 +20,16 @@ OUTCOMES = {"kept": {"kept"}, "may be lost": {"kept", "lost"}}
 REPLACES = ("app=cd $QUORATE_DIR; [ -e f -a ! -s f ] && exit 1; "
             "while :; do echo text >next; mv next f; sync .; sleep 1; done")
 
-# Prints the result of a `cpuid` that it has written to memory.
-READS_CORE = r"""#include <stdio.h>
+# Calls code that it has written to memory, which could as well read the number of its core.
+GENERATES_CODE = r"""#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
+static unsigned seven(void) { return 7; }
 int main(void) {
-    void *code = mmap(0, 4096, PROT_READ | PROT_WRITE | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    memcpy(code, "\x53\xb8\1\0\0\0\x0f\xa2\x89\xd8\x5b\xc3", 12);
+    char *code = mmap(0, 4096, PROT_READ | PROT_WRITE | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    memcpy(code, (void *)seven, 64);
+    __builtin___clear_cache(code, code + 64);
     dprintf(1, "%x\n", ((unsigned (*)(void))code)());
     pause();
 }"""
@@ -159,8 +161,8 @@ class Replay(Case):
             db.execute("UPDATE artifact SET text = 'Other CPU' || char(10) || 'cores 7' WHERE name = 'cpu'")
         self.assertIn("Other CPU", self.quorate("replay", "--db", "r.db", "--app", "app=sleep 9", code=6))
 
-    def test_generated_code_that_reads_its_core_is_named(self):
-        subprocess.run(["cc", "-x", "c", "-", "-o", self.dir / "app"], input=READS_CORE, text=True, check=True)
+    def test_generated_code_is_named_as_a_possible_cause(self):
+        subprocess.run(["cc", "-x", "c", "-", "-o", self.dir / "app"], input=GENERATES_CODE, text=True, check=True)
         self.quorate("run", self.scenario("until: 1s"), "--app", "app=./app", "--db", "r.db")
         with sqlite3.connect(self.dir / "r.db") as db:  # as if Linux had picked a core that it does not have
             db.execute("UPDATE run SET trace_hash = '0000000000000000'")

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "support/machine_code.h"
+
 static volatile int is_set;
 
 static void *set_later(void *unused)
@@ -42,7 +44,7 @@ int main(int count, char **words)
         tick(second);
     }
     if (count > 1) {
-        (void)__builtin_ia32_rdtsc();
+        machine_code_read_counter();
         crash(words[1]);
     }
     if (pthread_create(&thread, NULL, set_later, NULL) != 0) {

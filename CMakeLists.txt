@@ -33,6 +33,10 @@ add_compile_options(-Wall -Wextra -Wshadow -Wstrict-prototypes
                     -Wmissing-prototypes -Wpointer-arith -Wcast-qual -Wundef -Wvla -Wformat=2
                     -Wimplicit-fallthrough -fno-common -fno-strict-aliasing -fwrapv
                     -ffp-contract=off)
+# Likewise, `char` is signed everywhere.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    add_compile_options(-fsigned-char)
+endif()
 # Unlike gcc, clang warns of protobuf-c's macros, of initializers that leave fields zero, and of long strings in tables.
 if(CMAKE_C_COMPILER_ID STREQUAL "Clang")
     add_compile_options(-Wno-cast-qual -Wno-missing-field-initializers -Wno-string-concatenation)

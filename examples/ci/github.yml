@@ -2,8 +2,8 @@
 # request. Copy to .github/workflows/campaign.yml.
 # It runs your directory `scenarios`, and compares the shipped random faults with a baseline build of etcd.
 # The baseline is pinned: it changes only when you edit REFERENCE_VERSION.
-# Build Quorate's tarball with `./dev dist`, upload it to a place that the runner can read, and set the
-# repository variables QUORATE_URL and QUORATE_SHA256.
+# Build Quorate's tarball with `./dev dist` (for an arm64 runner, with `--arch arm64`), upload it to a place that the
+# runner can read, and set the repository variables QUORATE_URL and QUORATE_SHA256.
 # A failure is annotated at its line in the scenario, and a scenario that could not be run gets a warning.
 # To accept a failure, add a line "SCENARIO IDENTIFIER" to the file known-failures, with the whole identifier that the
 # summary shows. The line "etcd-bugs" accepts all known bugs of your etcd version.
@@ -40,7 +40,8 @@ jobs:
           cd "$RUNNER_TEMP"
           curl -fsSL -o quorate.tar.gz "${QUORATE_URL:?set this repository variable}"
           echo "${QUORATE_SHA256:?set this repository variable}  quorate.tar.gz" | sha256sum --check
-          curl -fsSL -o etcd.tar.gz "$ETCD_RELEASES/$ETCD_VERSION/etcd-$ETCD_VERSION-linux-amd64.tar.gz"
+          arch=$(uname -m | sed "s/x86_64/amd64/; s/aarch64/arm64/")
+          curl -fsSL -o etcd.tar.gz "$ETCD_RELEASES/$ETCD_VERSION/etcd-$ETCD_VERSION-linux-$arch.tar.gz"
           mkdir quorate etcd
           tar -xzf quorate.tar.gz -C quorate --strip-components=1
           tar -xzf etcd.tar.gz -C etcd --strip-components=1
@@ -50,7 +51,8 @@ jobs:
           REFERENCE_VERSION: v3.5.30 # a build that you trust, such as the last release
           ETCD_RELEASES: https://github.com/etcd-io/etcd/releases/download
         run: |
-          curl -fsSL -o reference.tar.gz "$ETCD_RELEASES/$REFERENCE_VERSION/etcd-$REFERENCE_VERSION-linux-amd64.tar.gz"
+          arch=$(uname -m | sed "s/x86_64/amd64/; s/aarch64/arm64/")
+          curl -fsSL -o reference.tar.gz "$ETCD_RELEASES/$REFERENCE_VERSION/etcd-$REFERENCE_VERSION-linux-$arch.tar.gz"
           mkdir baseline
           tar -xzf reference.tar.gz -C baseline --strip-components=1
       - name: Install gnuplot for the charts

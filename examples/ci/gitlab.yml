@@ -2,7 +2,7 @@
 # request. Copy to .gitlab-ci.yml, or include it there, and add a schedule under Build > Pipeline schedules.
 # It runs your directory `scenarios`, and compares the shipped random faults with a baseline build of etcd.
 # The baseline is pinned: it changes only when you edit REFERENCE_VERSION.
-# Change the image to one with Quorate and etcd (../Containerfile) and with curl, and use an x86-64 runner.
+# Change the image to one with Quorate and etcd (../Containerfile) and with curl. Use runners of one architecture.
 # A failure is annotated at its line in the scenario, and a scenario that could not be run gets a warning.
 # To accept a failure, add a line "SCENARIO IDENTIFIER" to the file known-failures, with the whole identifier that the
 # summary shows. The line "etcd-bugs" accepts all known bugs of your etcd version.
@@ -31,7 +31,8 @@ campaign:
       - night.db
   before_script:
     - |
-      curl -fsSL -o reference.tar.gz "$ETCD_RELEASES/$REFERENCE_VERSION/etcd-$REFERENCE_VERSION-linux-amd64.tar.gz"
+      arch=$(uname -m | sed "s/x86_64/amd64/; s/aarch64/arm64/")
+      curl -fsSL -o reference.tar.gz "$ETCD_RELEASES/$REFERENCE_VERSION/etcd-$REFERENCE_VERSION-linux-$arch.tar.gz"
       mkdir baseline
       tar -xzf reference.tar.gz -C baseline --strip-components=1
   script:

@@ -38,7 +38,7 @@ spec:
   template:
     spec:
       restartPolicy: Never
-      nodeSelector: {kubernetes.io/arch: amd64}
+      nodeSelector: {kubernetes.io/arch: amd64} # or arm64; all shards need the same binaries
       containers:
         - name: campaign
           image: registry.example/quorate:latest

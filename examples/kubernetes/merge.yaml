@@ -9,7 +9,7 @@ spec:
   template:
     spec:
       restartPolicy: Never
-      nodeSelector: {kubernetes.io/arch: amd64}
+      nodeSelector: {kubernetes.io/arch: amd64} # that of the image
       containers:
         - name: merge
           image: registry.example/quorate:latest

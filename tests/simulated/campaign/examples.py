@@ -17,6 +17,7 @@ SCENARIO = "version: 1\nscenario: {}\nmembers: [n1]\ntimeline:\n  - {{at: 1s, ct
 NEEDS_COMMAND = "version: 1\nscenario: worker\nmembers: [n1]\napps:\n  worker: {}\nuntil: 2s\n"
 WARNING = "warning: worker was not run on simulated etcd"
 # Runs a job at once, with the options of sbatch(1) that the example may use. Task LOST never starts.
+ARCH = {"x86_64": "amd64", "aarch64": "arm64"}.get(os.uname().machine, os.uname().machine)
 SBATCH = """#!/usr/bin/env bash
 set -eu
 tasks=
@@ -96,7 +97,7 @@ class Examples(unittest.TestCase):
 
     def test_ci_jobs_install_the_pinned_reference(self):
         self.write("etcd-v1/etcd", "pinned")
-        self.check(0, "mkdir v1; tar -czf v1/etcd-v1-linux-amd64.tar.gz etcd-v1")
+        self.check(0, f"mkdir v1; tar -czf v1/etcd-v1-linux-{ARCH}.tar.gz etcd-v1")
         for name in "ci/github.yml", "ci/gitlab.yml":
             shutil.rmtree(self.folder / "baseline")
             self.check(0, script_of(name, "REFERENCE_VERSION"), REFERENCE_VERSION="v1", ETCD_RELEASES=self.folder.as_uri())
@@ -118,7 +119,7 @@ class Examples(unittest.TestCase):
     def test_github_job_installs_from_tarballs_and_verifies_the_checksum(self):
         self.write("quorate-1/bin/quorate", "")
         self.write("etcd-v1/etcd", "")
-        digest = self.check(0, "mkdir v1 runner; tar -czf v1/etcd-v1-linux-amd64.tar.gz etcd-v1;"
+        digest = self.check(0, f"mkdir v1 runner; tar -czf v1/etcd-v1-linux-{ARCH}.tar.gz etcd-v1;"
                                "tar -czf q.tar.gz quorate-1; sha256sum q.tar.gz").split()[0]
         here = self.folder.as_uri()
         for code, checksum in (1, "0" * 64), (0, digest):

@@ -24,6 +24,8 @@ def main():
         build = "sanitized" if path.endswith("tests-sanitized.xml") else "release"
         if path.endswith("other-etcd.xml"):
             build = "other etcd"
+        elif path.endswith("tests-arm64.xml"):
+            build = "arm64"
         for case in ElementTree.parse(path).getroot().iter("testcase"):
             group = group_of(build, case.get("name"))
             count[group] += 1

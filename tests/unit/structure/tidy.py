@@ -89,11 +89,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--deep", action="store_true", help="give the analyzer its default budget")
     parser.add_argument("--analyze-since", metavar="COMMIT", help="run the analyzer only on files that changed since then")
+    parser.add_argument("--build", default="build", help="the build directory whose compiler commands are used")
     parser.add_argument("files", nargs="*", type=lambda name: Path(name).resolve())
     args = parser.parse_args()
-    options = ["-p", "build", "--quiet", *([] if args.deep else SHALLOW)]
+    options = ["-p", args.build, "--quiet", *([] if args.deep else SHALLOW)]
     database: dict[Path, list[dict[str, str]]] = {}
-    for compilation in json.loads(Path("build/compile_commands.json").read_text()):
+    for compilation in json.loads(Path(args.build, "compile_commands.json").read_text()):
         database.setdefault(Path(compilation["file"]).resolve(), []).append(compilation)
     changed = changed_since(args.analyze_since) if args.analyze_since else None
 

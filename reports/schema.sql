@@ -150,7 +150,7 @@ CREATE TABLE IF NOT EXISTS library ( -- the libraries that the members and clien
 
 CREATE TABLE IF NOT EXISTS artifact ( -- texts about a run; most are left by a run on real processes, which cannot be repeated
     run          INTEGER NOT NULL, -- run.run
-    name         TEXT NOT NULL,    -- story: its output; analysis: the evidence on the page of its failure; recording: the run as a scenario; journal: what `replay` judges; verdicts: the failures that it does not judge again; contradiction: the calls that prove an answer wrong; step-calls: the times of the calls of steps; fault-titles: a line for each row of fault, with the words of its step; recoveries: JSON array of the times at which a cluster was forced or restored; known: the list of `run --known`; cpu: the model of the real CPU and the cores that simulated programs ran on, a line each; remarks: caveats and the answer of a question, in the form of outcome.text
+    name         TEXT NOT NULL,    -- story: its output; terminal: the short form of that after a failure; analysis: the evidence on the page of its failure; recording: the run as a scenario; journal: what `replay` judges; verdicts: the failures that it does not judge again; contradiction: the calls that prove an answer wrong; step-calls: the times of the calls of steps; fault-titles: a line for each row of fault, with the words of its step; recoveries: JSON array of the times at which a cluster was forced or restored; known: the list of `run --known`; cpu: the model of the real CPU and the cores that simulated programs ran on, a line each; remarks: caveats and the answer of a question, in the form of outcome.text
     text         TEXT NOT NULL     -- the contents
 );
 

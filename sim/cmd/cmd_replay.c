@@ -10,6 +10,7 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "base/duration.h"
 #include "base/fmt.h"
@@ -17,13 +18,15 @@
 #include "journal/exit_output.h"
 #include "journal/journal.h"
 #include "journal/known.h"
+#include "output/output.h"
 #include "replay.h"
 #include "responses/serialized_calls.h"
 #include "runner/inspection.h"
 #include "runner/moments.h"
 #include "trace_printer.h"
 
-#define EXIT_TIMED_OUT 124 /* as of timeout(1) */
+#define EXIT_TIMED_OUT  124 /* as of timeout(1) */
+#define COMPARISON_ROWS 2   /* that follow the page of a run */
 
 static void at_break(const struct run *run)
 {
@@ -127,6 +130,12 @@ static int repeat_for_calls(const struct replay *r)
     return code;
 }
 
+/* A terminal gets the short page of a failure, as from `quorate run`. */
+static bool is_concise(const struct replay *r)
+{
+    return !r->verbose && isatty(STDOUT_FILENO) == 1;
+}
+
 static int tell(const struct replay *r, struct run *run)
 {
     struct buf text;
@@ -141,7 +150,13 @@ static int tell(const struct replay *r, struct run *run)
         if (r->kept.same_build) {
             run_saved(run, r->db, r->kept.run.id);
         }
-        run_tell(run, BUILD_ID, true, &text);
+        const bool concise = is_concise(r) && journal_worst_failure(run_journal(run)) != NULL;
+        const struct print_options options = {.build = BUILD_ID,
+                                              .story = !concise,
+                                              .concise = concise,
+                                              .without_answer = concise,
+                                              .rows_after = COMPARISON_ROWS};
+        output_print(run_journal(run), &options, &text);
         cmd_say(stdout, "%s", buf_cstr(&text));
     }
     return replay_compare(r, run);
@@ -216,14 +231,18 @@ static bool had_broken(const struct replay *r, const struct rule *rule)
     return had;
 }
 
-/* Prints a broken rule, with its details if the stored story does not have them. */
+/* Prints a broken rule, with its details and its known bug unless the stored page has them. */
 static void add_broken(const struct replay *r, const struct responses_finding *f, struct buf *out)
 {
     buf_printf(out, "         checked again: unsafe, %s\n", f->rule->id);
     if (!had_broken(r, f->rule)) {
         buf_printf(out, "%s\n", f->text);
     }
-    bug_match_write(&f->match, 9, out);
+    struct buf known = {.mem = r->mem};
+    buf_printf(&known, "known:   %s, ", f->match.bug != NULL ? f->match.bug->name : "");
+    if (strstr(buf_cstr(out), buf_cstr(&known)) == NULL) {
+        bug_match_write(&f->match, 9, out);
+    }
 }
 
 /* True if the stored run has blamed the machine for what these answers show: for anything after an
@@ -320,7 +339,10 @@ static int show_stored(const struct replay *r, struct line_printer *print)
         cmd_say(stderr, "quorate: %s: the trace cannot be read\n", r->db);
         return EXIT_INVALID;
     }
-    if (!r->trace) {
+    if (!r->trace && is_concise(r)) {
+        buf_add_slice(&out, resultdb_read_artifact(r->db, run, "terminal", r->mem));
+    }
+    if (!r->trace && out.len == 0) {
         buf_add_slice(&out, resultdb_read_artifact(r->db, run, "story", r->mem));
     }
     if (!r->trace && verdict == VERDICT_ABORTED) {
@@ -546,6 +568,9 @@ static const struct option options[] = {
      .at = offsetof(struct replay, platforms.programs),
      .text = "current path of an additional server binary that the run used"},
     APP_OPTIONS(struct replay, platforms.apps),
+    {.name = "--verbose",
+     .at = offsetof(struct replay, verbose),
+     .text = "print all the evidence for a failure on a terminal too, as in a pipe"},
     {.name = "--trace",
      .at = offsetof(struct replay, trace),
      .text = "print every event with its cause, and every call and reply with its fields"},

@@ -14,6 +14,7 @@ struct replay {
     /* --until: the time of the timeline at which the repetition ends; INT64_MAX: at the end of the
      * recorded run */
     int64_t until_ns;
+    bool verbose;
     bool calls;
     bool json;
     struct call_filter filter;

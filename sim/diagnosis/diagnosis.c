@@ -14,8 +14,6 @@ static void find_evidence(struct scene *scene, struct findings *findings)
         findings->reasons = scene_reasons(scene);
     }
     findings->events = scene_events(scene);
-    findings->text_says_most =
-        scene->topic->clues[0] == CLUE_END_OF_LIST || scene->f->verdict == VERDICT_ABORTED;
     findings->is_about_calls = scene->call != CALL_NONE || scene->f->calls.client != NULL;
     if (scene->subjects.key_count > 0 && scene_has_clue(scene, CLUE_WRITES)) {
         findings->key = scene->subjects.keys[0];

@@ -38,7 +38,9 @@ struct history_item *history_note(struct history *h, enum clue clue, int64_t tim
     const struct history_item item = {.time_ns = time_ns,
                                       .clue = clue,
                                       .number = h->items.count,
-                                      .text.request = history_take_text(h)};
+                                      .text.request = history_take_text(h),
+                                      .call = CALL_NONE,
+                                      .message = CALL_NONE};
     h->room[clue] -= h->room[clue] > 0;
     *PUSH(h->scene, h->items) = item;
     return &h->items.items[item.number];
@@ -244,7 +246,12 @@ static struct past_events events_of(struct history *h)
                                 .is_failed = item->clue == CLUE_FAILED || item->clue == CLUE_CLIENT,
                                 .is_in_proof = is_in_proof(scene, item),
                                 .is_long_proof = item->clue == CLUE_PROOF && scene->proof != NULL &&
-                                                 scene->proof->calls.count > FEW_PROOFS};
+                                                 scene->proof->calls.count > FEW_PROOFS,
+                                .call = item->call,
+                                .message = item->message,
+                                .line = item->line,
+                                .printed = item->printed,
+                                .is_in_timeline = item->is_in_timeline};
     }
     return events;
 }

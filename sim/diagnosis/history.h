@@ -15,6 +15,12 @@ struct history_item {
     struct exchange_text text;
     bool routine; /* it gets no rank, as the end of a fault */
     bool disarms; /* it is a request to end an alarm */
+    /* As in struct past_event. */
+    uint32_t call;
+    uint32_t message;
+    const struct record_line *line;
+    const char *printed;
+    bool is_in_timeline;
 };
 
 struct history {

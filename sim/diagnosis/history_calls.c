@@ -201,6 +201,7 @@ static void add_call(struct history *h, uint32_t index, enum clue clue, const ch
     call_write_request(call, &brief, &h->text);
     struct history_item *item = history_note(h, clue, is_sent ? call->sent_ns : call->queued_ns);
     item->order = is_sent ? call->sent_order : 0;
+    item->call = index;
     item->text.mark = mark;
     /* A client that has a user finds authentication enabled already. */
     item->routine = call->method == METHOD_AUTH_ENABLE && call->route->user != NULL;

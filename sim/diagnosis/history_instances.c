@@ -50,9 +50,14 @@ static void add_lines(struct history *h, size_t instance, int64_t until_ns)
         const struct instance_event *e = &journal->instance_events.items[i];
         if (e->instance == instance && e->line != NULL && e->time_ns <= until_ns) {
             buf_printf(&h->text, "%s prints: %s", journal->instances[instance].name, e->line);
+            const char *failed = h->scene->f->instance;
+            struct history_item *item = history_note(h, CLUE_INSTANCE, e->time_ns);
             /* The failure's text may end with these lines. */
-            history_note(h, CLUE_INSTANCE, e->time_ns)->routine =
-                count++ > 0 || h->scene->f->instance != NULL;
+            item->routine = count++ > 0 || failed != NULL;
+            if (instance >= journal->s->instance_count ||
+                (failed != NULL && strcmp(failed, journal->instances[instance].name) == 0)) {
+                item->printed = e->line;
+            }
         }
     }
 }

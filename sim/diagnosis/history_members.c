@@ -142,7 +142,9 @@ void history_add_row(struct history *h, const struct row *row, enum clue clue)
         buf_add_str(&h->text, ", until ");
         format_time(h->journal, until_ns, &h->text);
     }
-    history_note(h, clue, row->time_ns)->routine = is_routine(h, row);
+    struct history_item *item = history_note(h, clue, row->time_ns);
+    item->routine = is_routine(h, row);
+    item->is_in_timeline = row->kind == ROW_PLAIN;
 }
 
 static void add_rows(struct history *h)
@@ -309,10 +311,10 @@ static void add_campaigns(struct history *h)
     }
     buf_add_str(&h->text, "no leader since ");
     format_time(journal, since_ns, &h->text);
-    buf_add_str(&h->text, "; campaigns:");
+    buf_add_str(&h->text, "; elections started:");
     for (size_t i = 0, count = 0; i < journal->member_count; i++) {
         if (journal->members[i].ever_started) {
-            buf_printf(&h->text, "%s %zu of %s", count++ > 0 ? "," : "", campaigns[i],
+            buf_printf(&h->text, "%s %zu by %s", count++ > 0 ? "," : "", campaigns[i],
                        journal->members[i].spec->name);
         }
     }
@@ -400,7 +402,9 @@ static void add_lines(struct history *h)
         if (rank < DAMAGES_AT_ONCE) {
             buf_printf(&h->text, "%s %s: ", h->journal->members[member].spec->name, line->kind);
             add_without_caller(slice_str(line->text), &h->text);
-            history_note(h, clue, line->time_ns)->routine = rank > 0;
+            struct history_item *item = history_note(h, clue, line->time_ns);
+            item->routine = rank > 0;
+            item->line = line;
         }
     }
 }

@@ -20,6 +20,8 @@ struct history_item *history_add_message(struct history *h, const struct call_me
     buf_add_str(&h->text, ended ? ": the lease has ended" : "");
     struct history_item *item = history_note(h, clue, m->at_ns);
     item->order = m->order;
+    item->call = m->call;
+    item->message = (uint32_t)(m - log->messages.items);
     item->routine = ended;
     return item;
 }

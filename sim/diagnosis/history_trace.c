@@ -33,7 +33,7 @@ static void add_line(struct history *h, const struct member_view *m, const struc
                      enum clue clue)
 {
     buf_printf(&h->text, "%s %s: %s", m->spec->name, line->kind, line->text);
-    history_note(h, clue, line->time_ns);
+    history_note(h, clue, line->time_ns)->line = line;
 }
 
 /* Compares two lines `persisted`. */

@@ -60,7 +60,7 @@ static void add_turns_of(const struct scene *scene, size_t member, struct buf *t
                            ? c->time_ns
                            : compacted_ns;
     }
-    add_turn(scene, name, "ended", ended_ns, text);
+    add_turn(scene, name, "went down", ended_ns, text);
     add_turn(scene, name, "installed a snapshot",
              logged_ns(scene, INCIDENT_SNAPSHOT, member, installed_ns), text);
     add_turn(scene, name, "compacted", logged_ns(scene, INCIDENT_COMPACTION, member, compacted_ns),

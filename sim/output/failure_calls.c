@@ -1,23 +1,17 @@
 /* Calls and requests on the failure page. */
+#include "base/each.h"
+#include "base/macros.h"
 #include "failure.h"
 
 #define CALL_LINES    5
-#define WRONG_LINES   20 /* for the request whose answer is wrong */
+#define WRONG_LINES   20 /* for the request whose response is wrong */
 #define MESSAGE_LINES 2
-#define LINE_BYTES    76  /* that fit into a wrapped line, about */
-#define CAUSE_LINES   16  /* for the call by which members have diverged */
-#define WHOLE_BYTES   120 /* of a request that a summary does not shorten */
-#define TEXT_COLUMN   12  /* after the time */
-#define WRAP_COLUMNS  2   /* by which further lines of a text are indented */
-
-size_t page_count_lines(struct slice text)
-{
-    size_t count = 0;
-    for (; text.len > 0; count++) {
-        (void)slice_cut(&text, '\n');
-    }
-    return count;
-}
+#define LINE_BYTES    76 /* that fit into a wrapped line, about */
+#define CAUSE_LINES   16 /* for the call by which members have diverged */
+#define SHORT_LINES   2  /* on a short page, in place of CALL_LINES */
+#define SHORT_WRONG   4  /* and of WRONG_LINES and CAUSE_LINES */
+#define TEXT_COLUMN   12 /* after the time */
+#define WRAP_COLUMNS  2  /* by which further lines of a text are indented */
 
 static void page_moment(const struct journal *journal, int64_t time_ns, const char *text,
                         size_t lines, struct buf *out)
@@ -104,111 +98,210 @@ static void page_request(const struct diagnosis *d, uint32_t index, const struct
     page_moment(d->journal, call->sent_ns, buf_cstr(&text), lines, out);
 }
 
-static void page_call(const struct diagnosis *d, uint32_t index, const struct subjects *brief,
-                      size_t lines, struct buf *out)
+/* Notes a request or response. Returns false if the page has it already. */
+static bool is_new(struct page *p, struct shown_message message)
 {
-    const struct call *call = &d->journal->calls.calls.items[index];
-    struct buf text = {.mem = out->mem};
-    page_request(d, index, brief, lines, out);
-    buf_add_str(&text, "-> ");
-    call_write_end(call, brief, &text);
-    page_moment(d->journal, call->end_ns, buf_cstr(&text), lines / 2, out);
+    ARRAY_EACH (m, p->messages) {
+        if (m->call == message.call &&
+            (m->text == NULL || message.text == NULL ||
+             (m->at_ns == message.at_ns && strcmp(m->text, message.text) == 0))) {
+            return false;
+        }
+    }
+    *ARRAY_PUSH(p->mem, p->messages) = message;
+    return true;
 }
 
-static void add_labelled(const char *label, const char *text, struct buf *out)
+bool page_has_call(const struct page *p, const struct past_event *event)
 {
-    struct buf line = {.mem = out->mem};
-    buf_printf(&line, "%s: %s", label, text);
-    page_text(*text != '\0' ? buf_cstr(&line) : "", 4, out);
-    buf_fini(&line);
+    ARRAY_EACH (m, p->messages) {
+        if (m->call == event->call && m->at_ns == event->time_ns &&
+            (m->message == CALL_NONE || m->message == event->message)) {
+            return true;
+        }
+    }
+    return false;
 }
 
-void page_divergence(const struct diagnosis *d, struct buf *out)
+/* Divergence ------------------------------------------------------------------------------------*/
+
+/* Returns the mark of a call by which members may have diverged; NULL: it has none. */
+static const char *mark_of_cause(const struct diagnosis *d, uint32_t index)
 {
     const struct divergence_told *told = &d->diverged;
+    if (told->text != NULL && told->count > 0 && told->calls[0] == index && told->certain) {
+        return "cause";
+    }
+    return d->failure->calls.failed == index + 1 ? "fails" : NULL;
+}
+
+static void add_diverging_call(struct page *p, uint32_t index, bool is_first)
+{
+    const struct diagnosis *d = p->d;
+    const struct call *call = &d->journal->calls.calls.items[index];
+    const size_t most = page_is_short(p) ? SHORT_WRONG : CAUSE_LINES;
+    const size_t lines = is_first ? most : MAX(most / 4, SHORT_LINES);
+    struct buf text = {.mem = p->mem};
+    if (!is_new(p, (struct shown_message){index, CALL_NONE, call->sent_ns, NULL})) {
+        return;
+    }
+    struct subjects brief = d->diverged.subjects;
+    brief.no_compares |= page_is_short(p); /* which would fill its few lines */
+    page_request(d, index, &brief, lines, &p->text);
+    buf_add_str(&text, "-> ");
+    call_write_end(call, &d->diverged.subjects, &text);
+    page_exchange(d->journal, call->end_ns,
+                  (struct exchange_text){buf_cstr(&text), NULL, mark_of_cause(d, index)},
+                  MAX(lines / 2, SHORT_LINES), &p->text);
+    page_add(p, PAGE_CAUSE, is_first ? RANK_PROVES : RANK_CONTEXT);
+}
+
+static void add_about_cause(struct page *p, const char *label, const char *text, size_t rank)
+{
+    struct buf line = {.mem = p->mem};
+    buf_printf(&line, "%s%s", label, text);
+    page_paragraph(p, *text != '\0' ? buf_cstr(&line) : "", 4);
+    page_add(p, PAGE_CAUSE, rank);
+}
+
+void page_divergence(struct page *p)
+{
+    const struct divergence_told *told = &p->d->diverged;
     if (told->text == NULL) {
         return;
     }
-    add_labelled("cause", told->text, out);
-    page_text(told->operations, 4, out);
+    p->headings[PAGE_CAUSE] = "\n";
+    add_about_cause(p, "cause: ", told->text, RANK_ALWAYS);
+    if (strcmp(told->operations, p->d->operations) != 0) {
+        add_about_cause(p, "", told->operations, RANK_EXPLAINS);
+    }
     for (size_t i = 0; i < told->count && i <= told->rivals; i++) {
-        page_call(d, told->calls[i], &told->subjects, i == 0 ? CAUSE_LINES : CAUSE_LINES / 4, out);
+        add_diverging_call(p, told->calls[i], i == 0);
     }
-    add_labelled("proof", told->proof, out);
+    if (!page_has_lines(p->d->text, slice_str(told->parts))) {
+        add_about_cause(p, "", told->parts, RANK_EXPLAINS);
+    }
+    add_about_cause(p, "proof: ", told->proof, RANK_CONTEXT);
 }
 
-void page_divergence_briefly(const struct diagnosis *d, struct buf *out)
-{
-    const struct divergence_told *told = &d->diverged;
-    struct buf request = {.mem = out->mem};
-    add_labelled("cause", told->text, out);
-    if (told->count > 0) {
-        call_write_request(&d->journal->calls.calls.items[told->calls[0]], &told->subjects,
-                           &request);
-    }
-    page_text(request.len > WHOLE_BYTES ? told->operations : "", 4, out);
-    page_text(told->parts, 4, out);
-    buf_fini(&request);
-}
+/* The calls that contradict each other ----------------------------------------------------------*/
 
-static void print_call(const struct diagnosis *d, const struct contradicting_call *told,
-                       struct buf *out)
+static void write_proof_request(struct page *p, const struct diagnosis *d,
+                                const struct contradicting_call *told)
 {
-    const struct journal *journal = d->journal;
-    const struct call *call = &journal->calls.calls.items[told->index];
-    struct buf text = {.mem = out->mem};
-    if (told->creation != CALL_NONE) {
+    const struct call *call = &d->journal->calls.calls.items[told->index];
+    const size_t wrong_lines = page_is_short(p) ? SHORT_WRONG : WRONG_LINES;
+    const size_t other_lines = page_is_short(p) ? SHORT_LINES : CALL_LINES;
+    struct buf text = {.mem = p->mem};
+    if (!is_new(
+            p, (struct shown_message){told->index, told->creation, told->sent_ns, told->request})) {
+        buf_printf(&text, "call %u, shown above", told->index + 1);
+        page_moment(d->journal, told->sent_ns, buf_cstr(&text), 1, &p->text);
+    } else if (told->creation != CALL_NONE) {
         buf_printf(&text, "call %u, %s to %s: %s", told->index + 1, told->client,
-                   call_member_name(journal->s, call), told->request);
-        page_moment(journal, told->sent_ns, buf_cstr(&text), 1, out);
+                   call_member_name(d->journal->s, call), told->request);
+        page_moment(d->journal, told->sent_ns, buf_cstr(&text), 1, &p->text);
     } else {
-        page_request(d, told->index, &d->subjects, told->wrong ? WRONG_LINES : CALL_LINES, out);
+        const bool matters = told->wrong || mark_of_cause(d, told->index) != NULL;
+        page_request(d, told->index, &d->subjects, matters ? wrong_lines : other_lines, &p->text);
     }
+}
+
+static void write_earlier_messages(struct page *p, const struct contradicting_call *told)
+{
     for (size_t i = 0; i < told->earlier.count; i++) {
         const struct contradicting_message *m = &told->earlier.items[i];
-        buf_clear(&text);
-        buf_printf(&text, "%s %s", m->received ? "->" : "sends", m->text);
-        page_moment(journal, m->at_ns, buf_cstr(&text), MESSAGE_LINES, out);
+        struct buf text = {.mem = p->mem};
+        if (is_new(p, (struct shown_message){told->index, CALL_NONE, m->at_ns, m->text})) {
+            buf_printf(&text, "%s %s", m->received ? "->" : "sends", m->text);
+            page_moment(p->d->journal, m->at_ns, buf_cstr(&text), MESSAGE_LINES, &p->text);
+        }
     }
-    buf_clear(&text);
+}
+
+static void write_proof_response(struct page *p, const struct diagnosis *d,
+                                 const struct contradicting_call *told)
+{
+    const struct call *call = &d->journal->calls.calls.items[told->index];
+    const char *mark = told->wrong ? "wrong" : mark_of_cause(d, told->index);
+    struct buf text = {.mem = p->mem};
     buf_add_str(&text, "-> ");
-    if (told->answered_ns == INT64_MAX) {
-        buf_add_str(&text, "no answer");
+    if (!is_new(p, (struct shown_message){told->index, told->message, told->answered_ns,
+                                          told->answer})) {
+        if (!told->wrong) {
+            return;
+        }
+        buf_add_str(&text, "the response shown above");
+    } else if (told->answered_ns == INT64_MAX) {
+        buf_add_str(&text, "no response");
     } else if (call->first_message == CALL_NONE &&
                strlen(told->answer) > MESSAGE_LINES * LINE_BYTES) {
         call_write_end(call, &d->subjects, &text);
     } else {
         buf_add_str(&text, told->answer);
     }
-    page_exchange(journal, told->answered_ns,
-                  (struct exchange_text){buf_cstr(&text), NULL, told->wrong ? "wrong" : NULL},
-                  CALL_LINES, out);
-    if (told->wrong && d->proof.next_progress != NULL) {
-        buf_clear(&text);
-        buf_add_str(&text, "-> ");
-        call_write_message(&journal->calls, d->proof.next_progress, &d->subjects, &text);
-        buf_add_str(&text, " (the next progress notification)");
-        page_moment(journal, d->proof.next_progress->at_ns, buf_cstr(&text), MESSAGE_LINES, out);
+    const size_t short_lines = told->wrong ? SHORT_WRONG : SHORT_LINES;
+    page_exchange(d->journal, told->answered_ns,
+                  (struct exchange_text){buf_cstr(&text), NULL, mark},
+                  page_is_short(p) ? short_lines : CALL_LINES, &p->text);
+}
+
+static void write_next_progress(struct page *p, const struct diagnosis *d)
+{
+    const struct call_log *log = &d->journal->calls;
+    const struct call_message *m = d->proof.next_progress;
+    struct buf text = {.mem = p->mem};
+    buf_add_str(&text, "-> ");
+    call_write_message(log, m, &d->subjects, &text);
+    buf_add_str(&text, " (the next progress notification)");
+    if (is_new(p, (struct shown_message){m->call, (uint32_t)(m - log->messages.items), m->at_ns,
+                                         buf_cstr(&text)})) {
+        page_moment(d->journal, m->at_ns, buf_cstr(&text), MESSAGE_LINES, &p->text);
     }
 }
 
-void page_contradiction(const struct diagnosis *d, struct buf *out)
+static const char *proof_heading(const struct page *p, const struct proof_told *proof)
+{
+    const struct contradiction *c = proof->calls;
+    struct buf heading = {.mem = p->mem};
+    buf_printf(&heading, "\n  %s calls that contradict each other (%zu of %zu",
+               c->fewest ? "the fewest" : "some of the", c->calls.count, c->among);
+    buf_add_str(&heading, proof->shown_count == c->calls.count ? ")\n"
+                          : proof->by_name ? "; those about its users and roles)\n"
+                                           : "; the last ones)\n");
+    return buf_cstr(&heading);
+}
+
+void page_contradiction(struct page *p, const struct diagnosis *d, enum page_part part)
 {
     const struct contradiction *c = d->proof.calls;
-    buf_printf(out, "\n  %s calls that contradict each other (%zu of %zu",
-               c->fewest ? "the fewest" : "some of the", c->calls.count, c->among);
-    buf_add_str(out, d->proof.shown_count == c->calls.count ? ")\n"
-                     : d->proof.by_name                     ? "; those about its users and roles)\n"
-                                                            : "; the last ones)\n");
+    size_t later = d->proof.shown_count;
+    if (c == NULL) {
+        return;
+    }
+    if (part == PAGE_PROOF) {
+        p->headings[part] = proof_heading(p, &d->proof);
+    } else {
+        buf_add_str(&p->text, proof_heading(p, &d->proof));
+    }
     for (size_t i = 0; i < c->calls.count; i++) {
-        if (d->proof.shown[i]) {
-            print_call(d, &c->calls.items[i], out);
+        const struct contradicting_call *told = &c->calls.items[i];
+        if (!d->proof.shown[i]) {
+            continue;
         }
+        write_proof_request(p, d, told);
+        write_earlier_messages(p, told);
+        write_proof_response(p, d, told);
+        if (told->wrong && d->proof.next_progress != NULL) {
+            write_next_progress(p, d);
+        }
+        later--;
+        const bool decides = told->witness || mark_of_cause(d, told->index) != NULL;
+        page_add(p, part, told->wrong ? RANK_ALWAYS : RANK_PROVES + (decides ? 0 : 2 * later));
     }
 }
 
-/* The list on the page of requests that were waiting when the failure happened, and of the last
- * ones answered before it. */
+/* The requests that were waiting, and the last ones before them ---------------------------------*/
 
 static void page_op(const struct journal *journal, const struct op *op, struct buf *out)
 {
@@ -217,7 +310,7 @@ static void page_op(const struct journal *journal, const struct op *op, struct b
     buf_printf(out, "    %-12s %.44s   called ", op->client, op->arg);
     format_time(journal, op->call_ns, out);
     if (op->return_ns == NEVER_NS) {
-        buf_add_str(out, ", not answered");
+        buf_add_str(out, ", no response");
     } else {
         buf_printf(out, ", %s ", words[op->outcome]);
         format_time(journal, op->return_ns, out);
@@ -231,14 +324,22 @@ static void page_op(const struct journal *journal, const struct op *op, struct b
     buf_add_str(out, "\n");
 }
 
-void page_requests(const struct diagnosis *d, struct buf *out)
+void page_requests(struct page *p)
 {
-    if (d->findings.requests.count > 0) {
-        buf_add_str(out,
-                    "\n  requests waiting then, the last that failed before, and the last that "
-                    "was acknowledged\n");
-    }
+    const struct diagnosis *d = p->d;
+    const struct failure *f = d->failure;
+    p->headings[PAGE_REQUESTS] =
+        "\n  requests waiting then, the last that failed before, and the last that was "
+        "acknowledged\n";
     for (size_t i = d->findings.requests.count; i-- > 0;) {
-        page_op(d->journal, &d->journal->ops.items[d->findings.requests.items[i]], out);
+        const struct op *op = &d->journal->ops.items[d->findings.requests.items[i]];
+        const bool has_ended = op->return_ns != NEVER_NS;
+        /* The message of a failed step has its command and the result. */
+        if (f->layout.got == 0 || !has_ended || op->return_event != f->event ||
+            strcmp(op->client, "ctl") != 0) {
+            page_op(d->journal, op, &p->text);
+            page_add(p, PAGE_REQUESTS,
+                     has_ended && op->outcome == LOAD_OK ? RANK_LONG_PAGE : RANK_CONTEXT + 4 * i);
+        }
     }
 }

@@ -3,104 +3,135 @@
 #include "base/macros.h"
 #include "failure.h"
 
-#define EVENT_LINES   3
-#define SUMMARY_LINES 2 /* for an event in the summary */
-#define LOGGED_LINES  4
+#define EVENT_LINES      3
+#define SHORT_LINES      2 /* for an event on a short page */
+#define LOGGED_LINES     4
+#define BACKGROUND_SHOWN 6 /* of the events without a rank, on a short page */
+#define DAMAGES_SHOWN    6
 
-static void add_running(const struct member_reasons *reasons, struct buf *out)
+static void write_ended(struct page *p, const struct ended_member *ended)
 {
+    const bool has_lines =
+        *ended->last_lines != '\0' && strstr(p->d->text, ended->last_lines) == NULL;
+    buf_printf(&p->text, "    %s has exited with code %d%s\n", ended->member->spec->name,
+               ended->member->exit_code, has_lines ? "; its last lines:" : "");
+    const size_t start = p->text.len;
+    page_text(has_lines ? ended->last_lines : "", 6, &p->text);
+    struct slice rest = slice_from(buf_slice(&p->text), start);
+    for (size_t i = 0; i < LOGGED_LINES; i++) {
+        (void)slice_cut(&rest, '\n');
+    }
+    p->text.len -= rest.len;
+}
+
+void page_reasons(struct page *p)
+{
+    const struct member_reasons *reasons = &p->d->findings.reasons;
+    size_t rank = RANK_PROVES;
+    p->headings[PAGE_REASONS] =
+        reasons->are_later ? "\n  at the end of the run\n" : "\n  the members at that time\n";
     ARRAY_EACH (text, reasons->running) {
-        page_text(*text, 4, out);
+        page_paragraph(p, *text, 4);
+        rank += 4;
+        page_add(p, PAGE_REASONS, reasons->are_later ? RANK_LONG_PAGE : rank);
     }
-}
-
-static void add_ended(const struct member_reasons *reasons, struct buf *out)
-{
     ARRAY_EACH (ended, reasons->ended) {
-        buf_printf(out, "    %s has ended with code %d%s\n", ended->member->spec->name,
-                   ended->member->exit_code, *ended->last_lines != '\0' ? "; its last lines:" : "");
-        const size_t start = out->len;
-        page_text(ended->last_lines, 6, out);
-        struct slice rest = slice_from(buf_slice(out), start);
-        for (size_t i = 0; i < LOGGED_LINES; i++) {
-            (void)slice_cut(&rest, '\n');
-        }
-        out->len -= rest.len;
+        write_ended(p, ended);
+        rank += 4;
+        page_add(p, PAGE_REASONS, reasons->are_later ? RANK_LONG_PAGE : rank);
     }
 }
 
-void page_reasons(const struct diagnosis *d, struct buf *out)
+/* Notes a line of the trace. Returns false if the page has it already. */
+static bool is_new_line(struct page *p, const struct record_line *line)
 {
-    const struct member_reasons *reasons = &d->findings.reasons;
-    if (reasons->running.count + reasons->ended.count > 0) {
-        buf_add_str(out, reasons->are_later ? "\n  at the end of the run\n" : "\n  why\n");
-        add_running(reasons, out);
-        add_ended(reasons, out);
+    for (size_t i = 0; i < p->lines.count; i++) {
+        if (p->lines.items[i] == line) {
+            return false;
+        }
     }
+    *ARRAY_PUSH(p->mem, p->lines) = line;
+    return true;
 }
 
-static void add_event(const struct diagnosis *d, const struct past_event *event, size_t lines,
-                      struct buf *out)
+/* True if a failure's message, or the output of a command above the page, has this line. */
+static bool is_printed(struct page *p, const char *line)
+{
+    const struct instance_view *command = command_with_output(p->d->journal);
+    return page_has_lines(buf_cstr(&p->reasons), slice_str(line)) ||
+           (command != NULL && !page_is_short(p) &&
+            page_has_lines(command->output, slice_str(line)));
+}
+
+static bool is_repetition(struct page *p, const struct past_event *event)
+{
+    return event->is_long_proof || page_has_call(p, event) ||
+           (event->printed != NULL && is_printed(p, event->printed)) ||
+           (event->line != NULL && !is_new_line(p, event->line));
+}
+
+static size_t rank_of_damage(const struct findings *found, size_t index)
+{
+    return RANK_EXPLAINS + 6 * (found->damages.count - 1 - index);
+}
+
+/* `background` is the number of later events without a rank. */
+static size_t rank_of_event(const struct findings *found, const struct past_event *event,
+                            size_t background)
+{
+    for (size_t i = 0; i < found->damages.count && event->rank == 0; i++) {
+        if (found->damages.items[i] == event->line) {
+            return rank_of_damage(found, i);
+        }
+    }
+    if (event->rank != 0) {
+        return event->is_failed && event->rank == 1 ? RANK_ALWAYS : RANK_PROVES + 2 * event->rank;
+    }
+    if (event->is_in_timeline) {
+        return RANK_VERBOSE;
+    }
+    return background < BACKGROUND_SHOWN ? RANK_BACKGROUND + background : RANK_LONG_PAGE;
+}
+
+static void write_event(struct page *p, const struct past_event *event)
 {
     struct exchange_text text = event->text;
-    struct buf marked = {.mem = out->mem};
-    if (event->time_ns < d->journal->zero_ns) {
+    struct buf marked = {.mem = p->mem};
+    if (event->time_ns < p->d->journal->zero_ns) {
         buf_printf(&marked, "(warm-up) %s", text.request);
         text.request = buf_cstr(&marked);
     }
-    page_exchange(d->journal, event->time_ns, text, lines, out);
-    buf_fini(&marked);
+    page_exchange(p->d->journal, event->time_ns, text,
+                  page_is_short(p) && !event->is_failed ? SHORT_LINES : EVENT_LINES, &p->text);
 }
 
-void page_events(const struct diagnosis *d, struct buf *out)
+/* A run of built-in members is repeated with recording to explain its failure. */
+static bool shows_events(const struct journal *journal)
 {
-    buf_add_str(out, d->findings.events.count > 0 ? "\n  what led to it\n" : "");
-    ARRAY_EACH (event, d->findings.events) {
-        if (!event->is_long_proof) {
-            add_event(d, event, EVENT_LINES, out);
-        }
-    }
-    if (*d->findings.events.left_out != '\0') {
-        buf_add_str(out, "    not listed: ");
-        text_wrap(out, d->findings.events.left_out, 6, PRINT_WIDTH - strlen("    not listed: "));
-    }
+    return journal->member_count == 0 || journal->record != NULL ||
+           journal_can(journal, RUNS_PROGRAM);
 }
 
-static void add_top_events(const struct diagnosis *d, size_t room, struct buf *out)
+void page_events(struct page *p)
 {
-    const struct past_events *events = &d->findings.events;
-    size_t *lines = mem_zalloc(out->mem, events->count + 1, sizeof(*lines));
-    struct buf text = {.mem = out->mem};
-    for (size_t rank = 1; rank <= events->count && room > 0; rank++) {
-        for (size_t i = 0; i < events->count; i++) {
-            const struct past_event *event = &events->items[i];
-            if (event->rank == rank) {
-                buf_clear(&text);
-                add_event(d, event, MIN(room, event->is_failed ? EVENT_LINES : SUMMARY_LINES),
-                          &text);
-                lines[i] = page_count_lines(buf_slice(&text));
-                room -= MIN(room, lines[i]);
-            }
-        }
+    const struct past_events *events = &p->d->findings.events;
+    size_t *ranks = mem_zalloc(p->mem, events->count + 1, sizeof(*ranks));
+    size_t background = 0;
+    if (!shows_events(p->d->journal)) {
+        return;
+    }
+    p->headings[PAGE_EVENTS] = "\n  what led to it\n";
+    for (size_t i = events->count; i-- > 0;) {
+        const struct past_event *event = &events->items[i];
+        ranks[i] =
+            is_repetition(p, event) ? SIZE_MAX : rank_of_event(&p->d->findings, event, background);
+        background += ranks[i] == RANK_BACKGROUND + background ? 1 : 0;
     }
     for (size_t i = 0; i < events->count; i++) {
-        if (lines[i] > 0) {
-            add_event(d, &events->items[i], lines[i], out);
+        if (ranks[i] != SIZE_MAX) {
+            write_event(p, &events->items[i]);
+            page_add(p, PAGE_EVENTS, ranks[i]);
         }
-    }
-    buf_fini(&text);
-    mem_free(out->mem, lines);
-}
-
-void page_top_ranks(const struct diagnosis *d, bool with_events, size_t room, struct buf *summary)
-{
-    const struct member_reasons *reasons = &d->findings.reasons;
-    if (!reasons->are_later) {
-        (reasons->running.count > 0 ? add_running : add_ended)(reasons, summary);
-    }
-    const size_t taken = page_count_lines(buf_slice(summary));
-    if (with_events && taken < room) {
-        add_top_events(d, room - taken, summary);
     }
 }
 
@@ -133,21 +164,36 @@ void page_line(const struct journal *journal, const struct record_line *line, st
     buf_fini(&text);
 }
 
-void page_causes(const struct diagnosis *d, struct buf *out)
+/* The chain of events inside the members explains a bug of theirs. For another failure it mostly
+ * repeats the timeline. */
+void page_trace(struct page *p)
 {
+    const struct diagnosis *d = p->d;
     const struct journal *journal = d->journal;
-    buf_printf(out,
+    const enum verdict verdict = d->failure->verdict;
+    const bool explains = verdict != VERDICT_UNMET && verdict != VERDICT_UNDECIDED;
+    struct buf heading = {.mem = p->mem};
+    if (!d->findings.has_causes) {
+        return;
+    }
+    buf_printf(&heading,
                "\n  the last events that matter (%zu of %llu; causes of event %llu and changes "
                "before it, newest last)\n",
                d->findings.cause_count, (unsigned long long)journal->engine->event,
                (unsigned long long)d->failure->event);
+    p->headings[PAGE_TRACE] = buf_cstr(&heading);
     for (size_t i = 0; i < d->findings.cause_count; i++) {
-        page_line(journal, &journal->record->lines.items[d->findings.causes[i]], out);
+        const struct record_line *line = &journal->record->lines.items[d->findings.causes[i]];
+        if (p->length == PAGE_VERBOSE || (p->length == PAGE_FULL && explains)) {
+            (void)is_new_line(p, line);
+        }
+        page_line(journal, line, &p->text);
+        page_add(p, PAGE_TRACE, explains ? RANK_LONG_PAGE : RANK_VERBOSE);
     }
 }
 
 /* Shows the end of the run instead if the record does not reach back to the failure. */
-void page_states(const struct diagnosis *d, struct buf *out)
+static void write_states(const struct diagnosis *d, struct buf *out)
 {
     const struct journal *journal = d->journal;
     uint64_t event = d->findings.state_event;
@@ -184,5 +230,45 @@ void page_states(const struct diagnosis *d, struct buf *out)
         buf_add_str(out, "  ");
         format_config(journal, s.config, out);
         buf_add_str(out, "\n");
+    }
+}
+
+void page_states(struct page *p)
+{
+    const struct diagnosis *d = p->d;
+    const struct failure *f = d->failure;
+    const bool is_about_raft = f->verdict == VERDICT_STALLED || f->violation != NULL;
+    if (d->journal->member_count > 0 && d->journal->record != NULL) {
+        write_states(d, &p->text);
+    } else if (f->violation != NULL) {
+        buf_printf(&p->text, "\nstate of every member\n%s", f->violation->state);
+    }
+    page_add(p, PAGE_STATES, is_about_raft ? RANK_MINOR : RANK_LONG_PAGE);
+}
+
+void page_damages(struct page *p)
+{
+    const struct journal *journal = p->d->journal;
+    const size_t count = p->d->findings.damages.count;
+    struct buf heading = {.mem = p->mem};
+    buf_add_str(&heading, "\n  files hit by power failures and disk faults");
+    if (count > DAMAGES_SHOWN) {
+        buf_printf(&heading, " (the last %d of %zu; --kinds damage lists all)", DAMAGES_SHOWN,
+                   count);
+    }
+    buf_add_str(&heading, "\n");
+    p->headings[PAGE_DAMAGE] = buf_cstr(&heading);
+    for (size_t i = count - MIN(count, DAMAGES_SHOWN); i < count; i++) {
+        const struct record_line *line = p->d->findings.damages.items[i];
+        struct buf text = {.mem = p->mem};
+        if (is_new_line(p, line)) {
+            buf_printf(&text, "%s  %s",
+                       line->node != 0 ? journal->platform.node_names.items[line->node - 1] : "",
+                       line->text);
+            page_exchange(journal, line->time_ns,
+                          (struct exchange_text){buf_cstr(&text), NULL, NULL}, EVENT_LINES,
+                          &p->text);
+            page_add(p, PAGE_DAMAGE, rank_of_damage(&p->d->findings, i));
+        }
     }
 }

@@ -1,312 +1,200 @@
-/* The page of a failed run: the broken rule and its cause, what led to it, the state of every
- * member, a summary, and the commands for further analysis. */
+/* The page of a failed run: what went wrong, the evidence, the other failures, the likely cause,
+ * and the next commands. Each call and event stands on it once. */
 #include "failure.h"
-#include "rules/explain.h"
 
 #include "base/macros.h"
 #include "base/text.h"
-#include "shipped/shipped.h"
 
-/* So many last lines of a failed run's output say what failed and why. */
-#define LAST_LINES    20
-#define VERDICT_LINES 4 /* that follow the page */
-#define SUMMARY_LEAST 5
-/* On a terminal: the lines for the failure of an instance, and more for what has happened to it. */
-#define INSTANCE_LINES 5
-#define FATE_LINES     4
+#define BRIEF_ROWS     12 /* of evidence */
+#define LONG_ROWS      12 /* of evidence, after which a CI log's last lines lack the title */
+#define OMISSIONS_ROWS 2  /* that a short page keeps free to say what it leaves out */
+#define ALSO_LABEL     "ALSO  "
 
-void page_text(const char *text, size_t indent, struct buf *out)
+static const char *first_line(const struct page *p, const char *text)
 {
-    if (*text != '\0') {
-        buf_printf(out, "%*s", (int)indent, "");
-        text_wrap(out, text, indent, PRINT_WIDTH - indent);
+    return mem_strdup(p->mem, text, strcspn(text, "\n"));
+}
+
+/* Returns the line that names the broken rule and the time. */
+static const char *title_of(const struct page *p)
+{
+    const struct diagnosis *d = p->d;
+    const enum verdict verdict = d->failure->verdict;
+    struct buf title = {.mem = p->mem};
+    buf_add_str(&title, verdict != VERDICT_UNMET && verdict != VERDICT_UNDECIDED ? "FAIL  " : "");
+    buf_add_str(&title, first_line(p, d->text));
+    if (verdict != VERDICT_UNMET) {
+        buf_add_str(&title, "   at ");
+        format_time(d->journal, d->failed_ns, &title);
+        buf_add_str(&title, "s");
+    }
+    if (verdict != VERDICT_UNMET && !page_is_short(p)) {
+        buf_printf(&title, "  event %llu", (unsigned long long)d->event);
+    }
+    return buf_cstr(&title);
+}
+
+/* A short page has the same facts among its events, unless there are none. */
+static void add_meanwhile(struct page *p)
+{
+    const char *meanwhile = p->d->findings.meanwhile;
+    const char *nothing = journal_can(p->d->journal, SEES_ROLES) ? "no fault, restart or election"
+                                                                 : "no fault or restart";
+    struct buf line = {.mem = p->mem};
+    if (meanwhile != NULL) {
+        buf_printf(&line, "meanwhile: %s", *meanwhile != '\0' ? meanwhile : nothing);
+        page_paragraph(p, buf_cstr(&line), 4);
+        page_add(p, PAGE_MEANWHILE, *meanwhile != '\0' ? RANK_LONG_PAGE : RANK_EXPLAINS);
     }
 }
 
-/* Appends the line that names the broken rule and the time. */
-static void page_title(const struct diagnosis *d, struct buf *out)
-{
-    const struct failure *f = d->failure;
-    buf_add_str(out, "\n");
-    if (f->verdict != VERDICT_UNMET && f->verdict != VERDICT_UNDECIDED) {
-        buf_add_str(out, "FAIL  ");
-    }
-    buf_printf(out, "%.*s", (int)strcspn(d->text, "\n"), d->text);
-    if (f->verdict != VERDICT_UNMET) {
-        buf_add_str(out, "   at ");
-        format_time(d->journal, d->failed_ns, out);
-        buf_printf(out, "s  event %llu", (unsigned long long)d->event);
-    }
-    buf_add_str(out, "\n");
-}
+/* The other failures ----------------------------------------------------------------------------*/
 
-/* Appends what the checker says below the title, before the line `end`. */
-static void page_details(const struct diagnosis *d, bool with_law, size_t end, struct buf *out)
+static bool is_expectation(const char *fingerprint)
 {
-    /* A wrong answer that is blamed on the machine has no law, and is shown with its whole text. */
-    const struct contradiction *proof = d->failure->layout.law != 0 ? d->proof.calls : NULL;
-    struct slice rest = reason_from(d->text, 1);
-    struct buf text = {.mem = out->mem};
-    for (size_t i = 1; i < end && rest.len > 0; i++) {
-        struct slice line = slice_cut(&rest, '\n');
-        /* The checker's own calls give way to those of the proof. */
-        if (i == d->failure->layout.law ? with_law : proof == NULL) {
-            buf_add_slice(&text, line);
-            buf_add_u8(&text, '\n');
-        }
-    }
-    if (proof != NULL) {
-        buf_printf(&text, "%s%s\n%s", proof->objection.what,
-                   with_law && proof->regardless ? CONTRADICTION_PROVISO : "",
-                   proof->objection.model);
-    }
-    page_text(buf_cstr(&text), 4, out);
-    page_text(d->operations, 4, out);
-}
-
-static void add_first_lines(struct slice text, size_t most, struct buf *out)
-{
-    for (size_t i = 0; i < most && text.len > 0; i++) {
-        buf_add_slice(out, slice_cut(&text, '\n'));
-        buf_add_u8(out, '\n');
-    }
-}
-
-/* Appends the first `head` bytes, and as many of the last lines as then fit into `most` lines. */
-static void add_newest_lines(struct slice text, size_t head, size_t most, struct buf *out)
-{
-    size_t taken = page_count_lines(slice_of(text.ptr, head));
-    buf_add(out, text.ptr, head);
-    if (taken < most) {
-        add_first_lines(last_lines_of(slice_from(text, head), most - taken), most, out);
-    }
-}
-
-/* Appends what the checker says, in at most half of the lines unless there is nothing else to say.
- */
-static void add_checker_lines(const struct diagnosis *d, size_t room, struct buf *out)
-{
-    struct buf details = {.mem = out->mem};
-    page_details(d, false, SIZE_MAX, &details);
-    if (d->failure->layout.tail != 0) {
-        struct buf head = {.mem = out->mem};
-        page_details(d, false, d->failure->layout.tail, &head);
-        add_newest_lines(buf_slice(&details), head.len, room, out);
-        return;
-    }
-    add_first_lines(buf_slice(&details), d->findings.text_says_most ? room - 2 : (room + 1) / 2,
-                    out);
-}
-
-static void page_meanwhile(const struct journal *journal, const char *meanwhile, struct buf *out)
-{
-    struct buf line = {.mem = out->mem};
-    const char *nothing =
-        journal_can(journal, SEES_ROLES) ? "no fault, restart or election" : "no fault or restart";
-    buf_printf(&line, "meanwhile: %s", *meanwhile != '\0' ? meanwhile : nothing);
-    page_text(buf_cstr(&line), 4, out);
-}
-
-/* A run of built-in members is repeated with recording to explain its failure. */
-static bool shows_events(const struct journal *journal)
-{
-    return journal->member_count == 0 || journal->record != NULL ||
-           journal_can(journal, RUNS_PROGRAM);
-}
-
-/* Returns the top ranks of the evidence, in about `room` lines and `more` for events alone. */
-static struct slice summary_of(const struct diagnosis *d, size_t room, size_t more, struct mem *mem)
-{
-    struct buf summary = {.mem = mem};
-    if (d->diverged.text != NULL) {
-        page_divergence_briefly(d, &summary);
-    } else {
-        add_checker_lines(d, more > 0 ? MIN(room, INSTANCE_LINES) : room, &summary);
-    }
-    if (d->findings.meanwhile != NULL && *d->findings.meanwhile == '\0') {
-        page_meanwhile(d->journal, "", &summary);
-    }
-    if (more > 0 && d->findings.events.count > 0) {
-        buf_add_str(&summary, "  what led to it\n");
-    }
-    page_top_ranks(d, shows_events(d->journal), room + more, &summary);
-    return buf_slice(&summary);
-}
-
-static bool is_expectation(const struct failure *f)
-{
-    return strncmp(f->checker, "expect/", strlen("expect/")) == 0;
+    return slice_starts_with(slice_str(fingerprint), "expect/");
 }
 
 /* The other expectations of the scenario that were not met. They are checked together at the end of
  * the run, so that none follows from another one. */
-static void page_others(const struct journal *journal, const struct failure *f, struct buf *out)
+static void add_other_expectations(struct page *p)
 {
-    struct buf text;
-    buf_init(&text, journal->mem);
-    for (size_t i = 0; i < journal->failures.count && is_expectation(f); i++) {
+    const struct journal *journal = p->d->journal;
+    const struct failure *f = p->d->failure;
+    for (size_t i = 0; i < journal->failures.count && is_expectation(f->checker); i++) {
         const struct failure *other = &journal->failures.items[i];
-        if (other == f || !is_expectation(other) || other->acceptance != NOT_ACCEPTED) {
+        struct buf text = {.mem = p->mem};
+        if (other == f || !is_expectation(other->checker) || other->acceptance != NOT_ACCEPTED) {
             continue;
         }
-        buf_clear(&text);
         format_names(journal, other->text, &text);
         if (other->layout.why != 0) {
             text.len -= reason_from(buf_cstr(&text), other->layout.why).len + 1;
         }
-        size_t first = strcspn(buf_cstr(&text), "\n");
-        buf_printf(out, "\n%.*s\n", (int)first, buf_cstr(&text));
-        page_text(buf_cstr(&text) + first + (first < text.len ? 1 : 0), 4, out);
+        buf_printf(&p->text, "\n%s\n", first_line(p, buf_cstr(&text)));
+        page_paragraph(p, (const char *)reason_from(buf_cstr(&text), 1).ptr, 4);
+        page_add(p, PAGE_OTHERS, RANK_LONG_PAGE);
     }
-    buf_fini(&text);
 }
 
-static void page_origin(const struct diagnosis *d, struct buf *out)
+/* The failures that are no mere consequence of the worst one. */
+static void add_further(struct page *p)
 {
-    struct buf text = {.mem = out->mem};
-    buf_printf(&text, "%s; culprit: %s", d->when, d->culprit);
-    page_text(buf_cstr(&text), 4, out);
-}
-
-/* The other failures of a run on an unmodified server. */
-static void page_further(const struct journal *journal, struct buf *out)
-{
-    struct run_summary sum = journal_summary(journal);
+    const struct journal *journal = p->d->journal;
+    const struct run_summary sum = journal_summary(journal);
     for (size_t i = 0; i < sum.further_count; i++) {
         const struct diagnosis *d = diagnosis_of(journal, failure_of(journal, &sum.further[i]));
-        buf_printf(out, "\nALSO  %.*s\n", (int)strcspn(d->text, "\n"), d->text);
-        page_details(d, true, SIZE_MAX, out);
-        page_origin(d, out);
-        bug_match_write(&sum.further[i].match, 4, out);
-        if (d->proof.calls != NULL) {
-            page_contradiction(d, out);
-        }
+        struct buf origin = {.mem = p->mem};
+        buf_printf(&p->text, "\n" ALSO_LABEL "%s\n", first_line(p, d->text));
+        page_add(p, PAGE_OTHERS, RANK_LONG_PAGE);
+        page_message(p, d, PAGE_OTHERS);
+        buf_printf(&origin, "%s; culprit: %s", d->when, d->culprit);
+        page_paragraph(p, buf_cstr(&origin), 4);
+        bug_match_write(&sum.further[i].match, 4, &p->text);
+        page_add(p, PAGE_OTHERS, RANK_LONG_PAGE);
+        page_contradiction(p, d, PAGE_OTHERS);
     }
 }
 
-/* One line for each failure that the page does not show in full. */
-static void page_secondary(const struct journal *journal, const struct failure *worst,
-                           struct buf *out)
+/* One line for each failure that a long page does not show in full. */
+static void write_secondary(const struct diagnosis *d, struct buf *out)
 {
-    const struct run_summary sum = journal_summary(journal);
+    const struct run_summary sum = journal_summary(d->journal);
     const char *heading = "\nalso failed, possibly as a consequence (details with --json):\n";
     for (size_t i = 0; i < sum.secondary_count; i++) {
         const char *fingerprint = sum.further[sum.further_count + i].fingerprint;
-        if (!is_expectation(worst) || !slice_starts_with(slice_str(fingerprint), "expect/")) {
+        if (!is_expectation(d->failure->checker) || !is_expectation(fingerprint)) {
             buf_printf(out, "%s    %s\n", heading, fingerprint);
             heading = "";
         }
     }
 }
 
-/* Points to the first failure above that is no known bug, if the worst one is. */
-static void page_new_beside(const struct journal *journal, struct buf *out)
+/* Appends the first lines of what an expectation has expected and got. */
+static void add_results(const struct page *p, const struct run_failure *f, struct buf *out)
 {
-    const struct run_summary sum = journal_summary(journal);
-    if (sum.match.bug != NULL && sum.further_count > 0 && sum.further->match.bug == NULL) {
-        buf_printf(out, "new:     %s, under ALSO above, is no known bug\n",
-                   sum.further->fingerprint);
+    const uint32_t lines[] = {f->layout.expected, f->layout.got};
+    struct buf named = {.mem = p->mem};
+    format_names(p->d->journal, f->reason, &named);
+    for (size_t i = 0; i < 2 && lines[0] != 0 && lines[1] != 0; i++) {
+        struct slice line = reason_line(buf_cstr(&named), lines[i]);
+        buf_add_str(out, i == 0 ? ": " : ", ");
+        buf_add_slice(out, text_word(&line));
+        buf_add_u8(out, ' ');
+        buf_add_slice(out, line);
     }
 }
 
-static void page_network(const struct diagnosis *d, struct buf *out)
+/* Names each other failure, for a short page. Those that are new come first. */
+static void add_other_titles(struct page *p)
 {
-    if (*d->network != '\0') {
-        buf_add_str(out, "network: ");
-        text_wrap(out, d->network, strlen("network: "), PRINT_WIDTH - strlen("network: "));
-    }
-}
-
-/* The commands on the page with which the user can repeat and analyse the run. */
-
-static void page_commands(const struct diagnosis *d, struct buf *out)
-{
-    const struct journal *journal = d->journal;
-    const struct failure *f = d->failure;
-    char until[32] = "";
-    unsigned long long seed = journal->options.seed;
-    if (journal->options.until_ns != INT64_MAX) {
-        duration_format(until, sizeof(until), journal->options.until_ns);
-    }
-    page_network(d, out);
-    buf_add_str(out, "fingerprint: ");
-    run_identifier(f->checker, &f->cause, out);
-    buf_add_str(out, "\n");
-    bug_match_write(&f->match, 0, out);
-    page_new_beside(journal, out);
-    buf_add_str(out, "explain: ");
-    rule_write_command(f->row, out);
-    buf_add_str(out, "\n");
-    if (journal->stored.path != NULL) {
-        buf_printf(out, "saved:   %s   (run %s)\n", journal->stored.path, journal->stored.id);
-        if (journal->stored.kept_from > 0) {
-            buf_printf(
-                out, "         without the trace of the first %llu events: --keep-bytes is %llu\n",
-                (unsigned long long)journal->stored.kept_from - 1,
-                (unsigned long long)journal->options.keep_bytes);
+    const struct run_summary sum = journal_summary(p->d->journal);
+    p->headings[PAGE_OTHERS] = "\n";
+    for (size_t i = 0; i < sum.further_count + sum.secondary_count; i++) {
+        struct buf text = {.mem = p->mem};
+        format_names(p->d->journal, sum.further[i].reason, &text);
+        text.len = strcspn(buf_cstr(&text), "\n");
+        if (sum.further[i].match.bug != NULL) {
+            buf_printf(&text, " (the known bug %s)", sum.further[i].match.bug->name);
         }
+        add_results(p, &sum.further[i], &text);
+        page_paragraph(p, buf_cstr(&text), strlen(ALSO_LABEL));
+        if (p->text.len > 0) {
+            memcpy(p->text.ptr, ALSO_LABEL, strlen(ALSO_LABEL));
+        }
+        page_add(p, PAGE_OTHERS, i == 0 ? RANK_ALWAYS : RANK_PROVES + 3 * i);
     }
-    buf_add_str(out, "again:   quorate run ");
-    shipped_add_argument(out, journal->s->path);
-    buf_printf(out, " --seed %llu%s%s%s%s", seed, journal->s->case_name != NULL ? " --case " : "",
-               journal->s->case_name != NULL ? journal->s->case_name : "",
-               *until != '\0' ? " --until " : "", until);
-    if (journal->options.events_limit != 0 && journal->options.events_limit != UINT64_MAX) {
-        buf_printf(out, " --max-events %llu", (unsigned long long)journal->options.events_limit);
-    }
-    buf_add_str(out, journal->options.known_options != NULL ? journal->options.known_options : "");
-    target_add_options(journal->options.target, out);
-    app_commands_add_options(&journal->options.apps, journal->s, out);
-    buf_add_u8(out, '\n');
-    if (journal->stored.path == NULL) {
-        return;
-    }
-    bool logs = journal_can(journal, RUNS_PROGRAM) || journal_has_applications(journal);
-    buf_printf(out, "%s quorate replay --db ", logs ? "logs:   " : "stop at:");
-    text_shell_word(out, journal->stored.path);
-    buf_add_u8(out, ' ');
-    text_shell_word(out, journal->stored.id);
-    if (logs) {
-        buf_add_str(out, journal_has_applications(journal) ? " --kinds log,request,answer"
-                                                           : " --kinds log");
-    } else {
-        buf_printf(out, " --break %llu", (unsigned long long)d->event);
-    }
-    if (journal_can(journal, HAS_VIRTUAL_TIME)) {
-        app_commands_add_options(&journal->options.apps, journal->s, out);
-    }
-    buf_add_u8(out, '\n');
 }
 
-/* Appends the command that lists the calls around those of the page. */
-static void page_calls_command(const struct diagnosis *d, struct buf *out)
+/* The evidence ----------------------------------------------------------------------------------*/
+
+/* A part leaves out what those before it have, so the more exact ones are added first. */
+static void add_evidence(struct page *p)
 {
-    const struct journal *journal = d->journal;
-    struct buf key = {.mem = out->mem};
-    if (journal->stored.path == NULL || !d->findings.is_about_calls ||
-        (!journal_can(journal, HAS_VIRTUAL_TIME) && journal->stored.calls.len == 0)) {
-        return;
+    page_message(p, p->d, PAGE_MESSAGE);
+    page_contradiction(p, p->d, PAGE_PROOF);
+    add_meanwhile(p);
+    page_divergence(p);
+    if (page_is_short(p)) {
+        add_other_titles(p);
+    } else {
+        add_other_expectations(p);
+        add_further(p);
     }
-    buf_add_str(out, "  all calls: quorate replay --db ");
-    text_shell_word(out, journal->stored.path);
-    buf_add_u8(out, ' ');
-    text_shell_word(out, journal->stored.id);
-    bool has_key = d->findings.key.len > 0;
-    for (size_t i = 0; i < d->findings.key.len; i++) {
-        uint8_t c = d->findings.key.ptr[i];
-        buf_printf(&key, c >= ' ' && c <= '~' && c != '\\' ? "%c" : "\\x%02x", c);
-    }
-    buf_add_str(out, has_key ? " --key " : " --calls");
-    if (has_key) {
-        text_shell_word(out, buf_cstr(&key));
-    }
-    if (journal_can(journal, HAS_VIRTUAL_TIME)) {
-        app_commands_add_options(&journal->options.apps, journal->s, out);
-    }
-    buf_add_u8(out, '\n');
+    page_reasons(p);
+    page_trace(p);
+    page_events(p);
+    page_requests(p);
+    page_states(p);
+    page_damages(p);
 }
 
-static void page_safety(const struct journal *journal, const struct failure *f, struct buf *out)
+static void write_not_listed(const char *text, struct buf *out)
+{
+    if (*text != '\0') {
+        buf_add_str(out, "    not listed: ");
+        text_wrap(out, text, 6, PRINT_WIDTH - strlen("    not listed: "));
+    }
+}
+
+/* Appends the parts of a long page from `first` on. */
+static void write_evidence(const struct page *p, enum page_part first, struct buf *out)
+{
+    const char *left_out = p->d->findings.events.left_out;
+    struct buf text = {.mem = p->mem};
+    page_write(p, first, PAGE_REQUESTS, out);
+    page_count_hidden(p, &text);
+    buf_add_str(&text, text.len > 0 ? ", which --verbose shows" : "");
+    if (*left_out != '\0') {
+        buf_printf(&text, "%s%s, which `quorate replay --trace` shows", text.len > 0 ? "; " : "",
+                   left_out);
+    }
+    write_not_listed(buf_cstr(&text), out);
+    page_calls_command(p->d, out);
+    page_write(p, PAGE_TRACE, PAGE_OTHERS, out);
+}
+
+static void write_safety(const struct journal *journal, const struct failure *f, struct buf *out)
 {
     size_t left = 0;
     for (size_t i = 0; i < journal->s->step_count; i++) {
@@ -324,128 +212,163 @@ static void page_safety(const struct journal *journal, const struct failure *f, 
                (unsigned long long)checks_count(journal), left, left == 1 ? "" : "s");
 }
 
-static void page_evidence(const struct diagnosis *d, struct buf *out)
+/* A page frees its memory at once. */
+static struct page begin_page(const struct journal *journal, enum page_length length,
+                              struct mem_pool **pool)
 {
-    const struct journal *journal = d->journal;
-    if (journal->member_count == 0) {
-        page_events(d, out);
-        return;
-    }
-    if (d->proof.calls != NULL) {
-        page_contradiction(d, out);
-    }
-    if (d->findings.meanwhile != NULL) {
-        page_meanwhile(d->journal, d->findings.meanwhile, out);
-    }
-    page_reasons(d, out);
-    if (shows_events(journal)) {
-        page_events(d, out);
-        page_calls_command(d, out);
-        page_requests(d, out);
-    }
-    if (d->findings.has_causes) {
-        page_causes(d, out);
-    }
-    if (journal->record != NULL) {
-        page_states(d, out);
-    } else if (d->failure->violation != NULL) {
-        buf_printf(out, "\nstate of every member\n%s", d->failure->violation->state);
-    }
-    page_further(journal, out);
-}
-
-/* Names each other failure, for a page that shows only the summary of the worst. */
-static void page_other_titles(const struct diagnosis *d, struct buf *out)
-{
-    const struct run_summary sum = journal_summary(d->journal);
-    struct buf text = {.mem = out->mem};
-    for (size_t i = 0; i < sum.further_count + sum.secondary_count; i++) {
-        buf_clear(&text);
-        format_names(d->journal, sum.further[i].reason, &text);
-        text.len = strcspn(buf_cstr(&text), "\n");
-        if (sum.further[i].match.bug != NULL) {
-            buf_add_str(&text, " (a known bug)");
-        }
-        buf_add_str(out, "ALSO  ");
-        text_wrap(out, buf_cstr(&text), strlen("ALSO  "), PRINT_WIDTH - strlen("ALSO  "));
-    }
+    *pool = mem_pool_new(UINT64_MAX, -1);
+    struct page p =
+        page_of(diagnosis_of(journal, journal_worst_failure(journal)), length, mem_pool_mem(*pool));
+    add_evidence(&p);
+    return p;
 }
 
 void write_failure_analysis(const struct journal *journal, struct buf *out)
 {
-    const struct failure *f = journal_worst_failure(journal);
-    if (f == NULL) {
+    struct mem_pool *pool = NULL;
+    if (journal_worst_failure(journal) == NULL) {
         return;
     }
-    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    const struct diagnosis *d = diagnosis_of(journal, f);
-    struct buf text = {.mem = mem_pool_mem(pool)};
-    page_divergence(d, &text);
-    page_evidence(d, &text);
-    page_damages(d, &text);
+    struct page p = begin_page(journal, PAGE_VERBOSE, &pool);
+    struct buf text = {.mem = p.mem};
+    page_select(&p, 0);
+    write_evidence(&p, PAGE_MEANWHILE, &text);
     buf_add_slice(out, slice_from(buf_slice(&text), text.len > 0 && text.ptr[0] == '\n'));
     mem_pool_free(pool);
 }
 
-static void page_full(const struct diagnosis *d, struct buf *out)
+static void write_long(struct page *p, struct buf *out)
 {
-    page_title(d, out);
-    page_divergence(d, out);
-    /* The whole output of a failed command stands above the page. */
-    const struct failure *f = d->failure;
-    bool repeats_output =
-        f->layout.tail != 0 && command_with_output(d->journal) != NULL &&
-        (f->row == rule_at(RULE_APPLICATION_EXIT) || f->row == rule_at(RULE_APPLICATION_ENDS));
-    page_details(d, true, repeats_output ? f->layout.tail - 1 : SIZE_MAX, out);
-    page_others(d->journal, d->failure, out);
-    page_evidence(d, out);
+    const struct diagnosis *d = p->d;
+    const size_t start = out->len;
+    page_select(p, 0);
+    buf_printf(out, "\n%s\n", title_of(p));
+    write_evidence(p, PAGE_MESSAGE, out);
+    write_secondary(d, out);
     if (d->journal->member_count > 0) {
-        page_safety(d->journal, d->failure, out);
+        write_safety(d->journal, d->failure, out);
+    } else {
+        buf_add_str(out, "\n");
     }
-    page_secondary(d->journal, d->failure, out);
-    page_inspection(d, out);
+    if (page_count_lines(slice_from(buf_slice(out), start)) > LONG_ROWS) {
+        buf_printf(out, "in short: %s\n", first_line(p, d->text));
+    }
+}
+
+/* Appends the chosen evidence, and says what is missing. */
+static void write_short(const struct page *p, struct buf *out)
+{
+    struct buf text = {.mem = p->mem};
+    page_write(p, PAGE_MESSAGE, PAGE_OTHERS, out);
+    page_count_hidden(p, &text);
+    if (command_with_output(p->d->journal) != NULL) {
+        buf_printf(&text, "%sthe command's whole output", text.len > 0 ? ", " : "");
+    }
+    buf_add_str(&text, text.len > 0 ? "; see --verbose" : "");
+    write_not_listed(buf_cstr(&text), out);
+    buf_add_str(out, "\n");
 }
 
 void print_failure_page(const struct journal *journal, enum page_length length, struct buf *out)
 {
-    const struct failure *f = journal_worst_failure(journal);
-    if (f == NULL) {
+    struct mem_pool *pool = NULL;
+    if (journal_worst_failure(journal) == NULL) {
         return;
     }
-    const struct diagnosis *d = diagnosis_of(journal, f);
-    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct buf page = {.mem = mem_pool_mem(pool)};
-    struct buf commands = {.mem = page.mem};
-    struct buf origin = {.mem = page.mem};
-    page_commands(d, &commands);
-    page_origin(d, &origin);
-    const size_t after = page_count_lines(buf_slice(&commands)) + VERDICT_LINES;
-    const size_t origin_lines = page_count_lines(buf_slice(&origin));
-    /* The line `seen` of a known bug has the member and the time, so its evidence comes first. */
-    const size_t taken = after + 1 + (f->match.bug == NULL ? origin_lines : 0);
-    const size_t room = taken + SUMMARY_LEAST < LAST_LINES ? LAST_LINES - taken : SUMMARY_LEAST;
-    const size_t more = length == PAGE_CONCISE && f->instance != NULL ? FATE_LINES : 0;
-    const struct slice summary = summary_of(d, room, more, page.mem);
+    struct page p = begin_page(journal, length, &pool);
+    if (page_is_short(&p)) {
+        buf_printf(out, "\nin short: %s\n", first_line(&p, p.d->text));
+        page_select(&p, BRIEF_ROWS);
+        write_short(&p, out);
+    } else {
+        write_long(&p, out);
+    }
+    page_conclusion(p.d, length, out);
+    mem_pool_free(pool);
+}
 
-    if (length == PAGE_FULL) {
-        page_full(d, &page);
+/* On a terminal ---------------------------------------------------------------------------------*/
+
+/* Removes a labelled line and its continuations from `rest`. An answer belongs to its question. */
+static struct slice cut_entry(struct slice *rest)
+{
+    const struct slice all = *rest;
+    do {
+        (void)slice_cut(rest, '\n');
+    } while (slice_starts_with(*rest, " ") || slice_starts_with(*rest, "answer "));
+    return slice_of(all.ptr, all.len - rest->len);
+}
+
+/* `earlier` entries have had the same label. What qualifies the verdict is never left out. */
+static size_t rank_of_note(struct slice label, size_t earlier)
+{
+    static const char essential[] = "service\noutage\nlost\nhistories\nhistory\nrequests\nreached\n"
+                                    "caveat\nunchecked\nwarning:\naccepted:\nexpected:";
+    if (earlier == 0 && page_has_lines(essential, label)) {
+        return RANK_ALWAYS;
     }
-    if (length == PAGE_CONCISE) {
-        page_title(d, &page);
-        add_first_lines(summary, room + more, &page);
-        page_other_titles(d, &page);
-        buf_add_str(&page,
-                    "    (only the most telling lines; --verbose shows the full analysis)\n");
-        page_inspection(d, &page);
-    } else if (length == PAGE_BRIEF ||
-               page_count_lines(slice_from(buf_slice(&page), 1)) + after > LAST_LINES) {
-        buf_printf(&page, "\nin short: %.*s\n", (int)strcspn(d->text, "\n"), d->text);
-        add_first_lines(summary, room, &page);
-        if (f->match.bug == NULL || page_count_lines(summary) + origin_lines <= room) {
-            buf_add_slice(&page, buf_slice(&origin));
+    /* These have metrics and advice, which say little about a failure. */
+    const bool is_minor = page_has_lines("why\nfigures\ncalls\napps\nquestion", label);
+    return (is_minor ? RANK_MINOR : RANK_CONTEXT) + 8 * earlier;
+}
+
+/* True for a line `ended` whose reason the failure's message has. */
+static bool is_told_exit(const struct page *p, struct slice entry)
+{
+    const ptrdiff_t colon = text_find(entry, ": ");
+    if (!slice_starts_with(entry, "ended ") || p->d->failure->verdict != VERDICT_ABORTED ||
+        colon < 0 || text_find(slice_of(entry.ptr, (size_t)colon), " times") >= 0) {
+        return false;
+    }
+    struct slice words = slice_from(entry, strlen("ended "));
+    struct slice title = slice_str(p->d->text);
+    struct slice reason = slice_from(entry, (size_t)colon + strlen(": "));
+    return slice_eq(text_word(&words), text_word(&title)) &&
+           strstr(p->d->text,
+                  first_line(p, mem_strdup(p->mem, (const char *)reason.ptr, reason.len))) != NULL;
+}
+
+static void add_entries(struct page *p, enum page_part part, struct slice rest)
+{
+    ARRAY(struct slice) labels = {0};
+    while (rest.len > 0) {
+        const struct slice entry = cut_entry(&rest);
+        struct slice words = entry;
+        const struct slice label = text_word(&words);
+        size_t earlier = 0;
+        if (is_told_exit(p, entry)) {
+            continue;
         }
+        for (size_t i = 0; i < labels.count; i++) {
+            earlier += slice_eq(labels.items[i], label) ? 1 : 0;
+        }
+        *ARRAY_PUSH(p->mem, labels) = label;
+        buf_add_slice(&p->text, entry);
+        page_add(p, part, rank_of_note(label, earlier));
     }
-    buf_add_slice(out, buf_slice(&page));
-    buf_add_slice(out, buf_slice(&commands));
+}
+
+void print_concise_failure(const struct journal *journal, struct slice notes, size_t rows,
+                           struct buf *out)
+{
+    struct mem_pool *pool = NULL;
+    struct page p = begin_page(journal, PAGE_CONCISE, &pool);
+    struct buf accepted = {.mem = p.mem};
+    struct buf conclusion = {.mem = p.mem};
+    print_accepted(journal, &accepted);
+    add_entries(&p, PAGE_NOTES, notes);
+    add_entries(&p, PAGE_ACCEPTED, buf_slice(&accepted));
+    page_conclusion(p.d, PAGE_CONCISE, &conclusion);
+    buf_add_str(&p.text, "\n");
+    page_paragraph(&p, title_of(&p), 0);
+    const struct slice title = buf_slice(&p.text);
+    const size_t taken =
+        print_rows_of(title) + OMISSIONS_ROWS + 1 + print_rows_of(buf_slice(&conclusion));
+    page_select(&p, rows - MIN(rows, taken));
+    page_write(&p, PAGE_NOTES, PAGE_NOTES, out);
+    buf_add_slice(out, title);
+    write_short(&p, out);
+    buf_add_slice(out, buf_slice(&conclusion));
+    page_write(&p, PAGE_ACCEPTED, PAGE_ACCEPTED, out);
     mem_pool_free(pool);
 }

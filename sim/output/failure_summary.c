@@ -6,15 +6,15 @@
 #include "failure.h"
 
 #define REASON_LINES   3
-#define DECIDING_LINES 12
+#define DECIDING_LINES 15
 #define INDENT         5
 
 /* How much a line says about the failure, the most first. */
 enum rank {
-    RANK_FAILED, /* the request that failed, or one that contradicts it */
-    RANK_STEP,
-    RANK_LEADER,
-    RANK_OTHER
+    MOMENT_FAILED, /* the request that failed, or one that contradicts it */
+    MOMENT_STEP,
+    MOMENT_LEADER,
+    MOMENT_OTHER
 };
 
 struct moment {
@@ -44,20 +44,20 @@ static int by_rank(const void *a, const void *b)
 
 static enum rank row_rank(const struct row *row)
 {
-    return row->op != SIZE_MAX || strcmp(row->who, "step") == 0 ? RANK_STEP
-           : row->event == ROW_SAYS_ELECTED                     ? RANK_LEADER
-                                                                : RANK_OTHER;
+    return row->op != SIZE_MAX || strcmp(row->who, "step") == 0 ? MOMENT_STEP
+           : row->event == ROW_SAYS_ELECTED                     ? MOMENT_LEADER
+                                                                : MOMENT_OTHER;
 }
 
 static enum rank op_rank(const struct failure *f, const struct op *op, size_t index)
 {
     bool failed = f->since != 0 && op->call_event == f->since && op->return_event == f->event;
-    return failed || f->witness == index ? RANK_FAILED : RANK_OTHER;
+    return failed || f->witness == index ? MOMENT_FAILED : MOMENT_OTHER;
 }
 
 static const char *op_words(struct journal *journal, const struct op *op)
 {
-    const char *result = op->return_ns == NEVER_NS ? "no answer"
+    const char *result = op->return_ns == NEVER_NS ? "no response"
                          : op->outcome == LOAD_OK  ? *op->result != '\0' ? op->result : "ok"
                                                    : op->result;
     bool writes = op->arg != op->key;
@@ -74,7 +74,7 @@ static const char *row_words(struct journal *journal, const struct row *row)
     }
     const struct op *op = &journal->ops.items[row->op];
     return journal_text(journal, "quoratectl %s: %s", op->arg,
-                        op->return_ns == NEVER_NS ? "no answer"
+                        op->return_ns == NEVER_NS ? "no response"
                         : op->outcome == LOAD_OK  ? "ok"
                                                   : op->result);
 }
@@ -104,20 +104,22 @@ static size_t add_reason(struct journal *journal, size_t number, struct buf *out
     return lines;
 }
 
-/* Appends the cause of a divergence, and the calls and events that the failure's page repeats. */
+/* Appends the cause of a divergence, and the calls and events that tell most. */
 static void add_deciding(const struct journal *journal, const struct failure *f, struct buf *out)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    const struct diagnosis *d = diagnosis_of(journal, f);
-    struct buf text = {.mem = mem_pool_mem(pool)};
-    struct buf summary = {.mem = text.mem};
-    page_text(f->objection != NULL ? f->objection->model : "", INDENT, &text);
-    page_text(d->operations, INDENT, &text);
-    page_divergence(d, &text);
-    page_top_ranks(d, true, DECIDING_LINES, &summary);
-    buf_add_str(&text, summary.len > 0 ? "\nwhat led to it\n" : "");
-    buf_add_slice(out, buf_slice(&text));
-    buf_add_slice(out, buf_slice(&summary));
+    struct page p = page_of(diagnosis_of(journal, f), PAGE_FULL, mem_pool_mem(pool));
+    page_text(f->objection != NULL ? f->objection->model : "", INDENT, out);
+    page_text(p.d->operations, INDENT, out);
+    page_divergence(&p);
+    page_select(&p, 0);
+    page_write(&p, PAGE_CAUSE, PAGE_CAUSE, out);
+    p.pieces.count = 0;
+    p.length = PAGE_BRIEF;
+    page_reasons(&p);
+    page_events(&p);
+    page_select(&p, DECIDING_LINES);
+    page_write(&p, PAGE_REASONS, PAGE_EVENTS, out);
     mem_pool_free(pool);
 }
 

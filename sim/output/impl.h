@@ -85,15 +85,19 @@ void json_commands(const struct journal *journal, struct json *j);
 
 /* failure_page.c */
 enum page_length {
-    PAGE_FULL,
-    PAGE_BRIEF,   /* the summary and the commands */
-    PAGE_CONCISE, /* the summary, a line for each other failure, and the commands */
+    PAGE_VERBOSE,
+    PAGE_FULL,    /* for a pipe: without the events that the timeline has */
+    PAGE_BRIEF,   /* the best evidence, the origin and the commands */
+    PAGE_CONCISE, /* for a terminal: the same, with as much evidence as fits */
 };
 
 /* Writes the failure page; nothing if the run has not failed. The last requests and the events that
  * led to the failure are only part of it if the run was recorded. */
 void print_failure_page(const struct journal *journal, enum page_length length, struct buf *out);
-/* Writes the evidence of that page alone, without its title, summary and commands. */
+/* Writes labelled lines about a failed run, its page and its accepted failures, in so many rows. */
+void print_concise_failure(const struct journal *journal, struct slice notes, size_t rows,
+                           struct buf *out);
+/* Writes the evidence that a report has neither in its heading nor in its picture of the calls. */
 void write_failure_analysis(const struct journal *journal, struct buf *out);
 /* Writes a line of the trace, cut at 100 columns, in the format of `--trace`. */
 void page_line(const struct journal *journal, const struct record_line *line, struct buf *out);
@@ -109,6 +113,8 @@ void write_failure_calls(const struct journal *journal, const struct failure *f,
 /* Writes a wrapped text below the table, with a title such as "note" in front. */
 void print_titled(const char *title, const char *text, struct buf *out);
 size_t print_columns(struct slice text);
+/* Returns how many rows the text takes on a terminal of PRINT_WIDTH columns. */
+size_t print_rows_of(struct slice text);
 /* Writes a number in groups of three digits, such as "2 811". */
 void print_count(struct buf *out, uint64_t n);
 /* Returns what the oracle predicted at an engine time: requests must, cannot or may succeed. */

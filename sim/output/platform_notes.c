@@ -114,7 +114,8 @@ static void print_tls_note(const struct journal *journal, struct buf *out)
     }
 }
 
-/* Nearly every program has probes, so the short output lists them only after a failure. */
+/* Nearly every program has probes, so the short output lists them only after a failure that they
+ * may explain: in a run with an application or a store, or where a server has exited. */
 static void print_refusals(const struct journal *journal, bool concise, struct buf *out)
 {
     const struct kernel_refusals *refusals = journal->platform.refusals;
@@ -124,7 +125,10 @@ static void print_refusals(const struct journal *journal, bool concise, struct b
     print_names(journal, "these system calls failed with ENOSYS, as on a kernel without them: ",
                 &refusals->absent_calls, out);
     print_names(journal, "the simulator refused what Linux can grant: ", &refusals->features, out);
-    if (!concise || journal->failures.count > 0) {
+    const struct failure *f = journal_worst_failure(journal);
+    if (!concise ||
+        (f != NULL && (journal_has_applications(journal) || journal->platform.driver != NULL ||
+                       f->verdict == VERDICT_ABORTED))) {
         print_names(journal, "the simulator lacks these, which most programs do without: ",
                     &refusals->probes, out);
     }

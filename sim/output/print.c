@@ -5,6 +5,7 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/json.h"
+#include "base/macros.h"
 #include "figures/no_space.h"
 #include "rules/sums.h"
 #include "rules/triggers.h"
@@ -13,6 +14,8 @@
 #include "shipped/shipped.h"
 
 #define BRIEF_COMMANDS 3
+#define SCREEN_ROWS    50 /* of a terminal, for all that follows the timeline of a failed run */
+#define LANES_ROWS     10 /* of those at most go to the lanes, so that evidence has room */
 
 /* True if members run with pre-vote although neither their version nor the user has chosen that. */
 static bool adds_pre_vote(const struct journal *journal)
@@ -471,7 +474,7 @@ static void print_omissions(struct printing *t)
     const struct journal *journal = t->journal;
     buf_clear(&t->scratch);
     add_counted(&t->scratch, count_unchecked(journal), "rule", "rules");
-    add_counted(&t->scratch, count_caveats(journal), "caveat", "caveats");
+    add_counted(&t->scratch, count_caveats(journal), "warning", "warnings");
     add_counted(&t->scratch, journal->not_done.count, "skipped step or setting",
                 "skipped steps or settings");
     if (t->scratch.len > 0) {
@@ -492,15 +495,11 @@ static void print_next_command(const struct journal *journal, struct buf *out)
     buf_add_str(out, "\n");
 }
 
-static void print_concise(struct printing *t, const struct print_options *options,
-                          const struct run_outcome *outcome, enum verdict verdict)
+/* Writes the labelled lines that a terminal shows. */
+static void print_notes(struct printing *t, const struct print_options *options,
+                        const struct run_outcome *outcome, enum verdict verdict)
 {
     const struct journal *journal = t->journal;
-    print_about(t);
-    print_drawn(t);
-    print_rows(t);
-    print_lanes(t);
-    buf_add_str(t->out, "\n");
     print_outcome_lines(outcome, t->out);
     print_epochs(journal, t->out);
     print_concise_figures(journal, t->out);
@@ -519,16 +518,44 @@ static void print_concise(struct printing *t, const struct print_options *option
     print_futile_steps(t);
     print_reach(t);
     print_omissions(t);
-    print_command_output(journal, t->out);
-    print_failure_page(journal, PAGE_CONCISE, t->out);
-    print_accepted(journal, t->out);
-    buf_add_str(t->out, "outcome: ");
-    output_outcome_line(outcome, strlen("outcome: "), t->out);
-    buf_add_slice(t->out, options->notes);
-    buf_printf(t->out, "verdict: %s\n", verdict_name(verdict));
-    if (verdict == VERDICT_PASS && !options->without_answer) {
-        print_next_command(journal, t->out);
+}
+
+static void print_concise(struct printing *t, const struct print_options *options,
+                          const struct run_outcome *outcome, enum verdict verdict)
+{
+    const struct journal *journal = t->journal;
+    struct buf *out = t->out;
+    struct buf notes = {.mem = journal->mem};
+    struct buf end = {.mem = journal->mem};
+    print_about(t);
+    print_drawn(t);
+    print_rows(t);
+    const size_t lanes_at = out->len;
+    print_lanes(t);
+    buf_add_str(out, "\n");
+    t->out = &notes;
+    print_notes(t, options, outcome, verdict);
+    t->out = out;
+    buf_add_str(&end, "outcome: ");
+    output_outcome_line(outcome, strlen("outcome: "), &end);
+    buf_add_slice(&end, options->notes);
+    buf_printf(&end, "verdict: %s\n", verdict_name(verdict));
+    if (journal_worst_failure(journal) != NULL) {
+        const size_t taken = MIN(print_rows_of(slice_from(buf_slice(out), lanes_at)), LANES_ROWS) +
+                             print_rows_of(buf_slice(&end)) + options->rows_after;
+        print_concise_failure(journal, buf_slice(&notes), SCREEN_ROWS - MIN(taken, SCREEN_ROWS),
+                              out);
+    } else {
+        buf_add_slice(out, buf_slice(&notes));
+        print_command_output(journal, out);
+        print_accepted(journal, out);
     }
+    buf_add_slice(out, buf_slice(&end));
+    if (verdict == VERDICT_PASS && !options->without_answer) {
+        print_next_command(journal, out);
+    }
+    buf_fini(&notes);
+    buf_fini(&end);
 }
 
 void output_print(const struct journal *journal, const struct print_options *options,
@@ -560,7 +587,8 @@ void output_print(const struct journal *journal, const struct print_options *opt
     if (!options->brief) {
         print_command_output(journal, out);
     }
-    print_failure_page(journal, options->brief ? PAGE_BRIEF : PAGE_FULL, out);
+    const enum page_length whole = options->story ? PAGE_VERBOSE : PAGE_FULL;
+    print_failure_page(journal, options->brief ? PAGE_BRIEF : whole, out);
     print_accepted(journal, out);
     buf_add_str(out, "outcome: ");
     output_outcome_line(&outcome, strlen("outcome: "), out);

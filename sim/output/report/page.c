@@ -135,7 +135,7 @@ static void write_wrong_answer(struct page *p)
             say(p, w->fingerprint);
             raw(p, "</code></h2>\n<figure>\n");
         } else {
-            raw(p, has_wrong_call(p->r) ? "<h2>The wrong answer</h2>\n<figure>\n"
+            raw(p, has_wrong_call(p->r) ? "<h2>The wrong response</h2>\n<figure>\n"
                                         : "<h2>Where members diverge</h2>\n<figure>\n");
         }
         calls_draw(w, &(struct calls_frame){p->r, NULL, p->r->sum.clock, false}, p->out);
@@ -176,6 +176,12 @@ static void write_head(struct page *p)
         raw(p, "</code>, ");
     }
     buf_printf(p->out, "seed %lld</p>\n", (long long)s->seed);
+}
+
+static void write_failure(struct page *p)
+{
+    const struct summary *s = &p->r->sum;
+    const struct stored_outcome *o = &p->r->outcome;
     if (*s->reason != '\0') {
         raw(p, o->tolerated != NULL ? "<div class=\"why tolerated\">" : "<div class=\"why\">");
         page_reason(p->r, reason_of(p->r), p->out);
@@ -220,11 +226,11 @@ static void write_figure(struct page *p, struct slice svg)
 {
     raw(p, "<figure role=\"img\" aria-label=\"Timeline of the run\">\n");
     page_svg(p->out, svg);
-    raw(p, "<figcaption>Draw it again after a change: <code>gnuplot -d ");
+    raw(p, "<figcaption>To plot it again after a change: <code>gnuplot -d ");
     say(p, p->r->name);
     raw(p, ".gp</code>. Times count from the end of the warm-up.");
     if (has_late(p->r)) {
-        raw(p, " <em>Served late</em>: answered, but only after the next request had been sent.");
+        raw(p, " <em>Served late</em>: the response came after the next request had been sent.");
     }
     raw(p, "</figcaption>\n</figure>\n");
 }
@@ -411,11 +417,11 @@ static void write_facts(struct page *p)
     }
     fact(p, "build", s->build);
     if (strcmp(s->knobs, "{}") != 0) {
-        fact(p, "drawn or set", s->knobs);
+        fact(p, "picked or set", s->knobs);
     }
     buf_printf(p->out, "<dt>%s</dt><dd>", s->clock);
     duration(p, s->sim_ns);
-    raw(p, ", warm-up and settling included</dd>\n<dt>CPU</dt><dd>");
+    raw(p, ", with warm-up and recovery phase</dd>\n<dt>CPU</dt><dd>");
     duration(p, s->cpu_ns);
     buf_printf(p->out,
                "</dd>\n<dt>events</dt><dd>%lld</dd>\n<dt>requests</dt><dd>%lld: %lld ok, "
@@ -431,12 +437,19 @@ void report_page(const struct report *report, struct slice svg, struct buf *out)
 {
     struct page p = {report, out};
     const bool has_evidence = report->wrong.calls.count > 0 || report->close_up.len > 0;
+    const bool is_whole_run = report->changes.count > 0 || report->instances.count > 0;
     write_head(&p);
+    if (svg.len > 0) {
+        write_figure(&p, svg);
+    } else if (is_whole_run) {
+        raw(&p, "<p>The timeline chart is missing, because gnuplot could not be run. Install "
+                "gnuplot and run <code>quorate report</code> again.</p>\n");
+    }
+    write_failure(&p);
     if (!has_evidence) {
         write_outcome(&p);
     }
     write_command(&p);
-    bool is_whole_run = report->changes.count > 0 || report->instances.count > 0;
     if (is_whole_run) {
         raw(&p, "<p><a href=\"timeline.html\">Explore the timeline</a>, with calls, Raft messages, "
                 "fsyncs and log lines.</p>\n");
@@ -446,12 +459,6 @@ void report_page(const struct report *report, struct slice svg, struct buf *out)
     if (has_evidence) {
         raw(&p, "<h2>The whole run</h2>\n");
         write_outcome(&p);
-    }
-    if (svg.len > 0) {
-        write_figure(&p, svg);
-    } else if (is_whole_run) {
-        raw(&p, "<p>The timeline chart is missing, because gnuplot could not be run. Install "
-                "gnuplot and run <code>quorate report</code> again.</p>\n");
     }
     buf_add_slice(out, buf_slice(&report->figure_list));
     if (is_whole_run) {

@@ -1,12 +1,14 @@
 /* Runs a scenario and stores the run in a database with its trace. If the trace is longer than the
  * limit, its newest part is kept, because it contains the failure. */
+#include "output/output.h"
 #include "resultdb/resultdb.h"
 #include "run.h"
 
 /* The trace is stored in parts, each an eighth of the limit. When all parts are full, the oldest is
  * deleted. */
-#define PARTS      8
-#define LINE_BYTES 64 /* size of a trace line in the database without its text, in bytes */
+#define PARTS       8
+#define LINE_BYTES  64 /* size of a trace line in the database without its text, in bytes */
+#define REPLAY_ROWS 6  /* in which a replay says how its own check of the responses went */
 
 struct into {
     /* must be the first field, because on_line casts the sink to this struct */
@@ -126,6 +128,14 @@ static void save_artifacts(const struct run *run, const char *build, struct resu
     RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("story"),
                  resultdb_slice(buf_slice(&text)));
     buf_clear(&text);
+    if (journal_worst_failure(run->journal) != NULL) {
+        const struct print_options concise = {
+            .build = build, .concise = true, .without_answer = true, .rows_after = REPLAY_ROWS};
+        output_print(run->journal, &concise, &text);
+        RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("terminal"),
+                     resultdb_slice(buf_slice(&text)));
+        buf_clear(&text);
+    }
     run_write(run, build, &text);
     RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("recording"),
                  resultdb_slice(buf_slice(&text)));

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "campaign/baseline.h"
 #include "impl.h"
+#include "output/listed_origin.h"
 #include "shipped/shipped.h"
 
 #define WIDTH  100
@@ -194,6 +195,7 @@ static void tell_failure(const struct campaign *c, const struct finding *f, stru
     buf_add_str(out, " of ");
     campaign_plural(c->done, "run", out);
     buf_add_str(out, ")\n");
+    output_explain_fingerprint(k->identifier, INDENT, out);
     if (k->standing != STANDING_UNDECIDED || k->trial == NULL) {
         digest_tell_description(f, out);
     }

@@ -3,6 +3,7 @@
 #include "base/each.h"
 #include "base/text.h"
 #include "impl.h"
+#include "output/listed_origin.h"
 #include "rules/explain.h"
 #include "rules/table.h"
 #include "shipped/shipped.h"
@@ -286,6 +287,7 @@ void failures_tell(const struct campaign *c, bool verbose, struct buf *out)
         if (f->kind->match.bug == NULL) {
             buf_printf(out, "  %zu  %s  %s\n", ++others, verdict_name(f->kind->verdict),
                        f->kind->identifier);
+            output_explain_fingerprint(f->kind->identifier, INDENT, out);
             tell_details(c, f, verbose, out);
         }
     }

@@ -87,12 +87,12 @@ class Commands(Case):
         self.assertRegex(said, r"(?s)election-without-lease, a hazard.* 1 run; as lock/no key\n"
                                r".*progress-below-start, a bug.* 1 run, accepted by --known; as watch/progress\n")
         said = self.quorate("replay", "--db", "r.db", code=1)
-        self.assertRegex(said, r"(?s)FAIL  watch: progress.*ALSO  lock: no key.*again: unsafe, lock/no key\n +known: +election")
+        self.assertRegex(said, r"(?s)FAIL  watch: progress.*ALSO  lock: no key.*known: +election.*again: unsafe, lock/no key\n")
         for _ in "as stored", "as an earlier release has stored it":
             self.quorate("report", "--db", "r.db", "-o", "pages")
             with open(os.path.join(self.dir, "pages/index.html")) as page:
                 text = page.read()
-            self.assertRegex(text, r"(?s)The wrong answer.*a progress notification.*real time in seconds")
+            self.assertRegex(text, r"(?s)The wrong response.*a progress notification.*real time in seconds")
             self.assertNotIn("simulated", text)
             with sqlite3.connect(os.path.join(self.dir, "r.db")) as db:
                 db.execute("DELETE FROM artifact WHERE name = 'contradiction'")

@@ -101,33 +101,33 @@ class Causes(Case):
     COMPACT = "via: n1, calls: [{Put: {key: a, value: old}, times: 3}, {Compact: {revision: 4}}]"
     READS = "{request_range: {key: a, revision: 2}}"
 
-    def last_lines(self, file):
-        return " ".join(" ".join(self.quorate("run", file, *ON, code=1).splitlines()[-20:]).split())
+    def page(self, file):
+        return " ".join(self.quorate("run", file, *ON, code=1).split("\nFAIL ")[1].split())
 
     def test_a_divergence_names_the_refused_transaction_that_has_written(self):
         """The first refused transaction deletes nothing, so the members still agree after it."""
-        said = self.last_lines(self.scenario(
+        said = self.page(self.scenario(
             self.COMPACT,
             f"via: n1, calls: [{{Txn: {{success: [{self.READS}, {{request_delete_range: {{key: none}}}}]}}}}]",
             "via: n2, ctl: put b 1",
             f"via: n1, calls: [{{Txn: {{success: [{self.READS}, {{request_delete_range: {{key: b}}}}]}}}}]",
             "via: n2, ctl: put c 1", "via: n2, ctl: compaction 5", "via: n1, ctl: put d 1", members=THREE))
         self.assertRegex(said, r"members diverge at revision 6: n[23] applied a call that n1 did not")
-        self.assertRegex(said, r'Compact {revision: 4}.*call 7, .*request_delete_range: {key: "b"}.*has been compacted <- cause')
+        self.assertRegex(said, r'call 7, .*request_delete_range: {key: "b"}.*has been compacted <- cause.*Compact {revision: 4}')
         self.assertNotIn("Compact {revision: 5}", said)
 
     def test_a_divergence_names_a_transaction_without_an_answer(self):
-        said = self.last_lines(self.scenario(
+        said = self.page(self.scenario(
             self.COMPACT, "at: 1100ms, link: n1 -> n3, hang: true, for: 8s",
             "at: 1s, host: n3, via: n1, calls: [{Put: {key: c, value: '1'}}, 200ms, "
             f"{{Txn: {{success: [{self.READS}, {{request_put: {{key: b, value: lost}}}}]}}}}]",
             "at: 2s, via: n2, ctl: put d 1", "via: n1, ctl: put e 1", members=THREE, head="leader: n2\nuntil: 3s\nsettle: none"))
-        self.assertRegex(said, r'diverge at revision 6: n[23] applied a call that n1 did not.*request_put: {key: "b"}.*-> no response')
+        self.assertRegex(said, r'diverge at revision 6: n[23] applied a call that n1 did not.*request_put: {key: "b".*-> no response')
 
     def test_a_divergence_names_an_acknowledged_call_and_the_alarm(self):
         file = os.path.join(ROOT, "scenarios/etcd/etcd-alarm-skips-permissions.yaml")
         said = self.quorate("run", file, "--case", "diverged", *ON, code=1)
-        self.assertRegex(said, r'\nFAIL .*\n +cause: .* n[13] applied a call that n2 did not\n.*DeleteRange {key: "a"}')
+        self.assertRegex(said, r'(?s)DeleteRange {key: "a"}\n[^\n]*<- cause\n.* +cause: [^\n]* n[13] applied a call that n2 did not\n')
         self.assertRegex(said, r"(?s)what led to it.*alarm NOSPACE.*step: start n2")
 
 

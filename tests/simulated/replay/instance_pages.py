@@ -85,7 +85,7 @@ class Facts(Case):
     def test_a_list_that_is_cut_says_so(self):
         page = self.page("""
             def one(): [get("a") for _ in range(12)]; print("bad")""")
-        self.assertIn("not listed: earlier calls of w.1 (7)", page)
+        self.assertRegex(page, r"not listed: .*earlier calls of w\.1 \(7\), which `quorate replay --trace` shows")
 
 
 if __name__ == "__main__":

@@ -23,6 +23,12 @@ struct past_event {
     bool is_failed;     /* a call of the client that failed */
     bool is_in_proof;   /* one of the calls of the proof */
     bool is_long_proof; /* and one that is not worth listing twice */
+    /* What it is, so that nobody has to show it twice. */
+    uint32_t call;                  /* an index of journal.calls, or CALL_NONE */
+    uint32_t message;               /* of that call, or CALL_NONE for the call itself */
+    const struct record_line *line; /* of the trace; may be NULL */
+    const char *printed;            /* by the failed instance or command; may be NULL */
+    bool is_in_timeline;            /* a row that every timeline shows */
 };
 
 struct past_events {
@@ -78,7 +84,6 @@ struct findings {
     const char *meanwhile; /* between the calls of the proof; "": nothing; NULL: not applicable */
     struct member_reasons reasons;
     struct past_events events;
-    bool text_says_most;    /* the events add little to the text of the failure */
     bool is_about_calls;    /* so the list of all calls is worth a look */
     struct slice key;       /* whose writes matter; may be empty */
     ARRAY(size_t) requests; /* that waited or had failed, as indexes of journal.ops; newest first */

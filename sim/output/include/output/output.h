@@ -27,6 +27,7 @@ struct print_options {
     bool concise;        /* for a terminal: the timeline, the result and the next command */
     bool brief;          /* only the outcome, and what has failed */
     bool without_answer; /* the caller prints the answer of a question, after its last case */
+    size_t rows_after;   /* with `concise`: rows that the caller prints below the verdict */
     struct slice notes;  /* lines of the caller, which stand before the verdict */
 };
 

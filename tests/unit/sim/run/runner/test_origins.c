@@ -75,7 +75,7 @@ static void test_a_stall_is_dated_by_the_first_ignored_requests(void **state)
             (struct logged_message){{.type = ETCD_VOTE}, "n2", "n3", at_ns, at_ns};
     }
     repeat(s, "n2", "n3", (struct etcd_message){.type = ETCD_HEARTBEAT}, true); /* it has ended */
-    assert_culprit(s, "n3, which read");
+    assert_culprit(s, "n3, which received");
     assert_told(&s->f, "\nwhen:    from 1.000s to 1.200s\n");
 }
 

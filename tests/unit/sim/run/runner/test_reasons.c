@@ -6,7 +6,7 @@ static void play(struct fixture *f, const char *text)
 {
     setup(f, text, true);
     go(f);
-    assert_told(f, "\n  why\n");
+    assert_told(f, "\n  the members at that time\n");
 }
 
 static void test_an_election_without_result_names_who_refuses_whom(void **state)
@@ -50,7 +50,7 @@ static void test_a_member_with_an_empty_disk_and_its_last_words_are_shown(void *
              "  - {at: 2s, start: {member: n3, dir: empty}}\n"
              "expect: [{at: end, leader: none}]\n");
     assert_told(&f, "    n3 came back without its data: its disk was wiped or replaced\n");
-    assert_told(&f, "    n3 has ended with code 1; its last lines:\n"
+    assert_told(&f, "    n3 has exited with code 1; its last lines:\n"
                     "      the log of this member is gone: ");
     teardown(&f);
 }

@@ -229,9 +229,9 @@ static void test_the_page_of_a_divergence_begins_with_the_call_of_the_entry(void
 
 #define HEAD "version: 1\nscenario: t\nmembers: [n1]\n"
 
-/* Returns the last 20 lines of the output of a run that is changed at this time, in one line. */
-static const char *last_lines(struct fixture *f, const char *text, int64_t time_ns,
-                              void (*change)(struct engine_event *event))
+/* Returns the page of the failure of a run that is changed at this time, in one line. */
+static const char *page_of(struct fixture *f, const char *text, int64_t time_ns,
+                           void (*change)(struct engine_event *event))
 {
     struct buf words = {0};
     setup(f, text, true);
@@ -239,7 +239,8 @@ static const char *last_lines(struct fixture *f, const char *text, int64_t time_
     engine_set(f->run->engine, &f->event, f->run->journal->zero_ns + time_ns);
     go_and_reword(f);
     words.mem = f->told.mem;
-    const struct slice lines = last_lines_of(buf_slice(&f->told), 20);
+    assert_told(f, "\nFAIL  ");
+    const struct slice lines = slice_str(strstr(buf_cstr(&f->told), "\nFAIL  "));
     for (size_t i = 0; i < lines.len; i++) {
         uint8_t c = lines.ptr[i] == '\n' ? ' ' : lines.ptr[i];
         if (c != ' ' || (words.len > 0 && words.ptr[words.len - 1] != ' ')) {
@@ -278,7 +279,7 @@ static void test_the_page_marks_the_watch_that_has_missed_an_event(void **state)
 {
     struct fixture f;
     (void)state;
-    const char *lines = last_lines(
+    const char *lines = page_of(
         &f,
         HEAD "until: 9s\nflags: {auto-compaction-mode: periodic, auto-compaction-retention: "
              "1s}\ntimeline:\n"
@@ -289,10 +290,10 @@ static void test_the_page_marks_the_watch_that_has_missed_an_event(void **state)
              "            {Watch: {create_request: {key: c}}}, 100ms,\n"
              "            {Put: {key: b}}, {Put: {key: a}}, 100ms]\n",
         8 * SEC_NS, drop_event);
-    assert_has(lines, "to n1: {create_request: {key: \"b\", progress_notify: true}}");
-    assert_has(lines, "revision 3 {watch_id: 1} <- fails");
+    assert_has(lines, "sends {create_request: {key: \"b\", progress_notify: true}}");
+    assert_has(lines, "revision 3: {watch_id: 1} (a progress notification) <- wrong");
     assert_has(lines, "n1 is compacted at revision 2");
-    assert_null(strstr(lines, "{key: \"a\"}"));
+    assert_null(strstr(lines, "create_request: {key: \"a\"}"));
     assert_null(strstr(lines, "{key: \"c\"}"));
     teardown(&f);
 }
@@ -310,7 +311,7 @@ static void test_the_page_follows_the_wrong_key_of_a_range(void **state)
 {
     struct fixture f;
     (void)state;
-    (void)last_lines(
+    (void)page_of(
         &f,
         HEAD
         "until: 9s\ntimeline:\n"
@@ -341,7 +342,7 @@ static void test_the_page_of_a_denial_has_the_permissions_of_the_user(void **sta
 {
     struct fixture f;
     (void)state;
-    const char *lines = last_lines(
+    const char *lines = page_of(
         &f,
         HEAD "until: 9s\ntimeline:\n"
              "  - {at: 0s, ctl: 'user add root:secret'}\n  - ctl: user grant-role root root\n"
@@ -350,7 +351,7 @@ static void test_the_page_of_a_denial_has_the_permissions_of_the_user(void **sta
              "  - ctl: auth enable\n  - ctl: --user ann:pw get c\n",
         8 * SEC_NS, deny_the_read);
     assert_has(lines, "the user ann has the role r (READ \"a\" to \"z\", WRITE \"b\")");
-    assert_has(lines, "permission denied <- fails");
+    assert_has(lines, "permission denied <- wrong");
     teardown(&f);
 }
 
@@ -365,12 +366,12 @@ static void test_the_page_names_a_forced_start_between_the_calls(void **state)
     struct fixture f;
     (void)state;
     const char *lines =
-        last_lines(&f,
-                   "version: 1\nscenario: t\nmembers: [n1, n2]\nuntil: 40s\ntimeline:\n"
-                   "  - {at: 0s, ctl: role add r}\n  - ctl: put a 1\n  - {at: 1s, stop: [n1, n2]}\n"
-                   "  - {at: 15s, start: {member: n1, flags: {force-new-cluster: true}}}\n"
-                   "  - {at: 30s, via: n1, ctl: role get r}\n",
-                   39 * SEC_NS, lose_the_role);
+        page_of(&f,
+                "version: 1\nscenario: t\nmembers: [n1, n2]\nuntil: 40s\ntimeline:\n"
+                "  - {at: 0s, ctl: role add r}\n  - ctl: put a 1\n  - {at: 1s, stop: [n1, n2]}\n"
+                "  - {at: 15s, start: {member: n1, flags: {force-new-cluster: true}}}\n"
+                "  - {at: 30s, via: n1, ctl: role get r}\n",
+                39 * SEC_NS, lose_the_role);
     assert_has(lines, "roles: r ");
     assert_has(lines, "n1 forces a new cluster");
     assert_told(&f, "    meanwhile: the cluster was forced at 15.0");
@@ -393,8 +394,8 @@ static void test_the_page_marks_a_call_that_was_never_sent(void **state)
     struct fixture f;
     (void)state;
     const char *lines =
-        last_lines(&f, HEAD "until: 40s\nload: {requests: [{at: 0s, put: 1}, {at: 9s, get: 1}]}\n",
-                   39 * SEC_NS, leave_unsent);
+        page_of(&f, HEAD "until: 40s\nload: {requests: [{at: 0s, put: 1}, {at: 9s, get: 1}]}\n",
+                39 * SEC_NS, leave_unsent);
     assert_has(lines, "Range {key: \"load-1/1\"} -> 10.000 not sent <- fails");
     assert_has(lines, "last dials 10.0.0.1:2379 (n1): open");
     teardown(&f);
@@ -412,13 +413,13 @@ static void test_the_page_names_the_operations_that_write_a_key_twice(void **sta
     struct fixture f;
     (void)state;
     const char *lines =
-        last_lines(&f,
-                   HEAD "until: 2s\ntimeline:\n  - at: 0s\n    calls:\n      - Txn:\n"
-                        "          success: [{request_put: {key: b}}]\n"
-                        "          failure: [{request_put: {key: x}},\n"
-                        "                    {request_txn: {success: [{request_put: {key: b}}]}},\n"
-                        "                    {request_delete_range: {key: a, range_end: c}}]\n",
-                   SEC_NS, change_the_error);
+        page_of(&f,
+                HEAD "until: 2s\ntimeline:\n  - at: 0s\n    calls:\n      - Txn:\n"
+                     "          success: [{request_put: {key: b}}]\n"
+                     "          failure: [{request_put: {key: x}},\n"
+                     "                    {request_txn: {success: [{request_put: {key: b}}]}},\n"
+                     "                    {request_delete_range: {key: a, range_end: c}}]\n",
+                SEC_NS, change_the_error);
     assert_has(buf_cstr(&f.told),
                "operations: failure[1].success[0] puts \"b\"; failure[2] deletes \"a\" to \"c\"\n");
     assert_has(lines, "operations: failure[1].success[0] puts");
@@ -438,7 +439,7 @@ static void test_the_page_of_a_stale_read_has_the_fault_that_cut_off_the_writer(
 {
     struct fixture f;
     (void)state;
-    const char *lines = last_lines(
+    const char *lines = page_of(
         &f,
         "version: 1\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\nuntil: 3s\ntimeline:\n"
         "  - {at: 0s, via: n2, ctl: put a 1}\n  - {at: 500ms, partition: {isolate: n2}, for: 1s}\n"
@@ -452,13 +453,13 @@ static void test_the_page_has_the_synced_entries_that_a_start_has_lost(void **st
 {
     struct fixture f;
     (void)state;
-    const char *lines = last_lines(
-        &f,
-        "version: 1\nscenario: t\nmembers: [n1, n2, n3, n4, n5]\nleader: n1\nuntil: 10s\n"
-        "timeline:\n  - {at: 0s, disk: {member: n2, lie: true, drop: 100%}}\n"
-        "  - {at: 100ms, via: n1, calls: [{Put: {key: a}, times: 20}]}\n"
-        "  - {at: 1s, power-off: n2, for: 100ms}\n",
-        2 * SEC_NS, forge_leader);
+    const char *lines =
+        page_of(&f,
+                "version: 1\nscenario: t\nmembers: [n1, n2, n3, n4, n5]\nleader: n1\nuntil: 10s\n"
+                "timeline:\n  - {at: 0s, disk: {member: n2, lie: true, drop: 100%}}\n"
+                "  - {at: 100ms, via: n1, calls: [{Put: {key: a}, times: 20}]}\n"
+                "  - {at: 1s, power-off: n2, for: 100ms}\n",
+                2 * SEC_NS, forge_leader);
     assert_has(lines, "n2 restarts with less than it had fsynced: through ");
     assert_has(lines, "1.000 n2 damage: ");
     teardown(&f);
@@ -488,7 +489,7 @@ static void test_the_page_names_the_addition_that_has_repeated_a_url(void **stat
 {
     struct fixture f;
     (void)state;
-    const char *lines = last_lines(
+    const char *lines = page_of(
         &f,
         HEAD "until: 2s\nsettle: none\nflags: {max-learners: 2, strict-reconfig-check: "
              "false}\ntimeline:\n"

@@ -1,0 +1,191 @@
+/* The labelled lines that end a failure page: when it happened and who caused it, its fingerprint,
+ * and the commands that repeat the run and lead into it. */
+#include "base/duration.h"
+#include "base/fmt.h"
+#include "failure.h"
+#include "output/listed_origin.h"
+#include "rules/explain.h"
+#include "shipped/shipped.h"
+
+#define LABEL_COLUMNS 9
+
+static void add_labelled(const char *label, const char *text, struct buf *out)
+{
+    if (*text != '\0') {
+        buf_printf(out, "%-*s", LABEL_COLUMNS, label);
+        text_wrap(out, text, LABEL_COLUMNS, PRINT_WIDTH - LABEL_COLUMNS);
+    }
+}
+
+static void begin_replay(const struct journal *journal, const char *label, struct buf *out)
+{
+    buf_printf(out, "%-*s quorate replay --db ", LABEL_COLUMNS - 1, label);
+    text_shell_word(out, journal->stored.path);
+    buf_add_u8(out, ' ');
+    text_shell_word(out, journal->stored.id);
+}
+
+/* A replay of a run on real processes starts no application. */
+static void end_replay(const struct journal *journal, struct buf *out)
+{
+    if (journal_can(journal, HAS_VIRTUAL_TIME)) {
+        app_commands_add_options(&journal->options.apps, journal->s, out);
+    }
+    buf_add_u8(out, '\n');
+}
+
+/* `at_ns` is rounded down to a millisecond. A time in the warm-up is left out. */
+static void add_stop(const struct journal *journal, const char *label, int64_t at_ns,
+                     const char *option, const char *value, struct buf *out)
+{
+    long long ms = journal_time(journal, at_ns) / MS_NS;
+    begin_replay(journal, label, out);
+    if (at_ns >= journal->zero_ns) {
+        buf_printf(out, " --until %lld.%03llds", ms / 1000, ms % 1000);
+    }
+    buf_printf(out, " %s ", option);
+    text_shell_word(out, value);
+    end_replay(journal, out);
+}
+
+/* Appends the commands that stop a replay at the right member and time. */
+static void add_stops(const struct diagnosis *d, struct buf *out)
+{
+    const struct journal *journal = d->journal;
+    const struct findings *found = &d->findings;
+    if (found->damages.count > 0) {
+        const int64_t damaged_ns = found->damages.items[found->damages.count - 1]->time_ns;
+        add_stop(journal, "files:", damaged_ns + MS_NS - 1, "--files", "files", out);
+    }
+    if (journal->member_count > 0 && journal->system->ctl != NULL &&
+        found->ask_ns >= journal->zero_ns) {
+        char command[64];
+        fmt(command, sizeof(command), "%s endpoint status -w table", journal->system->ctl);
+        add_stop(journal, "ask:", found->ask_ns, "--exec", command, out);
+    }
+    if (found->debugged != NULL) {
+        add_stop(journal, "debug:", found->attach_ns, "--debug", found->debugged, out);
+    }
+}
+
+static void add_logs(const struct diagnosis *d, struct buf *out)
+{
+    const struct journal *journal = d->journal;
+    if (journal_has_applications(journal)) {
+        begin_replay(journal, "logs:", out);
+        buf_add_str(out, " --kinds log,request,answer");
+    } else if (journal_can(journal, RUNS_PROGRAM)) {
+        begin_replay(journal, "logs:", out);
+        buf_add_str(out, " --kinds log");
+    } else {
+        begin_replay(journal, "stop at:", out);
+        buf_printf(out, " --break %llu", (unsigned long long)d->event);
+    }
+    end_replay(journal, out);
+}
+
+static void add_again(const struct journal *journal, struct buf *out)
+{
+    char until[32] = "";
+    unsigned long long seed = journal->options.seed;
+    if (journal->options.until_ns != INT64_MAX) {
+        duration_format(until, sizeof(until), journal->options.until_ns);
+    }
+    buf_add_str(out, "again:   quorate run ");
+    shipped_add_argument(out, journal->s->path);
+    buf_printf(out, " --seed %llu%s%s%s%s", seed, journal->s->case_name != NULL ? " --case " : "",
+               journal->s->case_name != NULL ? journal->s->case_name : "",
+               *until != '\0' ? " --until " : "", until);
+    if (journal->options.events_limit != 0 && journal->options.events_limit != UINT64_MAX) {
+        buf_printf(out, " --max-events %llu", (unsigned long long)journal->options.events_limit);
+    }
+    buf_add_str(out, journal->options.known_options != NULL ? journal->options.known_options : "");
+    target_add_options(journal->options.target, out);
+    app_commands_add_options(&journal->options.apps, journal->s, out);
+    buf_add_u8(out, '\n');
+}
+
+static void add_saved(const struct journal *journal, struct buf *out)
+{
+    buf_printf(out, "saved:   %s   (run %s)\n", journal->stored.path, journal->stored.id);
+    if (journal->stored.kept_from > 0) {
+        buf_printf(out,
+                   "         without the trace of the first %llu events: --keep-bytes is %llu\n",
+                   (unsigned long long)journal->stored.kept_from - 1,
+                   (unsigned long long)journal->options.keep_bytes);
+    }
+}
+
+void output_explain_fingerprint(const char *fingerprint, size_t indent, struct buf *out)
+{
+    const char *at = strstr(fingerprint, "/@");
+    const int digits = 8;
+    if (at != NULL && strspn(at + 2, "0123456789abcdef") == (size_t)digits) {
+        buf_printf(out, "%*s(@%.*s is a hash of the step or expectation in the scenario file)\n",
+                   (int)indent, "", digits, at + 2);
+    }
+}
+
+static void add_identity(const struct diagnosis *d, struct buf *out)
+{
+    const struct run_summary sum = journal_summary(d->journal);
+    const struct failure *f = d->failure;
+    buf_add_str(out, "fingerprint: ");
+    run_identifier(f->checker, &f->cause, out);
+    buf_add_str(out, "\n");
+    output_explain_fingerprint(f->checker, LABEL_COLUMNS, out);
+    bug_match_write(&f->match, 0, out);
+    if (sum.match.bug != NULL && sum.further_count > 0 && sum.further->match.bug == NULL) {
+        buf_printf(out, "new:     %s, under ALSO above, is not a known bug\n",
+                   sum.further->fingerprint);
+    }
+}
+
+void page_conclusion(const struct diagnosis *d, enum page_length length, struct buf *out)
+{
+    const struct journal *journal = d->journal;
+    const bool is_stored = journal->stored.path != NULL;
+    add_labelled("when:", d->when, out);
+    add_labelled("culprit:", d->culprit, out);
+    add_labelled("network:", d->network, out);
+    add_identity(d, out);
+    buf_add_str(out, "explain: ");
+    rule_write_command(d->failure->row, out);
+    buf_add_str(out, "\n");
+    /* On a terminal, `next` has the file and the run. */
+    if (is_stored && (length != PAGE_CONCISE || journal->stored.kept_from > 0)) {
+        add_saved(journal, out);
+    }
+    add_again(journal, out);
+    if (is_stored && length == PAGE_CONCISE) {
+        begin_replay(journal, "next:", out);
+        buf_add_str(out, " --verbose");
+        end_replay(journal, out);
+    } else if (is_stored) {
+        add_logs(d, out);
+        if (length != PAGE_BRIEF && journal_can(journal, HAS_VIRTUAL_TIME)) {
+            add_stops(d, out);
+        }
+    }
+}
+
+void page_calls_command(const struct diagnosis *d, struct buf *out)
+{
+    const struct journal *journal = d->journal;
+    struct buf key = {.mem = out->mem};
+    if (journal->stored.path == NULL || !d->findings.is_about_calls ||
+        (!journal_can(journal, HAS_VIRTUAL_TIME) && journal->stored.calls.len == 0)) {
+        return;
+    }
+    begin_replay(journal, "  all calls:", out);
+    bool has_key = d->findings.key.len > 0;
+    for (size_t i = 0; i < d->findings.key.len; i++) {
+        uint8_t c = d->findings.key.ptr[i];
+        buf_printf(&key, c >= ' ' && c <= '~' && c != '\\' ? "%c" : "\\x%02x", c);
+    }
+    buf_add_str(out, has_key ? " --key " : " --calls");
+    if (has_key) {
+        text_shell_word(out, buf_cstr(&key));
+    }
+    end_replay(journal, out);
+}

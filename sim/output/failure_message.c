@@ -1,0 +1,132 @@
+/* The checker's message on the failure page: the rule, the details, and the last lines that a
+ * process printed. */
+#include "failure.h"
+#include "rules/table.h"
+
+#define INDENT 4
+
+struct message {
+    struct page *p;
+    const struct diagnosis *d;
+    enum page_part part;
+    size_t paragraphs; /* that were added */
+};
+
+static const char *copy(const struct page *p, struct slice text)
+{
+    struct buf out = {.mem = p->mem};
+    buf_add_slice(&out, text);
+    return buf_cstr(&out);
+}
+
+/* Removes a line and the indented ones below it from `rest`, and returns them without the last
+ * newline. */
+static struct slice cut_paragraph(struct slice *rest)
+{
+    struct slice paragraph = slice_cut(rest, '\n');
+    while (slice_starts_with(*rest, " ") || slice_starts_with(*rest, "\t")) {
+        paragraph.len += 1 + slice_cut(rest, '\n').len;
+    }
+    return paragraph;
+}
+
+/* The beginning of each paragraph ranks before the depths of one, such as a stack. */
+static void add_paragraph(struct message *m, struct slice rest, bool is_essential)
+{
+    size_t rank = RANK_PROVES + 2 * m->paragraphs;
+    is_essential |= m->paragraphs++ == 0;
+    for (bool is_first = true; rest.len > 0;) {
+        const struct slice line = slice_cut(&rest, '\n');
+        page_paragraph(m->p, copy(m->p, line), INDENT);
+        /* A heading is of no use without the line below it. */
+        if (!is_first || rest.len == 0 || line.len == 0 || line.ptr[line.len - 1] != ':') {
+            page_add(m->p, m->part, is_essential ? RANK_ALWAYS : rank);
+            is_essential = false;
+            rank += 4;
+        }
+        is_first = false;
+    }
+}
+
+/* Adds the lines from 1 to before `end`. Several failures of a run can have the same rule
+ * and the same stacks. */
+static void add_details(struct message *m, size_t end, bool only_law)
+{
+    const struct reason_layout *layout = &m->d->failure->layout;
+    struct slice rest = reason_from(m->d->text, 1);
+    rest.len -= end != SIZE_MAX ? reason_from(m->d->text, end).len : 0;
+    for (size_t line = 1; rest.len > 0;) {
+        struct slice text = line == layout->law ? slice_cut(&rest, '\n') : cut_paragraph(&rest);
+        const size_t count = text.len > 0 ? page_count_lines(text) : 1;
+        const bool is_result = line == layout->expected || line == layout->got;
+        if (line == layout->law) {
+            const bool is_told = page_has_lines(buf_cstr(&m->p->reasons), text);
+            page_paragraph(m->p, is_told ? "" : copy(m->p, text), INDENT);
+            page_add(m->p, m->part, RANK_ALWAYS);
+        } else if (!only_law && count > 1 && !is_result &&
+                   page_has_lines(buf_cstr(&m->p->reasons), text)) {
+            struct buf first = {.mem = m->p->mem};
+            buf_add_slice(&first, slice_cut(&text, '\n'));
+            buf_add_str(&first, " (as above)");
+            add_paragraph(m, buf_slice(&first), false);
+        } else if (!only_law && text.len > 0) {
+            add_paragraph(m, text, is_result);
+        }
+        line += count;
+    }
+}
+
+/* Adds the last lines of a process, the newest with the best rank. The details may have quoted the
+ * first or the last of them. */
+static void add_tail(struct message *m)
+{
+    const size_t begins = m->d->failure->layout.tail;
+    const char *text = m->d->text;
+    const char *details =
+        copy(m->p, slice_of(text, strlen(text) - reason_from(text, begins - 1).len));
+    const char *heading = copy(m->p, reason_line(text, begins - 1));
+    struct slice rest = reason_from(text, begins);
+    size_t count = page_count_lines(rest);
+    if (count > 0 && page_has_lines(details, reason_line(text, begins + count - 1))) {
+        heading = "its lines before that:";
+        count--;
+    }
+    while (count > 0 && page_has_lines(details, reason_line((const char *)rest.ptr, 0))) {
+        (void)slice_cut(&rest, '\n');
+        count--;
+    }
+    page_paragraph(m->p, count > 0 ? heading : "", INDENT);
+    page_add(m->p, m->part, RANK_PROVES);
+    for (; count > 0; count--) {
+        page_paragraph(m->p, copy(m->p, slice_cut(&rest, '\n')), INDENT + 2);
+        page_add(m->p, m->part, RANK_PROVES + 2 * (count - 1));
+    }
+}
+
+/* True if the whole output of the failed command stands above the page. */
+static bool is_output_shown(const struct page *p, const struct failure *f)
+{
+    return !page_is_short(p) && command_with_output(p->d->journal) != NULL &&
+           (f->row == rule_at(RULE_APPLICATION_EXIT) || f->row == rule_at(RULE_APPLICATION_ENDS));
+}
+
+void page_message(struct page *p, const struct diagnosis *d, enum page_part part)
+{
+    const struct reason_layout *layout = &d->failure->layout;
+    /* A wrong response that is blamed on the machine has no law, and keeps its whole text. */
+    const struct contradiction *proof = layout->law != 0 ? d->proof.calls : NULL;
+    struct message m = {p, d, part, 0};
+    /* The checker's own calls give way to those of the proof. */
+    add_details(&m, layout->tail != 0 ? layout->tail - 1 : SIZE_MAX, proof != NULL);
+    if (proof != NULL) {
+        struct buf what = {.mem = p->mem};
+        buf_printf(&what, "%s%s", proof->objection.what,
+                   proof->regardless ? CONTRADICTION_PROVISO : "");
+        add_paragraph(&m, buf_slice(&what), true);
+        add_paragraph(&m, slice_str(proof->objection.model), false);
+    } else if (layout->tail != 0 && !is_output_shown(p, d->failure)) {
+        add_tail(&m);
+    }
+    add_paragraph(&m, slice_str(d->operations), false);
+    buf_printf(&p->reasons, "%s\n", d->text);
+}

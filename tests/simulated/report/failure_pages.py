@@ -1,0 +1,167 @@
+#!/usr/bin/env python3
+"""A failure is told once, and fits on a terminal's screen: failure_pages.py QUORATE [TEST]"""
+
+import collections
+import contextlib
+import os
+import pathlib
+import pty
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+import unittest
+
+QUORATE = os.path.abspath(sys.argv.pop(1))
+ROWS, COLUMNS = 50, 100
+ETCD = "--on", "sim:etcd"
+CALL = re.compile(r"^ +(-?\d+\.\d{3})  (?:call \d+, )?(\S+ to \S+?)(?:, [^:]*)?: (\w+ \S+ \S*)", re.M)
+
+# Each member keeps its own keys, and nothing is replicated.
+DRIVER = """#!/bin/sh
+case $1 in
+describe) exec echo '{"protocol": 1, "name": "toy", "recovery_seconds": 1, "operations": ["put", "get"]}' ;;
+serve) exec sleep 999 ;;
+esac
+cd
+while IFS='"' read -r _ _ _ op _ _ _ key _ _ _ value _; do
+  file=${key%/*}${key#*/} old=null
+  [ -f $file ] && read -r old <$file
+  if [ $op = get ]; then echo "{\\"result\\":\\"ok\\",\\"value\\":$old}"
+  else echo "\\"$value\\"" >$file; echo '{"result":"ok"}'; fi
+done
+"""
+
+
+def on_terminal(*words):
+    reader, writer = pty.openpty()
+    with subprocess.Popen([QUORATE, *words], stdout=writer, stderr=subprocess.DEVNULL):
+        os.close(writer)
+        text = b""
+        with contextlib.suppress(OSError):  # Linux reports the end of a terminal's output as EIO
+            while chunk := os.read(reader, 65536):
+                text += chunk
+    os.close(reader)
+    return text.decode().replace("\r", "")
+
+
+def in_pipe(*words):
+    return subprocess.run([QUORATE, *words], capture_output=True, text=True).stdout
+
+
+def after_timeline(text):
+    """Returns all that follows the table of events, beginning with the lanes."""
+    return re.split(r"(?s)\n    time  who .*?\n\n", text, maxsplit=1)[1]
+
+
+def rows_of(text):
+    return sum(max(1, -(-len(line.expandtabs()) // COLUMNS)) for line in text.splitlines())
+
+
+def repetitions(text):
+    """Returns the calls, the timed lines and the blocks of three lines that the text has twice."""
+    page = re.sub(r"(?s)\n---- output of .*\n---- end of its output ----", "", text)
+    lines = [" ".join(line.split()) for line in text.splitlines() if line.strip()]
+    found = [*CALL.findall(page), *re.findall(r"^ +-?\d+\.\d{3}  (call \d+, \S+ to \S+: (?!\{|Watch))", page, re.M),
+             *(line for line in lines if re.match(r"-?\d+\.\d{3} (?!->)", line)), *zip(lines, lines[1:], lines[2:])]
+    return [item for item, count in collections.Counter(found).items() if count > 1]
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def scenario(self, text):
+        pathlib.Path("own.yaml").write_text(f"version: 2\nscenario: own\n{text}\n")
+        return "own.yaml"
+
+    def assert_short(self, text, *evidence):
+        self.assertLessEqual(rows_of(text), ROWS, text)
+        self.assertEqual(repetitions(text), [], text)
+        for pattern in evidence:
+            self.assertRegex(text, pattern)
+
+    def assert_told_once(self, words, *evidence):
+        """The evidence has to be on a terminal and in a pipe. Returns both pages."""
+        short, full = after_timeline(on_terminal("run", *words)), after_timeline(in_pipe("run", *words))
+        both = *evidence, r"\nwhen: .*\nculprit: ", r"\nfingerprint: ", r"\nagain: +quorate run ", r"\nverdict: (?!pass)"
+        self.assert_short(short, *both)
+        self.assertEqual(repetitions(full), [], full)
+        for pattern in both:
+            self.assertRegex(full, pattern)
+        return short, full
+
+
+class BuiltIn(Case):
+    def test_a_step_with_a_long_output_keeps_what_was_expected_and_what_came(self):
+        puts = ", ".join(f"{{Put: {{key: k{n}, value: v{n}}}}}" for n in range(60))
+        file = self.scenario(f"members: 7\ntimeline:\n  - {{calls: [{puts}]}}\n"
+                             "  - {ctl: get k --prefix, expect: {contains: absent}}")
+        self.assert_told_once([file], r"\n +expected .*absent", r"\n +got ", r"@\w{8} is a hash of the step")
+
+    def test_failures_that_do_not_fit_are_counted(self):
+        expect = "".join(f"\n  - {{at: end, voters: {n}}}" for n in range(4, 64))
+        short, full = self.assert_told_once([self.scenario(f"members: 3\nuntil: 1s\nexpect:{expect}")])
+        hidden = int(re.search(r"other\s+failures\s+\((\d+)\)", short)[1])
+        self.assertEqual((short.count("was not as expected") + hidden, full.count("\n    expected ")), (60, 60))
+
+    def test_a_cluster_that_does_not_form_keeps_its_warnings(self):
+        file = self.scenario("members: 3\nflags: {initial-cluster-state: existing}\nuntil: 1s")
+        short, _ = self.assert_told_once([file], r"\nended +n\d .*cannot fetch cluster info")
+        self.assertRegex(short, r"\nunchecked +\d+ warnings")
+
+    def test_a_command_with_a_long_output(self):
+        words = "test-suite", "--", "sh", "-c", "etcdctl get a; seq 1000 1200; exit 3"
+        short, full = self.assert_told_once(words, r"\b1199\n")
+        self.assertRegex(short, r"the\s+command's\s+whole\s+output")
+        self.assertEqual(full.count("1199\n"), 1)
+        self.assertIn("\n1000\n", on_terminal(*shlex.split(re.search(r"\nnext: +quorate (.*)", short)[1])))
+
+    def test_an_application_that_has_lost_a_write_to_its_disk(self):
+        file = self.scenario("members: 3\napps: {w: {instances: 2, never: ^bad}}\nuntil: 3s\n"
+                             "timeline: [{at: 1s, power-off: w.1, for: 1s}]")
+        app = "w=cd /data; test -e v && echo bad; echo >v; sync v; echo >>v; etcdctl put a 1; sleep 9"
+        self.assert_told_once([file, "--app", app], r"\n    bad\n", r"w\.1 +v: 0 torn and 1 lost")
+
+    def test_an_undecided_run(self):
+        self.assert_told_once(["test-suite", "--", "true"], "never tried to connect")
+
+    def test_a_store(self):
+        pathlib.Path("driver").write_text(DRIVER)
+        os.chmod("driver", 0o755)
+        file = self.scenario("members: 3\nload: {clients: 3, mix: {put: 1, get: 1}, keys: {count: 1}, rate: 20/s}\nuntil: 1s")
+        self.assert_told_once([file, "--on", "sim:store=./driver"], r"Put \{key", "<- (fails|wrong)")
+
+    def test_a_replay_and_a_campaign(self):
+        file = self.scenario("members: 3\ntimeline: [{at: 1s, crash: [n1, n2]}, {at: 2s, ctl: put a 1, expect: ok}]")
+        self.assert_short(on_terminal("campaign", file, "--seeds=1..3", "--jobs=1"), "is a hash of the step")
+        in_pipe("run", file, "--db", "r.db")
+        self.assert_short(after_timeline(on_terminal("replay", "--db", "r.db")), "the same run as recorded")
+        for full in in_pipe("replay", "--db", "r.db"), on_terminal("replay", "--db", "r.db", "--verbose"):
+            self.assertRegex(full, r"(?s)the last events that matter.*\n  state at .*\ndebug: ")
+
+
+class Etcd(Case):
+    def test_a_stale_read(self):
+        for page in self.assert_told_once(["etcd-stale-read", *ETCD], r'Put \{key: "a", value: "new"\}', "<- wrong"):
+            self.assertEqual(page.count("to n1: Range"), 1, page)
+
+    def test_a_watch(self):
+        for page in self.assert_told_once(["etcd-watch-misses-delete", *ETCD], "DeleteRange", r"Compact \{", "<- wrong"):
+            self.assertEqual((page.count("created: true"), page.count("{events: ")), (1, 1), page)
+
+    def test_a_divergence(self):
+        self.assert_told_once(["etcd-alarm-skips-permissions", "--case", "diverged", *ETCD], "cause: members diverge")
+
+    def test_a_panic(self):
+        short, _ = self.assert_told_once(["etcd-lost-log-panics", *ETCD], r"in raft\.raftLog\.commitTo")
+        self.assertEqual(short.count("panic: tocommit"), 1, short)
+
+    def test_a_stall_after_damage_to_the_disk(self):
+        for page in self.assert_told_once(["etcd-failed-fsync-trusted", *ETCD], "goroutines of n1"):
+            self.assertEqual(page.count("cached pages are lost"), 1, page)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -9,6 +9,7 @@
 #define FEW_PROOFS   4 /* a longer proof is not listed again */
 #define PROOFS_MOST  3
 #define LOSS_MOST    4
+#define STEPS_LAST   2 /* that rank after the clues of a topic without steps */
 #define DIALS_FIRST  2 /* that rank before the clues of the topic */
 
 /* How many of each clue are listed. */
@@ -173,6 +174,13 @@ static void choose_clues(struct choice *c)
         }
     }
     while (choose(c, CLUE_LOSS) || choose(c, CLUE_DIALS)) {
+    }
+    /* The last faults and the last leader bear on a failure of any topic. */
+    for (size_t k = 0; k < STEPS_LAST && !scene_has_clue(scene, CLUE_STEPS); k++) {
+        (void)choose(c, CLUE_STEPS);
+    }
+    if (!scene_has_clue(scene, CLUE_LEADERS)) {
+        (void)choose(c, CLUE_LEADERS);
     }
 }
 

@@ -14,7 +14,7 @@ static void test_an_early_leader_is_unsafe_and_its_page_says_why(void **state)
         assert_says("\nFAIL  commit: quorum   at ");
         assert_says("    rule: a committed entry is durable on a quorum of the leader's active "
                     "configuration (Raft");
-        assert_says(" voters; the quorum is 2 (n1: durable through ");
+        assert_says(" voters; the quorum is 2 (n1: durable");
         assert_says("\n  the last events that matter (12 of ");
         assert_says("  commit   ");
         assert_says("as leader  < #");

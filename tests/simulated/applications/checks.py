@@ -154,7 +154,7 @@ for call in (lambda: os.open("/tmp", os.O_TMPFILE | os.O_RDWR), lambda: os.setxa
 
     def test_summaries_have_the_last_line_and_earlier_fingerprints_stay_known(self):
         words = self.scenario("w: "), "--app", "w=seq 30; echo $((6 * 7)) lost; exit 1"
-        self.assertRegex(self.quorate("run", *words, code=7), r"(?s)\n +42 lost\n +its lines before that:\n.* 30\n.*outcome: bad")
+        self.assertRegex(self.quorate("run", *words, code=7), r"(?s)\n +42 lost\n.*its lines before that:\n.* 30\n.*outcome: bad")
         for known, code in ("w", 0), ("w/code-1", 0), ("w/code-2", 7):
             (self.dir / "known").write_text(f"application/ended/{known}\n")
             self.assertIn("42 lost", self.quorate("campaign", *words, "--seeds", "1..1", "--known", "known", code=code))

@@ -128,7 +128,7 @@ class Causes(Case):
         file = os.path.join(ROOT, "scenarios/etcd/etcd-alarm-skips-permissions.yaml")
         said = self.quorate("run", file, "--case", "diverged", *ON, code=1)
         self.assertRegex(said, r'(?s)DeleteRange {key: "a"}\n[^\n]*<- cause\n.* +cause: [^\n]* n[13] applied a call that n2 did not\n')
-        self.assertRegex(said, r"(?s)what led to it.*alarm NOSPACE.*step: start n2")
+        self.assertRegex(said, r"(?s)what led to it.*alarm NOSPACE.*n2 log: restarting")
 
 
 class Elections(Case):

@@ -18,8 +18,8 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
     set(QUORATE_ARCH arm64)
 endif()
 include(CMakeDependentOption)
-cmake_dependent_option(QUORATE_NATIVE "unmodified programs in the simulator (x86-64 only)" ON
-                       "CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64;CMAKE_SIZEOF_VOID_P EQUAL 8" OFF)
+cmake_dependent_option(QUORATE_NATIVE "unmodified programs in the simulator (x86-64 and arm64)" ON
+                       "CMAKE_SYSTEM_PROCESSOR MATCHES ^x86_64$|^aarch64$;CMAKE_SIZEOF_VOID_P EQUAL 8" OFF)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_EXTENSIONS OFF)

@@ -307,6 +307,8 @@ static void give_patches(struct node_traps *own, struct failpoint_table *table, 
     shared->program = program;
     shared->enter_call = table->code->enter_call;
     shared->exit_call = table->code->exit_call;
+    shared->preempt_call = table->code->preempt_call;
+    shared->preempt_frame_bytes = table->code->preempt_frame_bytes;
     shared->patch_count = (uint32_t)table->patches.count;
     shared->counter_count = (uint32_t)table->uses.count;
     /* A checkpoint from before this start does not restore the counters. */

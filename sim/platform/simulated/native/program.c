@@ -53,8 +53,8 @@ const char *native_unavailable(void)
     static char why[256];
     static bool is_known;
     if (&stub_image[0] == &stub_image_end[0]) {
-        return "unmodified programs run in the simulator only on x86-64, in a build with "
-               "QUORATE_NATIVE; use an x86-64 machine";
+        return "unmodified programs run in the simulator only on x86-64 and arm64, in a build with "
+               "QUORATE_NATIVE";
     }
     if (!is_known) {
         struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
@@ -106,6 +106,7 @@ static void find_go_functions(struct stub_program *file, const struct native_tap
         return;
     }
     file->is_go = true;
+    symbols_go_range(symbols, &file->go_code, &file->go_code_end);
     file->go_ticks = symbols_address(symbols, "runtime.cputicks");
     if (tap != NULL && tap->keyring != NULL) {
         file->go_key_log = symbols_address(symbols, "crypto/tls.(*Config).writeKeyLog");

@@ -21,6 +21,7 @@ set_target_properties(quorate-stub PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 target_compile_definitions(quorate-stub PRIVATE _GNU_SOURCE)
 set(options_x86_64 -fcf-protection=none)
+set(options_arm64 -mbranch-protection=none -mno-outline-atomics)
 target_compile_options(quorate-stub PRIVATE -O2 -ffreestanding -fno-pie -fno-lto -fno-stack-protector
                        -U_FORTIFY_SOURCE ${options_${QUORATE_ARCH}} -mgeneral-regs-only)
 target_link_options(quorate-stub PRIVATE -nostdlib -static -fuse-ld=bfd -Wl,-z,noexecstack

@@ -32,7 +32,7 @@ register_word *context_registers(ucontext_t *context);
 /* Likewise its vector registers, as VECTOR_WORDS words. */
 const uint64_t *context_vectors(const ucontext_t *context);
 /* Copies both into `current`. */
-void context_save(ucontext_t *context, int signal);
+void context_save(ucontext_t *context);
 /* Carries out the system call at which `current` was saved. */
 _Noreturn void context_call(void);
 /* Gives a thread the registers with which a program starts. */

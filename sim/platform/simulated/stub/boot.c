@@ -47,6 +47,22 @@ static void lift_limits(void)
     }
 }
 
+/* The real stack lies at the end of the addresses that the kernel gives to a process. */
+static void require_machine(const long *stack)
+{
+    if (auxiliary(stack, AT_PAGESZ) != PAGE) {
+        stub_fail("this kernel has pages of more than 4 KiB (getconf PAGESIZE); boot one with 4 "
+                  "KiB pages, also in a VM",
+                  0);
+    }
+    if ((uint64_t)stack < OWN_AT + OWN_AT / 2) {
+        stub_fail(
+            "this kernel has too few bits of virtual address; boot one with 48 bits, also in a VM",
+            0);
+    }
+    processor_require(auxiliary(stack, AT_HWCAP), auxiliary(stack, AT_HWCAP2));
+}
+
 _Noreturn void boot(const long *stack)
 {
     lift_limits();
@@ -57,9 +73,9 @@ _Noreturn void boot(const long *stack)
     }
     spaces_tie_to_supervisor();
     spaces_start();
+    require_machine(stack);
     REAL(prctl, PR_SET_NAME, "quorate-stub");
     close_inherited();
-    processor_require(auxiliary(stack, AT_HWCAP), auxiliary(stack, AT_HWCAP2));
     traps_install();
     processor_hide();
     filter_install();

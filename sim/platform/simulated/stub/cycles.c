@@ -9,7 +9,11 @@
 #include "base/hash.h"
 #include "thread.h"
 
-#define FIRST_LOOK 8 /* ticks; a look costs as much as three of them */
+/* A look begins when the clock has stood still for so many ticks, and for so many times as long as
+ * the last look took that found nothing. Under emulation, looks are far slower than on a CPU. */
+#define FIRST_LOOK     8
+#define FIRST_LOOK_MAX 256
+#define WAIT_PER_LOOK  8
 /* A thread that is found in the same cycle again sleeps twice as long, for over a minute in all. */
 #define FIRST_SLEEP_NS (500 * US_NS)
 #define CYCLES_MAX     17
@@ -33,6 +37,8 @@ static struct {
     uint64_t memory;
     int64_t clock_ns;     /* at the last tick */
     uint64_t quiet_ticks; /* for which the clock has stood still */
+    uint64_t next_look;   /* the least value of quiet_ticks for another look */
+    uint64_t look_ticks;  /* during the present or the last look; 0 if that found a cycle */
 } search;
 
 static uint64_t hash_words(uint64_t hash, const uint64_t *words, size_t count)
@@ -119,18 +125,22 @@ void cycle_tick(int signal, siginfo_t *info, void *context)
     const register_word *registers = context_registers(context);
     (void)signal;
     (void)info;
+    search.look_ticks += search.phase != OFF;
     if (is_in_stub((uint64_t)registers[REG_PC]) || search.phase != OFF) {
         return;
     }
     SHARED->place = (uint64_t)registers[REG_PC];
     if (search.clock_ns != SHARED->clock_ns) {
         search.clock_ns = SHARED->clock_ns;
-        search.quiet_ticks = 0;
+        search.quiet_ticks = search.next_look = 0;
         return;
     }
     /* Steps are slow, so a long computation is looked at less and less often. */
     uint64_t ticks = ++search.quiet_ticks;
-    if (ticks == FIRST_LOOK || ticks == 4 * FIRST_LOOK || ticks % (16 * FIRST_LOOK) == 0) {
+    uint64_t first = MIN(MAX(FIRST_LOOK, WAIT_PER_LOOK * search.look_ticks), FIRST_LOOK_MAX);
+    if (ticks >= MAX(first, search.next_look)) {
+        search.next_look = ticks + MIN(3 * ticks, 16 * FIRST_LOOK);
+        search.look_ticks = 0;
         search.least = (struct state){UINT64_MAX, 0};
         enter_phase(steps_take(context) ? SURVEY : OFF);
     }
@@ -159,6 +169,7 @@ bool cycle_step(ucontext_t *context)
     } else if (!is_less(search.least, state)) {
         uint64_t memory = hash_memory(hash_words(0, context_vectors(context), VECTOR_WORDS));
         if (search.phase == LAP && memory == search.memory) {
+            search.look_ticks = 0;
             return true;
         }
         search.memory = memory;

@@ -30,6 +30,10 @@
 #define WALL_OFFSET_AT (SHARED_AT + 16)
 #define ENTRY_AT       (SHARED_AT + 24)
 
+/* The clocks that the vDSO reads, as sets of their IDs. */
+#define WALL_CLOCKS      0x821 /* REALTIME, REALTIME_COARSE, TAI */
+#define MONOTONIC_CLOCKS 0x0d2 /* MONOTONIC, MONOTONIC_RAW, MONOTONIC_COARSE, BOOTTIME */
+
 /* Computing takes no time. Calls and reads of the clock do, so that loops around them end. */
 #define CALL_NS       2000
 #define CLOCK_READ_NS 200

@@ -159,6 +159,8 @@ static void adapt_go(const struct image *program)
     space->program.code = (const uint8_t *)program->lowest;
     space->program.code_end = (const uint8_t *)program->code_end;
     space->program.end = (const uint8_t *)page_up(program->end);
+    space->program.go_code = (const uint8_t *)(program->base + start->go_code);
+    space->program.go_code_end = (const uint8_t *)(program->base + start->go_code_end);
     detours_allow();
     failpoints_install();
     for (uint32_t i = 0; i < start->point_count; i++) {

@@ -36,6 +36,8 @@ struct space {
         const uint8_t *code;
         const uint8_t *code_end;
         const uint8_t *end;
+        const uint8_t *go_code; /* the instructions that are not those of C */
+        const uint8_t *go_code_end;
         const uint8_t *next_detour; /* NULL: the program gets no detours */
         int barriers;               /* the commands of membarrier for which it has registered */
         bool has_stack_abi;         /* Go passes arguments on the stack, as its early versions do */

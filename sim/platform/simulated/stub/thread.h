@@ -172,7 +172,8 @@ _Noreturn void stub_end(enum stub_state state, long code);
 
 /* signals.c */
 #define SIGNAL_BIT(signal) (UINT64_C(1) << ((signal)-1))
-#define AUTODISARM         INT32_MIN /* SS_AUTODISARM, which the C library's headers lack */
+#define SA_RESTORER        0x04000000 /* which the C library's headers lack */
+#define AUTODISARM         INT32_MIN  /* likewise SS_AUTODISARM */
 #define UNBLOCKABLE        (SIGNAL_BIT(SIGKILL) | SIGNAL_BIT(SIGSTOP))
 /* Send a signal; to a thread, as from the process of `current`. Either may end the receiver, and so
  * free `current`. */

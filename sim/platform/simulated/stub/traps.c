@@ -6,8 +6,7 @@
 #include "parts.h"
 #include "thread.h"
 
-#define SA_RESTORER 0x04000000
-#define TICK_US     2000 /* of CPU time, between two looks for a thread without calls */
+#define TICK_US 2000 /* of CPU time, between two looks for a thread without calls */
 
 uint8_t *trap_stack_end;
 
@@ -53,7 +52,7 @@ static void on_trap(int signal, siginfo_t *info, void *data)
         }
         schedule(false);
     }
-    context_save(context, signal);
+    context_save(context);
     cycle_forget();
     if (!stepped) {
         detours_trap(signal, info);

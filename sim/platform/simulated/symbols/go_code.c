@@ -135,6 +135,23 @@ static void add_functions(struct scan *s, const struct symbols *symbols, struct 
     code->functions = found;
 }
 
+/* Returns false if runtime.asyncPreempt has no call from a frame with room for all registers. */
+static bool find_preemption(const struct symbols *symbols, struct go_code *code)
+{
+    const uint64_t least_bytes = 30 * sizeof(uint64_t);
+    const struct function *f =
+        symbols_find(symbols, symbols_address(symbols, "runtime.asyncPreempt"));
+    if (f == NULL) {
+        return false;
+    }
+    const struct isa_function function = symbols_code(symbols, f);
+    size_t call = isa_next_call(&function, 0);
+    uint64_t bytes = call != ISA_NONE ? go_frame_bytes(f, f->address + call) : 0;
+    code->preempt_call = function.address + (uint32_t)call;
+    code->preempt_frame_bytes = (uint32_t)bytes;
+    return bytes >= least_bytes && bytes <= 4 * least_bytes;
+}
+
 const struct go_code *go_code_of(const char *path)
 {
     static const struct go_code none;
@@ -148,7 +165,8 @@ const struct go_code *go_code_of(const char *path)
                          .morestack = symbols_address(symbols, "runtime.morestack_noctxt")};
         code->enter_call = (uint32_t)symbols_address(symbols, "runtime.entersyscallblock");
         code->exit_call = (uint32_t)symbols_address(symbols, "runtime.exitsyscall");
-        if (code->enter_call != 0 && code->exit_call != 0) {
+        if (code->enter_call != 0 && code->exit_call != 0 &&
+            (!isa.has_link_register || find_preemption(symbols, code))) {
             add_functions(&s, symbols, code);
         }
     }

@@ -24,6 +24,7 @@ enum {
     LNE_SET_ADDRESS = 2,
     CFA_ADVANCE_LOC4 = 0x04,
     CFA_UNDEFINED = 0x07,
+    CFA_SAME_VALUE = 0x08,
     CFA_DEF_CFA = 0x0c,
     CFA_DEF_CFA_OFFSET = 0x0e,
     CFA_OFFSET = 0x80,
@@ -141,7 +142,21 @@ static void add_lines(const struct go_record *function, struct buf *out)
     end_length(out, start);
 }
 
-/* At the entry of every function, the return address is on top of the stack. */
+/* Describes a frame of this size. The return address lies at its bottom or in the link register,
+ * or, where a call pushes it, just above the frame. */
+static void add_frame_rules(int64_t bytes, bool has_caller, struct buf *out)
+{
+    add_operation(out, CFA_DEF_CFA_OFFSET, isa.has_link_register ? bytes : bytes + 8);
+    if (!has_caller) {
+        add_operation(out, CFA_UNDEFINED, isa.dwarf_return_address);
+    } else if (isa.has_link_register && bytes == 0) {
+        add_operation(out, CFA_SAME_VALUE, isa.dwarf_return_address);
+    } else {
+        add_operation(out, CFA_OFFSET | isa.dwarf_return_address,
+                      isa.has_link_register ? bytes / 8 : 1);
+    }
+}
+
 static void add_common_frame(struct buf *out)
 {
     size_t start = begin_length(out);
@@ -149,8 +164,8 @@ static void add_common_frame(struct buf *out)
     ADD_BYTES(out, VERSION, '\0', 1); /* no augmentation; code is counted in bytes */
     add_number(out, -8);              /* and the stack in words */
     buf_add_u8(out, isa.dwarf_return_address);
-    ADD_BYTES(out, CFA_DEF_CFA, isa.dwarf_stack_pointer, 8);
-    ADD_BYTES(out, CFA_OFFSET | isa.dwarf_return_address, 1);
+    ADD_BYTES(out, CFA_DEF_CFA, isa.dwarf_stack_pointer, 0);
+    add_frame_rules(0, true, out);
     end_length(out, start);
 }
 
@@ -161,12 +176,10 @@ static void add_frames(const struct go_record *function, struct buf *out)
     buf_add_u32(out, 0); /* the offset of the common frame */
     buf_add_u64(out, function->address);
     buf_add_u64(out, function->end - function->address);
-    if (strcmp(function->name, "runtime.goexit") == 0) { /* the bottom of each goroutine's stack */
-        add_operation(out, CFA_UNDEFINED, isa.dwarf_return_address);
-    }
+    bool is_bottom = strcmp(function->name, "runtime.goexit") == 0; /* of a goroutine's stack */
     for (struct cursor sizes = cursor_of(function->frame_sizes); cursor_next(&sizes);
          at = sizes.end) {
-        add_operation(out, CFA_DEF_CFA_OFFSET, sizes.value + 8);
+        add_frame_rules(sizes.value, !is_bottom, out);
         buf_add_u8(out, CFA_ADVANCE_LOC4);
         buf_add_u32(out, (uint32_t)(sizes.end - at));
     }

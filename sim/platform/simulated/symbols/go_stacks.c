@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "base/macros.h"
-#include "base/varint.h"
 #include "impl.h"
 
 #define GOROUTINES_MAX 100000
@@ -66,22 +65,29 @@ static bool find_list(const struct symbols *symbols, int fd, uint64_t base, stru
     return false;
 }
 
-/* Returns the distance from the stack pointer to the return address; UINT64_MAX if it is unknown.
- * The table has pairs of varints: a change of that distance in zigzag form, and for how many bytes
- * of code the new one holds. */
-static uint64_t frame_bytes(const struct function *f, uint64_t pc)
+/* Where an unwinder is in a copy of a stack. */
+struct frame {
+    struct slice stack; /* from the stack pointer on */
+    uint64_t link;      /* the link register; 0: it is unknown */
+};
+
+/* Leaves the frame of a function, and returns its return address; 0 if that is unknown. */
+static uint64_t unwind(struct frame *frame, const struct function *f, uint64_t bytes)
 {
-    struct reader table = reader_of(f->go_frames);
-    uint64_t bytes = UINT64_MAX;
-    for (uint64_t end = f->address; end <= pc;) {
-        uint64_t change = read_varint(&table);
-        if (table.failed || change == 0) {
-            return UINT64_MAX;
-        }
-        bytes += (change & 1) != 0 ? ~(change >> 1) : change >> 1;
-        end += read_varint(&table) * isa.unit_bytes;
+    const struct slice stack = frame->stack;
+    if (bytes > stack.len || stack.len - bytes < WORD) {
+        return 0;
     }
-    return bytes;
+    if (!isa.has_link_register) {
+        frame->stack = slice_from(stack, bytes + WORD);
+        return load_u64(stack.ptr + bytes);
+    }
+    uint64_t pc = bytes > 0 ? load_u64(stack.ptr) : frame->link;
+    /* Above its frame lies the link register of the function that it has interrupted. */
+    bool interrupts = strcmp(f->name, "runtime.asyncPreempt") == 0;
+    frame->link = interrupts ? load_u64(stack.ptr + bytes) : 0;
+    frame->stack = slice_from(stack, bytes + (interrupts ? 2 * WORD : 0));
+    return pc;
 }
 
 static void add_stack(const struct symbols *symbols, int fd, uint64_t base,
@@ -95,15 +101,11 @@ static void add_stack(const struct symbols *symbols, int fd, uint64_t base,
     if (f == NULL || has_exited || !peek(fd, g->sp, stack, len)) {
         return;
     }
-    for (size_t at = 0; f != NULL && strcmp(f->name, "runtime.goexit") != 0;) {
+    for (struct frame frame = {slice_of(stack, len), 0};
+         f != NULL && strcmp(f->name, "runtime.goexit") != 0;) {
         buf_add_str(out, f->name);
         buf_add_u8(out, '\t');
-        uint64_t bytes = frame_bytes(f, pc);
-        if (bytes > len || at + bytes + WORD > len) {
-            break;
-        }
-        pc = load_u64(stack + at + bytes) - base;
-        at += bytes + WORD;
+        pc = unwind(&frame, f, go_frame_bytes(f, pc)) - base;
         f = symbols_find(symbols, pc);
     }
     buf_add_u8(out, '\n');

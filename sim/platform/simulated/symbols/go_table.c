@@ -12,6 +12,7 @@
  *   1.20    0xfffffff1  as 1.18
  *
  * Recent versions leave word 2 empty. The address is then in the runtime's moduledata. */
+#include "base/varint.h"
 #include "impl.h"
 
 #define HEADER_BYTES 72
@@ -169,6 +170,8 @@ void go_table_add_functions(struct symbols *symbols)
         return;
     }
     symbols->go_format = table.format;
+    symbols->go_start = table.text + index_field(&table, 0);
+    symbols->go_end = table.text + index_field(&table, 2 * table.count);
     for (uint64_t n = 0; n < table.count; n++) {
         symbols_add(symbols, (struct function){table.text + index_field(&table, 2 * n),
                                                table.text + index_field(&table, 2 * n + 2),
@@ -213,4 +216,21 @@ void go_table_visit(const struct symbols *symbols,
         }
         visit(data, &function);
     }
+}
+
+/* The table has pairs of varints: a change of the size in zigzag form, and for how much code the
+ * new size holds. */
+uint64_t go_frame_bytes(const struct function *f, uint64_t pc)
+{
+    struct reader table = reader_of(f->go_frames);
+    uint64_t bytes = UINT64_MAX;
+    for (uint64_t end = f->address; end <= pc;) {
+        uint64_t change = read_varint(&table);
+        if (table.failed || change == 0) {
+            return UINT64_MAX;
+        }
+        bytes += (change & 1) != 0 ? ~(change >> 1) : change >> 1;
+        end += read_varint(&table) * isa.unit_bytes;
+    }
+    return bytes;
 }

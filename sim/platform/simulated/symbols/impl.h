@@ -30,6 +30,8 @@ struct symbols {
     size_t size;
     Elf64_Ehdr header;
     int go_format;
+    uint64_t go_start; /* of the functions in Go's table */
+    uint64_t go_end;
     ARRAY(struct function) functions; /* sorted by address */
     bool has_functions;
     ARRAY(uint32_t) cpu_reads; /* see symbols_find_cpu_reads */
@@ -56,6 +58,9 @@ void elf_add_functions(struct symbols *symbols);
 
 /* go_table.c */
 void go_table_add_functions(struct symbols *symbols);
+/* Returns by how much the function has lowered the stack pointer at this instruction; UINT64_MAX if
+ * that is unknown. */
+uint64_t go_frame_bytes(const struct function *f, uint64_t pc);
 
 /* A function with Go's tables that map its instructions to values. */
 struct go_record {

@@ -138,3 +138,9 @@ int symbols_go_format(const struct symbols *symbols)
 {
     return symbols->go_format;
 }
+
+void symbols_go_range(const struct symbols *symbols, uint64_t *start, uint64_t *end)
+{
+    *start = symbols->go_start;
+    *end = symbols->go_end;
+}

@@ -37,13 +37,12 @@ const uint64_t *context_vectors(const ucontext_t *context)
     return (const uint64_t *)context->uc_mcontext.fpregs->_xmm;
 }
 
-void context_save(ucontext_t *context, int signal)
+void context_save(ucontext_t *context)
 {
     struct thread *thread = current;
     const uint8_t *vectors = (const uint8_t *)context->uc_mcontext.fpregs;
     uint64_t in_use = *(const uint64_t *)(vectors + XSAVE_IN_USE_AT) & components;
     size_t len = in_use <= COMPONENTS_SSE ? XSAVE_SSE_END : XSAVE_AVX_END;
-    (void)signal;
     if (in_use > COMPONENTS_AVX) {
         len = MIN(VECTOR_BYTES, *(const uint32_t *)(vectors + XSAVE_SIZE_AT));
     }

@@ -30,9 +30,7 @@
     .globl vdso_code, vdso_gettimeofday, vdso_code_end, point_code, point_code_end
     .globl ticks_code, ticks_code_end, shortcut_code, shortcut_code_end, secret_code, secret_code_end
 
-/* int clock_gettime(clock, time). Clocks other than these are left to the system call. */
-#define WALL_CLOCKS      0x821 /* REALTIME, REALTIME_COARSE, TAI */
-#define MONOTONIC_CLOCKS 0x0d2 /* MONOTONIC, MONOTONIC_RAW, MONOTONIC_COARSE, BOOTTIME */
+/* int clock_gettime(clock, time). Other clocks than those of layout.h are left to the system call. */
 vdso_code:
     cmp $31, %edi
     ja 2f

@@ -45,6 +45,9 @@ void processor_require(long features, long more_features)
     uint32_t unused[3];
     (void)features;
     __cpuid(1, unused[0], unused[1], real_features, unused[2]);
+    if ((real_features & bit_OSXSAVE) == 0) {
+        stub_fail("this CPU lacks XSAVE; in a VM, choose the CPU model of its host", 0);
+    }
     context_start((more_features & HAS_FSGSBASE) != 0);
 }
 

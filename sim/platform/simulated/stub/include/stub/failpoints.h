@@ -29,6 +29,8 @@ struct stub_failpoints {
     uint32_t counter_count;
     uint32_t enter_call;
     uint32_t exit_call;
+    uint32_t preempt_call;
+    uint32_t preempt_frame_bytes;
     /* Each pass subtracts 1. The goroutine that makes a counter 0 is held. */
     uint64_t counters[STUB_PATCHES_MAX];
     struct stub_patch patches[STUB_PATCHES_MAX];

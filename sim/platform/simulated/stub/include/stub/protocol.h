@@ -126,6 +126,8 @@ struct stub_program {
     uint64_t points[STUB_POINTS_MAX];
     uint32_t point_count;
     bool is_go;
+    uint64_t go_code; /* where the functions of its table begin and end, as addresses of the file */
+    uint64_t go_code_end;
     uint64_t go_ticks;   /* address of runtime.cputicks in the ELF file; 0: none */
     uint64_t go_key_log; /* likewise of the function that gets the secrets of TLS */
     struct stub_cpu_reads cpu_reads;

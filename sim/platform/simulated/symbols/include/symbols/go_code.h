@@ -41,6 +41,9 @@ struct go_code {
     size_t count;
     uint32_t enter_call; /* runtime.entersyscallblock */
     uint32_t exit_call;  /* runtime.exitsyscall */
+    /* With a link register: the call in runtime.asyncPreempt, and the size of its frame there. */
+    uint32_t preempt_call;
+    uint32_t preempt_frame_bytes;
 };
 
 /* Any other file has no functions. The result is valid until this process ends. */

@@ -23,6 +23,8 @@ const char *symbols_name(const struct symbols *symbols, uint64_t address);
 /* Returns the first minor version of Go that writes the program's function table: 2, 16, 18 or 20.
  * Returns 0 if there is no such table. */
 int symbols_go_format(const struct symbols *symbols);
+/* Sets where the functions of that table begin and end. */
+void symbols_go_range(const struct symbols *symbols, uint64_t *start, uint64_t *end);
 
 /* Returns the address of the only 64-bit variable without pointers that a Go program initialises
  * with this value; 0 if there is none, or more than one. It needs no symbols. */

@@ -48,12 +48,13 @@ endfunction()
 
 # quorate_tests(LIBS library... [SUPPORT source...] [JOB job] [INTEGRATION name...] [SLOW name...] [REAL name...]
 #               [UNSANITIZED name...] [LONG name...] [SYMBOLS])
-# Declares a program and a test for each test_NAME.c of the folder. The SUPPORT files are compiled once and linked
-# into each program. The tests belong to JOB (quick), except those named after INTEGRATION, SLOW and REAL. The LONG
+# Declares a program and a test for each test_NAME.c of the folder and of its architecture's directory. The SUPPORT
+# files are compiled once and linked into each program.
+# The tests belong to JOB (quick), except those named after INTEGRATION, SLOW and REAL. The LONG
 # ones start early, so that none of them runs alone at the end. SYMBOLS is for programs that read their own symbol table.
 function(quorate_tests)
     cmake_parse_arguments(T "SYMBOLS" "JOB" "LIBS;SUPPORT;INTEGRATION;SLOW;REAL;UNSANITIZED;LONG" JOB quick ${ARGN})
-    file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.c)
+    file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.c ${CMAKE_CURRENT_SOURCE_DIR}/${QUORATE_ARCH}/test_*.c)
     set(support)
     if(T_SUPPORT)
         full_name(library support)

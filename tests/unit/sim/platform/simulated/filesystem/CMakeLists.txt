@@ -2,7 +2,7 @@ if(NOT QUORATE_NATIVE)
     return()
 endif()
 
-add_compile_definitions(_GNU_SOURCE)
+add_compile_definitions(_GNU_SOURCE LIBRARIES="/usr/lib/${CMAKE_SYSTEM_PROCESSOR}-linux-gnu")
 add_library(file_guests INTERFACE)
 target_link_libraries(file_guests INTERFACE native)
 foreach(name calls steps)

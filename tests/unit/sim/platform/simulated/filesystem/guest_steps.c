@@ -31,8 +31,8 @@ static long print_status(const char *path)
                ? -1
                : printf(
                      "device %lu inode %lu links %lu mode %o owner %u:%u times %ld %ld %ld.%ld\n",
-                     s.st_dev, s.st_ino, s.st_nlink, s.st_mode, s.st_uid, s.st_gid, s.st_atime,
-                     s.st_ctime, s.st_mtime, s.st_mtim.tv_nsec);
+                     s.st_dev, s.st_ino, (unsigned long)s.st_nlink, s.st_mode, s.st_uid, s.st_gid,
+                     s.st_atime, s.st_ctime, s.st_mtime, s.st_mtim.tv_nsec);
 }
 
 static long print_names(const char *path, bool sorts)

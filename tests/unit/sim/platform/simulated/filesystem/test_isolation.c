@@ -10,7 +10,7 @@
 
 #define ABSENT "stat: No such file or directory\n"
 #define TIMES  " times 1700000000 1700000000 1700000000.0\n"
-#define LIBC   "/usr/lib/x86_64-linux-gnu/libc.so.6"
+#define LIBC   LIBRARIES "/libc.so.6"
 
 /* Runs a shell command in the directory, and returns its output. */
 static const char *shell(const char *dir, const char *command)
@@ -53,7 +53,7 @@ static void test_directories_of_the_real_machine_are_sorted(void **state)
 {
     assert_string_equal(guest_run(*state, "create b, create c, create a, list /, readdir /dev"),
                         ". .. a b c \n. .. full null random urandom zero \n");
-    struct slice names = slice_str(guest_run(*state, "readdir /usr/lib/x86_64-linux-gnu") + 5);
+    struct slice names = slice_str(guest_run(*state, "readdir " LIBRARIES) + 5);
     assert_true(names.len > 1000);
     for (struct slice last = slice_cut(&names, ' '); names.len > 1;) {
         struct slice next = slice_cut(&names, ' ');

@@ -3,16 +3,25 @@ if(NOT QUORATE_NATIVE)
 endif()
 
 add_compile_definitions(_GNU_SOURCE)
+include_directories(. ${QUORATE_ARCH})
 add_executable(native_guest guest.c guest_machine.c guest_loops.c guest_threads.c guest_sockets.c
-               guest_processes.c)
+               guest_processes.c ${QUORATE_ARCH}/guest_cpu.c)
 add_executable(native_go_guest go_guest.c)
+# As Go links a binary for arm64: at the lowest address, and here so large that no branch reaches past its end.
+add_executable(native_large_go_guest go_guest.c)
+target_compile_definitions(native_large_go_guest PRIVATE UNUSED_BYTES=200000000)
 file(GLOB calls CONFIGURE_DEPENDS calls/*.c)
 add_executable(native_calls ${calls})
-guest_programs(native_guest native_go_guest native_calls)
+guest_programs(native_guest native_go_guest native_large_go_guest native_calls)
 set_target_properties(native_go_guest PROPERTIES LINK_OPTIONS "-pthread;-no-pie")
+set(lowest_x86_64 0x400000)
+set(lowest_arm64 0x10000)
+set_target_properties(native_large_go_guest PROPERTIES
+                      LINK_OPTIONS "-pthread;-no-pie;-Wl,-Ttext-segment=${lowest_${QUORATE_ARCH}}")
 add_library(native_guests INTERFACE)
 target_link_libraries(native_guests INTERFACE native)
 target_compile_definitions(native_guests INTERFACE GUEST="$<TARGET_FILE:native_guest>"
-                           GO_GUEST="$<TARGET_FILE:native_go_guest>" CALLS="$<TARGET_FILE:native_calls>")
-add_dependencies(native_guests native_guest native_go_guest native_calls)
+                           GO_GUEST="$<TARGET_FILE:native_go_guest>" CALLS="$<TARGET_FILE:native_calls>"
+                           LARGE_GO_GUEST="$<TARGET_FILE:native_large_go_guest>")
+add_dependencies(native_guests native_guest native_go_guest native_large_go_guest native_calls)
 quorate_tests(LIBS native_guests PkgConfig::SECCOMP SUPPORT native_fixture.c INTEGRATION loops processes)

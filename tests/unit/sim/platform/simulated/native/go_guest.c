@@ -1,43 +1,45 @@
 /* A program that looks like one of Go to the stub, so that the tests need no Go compiler: it has a
  * function table, and functions with the names and first instructions of those in Go's runtime. */
 #include "guest.h"
+#include "instructions.h"
 
+/* GO_FUNCTIONS defines runtime.chansend, runtime.chanrecv, runtime.selectgo and runtime.cputicks,
+ * and the three functions of C below. The table has one function that covers them all. */
 __asm__(".section .gopclntab, \"a\"\n"
         ".balign 8\n"
-        "1: .long 0xfffffffb, 0x08010000\n"
-        ".quad 1, 0x10, 2f - 1b, 0x20\n"
-        "2: .quad 0x10\n"
+        "1: .long 0xfffffffb, " GO_TABLE_SIZES "\n"
+        ".quad 1, go_start, 2f - 1b, go_end\n"
+        "2: .quad go_start\n"
         ".long 3f - 1b\n"
         "3: .asciz \"runtime.nothing\"\n"
         ".zero 64\n"
+        ".section .go.buildinfo, \"aw\"\n"
+        ".ascii \"\\377 Go buildinf:\\10\\2\"\n"
+        ".zero 16\n"
+        ".ascii \"\\10go1.15.1\"\n"
         ".text\n"
         ".macro go_function name\n"
+        ".globl \\name\n"
         ".type \\name, @function\n"
         ".size \\name, 64\n"
         ".balign 64\n"
         "\\name:\n"
         ".endm\n"
-        /* Both return 1 if the stack is above the limit at 16(%r14); otherwise 0. */
-        "go_function runtime.chansend\n"
-        "cmp 16(%r14), %rsp; jbe 1f; mov $1, %eax; ret; 1: xor %eax, %eax; ret\n"
-        "go_function runtime.selectgo\n"
-        "lea -200(%rsp), %r12; cmp 16(%r14), %r12; seta %al; movzbl %al, %eax; ret\n"
-        "go_function runtime.cputicks\n"
-        "rdtsc; shl $32, %rdx; add %rdx, %rax; mov %rax, 8(%rsp); ret\n"
-        ".balign 64\n"
-        /* long call_go(function, limit) */
-        "call_go: push %r12; push %r14; push %rsi; lea -16(%rsp), %r14; call *%rdi\n"
-        "pop %rsi; pop %r14; pop %r12; ret\n"
-        "read_ticks: push %rax; call runtime.cputicks; pop %rax; ret\n"
-        /* long yield_with(value): keeps it in two registers during sched_yield, and adds them. */
-        "yield_with: movq %rdi, %xmm15; mov %rdi, %r9; mov $24, %eax; syscall\n"
-        "movq %xmm15, %rdx; add %rdx, %rax; add %r9, %rax; ret\n");
+        "go_start: nop\n"
+        "go_function runtime.nothing_\n"
+        "ret\n" GO_FUNCTIONS "go_end:\n");
 
 void go_send(void) __asm__("runtime.chansend");
 void go_select(void) __asm__("runtime.selectgo");
+/* Returns 1 if the stack is above the limit of the goroutine; otherwise 0. */
 long call_go(void (*function)(void), uint64_t limit);
 long read_ticks(void);
+/* Keeps the value in two registers during sched_yield, and adds them. */
 long yield_with(long value);
+
+#ifdef UNUSED_BYTES
+char unused_memory[UNUSED_BYTES];
+#endif
 
 static volatile int flag;
 static char order[64];

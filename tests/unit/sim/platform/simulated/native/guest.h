@@ -26,7 +26,7 @@ struct guest_case {
 };
 
 extern const struct guest_case machine_cases[], loop_cases[], thread_cases[], socket_cases[],
-    process_cases[];
+    process_cases[], cpu_cases[];
 
 static inline int64_t read_ns(clockid_t clock)
 {

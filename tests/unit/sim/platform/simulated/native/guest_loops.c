@@ -2,6 +2,7 @@
 #include <sched.h>
 
 #include "guest.h"
+#include "instructions.h"
 
 static volatile int flag;
 
@@ -53,10 +54,7 @@ static void count_in_memory(char **args)
     static uint64_t left = 200000000;
     int64_t start_ns = read_ns(CLOCK_MONOTONIC);
     (void)args;
-    __asm__ volatile("1: decq %0; jz 2f; xor %%eax, %%eax; jmp 1b; 2:"
-                     : "+m"(left)
-                     :
-                     : "rax", "cc");
+    count_down(&left);
     report(start_ns);
 }
 

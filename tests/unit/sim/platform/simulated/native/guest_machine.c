@@ -1,5 +1,4 @@
 /* Cases that ask the machine about itself, and that need what the stub does not have. */
-#include <cpuid.h>
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
@@ -11,9 +10,9 @@
 #include <sys/sysinfo.h>
 #include <sys/time.h>
 #include <sys/utsname.h>
-#include <x86intrin.h>
 
 #include "guest.h"
+#include "instructions.h"
 
 static void print_random(void)
 {
@@ -39,8 +38,8 @@ static void print_clocks(void)
     unsigned core;
     printf("clocks %ld %ld %ld\n", read_ns(CLOCK_MONOTONIC), read_ns(CLOCK_REALTIME),
            read_ns(CLOCK_PROCESS_CPUTIME_ID));
-    uint64_t before = __rdtsc();
-    printf("counter %lu %llu\n", before, __rdtscp(&core) - before);
+    uint64_t before = read_counter();
+    printf("counter %lu %lu\n", before, read_counter_and_core(&core) - before);
     printf("core %u %d\n", core, sched_getcpu());
 }
 
@@ -75,14 +74,6 @@ static void describe(char **args)
     print_process();
 }
 
-static void show_processor(char **args)
-{
-    unsigned eax, ebx, ecx, edx;
-    (void)args;
-    __cpuid(1, eax, ebx, ecx, edx);
-    printf("%x %x %s\n", eax, ebx, (ecx & (bit_RDRND | bit_AVX)) != 0 ? "has more" : "plain");
-}
-
 static void free_pages(char **args)
 {
     (void)args;
@@ -99,8 +90,7 @@ static void show_registers(char **args)
     struct timespec now;
     (void)args;
     clock_gettime(CLOCK_MONOTONIC, &now);
-    __asm__ volatile("mov %%rcx, %0; mov %%r8, %1; mov %%r10, %2; mov %%r11, %3"
-                     : "=m"(left[0]), "=m"(left[1]), "=m"(left[2]), "=m"(left[3]));
+    read_scratch_registers(left);
     for (int i = 0; i < 4; i++) {
         CHECK(left[i] >> 28 != 7); /* the stub's own addresses */
     }
@@ -138,17 +128,7 @@ static void copy_input(char **args)
 
 __attribute__((noinline)) void call_by_number(char **args)
 {
-    long result = strtol(args[0], NULL, 0);
-    __asm__ volatile("syscall" : "+a"(result) : : "rcx", "r11", "memory");
-    printf("result %ld\n", result);
-}
-
-static void call_32_bit(char **args)
-{
-    long result = 20; /* getpid */
-    (void)args;
-    __asm__ volatile("int $0x80" : "+a"(result) : : "memory");
-    printf("result %ld\n", result);
+    printf("result %ld\n", raw_call(strtol(args[0], NULL, 0)));
 }
 
 static void fork_child(char **args)
@@ -159,14 +139,12 @@ static void fork_child(char **args)
 
 const struct guest_case machine_cases[] = {
     {"describe", describe},
-    {"processor", show_processor},
     {"free-pages", free_pages},
     {"registers", show_registers},
     {"bad-pointers", pass_bad_pointers},
     {"other-sockets", open_other_sockets},
     {"copy-input", copy_input},
     {"call", call_by_number},
-    {"call-32", call_32_bit},
     {"fork", fork_child},
     {NULL, NULL},
 };

@@ -7,6 +7,7 @@
 #include <sys/eventfd.h>
 
 #include "guest.h"
+#include "instructions.h"
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 
@@ -41,13 +42,7 @@ static void *keep_values(void *data)
     static _Thread_local volatile intptr_t own;
     own = (intptr_t)data;
     for (int i = 0; i < 100; i++) {
-        long call = 24; /* sched_yield */
-        intptr_t kept;
-        __asm__ volatile("movq %2, %%xmm7; syscall; movq %%xmm7, %1"
-                         : "+a"(call), "=r"(kept)
-                         : "r"(data)
-                         : "rcx", "r11", "xmm7", "memory");
-        CHECK(kept == (intptr_t)data && own == (intptr_t)data);
+        CHECK(yield_keeping((intptr_t)data) == (intptr_t)data && own == (intptr_t)data);
     }
     return NULL;
 }

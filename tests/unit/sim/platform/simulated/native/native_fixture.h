@@ -6,11 +6,16 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/syscall.h>
 
 #include <cmocka.h>
 
 #include "base/duration.h"
 #include "native/native.h"
+
+/* The command of the guest that makes a system call, such as SYS_acct. */
+#define TEXT_OF(number) #number
+#define CALL(number)    "call " TEXT_OF(number)
 
 struct setup {
     uint64_t seed;

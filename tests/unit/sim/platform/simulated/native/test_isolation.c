@@ -84,9 +84,10 @@ static void assert_unsupported(const char *command, const char *text)
 static void test_missing_call_is_named(void **state)
 {
     (void)state;
-    assert_unsupported("call 163", "the simulator lacks the system call acct, in call_by_number");
+    assert_unsupported(CALL(SYS_acct),
+                       "the simulator lacks the system call acct, in call_by_number");
     assert_unsupported("fork", "the simulator lacks the system call clone (for a child process)");
-    assert_string_equal(run_alone(first, "call 334").output,
+    assert_string_equal(run_alone(first, CALL(SYS_rseq)).output,
                         "result -38\n"); /* a member has no rseq */
 }
 
@@ -94,10 +95,6 @@ static void test_calls_of_other_conventions_do_not_reach_the_kernel(void **state
 {
     (void)state;
     assert_unsupported("call 0x40000027", "the simulator lacks the system call number 1073741863");
-    /* A kernel without 32-bit calls sends SIGSEGV instead. */
-    struct outcome outcome = run_alone(first, "call-32");
-    assert_string_equal(outcome.output, "");
-    assert_true(outcome.fault == NODE_UNSUPPORTED || outcome.exit_code == -SIGSEGV);
 }
 
 static void test_other_kinds_of_sockets_do_not_exist(void **state)

@@ -1,11 +1,9 @@
 /* Nothing of the real machine reaches a program, and the seed decides the rest. */
-#include <asm/prctl.h>
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -109,15 +107,7 @@ static void test_hash_is_the_same_in_other_circumstances(void **state)
     }
 }
 
-static void test_processor_is_hidden_where_cpuid_can_be_trapped(void **state)
-{
-    (void)state;
-    bool can_trap = syscall(SYS_arch_prctl, ARCH_SET_CPUID, 1) == 0;
-    struct outcome outcome = run_alone(first, "processor");
-    assert_int_equal(strcmp(outcome.output, "100f00 800 plain\n") == 0, can_trap);
-}
-
-static void test_hash_is_the_same_where_cpuid_cannot_be_trapped(void **state)
+static void test_hash_is_the_same_where_reads_of_the_cpu_cannot_be_trapped(void **state)
 {
     static const char *const commands[] = {"describe", "race", "look-up example.test"};
     (void)state;
@@ -175,8 +165,7 @@ int main(void)
         cmocka_unit_test(test_program_sees_a_fixed_machine),
         cmocka_unit_test(test_seed_decides_random_bytes_and_clocks_but_no_address),
         cmocka_unit_test(test_hash_is_the_same_in_other_circumstances),
-        cmocka_unit_test(test_processor_is_hidden_where_cpuid_can_be_trapped),
-        cmocka_unit_test(test_hash_is_the_same_where_cpuid_cannot_be_trapped),
+        cmocka_unit_test(test_hash_is_the_same_where_reads_of_the_cpu_cannot_be_trapped),
         cmocka_unit_test(test_freed_pages_are_empty_at_once),
         cmocka_unit_test(test_clock_leaves_no_address_of_the_stub_in_registers),
         cmocka_unit_test(test_seeds_vary_the_order_of_threads),

@@ -152,7 +152,7 @@ static void test_pause_holds_all_processes(void **state)
 static void test_limits_name_the_program_of_the_child(void **state)
 {
     (void)state;
-    struct outcome outcome = run_alone(application, "$GUEST call 163 & wait");
+    struct outcome outcome = run_alone(application, "$GUEST " CALL(SYS_acct) " & wait");
     assert_int_equal(outcome.fault, NODE_UNSUPPORTED);
     assert_non_null(strstr(outcome.fault_text, "acct, in call_by_number of /"));
     struct setup impatient = application;

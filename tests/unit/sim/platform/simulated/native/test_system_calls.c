@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "disk/fault.h"
+#include "instructions.h"
 #include "native_fixture.h"
 
 #define ONLY "cd; SIMULATED=1 " CALLS " "
@@ -241,7 +242,7 @@ static void test_random_instructions_draw_from_the_seed(void **state)
 static void test_instructions_show_the_simulated_core(void **state)
 {
     (void)state;
-    assert_line_prints(ONLY "core", "0 1 0 0\n1 1 1 1\n");
+    assert_line_prints(ONLY "core", CORES_SHOWN);
 }
 
 static void test_newer_calls_and_sys_work(void **state)

@@ -1,1 +1,1 @@
-quorate_tests(LIBS symbols SYMBOLS)
+quorate_tests(LIBS isa symbols SYMBOLS)

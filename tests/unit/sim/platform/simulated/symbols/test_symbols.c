@@ -16,6 +16,7 @@
 #include "base/fmt.h"
 #include "base/rng.h"
 #include "base/slice.h"
+#include "isa/isa.h"
 #include "symbols/symbols.h"
 
 #define LOADED 0x400000 /* address of the first byte of a small file */
@@ -57,7 +58,7 @@ static struct program program_of(int format)
     size_t width = format >= 18 ? 4 : 8;
     size_t index = format == 2 ? 16 : INDEX;
     store_u32(p.table, format == 2 ? ~4U : format == 16 ? ~5U : format == 18 ? ~15U : ~14U);
-    store_u32(p.table + 4, 0x08010000);
+    store_u32(p.table + 4, 0x08000000U | (uint32_t)isa.unit_bytes << 16);
     store_u64(p.table + 8, 2);
     if (format > 2) {
         store_u64(p.table + (format == 16 ? 24 : 32), NAMES);
@@ -74,7 +75,7 @@ static struct program program_of(int format)
     }
     uint64_t table = LOADED + offsetof(struct program, table);
     if (format == 18) {
-        p.relocation = (Elf64_Rela){table + 24, R_X86_64_RELATIVE, TEXT};
+        p.relocation = (Elf64_Rela){table + 24, isa.relative_relocation, TEXT};
     } else if (format == 20) {
         p.module[0] = table;
         p.module[1] = table + NAMES;

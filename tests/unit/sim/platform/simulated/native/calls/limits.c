@@ -7,6 +7,7 @@
 #include <sys/time.h>
 
 #include "cases.h"
+#include "instructions.h"
 
 #define MIB      ((size_t)1 << 20)
 #define WRITABLE (PROT_READ | PROT_WRITE)
@@ -121,7 +122,7 @@ CASE(options_of_a_process)
 CASE(rare_mappings)
 {
     char *shared = map_shared(-1, 1);
-    SHOW((uintptr_t)map(1, WRITABLE, MAP_PRIVATE | MAP_32BIT) >> 31);
+    SHOW((uintptr_t)map(1, WRITABLE, MAP_PRIVATE | MAP_LOW) >> 31 == 0);
     SHOW(*map(MIB, WRITABLE, MAP_PRIVATE | MAP_GROWSDOWN));
     *shared = 1;
     SHOW(madvise(shared, 1, MADV_FREE));

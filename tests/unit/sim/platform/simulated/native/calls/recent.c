@@ -6,6 +6,7 @@
 #include <sys/syscall.h>
 
 #include "cases.h"
+#include "instructions.h"
 
 SIMULATED(clone3)
 {
@@ -62,22 +63,6 @@ SIMULATED(openat2)
                          sizeof(struct open_how)));
     show("magic link", open_with(dir, "/proc/self/cwd/file", RESOLVE_NO_MAGICLINKS));
     show("mount", open_with(dir, "/dev/null", RESOLVE_NO_XDEV));
-}
-
-/* Reads *word in a critical section. Returns 1 if that is aborted. */
-static int read_in_section(struct rseq *area, const int *word)
-{
-    int aborted = 0;
-    __asm__ volatile(".pushsection .data\n.balign 32\n"
-                     "3: .long 0, 0\n.quad 1f, 2f - 1f, 4f\n.popsection\n"
-                     "lea 3b(%%rip), %%rax\nmov %%rax, %[section]\n"
-                     "1: mov (%[word]), %%eax\n"
-                     "2: jmp 5f\n.long %c[signature]\n"
-                     "4: inc %[aborted]\n5:"
-                     : [aborted] "+r"(aborted), [section] "=m"(area->rseq_cs)
-                     : [word] "r"(word), [signature] "i"(RSEQ_SIG)
-                     : "rax", "cc", "memory");
-    return aborted;
 }
 
 SIMULATED(rseq)

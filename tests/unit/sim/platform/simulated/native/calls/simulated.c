@@ -1,6 +1,4 @@
 /* Cases that need faults or exact times, and the calls that differ from Linux. */
-#include <cpuid.h>
-#include <immintrin.h>
 #include <linux/membarrier.h>
 #include <netinet/tcp.h>
 #include <sched.h>
@@ -15,6 +13,7 @@
 #include <sys/xattr.h>
 
 #include "cases.h"
+#include "instructions.h"
 
 #define AT                                                                              \
     (struct sockaddr *)&(struct sockaddr_in){                                           \
@@ -147,29 +146,9 @@ SIMULATED(waits)
     show("seconds of CPU time", now_ms(CLOCK_PROCESS_CPUTIME_ID) / 1000);
 }
 
-__attribute__((target("rdrnd,rdseed"))) static void print_random(void)
-{
-    unsigned long long wide = 0;
-    unsigned narrow = 0;
-    int count = _rdrand64_step(&wide) + _rdseed32_step(&narrow);
-    printf("%d %llx %x\n", count, wide, narrow);
-}
-
 SIMULATED(random)
 {
-    print_random();
-}
-
-/* Prints the number of the core as getcpu, cpuid, lsl and rdpid give it. */
-static void print_core(void)
-{
-    unsigned id, unused[3];
-    unsigned limit = 99;
-    unsigned long pid = 99;
-    __cpuid(1, unused[0], id, unused[1], unused[2]);
-    __asm__ volatile("lsl %1, %0" : "+r"(limit) : "r"(0x7b) : "cc");
-    __asm__ volatile("rdpid %0" : "=r"(pid));
-    printf("%d %d %u %lu\n", sched_getcpu(), id >> 24 <= (unsigned)sched_getcpu(), limit, pid);
+    print_random_instructions();
 }
 
 SIMULATED(core)

@@ -51,7 +51,7 @@ static int run(struct world *world, struct native_program *program, const char *
 int simulated_ask(const char *path, const char *const *args, struct buf *output, struct buf *files)
 {
     const struct world_options options = world_options_default(1);
-    const struct native_options native = {.tap = NULL};
+    const struct native_options native = {.is_query = true};
     const char *const *paths = NULL;
     char why[WHY_MAX];
     if (native_unavailable() != NULL) {

@@ -10,7 +10,12 @@ static bool program_has(const char *path, const char *title, const struct action
     const struct failpoint *at = &a->failpoint;
     const struct go_code *code = go_code_of(path);
     const struct go_function *f = go_code_find(code, at->function);
-    if (code->count == 0) {
+    if (code->unrecognised != NULL) {
+        buf_printf(why,
+                   "`in`: %s gets no failpoints, because Quorate does not recognise %s; report "
+                   "what `go version -m` prints for it",
+                   title, code->unrecognised);
+    } else if (code->count == 0) {
         buf_printf(
             why,
             "`in`: %s is not a binary built with Go 1.18 or later; `op` names a call on a file",

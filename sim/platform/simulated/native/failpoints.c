@@ -325,6 +325,17 @@ static void give_patches(struct node_traps *own, struct failpoint_table *table, 
     }
 }
 
+/* Without its failpoints, a run would pass without having been tested. */
+static _Noreturn void give_up(struct native *native, const struct failpoint_table *table)
+{
+    struct buf text = {.mem = native->env->mem};
+    buf_printf(
+        &text,
+        "cannot put failpoints into %s, because Quorate does not recognise %s; " REPORT_GO_VERSION,
+        table->path, table->code->unrecognised);
+    node_abort(native->node, NODE_UNSUPPORTED, buf_cstr(&text));
+}
+
 void failpoints_load(struct native *native, const struct stub_program *file)
 {
     struct failpoints *all = native->program->options.failpoints;
@@ -337,6 +348,9 @@ void failpoints_load(struct native *native, const struct stub_program *file)
     native->traps = traps_of(all, native->node);
     native->traps->native = native;
     turn_leave(turn);
+    if (table != NULL && table->code->unrecognised != NULL) {
+        give_up(native, table);
+    }
     if (table != NULL && native->traps->readings == NULL &&
         (native->program->user_files == NULL || table->has_named ||
          (all->functions.count == 0 && table->code->count > 0 && native->reader == NULL))) {

@@ -12,6 +12,8 @@
 #include "native/native.h"
 #include "stub/protocol.h"
 
+#define REPORT_GO_VERSION "build it with an older Go, and report what `go version -m` prints for it"
+
 struct native_program {
     struct mem *mem;
     struct native_options options;

@@ -98,10 +98,15 @@ void native_omit_points(bool omit)
     omits_points = omit;
 }
 
-static void find_go_functions(struct stub_program *file, const struct native_tap *tap)
+static void find_go_functions(struct stub_program *file, const struct native_options *options)
 {
+    /* Only the first is left out of a program that does not use it. */
     static const char *const names[] = {"runtime.selectgo", "runtime.chansend", "runtime.chanrecv"};
     const struct symbols *symbols = symbols_of(file->path);
+    const struct native_tap *tap = options->tap;
+    bool needs_points =
+        symbols != NULL && symbols_go_version(symbols) != 0 && !options->is_query && !omits_points;
+    file->points_needed = needs_points ? 2 + (symbols_address(symbols, names[0]) != 0) : 0;
     if (symbols == NULL || symbols_go_format(symbols) == 0) {
         return;
     }
@@ -132,7 +137,7 @@ const struct stub_program *program_file(struct native_program *program, const ch
     struct stub_program *file = mem_zalloc(program->mem, 1, sizeof(*file));
     fmt(file->path, sizeof(file->path), "%s", path);
     file->number = (uint32_t)program->files.count;
-    find_go_functions(file, program->options.tap);
+    find_go_functions(file, &program->options);
     if (program->user_files != NULL || isa.patches_counter) {
         file->cpu_reads.count =
             symbols_find_cpu_reads(path, file->cpu_reads.offsets, STUB_CPU_READS_MAX);
@@ -229,12 +234,18 @@ bool native_machine_failed(const struct native_program *program)
     return program->machine_failed;
 }
 
+static const char *running_path(const struct native_program *program,
+                                const struct stub_shared *shared)
+{
+    uint32_t number = shared->running.program;
+    return number < program->files.count ? program->files.items[number]->path : "";
+}
+
 static void explain_place(const struct native_program *program, const struct stub_shared *shared,
                           struct buf *out)
 {
     const struct stub_running *running = &shared->running;
-    const char *path =
-        running->program < program->files.count ? program->files.items[running->program]->path : "";
+    const char *path = running_path(program, shared);
     const struct symbols *symbols = symbols_of(path);
     const char *name =
         symbols != NULL ? symbols_name(symbols, shared->place - running->base) : NULL;
@@ -281,6 +292,11 @@ void program_explain(const struct native_program *program, const struct child *c
     } else if (shared->state == STUB_SPINS) {
         buf_add_str(out, "a thread has waited for a minute in a loop without a system call");
         explain_place(program, shared, out);
+    } else if (shared->state == STUB_LACKS_POINTS) {
+        buf_printf(out,
+                   "cannot put preemption points into %s, because Quorate does not recognise its "
+                   "functions for channels; " REPORT_GO_VERSION,
+                   running_path(program, shared));
     } else if (shared->state == STUB_MISSING) {
         explain_missing(shared, out);
         explain_place(program, shared, out);

@@ -5,6 +5,7 @@
 
 #include "parts.h"
 #include "regions.h"
+#include "thread.h"
 
 #define SEGMENTS_MAX 64
 #define RANDOM_BYTES 16
@@ -152,8 +153,10 @@ static uint64_t write_stack(const struct image *program, const struct image *lin
     return stack;
 }
 
-static void adapt_go(const struct image *program)
+/* Returns the number of preemption points. */
+static uint32_t adapt_go(const struct image *program)
 {
+    uint32_t points = 0;
     const struct stub_program *start = &SHARED->start.program;
     space->program.is_go = true;
     space->program.code = (const uint8_t *)program->lowest;
@@ -164,7 +167,7 @@ static void adapt_go(const struct image *program)
     detours_allow();
     failpoints_install();
     for (uint32_t i = 0; i < start->point_count; i++) {
-        (void)go_entry_add_point((const uint8_t *)(program->base + start->points[i]));
+        points += go_entry_add_point((const uint8_t *)(program->base + start->points[i]));
     }
     if (start->go_key_log != 0) {
         go_entry_add_secrets((const uint8_t *)(program->base + start->go_key_log));
@@ -172,6 +175,7 @@ static void adapt_go(const struct image *program)
     if (start->go_ticks != 0) {
         processor_replace_ticks((const uint8_t *)(program->base + start->go_ticks));
     }
+    return points;
 }
 
 uint64_t loader_load(uint64_t *entry, uint64_t *stack)
@@ -185,8 +189,9 @@ uint64_t loader_load(uint64_t *entry, uint64_t *stack)
     if (program.linker[0] != '\0') {
         load(program.linker, program.linker, LINKER_AT, &linker);
     }
-    if (SHARED->start.program.is_go) {
-        adapt_go(&program);
+    uint32_t points = SHARED->start.program.is_go ? adapt_go(&program) : 0;
+    if (points < SHARED->start.program.points_needed) {
+        stub_end(STUB_LACKS_POINTS, 0);
     }
     if (SHARED->start.variable_address != 0) {
         *(uint64_t *)(program.base + SHARED->start.variable_address) = SHARED->start.variable_value;

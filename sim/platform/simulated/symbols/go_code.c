@@ -86,7 +86,8 @@ static bool enter(struct scan *s, const struct symbols *symbols, const struct fu
     return f->end <= INT32_MAX && find_check(s, check);
 }
 
-static void add_locker(struct scan *s, const struct symbols *symbols, const struct function *f)
+/* Returns false if the function is the slow path of a mutex, and its stack check is unknown. */
+static bool add_locker(struct scan *s, const struct symbols *symbols, const struct function *f)
 {
     const char *name = f->name + (strncmp(f->name, "internal/", 9) == 0 ? 9 : 0);
     struct locker l = {f->address, strcmp(name, "sync.(*Mutex).lockSlow") == 0, {0}};
@@ -95,7 +96,9 @@ static void add_locker(struct scan *s, const struct symbols *symbols, const stru
                  strcmp(name, "sync.(*RWMutex).RLock") == 0;
     if (locks && s->locker_count < LOCKERS && enter(s, symbols, f, &l.check)) {
         s->lockers[s->locker_count++] = l;
+        return true;
     }
+    return !l.is_slow_path;
 }
 
 static int by_name(const void *a, const void *b, void *ctx)
@@ -112,7 +115,10 @@ static void add_functions(struct scan *s, const struct symbols *symbols, struct 
     bool is_etcd = false;
     uint8_t wrapper = 1; /* the last of Go's kinds of functions, whose numbers change */
     for (const struct function *f = all; f < all + symbols->functions.count; f++) {
-        add_locker(s, symbols, f);
+        if (!add_locker(s, symbols, f)) {
+            code->unrecognised = "the code of sync.Mutex";
+            return;
+        }
         is_etcd = is_etcd || strstr(f->name, "etcdserver.(*EtcdServer).") != NULL;
         wrapper = f->go_kind > wrapper ? f->go_kind : wrapper;
     }
@@ -152,21 +158,51 @@ static bool find_preemption(const struct symbols *symbols, struct go_code *code)
     return bytes >= least_bytes && bytes <= 4 * least_bytes;
 }
 
+/* Tries each pattern on functions of the runtime, which every program has. Returns what is missing;
+ * NULL if failpoints can work. */
+static const char *find_runtime(struct scan *s, const struct symbols *symbols, struct go_code *code)
+{
+    struct go_spot check;
+    size_t len;
+    if (symbols->go_format < 18) {
+        return "its function table";
+    }
+    s->morestack = symbols_address(symbols, "runtime.morestack_noctxt");
+    code->enter_call = (uint32_t)symbols_address(symbols, "runtime.entersyscallblock");
+    code->exit_call = (uint32_t)symbols_address(symbols, "runtime.exitsyscall");
+    if (code->enter_call == 0 || code->exit_call == 0) {
+        return "runtime.entersyscallblock and runtime.exitsyscall";
+    }
+    if (isa.has_link_register && !find_preemption(symbols, code)) {
+        return "runtime.asyncPreempt";
+    }
+    const struct function *send =
+        symbols_find(symbols, symbols_address(symbols, "runtime.chansend"));
+    if (send == NULL || !enter(s, symbols, send, &check) || check.grow == 0) {
+        return "the stack checks of its functions";
+    }
+    for (size_t i = 0; i < symbols->functions.count; i++) {
+        const struct isa_function function = symbols_code(symbols, &symbols->functions.items[i]);
+        if (go_name_is_of_runtime(symbols->functions.items[i].name) &&
+            isa_next_exchange(&function, 0, &len) != ISA_NONE) {
+            return NULL;
+        }
+    }
+    return "its compare-and-swap instructions";
+}
+
 const struct go_code *go_code_of(const char *path)
 {
     static const struct go_code none;
     struct symbols *symbols = symbols_of(path) != NULL ? symbols_map(path) : NULL;
-    if (symbols == NULL || symbols->go_format < 18) {
+    if (symbols == NULL || (symbols->go_format < 18 && symbols_go_version(symbols) < 18)) {
         return &none;
     }
     struct go_code *code = &symbols->go_code;
-    if (code->functions == NULL) {
-        struct scan s = {.mem = mem_pool_mem(symbols->pool),
-                         .morestack = symbols_address(symbols, "runtime.morestack_noctxt")};
-        code->enter_call = (uint32_t)symbols_address(symbols, "runtime.entersyscallblock");
-        code->exit_call = (uint32_t)symbols_address(symbols, "runtime.exitsyscall");
-        if (code->enter_call != 0 && code->exit_call != 0 &&
-            (!isa.has_link_register || find_preemption(symbols, code))) {
+    if (code->functions == NULL && code->unrecognised == NULL) {
+        struct scan s = {.mem = mem_pool_mem(symbols->pool)};
+        code->unrecognised = find_runtime(&s, symbols, code);
+        if (code->unrecognised == NULL) {
             add_functions(&s, symbols, code);
         }
     }

@@ -21,6 +21,7 @@ static const struct prologue {
     {{0x4c, 0x8d, 0x64, 0x24}, 5, false, false}, /* lea -small(%rsp), %r12 */
     {{0x49, 0x3b, 0x66, 0x10}, 4, true, false},  /* cmp 16(%r14), %rsp */
     {{0x64, 0x48, 0x8b, 0x0c}, 9, false, true},  /* mov %fs:-8, %rcx, before Go 1.17 */
+    {{0x48, 0xc7, 0xc1, 0xf8}, 7, false, true},  /* mov $-8, %rcx, in a position-independent one */
 };
 
 static const struct prologue *find_prologue(const uint8_t *entry)

@@ -76,7 +76,9 @@ struct native_options {
      */
     const char *recorded_files;
     struct kernel_refusals *refusals; /* may be NULL */
-    bool is_etcd; /* faults of links with `messages` apply to the Raft messages that it receives */
+    bool is_etcd;  /* faults of links with `messages` apply to the Raft messages that it receives */
+    bool is_query; /* the program only prints its version or help, so it needs no preemption points
+                    */
     bool shares_sockets; /* nodes on one host can connect to each other's Unix stream sockets */
     bool real_cpuid;     /* true: acts as on a machine that cannot trap reads of the CPU */
     /* Called once for each start of an application that never sleeps, when its calls begin to take

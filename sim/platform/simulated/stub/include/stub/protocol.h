@@ -105,10 +105,11 @@ static inline size_t stub_message_size(size_t len)
 
 enum stub_state {
     STUB_RUNS,
-    STUB_EXITED,  /* `code` is the exit status, or minus the signal that ended the program */
-    STUB_MISSING, /* the program needs the system call `code`, or its variant `why` */
-    STUB_SPINS,   /* a thread waits at `place` in a loop that no other thread ends */
-    STUB_BROKEN   /* the stub cannot go on: see `why`, and `code` if that is an error */
+    STUB_EXITED,       /* `code` is the exit status, or minus the signal that ended the program */
+    STUB_MISSING,      /* the program needs the system call `code`, or its variant `why` */
+    STUB_SPINS,        /* a thread waits at `place` in a loop that no other thread ends */
+    STUB_LACKS_POINTS, /* the running program has got fewer than its `points_needed` */
+    STUB_BROKEN        /* the stub cannot go on: see `why`, and `code` if that is an error */
 };
 
 /* Where an ELF file has instructions that read from the real processor (symbols_find_cpu_reads). */
@@ -125,6 +126,7 @@ struct stub_program {
     /* Entries of Go functions at which a thread can lose its turn, as addresses of the ELF file. */
     uint64_t points[STUB_POINTS_MAX];
     uint32_t point_count;
+    uint32_t points_needed; /* with fewer that work, the program must not run */
     bool is_go;
     uint64_t go_code; /* where the functions of its table begin and end, as addresses of the file */
     uint64_t go_code_end;

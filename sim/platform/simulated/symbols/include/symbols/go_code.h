@@ -39,6 +39,9 @@ struct go_code {
     /* Sorted by name. The instances of a generic function have the same name. */
     const struct go_function *functions;
     size_t count;
+    /* NULL unless the file is of Go 1.18 or later, and yet has no functions here. Then it names
+     * what was not recognised. */
+    const char *unrecognised;
     uint32_t enter_call; /* runtime.entersyscallblock */
     uint32_t exit_call;  /* runtime.exitsyscall */
     /* With a link register: the call in runtime.asyncPreempt, and the size of its frame there. */

@@ -23,6 +23,9 @@ const char *symbols_name(const struct symbols *symbols, uint64_t address);
 /* Returns the first minor version of Go that writes the program's function table: 2, 16, 18 or 20.
  * Returns 0 if there is no such table. */
 int symbols_go_format(const struct symbols *symbols);
+/* Returns the minor version of the Go that has built the program, whether or not its table can be
+ * read: 13 for Go 1.13 to 1.17, and 0 for an older one or another language. */
+int symbols_go_version(const struct symbols *symbols);
 /* Sets where the functions of that table begin and end. */
 void symbols_go_range(const struct symbols *symbols, uint64_t *start, uint64_t *end);
 

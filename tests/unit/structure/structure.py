@@ -6,6 +6,8 @@ structure.py writable LIBRARY...  writable global data of core, which must not e
 structure.py twice LIBRARY...     global names that two modules define
 structure.py lint ROOT            includes with "../", `extern` declarations in source files, and judged warnings that core lacks
 structure.py generic ROOT         names of systems and of known bugs in the generic modules of sim
+structure.py portable ROOT        registers, assembly and #ifdef of an architecture outside of its directories
+structure.py code ROOT            ways of the stub to write instructions without flushing the CPU's caches
 structure.py uncalled BUILD LIST  functions of core and sim that only tests call and that LIST does not name
 structure.py self CC              tests that each check finds planted violations
 """
@@ -194,6 +196,52 @@ def check_generic(root):
                 yield f"sim/{path}:{line}: {message}"
 
 
+ARCHITECTURES = {"x86_64", "arm64"}
+OF_ONE_ARCHITECTURE = re.compile(
+    r"\b__(x86_64|amd64|i386|aarch64|arm)__\b|\bREG_(R[A-D]X|R[SD]I|R[SBI]P|R\d+|EFL|LINK|FRAME)\b|\buc_mcontext\b|"
+    r"\b(EM|R|AUDIT_ARCH|SCMP_ARCH)_(X86_64|AARCH64)|\b__builtin_(ia32|cpu|aarch64)_|intrin\.h|cpuid\.h|"
+    r'\b__asm__(\s+volatile)?\s*\(\s*"[a-z]+[ %][^"]*"')
+
+
+def check_portable(root):
+    for top in "core", "sim", "tests":
+        for file in sorted(pathlib.Path(root, top).rglob("*.[chS]")):
+            path = file.relative_to(root)
+            text = "" if ARCHITECTURES & set(path.parts) else file.read_text(encoding="utf-8")
+            for match in OF_ONE_ARCHITECTURE.finditer(text):
+                line = text.count("\n", 0, match.start()) + 1
+                yield f"{path}:{line}: {match.group()} belongs in a directory x86_64 or arm64"
+
+
+STUB = "sim/platform/simulated/stub"
+# For each pattern, the files of the stub that may have it, and how often. The stub can write instructions only into
+# memory that it makes executable afterwards, or that is both writable and executable. Outside of code.c, it only
+# carries out the program's own requests (memory.c, file_map.c, holes.c), maps ELF files (loader.c), or saves data.
+CODE_ACCESS = {
+    r"\bPROT_EXEC\b": {"code.c": 2, "memory.c": 2, "file_map.c": 1, "loader.c": 1},
+    r"\bREAL\(\s*mprotect\b": {"code.c": 1, "memory.c": 1, "holes.c": 2, "checkpoint.c": 1},
+}
+# The only write of code.c, and the flush that arm64 needs.
+CODE_SEQUENCES = {
+    "code.c": r"\A(?!(.*\bmem(cpy|move|set)\b){2}).*memcpy\([^;]*\bat, bytes, len\);\s*processor_flush_code\(at, len\);",
+    "arm64/processor.c": r"processor_flush_code\(.*dc cvau.*dsb ish.*ic ivau.*dsb ish.*isb",
+}
+
+
+def check_code(root):
+    """An emulator and x86-64 run stale instructions without any sign, so only the source can show a missing flush."""
+    stub = pathlib.Path(root, STUB)
+    sources = {file.relative_to(stub).as_posix(): re.sub(r"(?s)/\*.*?\*/", "", file.read_text(encoding="utf-8"))
+               for file in sorted(stub.rglob("*.[ch]"))}
+    for pattern, allowed in CODE_ACCESS.items():
+        for name, text in sources.items():
+            if len(re.findall(pattern, text)) > allowed.get(name, 0):
+                yield f"{STUB}/{name}: a new use of {pattern}; write instructions with code_write"
+    for name, pattern in CODE_SEQUENCES.items():
+        if not re.search(pattern, sources.get(name, ""), re.DOTALL):
+            yield f"{STUB}/{name}: instructions are no longer written in one place and then flushed"
+
+
 def objects_of(build, folders):
     return sorted(os.path.join(folder, file) for top in folders
                   for folder, _, files in os.walk(os.path.join(build, top)) for file in files if file.endswith(".o"))
@@ -256,6 +304,15 @@ const struct bug *d = bug_at(BUG_STALE_READ), *e = bug_named("stale-read");
 """
 
 
+PLANTED_PATCH = """
+#ifdef __aarch64__
+memcpy(at, bytes, len);
+REAL(mprotect, at, len, PROT_READ | PROT_EXEC);
+__asm__ volatile("ic ivau, %0" : : "r"(registers[REG_RIP]));
+#endif
+"""
+
+
 def check_self(cc):
     with tempfile.TemporaryDirectory() as folder:
         os.makedirs(f"{folder}/core/planted")
@@ -277,7 +334,11 @@ def check_self(cc):
         for module in GENERIC_MODULES:
             os.makedirs(f"{folder}/sim/{module}")
             pathlib.Path(folder, "sim", module, "x.c").write_text(PLANTED_SYSTEM_NAMES, encoding="utf-8")
-        expected = {"symbols": (check_symbols([library]), 1), "writable": (check_writable([library]), 2),
+        os.makedirs(f"{folder}/{STUB}/arm64")
+        for name in "code.c", "patch.c", "arm64/processor.c":
+            pathlib.Path(folder, STUB, name).write_text(PLANTED_PATCH, encoding="utf-8")
+        expected = {"portable": (check_portable(folder), 2 * 3), "code": (check_code(folder), 2 * 2 + 2),
+                    "symbols": (check_symbols([library]), 1), "writable": (check_writable([library]), 2),
                     "twice": (check_twice([library, f"{folder}/libother.a"]), 2),
                     "lint": (check_lint(folder), 4), "generic": (check_generic(folder), 7 * len(GENERIC_MODULES)),
                     "uncalled": (check_uncalled(f"{folder}/build", f"{folder}/allowed"), 2)}
@@ -290,6 +351,7 @@ def check_self(cc):
 def main():
     checks = {"symbols": check_symbols, "writable": check_writable, "twice": check_twice,
               "lint": lambda args: check_lint(args[0]), "uncalled": lambda args: check_uncalled(*args),
+              "portable": lambda args: check_portable(args[0]), "code": lambda args: check_code(args[0]),
               "generic": lambda args: check_generic(args[0]), "self": lambda args: check_self(args[0])}
     if len(sys.argv) < 3 or sys.argv[1] not in checks:
         sys.exit(__doc__)

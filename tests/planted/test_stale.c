@@ -43,7 +43,7 @@ static void test_a_stale_read_is_shown_with_the_write_that_it_missed(void **stat
     assert_int_equal(quorate("report --db stale.db -o page"), 0);
     assert_int_equal(shell("grep -q 'The wrong response' page/*.html && cat page/*-calls.svg"), 0);
     assert_says(">probe-put to n");
-    assert_says(">Wrong: it contradicts call 1, which returned ");
+    assert_says(">Wrong: it contradicts call 1, finished ");
 }
 
 int main(void)

@@ -293,8 +293,8 @@ void wait_cause_write(const struct journal *journal, struct wait_cause cause, bo
 {
     const char *text = of_requests ? words[cause.kind].of_requests : words[cause.kind].of_time;
     if (cause.kind == CAUSE_UNKNOWN && !of_requests && !journal_can(journal, SEES_ROLES)) {
-        text = "in which a running quorum did not serve the request, as during an election or with "
-               "a slow disk";
+        text =
+            "in which a running quorum did not serve the request, as with a slow disk, CPU or link";
     }
     for (; *text != '\0'; text++) {
         if (*text != '@') {

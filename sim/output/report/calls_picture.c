@@ -92,10 +92,10 @@ static const char *objection_to(const struct picture *p, const struct shown_call
     const struct shown_call *other = &p->w->calls.items[index];
     buf_printf(&text, "Wrong: it contradicts call %zu", index + 1);
     if (other->answered_ns < call->sent_ns && p->frame->clock != NULL) {
-        buf_printf(&text, ", which returned %s s before this one was sent",
+        buf_printf(&text, ", finished %s s before this one was sent",
                    axis_seconds(&p->axis, p->mem, call->sent_ns - other->answered_ns));
     } else if (other->answered_ns < call->sent_ns) {
-        buf_add_str(&text, ", which returned before this one was sent");
+        buf_add_str(&text, ", finished before this one was sent");
     }
     buf_add_u8(&text, '.');
     return buf_cstr(&text);

@@ -15,7 +15,7 @@ static void test_a_linearizable_history_exits_0(void **state)
     write_file("good", PUT_1 PUT_2 GET("2"));
     assert_int_equal(quorate("history check good"), 0);
     assert_says("good: 3 requests, 3 completed, 0 unknown; revision check skipped, value check "
-                "possible");
+                "passed");
     assert_says("\nlinearizable\n");
 }
 
@@ -55,7 +55,7 @@ static void test_a_violation_is_drawn(void **state)
     assert_int_equal(quorate("history check edn --svg edn.svg"), 1);
     assert_int_equal(shell("sed 's/<[^>]*>//g' edn.svg | tr -s '\\n'"), 0);
     assert_says(
-        "the register has the value 1\nWrong: it contradicts call 1, which returned before");
+        "the register has the value 1\nWrong: it contradicts call 1, finished before");
     assert_int_equal(quorate("history check edn --svg no/folder.svg"), 2);
 }
 

@@ -24,7 +24,7 @@ static void test_explain_takes_every_kind_of_name(void **state)
 {
     (void)state;
     assert_int_equal(quorate("explain lease/late"), 0);
-    assert_says("rule lease/late\n  law          a lease that is not renewed expires");
+    assert_says("rule lease/late\n  must hold    a lease that is not renewed expires");
     assert_says("  verdict      stalled (exit 3)\n");
     assert_null(strstr(output, "\nrule "));
     assert_int_equal(quorate("explain lock/two holders"), 0);
@@ -122,7 +122,7 @@ static void test_sums_are_the_same_for_any_workers_and_shards(void **state)
     (void)state;
     write_file("sums.yaml", UNEQUAL "settle: none\n");
 #define CAMPAIGN QUORATE_BIN " campaign sums.yaml --seeds 1..5 --rules "
-#define TABLE    " | sed -n '/^rules: /,/^never decided/p'"
+#define TABLE    " | sed -n '/^rules: /,/^never checked/p'"
     assert_int_equal(shell(CAMPAIGN "--jobs 1" TABLE " | tee one | tr -s ' '"), 0);
     assert_says("in how many of 5 runs");
     assert_says("\n election/one-leader 5 . . . . ");

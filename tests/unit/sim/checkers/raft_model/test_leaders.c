@@ -29,7 +29,7 @@ static void test_leadership_goes_only_to_a_voter(void **state)
     expect_none(m);
     SENDS(m, 4, TIMEOUT_NOW, 3, .on_stream = true);
     expect_violation(m, RULE_MESSAGE_JUSTIFIED,
-                     "to n4 in term 3, but according to its log one of the two is not");
+                     "to n4 in term 3, but according to its log the target is not");
 }
 
 static void test_leadership_goes_only_to_a_member_that_has_caught_up(void **state)

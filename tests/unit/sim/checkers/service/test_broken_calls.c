@@ -82,7 +82,7 @@ static void test_an_error_is_one_of_the_api(void **state)
 {
     (void)state;
     expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_BUSY), 0},
-           "the errors that etcd's API defines");
+           "only errors that etcd's API defines");
     BROKEN(RULE_API_ERROR);
     expect(CRASH, (struct forgery){METHOD_WATCH, GRPC_UNAVAILABLE, err_text(ERR_ETCD_TIMEOUT), 0},
            NULL);
@@ -95,7 +95,7 @@ static void test_only_a_lock_passes_on_the_refusal_of_its_watch(void **state)
     (void)state;
     expect(lock, (struct forgery){METHOD_LOCK, GRPC_UNKNOWN, wrapped, 0}, NULL);
     expect("", (struct forgery){METHOD_PUT, GRPC_UNKNOWN, wrapped, 0},
-           "the errors that etcd's API defines");
+           "only errors that etcd's API defines");
 }
 
 static void test_only_a_step_sends_malformed_requests(void **state)
@@ -105,7 +105,7 @@ static void test_only_a_step_sends_malformed_requests(void **state)
     expect("{at: 5s, ctl: put a 1}", malformed, NULL);
     assert_true(has_caveat);
     EXEMPTED(EXEMPTION_OTHER_ERROR);
-    expect("", malformed, "the errors that etcd's API defines");
+    expect("", malformed, "only errors that etcd's API defines");
     BEYOND(EXEMPTION_OTHER_ERROR);
 }
 
@@ -116,7 +116,7 @@ static void test_an_answer_in_pieces_is_given_up_with_an_error_of_the_api(void *
     flags = "snapshot-count: 5, experimental-snapshot-catchup-entries: 1";
     expect("{at: 3200ms, partition: {isolate: n2}, keep: clients, for: 2s}, "
            "{every: 100ms, ctl: put b 1, via: n1}",
-           again, "the errors that etcd's API defines");
+           again, "only errors that etcd's API defines");
     flags = "";
 }
 

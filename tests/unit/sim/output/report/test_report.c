@@ -325,7 +325,7 @@ static void test_a_wrong_answer_is_drawn_with_the_times_of_its_calls(void **stat
     assert_true(says(&f, ">at 4.600: created<"));
     assert_true(says(&f, ">leader, term 2<"));
     assert_true(says(
-        &f, ">Wrong: it contradicts call 1, which returned 1.499 s before this one was sent.<"));
+        &f, ">Wrong: it contradicts call 1, finished 1.499 s before this one was sent.<"));
     close_all(&f);
 }
 

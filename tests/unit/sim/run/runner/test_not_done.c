@@ -26,8 +26,8 @@ static void test_faults_that_never_strike_are_listed(void **state)
     PASSES("{at: 1s, crash: {member: n2, sync: 2}, for: 1s}", NULL);
     PASSES("{at: 1s, crash: {member: n2, sync: 900}, for: 1s}", "n2 did not reach that point");
     PASSES("{at: 1s, disk: {member: n2, fail: {op: sync, file: wal}}, for: 1s}", NULL);
-    PASSES("{at: 1s, disk: {member: n2, fail: {op: sync, file: wall}}, for: 1s}", "met `fail`");
-    PASSES("{at: 1s, disk: {member: n2, full: 100GiB}}", "met `full`");
+    PASSES("{at: 1s, disk: {member: n2, fail: {op: sync, file: wall}}, for: 1s}", "matched `fail`");
+    PASSES("{at: 1s, disk: {member: n2, full: 100GiB}}", "matched `full`");
     PASSES("{at: 1s, crash: n2}, {power-off: [n2, n3]}", "missed n2, which was not running");
     PASSES("{at: 2s, partition: {isolate: n3}, as: cut}, {at: 1s, heal: cut}", "had not begun");
 }

@@ -21,6 +21,7 @@ foreach(page ${CMAKE_SOURCE_DIR}/README.md ${pages})
 endforeach()
 
 quorate_test(pages quick COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages.py)
+quorate_test(words quick COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/words.py)
 quorate_test(bug_tables integration COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bug_tables.py ${QUORATE})
 foreach(name generated terms)
     quorate_test(${name} quick COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${QUORATE})

@@ -379,7 +379,7 @@ class Limits(Case):
     def test_a_program_that_is_cut_short_is_refused(self):
         os.truncate(shutil.copy(shutil.which("etcd"), os.path.join(self.dir, "etcd")), 1 << 20)
         said = self.quorate("run", self.scenario(), "--on", "sim:etcd=etcd", code=2)
-        self.assertIn("etcd cannot run in the simulator: the program or its dynamic linker is cut short", said)
+        self.assertIn("etcd cannot run in the simulator: the program or its dynamic linker is truncated", said)
 
     def test_a_missing_call_is_undecided(self):
         said = self.quorate("run", self.scenario(members="[forks]"), "--on", f"sim:etcd={COUNTING}", code=6)

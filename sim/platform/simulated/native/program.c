@@ -36,7 +36,7 @@ static void try_stub(struct buf *why)
             "mount /proc, and check that neither vm.memfd_noexec nor a security policy forbids it",
             strerror(error));
     } else if (child_await(&child, STUCK_NS) != TURN_RETURNED) {
-        buf_printf(why, "the process for the program ends at once (signal %d)", child.signal);
+        buf_printf(why, "the simulator's process exits at once (signal %d)", child.signal);
         /* Linux kills a new process whose variables exceed this limit. */
         struct rlimit data;
         if (getrlimit(RLIMIT_DATA, &data) == 0 && data.rlim_cur != RLIM_INFINITY) {
@@ -81,12 +81,12 @@ static const char *check_file(const char *path)
     bool is_whole = fread(&header, sizeof(header), 1, file) == 1;
     (void)fclose(file);
     if (!is_whole || memcmp(header.e_ident, ELFMAG, SELFMAG) != 0) {
-        return "it is no ELF program; scripts cannot run as members in the simulator";
+        return "it is not an ELF binary; scripts cannot run as members in the simulator";
     }
     bool fits = header.e_ident[EI_CLASS] == ELFCLASS64 && header.e_machine == isa.elf_machine &&
                 (header.e_type == ET_EXEC || header.e_type == ET_DYN);
     static char foreign[80];
-    fmt(foreign, sizeof(foreign), "it is no program for %s; use its build for linux-%s", isa.name,
+    fmt(foreign, sizeof(foreign), "it is not a binary for %s; use its build for linux-%s", isa.name,
         isa.download_name);
     return fits ? NULL : foreign;
 }

@@ -25,7 +25,7 @@ static void read_exactly(long fd, void *into, uint64_t len, uint64_t offset)
 {
     long got = REAL(pread64, fd, into, len, offset);
     if (got != (long)len) {
-        stub_fail("the program or its dynamic linker is cut short", MIN(got, 0));
+        stub_fail("the program or its dynamic linker is truncated", MIN(got, 0));
     }
 }
 
@@ -38,7 +38,7 @@ static void map_segment(long fd, const Elf64_Phdr *segment, uint64_t base)
     bool writable = (segment->p_flags & PF_W) != 0;
     int prot = PROT_READ | (writable ? PROT_WRITE : 0) | (segment->p_flags & PF_X ? PROT_EXEC : 0);
     if (end < file_end || file_end < at || end > OWN_AT || (end > SHARED_AT && at < STUB_END)) {
-        stub_fail("the program needs addresses that the stub uses", 0);
+        stub_fail("the program needs addresses that the simulator uses", 0);
     }
     uint64_t mapped_end = at - skew;
     if (segment->p_filesz > 0) {
@@ -75,7 +75,7 @@ static void load(const char *path, const char *name, uint64_t base, struct image
     read_exactly(fd, &header, sizeof(header), 0);
     if (memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 || header.e_machine != ELF_MACHINE ||
         header.e_phnum > SEGMENTS_MAX) {
-        stub_fail("the program or its dynamic linker is no " ARCHITECTURE " ELF file", 0);
+        stub_fail("the program or its dynamic linker is not an ELF file for " ARCHITECTURE, 0);
     }
     read_exactly(fd, segments, header.e_phnum * sizeof(segments[0]), header.e_phoff);
     image->base = header.e_type == ET_EXEC ? 0 : base;

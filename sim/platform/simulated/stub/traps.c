@@ -48,7 +48,7 @@ static void on_trap(int signal, siginfo_t *info, void *data)
             stub_fail("the filter has refused a system call of the stub", 0);
         }
         if (!signal_check_fault() && ((signal != SIGSEGV && signal != SIGBUS) || !call_fault())) {
-            stub_fail("the stub has crashed", 0);
+            stub_fail("the simulated kernel has crashed, which is a bug in Quorate", 0);
         }
         schedule(false);
     }

@@ -87,7 +87,10 @@ size_t page_count_lines(struct slice text);
 /* True if `part` consists of whole lines of the text. */
 bool page_has_lines(const char *text, struct slice part);
 
-/* failure_message.c: adds what the checker says below the title. */
+/* failure_message.c */
+/* True if the text lists the call, as the history checkers do: with its client and exact time. */
+bool page_lists_call(const struct page *p, struct slice text, uint32_t index);
+/* Adds what the checker says below the title. */
 void page_message(struct page *p, const struct diagnosis *d, enum page_part part);
 
 /* failure_calls.c */

@@ -1,5 +1,6 @@
 /* The checker's message on the failure page: the rule, the details, and the last lines that a
  * process printed. */
+#include "base/duration.h"
 #include "failure.h"
 #include "rules/table.h"
 
@@ -30,6 +31,34 @@ static struct slice cut_paragraph(struct slice *rest)
     return paragraph;
 }
 
+bool page_lists_call(const struct page *p, struct slice text, uint32_t index)
+{
+    const struct journal *journal = p->d->journal;
+    const struct call *call = &journal->calls.calls.items[index];
+    const int64_t times[] = {call->queued_ns, call->sent_ns};
+    for (size_t i = 0; i < 2 && times[i] != INT64_MAX; i++) {
+        struct buf time = {.mem = p->mem};
+        const long long us = journal_time(journal, times[i]) / US_NS;
+        buf_printf(&time, " %lld.%06lld", us / 1000000, us % 1000000);
+        for (struct slice rest = text; rest.len > 0;) {
+            const struct slice line = slice_cut(&rest, '\n');
+            if (text_find(line, buf_cstr(&time)) >= 0 &&
+                text_find(line, call->route->client->name) >= 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* True if the line lists the call that has failed, or the one that this contradicts. */
+static bool lists_deciding_call(const struct message *m, struct slice line)
+{
+    const struct failure_calls *calls = &m->d->failure->calls;
+    return (calls->failed != 0 && page_lists_call(m->p, line, calls->failed - 1)) ||
+           (calls->earlier != 0 && page_lists_call(m->p, line, calls->earlier - 1));
+}
+
 /* The beginning of each paragraph ranks before the depths of one, such as a stack. */
 static void add_paragraph(struct message *m, struct slice rest, bool is_essential)
 {
@@ -40,7 +69,8 @@ static void add_paragraph(struct message *m, struct slice rest, bool is_essentia
         page_paragraph(m->p, copy(m->p, line), INDENT);
         /* A heading is of no use without the line below it. */
         if (!is_first || rest.len == 0 || line.len == 0 || line.ptr[line.len - 1] != ':') {
-            page_add(m->p, m->part, is_essential ? RANK_ALWAYS : rank);
+            page_add(m->p, m->part,
+                     is_essential || lists_deciding_call(m, line) ? RANK_ALWAYS : rank);
             is_essential = false;
             rank += 4;
         }

@@ -131,7 +131,8 @@ class BuiltIn(Case):
         pathlib.Path("driver").write_text(DRIVER)
         os.chmod("driver", 0o755)
         file = self.scenario("members: 3\nload: {clients: 3, mix: {put: 1, get: 1}, keys: {count: 1}, rate: 20/s}\nuntil: 1s")
-        self.assert_told_once([file, "--on", "sim:store=./driver"], r"Put \{key", "<- (fails|wrong)")
+        self.assert_told_once([file, "--on", "sim:store=./driver"], r" get load-\S+ +called ",
+                              r"call \d+, \S+ to n\d, listed above +<- fails")
 
     def test_a_replay_and_a_campaign(self):
         file = self.scenario("members: 3\ntimeline: [{at: 1s, crash: [n1, n2]}, {at: 2s, ctl: put a 1, expect: ok}]")

@@ -248,7 +248,7 @@ static void test_open_failures_run_first_until_they_are_fixed_or_accepted(void *
     assert_int_equal(campaign("always", "--seeds 10..20 --db n.db --max-failures 1"), 7);
     assert_says("t.yaml seed 4 ");
     assert_int_equal(campaign("never", "--seeds 30..30 --db n.db"), 0);
-    assert_says("began with 3 runs that had failed in n.db: 0 failed again");
+    assert_says("first repeated 3 runs that had failed in n.db: 0 failed again");
     assert_int_equal(quorate("report --campaign --db n.db -o n && grep '<h2>' n/index.html"), 0);
     assert_says("Clean since a fix");
     assert_null(strstr(output, "New since"));

@@ -261,7 +261,7 @@ static void test_limit_of_events_holds_for_each_run_and_its_replay(void **state)
 {
     (void)state;
     assert_exit(8, "campaign files/a.yaml --seeds 1..2 --max-events 300 --db events.db");
-    assert_says(" --max-events 300 --story\n");
+    assert_says(" --max-events 300 --verbose\n");
     assert_string_equal(rows("events.db", "SELECT verdict, events FROM run"),
                         "unfinished|300|\nunfinished|300|\n");
     assert_exit(8, "run files/a.yaml --seed 3 --max-events 300 --db limit.db");

@@ -35,7 +35,7 @@ static void test_explain_takes_every_kind_of_name(void **state)
     assert_int_equal(quorate("explain 'oracle/*'"), 0);
     assert_says("rule call/local\n");
     assert_int_equal(quorate("explain late-end"), 0);
-    assert_says("caveat late-end\n");
+    assert_says("warning late-end\n");
     assert_says("  rules        config/removed-ends\n");
     assert_int_equal(quorate("explain large-data"), 0);
     assert_says("ordinary-work\n");

@@ -85,7 +85,7 @@ class Includes(Case):
         command = shutil.copy(QUORATE, "."), "campaign", "hunt", "--seeds=1..1", "--jobs=1"
         said = subprocess.check_output(command, text=True, stderr=subprocess.STDOUT)
         self.assertNotIn("campaign.include", said)
-        self.assertRegex(said, r"(?s)hard situations.*NOT run.*hunt-compaction.*races-compaction")
+        self.assertRegex(said, r"(?s)rare Raft situations.*NOT run.*hunt-compaction.*races-compaction")
 
 
 class Summary(Case):

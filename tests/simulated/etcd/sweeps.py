@@ -398,7 +398,7 @@ reaches: [{{at: held}}]""", 1)
         self.assertEqual(done["sweeps"], [{"name": "s", "points": 5, "listed": 9}])  # create, three writes, and rename
         self.assertEqual((done["runs"], done["reach"]["cases_reached"]), (2, 2))
         self.assertIn("may have more than its 2 points", campaign("2..2", "data/"))
-        self.assertRegex(campaign("1..2", "absent"), r"0 of 2 scripted cases[^$]*passed no point")
+        self.assertRegex(campaign("1..2", "absent"), r"0 of 2 scripted cases[^$]*never reached its failpoint")
 
 
 if __name__ == "__main__":

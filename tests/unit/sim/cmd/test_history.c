@@ -54,8 +54,7 @@ static void test_a_violation_is_drawn(void **state)
                       "{:process 1 :type :ok :f :read :value 5}\n");
     assert_int_equal(quorate("history check edn --svg edn.svg"), 1);
     assert_int_equal(shell("sed 's/<[^>]*>//g' edn.svg | tr -s '\\n'"), 0);
-    assert_says(
-        "the register has the value 1\nWrong: it contradicts call 1, finished before");
+    assert_says("the register has the value 1\nWrong: it contradicts call 1, finished before");
     assert_int_equal(quorate("history check edn --svg no/folder.svg"), 2);
 }
 

@@ -21,7 +21,7 @@ static void test_mistakes_say_what_to_write(void **state)
         {HEAD "apps: {east: }\nsites: {east: [n1, n2, n3]}", "collides with a site"},
         {HEAD "apps: {app: }\nload: {name: app}", "collides with a client group"},
         {HEAD "apps: {load-1: }\nload: {rate: 1/s}", "collides with a client group"},
-        {HEAD "apps: {leader: }", "collides with a word"},
+        {HEAD "apps: {leader: }", "collides with a reserved word"},
         {HEAD "apps: {w.x: }", "not a valid name"},
         {HEAD "apps: {a: {instances: 60}, b: {instances: 5}}", "at most 64 instances"},
         {HEAD "apps: {w: {running: 2}}", "more than `instances`"},

@@ -324,8 +324,8 @@ static void test_a_wrong_answer_is_drawn_with_the_times_of_its_calls(void **stat
     assert_true(says(&f, ">reader to n1<"));
     assert_true(says(&f, ">at 4.600: created<"));
     assert_true(says(&f, ">leader, term 2<"));
-    assert_true(says(
-        &f, ">Wrong: it contradicts call 1, finished 1.499 s before this one was sent.<"));
+    assert_true(
+        says(&f, ">Wrong: it contradicts call 1, finished 1.499 s before this one was sent.<"));
     close_all(&f);
 }
 

@@ -15,8 +15,8 @@
 #include "self_checks.h"
 #include "simulated/inspection.h"
 
-#define COLUMNS        100
-#define DEFAULT_ROUNDS 3
+#define COLUMNS       100
+#define DEFAULT_SEEDS 3
 
 static const char *const status_names[] = {[CHECK_REPEATS] = "repeats",
                                            [CHECK_NOT_RUN] = "not run",
@@ -46,7 +46,7 @@ static const struct conclusion {
 
 struct checking {
     const char *on;
-    uint64_t rounds;
+    uint64_t seeds;
     bool json;
     struct mem *mem;
     struct utsname system;
@@ -114,7 +114,7 @@ static void print_json(const struct checking *c, const struct conclusion *conclu
     json_key_str(&j, "cpu", buf_slice(&c->cpu));
     json_key_cstr(&j, "server", c->no_etcd.len == 0 ? c->etcd.version : "");
     json_key_str(&j, "server_error", buf_slice(&c->no_etcd));
-    json_key_u64(&j, "rounds", c->rounds);
+    json_key_u64(&j, "seeds", c->seeds);
     json_key_array(&j, "checks");
     for (size_t i = 0; i < self_check_count; i++) {
         const struct check_result *r = &c->results[i];
@@ -137,34 +137,34 @@ static void print_json(const struct checking *c, const struct conclusion *conclu
     cmd_json(&out);
 }
 
-static void show_progress(const struct checking *c, size_t index, uint64_t round)
+static void show_progress(const struct checking *c, size_t index, uint64_t seed)
 {
     struct buf line = {.mem = c->mem};
-    progress_add_bar((index * c->rounds + round - 1) * 100 / (self_check_count * c->rounds), &line);
-    buf_printf(&line, "%s, round %llu of %llu", self_checks[index].name, (unsigned long long)round,
-               (unsigned long long)c->rounds);
+    progress_add_bar((index * c->seeds + seed - 1) * 100 / (self_check_count * c->seeds), &line);
+    buf_printf(&line, "%s, seed %llu of %llu", self_checks[index].name, (unsigned long long)seed,
+               (unsigned long long)c->seeds);
     progress_write(buf_cstr(&line));
 }
 
-/* Runs the rounds of a check, up to the first that does not repeat. */
-static struct check_result run_rounds(const struct checking *c, size_t index)
+/* Runs a check with each seed, up to the first whose run does not repeat. */
+static struct check_result run_seeds(const struct checking *c, size_t index)
 {
     const bool shows_progress = isatty(STDERR_FILENO) == 1;
     struct check_result all = {.why = {.mem = c->mem}};
     if (self_checks[index].needs_etcd && c->no_etcd.len > 0) {
         all.status = CHECK_NOT_RUN;
     }
-    for (uint64_t round = 1; round <= c->rounds && all.status == CHECK_REPEATS; round++) {
+    for (uint64_t seed = 1; seed <= c->seeds && all.status == CHECK_REPEATS; seed++) {
         struct check_result one = {.why = {.mem = c->mem}};
         if (shows_progress) {
-            show_progress(c, index, round);
+            show_progress(c, index, seed);
         }
-        self_check_run(&self_checks[index], &c->etcd, round, &one);
+        self_check_run(&self_checks[index], &c->etcd, seed, &one);
         all.status = one.status;
-        all.trace_hash = round == 1 ? one.trace_hash : hash64_mix(all.trace_hash, one.trace_hash);
+        all.trace_hash = seed == 1 ? one.trace_hash : hash64_mix(all.trace_hash, one.trace_hash);
         all.seen += one.seen;
         if (one.status > CHECK_NOT_RUN) {
-            buf_printf(&all.why, "in round %llu, ", (unsigned long long)round);
+            buf_printf(&all.why, "with seed %llu, ", (unsigned long long)seed);
         }
         buf_add_slice(&all.why, buf_slice(&one.why));
     }
@@ -186,7 +186,7 @@ static int check_all(struct checking *c)
         print_machine(c);
     }
     for (size_t i = 0; i < self_check_count; i++) {
-        c->results[i] = run_rounds(c, i);
+        c->results[i] = run_seeds(c, i);
         worst = c->results[i].status > worst ? c->results[i].status : worst;
         if (!c->json) {
             print_result(c, i);
@@ -205,7 +205,7 @@ static int check_all(struct checking *c)
 
 static int run(const struct command *command, int count, char **words)
 {
-    struct checking c = {.on = "sim:etcd", .rounds = DEFAULT_ROUNDS};
+    struct checking c = {.on = "sim:etcd", .seeds = DEFAULT_SEEDS};
     if (command_parse(command, &c, count, words) < 0) {
         return EXIT_INVALID;
     }
@@ -226,9 +226,9 @@ static const struct option options[] = {
      .value = "sim:etcd=PATH",
      .at = offsetof(struct checking, on),
      .text = "the etcd binary, with etcdctl beside it (default: the one in PATH)"},
-    {.name = "--rounds",
+    {.name = "--seeds",
      .value = "N",
-     .at = offsetof(struct checking, rounds),
+     .at = offsetof(struct checking, seeds),
      .max = 1000,
      .text = "run each check with this many seeds (default: 3)"},
     {.name = "--json", .at = offsetof(struct checking, json), .text = "print one JSON object"},
@@ -254,5 +254,5 @@ const struct command command_self_check = {
             "trace hashes. That of the built-in server is also the same on x86-64 and arm64.",
     .options = options,
     .exits = exits,
-    .examples = "quorate self-check\nquorate self-check --on sim:etcd=my-etcd/etcd --rounds 20",
+    .examples = "quorate self-check\nquorate self-check --on sim:etcd=my-etcd/etcd --seeds 20",
     .run = run};

@@ -32,7 +32,7 @@ const struct self_check self_checks[] = {
      "failpoints that fired"},
     {"application", ONE_MEMBER "timeline: [{at: 0s, ctl: put key " VALUE "}]\nuntil: 300ms\n", true,
      PROOF_PROCESSES, "reads by a child process of etcdctl"},
-    {"forks", ONE_MEMBER WRITES "checkpoint: {at: 200ms, seeds: 2}\nuntil: 500ms\n", true,
+    {"forks", ONE_MEMBER WRITES "checkpoint: {at: 200ms, seeds: 16}\nuntil: 500ms\n", true,
      PROOF_FORK, "runs forked from a checkpoint"},
 };
 const size_t self_check_count = COUNT(self_checks);
@@ -213,11 +213,9 @@ static enum check_status run_scenario(struct attempt *a)
     return status;
 }
 
-void self_check_run(const struct self_check *check, const struct target *etcd, uint64_t round,
+void self_check_run(const struct self_check *check, const struct target *etcd, uint64_t seed,
                     struct check_result *result)
 {
-    /* Of the two seeds that share a checkpoint, the second has to be adopted by the fork. */
-    const uint64_t seed = check->proof == PROOF_FORK ? 2 * round : round;
     struct attempt a = {.sink = {count_message},
                         .check = check,
                         .result = result,

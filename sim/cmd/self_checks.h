@@ -40,9 +40,9 @@ struct check_result {
     struct buf why; /* lines about any other status than CHECK_REPEATS */
 };
 
-/* Runs a check with the seed of a round, which counts from 1. `etcd` is simulated; it may be NULL
+/* Runs a check with one seed. `etcd` is simulated; it may be NULL
  * if the check does not need it. The caller initialises result->why. */
-void self_check_run(const struct self_check *check, const struct target *etcd, uint64_t round,
+void self_check_run(const struct self_check *check, const struct target *etcd, uint64_t seed,
                     struct check_result *result);
 
 #endif

@@ -6,6 +6,7 @@ set(runs ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/runs.py ${QUORATE} ${CMAKE_SOURC
 quorate_test(self_check arm64 CORES 2 COST 100 COMMAND ${runs} SelfCheck)
 quorate_test(known_bugs arm64 COST 50 COMMAND ${runs} KnownBugs)
 quorate_test(campaign arm64 COMMAND ${runs} Campaign)
+quorate_test(pauses arm64 COMMAND ${runs} Pauses)
 if(CMAKE_HOST_SYSTEM_PROCESSOR STREQUAL x86_64)
     quorate_test(results_files arm64 COMMAND ${runs} ResultsFiles)
 endif()
@@ -15,7 +16,12 @@ foreach(module native filesystem symbols)
     file(GLOB names CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/unit/sim/platform/simulated/${module}/test_*.c)
     list(TRANSFORM names REPLACE ".*/test_(.*)\\.c" "\\1")
     foreach(name ${names})
-        quorate_test(${module}.${name} arm64 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/vm
+        set(machine)
+        if(name STREQUAL cpu)
+            # This CPU has features to hide, and this kernel cannot trap its counter.
+            set(machine --kernel bookworm --cpu max)
+        endif()
+        quorate_test(${module}.${name} arm64 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/vm ${machine}
                      $<TARGET_FILE:unit.sim.platform.simulated.${module}.${name}>)
     endforeach()
 endforeach()

@@ -2,6 +2,7 @@
 """Runs Debian's arm64 etcd in the simulator, under emulation: runs.py ARM64-QUORATE HOST-QUORATE [CLASS]"""
 import contextlib
 import json
+import os
 import pathlib
 import shlex
 import sqlite3
@@ -40,7 +41,7 @@ class Case(unittest.TestCase):
 
 class SelfCheck(Case):
     def check(self, machine):
-        return json.loads(self.emulated((0, "self-check --rounds 1 --json"), machine=machine)[0])
+        return json.loads(self.emulated((0, "self-check --seeds 1 --json"), machine=machine)[0])
 
     def test_two_kernels_and_cpus_pass_with_equal_hashes(self):
         machines = ("--kernel", "bookworm", "--cpu", "max"), ("--kernel", "trixie", "--cpu", "neoverse-n1")
@@ -50,7 +51,7 @@ class SelfCheck(Case):
         self.assertNotEqual(old["kernel"], new["kernel"])
         self.assertNotEqual(old["cpu"], new["cpu"])
         self.assertEqual(old["checks"], new["checks"])
-        here = json.loads(self.on_host(6, "self-check --rounds 1 --json --on sim:etcd=none"))
+        here = json.loads(self.on_host(6, "self-check --seeds 1 --json --on sim:etcd=none"))
         self.assertEqual(new["checks"][0], here["checks"][0])
 
 
@@ -74,6 +75,14 @@ class Campaign(Case):
             hashes = dict(db.execute("SELECT seed, trace_hash FROM run"))
         self.assertEqual(len(set(hashes.values())), 3)
         self.assertEqual(hashes[3], json.loads(alone)["trace_hash"])
+
+
+class Pauses(Case):
+    def test_a_go_application_pauses_at_any_depth_of_its_stack(self):
+        source = VM.parents[1] / "simulated/applications/pauses.go"
+        subprocess.run(["go", "build", "-o", "pauses", source], cwd=self.dir, check=True,
+                       env={**os.environ, "GOARCH": "arm64", "CGO_ENABLED": "0"})
+        subprocess.run([VM, source.with_suffix(".py"), EMULATED, "pauses"], cwd=self.dir, check=True)
 
 
 class ResultsFiles(Case):

@@ -13,7 +13,7 @@ static size_t occurrences(const char *text)
 static void test_all_checks_repeat_and_leave_no_file(void **state)
 {
     (void)state;
-    assert_int_equal(quorate("self-check --rounds 1 --json"), 0);
+    assert_int_equal(quorate("self-check --seeds 1 --json"), 0);
     assert_says("{\"verdict\":\"pass\"");
     assert_int_equal(occurrences("\"result\":\"repeats\""), 7);
     assert_int_equal(shell("ls -A"), 0);
@@ -23,7 +23,7 @@ static void test_all_checks_repeat_and_leave_no_file(void **state)
 static void test_nothing_is_claimed_without_etcd(void **state)
 {
     (void)state;
-    assert_int_equal(shell("PATH=/none %s self-check --rounds 2", QUORATE_BIN), 6);
+    assert_int_equal(shell("PATH=/none %s self-check --seeds 2", QUORATE_BIN), 6);
     assert_says("there is no etcd in PATH");
     assert_says("built-in     repeats");
     assert_int_equal(occurrences("not run\n"), 6);
@@ -41,10 +41,10 @@ static void test_missing_parts_are_named(void **state)
               "<\"$(command -v etcd)\" >etcd && chmod +x etcd"),
         0);
     assert_int_equal(
-        shell("QUORATE_NO_FORK=1 %s self-check --rounds 1 --on sim:etcd=etcd", QUORATE_BIN), 6);
+        shell("QUORATE_NO_FORK=1 %s self-check --seeds 1 --on sim:etcd=etcd", QUORATE_BIN), 6);
     assert_says("preemption   failed\n");
     assert_says("application  not run\n    there is no etcdctl");
-    assert_says("forks        failed\n    in round 1, the run is not forked");
+    assert_says("forks        failed\n    with seed 1, the run is not forked");
     assert_says("Report it");
 }
 

@@ -48,6 +48,10 @@ CASES = {
     "run --app 'a=b c' --on sim:st": "run --app 'a=b c' --on sim:store=",
     "compare --on sim,q": "compare --on sim,quorated",
     "checkup --on s": "checkup --on sim:etcd",
+    "checkup --on sim:": "checkup --on sim:etcd",
+    "checkup --on=": "checkup --on=sim:etcd",
+    'run "zz-sp': 'run "zz-spaced name.yaml" ',
+    "run --on sim:st x\x02\x02": "run --on sim:store= x",  # the cursor is inside the line
     "checkup --only quota,leader-d": "checkup --only quota,leader-dies ",
     "run --known etcd-bu": "run --known etcd-bugs ",
     "replay --method Put,LeaseGr": "replay --method Put,LeaseGrant ",

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: three-members
 about: A cluster without faults, for `quorate run --on etcd --interactive`.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: cut-off
 about: One cache is cut off while the other writes. Run it with --app cache='python3 cache.py'.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: random-faults
 about: The workers of one-leader.yaml under random faults, which hit both them and the members.
 members: [n1, n2, n3]

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: lost-write
 about: |
   Redis replicates asynchronously. A master that is cut off together with a client acknowledges

@@ -2,12 +2,11 @@
 """Runs the examples of a page of the manual in a folder that has only examples/: examples.py QUORATE PAGE [--write]
 
 A block ```yaml is written to SCENARIO.yaml. In a block ```console each line `$ COMMAND` is run, and must print the
-lines below it, where `...` stands for any lines, or at the end of a line for its rest. It must exit 0, unless it ends
+lines below it, where `...` stands for any lines, or within a line for any words. It must exit 0, unless it ends
 in `# exit N`. `$ NAME='VALUE'` sets a variable; $OLD and $NEW are the etcd in PATH. A scenario that no command names
 has to pass on `sim`.
 
-Numbers, members, lanes, builds and hashes change with the code, so they may differ.
---write puts today's into the page."""
+Every number and hash that is shown must be the printed one. --write puts today's into the page."""
 
 import os
 import pathlib
@@ -17,31 +16,39 @@ import subprocess
 import sys
 import tempfile
 
-VARYING = re.compile(r"\b(?:[0-9a-f]{7,16}(?:-dirty)?\b|n\d\b|\d+(?:[. ]\d+)*(?:ms|s)?)|(?<=build )\S+|(?<=\d@)\S+"
-                     r"|[Lfcxu]{40,}")
+WRITE = sys.argv[3:] == ["--write"]
+# What --write replaces: hashes, members, numbers with their plural or unit, and the lanes of a timeline.
+FIGURE = r"\b(?:[0-9a-f]{7,16}\b|n\d\b|\d+(?:[. ]\d+)*(?:ms|s)?)|[Lfcxu]{40,}"
 
 
-def shape(line):
-    return re.sub(r"(0 \w+)s\b", r"\1", " ".join(VARYING.sub("0", line).split()))
+def pattern_of(text, any_figures):
+    parts = re.split(f"({FIGURE})", text) if any_figures else [text]
+    literals = [r"\s+".join(map(re.escape, re.split(r"\s+", part))) for part in parts[::2]]
+    singulars = [re.sub(r"^(\\s\+[a-z]+?)s?\b", r"\1s?", literal) for literal in literals[1:]]
+    return f"(?:{FIGURE})".join([literals[0], *singulars])
 
 
-def match_line(shown, printed):
-    """Returns the printed line, cut as `shown` is, or None if it does not fit."""
-    if shown.endswith(" ..."):
-        beginning = re.match(r"(\s*\S+){0,%d}" % (len(shown.split()) - 1), printed)[0]
-        printed = beginning + " ..."
-    return printed if shape(shown) == shape(printed) else None
+def match_line(shown, printed, any_figures):
+    """Returns the printed line, with `...` where `shown` has it, or None if it does not fit."""
+    pieces = [piece.strip() for piece in re.split(r"(?<!\S)\.\.\.(?!\S)", shown)]
+    groups = [rf"(\s*(?<!\S){pattern_of(piece, any_figures)}(?!\S))" if piece else "()" for piece in pieces]
+    found = re.fullmatch(".*?".join(groups) + r"\s*", printed)
+    if not found:
+        return None
+    first, *others = found.groups()
+    line = " ... ".join([first, *map(str.strip, others)]).rstrip()
+    return shown[:shown.index("...")] + line.lstrip() if others and not first else line
 
 
-def match(shown, printed):
+def match(shown, printed, any_figures=False):
     """Returns `shown` with the printed lines in the place of its own, or None if it does not fit."""
     if not shown:
         return None if printed else []
     if shown[0].strip() == "...":
-        fits = (match(shown[1:], printed[skipped:]) for skipped in range(len(printed) + 1))
+        fits = (match(shown[1:], printed[skipped:], any_figures) for skipped in range(len(printed) + 1))
         return next(([shown[0], *rest] for rest in fits if rest is not None), None)
-    line = match_line(shown[0], printed[0]) if printed else None
-    rest = None if line is None else match(shown[1:], printed[1:])
+    line = match_line(shown[0], printed[0], any_figures) if printed else None
+    rest = None if line is None else match(shown[1:], printed[1:], any_figures)
     return None if rest is None else [line, *rest]
 
 
@@ -52,8 +59,11 @@ def run_command(text):
     done = subprocess.run(command, shell=True, capture_output=True, text=True)
     code = re.search(r"# exit (\d)$", command)
     lines = match(shown, done.stdout.splitlines())
+    if lines is None and WRITE:
+        lines = match(shown, done.stdout.splitlines(), any_figures=True)
     if done.returncode != (int(code[1]) if code else 0) or lines is None:
-        sys.exit(f"the page says:\n$ {text}\nthe command exits {done.returncode} and prints:\n{done.stdout}{done.stderr}")
+        sys.exit(f"the page says:\n$ {text}\nthe command exits {done.returncode} and prints:\n{done.stdout}{done.stderr}"
+                 "\nIf only numbers differ, --write updates them; see docs/internals/manual.md.")
     return "\n".join([f"$ {command}", *lines, ""])
 
 
@@ -79,5 +89,5 @@ if __name__ == "__main__":
         os.chdir(folder)
         shutil.copytree(examples, "examples")
         renewed = re.sub(r"^```(yaml|console)\n(.*?)^```", run_block, page.read_text(), flags=re.M | re.S)
-    if sys.argv[3:] == ["--write"]:
+    if WRITE:
         page.write_text(renewed)

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Checks the links and the line width of the manual, and that no command escapes examples.py."""
+"""Checks the links and the line width of the manual, that no command escapes examples.py, and that its
+scenarios have the current version."""
 
 import re
 import sys
 
-from manual import DOCS, GENERATED, ROOT, prose, user_pages
+from manual import DOCS, GENERATED, ROOT, blocks, prose, user_pages
 
 COLUMNS_MAX = 120
 
@@ -34,6 +35,13 @@ def untested_commands(page):
         yield f"{page}: no test runs `{command}`; put it into a console block"
 
 
+def old_scenarios(page):
+    """A scenario may have version 1 only if a comment on that line says why."""
+    for text in blocks(page, "yaml") + blocks(page, "console"):
+        for version in re.findall(r"\bversion: (?!2\b)\d+\b(?!\.| +#)", text):
+            yield f"{page}: an example has `{version}`; write `version: 2`"
+
+
 def unlisted_reports(directory):
     """Each report has the title that the index shows, and the README features none that is for the security contact."""
     index = directory / "README.md"
@@ -56,6 +64,8 @@ def mistakes():
         yield from wide_lines(page)
     for page in user_pages():
         yield from untested_commands(page)
+    for page in [*wrapped, ROOT / "CONTRIBUTING.md"]:
+        yield from old_scenarios(page)
     index = DOCS / "README.md"
     for page in docs:
         if page != index and f"]({page.relative_to(DOCS)})" not in index.read_text():

@@ -47,7 +47,7 @@ struct attempt {
     uint64_t messages;
 };
 
-/* What is left of a run. */
+/* The result of a run, which a fork can send as bytes. */
 struct ending {
     uint64_t trace_hash;
     uint64_t events;

@@ -13,7 +13,8 @@ endif()
 
 # The unit tests of the simulated kernel, which compare it with the real one.
 foreach(module native filesystem symbols)
-    file(GLOB names CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/unit/sim/platform/simulated/${module}/test_*.c)
+    set(directory ${CMAKE_SOURCE_DIR}/tests/unit/sim/platform/simulated/${module})
+    file(GLOB names CONFIGURE_DEPENDS ${directory}/test_*.c ${directory}/arm64/test_*.c)
     list(TRANSFORM names REPLACE ".*/test_(.*)\\.c" "\\1")
     foreach(name ${names})
         set(machine)

@@ -17,6 +17,11 @@ EMULATED, HOST = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
 ONE_MEMBER = "version: 2\nscenario: short\nmembers: 1\nboot: quick\n"
 
 
+def json_in(output):
+    """The machine mixes progress and warnings into the output."""
+    return json.loads(next(line for line in output.splitlines() if line.startswith("{")))
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -41,7 +46,7 @@ class Case(unittest.TestCase):
 
 class SelfCheck(Case):
     def check(self, machine):
-        return json.loads(self.emulated((0, "self-check --seeds 1 --json"), machine=machine)[0])
+        return json_in(self.emulated((0, "self-check --seeds 1 --json"), machine=machine)[0])
 
     def test_two_kernels_and_cpus_pass_with_equal_hashes(self):
         machines = ("--kernel", "bookworm", "--cpu", "max"), ("--kernel", "trixie", "--cpu", "neoverse-n1")
@@ -51,7 +56,7 @@ class SelfCheck(Case):
         self.assertNotEqual(old["kernel"], new["kernel"])
         self.assertNotEqual(old["cpu"], new["cpu"])
         self.assertEqual(old["checks"], new["checks"])
-        here = json.loads(self.on_host(6, "self-check --seeds 1 --json --on sim:etcd=none"))
+        here = json_in(self.on_host(6, "self-check --seeds 1 --json --on sim:etcd=none"))
         self.assertEqual(new["checks"][0], here["checks"][0])
 
 
@@ -59,7 +64,7 @@ class KnownBugs(Case):
     def test_both_are_found_and_repeat(self):
         bugs = "stale-read", "new-watch-lacks-prev-kv"
         outputs = self.emulated(*((1, f"run etcd-{bug} --on sim:etcd --twice --json") for bug in bugs))
-        self.assertEqual(tuple(json.loads(output)["bug"]["name"] for output in outputs), bugs)
+        self.assertEqual(tuple(json_in(output)["bug"]["name"] for output in outputs), bugs)
 
 
 class Campaign(Case):
@@ -70,11 +75,11 @@ class Campaign(Case):
         programs = "--on sim:etcd --app 'app=python3 app.py'"
         campaign, alone = self.emulated((0, f"campaign short.yaml --seeds 1..3 --jobs 1 --db all.db --json {programs}"),
                                         (0, f"run short.yaml --seed 3 --json {programs}"))
-        self.assertEqual(json.loads(campaign)["forked"], 3)
+        self.assertEqual(json_in(campaign)["forked"], 3)
         with contextlib.closing(sqlite3.connect(self.dir / "all.db")) as db:
             hashes = dict(db.execute("SELECT seed, trace_hash FROM run"))
         self.assertEqual(len(set(hashes.values())), 3)
-        self.assertEqual(hashes[3], json.loads(alone)["trace_hash"])
+        self.assertEqual(hashes[3], json_in(alone)["trace_hash"])
 
 
 class Pauses(Case):

@@ -146,12 +146,20 @@ const struct stub_program *program_file(struct native_program *program, const ch
     return file;
 }
 
+/* An emulated machine computes far more slowly, and counts the time in which its host is busy. */
+static int64_t default_stuck_ns(void)
+{
+    const char *text = getenv("QUORATE_TEST_STUCK_SECONDS");
+    long seconds = text != NULL ? strtol(text, NULL, 10) : 0;
+    return seconds > 0 && seconds <= INT32_MAX ? seconds * SEC_NS : STUCK_NS;
+}
+
 static struct native_program *program_new(struct mem *mem, const struct native_options *options)
 {
     struct native_program *program = mem_zalloc(mem, 1, sizeof(*program));
     program->mem = mem;
     program->options = *options;
-    program->options.stuck_ns = options->stuck_ns != 0 ? options->stuck_ns : STUCK_NS;
+    program->options.stuck_ns = options->stuck_ns != 0 ? options->stuck_ns : default_stuck_ns();
     return program;
 }
 

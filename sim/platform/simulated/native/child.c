@@ -184,6 +184,7 @@ enum turn_result child_await(struct child *child, int64_t stuck_ns)
     struct stub_shared *shared = child->shared;
     int64_t seen_clock_ns = -1;
     int64_t seen_cpu_ns = 0;
+    pid_t seen_id = 0;
     while (__atomic_load_n(&shared->turn, __ATOMIC_SEQ_CST) != 0) {
         const struct timespec limit = {0, CHECK_NS};
         if (syscall(SYS_futex, &shared->turn, FUTEX_WAIT, 1, &limit, NULL, 0) == 0 ||
@@ -194,10 +195,13 @@ enum turn_result child_await(struct child *child, int64_t stuck_ns)
             return TURN_DIED;
         }
         int64_t clock_ns = __atomic_load_n(&shared->clock_ns, __ATOMIC_RELAXED);
-        if (clock_ns != seen_clock_ns) {
+        /* Another process of an application can take over while the clock stands still. */
+        pid_t id = __atomic_load_n(&shared->running.real_id, __ATOMIC_RELAXED);
+        if (clock_ns != seen_clock_ns || id != seen_id) {
             seen_clock_ns = clock_ns;
-            seen_cpu_ns = cpu_ns(shared->running.real_id);
-        } else if (cpu_ns(shared->running.real_id) - seen_cpu_ns > stuck_ns) {
+            seen_id = id;
+            seen_cpu_ns = cpu_ns(id);
+        } else if (cpu_ns(id) - seen_cpu_ns > stuck_ns) {
             return TURN_STUCK;
         }
     }

@@ -26,7 +26,8 @@ def mistakes():
         if len(own) != 1 or own[0] not in jobs:
             yield f"{test['name']} belongs to {own}, not to one of {jobs}; see tests/declare.cmake"
     for file in sorted((ROOT / "tests").rglob("test_*.c")):
-        if not file.with_name("CMakeLists.txt").exists():
+        directory = file.parents[1] if file.parent.name in ("x86_64", "arm64") else file.parent
+        if not (directory / "CMakeLists.txt").exists():
             yield f"{file.relative_to(ROOT)} is in no job, because its folder has no CMakeLists.txt"
 
 

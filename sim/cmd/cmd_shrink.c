@@ -111,8 +111,8 @@ static void add_commands(struct buf *out, const struct shrinker *s)
 static void add_verification(struct buf *out, const struct shrink *shrink)
 {
     if (shrink->verified == 0) {
-        buf_add_str(out,
-                    "not verified: the time limit was reached before the file could be run again");
+        buf_add_str(
+            out, "not verified: the time limit was reached before the file could be run again\n");
     } else {
         buf_printf(out, "verified %s, trace-hash %016llx\n",
                    shrink->verified == 1 ? "once" : "twice",

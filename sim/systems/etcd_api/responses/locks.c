@@ -166,7 +166,8 @@ static void add(struct verifier *a, struct victories *all, struct victory won, i
     verifier_held(a, RULE_TWO_HOLDERS);
     if (won.revision < first || !model_covers(won.rivals, won.key->name)) {
         verifier_fail(a, RULE_LOCK_WITHOUT_KEY, won.by, NULL,
-                      "%s has won, but at revision %lld it was deleted or its lease had expired",
+                      "%s has won, but at revision %lld it was deleted or its lease had expired or "
+                      "been revoked",
                       verifier_key(a, won.key->name), (long long)first);
     }
     *ARRAY_PUSH(a->mem, *all) = won;

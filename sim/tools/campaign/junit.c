@@ -107,12 +107,11 @@ static void add_notes(struct suite *s, size_t part)
             bug_match_write_title(&f->kind->match, &s->text);
             buf_add_str(&s->text, ": ");
             campaign_plural(o->runs, "run", &s->text);
-            buf_add_str(&s->text, f->kind->known ? ", accepted by --known\n" : "\n");
+            buf_add_str(&s->text, f->kind->known ? ", known: ignored\n" : "\n");
             tell_flags(o->shortest, 2, &s->text);
         }
         if (o != NULL && f->kind->standing == STANDING_INHERITED) {
-            buf_printf(&s->text, "pre-existing, because the baseline has it too: %s\n",
-                       o->kind->identifier);
+            buf_printf(&s->text, "inherited from the baseline: %s\n", o->kind->identifier);
         }
     }
     ARRAY_EACH (warning, s->c->warnings) {

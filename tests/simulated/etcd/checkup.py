@@ -251,7 +251,7 @@ class Bugs(Case):
             self.assertEqual(done.returncode, code, done.stderr)
         bugs = {bug["name"]: bug for bug in json.loads(done.stdout)["bugs"]}
         self.assertEqual([bugs[name][trial]["result"] for name in (cured, uncured, "stale-read") for trial in ("event", "workaround")],
-                         ["shows", "avoids it", "shows", "shows", "not simulated", "not simulated"])
+                         ["shows", "avoids it", "shows", "shows", "not played", "not played"])
         self.assertIn(cured + ", a bug of", self.quorate(*shlex.split(bugs[cured]["event"]["command"])[1:], code=1))
 
 

@@ -293,7 +293,7 @@ class Bugs(Case):
         failure, = json.loads(said[said.index("{"):])["failures"]
         self.assertEqual((failure["known"], failure["bug"]["fixed_in"]), (True, "3.7.0"))
         with open(os.path.join(self.dir, "r.xml")) as junit:
-            self.assertRegex(junit.read(), rf"<system-out>{title}: 1 run, accepted")
+            self.assertRegex(junit.read(), rf"<system-out>{title}: 1 run, known: ignored\n")
         with sqlite3.connect(os.path.join(self.dir, "r.db")) as db:
             self.assertEqual(db.execute("SELECT name, reference, affected FROM bug").fetchall(),
                              [("refused-transaction-applied", "issue 18667", 1)])

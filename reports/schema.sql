@@ -11,7 +11,7 @@ CREATE TABLE IF NOT EXISTS run ( -- one run of one scenario with one seed
     build        TEXT NOT NULL, -- commit of the program, "-dirty" behind it if files were changed
     path         TEXT NOT NULL, -- the scenario file as it was named
     text         TEXT NOT NULL, -- the whole scenario; '' in the summary of a run that passed in a campaign
-    knobs        TEXT NOT NULL, -- JSON object: what the seed drew (focus, drawn, drawn_flags) or a flag set; reach: reached, not-reached or unchecked, if the scenario has `reaches`; for real processes platform, server and flags; apps and command, which are only shown and never started; tested: the version and checksum of the server, and after + that of the applications
+    knobs        TEXT NOT NULL, -- JSON object: what the seed picked (focus, drawn, drawn_flags) or a flag set; reach: reached, not-reached or unchecked, if the scenario has `reaches`; for real processes platform, server and flags; apps and command, which are only shown and never started; tested: the version and checksum of the server, and after + that of the applications
     verdict      TEXT NOT NULL, -- pass, stopped, unsafe, stalled, nondeterministic, aborted, undecided, unmet
     fingerprint  TEXT NOT NULL, -- checker/rule/place, the same for the same kind of failure; '' if none
     reason       TEXT NOT NULL, -- the failure in words; '' if none
@@ -22,10 +22,10 @@ CREATE TABLE IF NOT EXISTS run ( -- one run of one scenario with one seed
     ops_ok       INTEGER NOT NULL, -- of these: acknowledged
     ops_refused  INTEGER NOT NULL, -- of these: certainly without effect
     ops_unknown  INTEGER NOT NULL, -- of these: nobody can tell from outside (timeouts)
-    sim_ns       INTEGER NOT NULL, -- time of the run in all, warm-up and settling included
+    sim_ns       INTEGER NOT NULL, -- time of the run in all, with warm-up and recovery phase
     wall_ns      INTEGER NOT NULL, -- real time of the machine that ran it
     cpu_ns       INTEGER NOT NULL, -- CPU time of it
-    bound_ns     INTEGER NOT NULL, -- the oracle's bound for writes: how long must may take to hold
+    bound_ns     INTEGER NOT NULL, -- the failover deadline: how long writes may take to succeed once the oracle predicts `must`
     must_ns      INTEGER NOT NULL, -- time in which writes had to pass
     cannot_ns    INTEGER NOT NULL, -- and in which they could not
     may_ns       INTEGER NOT NULL  -- and in which the oracle did not say
@@ -42,7 +42,7 @@ CREATE TABLE IF NOT EXISTS step ( -- the timeline, as it went
     finished_ns  INTEGER,          -- NULL: it never finished
     expected     TEXT NOT NULL,    -- '' if nothing was expected
     got          TEXT NOT NULL,    -- what happened
-    met          INTEGER           -- 1 or 0; NULL: not judged
+    met          INTEGER           -- 1 or 0; NULL: not checked
 );
 
 CREATE TABLE IF NOT EXISTS event ( -- every line of the trace
@@ -62,9 +62,9 @@ CREATE TABLE IF NOT EXISTS op ( -- client history
     kind         TEXT NOT NULL,    -- put, get, get-serializable, or the words of a ctl step
     arg          TEXT NOT NULL,    -- key, key and value, or the command line
     call_ns      INTEGER NOT NULL, -- when it was called
-    return_ns    INTEGER,          -- when it was answered; NULL: never within the run
+    return_ns    INTEGER,          -- when its response came; NULL: never within the run
     outcome      TEXT NOT NULL,    -- ok, refused, unknown
-    revision     INTEGER,          -- of the answer's header; NULL without one
+    revision     INTEGER,          -- of the response's header; NULL without one
     result       TEXT NOT NULL     -- value read, or the error's text
 );
 
@@ -150,20 +150,20 @@ CREATE TABLE IF NOT EXISTS library ( -- the libraries that the members and clien
 
 CREATE TABLE IF NOT EXISTS artifact ( -- texts about a run; most are left by a run on real processes, which cannot be repeated
     run          INTEGER NOT NULL, -- run.run
-    name         TEXT NOT NULL,    -- story: its output; terminal: the short form of that after a failure; analysis: the evidence on the page of its failure; recording: the run as a scenario; journal: what `replay` judges; verdicts: the failures that it does not judge again; contradiction: the calls that prove an answer wrong; step-calls: the times of the calls of steps; fault-titles: a line for each row of fault, with the words of its step; recoveries: JSON array of the times at which a cluster was forced or restored; known: the list of `run --known`; cpu: the model of the real CPU and the cores that simulated programs ran on, a line each; remarks: caveats and the answer of a question, in the form of outcome.text
+    name         TEXT NOT NULL,    -- story: its output; terminal: the short form of that after a failure; analysis: the evidence on the page of its failure; recording: the run as a scenario; journal: what `replay` checks; verdicts: the failures that it does not check again; contradiction: the calls that prove a response wrong; step-calls: the times of the calls of steps; fault-titles: a line for each row of fault, with the words of its step; recoveries: JSON array of the times at which a cluster was forced or restored; known: the list of `run --known`; cpu: the model of the real CPU and the cores that simulated programs ran on, a line each; remarks: warnings and the answer of a question, in the form of outcome.text
     text         TEXT NOT NULL     -- the contents
 );
 
-CREATE TABLE IF NOT EXISTS rule ( -- the rules that were broken, excused or not judged; with the metric rules.all (whole runs, campaign --rules) also those that only held
+CREATE TABLE IF NOT EXISTS rule ( -- the rules that were broken, exempt or not checked; with the metric rules.all (whole runs, campaign --rules) also those that only held
     run          INTEGER NOT NULL, -- run.run
     id           TEXT NOT NULL,    -- as in `quorate explain`
     held         INTEGER NOT NULL, -- number of cases
     excused      INTEGER NOT NULL, -- likewise
     broken       INTEGER NOT NULL, -- likewise
-    lacks        TEXT NOT NULL     -- the preconditions for whose lack it was not judged, separated by blanks; '' if it was judged
+    lacks        TEXT NOT NULL     -- the preconditions for whose lack it was not checked, separated by spaces; '' if it was checked
 );
 
-CREATE TABLE IF NOT EXISTS excuse ( -- the excuses that a run has used
+CREATE TABLE IF NOT EXISTS excuse ( -- the exemptions that a run has used
     run          INTEGER NOT NULL, -- run.run
     id           TEXT NOT NULL,    -- as in `quorate explain`
     cases        INTEGER NOT NULL  -- how often
@@ -202,7 +202,7 @@ CREATE TABLE IF NOT EXISTS finding ( -- a failure in the summary of a shard, wit
     scenario     TEXT NOT NULL,    -- as in run
     trial        TEXT NOT NULL,    -- trial.failure; '' if it has none
     compared_as  TEXT NOT NULL,    -- as in open_failure
-    label        TEXT NOT NULL,    -- in the shard's summary, such as NEW; '' if it is accepted or inherited
+    label        TEXT NOT NULL,    -- in the shard's summary, such as NEW; '' if it is accepted or pre-existing
     title        TEXT NOT NULL,    -- its verdict and identifier
     runs         INTEGER NOT NULL, -- of this scenario that have it; 0: it is open since an earlier campaign
     sim_ns       INTEGER NOT NULL, -- of its shortest run in any scenario
@@ -229,8 +229,8 @@ CREATE TABLE IF NOT EXISTS progress ( -- the runs of campaigns that have not fin
 CREATE TABLE IF NOT EXISTS reference_run ( -- the runs on a --baseline, and their failures; later campaigns do not repeat them
     reference    INTEGER NOT NULL, -- hash of its binaries and flags, the applications, --known, and the build of Quorate
     scenario     INTEGER NOT NULL, -- hash of its name and text
-    seed         INTEGER NOT NULL, -- as in run; 0 in a trial
-    choice       INTEGER NOT NULL, -- 0: a sample, which is counted; 1: the seed had failed on the tested build; 2: a trial
+    seed         INTEGER NOT NULL, -- as in run; 0 in a rerun on both builds
+    choice       INTEGER NOT NULL, -- 0: a sample, which is counted; 1: the seed had failed on the tested build; 2: a rerun on both builds
     failure      TEXT NOT NULL,    -- an identifier, for a step with its scenario; in a further row the name of its bug, or else 'rule ID'; '' in the row for the run itself
     bug          TEXT NOT NULL,    -- beside an identifier: the known bug that it is or resembles; else ''
     PRIMARY KEY (reference, scenario, seed, choice, failure, bug) -- a run is counted once
@@ -317,7 +317,7 @@ CREATE TABLE IF NOT EXISTS bug ( -- the failures that have the evidence of a kno
     affected     INTEGER NOT NULL, -- 1: that version has the bug; 0: it should not, so the failure is new
     fixed_in     TEXT NOT NULL,    -- the version that corrects it; '' if none is known
     evidence     TEXT NOT NULL,    -- what the run has shown
-    undecided    TEXT NOT NULL     -- what could not be judged because of the bug; '' if nothing
+    undecided    TEXT NOT NULL     -- what could not be checked because of the bug; '' if nothing
 );
 
 CREATE TABLE IF NOT EXISTS outcome ( -- what happened to the users of the cluster, as in `outcome` of --json; NULL: not measured

@@ -33,6 +33,8 @@ register_word *context_registers(ucontext_t *context);
 const uint64_t *context_vectors(const ucontext_t *context);
 /* Copies both into `current`. */
 void context_save(ucontext_t *context);
+/* Undoes what Linux has done to the registers of `current` on its way from the filter to SIGSYS. */
+void context_repair_call(const siginfo_t *info);
 /* Carries out the system call at which `current` was saved. */
 _Noreturn void context_call(void);
 /* Gives a thread the registers with which a program starts. */

@@ -21,7 +21,11 @@ void filter_install(void)
 {
     struct sock_filter rules[] = {
         LOAD(instruction_pointer, 0),
-        REQUIRE((uint32_t)(uintptr_t)gate_return),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)(uintptr_t)gate_return, 4, 0),
+        LOAD(args[0], 0), /* for context_repair_call */
+        BPF_STMT(BPF_ALU | BPF_AND | BPF_K, SECCOMP_RET_DATA),
+        BPF_STMT(BPF_ALU | BPF_OR | BPF_K, SECCOMP_RET_TRAP),
+        BPF_STMT(BPF_RET | BPF_A, 0),
         LOAD(instruction_pointer, 4),
         REQUIRE(0),
         LOAD(arch, 0),

@@ -32,6 +32,7 @@ static _Noreturn void on_trapped_call(const siginfo_t *info)
     if (info->si_arch != AUDIT_MACHINE) {
         stub_fail("the program makes a 32-bit system call", 0);
     }
+    context_repair_call(info);
     shortcut_add((const uint8_t *)registers[REG_PC], registers[REG_NUMBER]);
     context_call();
 }

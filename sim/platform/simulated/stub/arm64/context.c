@@ -47,6 +47,17 @@ void context_save(ucontext_t *context)
     save_thread_pointer();
 }
 
+/* Linux takes the first argument for the call's result, because both are in x0. If that is one of
+ * its own codes for a restart, as in kill(-512, ...), it steps back to the `svc` or puts -EINTR in
+ * x0. The filter passes the argument's lowest 16 bits as si_errno. */
+void context_repair_call(const siginfo_t *info)
+{
+    current->registers[REG_PC] = (register_word)info->si_call_addr;
+    if (current->registers[0] == -EINTR) {
+        current->registers[0] = (int16_t)info->si_errno;
+    }
+}
+
 _Noreturn void context_call(void)
 {
     trap_call();

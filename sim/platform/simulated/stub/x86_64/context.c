@@ -64,6 +64,11 @@ _Noreturn void context_resume(struct thread *thread)
     enter_thread(thread->registers, thread->vectors, components);
 }
 
+void context_repair_call(const siginfo_t *info)
+{
+    (void)info; /* the register of the result holds the call's number, which Linux leaves alone */
+}
+
 _Noreturn void context_call(void)
 {
     current->registers[REG_R11] = current->registers[REG_EFL];

@@ -1,6 +1,7 @@
 /* Cases for arm64 alone. */
 #include <sys/auxv.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 
 #include "guest.h"
 #include "instructions.h"
@@ -98,6 +99,18 @@ static void wait_in_generated_code(char **args)
     *(volatile char *)code = 0;
 }
 
+/* Within Linux, -512 to -516 are results that restart a call. Each umask returns the one before. */
+static void pass_restart_codes(char **args)
+{
+    (void)args;
+    for (long code = -512; code >= -516; code--) {
+        syscall(SYS_umask, 022);
+        CHECK(syscall(SYS_umask, code) == 022);
+        CHECK(syscall(SYS_umask, -4L) == (code & 0777));
+        CHECK(syscall(SYS_umask, 0) == 0774);
+    }
+}
+
 const struct guest_case cpu_cases[] = {
     {"processor", show_processor},
     {"sign", sign_address},
@@ -105,5 +118,6 @@ const struct guest_case cpu_cases[] = {
     {"mix", compute_mix},
     {"wait-in-mix", wait_in_mix},
     {"wait-in-generated", wait_in_generated_code},
+    {"restart-codes", pass_restart_codes},
     {NULL, NULL},
 };

@@ -57,6 +57,12 @@ static void test_generated_code_stays_writable_after_single_steps(void **state)
     assert_passes("wait-in-generated");
 }
 
+static void test_first_argument_is_not_taken_for_a_restart(void **state)
+{
+    (void)state;
+    assert_passes("restart-codes");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -66,6 +72,7 @@ int main(void)
         cmocka_unit_test(test_single_steps_do_not_change_a_result),
         cmocka_unit_test(test_cycle_with_every_kind_of_branch_is_found),
         cmocka_unit_test(test_generated_code_stays_writable_after_single_steps),
+        cmocka_unit_test(test_first_argument_is_not_taken_for_a_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -84,7 +84,7 @@ class Timeline(unittest.TestCase):
         self.assertTrue(1.3 < first < 1.49 < last < 1.7, (first, last))
 
     def test_the_calls_that_prove_a_stale_read_are_in_view_and_highlighted(self):
-        quorate("run etcd-stale-read --on sim:etcd --db stale.db", 1)
+        quorate("run etcd-stale-read --on sim:etcd --seed 3 --db stale.db", 1)
         quorate("report --db stale.db -o stale")
         self.open("stale")
         self.assertEqual({call["text"] for call in self.drawn("item.kind == 'call' && item.proves")},

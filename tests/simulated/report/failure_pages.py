@@ -145,7 +145,8 @@ class BuiltIn(Case):
 
 class Etcd(Case):
     def test_a_stale_read(self):
-        for page in self.assert_told_once(["etcd-stale-read", *ETCD], r'Put \{key: "a", value: "new"\}', "<- wrong"):
+        as_in_readme = ["etcd-stale-read", "--seed", "3", *ETCD]
+        for page in self.assert_told_once(as_in_readme, r'Put \{key: "a", value: "new"\}', "<- wrong"):
             self.assertEqual(page.count("to n1: Range"), 1, page)
 
     def test_a_watch(self):

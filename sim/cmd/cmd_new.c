@@ -30,6 +30,7 @@ static const char body[] =
     "# Your expectations, in addition to the safety checks of every run.\n"
     "expect:\n"
     "  - {during: 0s .. outage, latency: {app: {p99: \"<= 500ms\"}}}\n"
+    "  # - {at: end, elections: \"<= 5\"}                  # leader changes\n"
     "  - {at: end, longest-write-outage: \"<= 10s\", served: \">= 99%\", keys: {color: blue}}\n";
 
 static bool has_suffix(struct slice text, const char *suffix)

@@ -74,7 +74,7 @@ static void add_requests(struct history *h, const struct instance_view *instance
 {
     const struct fate fate = fate_of(instance, until_ns);
     if (fate.failed != NULL) {
-        buf_printf(&h->text, "%s: first of %zu failed request%s since then: ", instance->name,
+        buf_printf(&h->text, "%s: first of %zu unserved request%s since then: ", instance->name,
                    fate.failures, fate.failures == 1 ? "" : "s");
         if (fate.served == NULL) {
             buf_clear(&h->text);
@@ -83,7 +83,7 @@ static void add_requests(struct history *h, const struct instance_view *instance
         write_request(h, fate.failed);
         history_note(h, CLUE_FATE, fate.failed->end_ns);
     } else if (fate.overcome != NULL) {
-        buf_printf(&h->text, "%s: last failed request: ", instance->name);
+        buf_printf(&h->text, "%s: last unserved request: ", instance->name);
         write_request(h, fate.overcome);
         history_note(h, CLUE_FATE, fate.overcome->end_ns);
     }

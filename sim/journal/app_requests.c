@@ -213,7 +213,10 @@ static void read_renewal(struct app_decoder *d, struct open_call *call,
     if (renewal->ttl <= 0) {
         end_request(d, call, APP_REJECTED, missing);
         if (lease != NULL) {
-            lose_lease(d, lease, "a renewal found that it no longer exists");
+            lose_lease(d, lease,
+                       lease->expires_ns < journal_now(d->journal)
+                           ? "a later renewal did not find it"
+                           : "a renewal did not find it");
         }
         return;
     }

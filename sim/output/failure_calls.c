@@ -328,9 +328,7 @@ void page_requests(struct page *p)
 {
     const struct diagnosis *d = p->d;
     const struct failure *f = d->failure;
-    p->headings[PAGE_REQUESTS] =
-        "\n  requests waiting then, the last that failed before, and the last that was "
-        "acknowledged\n";
+    p->headings[PAGE_REQUESTS] = "\n  requests until then\n";
     for (size_t i = d->findings.requests.count; i-- > 0;) {
         const struct op *op = &d->journal->ops.items[d->findings.requests.items[i]];
         const bool has_ended = op->return_ns != NEVER_NS;

@@ -141,6 +141,48 @@ static void add_identity(const struct diagnosis *d, struct buf *out)
     }
 }
 
+/* Returns the length of the first word of a command, which may have quoted spaces. */
+static size_t word_length(struct slice text)
+{
+    bool is_quoted = false;
+    size_t len = 0;
+    for (; len < text.len && (is_quoted || text.ptr[len] != ' '); len++) {
+        is_quoted ^= text.ptr[len] == '\'';
+        len += !is_quoted && text.ptr[len] == '\\' && len + 1 < text.len ? 1 : 0;
+    }
+    return len;
+}
+
+/* Continues the labelled command at `start` on further lines, as a shell reads them, so that a
+ * terminal does not wrap it within a word. */
+static void fold_command(size_t start, struct buf *out)
+{
+    struct buf line = {.mem = out->mem};
+    buf_add(&line, out->ptr + start + LABEL_COLUMNS, out->len - start - LABEL_COLUMNS - 1);
+    out->len = start + LABEL_COLUMNS;
+    size_t column = LABEL_COLUMNS;
+    for (struct slice rest = buf_slice(&line); rest.len > 0;) {
+        size_t len = word_length(rest);
+        /* An option stays with its value. */
+        if (slice_starts_with(rest, "--") && len < rest.len &&
+            !slice_starts_with(slice_from(rest, len + 1), "-")) {
+            len += 1 + word_length(slice_from(rest, len + 1));
+        }
+        const struct slice words = slice_of(rest.ptr, len);
+        rest = slice_from(rest, len + 1);
+        const size_t needed = 1 + print_columns(words) + (rest.len > 0 ? strlen(" \\") : 0);
+        if (column > LABEL_COLUMNS && column + needed > PRINT_WIDTH) {
+            column = LABEL_COLUMNS + 1;
+            buf_printf(out, " \\\n%*s", (int)column, "");
+        }
+        buf_add_str(out, column > LABEL_COLUMNS ? " " : "");
+        buf_add_slice(out, words);
+        column += (column > LABEL_COLUMNS ? 1 : 0) + print_columns(words);
+    }
+    buf_add_u8(out, '\n');
+    buf_fini(&line);
+}
+
 void page_conclusion(const struct diagnosis *d, enum page_length length, struct buf *out)
 {
     const struct journal *journal = d->journal;
@@ -156,11 +198,17 @@ void page_conclusion(const struct diagnosis *d, enum page_length length, struct 
     if (is_stored && (length != PAGE_CONCISE || journal->stored.kept_from > 0)) {
         add_saved(journal, out);
     }
+    size_t start = out->len;
     add_again(journal, out);
+    if (length == PAGE_CONCISE) {
+        fold_command(start, out);
+    }
     if (is_stored && length == PAGE_CONCISE) {
+        start = out->len;
         begin_replay(journal, "next:", out);
         buf_add_str(out, " --verbose");
         end_replay(journal, out);
+        fold_command(start, out);
     } else if (is_stored) {
         add_logs(d, out);
         if (length != PAGE_BRIEF && journal_can(journal, HAS_VIRTUAL_TIME)) {

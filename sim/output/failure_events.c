@@ -71,11 +71,9 @@ static bool is_in_message(struct page *p, const struct past_event *event)
            page_lists_call(p, slice_str(p->d->text), event->call);
 }
 
-/* The first two calls keep their places among the events, with a reference to the message. */
 static bool is_repetition(struct page *p, const struct past_event *event)
 {
-    return event->is_long_proof || page_has_call(p, event) ||
-           (event->rank != 1 && event->rank != 2 && is_in_message(p, event)) ||
+    return event->is_long_proof || page_has_call(p, event) || is_in_message(p, event) ||
            (event->printed != NULL && is_printed(p, event->printed)) ||
            (event->line != NULL && !is_new_line(p, event->line));
 }
@@ -107,13 +105,6 @@ static void write_event(struct page *p, const struct past_event *event)
 {
     struct exchange_text text = event->text;
     struct buf marked = {.mem = p->mem};
-    struct buf reference = {.mem = p->mem};
-    if (is_in_message(p, event)) {
-        /* The message lacks the number of the call and its member, which precede the colon. */
-        buf_printf(&reference, "%.*s, listed above", (int)text_find(slice_str(text.request), ": "),
-                   text.request);
-        text = (struct exchange_text){buf_cstr(&reference), NULL, text.mark};
-    }
     if (event->time_ns < p->d->journal->zero_ns) {
         buf_printf(&marked, "(warm-up) %s", text.request);
         text.request = buf_cstr(&marked);

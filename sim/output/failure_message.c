@@ -1,10 +1,14 @@
 /* The checker's message on the failure page: the rule, the details, and the last lines that a
  * process printed. */
 #include "base/duration.h"
+#include "base/each.h"
+#include "base/macros.h"
 #include "failure.h"
+#include "journal/exit_output.h"
 #include "rules/table.h"
 
-#define INDENT 4
+#define INDENT         4
+#define SUFFIX_COLUMNS 26 /* of a line, for its indent, a member and a mark */
 
 struct message {
     struct page *p;
@@ -59,6 +63,27 @@ static bool lists_deciding_call(const struct message *m, struct slice line)
            (calls->earlier != 0 && page_lists_call(m->p, line, calls->earlier - 1));
 }
 
+/* Returns the line. If it lists one of the two calls that matter most, it gets what their events
+ * would add: the member, and the mark. */
+static const char *with_member(const struct message *m, struct slice line)
+{
+    const struct journal *journal = m->d->journal;
+    struct buf text = {.mem = m->p->mem};
+    buf_add_slice(&text, line);
+    ARRAY_EACH (event, m->d->findings.events) {
+        if ((event->rank == 1 || event->rank == 2) && event->call != CALL_NONE &&
+            event->message == CALL_NONE && page_lists_call(m->p, line, event->call)) {
+            const char *mark = event->text.mark;
+            const bool has_room = print_columns(line) + SUFFIX_COLUMNS <= PRINT_WIDTH;
+            buf_printf(&text, "%svia %s%s%s", has_room ? "  " : "\n    ",
+                       call_member_name(journal->s, &journal->calls.calls.items[event->call]),
+                       mark != NULL ? "  <- " : "", mark != NULL ? mark : "");
+            break;
+        }
+    }
+    return buf_cstr(&text);
+}
+
 /* The beginning of each paragraph ranks before the depths of one, such as a stack. */
 static void add_paragraph(struct message *m, struct slice rest, bool is_essential)
 {
@@ -66,7 +91,9 @@ static void add_paragraph(struct message *m, struct slice rest, bool is_essentia
     is_essential |= m->paragraphs++ == 0;
     for (bool is_first = true; rest.len > 0;) {
         const struct slice line = slice_cut(&rest, '\n');
-        page_paragraph(m->p, copy(m->p, line), INDENT);
+        const char *told = with_member(m, line);
+        page_paragraph(m->p, told, INDENT);
+        is_essential |= strlen(told) > line.len;
         /* A heading is of no use without the line below it. */
         if (!is_first || rest.len == 0 || line.len == 0 || line.ptr[line.len - 1] != ':') {
             page_add(m->p, m->part,
@@ -106,8 +133,14 @@ static void add_details(struct message *m, size_t end, bool only_law)
     }
 }
 
-/* Adds the last lines of a process, the newest with the best rank. The details may have quoted the
- * first or the last of them. */
+/* True for a line with which Python underlines a part of the one above. */
+static bool is_underline(const char *line)
+{
+    return strchr(line, '^') != NULL && line[strspn(line, " ^~")] == '\0';
+}
+
+/* Adds the last lines of a process. The application's own frame has the best rank, and then the
+ * newest. The details may have quoted the first or the last of them. */
 static void add_tail(struct message *m)
 {
     const size_t begins = m->d->failure->layout.tail;
@@ -126,10 +159,17 @@ static void add_tail(struct message *m)
         count--;
     }
     page_paragraph(m->p, count > 0 ? heading : "", INDENT);
-    page_add(m->p, m->part, RANK_PROVES);
+    const struct slice own = last_words_own_frame(reason_from(text, begins));
+    page_add(m->p, m->part, own.len > 0 ? RANK_ALWAYS : RANK_PROVES);
     for (; count > 0; count--) {
-        page_paragraph(m->p, copy(m->p, slice_cut(&rest, '\n')), INDENT + 2);
-        page_add(m->p, m->part, RANK_PROVES + 2 * (count - 1));
+        const struct slice line = slice_cut(&rest, '\n');
+        const bool is_own = own.len > 0 && line.ptr >= own.ptr && line.ptr < own.ptr + own.len;
+        const char *shown = copy(m->p, line);
+        const bool is_short = page_is_short(m->p);
+        const size_t depth = is_short ? MIN(strspn(shown, " "), PRINT_WIDTH / 4) : 0;
+        page_paragraph(m->p, is_short && is_underline(shown) ? "" : shown + depth,
+                       INDENT + 2 + depth);
+        page_add(m->p, m->part, is_own ? RANK_ALWAYS : RANK_PROVES + 2 * (count - 1));
     }
 }
 

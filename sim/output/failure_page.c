@@ -2,6 +2,7 @@
  * and the next commands. Each call and event stands on it once. */
 #include "failure.h"
 
+#include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
 
@@ -348,7 +349,17 @@ static void add_entries(struct page *p, enum page_part part, struct slice rest)
     }
 }
 
-void print_concise_failure(const struct journal *journal, struct slice notes, size_t rows,
+static bool hides_evidence(const struct page *p)
+{
+    ARRAY_EACH (piece, p->pieces) {
+        if (!piece->is_shown && piece->part != PAGE_NOTES && piece->rank < RANK_MINOR) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool print_concise_failure(const struct journal *journal, struct slice notes, size_t rows,
                            struct buf *out)
 {
     struct mem_pool *pool = NULL;
@@ -370,5 +381,7 @@ void print_concise_failure(const struct journal *journal, struct slice notes, si
     write_short(&p, out);
     buf_add_slice(out, buf_slice(&conclusion));
     page_write(&p, PAGE_ACCEPTED, PAGE_ACCEPTED, out);
+    const bool is_whole = !hides_evidence(&p);
     mem_pool_free(pool);
+    return is_whole;
 }

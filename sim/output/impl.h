@@ -94,8 +94,9 @@ enum page_length {
 /* Writes the failure page; nothing if the run has not failed. The last requests and the events that
  * led to the failure are only part of it if the run was recorded. */
 void print_failure_page(const struct journal *journal, enum page_length length, struct buf *out);
-/* Writes labelled lines about a failed run, its page and its accepted failures, in so many rows. */
-void print_concise_failure(const struct journal *journal, struct slice notes, size_t rows,
+/* Writes labelled lines about a failed run, its page and its accepted failures, in so many rows.
+ * Returns false if it leaves out evidence that bears on the failure. */
+bool print_concise_failure(const struct journal *journal, struct slice notes, size_t rows,
                            struct buf *out);
 /* Writes the evidence that a report has neither in its heading nor in its picture of the calls. */
 void write_failure_analysis(const struct journal *journal, struct buf *out);
@@ -124,7 +125,9 @@ enum oracle_state print_state_at(const struct oracle_track *track, int64_t time_
 void print_rows(struct printing *t);
 
 /* print_lanes.c */
-void print_lanes(struct printing *t);
+/* Writes the lanes of at most so many members and instances, first of those that are involved in
+ * the run's failure. */
+void print_lanes(struct printing *t, size_t most);
 
 /* platform_notes.c */
 /* These two write the further servers of --program, if there are any: as lines, or as the key

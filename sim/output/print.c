@@ -15,7 +15,9 @@
 
 #define BRIEF_COMMANDS 3
 #define SCREEN_ROWS    50 /* of a terminal, for all that follows the timeline of a failed run */
-#define LANES_ROWS     10 /* of those at most go to the lanes, so that evidence has room */
+#define LANES_ROWS     10 /* of those, which the lanes keep even if evidence is left out */
+#define LANES_LEAST    3  /* members and instances that keep their lanes there in any case */
+#define LANES_MOST     24
 
 /* True if members run with pre-vote although neither their version nor the user has chosen that. */
 static bool adds_pre_vote(const struct journal *journal)
@@ -444,7 +446,7 @@ static void print_course(struct printing *t, const struct run_outcome *outcome)
     print_about(t);
     print_drawn(t);
     print_rows(t);
-    print_lanes(t);
+    print_lanes(t, SIZE_MAX);
     if (journal->member_count > 0) {
         print_sums(t, outcome);
         print_settle(t);
@@ -520,6 +522,25 @@ static void print_notes(struct printing *t, const struct print_options *options,
     print_omissions(t);
 }
 
+/* Writes the lanes and the failure in so many rows. Lanes give way to the evidence. */
+static void print_failure_screen(struct printing *t, struct slice notes, size_t rows)
+{
+    const size_t start = t->out->len;
+    size_t most = MIN(t->journal->member_count + t->journal->s->instance_count, LANES_MOST);
+    for (;; most--) {
+        t->out->len = start;
+        print_lanes(t, most);
+        buf_add_str(t->out, "\n");
+        const size_t taken = print_rows_of(slice_from(buf_slice(t->out), start));
+        const bool is_whole =
+            print_concise_failure(t->journal, notes, rows - MIN(taken, rows), t->out);
+        const bool fits = print_rows_of(slice_from(buf_slice(t->out), start)) <= rows;
+        if ((fits && (is_whole || taken <= LANES_ROWS)) || most <= LANES_LEAST) {
+            return;
+        }
+    }
+}
+
 static void print_concise(struct printing *t, const struct print_options *options,
                           const struct run_outcome *outcome, enum verdict verdict)
 {
@@ -530,9 +551,6 @@ static void print_concise(struct printing *t, const struct print_options *option
     print_about(t);
     print_drawn(t);
     print_rows(t);
-    const size_t lanes_at = out->len;
-    print_lanes(t);
-    buf_add_str(out, "\n");
     t->out = &notes;
     print_notes(t, options, outcome, verdict);
     t->out = out;
@@ -541,11 +559,11 @@ static void print_concise(struct printing *t, const struct print_options *option
     buf_add_slice(&end, options->notes);
     buf_printf(&end, "verdict: %s\n", verdict_name(verdict));
     if (journal_worst_failure(journal) != NULL) {
-        const size_t taken = MIN(print_rows_of(slice_from(buf_slice(out), lanes_at)), LANES_ROWS) +
-                             print_rows_of(buf_slice(&end)) + options->rows_after;
-        print_concise_failure(journal, buf_slice(&notes), SCREEN_ROWS - MIN(taken, SCREEN_ROWS),
-                              out);
+        const size_t taken = print_rows_of(buf_slice(&end)) + options->rows_after;
+        print_failure_screen(t, buf_slice(&notes), SCREEN_ROWS - MIN(taken, SCREEN_ROWS));
     } else {
+        print_lanes(t, SIZE_MAX);
+        buf_add_str(out, "\n");
         buf_add_slice(out, buf_slice(&notes));
         print_command_output(journal, out);
         print_accepted(journal, out);

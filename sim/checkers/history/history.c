@@ -162,7 +162,9 @@ void history_write_answer(struct buf *out, const struct history_op *op)
     if (op->kind == HISTORY_DELETE) {
         buf_printf(out, "  %zu deleted", op->count);
     }
-    if (op->kind == HISTORY_RANGE) {
+    if (op->kind == HISTORY_RANGE && op->count == 0) {
+        buf_add_str(out, "  -> no key");
+    } else if (op->kind == HISTORY_RANGE) {
         buf_printf(out, "  -> %zu", op->count);
         for (size_t i = 0; i < op->count && i < 3; i++) {
             buf_add_str(out, i == 0 ? " (" : ", ");
@@ -173,7 +175,7 @@ void history_write_answer(struct buf *out, const struct history_op *op)
                 buf_printf(out, " of %lld", (long long)op->kvs[i].mod_revision);
             }
         }
-        buf_add_str(out, op->count > 3 ? ", …)" : op->count > 0 ? ")" : "");
+        buf_add_str(out, op->count > 3 ? ", …)" : ")");
     }
 }
 

@@ -167,7 +167,7 @@ static void explain_outage(const struct explaining *x, int64_t length_ns, struct
     longest_ns = journal_can(journal, SEES_ROLES) ? longest_ns : 0;
     /* With several clusters, another one may have served the writes. */
     if (longest_ns > 2 * length_ns + SEC_NS && journal->epochs.count == 1) {
-        buf_add_str(out, "the write outage is so short only because no step or client tried to "
+        buf_add_str(out, "the write outage is understated, because no step or client tried to "
                          "write during most of the ");
         figure_write(FIGURE_WITHOUT_LEADER, longest_ns, out);
         buf_add_str(out, " without a leader; `probe: {put: 500ms}` would measure it\n");

@@ -162,6 +162,7 @@ enum cause {
     CAUSE_NO_QUORUM,
     CAUSE_NO_LEADER,
     /* With the following ones, the cluster as a whole may be healthy. */
+    CAUSE_VOTES_RETRANSMIT,
     CAUSE_PEERS_RETRANSMIT,
     CAUSE_CLIENT_RETRANSMITS,
     CAUSE_UNREACHABLE,

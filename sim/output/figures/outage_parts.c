@@ -90,7 +90,9 @@ void outage_summarize(const struct wait_causes *causes, const struct outage *out
             buf_printf(out, "%s: the wait of ", waiting_group_name(journal, outage->group));
         }
         figure_write(FIGURE_WRITE_OUTAGE, outage_ns(outage), out);
-        buf_add_str(out, ": ");
+        buf_add_str(out, " began at ");
+        format_time(journal, outage->from_ns, out);
+        buf_add_str(out, "s: ");
         write_parts(journal, &parts, outage_ns(outage), out);
         buf_add_str(out, "\n");
     }

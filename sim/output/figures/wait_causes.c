@@ -114,11 +114,12 @@ static struct wait_cause of_cluster(struct moment *m, bool needs_leader)
     if (needs_leader && m->sample->answer.writes == ORACLE_NEVER) {
         return (struct wait_cause){CAUSE_NO_QUORUM, 0};
     }
+    if (needs_leader && m->reign->leader == SIZE_MAX && journal_can(m->journal, SEES_ROLES)) {
+        return (struct wait_cause){is_quorum_silent(m) ? CAUSE_VOTES_RETRANSMIT : CAUSE_NO_LEADER,
+                                   0};
+    }
     if (needs_leader && is_quorum_silent(m)) {
         return (struct wait_cause){CAUSE_PEERS_RETRANSMIT, 0};
-    }
-    if (needs_leader && m->reign->leader == SIZE_MAX && journal_can(m->journal, SEES_ROLES)) {
-        return (struct wait_cause){CAUSE_NO_LEADER, 0};
     }
     return (struct wait_cause){CAUSE_UNKNOWN, 0};
 }
@@ -265,6 +266,9 @@ static const struct {
 } words[] = {
     [CAUSE_NO_QUORUM] = {"without a quorum", "came while there was no quorum"},
     [CAUSE_NO_LEADER] = {"without a leader", "came while there was no leader"},
+    [CAUSE_VOTES_RETRANSMIT] =
+        {"without a leader, while the election waited for a TCP retransmission",
+         "came while there was no leader, and the election waited for a TCP retransmission"},
     [CAUSE_PEERS_RETRANSMIT] = {"in which members waited for a TCP retransmission",
                                 "came while members waited for a TCP retransmission"},
     [CAUSE_CLIENT_RETRANSMITS] = {"in which the connection to@ waited for a TCP retransmission",

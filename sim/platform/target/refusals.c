@@ -36,7 +36,9 @@ bool need(struct checking *c, struct position at, enum ability ability)
     for (size_t i = 0; target != NULL && i <= target->program_count; i++) {
         const struct target *server = i == 0 ? target : &target->programs[i - 1];
         if ((server->lacks >> ability & 1) != 0 || server->driver != NULL) {
-            refuse(c, at, "%s does not have %s", server->version, abilities[ability].what);
+            const bool needs_status = server->driver != NULL && ability == SEES_ROLES;
+            refuse(c, at, "%s does not have %s%s", server->version, abilities[ability].what,
+                   needs_status ? "; name a member, as `stores/each-member` does" : "");
             return false;
         }
     }

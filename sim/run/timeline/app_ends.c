@@ -8,6 +8,8 @@
 #include "journal/rule_results.h"
 #include "timeline/instances.h"
 
+#define STACK_LINES 400 /* of the last ones, in which a stack is searched */
+
 int app_process_code(const struct app_process *process)
 {
     int code = process->hidden_code != 0 ? process->hidden_code : process->task->exit_code;
@@ -67,6 +69,29 @@ static void add_crash_message(struct timeline *t, const char *message, struct fa
     buf_fini(&words);
 }
 
+/* Returns the tail, after the application's own frame if the tail begins within that stack. */
+static const char *with_own_frame(struct app_process *process, const char *tail)
+{
+    const struct slice printed = last_lines_of(buf_slice(&process->tail), STACK_LINES);
+    const size_t len = strlen(tail);
+    if (*tail != ' ' || len >= printed.len || last_words_own_frame(slice_str(tail)).len > 0) {
+        return tail;
+    }
+    const struct slice own = last_words_own_frame(slice_of(printed.ptr, printed.len - len));
+    if (own.len == 0) {
+        return tail;
+    }
+    const size_t end = (size_t)(own.ptr - printed.ptr) + own.len + 1;
+    const struct slice between = slice_of(printed.ptr + end, printed.len - len - end);
+    for (struct slice rest = between; rest.len > 0;) {
+        if (!slice_starts_with(slice_cut(&rest, '\n'), " ")) {
+            return tail;
+        }
+    }
+    return journal_text(process->timeline->journal, "%.*s%s\n%s", (int)own.len,
+                        (const char *)own.ptr, between.len > 0 ? " ..." : "", tail);
+}
+
 void app_process_fail(struct app_process *process, enum rule_name rule, const char *title,
                       const char *advice)
 {
@@ -112,13 +137,13 @@ void app_process_fail(struct app_process *process, enum rule_name rule, const ch
                     "the command with COVERAGE_FILE=/data/.coverage");
     }
     buf_printf(&text, "%s%s", *advice != '\0' ? "\n" : "", advice);
-    struct failure *failure =
-        rule_broken(t->journal, rule,
-                    (struct breach){.text = buf_cstr(&text),
-                                    .instance = process->view->name,
-                                    .tail = strchr(tail, '\n') != NULL ? tail : NULL,
-                                    .place = buf_cstr(&name),
-                                    .origin.why = "exited"});
+    struct failure *failure = rule_broken(
+        t->journal, rule,
+        (struct breach){.text = buf_cstr(&text),
+                        .instance = process->view->name,
+                        .tail = strchr(tail, '\n') != NULL ? with_own_frame(process, tail) : NULL,
+                        .place = buf_cstr(&name),
+                        .origin.why = "exited"});
     failure->cause = app_causes_name(process, name.len > plain_len);
     if (!has_named_cause && *failure->cause.name == '\0') {
         add_crash_message(t, message, failure);

@@ -58,8 +58,8 @@ static void tell_table(const struct campaign *c, struct buf *out)
 static void tell_side(const struct campaign *c, const char *side, struct buf *out)
 {
     const struct target *target = c->options.target;
-    buf_printf(out, "%-9s %llu runs on %s (%s)\n", side, (unsigned long long)c->done,
-               target != NULL ? target->title : "the built-in server",
+    buf_printf(out, "%-9s %llu run%s on %s (%s)\n", side, (unsigned long long)c->done,
+               c->done == 1 ? "" : "s", target != NULL ? target->title : "the built-in server",
                target != NULL ? target->name : "sim");
 }
 

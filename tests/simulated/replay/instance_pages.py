@@ -60,7 +60,7 @@ class Facts(Case):
         page = self.page("""
             def one(): [(put("a"), sleep(0.2)) for _ in range(20)]; print("bad")""",
                          "at: 1s, crash: n1, for: 100ms", "at: 4s, crash: n1")
-        self.assertRegex(page, r"w\.1: last served request: Put to n1 .* w\.1: first of \d+ failed requests? since then")
+        self.assertRegex(page, r"w\.1: last served request: Put to n1 .* w\.1: first of \d+ unserved requests? since then")
         self.assertRegex(page, r"culprit: w\.1, which printed the line; it was last served at 3\.")
         self.assertTrue(3.5 < self.interval(page)[0] < 4.3, page)
 

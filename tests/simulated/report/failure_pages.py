@@ -7,7 +7,6 @@ import os
 import pathlib
 import pty
 import re
-import shlex
 import subprocess
 import sys
 import tempfile
@@ -55,6 +54,12 @@ def after_timeline(text):
     return re.split(r"(?s)\n    time  who .*?\n\n", text, maxsplit=1)[1]
 
 
+def command(label, text):
+    """Returns the arguments of a labelled command, as a shell reads them."""
+    line = re.search(rf"\n{label}: +quorate ((?:.*\\\n)*.*)", text)[1]
+    return subprocess.check_output(["sh", "-c", f"printf '%s\\0' {line}"], text=True).split("\0")[:-1]
+
+
 def rows_of(text):
     return sum(max(1, -(-len(line.expandtabs()) // COLUMNS)) for line in text.splitlines())
 
@@ -78,6 +83,7 @@ class Case(unittest.TestCase):
 
     def assert_short(self, text, *evidence):
         self.assertLessEqual(rows_of(text), ROWS, text)
+        self.assertNotIn("listed above", text)
         self.assertEqual(repetitions(text), [], text)
         for pattern in evidence:
             self.assertRegex(text, pattern)
@@ -116,13 +122,56 @@ class BuiltIn(Case):
         short, full = self.assert_told_once(words, r"\b1199\n")
         self.assertRegex(short, r"the\s+command's\s+whole\s+output")
         self.assertEqual(full.count("1199\n"), 1)
-        self.assertIn("\n1000\n", on_terminal(*shlex.split(re.search(r"\nnext: +quorate (.*)", short)[1])))
+        self.assertIn("\n1000\n", on_terminal(*command("next", short)))
 
     def test_an_application_that_has_lost_a_write_to_its_disk(self):
         file = self.scenario("members: 3\napps: {w: {instances: 2, never: ^bad}}\nuntil: 3s\n"
                              "timeline: [{at: 1s, power-off: w.1, for: 1s}]")
         app = "w=cd /data; test -e v && echo bad; echo >v; sync v; echo >>v; etcdctl put a 1; sleep 9"
         self.assert_told_once([file, "--app", app], r"\n    bad\n", r"w\.1 +v: 0 torn and 1 lost")
+
+    def test_many_lanes_give_way_to_the_evidence_except_that_of_the_failure(self):
+        file = self.scenario("members: 7\napps: {w: {instances: 20, never: ^bad}}\nuntil: 3s\n"
+                             "timeline: [{at: 1s, crash: w.17, for: 1s}]")
+        app = "w=cd /data; test -e v && echo bad; echo >v; etcdctl put a 1; sleep 9"
+        short, full = self.assert_told_once([file, "--app", app], r"\n    bad\n", r"\n  w\.17 +\w+\n")
+        self.assertRegex(short, r"not shown: .*\d+ instances; see --verbose")
+        self.assertEqual(len(re.findall(r"\n  w\.\d+ +\w+\n", full)), 20)
+
+    def test_long_commands_continue_between_words(self):
+        app = "w=echo 'it is' --long; etcdctl put a 1; echo bad; sleep 9"
+        file = self.scenario("members: 1\napps: {w: {never: ^bad}}\nuntil: 1s")
+        short, full = self.assert_told_once([file, "--app", app])
+        self.assertLessEqual(max(map(len, short.splitlines())), COLUMNS, short)
+        self.assertEqual(command("again", short), command("again", full))
+        self.assertIn("the same run as recorded", in_pipe(*command("next", short)))
+
+    def test_a_cut_stack_keeps_the_frame_of_the_application(self):
+        python = '  File "/usr/lib/python3/lib{0}.py", line 1, in f\n    f{0}()\n    ^^^\n'
+        stacks = {
+            r'mine\.py", line 5, in main\n +connect\(\)':
+                'Traceback (most recent call last):\n  File "mine.py", line 5, in main\n    connect()\n'
+                + "".join(map(python.format, range(12))) + "TimeoutError: timed out\n",
+            r"at main \(/app/mine\.js:5:1\)":
+                "Error: timed out\n    at main (/app/mine.js:5:1)\n"
+                + "".join(f"    at f{n} (/app/node_modules/a.js:1:1)\n" for n in range(30))}
+        file = self.scenario("members: 7\napps: {w: {}}\nuntil: 1s")
+        for frame, stack in stacks.items():
+            pathlib.Path("stack").write_text(stack)
+            short = after_timeline(on_terminal("run", file, "--app", "w=etcdctl put a 1; cat stack; exit 1"))
+            self.assert_short(short, frame)
+            self.assertNotIn("^^^", short)
+
+    def test_an_outage_has_its_time_and_names_a_missing_leader_first(self):
+        file = self.scenario("members: 3\nload: {rate: 5/s open, timeout: 1s}\nprobe: {put: 500ms}\nuntil: 15s\n"
+                             "expect: [{at: end, longest-write-outage: <= 1s}]\ntimeline:\n"
+                             "  - {at: 1s, partition: [[n1], [n2], [n3]], keep: clients, for: 3500ms}")
+        text = " ".join(in_pipe("run", file).split())
+        self.assertIn("without a leader, while the election waited for a TCP", text)
+        self.assertIn("observed writes, without `load`: ", text)
+        file = self.scenario("members: 3\nload: {rate: 5/s open, endpoints: n1}\nuntil: 5s\n"
+                             "timeline: [{at: 2s, partition: {isolate: n1}, for: 2s}]")
+        self.assertRegex(in_pipe("run", file), r"why +the write outage of \S+ began at [12]\.\d+s: ")
 
     def test_an_undecided_run(self):
         self.assert_told_once(["test-suite", "--", "true"], "never tried to connect")
@@ -131,8 +180,12 @@ class BuiltIn(Case):
         pathlib.Path("driver").write_text(DRIVER)
         os.chmod("driver", 0o755)
         file = self.scenario("members: 3\nload: {clients: 3, mix: {put: 1, get: 1}, keys: {count: 1}, rate: 20/s}\nuntil: 1s")
-        self.assert_told_once([file, "--on", "sim:store=./driver"], r" get load-\S+ +called ",
-                              r"call \d+, \S+ to n\d, listed above +<- fails")
+        self.assert_told_once([file, "--on", "sim:store=./driver"], r" get load-\S+ +called .*\s+via n\d  <- fails\n")
+        file = self.scenario("members: 3\nuntil: 1s")
+        self.assert_told_once([file, "--on", "sim:store=./driver"], "-> no key")
+        refusal = subprocess.run([QUORATE, "run", "stores/leader-crash", "--on", "sim:store=./driver"],
+                                 capture_output=True, text=True)
+        self.assertIn("`stores/each-member`", refusal.stderr)
 
     def test_a_replay_and_a_campaign(self):
         file = self.scenario("members: 3\ntimeline: [{at: 1s, crash: [n1, n2]}, {at: 2s, ctl: put a 1, expect: ok}]")
@@ -159,6 +212,10 @@ class Etcd(Case):
     def test_a_panic(self):
         short, _ = self.assert_told_once(["etcd-lost-log-panics", *ETCD], r"in raft\.raftLog\.commitTo")
         self.assertEqual(short.count("panic: tocommit"), 1, short)
+
+    def test_a_known_panic_is_seen_at_its_time(self):
+        page = in_pipe("run", "etcd-unknown-sort-target-panics", *ETCD)
+        self.assertEqual(*re.search(r"(?s)\nFAIL [^\n]* at (\S+)s.*\nseen: +on n1, at (\S+)s:", page).groups())
 
     def test_a_stall_after_damage_to_the_disk(self):
         for page in self.assert_told_once(["etcd-failed-fsync-trusted", *ETCD], "goroutines of n1"):

@@ -31,6 +31,9 @@ void last_words_of_message(struct slice message, struct buf *out);
 struct slice last_words_cause(struct slice printed, struct buf *out);
 /* True if that cause is an exception of Python. */
 bool last_words_are_an_exception(struct slice printed, struct mem *mem);
+/* Returns the lines of the innermost frame that belongs neither to the language nor to an installed
+ * library, in a stack of Python, Go, Java or Node.js; empty if there is none. */
+struct slice last_words_own_frame(struct slice printed);
 
 /* True for an error of Go's runtime, a failed assertion, a panic of Raft, or a signal such as
  * SIGSEGV. No program ends in these ways on purpose. */

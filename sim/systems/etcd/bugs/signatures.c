@@ -106,6 +106,19 @@ static const struct incident *shows(struct journal *journal, const struct failur
     return NULL;
 }
 
+/* The start of a process says nothing about its exit, and the timeline has no time of the warm-up.
+ */
+static const char *when_seen(struct journal *journal, const struct failure *f,
+                             const struct incident *it)
+{
+    if (it->kind == INCIDENT_PROCESS && f->verdict == VERDICT_ABORTED) {
+        return journal_text(journal, "at %s", etcd_seconds(journal, f->time_ns));
+    }
+    return it->from_ns < journal->zero_ns
+               ? "since the warm-up"
+               : journal_text(journal, "from %s", etcd_seconds(journal, it->from_ns));
+}
+
 struct bug_match signature_match(const struct bug *bug, const struct signature *signature,
                                  struct journal *journal, const struct failure *f)
 {
@@ -113,7 +126,7 @@ struct bug_match signature_match(const struct bug *bug, const struct signature *
     if (it == NULL) {
         return NO_MATCH;
     }
-    return etcd_match(journal, bug, it->member, it->from_ns,
-                      journal_text(journal, "on %s, from %s: %s", it->name,
-                                   etcd_seconds(journal, it->from_ns), bug->evidence));
+    return etcd_match(
+        journal, bug, it->member, it->from_ns,
+        journal_text(journal, "on %s, %s: %s", it->name, when_seen(journal, f, it), bug->evidence));
 }

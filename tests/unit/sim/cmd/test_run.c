@@ -132,7 +132,7 @@ static void test_outage_that_nobody_measured_is_explained(void **state)
                  probed ? "probe: {put: 500ms}\n" : "");
         write_file("t.yaml", text);
         assert_int_equal(quorate("run t.yaml"), 0);
-        assert_int_equal(strstr(output, "the write outage is so short only because") == NULL,
+        assert_int_equal(strstr(output, "the write outage is understated, because") == NULL,
                          probed);
     }
 }

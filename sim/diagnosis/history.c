@@ -273,6 +273,7 @@ static struct history history_of(struct scene *scene)
                         .brief = scene->subjects,
                         .text = {.mem = scene->mem},
                         .left_out = {.mem = scene->mem}};
+    history_add_last_words(&h);
     if (scene->topic->clues[0] == CLUE_END_OF_LIST) {
         return h;
     }

@@ -66,6 +66,9 @@ void history_add_row(struct history *h, const struct row *row, enum clue clue);
 
 /* history_instances.c */
 void history_add_instances(struct history *h);
+/* For a failed step: adds the last lines of the instances that had exited last, which often explain
+ * an unexpected exit code. */
+void history_add_last_words(struct history *h);
 
 /* history_fates.c */
 void history_add_fate(struct history *h, const struct instance_view *instance, int64_t until_ns);

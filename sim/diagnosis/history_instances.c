@@ -3,6 +3,7 @@
 #include "history.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
+#include "rules/table.h"
 
 #define LINES_SHOWN  3 /* of each instance */
 #define OTHERS_SHOWN 3 /* instances, beside the one that has failed */
@@ -141,6 +142,30 @@ static int64_t shown_until_ns(const struct scene *scene, const char *name)
         return f->origin.to_ns != 0 ? f->origin.to_ns : f->time_ns;
     }
     return scene->origin.acted_ns;
+}
+
+void history_add_last_words(struct history *h)
+{
+    const struct journal *journal = h->journal;
+    const struct failure *f = h->scene->f;
+    int64_t last_ns = INT64_MIN;
+    size_t count = 0;
+    if (f->row != rule_at(RULE_STEP) || h->scene->origin.instances != 0) {
+        return;
+    }
+    for (size_t i = 0; i < journal->s->instance_count; i++) {
+        const int64_t ended_ns = journal->instances[i].ended_ns;
+        if (ended_ns != NEVER_NS && ended_ns <= f->time_ns) {
+            last_ns = MAX(last_ns, ended_ns);
+        }
+    }
+    for (size_t i = 0; i < journal->s->instance_count && count < OTHERS_SHOWN; i++) {
+        const int64_t ended_ns = journal->instances[i].ended_ns;
+        if (ended_ns != NEVER_NS && ended_ns == last_ns) {
+            add_lines(h, i, last_ns);
+            count++;
+        }
+    }
 }
 
 void history_add_instances(struct history *h)

@@ -173,6 +173,10 @@ class BuiltIn(Case):
                              "timeline: [{at: 2s, partition: {isolate: n1}, for: 2s}]")
         self.assertRegex(in_pipe("run", file), r"why +the write outage of \S+ began at [12]\.\d+s: ")
 
+    def test_an_unexpected_exit_code_comes_with_the_last_lines(self):
+        file = self.scenario("members: 1\napps: {w: {}}\ntimeline: [{exit: w, within: 5s, expect: {exit: 0}}]")
+        self.assert_told_once([file, "--app", "w=etcdctl put a 1; seq 100 130; exit 1"], r"w\.1 prints: 130\n")
+
     def test_an_undecided_run(self):
         self.assert_told_once(["test-suite", "--", "true"], "never tried to connect")
 

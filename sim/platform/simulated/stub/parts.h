@@ -49,8 +49,7 @@ void secrets_post_arguments(const register_word *words);
 
 /* vdso.c */
 void vdso_install(void);
-/* Returns where the program sees an instruction of vdso_code. */
-uint64_t vdso_address(const uint8_t *code);
+extern const uint64_t vdso_code_address; /* where the program sees vdso_code */
 /* filter.c */
 void filter_install(void);
 

@@ -55,6 +55,8 @@ static const struct library library = {
     .names = NAMES,
 };
 
+const uint64_t vdso_code_address = VDSO_AT + AT(code);
+
 void vdso_install(void)
 {
     struct library copy;
@@ -62,9 +64,4 @@ void vdso_install(void)
     memcpy(copy.code, vdso_code, (size_t)(vdso_code_end - vdso_code));
     copy.symbols[2].st_value += (uint64_t)(vdso_gettimeofday - vdso_code);
     code_write(memory_at(VDSO_AT, PAGE), &copy, sizeof(copy));
-}
-
-uint64_t vdso_address(const uint8_t *code)
-{
-    return VDSO_AT + AT(code) + (uint64_t)(code - vdso_code);
 }

@@ -18,6 +18,7 @@ void frame_enter(uint64_t top, const struct action *action, const struct frame_f
 {
     register_word *registers = current->registers;
     struct frame *frame = (struct frame *)((top - sizeof(*frame)) & ~UINT64_C(15));
+    uint64_t own_restorer = vdso_code_address + (uint64_t)(vdso_sigreturn - vdso_code);
     memset(frame, 0, sizeof(*frame));
     frame_fill(frame, current);
     memcpy(&frame->stack, &fields->stack, sizeof(frame->stack));
@@ -31,8 +32,7 @@ void frame_enter(uint64_t top, const struct action *action, const struct frame_f
     registers[2] = (register_word)&frame->flags;
     registers[REG_FRAME] = (register_word)frame->caller;
     registers[REG_LINK] =
-        (register_word)((action->flags & SA_RESTORER) != 0 ? action->restorer
-                                                           : vdso_address(vdso_sigreturn));
+        (register_word)((action->flags & SA_RESTORER) != 0 ? action->restorer : own_restorer);
     registers[REG_SP] = (register_word)frame;
     registers[REG_PC] = (register_word)action->handler;
 }

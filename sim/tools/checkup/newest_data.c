@@ -113,8 +113,8 @@ static void advise_measurement(struct advice *a, const struct profile_member *m)
     }
     advise(a, "On %s, print the revision of its data, and save the output as %s/revision.%s",
            m->name, m->lacks_name ? "NAME" : m->name,
-           m->lacks_name ? " NAME is the member's name. Put that beside the file `status`, and "
-                           "pass the directory with both to the next checkup."
+           m->lacks_name ? " Replace NAME with the member's name. Put the directory NAME beside "
+                           "the file `status`, and pass their parent directory to the next checkup."
                          : "");
     advise_data_directory(a, m, false);
     advise_command(a, "f=$(mktemp) && cp \"$d/member/snap/db\" \"$f\"");

@@ -125,7 +125,7 @@ bool steps_take(ucontext_t *context)
         return false;
     }
     original = (uint64_t)registers[REG_PC];
-    if (original % 4 != 0 ||
+    if (original < LOWEST || original % 4 != 0 ||
         (original / PAGE != (uint64_t)before / PAGE && !memory_is_mapped(original, 4))) {
         return false;
     }

@@ -93,9 +93,12 @@ static inline int read_in_section(struct rseq *area, const int *word)
 static inline void print_random_instructions(void)
 {
     uint64_t first, second;
-    _Bool has_first, has_second;
-    __asm__ volatile("mrs %0, s3_3_c2_c4_0" : "=r"(first), "=@ccne"(has_first));
-    __asm__ volatile("mrs %0, s3_3_c2_c4_1" : "=r"(second), "=@ccne"(has_second));
+    int has_first, has_second;
+    __asm__ volatile("mrs %0, s3_3_c2_c4_0; cset %w1, ne" : "=r"(first), "=r"(has_first) : : "cc");
+    __asm__ volatile("mrs %0, s3_3_c2_c4_1; cset %w1, ne"
+                     : "=r"(second), "=r"(has_second)
+                     :
+                     : "cc");
     printf("%d %lx %lx\n", has_first + has_second, first, second);
 }
 

@@ -465,7 +465,7 @@ static void say_sound_text(const struct wal_dir *dir, struct wal_out *out,
     struct buf *text = &out->text;
     index_t first = r->snapshot_index + 1;
     index_t last = wal_replay_last(r);
-    buf_printf(text, "intact: %zu segment%s", dir->segment_count,
+    buf_printf(text, "sound: %zu segment%s", dir->segment_count,
                dir->segment_count == 1 ? "" : "s");
     if (first == last) {
         buf_printf(text, ", entry %llu", (unsigned long long)last);

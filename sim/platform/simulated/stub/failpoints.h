@@ -20,7 +20,7 @@ struct hold {
     /* Instructions of the program that are replaced during the hold; NULL: none are. */
     const uint8_t *replaced_at;
     uint8_t replaced[8];
-    register_word registers[REGISTERS]; /* with which it goes on */
+    register_word registers[REGISTERS]; /* to restore on release */
     uint8_t vectors[VECTOR_BYTES];
 };
 

@@ -14,8 +14,7 @@
     X(NO_SUCCESS, "nothing-acknowledged", "random faults let no request succeed")                 \
     X(ORDER, "revisions", "the linearizability check by revisions was inconclusive")              \
     X(VALUES, "values",                                                                           \
-      "the second linearizability check, which uses values and ignores revisions, was "           \
-      "inconclusive")                                                                             \
+      "the linearizability check by values, which ignores revisions, was inconclusive")           \
     X(PERMISSIONS, "permissions", "the check of permissions was inconclusive")                    \
     X(ERRORS, "errors", "it could not be decided whether an error in a response was right")       \
     X(LEASE_TIMES, "lease-times", "the expiry times of leases were not checked")                  \

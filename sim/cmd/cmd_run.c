@@ -279,7 +279,7 @@ static int run_scenario(struct running *c)
     struct run_summary sum = run_summary(run);
     int code = verdict_exit(sum.verdict);
     if (c->part.asked) {
-        twice_answer(sum.trace_hash, sum.events);
+        twice_answer(sum.trace_hash, sum.events, sum.fingerprint);
         run_free(run);
         return EXIT_PASS;
     }

@@ -12,6 +12,15 @@
 
 #define SHIFT_BYTES 1234567
 #define FILL        0xA7
+#define STUCK       "simulator/stuck"
+
+/* What another process has printed about its run. */
+struct answer {
+    unsigned long long hash;
+    unsigned long long events;
+    int is_stuck;
+    char last_event[1024]; /* its trace line, if the trace was asked for */
+};
 
 int twice_take(struct twice_part *part, const char *value)
 {
@@ -36,9 +45,10 @@ void twice_unshift(void *shift)
     free(shift);
 }
 
-void twice_answer(uint64_t hash, uint64_t events)
+void twice_answer(uint64_t hash, uint64_t events, const char *fingerprint)
 {
-    cmd_say(stdout, "%016llx %llu\n", (unsigned long long)hash, (unsigned long long)events);
+    cmd_say(stdout, "%016llx %llu %d\n", (unsigned long long)hash, (unsigned long long)events,
+            strcmp(fingerprint, STUCK) == 0);
 }
 
 __attribute__((format(printf, 2, 3))) static char *word_of(struct mem *mem, const char *format, ...)
@@ -153,12 +163,11 @@ static FILE *spawn(const struct twice_run *a, bool other, uint64_t events, bool 
     return out;
 }
 
-/* Runs the scenario in another process, and reads the trace hash and the number of events from the
- * last line of its output. With `trace`, copies the line before it to `line`. */
-static int ask(const struct twice_run *a, bool other, uint64_t events, bool trace, uint64_t *hash,
-               uint64_t *ran, char *line, size_t line_size)
+/* Runs the scenario in another process, and reads the last two lines of its output. */
+static int ask(const struct twice_run *a, bool other, uint64_t events, bool trace,
+               struct answer *got)
 {
-    char text[2][1024] = {"", ""};
+    char text[2][sizeof(got->last_event)] = {"", ""};
     int at = 0;
     int status = 0;
     pid_t pid = -1;
@@ -171,28 +180,22 @@ static int ask(const struct twice_run *a, bool other, uint64_t events, bool trac
     }
     (void)fclose(out);
     waitpid(pid, &status, 0);
-    unsigned long long h = 0;
-    unsigned long long n = 0;
-    if (sscanf(text[at ^ 1], "%llx %llu", &h, &n) != 2) {
+    if (sscanf(text[at ^ 1], "%llx %llu %d", &got->hash, &got->events, &got->is_stuck) != 3) {
         return ERR_IO;
     }
-    *hash = h;
-    *ran = n;
-    fmt(line, line_size, "%s", text[at]);
+    fmt(got->last_event, sizeof(got->last_event), "%s", text[at]);
     return 0;
 }
 
 static bool agree_after(const struct twice_run *a, uint64_t events)
 {
-    uint64_t hash[2] = {0, 1};
-    uint64_t ran[2] = {0, 0};
-    char line[8];
+    struct answer got[2];
     for (int i = 0; i < 2; i++) {
-        if (ask(a, i == 1, events, false, &hash[i], &ran[i], line, sizeof(line)) != 0) {
+        if (ask(a, i == 1, events, false, &got[i]) != 0) {
             return false;
         }
     }
-    return hash[0] == hash[1] && ran[0] == ran[1];
+    return got[0].hash == got[1].hash && got[0].events == got[1].events;
 }
 
 static void tell_difference(const struct twice_run *a, uint64_t events, struct buf *out)
@@ -210,32 +213,34 @@ static void tell_difference(const struct twice_run *a, uint64_t events, struct b
     }
     buf_printf(out, "the first event that differs is #%llu\n", (unsigned long long)high);
     for (int i = 0; i < 2; i++) {
-        uint64_t hash = 0;
-        uint64_t ran = 0;
-        char line[1024];
-        if (ask(a, i == 1, high, true, &hash, &ran, line, sizeof(line)) == 0) {
-            buf_printf(out, "  %s %016llx  %s",
-                       i == 0 ? "once: " : "again:", (unsigned long long)hash, line);
+        struct answer got;
+        if (ask(a, i == 1, high, true, &got) == 0) {
+            buf_printf(out, "  %s %016llx  %s", i == 0 ? "once: " : "again:", got.hash,
+                       got.last_event);
         }
     }
 }
 
 int twice_compare(const struct twice_run *a, uint64_t hash, uint64_t events, struct buf *out)
 {
-    uint64_t other = 0;
-    uint64_t ran = 0;
-    char line[8];
-    if (ask(a, true, 0, false, &other, &ran, line, sizeof(line)) != 0) {
+    struct answer other;
+    if (ask(a, true, 0, false, &other) != 0) {
         buf_add_str(out, "the second run could not be started\n");
         return ERR_IO;
     }
-    if (other == hash && ran == events) {
+    if (other.hash == hash && other.events == events) {
         buf_printf(out, "twice:   the same in another process, %llu events\n",
                    (unsigned long long)events);
         return 0;
     }
     buf_printf(out, "trace-hash %016llx in this process, %016llx in another\n",
-               (unsigned long long)hash, (unsigned long long)other);
-    tell_difference(a, events > ran ? events : ran, out);
+               (unsigned long long)hash, other.hash);
+    if (other.is_stuck) {
+        buf_add_str(out,
+                    "the second run ended as " STUCK ": a thread computed for too long\n"
+                    "that limit is real CPU time, so try again on an idle or faster machine\n");
+    } else {
+        tell_difference(a, events > other.events ? events : other.events, out);
+    }
     return ERR_CORRUPT;
 }

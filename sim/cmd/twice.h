@@ -14,7 +14,7 @@
 
 /* Options of a process that twice.c starts. They are passed by the internal option `--answer`. */
 struct twice_part {
-    bool asked;          /* true: the process prints only the trace hash and the number of events */
+    bool asked;          /* true: the process prints only twice_answer */
     uint64_t events_max; /* number of events that the process runs; 0: all */
     uint64_t shift;      /* number of bytes by which the process shifts its heap */
     int fill;
@@ -24,8 +24,9 @@ struct twice_part {
 int twice_take(struct twice_part *part, const char *value) MUST_CHECK;
 void *twice_shift(const struct twice_part *part);
 void twice_unshift(void *shift);
-/* Prints the trace hash and the number of events, for the process that started this one. */
-void twice_answer(uint64_t hash, uint64_t events);
+/* Prints the trace hash, the number of events and whether the run got stuck, for the process that
+ * started this one. */
+void twice_answer(uint64_t hash, uint64_t events, const char *fingerprint);
 
 struct twice_run {
     const char *path;
@@ -42,8 +43,8 @@ struct twice_run {
 };
 
 /* Repeats the run in another process and appends the result to `out`. Returns 0 if both runs are
- * the same; ERR_CORRUPT if they differ, with the first event that differs in `out`; ERR_IO if the
- * process failed. */
+ * the same; ERR_CORRUPT if they differ, with the first event that differs in `out`, unless the
+ * second run got stuck; ERR_IO if the process failed. */
 int twice_compare(const struct twice_run *a, uint64_t hash, uint64_t events,
                   struct buf *out) MUST_CHECK;
 

@@ -10,9 +10,6 @@ static const char *missing_input(const struct journal *journal, unsigned inputs)
     if ((inputs & INPUT_WHOLE_RUN) != 0 && journal->halted) {
         return "a failure ended the run early";
     }
-    if ((inputs & INPUT_SETTLED) != 0 && (!journal->settle.done || journal->settle.healed == 0)) {
-        return "the cluster did not recover";
-    }
     if ((inputs & INPUT_ONE_STATE) != 0 && journal->split != NULL) {
         return "the members' states have diverged";
     }

@@ -13,8 +13,7 @@ enum checker_stage {
 enum checker_input {
     INPUT_TIMELINE = 1 << 0,  /* the timeline has run to its end */
     INPUT_WHOLE_RUN = 1 << 1, /* the run has gone through all its phases */
-    INPUT_SETTLED = 1 << 2,   /* a healed quorum has made progress */
-    INPUT_ONE_STATE = 1 << 3  /* the members have one state to compare responses with */
+    INPUT_ONE_STATE = 1 << 2  /* the members have one state to compare responses with */
 };
 
 struct checker {

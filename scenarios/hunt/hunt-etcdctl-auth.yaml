@@ -1,8 +1,9 @@
 version: 1
 scenario: hunt-etcdctl-auth
 about: |
-  etcdctl works with a password and with a client certificate. Simple tokens expire, users and roles change, and
-  authentication is turned off and on, while watches, keep-alives and locks run and members fail.
+  etcdctl works over TLS with a password, and without one, which etcd rejects while authentication is on. Simple tokens
+  expire, users and roles change, and authentication is turned off and on, while watches, keep-alives and locks run and
+  members fail. A client certificate does not identify a user here.
 members: 3
 tls: true
 flags: {auth-token-ttl: 2, bcrypt-cost: 4}

@@ -1,4 +1,5 @@
 /* Chooses the lines and calls of the instances that are involved in a failure. */
+#include "base/each.h"
 #include "base/macros.h"
 #include "history.h"
 #include "journal/call_parts.h"
@@ -144,10 +145,30 @@ static int64_t shown_until_ns(const struct scene *scene, const char *name)
     return scene->origin.acted_ns;
 }
 
+/* True if a failed `exit` step names the instance or its application. */
+static bool has_failed_exit_step(const struct journal *journal, size_t instance)
+{
+    const struct scenario *s = journal->s;
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct action *a = &s->steps[i].action;
+        if (a->kind != ACTION_EXIT || !journal->steps[i].checked || journal->steps[i].met) {
+            continue;
+        }
+        ARRAY_EACH (who, a->who) {
+            const size_t named = who->kind == WHO_INSTANCE ? instance : s->instances[instance].app;
+            if (who_is_instance(who) && who->member == named) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void history_add_last_words(struct history *h)
 {
     const struct journal *journal = h->journal;
     const struct failure *f = h->scene->f;
+    uint64_t ended = 0;
     int64_t last_ns = INT64_MIN;
     size_t count = 0;
     if (f->row != rule_at(RULE_STEP) || h->scene->origin.instances != 0) {
@@ -155,13 +176,13 @@ void history_add_last_words(struct history *h)
     }
     for (size_t i = 0; i < journal->s->instance_count; i++) {
         const int64_t ended_ns = journal->instances[i].ended_ns;
-        if (ended_ns != NEVER_NS && ended_ns <= f->time_ns) {
+        if (ended_ns != NEVER_NS && ended_ns <= f->time_ns && has_failed_exit_step(journal, i)) {
+            ended |= bit(i);
             last_ns = MAX(last_ns, ended_ns);
         }
     }
     for (size_t i = 0; i < journal->s->instance_count && count < OTHERS_SHOWN; i++) {
-        const int64_t ended_ns = journal->instances[i].ended_ns;
-        if (ended_ns != NEVER_NS && ended_ns == last_ns) {
+        if ((ended & bit(i)) != 0 && journal->instances[i].ended_ns == last_ns) {
             add_lines(h, i, last_ns);
             count++;
         }

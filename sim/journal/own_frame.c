@@ -5,12 +5,11 @@
 
 static bool is_of_library(struct slice frame)
 {
-    static const char *const marks[] = {"/lib/python",    "/lib64/python",  "-packages/",
-                                        "File \"<frozen", "/src/runtime/",  "/lib/go",
-                                        "/local/go/",     "/pkg/mod/",      "/vendor/",
-                                        "node:",          "at java.",       "at jdk.",
-                                        "at sun.",        "at com.google.", "at io.grpc.",
-                                        "at io.etcd.",    "at io.netty.",   "/node_modules/"};
+    static const char *const marks[] = {
+        "/lib/python",    "/lib64/python", "-packages/",   "File \"<frozen", "/src/runtime/",
+        "/lib/go/",       "/lib/go-",      "/lib/golang/", "/local/go/",     "/pkg/mod/",
+        "/vendor/",       "node:",         "at java.",     "at jdk.",        "at sun.",
+        "at com.google.", "at io.grpc.",   "at io.etcd.",  "at io.netty.",   "/node_modules/"};
     for (size_t i = 0; i < COUNT(marks); i++) {
         if (text_find(frame, marks[i]) >= 0) {
             return true;

@@ -381,6 +381,24 @@ static void add_owners(struct owners wanted, size_t most, struct owners *chosen)
     }
 }
 
+static struct owners leaders_of(const struct journal *journal)
+{
+    struct owners leaders = {0, 0};
+    ARRAY_EACH (r, journal->roles) {
+        leaders.members |= !r->down && r->role == OBS_LEADER ? bit(r->member) : 0;
+    }
+    return leaders;
+}
+
+static struct owners victims_of(const struct journal *journal)
+{
+    struct owners victims = {0, 0};
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        victims.members |= journal->steps[i].victims;
+    }
+    return victims;
+}
+
 static struct owners choose_owners(const struct journal *journal, struct owners all, size_t most)
 {
     const struct failure *f = journal_worst_failure(journal);
@@ -392,7 +410,9 @@ static struct owners choose_owners(const struct journal *journal, struct owners 
     const struct failure_origin *o = &diagnosis_of(journal, f)->origin;
     const struct owners wanted[] = {owner_named(journal, o->culprit),
                                     owner_named(journal, f->instance),
-                                    {o->members, o->instances}};
+                                    {o->members, o->instances},
+                                    leaders_of(journal),
+                                    victims_of(journal)};
     for (size_t i = 0; i < sizeof(wanted) / sizeof(wanted[0]); i++) {
         add_owners(
             (struct owners){wanted[i].members & all.members, wanted[i].instances & all.instances},

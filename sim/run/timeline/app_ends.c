@@ -92,6 +92,23 @@ static const char *with_own_frame(struct app_process *process, const char *tail)
                         (const char *)own.ptr, between.len > 0 ? " ..." : "", tail);
 }
 
+/* Returns the first lines of a panic of Go, and after them the application's own frame if they end
+ * before it. */
+static const char *with_own_go_frame(struct app_process *process, const char *tail)
+{
+    struct timeline *t = process->timeline;
+    struct buf shown = {.mem = t->mem};
+    for (struct slice rest = buf_slice(&process->panic); rest.len > 0;) {
+        buf_printf(&shown, "%s\n", app_shown(t, slice_cut(&rest, '\n')));
+    }
+    const struct slice own = last_words_own_frame(buf_slice(&shown));
+    if (own.len > 0 && last_words_own_frame(slice_str(tail)).len == 0) {
+        tail = journal_text(t->journal, "%s\n...\n%.*s", tail, (int)own.len, (const char *)own.ptr);
+    }
+    buf_fini(&shown);
+    return tail;
+}
+
 void app_process_fail(struct app_process *process, enum rule_name rule, const char *title,
                       const char *advice)
 {
@@ -137,13 +154,14 @@ void app_process_fail(struct app_process *process, enum rule_name rule, const ch
                     "the command with COVERAGE_FILE=/data/.coverage");
     }
     buf_printf(&text, "%s%s", *advice != '\0' ? "\n" : "", advice);
-    struct failure *failure = rule_broken(
-        t->journal, rule,
-        (struct breach){.text = buf_cstr(&text),
-                        .instance = process->view->name,
-                        .tail = strchr(tail, '\n') != NULL ? with_own_frame(process, tail) : NULL,
-                        .place = buf_cstr(&name),
-                        .origin.why = "exited"});
+    const char *lines = panics ? with_own_go_frame(process, tail) : with_own_frame(process, tail);
+    struct failure *failure =
+        rule_broken(t->journal, rule,
+                    (struct breach){.text = buf_cstr(&text),
+                                    .instance = process->view->name,
+                                    .tail = strchr(tail, '\n') != NULL ? lines : NULL,
+                                    .place = buf_cstr(&name),
+                                    .origin.why = "exited"});
     failure->cause = app_causes_name(process, name.len > plain_len);
     if (!has_named_cause && *failure->cause.name == '\0') {
         add_crash_message(t, message, failure);

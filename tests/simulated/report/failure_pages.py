@@ -177,6 +177,25 @@ class BuiltIn(Case):
         file = self.scenario("members: 1\napps: {w: {}}\ntimeline: [{exit: w, within: 5s, expect: {exit: 0}}]")
         self.assert_told_once([file, "--app", "w=etcdctl put a 1; seq 100 130; exit 1"], r"w\.1 prints: 130\n")
 
+    def test_a_failed_command_does_not_come_with_the_lines_of_an_application(self):
+        file = self.scenario("members: 3\napps: {w: {exit: 0}}\n"
+                             "timeline: [{at: 1s, crash: [n1, n2]}, {at: 2s, ctl: put a 1, expect: ok}]")
+        _, full = self.assert_told_once([file, "--app", "w=etcdctl put a 1; echo harmless"])
+        self.assertNotIn("prints: harmless", full)
+
+    def test_a_cut_panic_of_go_keeps_the_frame_of_the_application(self):
+        library = "".join(f"grpc.f{n}()\n\t/root/go/pkg/mod/grpc/a.go:1 +0x1\n" for n in range(15))
+        pathlib.Path("stack").write_text(f"panic: no\n\ngoroutine 1 [running]:\n{library}"
+                                         "main.main()\n\t/srv/lib/goose/mine.go:5 +0x1\n")
+        file = self.scenario("members: 3\napps: {w: {}}\nuntil: 1s")
+        short = after_timeline(on_terminal("run", file, "--app", "w=etcdctl put a 1; cat stack; exit 2"))
+        self.assert_short(short, r"main\.main\(\)\n +/srv/lib/goose/mine\.go:5")
+
+    def test_a_shortened_chart_keeps_the_leader_and_the_crashed_member(self):
+        file = self.scenario("members: 9\napps: {w: {}}\nuntil: 3s\ntimeline: [{at: 1s, crash: n9, for: 1s}]")
+        short = after_timeline(on_terminal("run", file, "--app", "w=etcdctl put a 1; sleep 2; seq 50; exit 1"))
+        self.assert_short(short, r"not shown: \d members", r"\n  n\d +f*L+", r"\n  n9 +\w+x")
+
     def test_an_undecided_run(self):
         self.assert_told_once(["test-suite", "--", "true"], "never tried to connect")
 

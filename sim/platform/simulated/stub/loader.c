@@ -120,7 +120,7 @@ static uint64_t write_stack(const struct image *program, const struct image *lin
 {
     const struct stub_start *start = &SHARED->start;
     memory_at(STACK_END - STACK_BYTES, STACK_BYTES);
-    const char *text = (const char *)(STACK_END - page_up(start->text_len + 1));
+    const char *text = (const char *)(STACK_END - page_up(start->text_len + STACK_END_ZEROS));
     memcpy((void *)(uintptr_t)text, start->text, start->text_len);
     uint64_t random = (uint64_t)text - RANDOM_BYTES;
     random_fill((void *)random, RANDOM_BYTES);

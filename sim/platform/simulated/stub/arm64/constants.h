@@ -41,6 +41,9 @@ typedef long long register_word;
 #define LAST_SOCKET_CALL  SYS_recvmsg
 
 #define OWN_REAL_CALLS(each)
+/* The least number of bytes between the strings on the stack and its end. As an int, an address
+ * among the last 516 can be a code for a restart, and context_repair_call cannot restore it. */
+#define STACK_END_ZEROS 516
 /* AT_HWCAP has the features that CPUINFO lists. So libraries use no SVE, BTI, pointer
  * authentication, ID registers or hardware random numbers. */
 #define CPU_FEATURES 0x1fb

@@ -41,6 +41,8 @@ typedef greg_t register_word;
 
 /* The real calls that only this architecture needs. */
 #define OWN_REAL_CALLS(each) each(arch_prctl),
+/* The least number of bytes between the strings on the stack and its end. */
+#define STACK_END_ZEROS 1
 /* The rows of the auxiliary vector that describe the CPU. */
 #define CPU_AUXILIARY        \
     {                        \

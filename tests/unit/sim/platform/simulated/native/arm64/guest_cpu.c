@@ -111,6 +111,14 @@ static void pass_restart_codes(char **args)
     }
 }
 
+/* No address within an argument may look like such a result. */
+static void check_string_addresses(char **args)
+{
+    for (char **string = args; *string != NULL; string++) {
+        CHECK((uint32_t)(uintptr_t)(*string + strlen(*string)) < (uint32_t)-516);
+    }
+}
+
 const struct guest_case cpu_cases[] = {
     {"processor", show_processor},
     {"sign", sign_address},
@@ -119,5 +127,6 @@ const struct guest_case cpu_cases[] = {
     {"wait-in-mix", wait_in_mix},
     {"wait-in-generated", wait_in_generated_code},
     {"restart-codes", pass_restart_codes},
+    {"string-addresses", check_string_addresses},
     {NULL, NULL},
 };

@@ -63,6 +63,16 @@ static void test_first_argument_is_not_taken_for_a_restart(void **state)
     assert_passes("restart-codes");
 }
 
+static void test_no_argument_lies_at_an_address_that_is_taken_for_a_restart(void **state)
+{
+    char command[4200];
+    (void)state;
+    for (int len = 3200; len < 4100; len += 100) {
+        (void)snprintf(command, sizeof(command), "string-addresses %0*d", len, 0);
+        assert_passes(command);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -73,6 +83,7 @@ int main(void)
         cmocka_unit_test(test_cycle_with_every_kind_of_branch_is_found),
         cmocka_unit_test(test_generated_code_stays_writable_after_single_steps),
         cmocka_unit_test(test_first_argument_is_not_taken_for_a_restart),
+        cmocka_unit_test(test_no_argument_lies_at_an_address_that_is_taken_for_a_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@
 #define LOSS_MOST    4
 #define STEPS_LAST   2 /* that rank after the clues of a topic without steps */
 #define DIALS_FIRST  2 /* that rank before the clues of the topic */
+#define LOGGED_FIRST 4 /* likewise, of the warnings that the members of a store repeat */
 
 /* How many of each clue are listed. */
 static const uint8_t limits[CLUE_COUNT] = {
@@ -80,7 +81,7 @@ static bool is_telling(const struct history *h, const struct history_item *item)
 {
     if (item->clue == CLUE_FAILED || item->clue == CLUE_EARLIER || item->clue == CLUE_LOSS ||
         item->clue == CLUE_DIALS || item->clue == CLUE_UNDIALLED ||
-        item->clue == CLUE_LASTING_LOSS) {
+        item->clue == CLUE_LASTING_LOSS || (item->clue == CLUE_WARNINGS && item->line != NULL)) {
         return true;
     }
     if (item->routine) {
@@ -147,6 +148,9 @@ static void choose_clues(struct choice *c)
     }
     for (size_t k = 0; k < LOSS_MOST && scene->members != UINT64_MAX; k++) {
         (void)choose(c, CLUE_LOSS);
+    }
+    for (size_t k = 0; k < LOGGED_FIRST && scene->journal->platform.driver != NULL; k++) {
+        (void)choose(c, CLUE_WARNINGS);
     }
     /* The failure is about members, and not about a call. */
     if (scene->call == CALL_NONE && scene->f->calls.client == NULL &&

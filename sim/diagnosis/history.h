@@ -93,4 +93,7 @@ static inline bool is_line(const struct record_line *line, uint32_t node, const 
 /* history_dials.c, for recorded runs */
 void history_add_dials(struct history *h);
 
+/* history_warnings.c, for recorded runs */
+void history_add_repeated_warnings(struct history *h);
+
 #endif

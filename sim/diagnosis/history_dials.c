@@ -155,7 +155,8 @@ static void add_dials_of_member(struct history *h, const struct member_view *m,
         uint64_t peer = d->member != SIZE_MAX ? bit(d->member) : 0;
         bool is_replaced = (dialled & peer) != 0; /* by an attempt at another address */
         dialled |= peer;
-        if (h->room[CLUE_DIALS] == 0 || is_replaced || (peer & ~sample->running) != 0 ||
+        if (h->room[CLUE_DIALS] == 0 || is_replaced || d->member == m->index ||
+            (peer & ~sample->running) != 0 ||
             (peer != 0 && !config_has(&sample->newest, sample->ids[d->member])) ||
             !config_has(&sample->newest, sample->ids[m->index]) ||
             (h->scene->members & (bit(m->index) | peer)) == 0 ||

@@ -1,6 +1,7 @@
 /* Chooses the steps and the events of members that belong to a failure. */
 #include "history.h"
 #include "rules/table.h"
+#include "scenario/driver.h"
 
 #define RIVAL_NS          (100 * MS_NS) /* a shorter time with two leaders is usual */
 #define COMPACTIONS_SHOWN 2             /* beside the calls that ask for them */
@@ -250,6 +251,12 @@ static void add_warnings(struct history *h)
     }
 }
 
+/* Without terms from its driver, the terms of a store only number its leaders. */
+static bool lacks_terms(const struct journal *journal)
+{
+    return journal->platform.driver != NULL && !journal->platform.driver->reports_terms;
+}
+
 /* Adds the last time in which a member led although another one had been elected. */
 static void add_rival_leader(struct history *h)
 {
@@ -275,12 +282,17 @@ static void add_rival_leader(struct history *h)
     }
     if (old != NULL && until_ns - elected->time_ns >= RIVAL_NS &&
         until_ns >= h->scene->from_ns - RECENT_NS) {
-        buf_printf(&h->text, "%s has led term %llu for ",
-                   h->journal->members[old->member].spec->name, (unsigned long long)old->term);
+        buf_printf(&h->text, "%s has led", h->journal->members[old->member].spec->name);
+        if (!lacks_terms(h->journal)) {
+            buf_printf(&h->text, " term %llu", (unsigned long long)old->term);
+        }
+        buf_add_str(&h->text, " for ");
         format_took(until_ns - elected->time_ns, &h->text);
-        buf_printf(&h->text, " after %s was elected in term %llu",
-                   h->journal->members[elected->member].spec->name,
-                   (unsigned long long)elected->term);
+        buf_printf(&h->text, " after %s was elected",
+                   h->journal->members[elected->member].spec->name);
+        if (!lacks_terms(h->journal)) {
+            buf_printf(&h->text, " in term %llu", (unsigned long long)elected->term);
+        }
         history_note(h, CLUE_LEADERS, until_ns);
     }
 }
@@ -395,7 +407,8 @@ static void add_lines(struct history *h)
             continue;
         }
         enum clue clue = clue_of_line(line, (h->scene->members & bit(member)) != 0);
-        if (!history_wants(h, clue, line->time_ns)) {
+        if (!history_wants(h, clue, line->time_ns) ||
+            (clue == CLUE_VOTES && lacks_terms(h->journal))) {
             continue;
         }
         const size_t rank = strcmp(line->kind, "damage") == 0 ? damage_rank(record, line) : 0;
@@ -418,6 +431,7 @@ void history_add_members(struct history *h)
     if (h->journal->record != NULL) {
         history_add_trace(h);
         history_add_dials(h);
+        history_add_repeated_warnings(h);
     }
     add_warnings(h);
     if (h->journal->record != NULL) {

@@ -135,6 +135,31 @@ static bool is_only_symptom(const struct scene *scene)
     return scene->f->verdict == VERDICT_STALLED && scene->origin.culprit == NULL;
 }
 
+/* True if the settle phase had succeeded before the interval began. */
+static bool follows_recovery(const struct scene *scene)
+{
+    const struct settle_record *settle = &scene->journal->settle;
+    return settle->done && settle->healed != 0 && settle->agreed_ns >= scene->journal->end_ns &&
+           scene->origin.from_ns >= settle->agreed_ns;
+}
+
+/* Says how the interval relates to the other times in the output. */
+static void write_remark(const struct scene *scene, struct buf *out)
+{
+    const struct failure *f = scene->f;
+    if (f->verdict == VERDICT_STALLED && follows_recovery(scene)) {
+        buf_printf(out, " (the cluster had recovered from the faults, and then stalled%s)",
+                   is_only_symptom(scene) ? "; the cause may be earlier" : "");
+    } else if (is_only_symptom(scene)) {
+        buf_add_str(out, " (the time of the stall; its cause may be earlier)");
+    } else if (scene->search == SEARCH_LEADERS && f->origin.instances != 0 &&
+               f->origin.why == NULL && scene->origin.to_ns < f->origin.to_ns) {
+        buf_add_str(out, " (only the beginning: several instances led until ");
+        format_time(scene->journal, f->origin.to_ns, out);
+        buf_add_str(out, "s)");
+    }
+}
+
 static void write_interval(const struct scene *scene, struct buf *out)
 {
     const struct failure_origin *o = &scene->origin;
@@ -149,8 +174,7 @@ static void write_interval(const struct scene *scene, struct buf *out)
     }
     const bool is_early = o->to_ns < scene->journal->zero_ns || never_began(scene->journal);
     buf_add_str(out, is_early ? ", in the warm-up" : "");
-    buf_add_str(out,
-                is_only_symptom(scene) ? " (the time of the stall; its cause may be earlier)" : "");
+    write_remark(scene, out);
 }
 
 static void write_involved(const struct scene *scene, struct buf *out)

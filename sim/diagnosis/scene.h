@@ -41,7 +41,7 @@ enum clue {
     CLUE_ROLES,    /* whom the members follow */
     CLUE_RESTARTS, /* ends, boots and snapshots of the members */
     CLUE_DAMAGE,   /* what the disks of the members have lost or refused */
-    CLUE_WARNINGS, /* of the members, if they are built in */
+    CLUE_WARNINGS, /* of built-in members, and those that the members of a store repeat */
     CLUE_VOTES,    /* votes and campaigns of all members */
     CLUE_LOG,      /* entries that the members append, truncate, sync and commit */
     CLUE_LOSS,     /* synced data that a member has lost, and what preceded that */

@@ -58,16 +58,27 @@ static uint8_t level_letter(struct slice line)
                                                                                    : 0;
 }
 
+enum severity {
+    SEVERITY_NONE,
+    SEVERITY_INFO,
+    SEVERITY_WARNING,
+    SEVERITY_ERROR
+};
+
 /* The first word that is a level decides. In lower case it has to be in the place of one. */
-enum line_level crash_line_level(struct slice line)
+static enum severity severity_of(struct slice line)
 {
-    static const char *const routine[] = {"trace", "debug",  "dbg",  "info",    "inf", "note",
-                                          "log",   "notice", "warn", "warning", "wrn", NULL};
+    static const char *const infos[] = {"trace", "debug", "dbg",    "info", "inf",
+                                        "note",  "log",   "notice", NULL};
+    static const char *const warnings[] = {"warn", "warning", "wrn", NULL};
     static const char *const errors[] = {"error", "err",      "fatal",  "ftl", "panic",
                                          "crit",  "critical", "severe", NULL};
     const uint8_t letter = level_letter(line);
+    if (letter == 'W') {
+        return SEVERITY_WARNING;
+    }
     if (letter != 0) {
-        return letter == 'E' || letter == 'F' ? LINE_ERROR : LINE_ROUTINE;
+        return letter == 'E' || letter == 'F' ? SEVERITY_ERROR : SEVERITY_INFO;
     }
     for (size_t at = 0; at < line.len; at++) {
         const struct slice before = slice_of(line.ptr, at);
@@ -76,16 +87,33 @@ enum line_level crash_line_level(struct slice line)
                                  ends_with(before, "[") || ends_with(before, "level=") ||
                                  ends_with(before, "level\":\"");
         if (is_in_place || span_of(word, CAPITAL) == word.len) {
-            if (is_one_of(word, routine)) {
-                return LINE_ROUTINE;
+            if (is_one_of(word, infos)) {
+                return SEVERITY_INFO;
+            }
+            if (is_one_of(word, warnings)) {
+                return SEVERITY_WARNING;
             }
             if (is_one_of(word, errors)) {
-                return LINE_ERROR;
+                return SEVERITY_ERROR;
             }
         }
         at += word.len;
     }
-    return LINE_PLAIN;
+    return SEVERITY_NONE;
+}
+
+enum line_level crash_line_level(struct slice line)
+{
+    static const enum line_level levels[] = {[SEVERITY_NONE] = LINE_PLAIN,
+                                             [SEVERITY_INFO] = LINE_ROUTINE,
+                                             [SEVERITY_WARNING] = LINE_ROUTINE,
+                                             [SEVERITY_ERROR] = LINE_ERROR};
+    return levels[severity_of(line)];
+}
+
+bool crash_line_warns(struct slice line)
+{
+    return severity_of(line) >= SEVERITY_WARNING;
 }
 
 /* Backtraces ------------------------------------------------------------------------------------*/

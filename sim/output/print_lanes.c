@@ -4,6 +4,7 @@
 
 #include "base/duration.h"
 #include "base/each.h"
+#include "base/macros.h"
 #include "diagnosis/diagnosis.h"
 #include "figures/app_calls.h"
 #include "figures/no_space.h"
@@ -21,6 +22,7 @@ enum lane_kind {
     LANE_CALLS,
     LANE_PREDICTED,
     LANE_OBSERVED,
+    LANE_STALL,
     LANE_KINDS
 };
 
@@ -64,9 +66,26 @@ static const struct {
 struct lanes {
     int64_t step_ns;
     size_t count;
-    int name; /* width of the members' names, in columns */
+    size_t timed; /* how many of the columns belong to the timeline; the others show a stall */
+    int name;     /* width of the members' names, in columns */
     bool used[LEGEND_COUNT];
 };
+
+/* Returns the end of the timeline, or that of a stall after it. */
+static int64_t chart_end_ns(const struct journal *journal)
+{
+    const struct failure *f = journal_worst_failure(journal);
+    if (f == NULL || f->verdict != VERDICT_STALLED || journal->end_ns <= journal->zero_ns) {
+        return journal->end_ns;
+    }
+    const struct failure_origin *o = &diagnosis_of(journal, f)->origin;
+    return MAX(journal->end_ns, MIN(o->to_ns, journal_now(journal)));
+}
+
+static size_t count_columns(int64_t length_ns, int64_t step_ns)
+{
+    return MIN((size_t)((length_ns + step_ns - 1) / step_ns), (size_t)LANE_MAX);
+}
 
 static struct lanes lanes_of(const struct journal *journal)
 {
@@ -75,7 +94,7 @@ static struct lanes lanes_of(const struct journal *journal)
         500 * MS_NS, SEC_NS,        2 * SEC_NS,    5 * SEC_NS,     10 * SEC_NS,    30 * SEC_NS,
         MINUTE_NS,   2 * MINUTE_NS, 5 * MINUTE_NS, 10 * MINUTE_NS, 20 * MINUTE_NS, HOUR_NS,
         2 * HOUR_NS, 6 * HOUR_NS,   12 * HOUR_NS,  24 * HOUR_NS};
-    int64_t whole = journal->end_ns - journal->zero_ns;
+    int64_t whole = chart_end_ns(journal) - journal->zero_ns;
     int64_t days = whole / (LANE_MAX * 24 * HOUR_NS) + 1;
     struct lanes lanes = {.step_ns = days * 24 * HOUR_NS, .name = NAME_MIN};
     for (size_t i = sizeof(steps) / sizeof(steps[0]); i > 0; i--) {
@@ -83,8 +102,8 @@ static struct lanes lanes_of(const struct journal *journal)
             lanes.step_ns = steps[i - 1];
         }
     }
-    lanes.count = (size_t)((whole + lanes.step_ns - 1) / lanes.step_ns);
-    lanes.count = lanes.count < LANE_MAX ? lanes.count : LANE_MAX;
+    lanes.count = count_columns(whole, lanes.step_ns);
+    lanes.timed = count_columns(journal->end_ns - journal->zero_ns, lanes.step_ns);
     for (size_t i = 0; i < journal->member_count; i++) {
         int columns = (int)print_columns(slice_str(journal->members[i].spec->name));
         lanes.name = columns > lanes.name ? columns : lanes.name;
@@ -249,14 +268,14 @@ static void print_predicted(struct printing *t, struct lanes *lanes)
         [ORACLE_MAY] = '~', [ORACLE_CANNOT] = 'x', [ORACLE_MUST] = '=', [ORACLE_ELECTING] = 'e'};
     const struct no_space periods = no_space_of(t->journal);
     char lane[LANE_MAX + 1];
-    for (size_t i = 0; i < lanes->count; i++) {
+    for (size_t i = 0; i < lanes->timed; i++) {
         int64_t at = t->journal->zero_ns + (int64_t)i * lanes->step_ns + lanes->step_ns / 2;
         at = at < t->journal->end_ns ? at : t->journal->end_ns - 1;
         lane[i] = letters[print_state_at(&t->journal->oracle.predicted, at)];
         lane[i] = lane[i] == '=' && no_space_during(&periods, at, at + 1) > 0 ? 'n' : lane[i];
     }
     mem_free(t->journal->mem, periods.items);
-    lane[lanes->count] = '\0';
+    lane[lanes->timed] = '\0';
     print_lane(t, lanes, LANE_PREDICTED, "predicted", lane);
 }
 
@@ -273,7 +292,7 @@ static void print_observed(struct printing *t, struct lanes *lanes)
         const struct op *op = &t->journal->ops.items[i];
         int64_t column = journal_time(t->journal, op->call_ns) / lanes->step_ns;
         if (op->service != SERVICE_WRITES || !op->usual || op->settling || column < 0 ||
-            column >= (int64_t)lanes->count) {
+            column >= (int64_t)lanes->timed) {
             continue;
         }
         if (op->return_ns == NEVER_NS) {
@@ -287,7 +306,7 @@ static void print_observed(struct printing *t, struct lanes *lanes)
         }
     }
     bool any = false;
-    for (size_t i = 0; i < lanes->count; i++) {
+    for (size_t i = 0; i < lanes->timed; i++) {
         lane[i] = served[i] > late[i] + failed[i]   ? '='
                   : served[i] + late[i] > failed[i] ? 's'
                   : failed[i] > 0                   ? 'x'
@@ -295,10 +314,22 @@ static void print_observed(struct printing *t, struct lanes *lanes)
                                                     : ' ';
         any = any || lane[i] != ' ';
     }
-    lane[lanes->count] = '\0';
+    lane[lanes->timed] = '\0';
     if (any) {
         print_lane(t, lanes, LANE_OBSERVED, "observed", lane);
     }
+}
+
+/* Marks the interval of a stall that reaches past the timeline. */
+static void print_stall(struct printing *t, struct lanes *lanes)
+{
+    const struct journal *journal = t->journal;
+    const int64_t from_ns = diagnosis_of(journal, journal_worst_failure(journal))->origin.from_ns;
+    char lane[LANE_MAX + 1] = "";
+    for (size_t i = 0; i < lanes->count; i++) {
+        lane[i] = (int64_t)(i + 1) * lanes->step_ns >= journal_time(journal, from_ns) ? '^' : ' ';
+    }
+    print_lane(t, lanes, LANE_STALL, "stall", lane);
 }
 
 static bool has_load(const struct journal *journal)
@@ -315,7 +346,7 @@ static bool has_load(const struct journal *journal)
 static void print_legend(struct printing *t, const struct lanes *lanes, enum lane_kind kind)
 {
     static const char *const titles[] = {
-        "", "instances: ", "their calls: ", "predicted writes: ", "observed writes: "};
+        "", "instances: ", "their calls: ", "predicted writes: ", "observed writes: ", ""};
     const char *title = kind == LANE_OBSERVED && has_load(t->journal)
                             ? "observed writes, without `load`: "
                             : titles[kind];
@@ -469,6 +500,9 @@ void print_lanes(struct printing *t, size_t most)
             print_predicted(t, &lanes);
         }
         print_observed(t, &lanes);
+    }
+    if (lanes.count > lanes.timed) {
+        print_stall(t, &lanes);
     }
     for (enum lane_kind kind = 0; kind < LANE_KINDS; kind++) {
         print_legend(t, &lanes, kind);

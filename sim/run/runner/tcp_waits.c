@@ -120,7 +120,8 @@ void tcp_waits_add_caveat(struct run *run)
     const char *text = journal_text(
         run->journal,
         "a partition healed at once; on Linux, a connection would have stayed silent for another "
-        "%lld.%llds. `version: 2` or `machines: {tcp-backoff: true}` simulates that",
+        "%lld.%llds. `version: 2` or `machines: {tcp-backoff: true}` simulates that in a file of "
+        "your own; `quorate scenario show` prints a copy of a shipped scenario",
         tenths / 10, tenths % 10);
     journal_add_caveat(run->journal, CAVEAT_INSTANT_HEAL, text, 1);
 }

@@ -90,6 +90,8 @@ void timeline_observed(struct cluster *cluster, struct member *m, const struct o
 /* Shows that the member has begun the cluster epoch with this index. */
 void epoch_tell(struct timeline *t, const struct member *m, size_t index);
 void role_record(struct timeline *t, struct member *m, bool down);
+/* Appends the role of a member, and its term if the system reports terms. */
+void role_write(const struct timeline *t, const struct member *m, struct buf *out);
 /* Passes an event that a member reported to the cluster, and records a failure if the event breaks
  * a safety rule. */
 void checks_observe(struct timeline *t, struct member *m, const struct obs_event *event);

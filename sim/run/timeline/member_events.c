@@ -2,6 +2,17 @@
  * again. */
 #include "impl.h"
 #include "journal/rule_results.h"
+#include "scenario/driver.h"
+
+/* Without terms from its driver, the terms of a store only number its leaders. */
+void role_write(const struct timeline *t, const struct member *m, struct buf *out)
+{
+    const struct driver_record *driver = t->journal->platform.driver;
+    buf_add_str(out, obs_role_name(m->view->role));
+    if (driver == NULL || driver->reports_terms) {
+        buf_printf(out, ", term %llu", (unsigned long long)m->view->term);
+    }
+}
 
 /* Adds an output row for a member's change of role. A new term without a known leader is only shown
  * with --story. */
@@ -15,10 +26,10 @@ static void tell_role(struct timeline *t, struct member *m, enum obs_role before
         if (before == OBS_LEADER && term_before == m->view->term) {
             return;
         }
-        buf_printf(&text, "leader, term %llu", (unsigned long long)m->view->term);
+        role_write(t, m, &text);
     } else if (before == OBS_LEADER) {
-        buf_printf(&text, "leader -> %s, term %llu", obs_role_name(m->view->role),
-                   (unsigned long long)m->view->term);
+        buf_add_str(&text, "leader -> ");
+        role_write(t, m, &text);
         /* Polling does not show a new term before one of its entries is applied. */
         if (m->view->term == term_before && m->view->leader == 0 &&
             config_votes(&m->view->config, m->view->id) && journal_can(t->journal, SEES_EVENTS)) {
@@ -26,12 +37,11 @@ static void tell_role(struct timeline *t, struct member *m, enum obs_role before
         }
     } else if (m->view->leader != 0 &&
                (m->view->leader != leader_before || m->view->term != term_before)) {
-        buf_printf(&text, "%s, term %llu, leader ", obs_role_name(m->view->role),
-                   (unsigned long long)m->view->term);
+        role_write(t, m, &text);
+        buf_add_str(&text, ", leader ");
         format_member(m->view->leader, &text);
     } else {
-        buf_printf(&text, "%s, term %llu", obs_role_name(m->view->role),
-                   (unsigned long long)m->view->term);
+        role_write(t, m, &text);
         plain = false;
     }
     enum row_event event = m->view->role == OBS_LEADER ? ROW_SAYS_ELECTED

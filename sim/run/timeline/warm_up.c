@@ -39,10 +39,9 @@ static void begin_timeline(struct timeline *t)
     }
     size_t leader = journal_leader(t->journal);
     if (leader != SIZE_MAX) {
-        const struct member *m = &t->members[leader];
-        journal_add_member_row(
-            t->journal, ROW_PLAIN, ROW_SAYS_ELECTED, leader,
-            journal_text(t->journal, "leader, term %llu", (unsigned long long)m->view->term));
+        struct buf text = {.mem = t->mem};
+        role_write(t, &t->members[leader], &text);
+        journal_add_member_row(t->journal, ROW_PLAIN, ROW_SAYS_ELECTED, leader, buf_cstr(&text));
     }
     for (size_t i = 0; i < t->member_count; i++) {
         const struct member *m = &t->members[i];

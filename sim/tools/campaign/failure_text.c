@@ -214,7 +214,9 @@ static void tell_replay(const struct campaign *c, const struct finding *f, struc
     text_shell_word(out, buf_cstr(&path));
     buf_add_str(out, " ");
     text_shell_word(out, whole->stored_id);
-    buf_add_str(out, " --trace");
+    /* Of a program that stalls, the log tells more than the events around it. */
+    const bool has_logs = target_can(c->options.target, RUNS_PROGRAM);
+    buf_add_str(out, f->kind->verdict == VERDICT_STALLED && has_logs ? " --kinds log" : " --trace");
     if (target_can(c->options.target, HAS_VIRTUAL_TIME)) {
         app_commands_add_options(&c->options.apps, c->parts.items[whole->part].s, out);
     }

@@ -214,6 +214,9 @@ static void tell_settles(const struct campaign *c, struct buf *out)
             buf_printf(out, " %s", words[order[i]]);
         }
     }
+    if (c->settles[RUN_SETTLE_PROGRESS] > 0 && verdict_sum(c, VERDICT_STALLED) > 0) {
+        buf_add_str(out, "; a run can stall before or after it recovers");
+    }
     buf_add_str(out, "\n");
 }
 

@@ -115,6 +115,7 @@ class Expectations(Case):
         file = self.scenario(LEADERS.replace("instances: 2", "instances: 3").replace("20s", "4s"))
         page = self.assert_origin([file, "--app", app], 7, "w.3", (1, 1.1), (3, 3.1))
         self.assertRegex(page, r'w\.3 to n\d: DeleteRange {key: "owner"}')
+        self.assertIn("(only the beginning: several instances led until 4.000s)", page)
 
     def test_an_instance_that_reports_the_write_of_another_is_not_blamed(self):
         app = 'w=if [ $QUORATE_INSTANCE = 1 ]; then quoratectl put a bad; else sleep 1; quoratectl get a; fi; sleep 99'

@@ -12,6 +12,8 @@ enum line_level {
 };
 
 enum line_level crash_line_level(struct slice line);
+/* True if the level of the line is that of a warning, or worse. */
+bool crash_line_warns(struct slice line);
 /* True for a frame, and for the headings, notes and empty lines around frames. */
 bool crash_line_is_of_backtrace(struct slice line);
 /* Returns the signal of a crash that the line names, such as SIGSEGV or SIGABRT; 0: none. */

@@ -25,6 +25,9 @@ static const char driver[] =
     "serve-exits) sleep 3; exit 3 ;;\n"
     "serve-leaves) [ $QUORATE_NAME = n3 ] && sleep 3 && exit 3; exec sleep 999 ;;\n"
     "serve-child) sh -c 'sleep 2; kill -SEGV $$' & exec sleep 999 ;;\n"
+    "serve-warns) cd; echo >>starts; echo '0:00 [WRN] only once'; for i in $(seq 99); do\n"
+    "  echo \"0:$i [INF] all is well\"\n"
+    "  [ $QUORATE_NAME = n3 ] && echo \"0:$i [WRN] catch-up $i hangs\"; sleep 0.5; done ;;\n"
     "serve-*) cd; echo >>starts; exec sleep 999 ;;\n"
     "esac\n"
     "ok() { echo \"{\\\"result\\\":\\\"ok\\\"$1}\"; }\n"
@@ -54,7 +57,10 @@ static const char driver[] =
     "  deaf-2-n2-get-*) echo '{\"result\":\"unknown\"}' ;;\n"
     "  needy-*-put-bare*) echo '{\"result\":\"failed\"}' ;;\n"
     "  mute-2-n2-put-each*) echo '{\"result\":\"unknown\"}' ;;\n"
-    "  fixed-*-failover | *-n[1345]-*-failover) echo '{\"result\":\"failed\"}' ;;\n"
+    "  warns-*-n1-status-) ok ',\"role\":\"leader\"' ;;\n"
+    "  warns-*-status-) ok ',\"role\":\"follower\"' ;;\n"
+    "  warns-*-failover | fixed-*-failover | *-n[1345]-*-failover) echo '{\"result\":\"failed\"}' "
+    ";;\n"
     "  *-put-failover) echo $value >$file; ok ;;\n"
     "  *-get-failover) ok \",\\\"value\\\":\\\"$old\\\"\" ;;\n"
     "  fills-*-n1-put-load*) echo >>used; [ $(wc -l <used) -gt 20 ] &&\n"
@@ -253,6 +259,25 @@ static void test_each_voter_has_to_serve_in_a_bare_quorum_after_the_faults(void 
     assert_run("fixed", 3, "with n1 cut off, the quorum n2, n3 served no write within 2s");
 }
 
+static void test_a_stall_after_the_recovery_is_told_with_the_repeated_warnings(void **state)
+{
+    (void)state;
+    prepare(USUAL, HEAD "until: 1s\ntimeline: [{crash: n2, for: 100ms}]\n");
+    assert_run("warns", 3, "  n3 logs ");
+    assert_says(": [WRN] catch-up ");
+    assert_null(strstr(output, "n2 logs"));
+    assert_null(strstr(output, "all is well"));
+    assert_says("(the cluster had recovered from the faults, and then stalled;");
+    assert_says("\n  stall      ");
+    assert_says("^^^^^^^^^^\n");
+    assert_says("n1       leader   ");
+    assert_null(strstr(output, "term 1"));
+    assert_int_equal(quorate("campaign t.yaml --seeds 1..1 --on sim:store=driver --env BUG=warns"),
+                     3);
+    assert_says(" --kinds log\n");
+    assert_says("1 recovered; a run can stall before or after it recovers\n");
+}
+
 static void test_the_adapter_causes_no_error_or_outage_of_its_own(void **state)
 {
     (void)state;
@@ -442,6 +467,7 @@ int main(void)
         cmocka_unit_test(test_what_never_succeeds_leaves_the_run_undecided),
         cmocka_unit_test(test_requests_that_mostly_fail_are_repeated_without_faults),
         cmocka_unit_test(test_each_voter_has_to_serve_in_a_bare_quorum_after_the_faults),
+        cmocka_unit_test(test_a_stall_after_the_recovery_is_told_with_the_repeated_warnings),
         cmocka_unit_test(test_the_adapter_causes_no_error_or_outage_of_its_own),
         cmocka_unit_test(test_a_server_may_exit_only_with_a_declared_code),
         cmocka_unit_test(test_a_panic_is_accepted_only_if_it_reports_a_disk_error),

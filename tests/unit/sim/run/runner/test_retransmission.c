@@ -46,6 +46,7 @@ static void test_version_1_has_a_caveat_only_where_linux_would_stay_silent(void 
     play(&f, 1, CUT("4s"));
     assert_told(&f, "would have stayed silent");
     assert_told(&f, "tcp-backoff");
+    assert_told(&f, "shipped");
     teardown(&f);
 }
 

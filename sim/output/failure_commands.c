@@ -48,6 +48,15 @@ static void add_stop(const struct journal *journal, const char *label, int64_t a
     end_replay(journal, out);
 }
 
+static void explain_early_stop(const struct diagnosis *d, struct buf *out)
+{
+    const int64_t stop_ns = journal_time(d->journal, d->findings.attach_ns);
+    if (stop_ns >= 0 && stop_ns / MS_NS < journal_time(d->journal, d->origin.from_ns) / MS_NS) {
+        buf_printf(out, "%*s(this stops earlier than `when`, so that you can set breakpoints)\n",
+                   LABEL_COLUMNS, "");
+    }
+}
+
 /* Appends the commands that stop a replay at the right member and time. */
 static void add_stops(const struct diagnosis *d, struct buf *out)
 {
@@ -65,6 +74,7 @@ static void add_stops(const struct diagnosis *d, struct buf *out)
     }
     if (found->debugged != NULL) {
         add_stop(journal, "debug:", found->attach_ns, "--debug", found->debugged, out);
+        explain_early_stop(d, out);
     }
 }
 

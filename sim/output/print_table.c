@@ -383,6 +383,19 @@ static void print_warm_up(struct printing *t)
     }
 }
 
+/* Appends the detail of a row. A stack is left out if the page of the failure has it. */
+static void add_detail(const struct printing *t, const struct row *row, struct buf *out)
+{
+    const char *detail = row->detail != NULL ? row->detail : "";
+    const char *stack = row->event == ROW_SAYS_EXIT ? strstr(detail, "\n  in ") : NULL;
+    const struct failure *f = stack != NULL ? journal_worst_failure(t->journal) : NULL;
+    if (f != NULL && !t->story && strstr(f->text, stack) != NULL) {
+        buf_add(out, detail, (size_t)(stack - detail));
+    } else {
+        buf_add_str(out, detail);
+    }
+}
+
 void print_rows(struct printing *t)
 {
     const struct journal *journal = t->journal;
@@ -421,11 +434,13 @@ void print_rows(struct printing *t)
                 i = last;
             }
         } else {
-            struct buf text;
-            buf_init(&text, journal->mem);
+            struct buf text = {.mem = journal->mem};
+            struct buf detail = {.mem = journal->mem};
             format_names(journal, row->text, &text);
-            print_row(t, row, buf_cstr(&text), row->detail);
+            add_detail(t, row, &detail);
+            print_row(t, row, buf_cstr(&text), buf_cstr(&detail));
             buf_fini(&text);
+            buf_fini(&detail);
         }
     }
 }

@@ -224,6 +224,7 @@ class Etcd(Case):
         as_in_readme = ["etcd-stale-read", "--seed", "3", *ETCD]
         for page in self.assert_told_once(as_in_readme, r'Put \{key: "a", value: "new"\}', "<- wrong"):
             self.assertEqual(page.count("to n1: Range"), 1, page)
+            self.assertNotIn("this stops earlier", page)
 
     def test_a_watch(self):
         for page in self.assert_told_once(["etcd-watch-misses-delete", *ETCD], "DeleteRange", r"Compact \{", "<- wrong"):
@@ -239,6 +240,8 @@ class Etcd(Case):
     def test_a_known_panic_is_seen_at_its_time(self):
         page = in_pipe("run", "etcd-unknown-sort-target-panics", *ETCD)
         self.assertEqual(*re.search(r"(?s)\nFAIL [^\n]* at (\S+)s.*\nseen: +on n1, at (\S+)s:", page).groups())
+        self.assertEqual(page.count("in sort.Sort (sort.go"), 1, page)
+        self.assertRegex(page, r"--until 0\.000s --debug n1\n +\(this stops earlier than `when`")
 
     def test_a_stall_after_damage_to_the_disk(self):
         for page in self.assert_told_once(["etcd-failed-fsync-trusted", *ETCD], "goroutines of n1"):

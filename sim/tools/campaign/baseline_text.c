@@ -184,7 +184,9 @@ void baseline_tell(const struct campaign *c, struct buf *out)
             baseline_tell_failure(c, f->kind, out);
         }
     }
-    buf_printf(out, "\nexit %d (%s)\n", c->result.exit, c->result.comparison);
+    buf_printf(out, "\nexit %d (%s", c->result.exit, c->result.comparison);
+    tell_scenarios_run(c, out);
+    buf_add_str(out, ")\n");
 }
 
 static void json_trial(const struct campaign *c, const struct trial *trial, struct json *j)

@@ -5,6 +5,7 @@
 #include "campaign/baseline.h"
 #include "impl.h"
 #include "output/listed_origin.h"
+#include "rules/table.h"
 #include "shipped/shipped.h"
 
 #define WIDTH  100
@@ -63,6 +64,24 @@ static void tell_omissions(const struct campaign *c, struct buf *out)
     }
 }
 
+/* Says why members were allowed to exit with an error. */
+static void tell_exempted_exits(const struct campaign *c, struct buf *out)
+{
+    struct buf text = {.mem = c->mem};
+    for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
+        const struct exemption *exemption = exemption_at(i);
+        const uint64_t runs = c->rules.exemptions[i].runs;
+        if (runs > 0 && exemption->has_caveat && exemption->caveat == CAVEAT_EXIT) {
+            buf_clear(&text);
+            buf_add_str(&text, "In ");
+            campaign_plural(runs, "run", &text);
+            buf_printf(&text, " an exit was allowed, because %s.", exemption->reason);
+            tell_labelled(0, "", buf_cstr(&text), out);
+        }
+    }
+    buf_fini(&text);
+}
+
 static void tell_outcomes(const struct campaign *c, struct buf *out)
 {
     const struct harm_sum *worst = c->outcomes.harms;
@@ -83,6 +102,7 @@ static void tell_outcomes(const struct campaign *c, struct buf *out)
     buf_add_str(out, "In brackets is the worst run. To see the first one: ");
     tell_command(c, &run, "", out);
     buf_add_str(out, "\n");
+    tell_exempted_exits(c, out);
 }
 
 /* The failures ----------------------------------------------------------------------------------*/
@@ -276,14 +296,7 @@ static void tell_stop(const struct campaign *c, struct buf *out)
     if (campaign_unfinished(c)) {
         tell_stopped(c, out);
     } else if (c->done < c->total) {
-        size_t unbegun = 0;
-        ARRAY_EACH (part, c->parts) {
-            unbegun += part->runs == 0;
-        }
         tell_limit(c, out);
-        if (unbegun > 0 && campaign_exit(c) == 0) {
-            buf_printf(out, ", before %zu of the %zu scenarios had a run", unbegun, c->parts.count);
-        }
         buf_add_str(out, "\n");
     }
 }
@@ -306,6 +319,9 @@ void campaign_digest(const struct campaign *c, struct buf *out)
 {
     tell_heading(c, out);
     tell_omissions(c, out);
+    if (campaign_exit(c) == 0) {
+        tell_app_calls(c, 0, "calls ", out);
+    }
     if (c->result.findings.count == 0 && c->warnings.count == 0) {
         tell_outcomes(c, out);
     }

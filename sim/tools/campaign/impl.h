@@ -362,6 +362,12 @@ struct campaign {
     uint64_t idle;
     struct not_done_sums notes;
     size_t most_concurrent;
+    struct {
+        uint64_t runs; /* whose metrics have these counts */
+        uint64_t served;
+        uint64_t failed;
+        uint64_t rejected;
+    } app_calls;
     uint64_t caveats[CAVEAT_COUNT]; /* number of runs with each kind */
     struct rule_sums rules;
     struct outcome_sums outcomes;
@@ -562,6 +568,10 @@ void tell_exit(const struct campaign *c, const char *result, struct buf *out);
 void tell_limit(const struct campaign *c, struct buf *out);
 /* Appends a line that says what has ended the campaign early, and how many runs were not done. */
 void tell_stopped(const struct campaign *c, struct buf *out);
+/* Appends "; only 1 of 9 scenarios ran" if a campaign passes although it stopped before others. */
+void tell_scenarios_run(const struct campaign *c, struct buf *out);
+/* Appends a line with the sums of the applications' calls, if they are known. */
+void tell_app_calls(const struct campaign *c, size_t indent, const char *label, struct buf *out);
 
 /* digest.c */
 /* Returns the word that begins a failure, such as "NEW"; "" if it does not count. */

@@ -239,6 +239,54 @@ static void tell_oracle(const struct campaign *c, struct buf *out)
     }
 }
 
+void tell_app_calls(const struct campaign *c, size_t indent, const char *label, struct buf *out)
+{
+    struct buf text = {.mem = c->mem};
+    if (c->app_calls.runs == 0) {
+        return;
+    }
+    buf_add_str(&text, "of applications, in ");
+    campaign_plural(c->app_calls.runs, "run", &text);
+    buf_add_str(&text, ": ");
+    campaign_number(c->app_calls.served, &text);
+    buf_add_str(&text, " served, ");
+    campaign_number(c->app_calls.failed, &text);
+    buf_add_str(&text, " failed");
+    if (c->app_calls.rejected > 0) {
+        buf_add_str(&text, ", ");
+        campaign_number(c->app_calls.rejected, &text);
+        buf_add_str(&text, " rejected");
+    }
+    tell_labelled(indent, label, buf_cstr(&text), out);
+    buf_fini(&text);
+}
+
+static bool every_run_has_application(const struct campaign *c)
+{
+    bool all = true;
+    ARRAY_EACH (part, c->parts) {
+        all = all && (part->runs == 0 || part->s->app_count > scenario_tool_count(part->s));
+    }
+    return all || c->options.apps.beside != NULL;
+}
+
+static void tell_caveat(const struct campaign *c, enum caveat_kind kind, struct buf *out)
+{
+    const bool needs_all_calls =
+        kind == CAVEAT_VALUES || kind == CAVEAT_PERMISSIONS || kind == CAVEAT_LEASE_TIMES;
+    struct buf text = {.mem = c->mem};
+    campaign_plural(c->caveats[kind], "run", &text);
+    buf_printf(&text, ": %s", caveat_words(kind));
+    if (needs_all_calls && every_run_has_application(c)) {
+        buf_add_str(&text,
+                    "; that is normal, because an application's calls are not in the history");
+        tell_labelled(2, "caveat     ", buf_cstr(&text), out);
+    } else {
+        buf_printf(out, "  caveat     %s\n", buf_cstr(&text));
+    }
+    buf_fini(&text);
+}
+
 static void tell_worth(const struct campaign *c, bool verbose, struct buf *out)
 {
     bool has_members = false;
@@ -253,11 +301,10 @@ static void tell_worth(const struct campaign *c, bool verbose, struct buf *out)
     if (c->idle > 0) {
         buf_printf(out, "  idle runs  %llu (counted as failed)\n", (unsigned long long)c->idle);
     }
-    for (int kind = 0; kind < CAVEAT_COUNT; kind++) {
+    tell_app_calls(c, 2, "calls      ", out);
+    for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT; kind++) {
         if (c->caveats[kind] > 0) {
-            buf_add_str(out, "  caveat     ");
-            campaign_plural(c->caveats[kind], "run", out);
-            buf_printf(out, ": %s\n", caveat_words(kind));
+            tell_caveat(c, kind, out);
         }
     }
     if (c->most_concurrent > 0) {
@@ -345,6 +392,17 @@ static void tell_results(const struct campaign *c, struct buf *out)
     }
 }
 
+void tell_scenarios_run(const struct campaign *c, struct buf *out)
+{
+    size_t begun = 0;
+    ARRAY_EACH (part, c->parts) {
+        begun += part->runs > 0;
+    }
+    if (campaign_exit(c) == 0 && c->done < c->total && begun < c->parts.count) {
+        buf_printf(out, "; only %zu of %zu scenarios ran", begun, c->parts.count);
+    }
+}
+
 void tell_exit(const struct campaign *c, const char *result, struct buf *out)
 {
     buf_printf(out, "exit %d (%s; ", campaign_exit(c), result);
@@ -358,6 +416,7 @@ void tell_exit(const struct campaign *c, const char *result, struct buf *out)
             separator = ", ";
         }
     }
+    tell_scenarios_run(c, out);
     buf_add_str(out, ")\n");
 }
 

@@ -1,6 +1,7 @@
 #include "base/macros.h"
 #include "impl.h"
 
+#include "base/each.h"
 #include "base/probe.h"
 
 bool verdict_fails(enum verdict verdict)
@@ -166,6 +167,23 @@ static void add_failure(struct campaign *c, uint64_t number, const struct run_re
         strcmp(o->fingerprint, "run/idle") == 0 || strcmp(o->fingerprint, "oracle/idle") == 0;
 }
 
+/* An application counts only if it is known how many of its calls have failed. */
+static void add_app_calls(struct campaign *c, const struct figures *figures)
+{
+    bool has_counts = false;
+    ARRAY_EACH (f, figures->list) {
+        const struct figure *served = figures_find(figures, FIGURE_CALLS_SERVED, f->group);
+        const struct figure *rejected = figures_find(figures, FIGURE_CALLS_REJECTED, f->group);
+        if (f->kind == FIGURE_CALLS_FAILED && served != NULL && rejected != NULL) {
+            c->app_calls.served += (uint64_t)served->value;
+            c->app_calls.failed += (uint64_t)f->value;
+            c->app_calls.rejected += (uint64_t)rejected->value;
+            has_counts = true;
+        }
+    }
+    c->app_calls.runs += has_counts;
+}
+
 void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, bool crashed)
 {
     const struct run_summary *sum = &o->sum;
@@ -193,6 +211,7 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, 
     }
     not_done_sums_add(&c->notes, o->notes, c->mem);
     c->most_concurrent = MAX(c->most_concurrent, o->most_concurrent);
+    add_app_calls(c, &o->figures);
     c->with_known_bugs += has_known_bug(sum);
     stalls_add(c, number, sum);
     focus_add(c, o);

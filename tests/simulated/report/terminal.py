@@ -12,6 +12,7 @@ import sys
 import tempfile
 import termios
 import unittest
+import unittest.mock
 
 QUORATE = os.path.abspath(sys.argv.pop(1))
 TWO_FAILURES = """version: 1
@@ -114,6 +115,30 @@ class Campaign(Case):
         words = "campaign", "old.yaml", "--seeds=1", "--known=step/*"
         self.assertIn("exit 0 (no new failure, 1 accepted; 1 run: 1 unmet)", on_terminal(*words))
         self.assertIn("the failures that --known accepts\nexit 0 (worst: pass; 1 run: 1 unmet)\n", in_pipe(*words))
+
+    def test_the_last_line_of_a_pass_says_how_few_scenarios_ran(self):
+        for name in "abcdef":
+            pathlib.Path(f"{name}.yaml").write_text(f"version: 2\nscenario: {name}\nmembers: 1\nuntil: 1s\n")
+        words = "campaign", ".", "--seeds=1", "--jobs=1", "--time=3s"
+        with unittest.mock.patch.dict(os.environ, QUORATE_TEST_RUN_TIME="1s"):
+            for more in [], ["--brief"], ["--baseline=sim"], ["--baseline=sim", "--brief"]:
+                self.assertRegex(in_pipe(*words, *more), r"\nexit 0 \(.*; only [1-5] of 6 scenarios ran\)\n$")
+            self.assertNotIn("scenarios ran", in_pipe(*words[:-1], "--seeds=1..99", "--time=9s"))
+
+    def test_the_calls_of_an_application_are_summed_and_explain_its_caveats(self):
+        pathlib.Path("own.yaml").write_text("version: 2\nscenario: own\nmembers: 1\napps: {w: {}}\nuntil: 2s\n")
+        ctl = shlex.quote(os.path.join(os.path.dirname(QUORATE), "quoratectl"))
+        words = "campaign", "own.yaml", "--seeds=1..2", "--app", f"w={ctl} put a 1; {ctl} get a; sleep 9"
+        whole = in_pipe(*words)
+        for said in whole, on_terminal(*words):
+            self.assertRegex(said, r"calls +of applications, in 2 runs: 4 served, 0 failed\n")
+        self.assertIn("permissions was inconclusive; that is normal, because an application's", " ".join(whole.split()))
+
+    def test_an_exit_that_is_no_failure_comes_with_the_reason(self):
+        pathlib.Path("own.yaml").write_text("version: 2\nscenario: own\nmembers: 3\nprobe: {put: 200ms}\nuntil: 3s\n"
+                                            "timeline: [{at: 1s, disk: {member: n3, fail: {op: sync}}, for: 1s}]\n")
+        self.assertRegex(on_terminal("campaign", "own.yaml", "--seeds=1"),
+                         r"(?s)1 member exited with an error.*an exit was allowed, because the member's disk had a fault")
 
     def test_brief_prints_the_summary_of_a_terminal_to_a_pipe(self):
         self.write("old", "a")

@@ -91,7 +91,8 @@ void tables_tell_briefly(const struct campaign *c, struct buf *out)
     if (all.cases == 0) {
         return;
     }
-    buf_printf(out, "\nOf the %zu cases in test matrices, %zu have run", all.cases, all.ran);
+    buf_printf(out, "\nOf the %zu cases in test matrices, %zu %s run", all.cases, all.ran,
+               all.ran == 1 ? "has" : "have");
     if (all.not_reached > 0) {
         buf_printf(out, ", %zu without their fault", all.not_reached);
     }

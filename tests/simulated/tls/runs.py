@@ -72,7 +72,8 @@ class Members(Case):
     def test_the_nemesis_moves_a_member_whose_certificate_has_the_new_address(self):
         file = self.plain("nemesis: {membership: {mean-every: 200ms, kinds: move}}\nuntil: 4s\n"
                           "flags: {heartbeat-interval: 30, election-timeout: 150}")
-        said = self.quorate("run", file, *SIMULATED, "--tls", "--story")
+        # etcd 3.5.16 does not write the new address to its database.
+        said = self.quorate("run", file, *SIMULATED, "--tls", "--story", "--known=member-change-not-stored")
         self.assertRegex(said, r"(?s)--peer-urls=https://10.251.0.(\d).*start n\1 at 10.251.0.\1|"
                                r"start n(\d) at 10.251.0.\2.*--peer-urls=https://10.251.0.\2")
 

@@ -300,7 +300,8 @@ static int run_scenario(struct running *c)
             &(struct twice_run){c->path, c->s->case_name, c->seed, c->until_ns, c->events_limit,
                                 c->target != NULL ? c->target->name : NULL,
                                 flags.len > 0 ? buf_cstr(&flags) : NULL, c->platforms.programs,
-                                &c->platforms.apps, c->platforms.env, c->platforms.tls},
+                                &c->platforms.apps, c->platforms.env, c->platforms.tls,
+                                sum.fingerprint},
             sum.trace_hash, sum.events, &twice);
         run_meter_end(&c->meter);
         if (err == ERR_CORRUPT) {

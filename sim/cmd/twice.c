@@ -235,10 +235,13 @@ int twice_compare(const struct twice_run *a, uint64_t hash, uint64_t events, str
     }
     buf_printf(out, "trace-hash %016llx in this process, %016llx in another\n",
                (unsigned long long)hash, other.hash);
-    if (other.is_stuck) {
-        buf_add_str(out,
-                    "the second run ended as " STUCK ": a thread computed for too long\n"
-                    "that limit is real CPU time, so try again on an idle or faster machine\n");
+    const bool is_stuck = a->fingerprint != NULL && strcmp(a->fingerprint, STUCK) == 0;
+    const uint64_t shared = is_stuck && !other.is_stuck ? events : other.events;
+    if ((is_stuck || other.is_stuck) && (shared < 2 || agree_after(a, shared - 1))) {
+        buf_printf(out,
+                   "the %s run ended as " STUCK ", and no earlier event differs\n"
+                   "that limit is real CPU time, so try again on an idle or faster machine\n",
+                   other.is_stuck ? "second" : "first");
     } else {
         tell_difference(a, events > other.events ? events : other.events, out);
     }

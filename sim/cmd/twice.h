@@ -40,11 +40,12 @@ struct twice_run {
     const struct app_commands *apps;
     const char *env; /* the value of --env; NULL: none */
     bool tls;
+    const char *fingerprint; /* of the first run; may be NULL */
 };
 
 /* Repeats the run in another process and appends the result to `out`. Returns 0 if both runs are
- * the same; ERR_CORRUPT if they differ, with the first event that differs in `out`, unless the
- * second run got stuck; ERR_IO if the process failed. */
+ * the same; ERR_CORRUPT if they differ, with the first event that differs in `out`, unless they
+ * agree until one gets stuck; ERR_IO if the process failed. */
 int twice_compare(const struct twice_run *a, uint64_t hash, uint64_t events,
                   struct buf *out) MUST_CHECK;
 

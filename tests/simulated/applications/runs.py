@@ -239,10 +239,10 @@ print("took", first, second >= 100, call_us())
         self.assertEqual(self.lines(file, "w=python3 busy.py 'time.sleep(0.001)'"), {"w.1": ["took 2 False 2"]})
         self.assertNotIn("sleep", self.said.split("again:")[0])
 
-    def differ(self, change):
+    def differ(self, change, first=""):
         """Returns what --twice says if a script changes between the runs. The first run waits for its trace to be read."""
         script = self.dir / "w.sh"
-        script.write_text("echo first; seq 3000")
+        script.write_text("echo first; seq 3000\n" + first)
         words = ["quorate", "run", self.scenario("w: {exit: 0}", more="until: 1s"), "--twice", "--trace", "--app",
                  "w=sh -c '. ./w.sh'"]
         with subprocess.Popen(words, cwd=self.dir, env=dict(self.env, QUORATE_TEST_STUCK_SECONDS="1"), text=True,
@@ -256,10 +256,11 @@ print("took", first, second >= 100, call_us())
     def test_twice_shows_where_two_runs_begin_to_differ(self):
         self.assertRegex(self.differ("echo second"), r"the first event that differs is #\d+\n +once: .*\n +again: ")
 
-    def test_twice_says_that_only_its_second_run_got_stuck(self):
-        said = self.differ("while :; do :; done")
-        self.assertIn("the second run ended as simulator/stuck", said)
-        self.assertNotIn("the first event that differs", said)
+    def test_twice_says_that_only_one_of_its_runs_got_stuck(self):
+        ends, loops = "echo first; seq 3000\n", "while :; do :; done"
+        for which, said in ("second", self.differ(ends + loops)), ("first", self.differ(ends, first=loops)):
+            self.assertIn(f"the {which} run ended as simulator/stuck", said)
+            self.assertNotIn("the first event that differs", said)
 
     def test_a_member_that_runs_as_a_proxy_is_drawn_as_up(self):
         (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: [n1, n2]\ndiscovery: 1\nboot: cold\n"

@@ -251,12 +251,6 @@ static void add_warnings(struct history *h)
     }
 }
 
-/* Without terms from its driver, the terms of a store only number its leaders. */
-static bool lacks_terms(const struct journal *journal)
-{
-    return journal->platform.driver != NULL && !journal->platform.driver->reports_terms;
-}
-
 /* Adds the last time in which a member led although another one had been elected. */
 static void add_rival_leader(struct history *h)
 {
@@ -283,14 +277,14 @@ static void add_rival_leader(struct history *h)
     if (old != NULL && until_ns - elected->time_ns >= RIVAL_NS &&
         until_ns >= h->scene->from_ns - RECENT_NS) {
         buf_printf(&h->text, "%s has led", h->journal->members[old->member].spec->name);
-        if (!lacks_terms(h->journal)) {
+        if (!driver_lacks_terms(h->journal->platform.driver)) {
             buf_printf(&h->text, " term %llu", (unsigned long long)old->term);
         }
         buf_add_str(&h->text, " for ");
         format_took(until_ns - elected->time_ns, &h->text);
         buf_printf(&h->text, " after %s was elected",
                    h->journal->members[elected->member].spec->name);
-        if (!lacks_terms(h->journal)) {
+        if (!driver_lacks_terms(h->journal->platform.driver)) {
             buf_printf(&h->text, " in term %llu", (unsigned long long)elected->term);
         }
         history_note(h, CLUE_LEADERS, until_ns);
@@ -408,7 +402,7 @@ static void add_lines(struct history *h)
         }
         enum clue clue = clue_of_line(line, (h->scene->members & bit(member)) != 0);
         if (!history_wants(h, clue, line->time_ns) ||
-            (clue == CLUE_VOTES && lacks_terms(h->journal))) {
+            (clue == CLUE_VOTES && driver_lacks_terms(h->journal->platform.driver))) {
             continue;
         }
         const size_t rank = strcmp(line->kind, "damage") == 0 ? damage_rank(record, line) : 0;

@@ -147,8 +147,8 @@ static bool follows_recovery(const struct scene *scene)
 static void write_remark(const struct scene *scene, struct buf *out)
 {
     const struct failure *f = scene->f;
-    if (f->verdict == VERDICT_STALLED && follows_recovery(scene)) {
-        buf_printf(out, " (the cluster had recovered from the faults, and then stalled%s)",
+    if (f->verdict == VERDICT_STALLED && scene->search != SEARCH_LEAK && follows_recovery(scene)) {
+        buf_printf(out, " (the cluster had passed the recovery phase, and then stalled%s)",
                    is_only_symptom(scene) ? "; the cause may be earlier" : "");
     } else if (is_only_symptom(scene)) {
         buf_add_str(out, " (the time of the stall; its cause may be earlier)");
@@ -220,6 +220,7 @@ void scene_tell_origin(const struct scene *scene, struct diagnosis *d)
 {
     d->origin = scene->origin;
     d->is_only_symptom = is_only_symptom(scene);
+    d->is_leak = scene->search == SEARCH_LEAK;
     d->when = words_of(scene, write_interval);
     d->involved = words_of(scene, write_involved);
     d->culprit = words_of(scene, write_culprit);

@@ -2,6 +2,7 @@
 #include "base/each.h"
 #include "base/macros.h"
 #include "failure.h"
+#include "scenario/driver.h"
 
 #define EVENT_LINES      3
 #define SHORT_LINES      2 /* for an event on a short page */
@@ -223,7 +224,9 @@ static void write_states(const struct diagnosis *d, struct buf *out)
             continue;
         }
         buf_printf(out, "    %-21.21s ", journal->members[i].spec->name);
-        if (roles) {
+        if (roles && driver_lacks_terms(journal->platform.driver)) {
+            buf_printf(out, "%5s  ", "?");
+        } else if (roles) {
             buf_printf(out, "%5llu  ", (unsigned long long)s.term);
         }
         buf_printf(out, "%-13s", s.word);

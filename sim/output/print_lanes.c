@@ -78,8 +78,9 @@ static int64_t chart_end_ns(const struct journal *journal)
     if (f == NULL || f->verdict != VERDICT_STALLED || journal->end_ns <= journal->zero_ns) {
         return journal->end_ns;
     }
-    const struct failure_origin *o = &diagnosis_of(journal, f)->origin;
-    return MAX(journal->end_ns, MIN(o->to_ns, journal_now(journal)));
+    const struct diagnosis *d = diagnosis_of(journal, f);
+    const int64_t end_ns = MIN(d->origin.to_ns, journal_now(journal));
+    return d->is_leak ? journal->end_ns : MAX(journal->end_ns, end_ns);
 }
 
 static size_t count_columns(int64_t length_ns, int64_t step_ns)
@@ -180,6 +181,22 @@ static char roleless_letter(const struct journal *journal, size_t member, int64_
     return ((s->running | s->paused) & bit(member)) != 0 ? 'u' : 'x';
 }
 
+/* Marks each column in which the member crashed or was paused, however briefly. */
+static void mark_brief_faults(const struct journal *journal, const struct lanes *lanes,
+                              size_t member, char *lane)
+{
+    bool was_running = false;
+    ARRAY_EACH (s, journal->oracle.samples) {
+        const int64_t column = (s->time_ns - journal->zero_ns) / lanes->step_ns;
+        const bool is_running = (s->running & ~s->paused & bit(member)) != 0;
+        if (was_running && !is_running && s->time_ns >= journal->zero_ns &&
+            column < (int64_t)lanes->timed) {
+            lane[column] = (s->paused & bit(member)) != 0 ? 'p' : 'x';
+        }
+        was_running = is_running;
+    }
+}
+
 /* Writes the line of a member: its role in the middle of the interval of each column. */
 static void print_member(struct printing *t, struct lanes *lanes, size_t member)
 {
@@ -208,6 +225,10 @@ static void print_member(struct printing *t, struct lanes *lanes, size_t member)
         }
         const struct oracle_sample *sample = journal_sample_at(journal, at);
         lane[i] = sample != NULL && (sample->paused & bit(member)) != 0 ? 'p' : lane[i];
+    }
+    /* A long stall makes the columns wider than the faults that led to it. */
+    if (lanes->count > lanes->timed) {
+        mark_brief_faults(journal, lanes, member, lane);
     }
     lane[lanes->count] = '\0';
     print_lane(t, lanes, LANE_MEMBER, journal->members[member].spec->name, lane);

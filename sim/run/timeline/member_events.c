@@ -4,12 +4,10 @@
 #include "journal/rule_results.h"
 #include "scenario/driver.h"
 
-/* Without terms from its driver, the terms of a store only number its leaders. */
 void role_write(const struct timeline *t, const struct member *m, struct buf *out)
 {
-    const struct driver_record *driver = t->journal->platform.driver;
     buf_add_str(out, obs_role_name(m->view->role));
-    if (driver == NULL || driver->reports_terms) {
+    if (!driver_lacks_terms(t->journal->platform.driver)) {
         buf_printf(out, ", term %llu", (unsigned long long)m->view->term);
     }
 }

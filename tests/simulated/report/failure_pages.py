@@ -226,6 +226,11 @@ class Etcd(Case):
             self.assertEqual(page.count("to n1: Range"), 1, page)
             self.assertNotIn("this stops earlier", page)
 
+    def test_a_leak_is_not_drawn_as_a_stall(self):
+        page = in_pipe("run", "etcd-watch-leaks-goroutine", *ETCD)
+        self.assertIn("fingerprint: audit/goroutine", page)
+        self.assertNotRegex(page, r"\n  stall +\^")
+
     def test_a_watch(self):
         for page in self.assert_told_once(["etcd-watch-misses-delete", *ETCD], "DeleteRange", r"Compact \{", "<- wrong"):
             self.assertEqual((page.count("created: true"), page.count("{events: ")), (1, 1), page)

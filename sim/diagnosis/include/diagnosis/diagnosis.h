@@ -110,6 +110,7 @@ struct diagnosis {
 
     struct failure_origin origin;
     bool is_only_symptom; /* the interval is that of a stall, whose cause may be older */
+    bool is_leak;         /* its verdict is `stalled`, although the cluster may have served */
     const char *when;     /* "from 1.000s to 2.000s" */
     const char *involved; /* "n1 n3" */
     const char *culprit;  /* "n2, which did not step down", or why there is none */

@@ -78,6 +78,12 @@ struct driver_record {
     struct buf last_error; /* the last request that did not succeed, and its response */
 };
 
+/* True for a store whose terms only number its leaders. `driver` is NULL for other systems. */
+static inline bool driver_lacks_terms(const struct driver_record *driver)
+{
+    return driver != NULL && !driver->reports_terms;
+}
+
 /* Returns NULL if the member was never started. */
 static inline const struct driver_member *driver_member_of(const struct driver_record *record,
                                                            member_id_t id)

@@ -267,11 +267,13 @@ static void test_a_stall_after_the_recovery_is_told_with_the_repeated_warnings(v
     assert_says(": [WRN] catch-up ");
     assert_null(strstr(output, "n2 logs"));
     assert_null(strstr(output, "all is well"));
-    assert_says("(the cluster had recovered from the faults, and then stalled;");
+    assert_says("(the cluster had passed the recovery phase, and then stalled;");
     assert_says("\n  stall      ");
     assert_says("^^^^^^^^^^\n");
     assert_says("n1       leader   ");
     assert_null(strstr(output, "term 1"));
+    assert_says("?  leader");
+    assert_says("\n  n2        xf");
     assert_int_equal(quorate("campaign t.yaml --seeds 1..1 --on sim:store=driver --env BUG=warns"),
                      3);
     assert_says(" --kinds log\n");

@@ -79,7 +79,8 @@ def check_late_readers(port):
 
 def main():
     with cluster.Cluster(sys.argv[1], on_disk=False) as machine:
-        port, = start(machine, 1, "--client-memory-bytes=16777216")
+        # A member on a busy machine rejects writes that would miss their deadline, which grows with the election timeout.
+        port, = start(machine, 1, "--client-memory-bytes=16777216", "--election-timeout=50000")
         check_half_closed_reader(port)
         check_late_readers(port)
         over_http1(port)

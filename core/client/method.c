@@ -1,6 +1,7 @@
 /* The methods, and which of them etcd's client repeats (its retry wrappers): reads, alarm and
  * move-leader, but not puts, deletes, transactions, compactions and membership changes. */
 #include "client/client.h"
+#include "client/newer.h"
 
 #include "pb/election.pb-c.h"
 #include "pb/lock.pb-c.h"
@@ -96,3 +97,10 @@ const struct client_method client_role_grant_permission =
     AUTH("RoleGrantPermission", auth_role_grant_permission, false);
 const struct client_method client_role_revoke_permission =
     AUTH("RoleRevokePermission", auth_role_revoke_permission, false);
+
+const struct client_method client_range_stream = {
+    .path = "/etcdserverpb.KV/RangeStream",
+    .request = &etcdserverpb__range_request__descriptor,
+    .response = &newerpb__range_stream_response__descriptor,
+    .repeatable = true,
+};

@@ -45,7 +45,7 @@ static bool read_request(struct env *env, Newerpb__DowngradeRequest *request)
         size_t words = strcmp(actions[action], "cancel") == 0 ? 1 : 2;
         if (strcmp(env->args[env->arg_count - words], actions[action]) == 0) {
             const char *version = words == 2 ? env->args[env->arg_count - 1] : "";
-            request->action = (int32_t)action;
+            request->action = (Newerpb__DowngradeRequest__Action)action;
             request->version = mem_strdup(env->mem, version, strlen(version));
             return true;
         }

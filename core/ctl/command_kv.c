@@ -1,4 +1,5 @@
 /* The commands put, get, del and compaction. */
+#include "client/newer.h"
 #include "private.h"
 #include "text.h"
 
@@ -174,13 +175,8 @@ static int sort_of(struct ctl *ctl, const struct flags *flags, Etcdserverpb__Ran
     return 0;
 }
 
-static void get_done(struct client_call *call)
+static void print_get(struct ctl *ctl, const ProtobufCMessage *response)
 {
-    struct session *session = ctl_succeeded(call);
-    if (session == NULL) {
-        return;
-    }
-    struct ctl *ctl = session->ctl;
     if (flag_bool(&ctl->flags, F_PRINT_VALUE_ONLY) && !print_is(ctl, "simple")) {
         ctl_fail(ctl, EXIT_ARGUMENTS, "print-value-only is only for `--write-out=simple`");
         return;
@@ -189,7 +185,65 @@ static void get_done(struct client_call *call)
         ctl_fail(ctl, EXIT_ARGUMENTS, "--count-only is only for `--write-out=fields`");
         return;
     }
-    print_range(ctl, (const Etcdserverpb__RangeResponse *)call->response);
+    print_range(ctl, (const Etcdserverpb__RangeResponse *)response);
+}
+
+static void get_done(struct client_call *call)
+{
+    struct session *session = ctl_succeeded(call);
+    if (session != NULL) {
+        print_get(session->ctl, call->response);
+    }
+}
+
+/* Collects the parts of the response. Protobuf merges messages that are concatenated. */
+static void stream_message(struct client_call *call, struct slice bytes)
+{
+    struct ctl *ctl = ((struct session *)call->data)->ctl;
+    ProtobufCMessage *message;
+    if (pb_unpack(ctl->mem, client_range_stream.response, bytes, &pb_limits_response, &message) !=
+        0) {
+        ctl->failed = true;
+        return;
+    }
+    const Etcdserverpb__RangeResponse *part =
+        ((const Newerpb__RangeStreamResponse *)message)->range_response;
+    if (part != NULL) {
+        pb_pack(&part->base, &ctl->value);
+    }
+    pb_free(ctl->mem, message);
+}
+
+/* Prints only a complete response, so that a script never takes a part for all keys. */
+static void stream_done(struct client_call *call)
+{
+    struct session *session = ctl_succeeded(call);
+    if (session == NULL) {
+        return;
+    }
+    struct ctl *ctl = session->ctl;
+    struct mem *mem = ctl->mem;
+    ProtobufCMessage *response;
+    if (ctl->failed || pb_unpack(mem, client_range.response, buf_slice(&ctl->value),
+                                 &pb_limits_response, &response) != 0) {
+        ctl_fail(ctl, EXIT_ERROR, "the response to RangeStream is malformed or too large");
+        return;
+    }
+    buf_fini(&ctl->value);
+    print_get(ctl, response);
+    pb_free(mem, response);
+}
+
+static void ask_stream(struct ctl *ctl, const Etcdserverpb__RangeRequest *request)
+{
+    if (print_check_format(ctl) != 0) {
+        return;
+    }
+    struct session *session = ctl_session(ctl, ctl->flags.endpoints, ctl->flags.endpoint_count);
+    if (session != NULL) {
+        session->call.message = stream_message;
+        ctl_call(session, &client_range_stream, &request->base, stream_done);
+    }
 }
 
 int kv_get_request(struct ctl *ctl, const struct flags *flags, Etcdserverpb__RangeRequest *request,
@@ -236,7 +290,11 @@ void command_get(struct ctl *ctl)
     struct buf own;
     buf_init(&own, ctl->mem);
     if (kv_get_request(ctl, &ctl->flags, &request, &own) == 0) {
-        ctl_ask(ctl, &client_range, &request.base, get_done);
+        if (flag_bool(&ctl->flags, F_STREAM)) {
+            ask_stream(ctl, &request);
+        } else {
+            ctl_ask(ctl, &client_range, &request.base, get_done);
+        }
     }
     buf_fini(&own);
 }

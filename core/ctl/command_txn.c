@@ -340,7 +340,7 @@ static bool read_op(struct txn *txn, struct slice line)
     bool good =
         command != NULL &&
         flags_parse(&op->flags, words + 1, count - 1, 0, command_flags(command, ctl->minor)) == 0 &&
-        !has_global_flag(&op->flags);
+        !has_global_flag(&op->flags) && !flag_bool(&op->flags, F_STREAM);
     const char *name = words[0];
     mem_free(ctl->mem, words);
     if (!good) {

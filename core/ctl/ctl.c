@@ -57,7 +57,7 @@ const struct command commands[] = {
     {NULL, "get", "<key> [range_end]", "Gets the key or a range of keys",
      F_BIT(F_CONSISTENCY) | F_BIT(F_FROM_KEY) | F_BIT(F_KEYS_ONLY) | F_BIT(F_LIMIT) |
          F_BIT(F_ORDER) | F_BIT(F_PREFIX) | F_BIT(F_PRINT_VALUE_ONLY) | F_BIT(F_REV) |
-         F_BIT(F_SORT_BY),
+         F_BIT(F_SORT_BY) | F_BIT(F_STREAM),
      command_get},
     GROUP("lease", "Lease related commands", 0),
     {"lease", "grant", "<ttl>", "Creates leases", 0, command_lease_grant},

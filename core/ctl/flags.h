@@ -149,6 +149,8 @@ enum flag_kind {
       "Ignore snapshot integrity hash value (required if copied from data directory)")             \
     X(SORT_BY, "sort-by", 0, FLAG_STRING, "",                                                      \
       "Sort target; CREATE, KEY, MODIFY, VALUE, or VERSION")                                       \
+    X(STREAM, "stream", 0, FLAG_BOOL, "false",                                                     \
+      "Receive the keys in several messages (quorated, or etcd 3.7 and later)")                    \
     X(TTL, "ttl", 0, FLAG_INT, "10", "timeout for session")                                        \
     X(WAL_DIR, "wal-dir", 0, FLAG_STRING, "",                                                      \
       "Path to the WAL directory (use --data-dir if none given)")

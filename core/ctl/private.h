@@ -93,7 +93,8 @@ struct ctl {
     /* Fields that only some of the commands use. */
     uint64_t member; /* member ID given to `member …` and move-leader */
     /* Value that a command needs until its call: for put the value, if it is read from standard
-     * input; for `user …` the password; for `role …` the end of a range. */
+     * input; for `user …` the password; for `role …` the end of a range; for `get --stream` the
+     * encoded parts of the response. */
     struct buf value;
     struct slice name; /* user add: the name; role revoke-permission: the end of the range */
     void (*password_known)(struct ctl *ctl);

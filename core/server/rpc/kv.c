@@ -1,4 +1,5 @@
-/* etcdserverpb.KV: Range, Put, DeleteRange. Txn is in txn.c, Compact in compaction.c. */
+/* etcdserverpb.KV: Range, RangeStream, Put, DeleteRange. Txn is in txn.c, Compact in compaction.c.
+ */
 #include "auth/access.h"
 #include "base/assert.h"
 #include "base/probe.h"
@@ -72,6 +73,7 @@ static void serve_range(struct grpc_call *call, const Etcdserverpb__RangeRequest
         return;
     }
     kv.answer.lists = &kv.list;
+    kv.answer.streamed = grpc_call_method(call)->server_streams;
     rpc_server(call)->counts.ranges++;
     observe_read(rpc_server(call), pb->serializable);
     range_answer(call, &kv.answer);
@@ -108,6 +110,24 @@ static void on_range_canceled(struct grpc_call *call)
     free_wait(wait);
 }
 
+/* Returns true and ends a RangeStream call if it has options that etcd serves only with Range. */
+static bool stream_refuses(struct grpc_call *call, const Etcdserverpb__RangeRequest *pb)
+{
+    bool ascends_by_key = pb->sort_order == ETCDSERVERPB__RANGE_REQUEST__SORT_ORDER__ASCEND &&
+                          pb->sort_target == ETCDSERVERPB__RANGE_REQUEST__SORT_TARGET__KEY;
+    const char *why;
+    if (pb->sort_order != ETCDSERVERPB__RANGE_REQUEST__SORT_ORDER__NONE && !ascends_by_key) {
+        why = "RangeStream does not support custom sort orders";
+    } else if (pb->min_mod_revision != 0 || pb->max_mod_revision != 0 ||
+               pb->min_create_revision != 0 || pb->max_create_revision != 0) {
+        why = "RangeStream does not support revision filters";
+    } else {
+        return false;
+    }
+    port_call_finish(call, GRPC_UNIMPLEMENTED, slice_str(why));
+    return true;
+}
+
 static void range_message(struct grpc_call *call, struct slice bytes)
 {
     struct server *server = rpc_server(call);
@@ -118,6 +138,10 @@ static void range_message(struct grpc_call *call, struct slice bytes)
     const Etcdserverpb__RangeRequest *pb = (const Etcdserverpb__RangeRequest *)message;
     const struct mvcc_range range = kv_range(pb);
     int rv = mvcc_range_check(&range);
+    if (rv == 0 && grpc_call_method(call)->server_streams && stream_refuses(call, pb)) {
+        pb_free(server->env->mem, message);
+        return;
+    }
     if (rv == 0 && !pb->serializable && members_is_learner(server)) {
         rv = ERR_ETCD_LEARNER_RPC;
     }
@@ -141,6 +165,14 @@ static void range_message(struct grpc_call *call, struct slice bytes)
     wait->read.ready = range_ready;
     grpc_call_set_user(call, wait);
     read_begin(server, &wait->read, grpc_call_deadline_ns(call));
+}
+
+/* As in etcd, a learner refuses even a serializable stream. */
+static void range_stream_message(struct grpc_call *call, struct slice bytes)
+{
+    if (!rpc_refused_by_learner(call)) {
+        range_message(call, bytes);
+    }
 }
 
 /* Put ------------------------------------------------------------------------------------------ */
@@ -328,6 +360,11 @@ static const struct grpc_method methods[] = {
      .drained = rpc_drained,
      .canceled = rpc_canceled},
     {.name = "Compact", .message = compaction_message, .canceled = rpc_canceled},
+    {.name = "RangeStream",
+     .server_streams = true,
+     .message = range_stream_message,
+     .drained = rpc_drained,
+     .canceled = on_range_canceled},
 };
 
 const struct grpc_service rpc_kv = {"etcdserverpb.KV", methods,

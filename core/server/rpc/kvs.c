@@ -68,6 +68,12 @@ uint8_t *kvs_write(uint8_t *to, unsigned field, const struct mvcc_kv *kv)
     return put_number(to, 6, kv->lease);
 }
 
+uint8_t *kvs_write_head(uint8_t *to, unsigned field, size_t len)
+{
+    *to++ = (uint8_t)(field << 3 | WIRE_BYTES);
+    return varint_put(to, len);
+}
+
 static size_t event_body_size(const struct mvcc_event *event)
 {
     return number_size(event->deletion) + kvs_measure(&event->kv) +

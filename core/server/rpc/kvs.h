@@ -10,6 +10,10 @@ size_t kvs_measure(const struct mvcc_kv *kv);
 /* Writes the field, which takes kvs_measure() bytes, and returns the address after it. */
 uint8_t *kvs_write(uint8_t *to, unsigned field, const struct mvcc_kv *kv);
 
+/* Writes the tag and the length of a nested message, and returns the address after them. */
+#define KVS_HEAD_MAX 11
+uint8_t *kvs_write_head(uint8_t *to, unsigned field, size_t len);
+
 /* Return the encoded size of a change, and write it, as a field of type mvccpb.Event. */
 size_t kvs_event_measure(const struct mvcc_event *event);
 uint8_t *kvs_event_write(uint8_t *to, unsigned field, const struct mvcc_event *event);

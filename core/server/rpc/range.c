@@ -5,6 +5,9 @@
  *   waiting --> the store finds the keys of each list --> the length is sent
  *       --> a piece is sent --> the client has taken it --> the next piece ... --> the end
  *
+ * RangeStream sends no total length. Each piece is a message, or the start of one that ends with a
+ * large value, and the other fields follow in a last message.
+ *
  * The answer shows the store at the time of the request, while the store changes (mvcc_read). A
  * slow client costs only the memory of one piece, but a compaction above the revision of its answer
  * has to wait. So the answer is given up if a compaction waits for it and its client has
@@ -85,7 +88,7 @@ struct range {
     bool may_sort;             /* it has that memory */
     int64_t sent_ns;           /* time at which the last piece was sent */
     int64_t taken_ns;          /* when the client last had room for a piece */
-    bool announced;            /* the length of the answer has been sent */
+    bool announced;            /* all keys were found, and sending has begun */
     struct mvcc_read *reads[]; /* one read of the store for each list of the answer */
 };
 
@@ -110,6 +113,21 @@ static uint8_t *put_all(uint8_t *to, unsigned field, const struct mvcc_kvs *kvs)
         to = kvs_write(to, field, &kvs->at[i]);
     }
     return to;
+}
+
+/* Begins a RangeStreamResponse. Its RangeResponse of `len` bytes has to follow in pieces. */
+static void begin_message(struct grpc_call *call, size_t len)
+{
+    uint8_t head[KVS_HEAD_MAX];
+    size_t head_len = (size_t)(kvs_write_head(head, 1, len) - head);
+    port_call_announce(call, head_len + len);
+    put(port_call_piece(call, head_len), head, head_len);
+}
+
+static uint8_t *reserve_message(struct grpc_call *call, size_t len)
+{
+    begin_message(call, len);
+    return port_call_piece(call, len);
 }
 
 /* Small answers -------------------------------------------------------------------------------- */
@@ -141,7 +159,7 @@ static void send_whole(struct grpc_call *call, struct kvs_answer *answer)
     for (size_t i = 0; i < answer->count; i++) {
         bytes += answer->lists[i].bytes;
     }
-    uint8_t *to = port_call_reserve(call, bytes);
+    uint8_t *to = answer->streamed ? reserve_message(call, bytes) : port_call_reserve(call, bytes);
     for (size_t i = 0; i < answer->count; i++) {
         const struct kvs_list *list = &answer->lists[i];
         to = put(to, text->ptr + sent, list->at - sent);
@@ -260,8 +278,8 @@ static int told(const struct range *range, int err)
     return range->answer->wrote ? ERR_ETCD_TIMEOUT : err;
 }
 
-/* Sends the length of the answer. Returns false if gRPC allows no answer of that length; the call
- * is then ended. */
+/* Sends the length of a unary answer. Returns false if gRPC allows no answer of that length; the
+ * call is then ended. */
 static bool announce(struct range *range)
 {
     struct kvs_answer *answer = range->answer;
@@ -271,14 +289,17 @@ static bool announce(struct range *range)
     for (size_t i = 0; i < answer->count; i++) {
         bytes += answer->lists[i].bytes;
     }
-    if (bytes > RPC_MESSAGE_MAX) {
+    if (answer->streamed) {
+        answer->lists[0].at = 0; /* the other fields follow the last key */
+    } else if (bytes <= RPC_MESSAGE_MAX) {
+        port_call_announce(call, (size_t)bytes);
+    } else {
         PROBE("server.answer_too_long");
         rpc_fail_too_long(pending_take(&range->pending), bytes);
         return false;
     }
     range->announced = true;
     range->at = 0;
-    port_call_announce(call, (size_t)bytes);
     return true;
 }
 
@@ -338,6 +359,9 @@ static bool send_keys(struct range *range, size_t *keys, size_t room)
         mvcc_read_next(read, most, least(room, PIECE_BYTES), server->env->mem, &ranges->kvs);
     charge(keys, read, before);
     size_t bytes = measure_all(&ranges->kvs);
+    if (range->answer->streamed && bytes > 0) {
+        begin_message(range->pending.call, bytes);
+    }
     if (bytes > room) {
         range->divided = ranges->kvs.at[--ranges->kvs.count];
         range->unsent = kvs_measure(&range->divided);
@@ -365,6 +389,9 @@ static void send_piece(struct range *range, size_t keys)
         }
     }
     if (range->at == range->answer->count) {
+        if (range->answer->streamed) {
+            begin_message(call, range->text.len);
+        }
         send_text(range, range->text.len);
         port_call_ok(pending_take(&range->pending));
     } else if (grpc_call_pending(call) == 0) {

@@ -1,5 +1,5 @@
-/* Answers that hold key-values: those of Range, Txn, and DeleteRange with prev_kv. Private to
- * core/server. */
+/* Answers that hold key-values: those of Range, RangeStream, Txn, and DeleteRange with prev_kv.
+ * Private to core/server. */
 #ifndef SERVER_RANGE_H
 #define SERVER_RANGE_H
 
@@ -30,6 +30,8 @@ struct kvs_answer {
      * order. Called once, when all results are known. */
     void (*write)(struct kvs_answer *answer, const struct server *server, struct buf *text);
     bool wrote; /* the request has changed the key space */
+    /* The answer is a sequence of RangeStreamResponse messages, and has one list. */
+    bool streamed;
     struct kvs_list *lists;
     size_t count;
 };

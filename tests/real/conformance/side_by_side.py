@@ -54,7 +54,8 @@ def without_usage(text):
     if begin < 0:
         return text
     end = text.rfind("\n\n") + 1
-    flags = [f for f in flags_of(text[begin:end]) if not any(own in f for own in ("--help", "--auto-promote", "--balancer"))]
+    flags = [f for f in flags_of(text[begin:end])
+             if not any(own in f for own in ("--help", "--auto-promote", "--balancer", "--stream"))]
     return text[:begin] + "usage with " + " ".join(f.strip() for f in flags) + "\n" + text[end:].lstrip("\n")
 
 

@@ -13,6 +13,7 @@
 #include "env/env.h"
 
 #define CONFIG_ABSENTS_MAX 96
+#define CONFIG_GATES       11
 #define CONFIG_VERSION_MAX 16
 
 struct config_urls {
@@ -52,7 +53,6 @@ struct server_config {
     bool gateway;                    /* the JSON API is served */
     const char *version;             /* version of etcd that clients see, such as "3.4.45" */
     char series[CONFIG_VERSION_MAX]; /* its first two numbers */
-    const char *feature_gates;
     struct config_urls listen_metrics;
     bool metrics_extensive;
     const char *cors;           /* origins, separated by commas; "*": all */
@@ -116,6 +116,7 @@ struct server_config {
     enum log_level log_level;
     bool debug;                              /* value of --debug, which sets log_level to DEBUG */
     bool without_effect[CONFIG_ABSENTS_MAX]; /* flags of config_absents that need a warning */
+    bool gate_without_effect[CONFIG_GATES];  /* the same for config_gates */
     bool show_version;
     bool show_help;
 };
@@ -161,6 +162,16 @@ const struct config_absent *config_absent_find(struct slice name);
 bool config_absent_takes(const struct config_absent *flag, const char *value);
 extern const struct config_absent config_absents[];
 extern const size_t config_absent_count;
+
+/* A feature gate of etcd, or a group of them. */
+struct config_gate {
+    const char *name;
+    const char *group; /* NULL: this is a group */
+    const char *flag;  /* the flag that the gate sets; NULL: none */
+    bool fixed;        /* without a flag: the value that matches this server's behaviour */
+    const char *why;   /* why the other value has no effect */
+};
+extern const struct config_gate config_gates[CONFIG_GATES];
 
 /* Appends the text of --help. */
 void config_help(struct buf *out);

@@ -1,4 +1,4 @@
-/* Flags of etcd 3.4 to 3.6 for features that do not exist here. Values that do not need the feature
+/* Flags of etcd 3.4 to 3.7 for features that do not exist here. Values that do not need the feature
  * are accepted, so that a command line with etcd's defaults works. Others are refused with a
  * reason, or accepted with a warning if clients of API v3 get the same answers without the feature.
  */

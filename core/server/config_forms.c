@@ -1,4 +1,4 @@
-/* Other forms in which etcd takes its flags: feature gates, and entries of a configuration file. */
+/* Translates the entries of a configuration file to flags. */
 #include "base/decimal.h"
 #include "config_file.h"
 #include "config_parse.h"
@@ -16,44 +16,6 @@ static const char *look_up(const struct synonym *table, struct slice word, const
         table++;
     }
     return table->word != NULL ? table->meaning : otherwise;
-}
-
-static const struct synonym gates[] = {
-    {"InitialCorruptCheck", "initial-corrupt-check"},
-    {"LeaseCheckpoint", "enable-lease-checkpoint"},
-    {"LeaseCheckpointPersist", "enable-lease-checkpoint-persist"},
-    {"CompactHashCheck", "compact-hash-check-enabled"},
-    {"SetMemberLocalAddr", "set-member-localaddr"},
-    {"StopGRPCServiceOnDefrag", "stop-grpc-service-on-defrag"},
-    {"TxnModeWriteWithSharedBuffer", "txn-mode-write-with-shared-buffer"},
-    {NULL, NULL},
-};
-
-int config_read_gates(struct parse *p)
-{
-    struct slice rest = slice_str(p->config->feature_gates);
-    int rv = 0;
-    while (rest.len > 0 && rv == 0) {
-        struct slice value = slice_cut(&rest, ',');
-        if (value.len == 0) {
-            continue;
-        }
-        struct slice name = url_trim(slice_cut(&value, '='));
-        const char *flag = look_up(gates, name, NULL);
-        char text[8];
-        bool truth;
-        value = url_trim(value);
-        fmt(text, sizeof(text), "%.*s", (int)value.len,
-            value.len > 0 ? (const char *)value.ptr : "");
-        if (flag == NULL || !config_read_bool(text, &truth)) {
-            return CONTRADICT(
-                p, "--feature-gates: \"%.*s\" %s", (int)name.len, (const char *)name.ptr,
-                flag == NULL ? "is not a single feature of etcd 3.6, such as InitialCorruptCheck"
-                             : "needs =true or =false");
-        }
-        rv = config_set(p, flag, text);
-    }
-    return rv;
 }
 
 /* Keys, with the prefix of their section, that differ from their flags. */

@@ -18,6 +18,7 @@ enum flag_kind {
     FLAG_LEVEL,
     FLAG_TLS_VERSION,
     FLAG_VERSION,
+    FLAG_GATES, /* has no field */
     /* This kind and all after it are whole numbers. */
     FLAG_MILLISECONDS,
     FLAG_COUNT_OF_MEMBERS,
@@ -45,6 +46,11 @@ struct flag {
 extern const struct flag config_flags[];
 extern const size_t config_flag_count;
 
+struct gate_value {
+    bool given;
+    bool enabled;
+};
+
 struct parse {
     struct server_config *config;
     struct mem *mem;
@@ -52,6 +58,7 @@ struct parse {
     size_t why_size;
     bool given[CONFIG_FLAGS_MAX];
     struct slice typed[CONFIG_FLAGS_MAX]; /* the name that a flag has on the command line */
+    struct gate_value gates[CONFIG_GATES];
     /* Name of the environment variable that is being read; NULL: a flag is being read. */
     const char *variable;
 };
@@ -65,8 +72,10 @@ bool config_is_named(const char *flag, struct slice name);
 bool config_read_bool(const char *text, bool *truth);
 /* Sets the flag of this name, which may be one of config_absents. ERR_NOT_FOUND: there is none. */
 int config_set(struct parse *p, const char *name, const char *value);
-/* Sets the flags for which the items of --feature-gates stand. */
-int config_read_gates(struct parse *p);
+/* Adds the items of one --feature-gates to p->gates. */
+int config_read_gates(struct parse *p, const char *list);
+/* Sets the flags for which p->gates stand. */
+int config_apply_gates(struct parse *p);
 /* Sets the flag for which an entry of the configuration file stands. Errors as config_set. */
 struct config_entry;
 int config_set_entry(struct parse *p, const struct config_entry *entry);

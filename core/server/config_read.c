@@ -258,7 +258,7 @@ static int check(struct parse *p)
     }
     int rv = config_read_compaction(&p->config->compaction, p->why, p->why_size);
     rv = rv != 0 ? rv : config_read_discovery(&p->config->discovery, p->why, p->why_size);
-    rv = rv != 0 ? rv : config_read_gates(p);
+    rv = rv != 0 ? rv : config_apply_gates(p);
     rv = rv != 0 ? rv : check_addresses(p);
     return rv != 0 ? rv : check_times(p);
 }

@@ -413,6 +413,7 @@ int config_flag_set(struct parse *p, const struct flag *flag, const char *value)
     case FLAG_METRICS: return set_choice(p, flag, value, "basic", "extensive");
     case FLAG_YEARS: return set_number(p, flag, value, 1000);
     case FLAG_TLS_VERSION: return set_tls_version(p, flag, value);
+    case FLAG_GATES: return config_read_gates(p, value);
     case FLAG_VERSION: return set_version(p, flag, value);
     case FLAG_SECONDS: return set_seconds(p, flag, value);
     case FLAG_BCRYPT_COST: return set_bcrypt_cost(p, flag, value);

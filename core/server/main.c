@@ -214,6 +214,12 @@ static void begin(struct server *server)
                 log_str("reason", config_absents[i].why));
         }
     }
+    for (size_t i = 0; i < CONFIG_GATES; i++) {
+        if (server->config.gate_without_effect[i]) {
+            LOG(env, WARN, "a setting has no effect", log_str("feature-gate", config_gates[i].name),
+                log_str("reason", config_gates[i].why));
+        }
+    }
     if (share_open_files(server) && secure_open(server) && signed_open(server) &&
         open_ports(server)) {
         server_boot(server);

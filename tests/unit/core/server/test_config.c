@@ -478,6 +478,23 @@ static void test_mistakes_in_a_file_are_reported_with_their_place(void **state)
     assert_int_equal(read_file("proxy: 'on'\n"), ERR_INVALID);
 }
 
+static void test_feature_gates_add_up_and_override_their_group(void **state)
+{
+    (void)state;
+    assert_int_equal(READ("--feature-gates=InitialCorruptCheck=true,LeaseCheckpoint=false",
+                          "--feature-gates=LeaseCheckpoint=true"),
+                     0);
+    assert_true(config.initial_corrupt_check && config.lease_checkpoints);
+    config_fini(&config, &env);
+    assert_int_equal(READ("--feature-gates=LeaseCheckpoint=false,AllAlpha=true,AllBeta=true"), 0);
+    assert_true(config.initial_corrupt_check && !config.lease_checkpoints);
+    for (size_t i = 0; i < CONFIG_GATES; i++) {
+        assert_int_equal(config.gate_without_effect[i],
+                         strcmp(config_gates[i].name, "PriorityRequest") == 0);
+    }
+    config_fini(&config, &env);
+}
+
 static void test_flags_have_the_forms_of_later_versions(void **state)
 {
     (void)state;
@@ -532,6 +549,8 @@ static void test_version_and_help_accept_any_other_flag(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_feature_gates_add_up_and_override_their_group, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_flags_have_the_forms_of_later_versions, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_file_is_read_as_by_the_yaml_library_of_etcd, setup,

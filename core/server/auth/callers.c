@@ -21,7 +21,7 @@ struct rule {
 /* LeaseKeepAlive is a stream, and checks its caller itself. */
 static const struct rule rules[] = {
     {&etcdserverpb__authenticate_request__descriptor, ANYBODY, ANYBODY},
-    {&etcdserverpb__member_list_request__descriptor, ANYBODY, USER},
+    {&newerpb__member_list_request__descriptor, ANYBODY, USER},
     {&etcdserverpb__status_request__descriptor, ANYBODY, ROOT},
     {&etcdserverpb__compaction_request__descriptor, USER, ROOT},
     {&etcdserverpb__move_leader_request__descriptor, USER, ROOT},

@@ -6,6 +6,7 @@
  * does not refuse a user that was just added. */
 #include "auth/access.h"
 #include "auth/password.h"
+#include "base/base64.h"
 #include "base/probe.h"
 #include "node.h"
 #include "rpc/rpc.h"
@@ -14,6 +15,8 @@
 #define HASHING_MAX 1024
 /* Maximum length of a password for bcrypt, which ignores further bytes. */
 #define PASSWORD_BYTES 72
+/* Maximum length of a hash in base64, with room for line ends. */
+#define ENCODED_HASH_MAX 128
 /* Number of random letters at the beginning of a token; the index of its log entry follows. */
 #define TOKEN_LETTERS 16
 
@@ -142,21 +145,26 @@ static void checked(struct env_work *work, void *bytes)
     change_submit(request);
 }
 
-/* Submits the client's message with its password replaced by `password`, which is a hash or
- * empty. */
-static void submit_with(struct login *login, char *password)
+/* Submits the change with `hash`, which may be empty, in place of the password. The log has the
+ * messages of etcd 3.4. */
+static void submit_with(struct login *login, char *hash)
 {
     struct mem *mem = login->pending.server->env->mem;
     ProtobufCMessage *message;
     enum change_kind kind = login->kind;
     struct request *request = go_on(login, &message);
-    char **field = kind == CHANGE_USER_ADD
-                       ? &((Etcdserverpb__AuthUserAddRequest *)message)->password
-                       : &((Etcdserverpb__AuthUserChangePasswordRequest *)message)->password;
-    char *own = *field;
-    *field = password;
-    pb_pack(message, &request->payload);
-    *field = own;
+    if (kind == CHANGE_USER_ADD) {
+        Newerpb__AuthUserAddRequest add = *(Newerpb__AuthUserAddRequest *)message;
+        add.password = hash;
+        add.hashedpassword = pb_string("");
+        pb_pack(&add.base, &request->payload);
+    } else {
+        Newerpb__AuthUserChangePasswordRequest change =
+            *(Newerpb__AuthUserChangePasswordRequest *)message;
+        change.password = hash;
+        change.hashedpassword = pb_string("");
+        pb_pack(&change.base, &request->payload);
+    }
     pb_free(mem, message);
     change_submit(request);
 }
@@ -210,6 +218,27 @@ static int begin_check(struct login *login)
     return 0;
 }
 
+/* Hashes the password or, if it is empty, takes the hash that the client has sent in base64. */
+static void set_password(struct login *login, const char *password, const char *encoded,
+                         struct secret *secret)
+{
+    if (password[0] != '\0' || encoded[0] == '\0') {
+        compute(login, password, secret);
+        return;
+    }
+    struct buf hash = {.mem = login->pending.server->env->mem};
+    size_t bad;
+    if (strlen(encoded) <= ENCODED_HASH_MAX &&
+        base64_read(&hash, slice_str(encoded), BASE64_STANDARD, &bad) == 0 &&
+        password_is_hash(buf_slice(&hash))) {
+        submit_with(login, pb_string(buf_cstr(&hash)));
+    } else {
+        port_call_finish(pending_take(&login->pending), GRPC_INVALID_ARGUMENT,
+                         slice_str("hashedPassword is not a bcrypt hash in base64"));
+    }
+    buf_fini(&hash);
+}
+
 static int begin_hash(struct login *login)
 {
     struct server *server = login->pending.server;
@@ -225,17 +254,16 @@ static int begin_hash(struct login *login)
     }
     env_secret(server->env, secret.salt, sizeof(secret.salt));
     if (login->kind == CHANGE_USER_PASSWORD) {
-        const Etcdserverpb__AuthUserChangePasswordRequest *pb =
-            (const Etcdserverpb__AuthUserChangePasswordRequest *)login->message;
-        compute(login, pb->password, &secret);
+        const Newerpb__AuthUserChangePasswordRequest *pb =
+            (const Newerpb__AuthUserChangePasswordRequest *)login->message;
+        set_password(login, pb->password, pb->hashedpassword, &secret);
         return 0;
     }
-    const Etcdserverpb__AuthUserAddRequest *pb =
-        (const Etcdserverpb__AuthUserAddRequest *)login->message;
+    const Newerpb__AuthUserAddRequest *pb = (const Newerpb__AuthUserAddRequest *)login->message;
     if (pb->options != NULL && pb->options->no_password) {
         submit_with(login, pb_string(""));
     } else {
-        compute(login, pb->password, &secret);
+        set_password(login, pb->password, pb->hashedpassword, &secret);
     }
     return 0;
 }
@@ -299,11 +327,11 @@ void login_message(struct grpc_call *call, struct slice bytes)
 
 void login_user_add(struct grpc_call *call, struct slice bytes)
 {
-    begin(call, CHANGE_USER_ADD, &etcdserverpb__auth_user_add_request__descriptor, bytes);
+    begin(call, CHANGE_USER_ADD, &newerpb__auth_user_add_request__descriptor, bytes);
 }
 
 void login_user_password(struct grpc_call *call, struct slice bytes)
 {
-    begin(call, CHANGE_USER_PASSWORD, &etcdserverpb__auth_user_change_password_request__descriptor,
+    begin(call, CHANGE_USER_PASSWORD, &newerpb__auth_user_change_password_request__descriptor,
           bytes);
 }

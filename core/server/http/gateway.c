@@ -405,8 +405,7 @@ static void call(struct server *server, struct http_exchange *exchange,
                  const struct http_field *fields, size_t field_count)
 {
     struct mem *mem = server->env->mem;
-    const ProtobufCMethodDescriptor *descriptor =
-        protobuf_c_service_descriptor_get_method_by_name(route->service, route->method);
+    const ProtobufCMethodDescriptor *descriptor = gateway_route_types(route);
     const struct grpc_method *method =
         grpc_method_find(rpc_services, rpc_service_count, route->service->name, route->method);
     struct slice rest = request->body;

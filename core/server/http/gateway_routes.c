@@ -2,6 +2,7 @@
 #include "http/http.h"
 #include "pb/election.pb-c.h"
 #include "pb/lock.pb-c.h"
+#include "pb/newer.pb-c.h"
 #include "pb/rpc.pb-c.h"
 
 static const struct gateway_route routes[] = {
@@ -28,10 +29,13 @@ static const struct gateway_route routes[] = {
     {"/maintenance/status", &etcdserverpb__maintenance__descriptor, "Status"},
     {"/maintenance/defragment", &etcdserverpb__maintenance__descriptor, "Defragment"},
     {"/maintenance/hash", &etcdserverpb__maintenance__descriptor, "Hash"},
+    {"/maintenance/hashkv", &etcdserverpb__maintenance__descriptor, "HashKV"},
+    {"/maintenance/downgrade", &etcdserverpb__maintenance__descriptor, "Downgrade"},
     {"/maintenance/snapshot", &etcdserverpb__maintenance__descriptor, "Snapshot"},
     {"/maintenance/transfer-leadership", &etcdserverpb__maintenance__descriptor, "MoveLeader"},
     {"/auth/enable", &etcdserverpb__auth__descriptor, "AuthEnable"},
     {"/auth/disable", &etcdserverpb__auth__descriptor, "AuthDisable"},
+    {"/auth/status", &etcdserverpb__auth__descriptor, "AuthStatus"},
     {"/auth/authenticate", &etcdserverpb__auth__descriptor, "Authenticate"},
     {"/auth/user/add", &etcdserverpb__auth__descriptor, "UserAdd"},
     {"/auth/user/get", &etcdserverpb__auth__descriptor, "UserGet"},
@@ -54,6 +58,32 @@ static const struct gateway_route routes[] = {
     {"/election/observe", &v3electionpb__election__descriptor, "Observe"},
     {"/election/resign", &v3electionpb__election__descriptor, "Resign"},
 };
+
+/* The methods that have a message in pb/newer.proto. */
+static const ProtobufCMethodDescriptor newer[] = {
+    {"MemberList", &newerpb__member_list_request__descriptor,
+     &etcdserverpb__member_list_response__descriptor},
+    {"Status", &etcdserverpb__status_request__descriptor, &newerpb__status_response__descriptor},
+    {"HashKV", &etcdserverpb__hash_kvrequest__descriptor, &newerpb__hash_kvresponse__descriptor},
+    {"Snapshot", &etcdserverpb__snapshot_request__descriptor,
+     &newerpb__snapshot_response__descriptor},
+    {"Downgrade", &newerpb__downgrade_request__descriptor,
+     &newerpb__downgrade_response__descriptor},
+    {"UserAdd", &newerpb__auth_user_add_request__descriptor,
+     &etcdserverpb__auth_user_add_response__descriptor},
+    {"UserChangePassword", &newerpb__auth_user_change_password_request__descriptor,
+     &etcdserverpb__auth_user_change_password_response__descriptor},
+};
+
+const ProtobufCMethodDescriptor *gateway_route_types(const struct gateway_route *route)
+{
+    for (size_t i = 0; i < sizeof(newer) / sizeof(newer[0]); i++) {
+        if (strcmp(newer[i].name, route->method) == 0) {
+            return &newer[i];
+        }
+    }
+    return protobuf_c_service_descriptor_get_method_by_name(route->service, route->method);
+}
 
 const struct gateway_route *gateway_route_find(struct slice path)
 {

@@ -57,5 +57,7 @@ struct gateway_route {
 };
 /* Returns the route of a path such as "/v3/kv/range", or NULL. */
 const struct gateway_route *gateway_route_find(struct slice path);
+/* Returns the types of the route's request and response, with the fields of etcd 3.7. */
+const ProtobufCMethodDescriptor *gateway_route_types(const struct gateway_route *route);
 
 #endif

@@ -120,6 +120,7 @@ static void carry_out(struct server *server, const Etcdserverpb__AlarmRequest *r
 static void respond(struct request *request, struct answer *answer)
 {
     struct grpc_call *call = request->call;
+    Etcdserverpb__ResponseHeader header;
     Etcdserverpb__AlarmResponse response;
     if (request->refusal != 0) {
         rpc_fail(request, request->refusal);
@@ -127,8 +128,11 @@ static void respond(struct request *request, struct answer *answer)
     }
     request->call = NULL;
     observe_answer(request->server, request->head.seq, GRPC_OK);
-    /* The answer has no header, as recorded from etcd. */
     etcdserverpb__alarm_response__init(&response);
+    if (rpc_client_minor(call) >= 5) { /* etcd 3.4 sends no header */
+        rpc_header(request->server, &header);
+        response.header = &header;
+    }
     response.n_alarms = answer->count;
     response.alarms = answer->pointers;
     rpc_answer(call, &response.base);

@@ -328,19 +328,58 @@ static void promote_message(struct grpc_call *call, struct slice bytes)
     }
 }
 
+/* A linearizable MemberList that waits for its read round. */
+struct list_wait {
+    struct read_wait read;
+    struct grpc_call *call;
+};
+
+static void list_ready(struct read_wait *read, int err)
+{
+    struct list_wait *wait = container_of(read, struct list_wait, read);
+    grpc_call_set_user(wait->call, NULL);
+    if (err != 0) {
+        port_call_err(wait->call, err);
+    } else {
+        cluster_respond(wait->call, &read->server->members, 0);
+    }
+    mem_free(read->server->env->mem, wait);
+}
+
+static void list_canceled(struct grpc_call *call)
+{
+    struct list_wait *wait = grpc_call_user(call);
+    if (wait == NULL) {
+        rpc_canceled(call); /* the call may be waiting until this member knows its token */
+        return;
+    }
+    read_cancel(&wait->read);
+    mem_free(rpc_server(call)->env->mem, wait);
+}
+
 static void list_message(struct grpc_call *call, struct slice bytes)
 {
     struct server *server = rpc_server(call);
     if (rpc_refused_by_learner(call)) {
         return;
     }
-    ProtobufCMessage *message =
-        rpc_unpack(call, &etcdserverpb__member_list_request__descriptor, bytes);
+    ProtobufCMessage *message = rpc_unpack(call, &newerpb__member_list_request__descriptor, bytes);
     if (message == NULL) {
         return;
     }
+    bool linearizable = ((const Newerpb__MemberListRequest *)message)->linearizable;
     pb_free(server->env->mem, message);
-    cluster_respond(call, &server->members, 0);
+    if (!linearizable) {
+        cluster_respond(call, &server->members, 0);
+    } else if (server->phase >= SERVER_REMOVED) {
+        port_call_err(call, ERR_ETCD_STOPPED);
+    } else {
+        struct list_wait *wait = mem_zalloc(server->env->mem, 1, sizeof(*wait));
+        wait->call = call;
+        wait->read.ready = list_ready;
+        grpc_call_set_user(call, wait);
+        read_begin(server, &wait->read, grpc_call_deadline_ns(call));
+    }
 }
 
 static const struct grpc_method methods[] = {
@@ -348,7 +387,7 @@ static const struct grpc_method methods[] = {
     {.name = "MemberRemove", .message = remove_message, .canceled = rpc_canceled},
     {.name = "MemberUpdate", .message = update_message, .canceled = rpc_canceled},
     {.name = "MemberPromote", .message = promote_message, .canceled = rpc_canceled},
-    {.name = "MemberList", .message = list_message},
+    {.name = "MemberList", .message = list_message, .canceled = list_canceled},
 };
 
 const struct grpc_service rpc_cluster = {"etcdserverpb.Cluster", methods,

@@ -165,18 +165,21 @@ static void answer(struct hash_wait *wait, int err, const struct mvcc_hashkv_res
     struct hash_call *waiting = container_of(wait, struct hash_call, wait);
     const struct server *server = waiting->pending.server;
     Etcdserverpb__ResponseHeader header;
-    Etcdserverpb__HashKVResponse response;
+    Newerpb__HashKVResponse response;
     if (err != 0) {
         pending_fail(&waiting->pending, err);
         return;
     }
     rpc_header(server, &header);
     header.revision = result->revision;
-    etcdserverpb__hash_kvresponse__init(&response);
+    newerpb__hash_kvresponse__init(&response);
     response.header = &header;
     response.hash = result->hash;
-    /* Without this field, the message is a HashResponse, too. */
+    /* Without these fields, the message is a HashResponse, too. */
     response.compact_revision = waiting->of_revision ? result->compacted : 0;
+    if (waiting->of_revision && rpc_takes_newer_fields(waiting->pending.call)) {
+        response.hash_revision = wait->revision != 0 ? wait->revision : result->revision;
+    }
     rpc_answer(pending_take(&waiting->pending), &response.base);
 }
 

@@ -1,5 +1,5 @@
-/* etcdserverpb.Maintenance: Status, MoveLeader. Hash and HashKV are in hashkv.c, Alarm in alarm.c.
- */
+/* etcdserverpb.Maintenance: Status, MoveLeader, Downgrade. Hash and HashKV are in hashkv.c, Alarm
+ * in alarm.c. */
 #include "base/assert.h"
 #include "base/probe.h"
 #include "links/links.h"
@@ -33,12 +33,13 @@ static void status_message(struct grpc_call *call, struct slice bytes)
     }
     pb_free(server->env->mem, message);
     Etcdserverpb__ResponseHeader header;
-    Etcdserverpb__StatusResponse response;
+    Newerpb__StatusResponse response;
+    Newerpb__DowngradeInfo no_downgrade;
     char *errors[1 + sizeof(server->alarms.at) / sizeof(server->alarms.at[0])];
     struct buf texts[1 + sizeof(server->alarms.at) / sizeof(server->alarms.at[0])];
     size_t alarms = server->alarms.count;
     rpc_header(server, &header);
-    etcdserverpb__status_response__init(&response);
+    newerpb__status_response__init(&response);
     response.header = &header;
     response.version = pb_string(server->config.version);
     /* The quota limits this size. dbSize and dbSizeInUse are equal, because a compaction frees all
@@ -50,6 +51,13 @@ static void status_message(struct grpc_call *call, struct slice bytes)
     response.raftterm = server->applied_term;
     response.raftappliedindex = server->applied;
     response.islearner = members_is_learner(server);
+    if (rpc_takes_newer_fields(call)) {
+        uint64_t quota = server->config.quota_bytes;
+        newerpb__downgrade_info__init(&no_downgrade);
+        response.storageversion = pb_string(RPC_STORAGE_VERSION);
+        response.dbsizequota = quota > 0 ? (int64_t)quota : -1;
+        response.downgradeinfo = &no_downgrade;
+    }
     response.errors = errors;
     if (server->leader == 0) {
         errors[response.n_errors++] = pb_string(err_text(ERR_ETCD_NO_LEADER));
@@ -63,6 +71,15 @@ static void status_message(struct grpc_call *call, struct slice bytes)
     for (size_t i = 0; i < alarms; i++) {
         buf_fini(&texts[i]);
     }
+}
+
+static void downgrade_message(struct grpc_call *call, struct slice bytes)
+{
+    (void)bytes;
+    port_call_finish(
+        call, GRPC_UNIMPLEMENTED,
+        slice_str("quorated does not support Downgrade: restart each member with the "
+                  "earlier release; --max-feature-level keeps the data readable for it"));
 }
 
 /* MoveLeader ----------------------------------------------------------------------------------- */
@@ -164,6 +181,7 @@ static const struct grpc_method methods[] = {
      .message = rpc_snapshot_message,
      .drained = rpc_drained,
      .canceled = rpc_canceled},
+    {.name = "Downgrade", .message = downgrade_message},
 };
 
 const struct grpc_service rpc_maintenance = {"etcdserverpb.Maintenance", methods,

@@ -84,6 +84,21 @@ void rpc_header(const struct server *server, Etcdserverpb__ResponseHeader *heade
     header->raft_term = server->applied_term;
 }
 
+uint64_t rpc_client_minor(struct grpc_call *call)
+{
+    struct slice version;
+    uint64_t minor = 0;
+    bool declared = grpc_call_metadata(call, "client-api-version", &version) &&
+                    slice_eq_str(slice_cut(&version, '.'), "3") &&
+                    slice_to_u64(version, &minor) == 0;
+    return declared ? minor : 0;
+}
+
+bool rpc_takes_newer_fields(struct grpc_call *call)
+{
+    return rpc_client_minor(call) != 4;
+}
+
 int64_t rpc_deadline_ns(struct grpc_call *call, int64_t limit_ns)
 {
     int64_t client = grpc_call_deadline_ns(call);
@@ -99,7 +114,13 @@ bool rpc_refused_by_learner(struct grpc_call *call)
     if (!members_is_learner(rpc_server(call))) {
         return false;
     }
-    port_call_err(call, ERR_ETCD_LEARNER_RPC);
+    /* A client retries a write on another endpoint only after the status of its own version of
+     * etcd. It reopens a stream only after Unavailable. */
+    if (rpc_client_minor(call) >= 6 && !grpc_call_method(call)->server_streams) {
+        port_call_finish(call, GRPC_FAILED_PRECONDITION, slice_str(err_text(ERR_ETCD_LEARNER_RPC)));
+    } else {
+        port_call_err(call, ERR_ETCD_LEARNER_RPC);
+    }
     return true;
 }
 

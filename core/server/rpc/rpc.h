@@ -4,6 +4,7 @@
 
 #include "mvcc/txn.h"
 #include "node.h"
+#include "pb/newer.pb-c.h"
 #include "pb/pb.h"
 #include "pb/rpc.pb-c.h"
 
@@ -37,6 +38,12 @@ void rpc_send(struct grpc_call *call, const ProtobufCMessage *message);
 /* Sends the only message of a call, and ends the call. */
 void rpc_answer(struct grpc_call *call, const ProtobufCMessage *message);
 void rpc_header(const struct server *server, Etcdserverpb__ResponseHeader *header);
+/* Returns N if the client declares API 3.N (metadata `client-api-version`), otherwise 0. */
+uint64_t rpc_client_minor(struct grpc_call *call);
+/* False if the client declares API 3.4: its responses lack the fields of pb/newer.proto. */
+bool rpc_takes_newer_fields(struct grpc_call *call);
+/* The version of etcd whose database format Maintenance.Snapshot writes. */
+#define RPC_STORAGE_VERSION "3.4.0"
 /* Returns the client's deadline, or `limit_ns` from now if that is earlier. */
 int64_t rpc_deadline_ns(struct grpc_call *call, int64_t limit_ns);
 /* Returns true and ends the call with an error if this member is a learner. */

@@ -83,8 +83,11 @@ static void send_blobs(struct snapshot_stream *stream)
     buf_init(&message, stream->pending.server->env->mem);
     for (int i = 0; i < BLOBS_AT_ONCE && rest.len > 0; i++) {
         size_t len = rest.len < BLOB_BYTES ? rest.len : BLOB_BYTES;
-        Etcdserverpb__SnapshotResponse response;
-        etcdserverpb__snapshot_response__init(&response);
+        Newerpb__SnapshotResponse response;
+        newerpb__snapshot_response__init(&response);
+        if (rpc_takes_newer_fields(stream->pending.call)) {
+            response.version = pb_string(RPC_STORAGE_VERSION);
+        }
         response.blob = pb_bytes(slice_of(rest.ptr, len));
         buf_clear(&message);
         pb_pack(&response.base, &message);

@@ -29,7 +29,8 @@ PROGRESS = "-1"  # the watch of an answer to a progress request
 CANDIDATES = ("lock/lock", "election/campaign")  # calls that wait until another client releases the name
 
 # Fields of answers that describe the server, not its data, so they are not compared.
-OWN = ("raft_term", "raftTerm", "raftIndex", "raftAppliedIndex", "dbSize", "dbSizeInUse", "token", "hash")
+OWN = ("raft_term", "raftTerm", "raftIndex", "raftAppliedIndex", "dbSize", "dbSizeInUse", "token", "hash",
+       "storageVersion", "dbSizeQuota", "downgradeInfo")
 
 # etcd serves these requests without a user before 3.4.42. permissions.py checks them for such callers.
 NEED_A_USER = ("lease/", "kv/compaction", "maintenance/alarm", "maintenance/transfer-leadership")

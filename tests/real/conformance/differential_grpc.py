@@ -42,7 +42,8 @@ def _methods():
     """Returns {path in the JSON API: descriptor of the method}."""
     services = _descriptors()
     with open(os.path.join(CORE, "server/http/gateway_routes.c"), encoding="utf-8") as file:
-        return {path: services[service].methods_by_name[method] for path, service, method in ROUTE.findall(file.read())}
+        return {path: services[service].methods_by_name[method] for path, service, method in ROUTE.findall(file.read())
+                if method != "Downgrade"}  # rpc.proto lacks it
 
 
 def as_json(message):

@@ -50,7 +50,6 @@ REQUESTS = [
     ("POST", "/v3/auth/user/grant", '{"user":"u1","role":"r1"}'),
     ("POST", "/v3/auth/user/get", '{"name":"u1"}'),
     ("POST", "/v3/auth/authenticate", '{"name":"u1","password":"p"}'),
-    ("POST", "/v3/auth/status", "{}"),
     ("POST", "/v3/election/leader", '{"name":"ZQ=="}'),
     ("POST", "/v3/lock/unlock", '{"key":"ZQ=="}'),
     # Valid messages to which the methods answer with an error.
@@ -116,7 +115,7 @@ LIMITED = [
 CHANGED_IN_3_5 = {
     r"POST /v3/maintenance/alarm|GET /health": 200,
     r"POST /v3/(auth/authenticate|maintenance/transfer-leadership)": 412,
-    r"POST /v3/(auth/status|nosuch|kv/range/|) ": 404,
+    r"POST /v3/(nosuch|kv/range/|) ": 404,
     r'POST /v3/kv/range (null|.*("limit":1e2|"sort_order":"UP"|"Zm\\n9v"))': 400,
     r"(GET|PUT) /v3/kv/range|GET /config/local/log": 405,
     r'PUT /config/local/log .*"(DEBUG|n|5)"': 204,

@@ -4,11 +4,13 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
 
 #include "base/duration.h"
+#include "ctl/ctl.h"
 #include "support/sim_cluster.h"
 
 /* The program `browser` sends the request of the current case to a port of member m0 and stores the
@@ -130,7 +132,7 @@ static void fetch(struct sim_cluster *cluster, struct node *node, const char *te
     number = port;
     answer_len = 0;
     sim_client_start(node, &browser_program, args);
-    assert_true(sim_run_until_ended(cluster, node, 5 * SEC_NS));
+    assert_true(sim_run_until_ended(cluster, node, 10 * SEC_NS));
 }
 
 static void test_pages_are_served_for_every_form_of_request(void **state)
@@ -199,6 +201,137 @@ static void test_json_requests_are_answered_in_order(void **state)
     end(&cluster);
 }
 
+/* Calls the JSON API, and asserts that the response contains `expected`. */
+static void post(struct sim_cluster *cluster, struct node *node, const char *path, const char *body,
+                 const char *expected)
+{
+    static char text[512];
+    (void)snprintf(text, sizeof(text), POST("/v3/%s", "%zu") LAST "%s", path, strlen(body), body);
+    fetch(cluster, node, text, CLIENTS);
+    if (strstr(answer, expected) == NULL) {
+        fail_msg("%s %s: %s", path, body, answer);
+    }
+}
+
+static void test_gates_paths_and_fields_of_etcd_3_7_are_served(void **state)
+{
+    (void)state;
+    struct sim_cluster cluster;
+    struct node *node;
+    begin(&cluster, &node);
+    cluster.flags[cluster.flag_count++] =
+        "--feature-gates=FastLeaseKeepAlive=true,PriorityRequest=true";
+    serve(&cluster);
+    post(&cluster, node, "kv/put", "{\"key\":\"YQ==\"}", " 200 ");
+    post(&cluster, node, "maintenance/status", "{}",
+         "\"storageVersion\":\"3.4.0\",\"dbSizeQuota\":\"2147483648\",\"downgradeInfo\":{}}");
+    post(&cluster, node, "maintenance/hashkv", "{}", "\"hash_revision\":\"2\"");
+    post(&cluster, node, "maintenance/hashkv", "{\"revision\":1}", "\"hash_revision\":\"1\"");
+    post(&cluster, node, "maintenance/snapshot", "{}", "\"version\":\"3.4.0\"");
+    post(&cluster, node, "maintenance/downgrade", "{\"action\":\"ENABLE\"}",
+         "does not support Downgrade");
+    post(&cluster, node, "auth/status", "{}", "\"authRevision\":\"1\"");
+    end(&cluster);
+}
+
+#define POST_AS(version, path) \
+    POST(path, "0") "Grpc-Metadata-Client-Api-Version: " version "\r\n" LAST
+
+static void test_responses_follow_the_version_that_the_client_declares(void **state)
+{
+    (void)state;
+    const struct world_options options = world_options_default(1);
+    struct sim_cluster cluster;
+    sim_cluster_init(&cluster, &options, 2, false);
+    struct node *node = sim_client_new(&cluster, "browser");
+    const char *const add[] = {
+        "quoratectl", "--endpoints=10.0.0.2:2379",        "member", "add", "m0",
+        "--learner",  "--peer-urls=http://10.0.0.1:2380", NULL};
+    sim_member_start_as(&cluster, 1, "m1=http://10.0.0.2:2380", "new");
+    sim_client_start(node, &ctl_program, add);
+    assert_true(sim_run_until_ended(&cluster, node, 10 * SEC_NS));
+    sim_member_start_as(&cluster, 0, cluster.initial, "existing");
+    sim_run_until(&cluster, sim_now_ns(&cluster) + 5 * SEC_NS);
+    fetch(&cluster, node, POST_AS("3.5", "/v3/kv/put"), CLIENTS);
+    assert_non_null(strstr(answer, "for learner\",\"code\":14"));
+    fetch(&cluster, node, POST_AS("3.6", "/v3/kv/put"), CLIENTS);
+    assert_non_null(strstr(answer, "for learner\",\"code\":9"));
+    fetch(&cluster, node, POST_AS("3.6", "/v3/watch"), CLIENTS);
+    assert_non_null(strstr(answer, "\"grpc_code\":14"));
+    end(&cluster);
+
+    begin(&cluster, &node);
+    serve(&cluster);
+    fetch(&cluster, node, POST_AS("3.4", "/v3/maintenance/status"), CLIENTS);
+    assert_non_null(strstr(answer, "dbSize"));
+    assert_null(strstr(answer, "dbSizeQuota"));
+    fetch(&cluster, node, POST_AS("3.5", "/v3/maintenance/alarm"), CLIENTS);
+    assert_non_null(strstr(answer, "{\"header\":"));
+    post(&cluster, node, "maintenance/alarm", "{}", "\r\n{}");
+    end(&cluster);
+}
+
+/* The hash of the password "secret". */
+#define HASHED            \
+    "\"hashedPassword\":" \
+    "\"JDJhJDA0JGFiY2RlZmdoaWprbG1ub3BxcnN0dXUycjlPZkpuZkNzZG5lQVhBR0huUzRVcEZGUDhXSXJX\""
+
+static void test_a_hash_replaces_an_empty_password(void **state)
+{
+    static const char *const steps[][3] = {
+        {"auth/user/add", "{\"name\":\"root\"," HASHED "}", " 200 "},
+        {"auth/user/add", "{\"name\":\"a\",\"password\":\"p\"," HASHED "}", " 200 "},
+        {"auth/user/add", "{\"name\":\"b\",\"password\":\"p\"}", " 200 "},
+        {"auth/user/changepw", "{\"name\":\"b\"," HASHED "}", " 200 "},
+        {"auth/user/changepw", "{\"name\":\"b\",\"hashedPassword\":\"YQ==\"}", "not a bcrypt hash"},
+        {"auth/user/add", "{\"name\":\"c\",\"hashedPassword\":\"?\"}", "not a bcrypt hash"},
+        {"auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}", " 200 "},
+        {"auth/enable", "{}", " 200 "},
+        {"auth/authenticate", "{\"name\":\"root\",\"password\":\"secret\"}", "\"token\""},
+        {"auth/authenticate", "{\"name\":\"a\",\"password\":\"p\"}", "\"token\""},
+        {"auth/authenticate", "{\"name\":\"b\",\"password\":\"secret\"}", "\"token\""},
+        {"auth/authenticate", "{\"name\":\"b\"}", "authentication failed"},
+        {"auth/user/changepw", "{\"name\":\"a\"," HASHED "}", "user name is empty"},
+    };
+    (void)state;
+    struct sim_cluster cluster;
+    struct node *node;
+    begin(&cluster, &node);
+    serve(&cluster);
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        post(&cluster, node, steps[i][0], steps[i][1], steps[i][2]);
+    }
+    end(&cluster);
+}
+
+/* Returns the exit code of `member list` at m0. */
+static int list_members(struct sim_cluster *cluster, struct node *node,
+                        const struct env_program *program)
+{
+    const char *const args[] = {"quoratectl", "--endpoints=10.0.0.1:2379", "member", "list", NULL};
+    sim_client_start(node, program, args);
+    assert_true(sim_run_until_ended(cluster, node, 30 * SEC_NS));
+    return node_exit_code(node);
+}
+
+static void test_only_a_linearizable_member_list_needs_a_quorum(void **state)
+{
+    (void)state;
+    const struct world_options options = world_options_default(1);
+    struct sim_cluster cluster;
+    sim_cluster_init(&cluster, &options, 2, true);
+    struct node *node = sim_client_new(&cluster, "browser");
+    sim_member_start(&cluster, 1);
+    serve(&cluster);
+    post(&cluster, node, "cluster/member/list", "{\"linearizable\":true}", "\"members\"");
+    host_power_off(cluster.members[1].host);
+    post(&cluster, node, "cluster/member/list", "{\"linearizable\":true}", " 503 ");
+    post(&cluster, node, "cluster/member/list", "{}", "\"members\"");
+    assert_int_equal(list_members(&cluster, node, ctl_program_of(7)), 1);
+    assert_int_equal(list_members(&cluster, node, &ctl_program), 0);
+    end(&cluster);
+}
+
 /* The member accepts 8 connections. If it kept them after "Connection: close", it would refuse the
  * ninth one. */
 static void test_closed_connections_do_not_count_towards_the_limit(void **state)
@@ -243,6 +376,10 @@ int main(void)
         cmocka_unit_test(test_pages_are_served_for_every_form_of_request),
         cmocka_unit_test(test_metrics_say_whether_another_member_is_connected),
         cmocka_unit_test(test_json_requests_are_answered_in_order),
+        cmocka_unit_test(test_gates_paths_and_fields_of_etcd_3_7_are_served),
+        cmocka_unit_test(test_responses_follow_the_version_that_the_client_declares),
+        cmocka_unit_test(test_a_hash_replaces_an_empty_password),
+        cmocka_unit_test(test_only_a_linearizable_member_list_needs_a_quorum),
         cmocka_unit_test(test_closed_connections_do_not_count_towards_the_limit),
         cmocka_unit_test(test_only_listed_hosts_and_origins_are_served),
     };

@@ -13,6 +13,7 @@
 #include "base/array.h"
 #include "base/fmt.h"
 #include "base/hash.h"
+#include "base/map.h"
 #include "scenario/report_files.h"
 
 #define FILES_MAX    200
@@ -27,6 +28,7 @@ struct files {
         bool is_installed; /* it was found in PATH, so the files that it names are the system's */
     })
     list;
+    struct map tried; /* hashes of the words that were looked up, each with its directory */
 };
 
 static bool add_file(struct files *all, const char *path, bool is_installed)
@@ -59,6 +61,11 @@ static bool add_in(struct files *all, struct slice directory, struct slice word,
 /* A word may be a path, or a module of Python or Node. */
 static void add_word(struct files *all, struct slice word, struct slice directory)
 {
+    uint64_t key = hash64(word.ptr, word.len, hash64(directory.ptr, directory.len, 0));
+    if (map_get(&all->tried, key) != NULL) {
+        return;
+    }
+    map_put(&all->tried, key, all);
     char module[PATH_BYTES];
     fmt(module, sizeof(module), "%.*s", (int)word.len, (const char *)word.ptr);
     if (add_file(all, module, false) || add_in(all, directory, word, "", false) ||
@@ -131,6 +138,7 @@ uint64_t app_checksum(const struct app_commands *apps, const struct target *targ
     struct files all = {.mem = mem};
     const struct slice here = slice_str(".");
     uint64_t hash = 0;
+    map_init(&all.tried, mem);
     for (size_t i = 0; i < apps->count; i++) {
         add_words(&all, slice_str(apps->named[i].line), here, true);
     }
@@ -148,5 +156,6 @@ uint64_t app_checksum(const struct app_commands *apps, const struct target *targ
         mem_free(mem, all.list.items[i].path);
     }
     mem_free(mem, all.list.items);
+    map_fini(&all.tried);
     return hash;
 }

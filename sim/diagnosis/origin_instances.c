@@ -23,7 +23,7 @@ static const struct call *recent_failed_call(const struct inquiry *q, size_t cal
 
 static bool may_write(const struct app_request *request)
 {
-    return app_request_uses_data(request) && request->method != METHOD_RANGE &&
+    return app_request_uses_data(request) && !method_is_range(request->method) &&
            request->method != METHOD_WATCH;
 }
 

@@ -8,7 +8,7 @@ static bool had_open_write(const struct inquiry *q, const char *member, int64_t 
 {
     ARRAY_EACH (call, q->journal->calls.calls) {
         if (call->sent_ns <= time_ns && call->end_ns >= time_ns &&
-            call->first_message == CALL_NONE && call->method != METHOD_RANGE &&
+            call->first_message == CALL_NONE && !method_is_range(call->method) &&
             call->method != METHOD_WATCH && call->method != METHOD_LEASE_KEEP_ALIVE &&
             strcmp(call_member_name(q->journal->s, call), member) == 0) {
             return true;

@@ -39,6 +39,7 @@ bool app_request_uses_data(const struct app_request *request)
 {
     switch (request->method) {
     case METHOD_RANGE:
+    case METHOD_RANGE_STREAM:
     case METHOD_PUT:
     case METHOD_DELETE_RANGE:
     case METHOD_TXN:
@@ -325,6 +326,9 @@ static void take_request(struct app_decoder *d, struct open_call *call, struct s
 
 static void take_stream_response(struct app_decoder *d, struct open_call *call, struct slice bytes)
 {
+    if (call->method == METHOD_RANGE_STREAM) {
+        return; /* only its end tells whether it was served */
+    }
     bool is_needed = call->method == METHOD_WATCH || call->method == METHOD_LEASE_KEEP_ALIVE;
     void *response = is_needed ? unpack(d, call_methods[call->method]->response, bytes) : NULL;
     if (!is_needed) {

@@ -5,6 +5,7 @@
 #include "base/duration.h"
 #include "base/hash.h"
 #include "call_memory.h"
+#include "client/newer.h"
 #include "pb/rpc.pb-c.h"
 
 #define KEEP(log, value) call_log_copy(log, &(value), sizeof(value), sizeof(void *))
@@ -162,7 +163,14 @@ static void ended(struct call_log *log, uint32_t index, const struct client_even
                             call->route->client->stopped_ns != 0 &&
                             call->sent_ns <= call->route->client->stopped_ns;
     call->status = (uint8_t)event->status;
-    call->answer = call_bytes_keep(log, event->bytes);
+    if (call->method == METHOD_RANGE_STREAM && call->end == CALL_END_OK) {
+        struct buf merged = {.mem = log->mem};
+        call_merge_chunks(log, call, &merged);
+        call->answer = call_bytes_keep(log, buf_slice(&merged));
+        buf_fini(&merged);
+    } else {
+        call->answer = call_bytes_keep(log, event->bytes);
+    }
     call->end_ns = log->now_ns(log->data);
     call->end_order = next_order(log);
     if (log->ended != NULL) {
@@ -246,6 +254,7 @@ bool method_may_change(enum call_method method)
 {
     switch (method) {
     case METHOD_RANGE:
+    case METHOD_RANGE_STREAM:
     case METHOD_MEMBER_LIST:
     case METHOD_STATUS:
     case METHOD_HASH:
@@ -274,7 +283,7 @@ bool call_may_change(const struct call *call)
 
 bool call_is_serializable_range(const struct call *call, struct mem *mem)
 {
-    if (call->method != METHOD_RANGE) {
+    if (!method_is_range(call->method)) {
         return false;
     }
     Etcdserverpb__RangeRequest *range = call_request(call, mem);

@@ -4,6 +4,7 @@
  * varint R and one byte that is repeated R times. The last piece ends after R = 0. */
 #include "base/varint.h"
 #include "call_memory.h"
+#include "pb/newer.pb-c.h"
 
 #define RUN_MIN         32 /* shorter runs stay literal, so that most messages are read in place */
 #define BLOCK_BYTES_MIN ((size_t)64 * 1024)
@@ -122,17 +123,62 @@ void *call_request(const struct call *call, struct mem *mem)
     return unpack(call->request, call_methods[call->method]->request, mem);
 }
 
+const ProtobufCMessageDescriptor *call_response_type(enum call_method method)
+{
+    return call_methods[method == METHOD_RANGE_STREAM ? METHOD_RANGE : method]->response;
+}
+
 void *call_response(const struct call *call, struct mem *mem)
 {
     if (call->end != CALL_END_OK) {
         return NULL;
     }
-    return unpack(call->answer, call_methods[call->method]->response, mem);
+    return unpack(call->answer, call_response_type(call->method), mem);
+}
+
+/* Returns the RangeResponse within a chunk; NULL if it has none. */
+static void *unpack_chunk(const struct call_bytes *bytes, struct mem *mem)
+{
+    Newerpb__RangeStreamResponse *chunk =
+        unpack(bytes, &newerpb__range_stream_response__descriptor, mem);
+    if (chunk == NULL) {
+        return NULL;
+    }
+    Etcdserverpb__RangeResponse *part = chunk->range_response;
+    chunk->range_response = NULL;
+    pb_free(mem, &chunk->base);
+    return part;
 }
 
 void *call_message_unpack(const struct call_log *log, const struct call_message *message,
                           struct mem *mem)
 {
     const struct client_method *method = call_methods[log->calls.items[message->call].method];
+    if (message->received && method == call_methods[METHOD_RANGE_STREAM]) {
+        return unpack_chunk(message->bytes, mem);
+    }
     return unpack(message->bytes, message->received ? method->response : method->request, mem);
+}
+
+void call_message_pack(ProtobufCMessage *message, struct buf *out)
+{
+    Newerpb__RangeStreamResponse chunk = NEWERPB__RANGE_STREAM_RESPONSE__INIT;
+    if (message->descriptor == &etcdserverpb__range_response__descriptor) {
+        chunk.range_response = (Etcdserverpb__RangeResponse *)message;
+        message = &chunk.base;
+    }
+    pb_pack(message, out);
+}
+
+/* In protobuf, the concatenation of packed messages is their merge. */
+void call_merge_chunks(const struct call_log *log, const struct call *call, struct buf *out)
+{
+    for (uint32_t i = call->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
+        const struct call_message *m = &log->messages.items[i];
+        ProtobufCMessage *part = m->received ? unpack_chunk(m->bytes, out->mem) : NULL;
+        if (part != NULL) {
+            pb_pack(part, out);
+            pb_free(out->mem, part);
+        }
+    }
 }

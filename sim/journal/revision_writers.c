@@ -120,7 +120,7 @@ static void read_request(struct reading *r, const struct call *call)
     w->member = sent ? call_responder(r->journal, call) : SIZE_MAX;
     w->at_any_member = sent && w->member == SIZE_MAX && call_went_to_proxy(r->journal, call);
     w->epoch = w->member != SIZE_MAX ? epoch_of_machine(r->journal, w->member, call->sent_ns) : 0;
-    if (sent && call->method <= METHOD_TXN && call->method != METHOD_RANGE) {
+    if (sent && call->method <= METHOD_TXN && !method_is_range(call->method)) {
         ProtobufCMessage *request = call_request(call, r->mem);
         message_visit(request, &r->visitor);
         pb_free(r->mem, request);

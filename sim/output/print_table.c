@@ -118,7 +118,7 @@ static void write_last_response(const struct journal *journal, const struct call
          i = journal->calls.messages.items[i].next) {
         last = journal->calls.messages.items[i].received ? &journal->calls.messages.items[i] : last;
     }
-    ProtobufCMessage *response = last != NULL
+    ProtobufCMessage *response = last != NULL && call->method != METHOD_RANGE_STREAM
                                      ? call_message_unpack(&journal->calls, last, journal->mem)
                                      : call_response(call, journal->mem);
     const ProtobufCFieldDescriptor *header =

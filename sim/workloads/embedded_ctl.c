@@ -96,7 +96,7 @@ static void timer_stop(struct env *env, struct env_timer *timer)
     env_timer_stop(outer(env), timer);
 }
 
-static struct rng random_stream(struct env *env, const char *purpose)
+static struct rng rng_for(struct env *env, const char *purpose)
 {
     return env_random(outer(env), purpose);
 }
@@ -293,7 +293,7 @@ void nested_interrupt(struct nested *n)
 static const struct env_ops ops = {.now_ns = now_ns,
                                    .timer_set = timer_set,
                                    .timer_stop = timer_stop,
-                                   .random = random_stream,
+                                   .random = rng_for,
                                    .stream_connect = stream_connect,
                                    .stream_write = stream_write,
                                    .stream_queued = stream_queued,

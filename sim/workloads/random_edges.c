@@ -71,13 +71,14 @@ static const struct {
 static const struct client_method *const cluster_methods[] = {
     &client_member_add, &client_member_remove, &client_member_update, &client_member_promote,
     &client_move_leader};
-#define METHODS (SCRIPT_METHODS + COUNT(cluster_methods))
+#define METHODS (SCRIPT_COMMON_METHODS + COUNT(cluster_methods))
 
 _Static_assert(METHODS <= ROUND_METHODS_MAX, "each method has a weight");
 
 static const struct client_method *method_at(size_t i)
 {
-    return i < SCRIPT_METHODS ? script_methods[i] : cluster_methods[i - SCRIPT_METHODS];
+    return i < SCRIPT_COMMON_METHODS ? script_methods[i]
+                                     : cluster_methods[i - SCRIPT_COMMON_METHODS];
 }
 
 /* Chooses the endpoint of the next call, from 1. */
@@ -224,7 +225,7 @@ static void send_call(struct activity *a, int64_t timeout_ns)
                              after_waiting);
     } else {
         activity_call_within(a, method, edges_request(&r->edges, method), timeout_ns,
-                             index >= SCRIPT_METHODS ? after_member_change : send_next);
+                             index >= SCRIPT_COMMON_METHODS ? after_member_change : send_next);
     }
 }
 
@@ -310,7 +311,8 @@ static void draw_weights(struct activity *a, struct round *r)
 {
     for (size_t i = 0; i < METHODS; i++) {
         uint64_t weight = 1 + 2 * count_fields(method_at(i)->request, 1);
-        bool is_preferred = one_in(a, 4) || (i >= SCRIPT_METHODS && r->edges.changes_members);
+        bool is_preferred =
+            one_in(a, 4) || (i >= SCRIPT_COMMON_METHODS && r->edges.changes_members);
         r->weights[i] = is_preferred ? 10 * weight : weight;
     }
 }

@@ -2,6 +2,7 @@
  * Other changes of the membership and of the leader are left to the nemesis, which knows what the
  * cluster can survive. */
 #include "activity.h"
+#include "pb/newer.pb-c.h"
 
 #define DISARM_TRIES 50
 
@@ -72,6 +73,18 @@ void random_maintenance(struct activity *a)
     } else {
         activity_call(a, method, activity_message(a, method->request), activity_end);
     }
+}
+
+void list_members(struct activity *a)
+{
+    /* The request type of the client library keeps `linearizable` as an unknown field. */
+    Newerpb__MemberListRequest newer = NEWERPB__MEMBER_LIST_REQUEST__INIT;
+    newer.linearizable = true;
+    const void *request = activity_unpack(a, client_member_list.request, activity_pack(a, &newer));
+    for (size_t endpoint = 1; endpoint <= a->actor->config.endpoint_count; endpoint++) {
+        side_call(a, endpoint, &client_member_list, request);
+    }
+    side_calls_gather(a, a->actor->timeout_ns, activity_end);
 }
 
 /* The life cycle of an alarm: it is raised, requests are tried, and it is disarmed. */

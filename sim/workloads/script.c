@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/duration.h"
 #include "base/json.h"
+#include "client/newer.h"
 #include "pb/json.h"
 #include "script_line.h"
 
@@ -16,9 +17,9 @@
 struct sent {
     struct client_call call;
     bool awaited;
-    size_t method; /* of a stream, as is the rest */
-    uint64_t number;
-    bool stalls; /* some line lets it stall */
+    size_t method;
+    uint64_t number; /* of a stream, as is the rest */
+    bool stalls;     /* some line lets it stall */
 };
 
 /* A client, with the first line that uses it. */
@@ -89,7 +90,7 @@ static void on_done(struct client_call *call)
     } else if (call->response != NULL && s->printed < PRINTED_MAX) {
         print_answer(s, call->response);
     }
-    if (call->message == NULL) {
+    if (sent->method >= SCRIPT_STREAMS) {
         s->open--;
         s->awaited -= sent->awaited ? 1 : 0;
         client_call_fini(call);
@@ -162,7 +163,9 @@ static void start_call(struct script *s, const struct script_line *line)
 {
     struct sent *sent = mem_alloc(s->env->mem, sizeof(*sent));
     *sent = (struct sent){.call = {.done = on_done, .needs_leader = line->needs_leader, .data = s},
-                          .awaited = !line->unawaited};
+                          .awaited = !line->unawaited,
+                          .method = line->method};
+    sent->call.message = script_methods[line->method] == &client_range_stream ? on_message : NULL;
     s->open++;
     s->awaited += sent->awaited ? 1 : 0;
     client_start(client_of(s, line), &sent->call, script_methods[line->method], s->request,

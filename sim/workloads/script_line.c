@@ -1,6 +1,7 @@
 #include "script_line.h"
 
 #include "base/assert.h"
+#include "client/newer.h"
 
 #define LONG_VARINT_BYTES 10
 
@@ -21,7 +22,9 @@ const struct client_method *const script_methods[SCRIPT_METHODS] = {
     &client_user_add, &client_user_get, &client_user_list, &client_user_delete,
     &client_user_change_password, &client_user_grant_role, &client_user_revoke_role,
     &client_role_add, &client_role_get, &client_role_list, &client_role_delete,
-    &client_role_grant_permission, &client_role_revoke_permission};
+    &client_role_grant_permission, &client_role_revoke_permission,
+    /* Since etcd 3.7 */
+    &client_range_stream};
 
 const char *const script_controls[SCRIPT_CONTROLS] = {"close", "stall", "read"};
 

@@ -17,7 +17,7 @@ static int64_t first_received_ns(const struct call_log *log, const struct call *
 static bool is_for_learners(struct journal *journal, const struct call *call)
 {
     return call->method == METHOD_STATUS || call->method == METHOD_SNAPSHOT ||
-           call_is_serializable_range(call, journal->mem);
+           (call->method == METHOD_RANGE && call_is_serializable_range(call, journal->mem));
 }
 
 /* True if the member was a learner from the call until this time. A polled one has to show that

@@ -78,6 +78,9 @@ static bool check_error(const struct facts *facts, const struct call *call, size
     if (call->method == METHOD_AUTH_STATUS && etcd_minor_of(journal, member, call->sent_ns) == 4) {
         return true; /* the method exists since etcd 3.5 */
     }
+    if (call->method == METHOD_RANGE_STREAM && call->status == GRPC_UNIMPLEMENTED) {
+        return true; /* the rule answer/stream-served decides */
+    }
     if (call->status == GRPC_UNIMPLEMENTED ||
         (call->status == GRPC_INTERNAL && !malformed && !slice_eq_str(error, err_text(ERR_IO)))) {
         return fail(journal, call, RULE_GRPC, error);

@@ -293,7 +293,7 @@ void check_enforced(const struct facts *facts)
         if (call->end == CALL_END_ERROR && call->method <= METHOD_TXN) {
             count_refusal(&e, call);
         }
-        if (call->end != CALL_END_OK || call->method == METHOD_RANGE) {
+        if (call->end != CALL_END_OK || method_is_range(call->method)) {
             continue;
         }
         if (call->method <= METHOD_TXN) {

@@ -74,7 +74,7 @@ static bool may_be_large(const struct waiting *w, const struct call *call, size_
         return has_small_batches(w->journal) || large_store;
     }
     return large_store && call->end != CALL_END_OK &&
-           (call->method == METHOD_RANGE || call->method == METHOD_TXN);
+           (method_is_range(call->method) || call->method == METHOD_TXN);
 }
 
 /* True if the rule has its preconditions for a call that is due at this time. */
@@ -152,9 +152,9 @@ static bool is_local(struct journal *journal, const struct call *call)
         return false; /* the member may not have applied the login yet */
     }
     if (call->method == METHOD_MEMBER_LIST) {
-        /* The only field of its request is `linearizable`, which etcd has since 3.5. */
+        /* The only field of its request is `linearizable`, which etcd 3.4 ignores. */
         return call_bytes_length(call->request) == 0 ||
-               etcd_minor_of(journal, member_of(journal, call), call->sent_ns) < 5;
+               etcd_minor_of(journal, member_of(journal, call), call->sent_ns) == 4;
     }
     return call->method == METHOD_STATUS || call->method == METHOD_LEASE_LEASES ||
            call_is_serializable_range(call, journal->mem);

@@ -5,6 +5,7 @@
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "client/newer.h"
 #include "impl.h"
 #include "pb/election.pb-c.h"
 #include "pb/json.h"
@@ -27,6 +28,12 @@ static const struct {
 void api_call_find(struct api_call *call, struct slice path)
 {
     path = slice_cut(&path, '?');
+    if (slice_eq_str(path, client_range_stream.path)) {
+        *call =
+            (struct api_call){.name = "RangeStream",
+                              .types = {client_range_stream.request, client_range_stream.response}};
+        return;
+    }
     *call = (struct api_call){.name = ""};
     fmt(call->name, sizeof(call->name), "%.*s",
         (int)(path.len < NAME_BYTES ? path.len : NAME_BYTES),

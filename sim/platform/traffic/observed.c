@@ -2,6 +2,7 @@
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "client/event.h"
+#include "client/newer.h"
 #include "engine/engine.h"
 #include "env/observer.h"
 #include "impl.h"
@@ -16,7 +17,7 @@ static const struct client_method *const methods[] = {
     &client_user_add, &client_user_get, &client_user_list, &client_user_delete,
     &client_user_change_password, &client_user_grant_role, &client_user_revoke_role,
     &client_role_add, &client_role_get, &client_role_list, &client_role_delete,
-    &client_role_grant_permission, &client_role_revoke_permission};
+    &client_role_grant_permission, &client_role_revoke_permission, &client_range_stream};
 static const struct client_method *const only_for_listeners[] = {
     &client_member_add, &client_member_remove, &client_member_update, &client_member_promote,
     &client_hash, &client_lock, &client_unlock, &client_campaign, &client_proclaim, &client_leader,
@@ -80,7 +81,8 @@ static const struct client_method *listened_method(const struct api_call *call)
 static bool is_stream(const struct client_method *method)
 {
     return method == &client_watch || method == &client_lease_keep_alive ||
-           method == &client_snapshot || method == &client_observe;
+           method == &client_snapshot || method == &client_observe ||
+           method == &client_range_stream;
 }
 
 void traffic_observe(struct traffic *t, struct observer *observer, const char *endpoint)

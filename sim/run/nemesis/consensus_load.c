@@ -23,6 +23,7 @@ static uint64_t left_out(void)
 static uint64_t other_workloads(const struct journal *journal)
 {
     uint64_t set = (bit(LOAD_OPS) - 1) & ~left_out() & ~bit(LOAD_OP_PUT) & ~bit(LOAD_OP_GET);
+    set |= requests_of_newer_etcd(journal);
     set &= journal->system->has_grpc_clients ? UINT64_MAX : workloads_with(WORK_ANY_STORE);
     return set & (journal_can(journal, HAS_CAS) ? UINT64_MAX : ~workloads_with(WORK_NEEDS_CAS));
 }

@@ -285,6 +285,10 @@ void requests_thin_out(struct nemesis *nemesis, struct rng *rng);
 void requests_narrow(struct nemesis *nemesis, struct rng *rng, uint64_t puts, int64_t period_ns);
 /* Raises the rate of the group, if its clients might send nothing in a run of this length. */
 void requests_keep_least_rate(struct load_spec *load, int64_t until_ns);
+/* Returns the workloads with WORK_NEWER if the run tests etcd 3.7 or later; otherwise 0. */
+uint64_t requests_of_newer_etcd(const struct journal *journal);
+/* Adds these to each group that has all workloads of `mix: all`. */
+void requests_add_newer(struct nemesis *nemesis);
 
 /* flags.c */
 /* True if the scenario has a value of this flag, for all members or for one. */

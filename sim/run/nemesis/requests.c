@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/duration.h"
+#include "scenario/target.h"
 
 #define BYTES_PER_COST 2048
 #define SMALL_BYTES    1024
@@ -24,6 +25,29 @@ static uint64_t ops_of(const struct load_spec *load)
         ops |= load->mix[op] != 0 ? bit(op) : 0;
     }
     return ops;
+}
+
+uint64_t requests_of_newer_etcd(const struct journal *journal)
+{
+    return target_api_minor(journal->options.target) >= 7 ? workloads_with(WORK_NEWER) : 0;
+}
+
+void requests_add_newer(struct nemesis *nemesis)
+{
+    struct scenario *s = nemesis->scenario;
+    uint64_t newer = requests_of_newer_etcd(nemesis->journal);
+    uint64_t all = (bit(LOAD_OPS) - 1) & ~workloads_with(WORK_NOT_IN_ALL);
+    if (newer == 0) {
+        return;
+    }
+    struct load_spec *loads = mem_zalloc(nemesis->mem, s->load_count + 1, sizeof(loads[0]));
+    for (size_t i = 0; i < s->load_count; i++) {
+        loads[i] = s->loads[i];
+        for (size_t op = 0; op < LOAD_OPS && ops_of(&s->loads[i]) == all; op++) {
+            loads[i].mix[op] = (newer & bit(op)) != 0 ? 1 : loads[i].mix[op];
+        }
+    }
+    s->loads = loads;
 }
 
 /* Returns those of the group's kinds that a seed may draw. */

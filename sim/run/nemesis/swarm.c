@@ -179,6 +179,7 @@ struct nemesis *nemesis_new(struct journal *journal, const struct scenario *s)
     drawn->members = mem_zalloc(nemesis->mem, SCENARIO_MEMBERS_MAX, sizeof(s->members[0]));
     memcpy(drawn->members, s->members, s->member_count * sizeof(s->members[0]));
     avoid_draw(nemesis);
+    requests_add_newer(nemesis);
     configuration_draw_tls(nemesis);
     journal->drawn.focus = s->swarm ? focus_choose(nemesis, &rng) : FOCUS_NONE;
     if (s->listed_least != 0) {

@@ -67,8 +67,8 @@ static struct exchange take_exchange(struct mem *mem, struct reader *r)
     }
     for (struct reader messages = reader_of(take_bytes(r)); messages.len > 0;) {
         ProtobufCMessage *message;
-        int err = pb_unpack(mem, call_methods[x.method]->response, take_bytes(&messages),
-                            &pb_limits_response, &message);
+        int err = pb_unpack(mem, call_response_type((enum call_method)x.method),
+                            take_bytes(&messages), &pb_limits_response, &message);
         ASSERT(err == 0);
         *ARRAY_PUSH(mem, x.messages) = message;
     }

@@ -15,9 +15,10 @@
 #include "base/map.h"
 #include "client/event.h"
 
-/* X(NAME, name): METHOD_NAME stands for client_name of client/client.h. */
+/* X(NAME, name): METHOD_NAME stands for client_name of client/client.h or client/newer.h. */
 #define CALL_METHODS(X)                             \
     X(RANGE, range)                                 \
+    X(RANGE_STREAM, range_stream)                   \
     X(PUT, put)                                     \
     X(DELETE_RANGE, delete_range)                   \
     X(TXN, txn)                                     \
@@ -135,7 +136,8 @@ struct call_message {
 struct call {
     const struct call_route *route;
     const struct call_bytes *request; /* of a stream: the first request */
-    /* CALL_END_OK: the response of a unary call. Other ends: the text of the error. */
+    /* CALL_END_OK: the response of a unary call, or the merged chunks of a RangeStream. Other ends:
+     * the text of the error. */
     const struct call_bytes *answer;
     int64_t queued_ns;  /* the client began to wait for a connection */
     int64_t sent_ns;    /* INT64_MAX: the call was not sent, so it had no effect */
@@ -196,11 +198,18 @@ const struct call_bytes *call_bytes_keep(struct call_log *log, struct slice byte
 struct slice call_bytes_read(const struct call_bytes *bytes, struct buf *scratch);
 
 /* These return an unpacked message of the method's type, which the caller frees with pb_free; NULL
- * if it is malformed. call_response also returns NULL unless the end is CALL_END_OK. */
+ * if it is malformed. call_response also returns NULL unless the end is CALL_END_OK. Both the
+ * response and the chunks of a RangeStream are returned as RangeResponses. */
 void *call_request(const struct call *call, struct mem *mem);
 void *call_response(const struct call *call, struct mem *mem);
 void *call_message_unpack(const struct call_log *log, const struct call_message *message,
                           struct mem *mem);
+/* Returns the type that these functions give the responses of a method. */
+const ProtobufCMessageDescriptor *call_response_type(enum call_method method);
+/* Appends the bytes of a message that call_message_unpack has returned. */
+void call_message_pack(ProtobufCMessage *message, struct buf *out);
+/* Appends a packed RangeResponse: the merged chunks that a RangeStream has received. */
+void call_merge_chunks(const struct call_log *log, const struct call *call, struct buf *out);
 
 /* A larger request or answer is no ordinary work: it may need several round trips. */
 #define CALL_ORDINARY_BYTES 32768
@@ -209,6 +218,10 @@ size_t call_bytes_length(const struct call_bytes *bytes);
 
 /* Returns the name of the method without its service, such as "DeleteRange". */
 const char *call_method_name(enum call_method method);
+static inline bool method_is_range(enum call_method method)
+{
+    return method == METHOD_RANGE || method == METHOD_RANGE_STREAM;
+}
 /* False for the methods that change nothing. */
 bool method_may_change(enum call_method method);
 bool call_may_change(const struct call *call);

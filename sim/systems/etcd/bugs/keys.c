@@ -328,6 +328,28 @@ static bool range_of_keys_only(const struct bug *bug, struct verifier *a, struct
                            verifier_member_name(a, member));
 }
 
+static bool read_in_steps(const struct bug *bug, struct verifier *a, const struct exchange *x,
+                          const char *option)
+{
+    return verifier_allows(a, bug, verifier_member(a, x), x->call->sent_ns,
+                           "a RangeStream with %s was read in several steps", option);
+}
+
+static bool stream_with_sort_target(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const Etcdserverpb__RangeRequest *request = call_request(d->x->call, a->scratch);
+    return request->sort_order == ETCDSERVERPB__RANGE_REQUEST__SORT_ORDER__NONE &&
+           request->sort_target != ETCDSERVERPB__RANGE_REQUEST__SORT_TARGET__KEY &&
+           read_in_steps(bug, a, d->x, "a sort target but no sort order");
+}
+
+static bool stream_with_negative_revision(const struct bug *bug, struct verifier *a,
+                                          struct deviation *d)
+{
+    const Etcdserverpb__RangeRequest *request = call_request(d->x->call, a->scratch);
+    return request->revision < 0 && read_in_steps(bug, a, d->x, "a negative revision");
+}
+
 /* True if a poll of the other member shows a higher revision after no more entries. */
 static bool is_behind(const struct journal *journal, const struct applied_poll *poll, size_t other)
 {
@@ -519,6 +541,23 @@ static const struct bug rows[] = {
      .claims =
          CLAIMS({.symptoms = SYMPTOM_PROCESS_START, .splits = dropped_entry},
                 {.symptoms = SYMPTOM_STORED_MEMBER, .recognise = forced_out_member, .rank = 1})},
+    {.name = "stream-sorts-each-chunk",
+     .since = {"3.7.0"},
+     .what =
+         "a RangeStream with a sort target but no sort order repeats some keys and omits others",
+     .scenario = "etcd-stream-sorts-each-chunk",
+     .evidence = "the request has a sort target other than the key and no sort order, and the "
+                 "stream has several chunks or `more`",
+     .avoided_by = AVOIDING(STREAM_SORT_TARGET),
+     .claims = CLAIMS({.deviation = DEVIATION_STREAM_IN_STEPS, .allows = stream_with_sort_target})},
+    {.name = "stream-mixes-revisions",
+     .since = {"3.7.0"},
+     .what = "a RangeStream with a negative revision shows writes that are newer than its header",
+     .scenario = "etcd-stream-mixes-revisions",
+     .evidence = "the request has a negative revision, and the stream has several chunks or `more`",
+     .avoided_by = AVOIDING(NEGATIVE_STREAM),
+     .claims =
+         CLAIMS({.deviation = DEVIATION_STREAM_IN_STEPS, .allows = stream_with_negative_revision})},
 };
 
 const struct bug_subject keys_bugs = {rows, COUNT(rows)};

@@ -155,7 +155,7 @@ static const char *mistake_of(struct journal *journal, size_t index, struct slic
     for (size_t i = index > NEAR_CALLS ? index - NEAR_CALLS : 0;
          i < journal->calls.calls.count && i < index + NEAR_CALLS && mistake == NULL; i++) {
         const struct call *call = &journal->calls.calls.items[i];
-        mistake = call->method == METHOD_RANGE ? mistake_by_range(journal, &b, call) : NULL;
+        mistake = method_is_range(call->method) ? mistake_by_range(journal, &b, call) : NULL;
     }
     mvcc_free(b.store);
     return mistake;

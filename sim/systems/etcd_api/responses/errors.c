@@ -328,11 +328,22 @@ static int hash_error(struct verifier *a, const struct exchange *x,
     return request->revision > a->model.revision ? ERR_ETCD_FUTURE_REV : 0;
 }
 
+/* A RangeStream reads its revision in steps, so a compaction can overtake even the newest one. */
+static int stream_error(struct verifier *a, const struct exchange *x, const struct unpacked *u)
+{
+    const Etcdserverpb__RangeRequest *request = u->request;
+    bool is_overtaken = x->error == ERR_ETCD_COMPACTED && request->revision <= 0 &&
+                        !request->count_only && request->range_end.len > 0 &&
+                        a->model.revision < verifier_compacted(a, verifier_span(a, x), true);
+    return is_overtaken ? ERR_ETCD_COMPACTED : op_error(a, x, u->op);
+}
+
 static int error_at(struct verifier *a, const struct exchange *x, const struct unpacked *u,
                     int64_t revision)
 {
     a->model.revision = revision;
     switch (x->call->method) {
+    case METHOD_RANGE_STREAM: return stream_error(a, x, u);
     case METHOD_LEADER: return leader_error(a, u->request);
     case METHOD_HASH_KV: return hash_error(a, x, u->request);
     case METHOD_COMPACT:

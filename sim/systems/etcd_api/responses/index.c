@@ -207,6 +207,10 @@ static void index_call(struct verifier *a, struct exchange *x)
         x->outcome = OUTCOME_IGNORED; /* the server cannot read it either */
         return;
     }
+    if (x->call->method == METHOD_RANGE_STREAM && !verifier_chunks(a, x)) {
+        x->outcome = OUTCOME_IGNORED;
+        return;
+    }
     x->role = role_of(x, &u);
     if (x->outcome == OUTCOME_STREAM) {
         index_stream(a, x);
@@ -216,7 +220,7 @@ static void index_call(struct verifier *a, struct exchange *x)
     if (x->outcome != OUTCOME_IGNORED && x->call->end == CALL_END_ERROR) {
         verifier_classify(a, x);
     }
-    if (x->outcome == OUTCOME_FAILED) {
+    if (x->outcome == OUTCOME_FAILED || is_partial_stream(x)) {
         find_epoch(a, x, NULL);
     }
     a->verdict->checked +=

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "deviation.h"
+#include "pb/newer.pb-c.h"
 #include "verifier.h"
 
 struct hash_seen {
@@ -21,6 +22,26 @@ static bool follows_compaction_at_zero(const struct verifier *a, const struct ex
     return follows;
 }
 
+/* Since etcd 3.6, a response names the revision up to which it has hashed. */
+static void check_hash_revision(struct verifier *a, const struct exchange *x)
+{
+    const struct call *call = &a->sent->calls.items[x - a->exchanges];
+    const Etcdserverpb__HashKVRequest *request = call_request(call, a->scratch);
+    struct slice bytes = call_bytes_read(call->answer, &(struct buf){.mem = a->scratch});
+    ProtobufCMessage *message = NULL;
+    if (pb_unpack(a->scratch, &newerpb__hash_kvresponse__descriptor, bytes, &pb_limits_response,
+                  &message) != 0) {
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "hash_revision is malformed");
+        return;
+    }
+    const Newerpb__HashKVResponse *response = (const Newerpb__HashKVResponse *)message;
+    int64_t expected = request->revision != 0 ? request->revision : response->header->revision;
+    if (response->hash_revision != 0 && expected > 0 && response->hash_revision != expected) {
+        verifier_fail(a, RULE_WRONG_FIELD, x, NULL, "hash_revision is %lld instead of %lld",
+                      (long long)response->hash_revision, (long long)expected);
+    }
+}
+
 /* All members have the same hash for the same kept revisions. */
 static void check_hash(struct verifier *a, const struct exchange *x, const struct unpacked *u,
                        struct map *hashes)
@@ -33,6 +54,7 @@ static void check_hash(struct verifier *a, const struct exchange *x, const struc
                                "has the hash that was kept for a compaction at revision 0")) {
         return;
     }
+    check_hash_revision(a, x);
     revision = revision != 0 ? revision : x->revision;
     /* etcd 3.5 remembers the hash that it had when it compacted at a revision. */
     bool remembered = a->facts->etcd && compacted < revision &&

@@ -204,7 +204,7 @@ struct span verifier_span_of_member(const struct verifier *a, const struct excha
 static bool is_stale_read(const struct verifier *a, const struct exchange *x)
 {
     return x->role == ROLE_READER &&
-           (x->call->method == METHOD_RANGE || x->call->method == METHOD_TXN) &&
+           (method_is_range(x->call->method) || x->call->method == METHOD_TXN) &&
            revision_at(a, x->revision + 1)->seen <= x->call->sent_order;
 }
 
@@ -218,7 +218,7 @@ static void check_real_time(struct verifier *a, const struct exchange *x)
     int64_t told = verifier_floor(a, x->call->sent_order);
     const struct exchange *witness = witness_of(a, told);
     if (x->role != ROLE_WRITER) {
-        bool is_read = x->call->method == METHOD_RANGE || x->call->method == METHOD_TXN;
+        bool is_read = method_is_range(x->call->method) || x->call->method == METHOD_TXN;
         verifier_fail(
             a, RULE_STALE_READ, x, witness,
             "%s%s saw revision %u, although revision %lld had been returned before it was sent",

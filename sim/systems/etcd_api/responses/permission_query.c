@@ -202,6 +202,7 @@ static int permit(struct verifier *a, const struct permission_query *q,
         return not_root == 0 ? 0 : permit_op(a, q, auth);
     }
     switch (q->x->call->method) {
+    case METHOD_RANGE_STREAM:
     case METHOD_WATCH: return model_permit(auth, a->scratch, user, ACCESS_READ, q->watched);
     case METHOD_LEADER:
         return model_permit(auth, a->scratch, user, ACCESS_READ,

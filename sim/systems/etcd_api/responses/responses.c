@@ -10,11 +10,13 @@ static const struct {
     void (*run)(struct verifier *a);
     bool needed; /* later checks rely on it, so none runs after it has failed */
 } checks[] = {
-    {verifier_index, true},        {verifier_order, true},       {lease_book_fill, true},
-    {verifier_replay, true},       {verifier_permissions, true}, {verifier_watches, false},
-    {verifier_locks, false},       {verifier_waiters, false},    {verifier_lease_calls, false},
-    {verifier_errors, false},      {verifier_members, false},    {verifier_alarms, false},
-    {verifier_maintenance, false},
+    {verifier_index, true},        {verifier_order, true},
+    {lease_book_fill, true},       {verifier_replay, true},
+    {verifier_permissions, true},  {verifier_watches, false},
+    {verifier_locks, false},       {verifier_waiters, false},
+    {verifier_lease_calls, false}, {verifier_errors, false},
+    {verifier_members, false},     {verifier_alarms, false},
+    {verifier_maintenance, false}, {verifier_partial_streams, false},
 };
 
 static bool has_unknown_origin(const struct responses_facts *facts, size_t epoch)

@@ -47,12 +47,16 @@ static void shorten_message(const struct verifier *a, ProtobufCMessage *message,
 
 /* Replaces the bytes by those of the shortened message, unless they are malformed. */
 static void shorten(struct verifier *a, struct call_log *log, const struct call_bytes **bytes,
-                    ProtobufCMessage *message, bool request)
+                    ProtobufCMessage *message, bool request, bool of_stream)
 {
     struct buf packed = {.mem = a->scratch};
     if (message != NULL) {
         shorten_message(a, message, request);
-        pb_pack(message, &packed);
+        if (of_stream) {
+            call_message_pack(message, &packed);
+        } else {
+            pb_pack(message, &packed);
+        }
         *bytes = call_bytes_keep(log, buf_slice(&packed));
     }
     arena_empty(&a->arena);
@@ -68,13 +72,13 @@ static const struct call_log *shortened_log(struct verifier *a)
     for (size_t i = 0; i < from->calls.count; i++) {
         struct call *call = ARRAY_PUSH(a->mem, log->calls);
         *call = from->calls.items[i];
-        shorten(a, log, &call->request, call_request(call, a->scratch), true);
-        shorten(a, log, &call->answer, call_response(call, a->scratch), false);
+        shorten(a, log, &call->request, call_request(call, a->scratch), true, false);
+        shorten(a, log, &call->answer, call_response(call, a->scratch), false, false);
     }
     for (size_t i = 0; i < from->messages.count; i++) {
         struct call_message *m = ARRAY_PUSH(a->mem, log->messages);
         *m = from->messages.items[i];
-        shorten(a, log, &m->bytes, call_message_unpack(from, m, a->scratch), !m->received);
+        shorten(a, log, &m->bytes, call_message_unpack(from, m, a->scratch), !m->received, true);
     }
     return log;
 }

@@ -4,7 +4,7 @@
  *   order.c        revisions against real time, and the headers of each member
  *   replay.c       the answered requests on the model; gaps.c has the revisions without an answer
  *   watches.c, locks.c, waiters.c, lease_calls.c, errors.c, permissions.c, members.c, alarms.c,
- *   alarmed_writes.c, maintenance.c
+ *   alarmed_writes.c, maintenance.c, range_streams.c
  *                  all other answers
  *   values.c       the check by values
  *
@@ -162,6 +162,12 @@ static inline bool is_kv(const struct exchange *x)
 {
     return x->call->method <= METHOD_TXN;
 }
+/* True for a RangeStream that has received chunks, but has not succeeded. */
+static inline bool is_partial_stream(const struct exchange *x)
+{
+    return x->call->method == METHOD_RANGE_STREAM && x->call->end != CALL_END_OK &&
+           x->call->first_message != CALL_NONE;
+}
 static inline bool is_claim(const struct exchange *x)
 {
     return x->call->method == METHOD_LOCK || x->call->method == METHOD_CAMPAIGN;
@@ -259,7 +265,7 @@ void verifier_permissions(struct verifier *a);
 bool verifier_may_renew(struct verifier *a, const struct exchange *x, int64_t lease,
                         uint32_t order);
 /* True if a member may have permitted, or refused, a request of the call by this time. `range` is
- * what a watch reads, and `shown` the revision in the answer to it, or 0. */
+ * what a stream reads, and `shown` the revision in the answer to it, or 0. */
 bool verifier_may_permit(struct verifier *a, const struct exchange *x, struct model_range range,
                          uint32_t order, int64_t shown, bool refused);
 /* True if a member may have rejected the token of the call by this time. */
@@ -278,6 +284,12 @@ void verifier_members(struct verifier *a);
 void verifier_alarms(struct verifier *a);
 void verifier_maintenance(struct verifier *a);
 void verifier_values(struct verifier *a);
+
+/* range_streams.c */
+/* Checks which fields the chunks of a RangeStream have. Returns false if its keys are not to be
+ * checked, because that has failed or a known bug claims them. */
+bool verifier_chunks(struct verifier *a, const struct exchange *x);
+void verifier_partial_streams(struct verifier *a);
 
 /* member_properties.c */
 /* Limits how many different values a property of a member has in all answers. `seen` is the state.

@@ -22,7 +22,7 @@
 #include "client/client.h"
 
 #define SCRIPT_AT_ONCE_MAX 100
-#define SCRIPT_METHODS     42
+#define SCRIPT_METHODS     43
 #define SCRIPT_TIMEOUT_NS  INT64_C(10000000000)
 
 extern const struct env_program script_program;
@@ -30,6 +30,9 @@ extern const struct env_program script_program;
  * leader are missing, because the testbed follows them through the commands of quoratectl. */
 extern const struct client_method *const script_methods[SCRIPT_METHODS];
 #define SCRIPT_STREAMS 4
+/* The first so many are those of pb/rpc.proto and the recipes. RangeStream follows. It ends by
+ * itself, so a script treats it as a unary call. */
+#define SCRIPT_COMMON_METHODS 42
 
 /* What a line can do to a stream instead of sending a request. */
 enum script_control {

@@ -40,7 +40,11 @@ enum workload_trait {
 
     /* What the tested system has to offer. Without WORK_ANY_STORE, that is etcd's API. */
     WORK_ANY_STORE = 1 << 12, /* only puts and linearizable reads of single keys */
-    WORK_NEEDS_CAS = 1 << 13  /* and compare-and-swap */
+    WORK_NEEDS_CAS = 1 << 13, /* and compare-and-swap */
+
+    /* With WORK_NOT_IN_ALL: older servers lack its calls, but on etcd 3.7 and later it is part of
+     * `mix: all` and `swarm: consensus`. */
+    WORK_NEWER = 1 << 14
 };
 
 struct workload {

@@ -121,12 +121,28 @@ static void test_changed_bytes_do_no_harm(void **state)
     }
 }
 
+static void test_each_chunk_of_a_range_stream_is_read(void **state)
+{
+    static const struct slice stream[] = {
+        BYTES("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+              "\0\0\x31\x01\x04\0\0\0\x01\x04\x1c/etcdserverpb.KV/RangeStream" IS_GRPC
+              "\0\0\x08\x00\x01\0\0\0\x01\0\0\0\0\x03\x0a\x01\x61"),
+        BYTES("\0\0\x0c\x00\x00\0\0\0\x01\0\0\0\0\x07\x0a\x05\x12\x03\x0a\x01\x61"
+              "\0\0\x09\x00\x00\0\0\0\x01\0\0\0\0\x04\x0a\x02\x20\x01")};
+    (void)state;
+    read_sides(stream, 7,
+               "request to n1: RangeStream key=\"a\"\n"
+               "answer from n1: RangeStream range_response={kvs={key=\"a\"}}\n"
+               "answer from n1: RangeStream range_response={count=1}\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_lines_do_not_depend_on_how_the_bytes_are_split),
         cmocka_unit_test(test_another_protocol_is_reported_once),
         cmocka_unit_test(test_changed_bytes_do_no_harm),
+        cmocka_unit_test(test_each_chunk_of_a_range_stream_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

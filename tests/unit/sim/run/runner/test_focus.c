@@ -1,6 +1,9 @@
 /* What a seed draws with the kinds of focus of `swarm`. */
 #include "support/played.h"
 
+#include "nemesis/nemesis.h"
+#include "scenario/target.h"
+
 #define FAULTS                                                                        \
     "nemesis: {crash: {mean-every: 3s, for: 1s}, pause: {mean-every: 3s, for: 1s},\n" \
     "          partition: {mean-every: 3s, for: 1s, kinds: [isolate]},\n"             \
@@ -49,11 +52,12 @@ static void test_medium_runs_soon_have_each_pair_of_random_requests_and_faults(v
     uint64_t requests[LOAD_OPS] = {0};
     uint64_t faults[LOAD_OPS] = {0};
     uint64_t given = 0;
+    const int kinds = __builtin_popcountll(ALL_WORKLOADS);
     (void)state;
     for (uint64_t seed = 1; seed <= 250; seed++) {
         draw(&f, WITH("{medium: 1}", "all"), seed);
         uint64_t set = requests_of(&f.run->s->loads[0]);
-        assert_in_range(__builtin_popcountll(set), LOAD_OPS / 5, LOAD_OPS / 2);
+        assert_in_range(__builtin_popcountll(set), kinds / 5, (kinds + 1) / 2);
         for (size_t op = 0; op < LOAD_OPS; op++) {
             requests[op] |= (set & bit(op)) != 0 ? set : 0;
             faults[op] |= (set & bit(op)) != 0 ? faults_of(f.run->s) : 0;
@@ -341,6 +345,29 @@ static void test_a_focus_of_their_own_has_all_recoveries(void **state)
     }
 }
 
+static uint64_t requests_on(const char *version, const char *text)
+{
+    const struct target target = {.etcd = true, .version = version};
+    struct fixture f;
+    setup(&f, text, false);
+    struct journal journal = *f.run->journal;
+    journal.options.target = &target;
+    uint64_t set = requests_of(&nemesis_scenario(nemesis_new(&journal, f.s))->loads[0]);
+    teardown(&f);
+    return set;
+}
+
+static void test_only_etcd_3_7_adds_the_newer_workloads_to_all(void **state)
+{
+    static const char all[] = HEAD "members: 3\nuntil: 20s\nload: {mix: all}\n" FAULTS;
+    static const char plain[] = HEAD "members: 3\nuntil: 20s\nload: {mix: {put: 1}}\n" FAULTS;
+    (void)state;
+    assert_int_equal(requests_on("etcd 3.6.5", all), ALL_WORKLOADS);
+    assert_int_equal(requests_on("etcd 3.7.1", all),
+                     ALL_WORKLOADS | bit(LOAD_OP_RANDOM_STREAM) | bit(LOAD_OP_MEMBER_LIST));
+    assert_int_equal(requests_on("etcd 3.7.1", plain), bit(LOAD_OP_PUT));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -358,6 +385,7 @@ int main(void)
         cmocka_unit_test(test_some_calm_runs_restart_all_members_once),
         cmocka_unit_test(test_a_run_shows_its_focus_and_is_recorded_with_what_it_drew),
         cmocka_unit_test(test_a_focus_of_their_own_has_all_recoveries),
+        cmocka_unit_test(test_only_etcd_3_7_adds_the_newer_workloads_to_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

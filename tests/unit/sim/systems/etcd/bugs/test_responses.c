@@ -505,6 +505,25 @@ static void test_only_etcd_3_7_tells_anybody_the_auth_status(void **state)
     assert_finding(0, "auth/permitted", "");
 }
 
+KNOWN(stream_repeats_a_key, "stream-sorts-each-chunk", "3.7.1", "linearizability/wrong-value")
+{
+    put_until(2, 2);
+    ask(METHOD_RANGE_STREAM, wrong ? ALL : ALL ",'sort_target':'MOD'");
+    chunk(0, "'kvs':[" KV(A, 2, 2, 1) "]");
+    chunk(2, ONLY(KV(A, 2, 2, 1)));
+    end_stream(0);
+}
+
+KNOWN(stream_shows_a_later_write, "stream-mixes-revisions", "3.7.1", "linearizability/wrong-value")
+{
+    put_until(2, 2);
+    ask(METHOD_RANGE_STREAM, wrong ? ALL : ALL ",'revision':-1");
+    chunk(0, "'kvs':[" KV(A, 2, 2, 1) "]");
+    ok(METHOD_PUT, B, 3, "");
+    chunk(2, "'count':2,'kvs':[" KV(B, 3, 3, 1) "]");
+    end_stream(0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -515,6 +534,8 @@ int main(void)
         cmocka_unit_test(test_only_a_sole_voter_reads_before_its_first_commit),
         cmocka_unit_test(test_sole_voter_explains_no_later_stale_read),
         cmocka_unit_test(test_keys_only_without_leases),
+        cmocka_unit_test(test_stream_repeats_a_key),
+        cmocka_unit_test(test_stream_shows_a_later_write),
         cmocka_unit_test(test_progress_before_events),
         cmocka_unit_test(test_progress_overtaken_by_an_event),
         cmocka_unit_test(test_progress_below_the_start),

@@ -99,6 +99,25 @@ static inline void refuse(enum call_method method, const char *request, int err)
     report(method, CLIENT_FINISHED, slice_str(err_text(err)), err);
 }
 
+/* Receives a chunk of the RangeStream. With the revision 0 it has no header. */
+static inline void chunk(int revision, const char *fields)
+{
+    struct buf text = {.mem = mem};
+    buf_printf(&text, "'range_response':{%s", fields);
+    if (revision != 0) {
+        buf_printf(&text, ",'header':{'cluster_id':1,'member_id':1,'revision':%d,'raft_term':%d}",
+                   revision, term);
+    }
+    buf_add_str(&text, "}");
+    report(METHOD_RANGE_STREAM, CLIENT_MESSAGE_IN,
+           encode(call_methods[METHOD_RANGE_STREAM]->response, 0, buf_cstr(&text)), 0);
+}
+
+static inline void end_stream(int err)
+{
+    report(METHOD_RANGE_STREAM, CLIENT_FINISHED, slice_str(err != 0 ? err_text(err) : ""), err);
+}
+
 /* Sends a further request on the stream of watches. */
 static inline void send_request(const char *request)
 {

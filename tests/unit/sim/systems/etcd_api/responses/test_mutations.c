@@ -233,7 +233,8 @@ static void change_run(int rate, const char *mix, const char *steps)
         if (call->method == METHOD_AUTH_STATUS && meets(call, changes_users, false)) {
             continue;
         }
-        if (call->end == CALL_END_OK && call->first_message == CALL_NONE) {
+        if (call->end == CALL_END_OK &&
+            (call->first_message == CALL_NONE || call->method == METHOD_RANGE_STREAM)) {
             change_answer(call, &call->answer, call_response(call, mem));
         } else if (call->end == CALL_END_ERROR) {
             change_error(call);
@@ -241,7 +242,7 @@ static void change_run(int rate, const char *mix, const char *steps)
     }
     for (size_t i = 0; i < calls->messages.count; i++) {
         struct call_message *m = &calls->messages.items[i];
-        if (m->received) {
+        if (m->received && calls->calls.items[m->call].method != METHOD_RANGE_STREAM) {
             change_answer(&calls->calls.items[m->call], &m->bytes,
                           call_message_unpack(calls, m, mem));
         }
@@ -261,6 +262,8 @@ static void test_the_judge_objects_to_each_changed_field(void **state)
     change_run(8, "random-put: 2, random-compact: 1, random-watch: 1", "");
     change_run(5, "random-lock: 1, random-election: 2", "");
     change_run(4, "random-users: 1, random-auth: 1", "");
+    change_run(1, "put: 1",
+               "{at: 2s, calls: [{Put: {key: a, value: x}}, {RangeStream: {key: a}}]}");
     change_run(2, "random-alarm: 1", member_steps);
     mem_pool_free(pool);
     print_message("%zu objections, %zu changes without one\n", objections, exempted + missed);

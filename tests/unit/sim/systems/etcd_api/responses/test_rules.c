@@ -1,5 +1,6 @@
 /* Histories for the rules and exemptions of answers that the tests of limits do not show. */
 #include "limit.h"
+#include "pb/newer.pb-c.h"
 
 #define VALUE(key, create, mod, version, value)                                               \
     ONLY("{" key ",'create_revision':" #create ",'mod_revision':" #mod ",'version':" #version \
@@ -165,6 +166,16 @@ LIMIT(a_lock_is_too_large_only_by_the_size_of_its_transaction, "linearizability:
     refuse(METHOD_LOCK, "'name':'bA=='", ERR_ETCD_TOO_LARGE);
 }
 
+LIMIT(a_hash_names_the_requested_revision, "answer: field")
+{
+    const char *fields = wrong ? "'compact_revision':-1,'hash_revision':2"
+                               : "'compact_revision':-1,'hash_revision':1";
+    ok(METHOD_PUT, A, 2, "");
+    ask(METHOD_HASH_KV, "'revision':1");
+    report(METHOD_HASH_KV, CLIENT_FINISHED,
+           encode(&newerpb__hash_kvresponse__descriptor, 2, fields), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -185,6 +196,7 @@ int main(void)
         cmocka_unit_test(test_the_list_of_roles_has_those_that_were_added),
         cmocka_unit_test(test_only_a_limit_of_one_operation_refuses_a_lock),
         cmocka_unit_test(test_a_lock_is_too_large_only_by_the_size_of_its_transaction),
+        cmocka_unit_test(test_a_hash_names_the_requested_revision),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

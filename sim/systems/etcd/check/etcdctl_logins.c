@@ -30,14 +30,16 @@ static bool is_same_work(const struct call *one, const struct call *other)
     return one->method == other->method && one->sent_order > other->end_order;
 }
 
-/* Returns the login with which the client library has just prepared the stream of a watch; NULL:
- * there was none. The library does not repeat a watch that is refused all the same. */
-static const struct call *login_for_watch(const struct etcdctl_check *j, const struct call *watch)
+/* Returns the login with which the client library has just prepared a Watch or RangeStream; NULL:
+ * there was none. The library does not repeat a stream that is refused all the same. */
+static const struct call *login_for_stream(const struct etcdctl_check *j, const struct call *stream)
 {
+    bool is_prepared = stream->method == METHOD_WATCH || stream->method == METHOD_RANGE_STREAM;
     const struct call *login = NULL;
     for (const struct call *call = NULL;
-         watch->method == METHOD_WATCH && (call = etcdctl_next_any(j->c, call)) != watch;) {
-        bool is_recent = call->end_ns <= watch->sent_ns && call->end_ns > watch->sent_ns - START_NS;
+         is_prepared && (call = etcdctl_next_any(j->c, call)) != stream;) {
+        bool is_recent =
+            call->end_ns <= stream->sent_ns && call->end_ns > stream->sent_ns - START_NS;
         login = call->method == METHOD_AUTHENTICATE && is_recent ? call : login;
     }
     return login;
@@ -74,7 +76,7 @@ void check_logins(struct etcdctl_check *j)
         if (!was_rejected(j, call)) {
             continue;
         }
-        const struct call *login = login_for_watch(j, call);
+        const struct call *login = login_for_stream(j, call);
         if (login == NULL) {
             check_rejection(j, call);
         } else if (call->route->login != CALL_NONE &&

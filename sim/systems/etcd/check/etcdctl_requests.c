@@ -104,7 +104,8 @@ static void check_attempt(struct etcdctl_check *j, const struct call *call, bool
     /* Its time may be over before a later attempt is sent. */
     bool has_time =
         !j->c->signaled && !j->c->disturbed && j->c->ended_ns - j->c->started_ns < START_NS;
-    if (!of_learner || !j->c->has_other_endpoints || call != etcdctl_next_call(j->c, NULL)) {
+    bool may_retry = j->c->has_other_endpoints && call->method != METHOD_RANGE_STREAM;
+    if (!of_learner || !may_retry || call != etcdctl_next_call(j->c, NULL)) {
         return;
     }
     if (!is_last) {

@@ -204,6 +204,11 @@ void etcdctl_get(struct etcdctl *e)
     if (c->format == OUTPUT_FIELDS && minor_of(e) >= 5 && !range->keys_only) {
         range->count_only = etcdctl_option(e, 3, "--count-only");
     }
+    bool has_sort_target = range->sort_target != ETCDSERVERPB__RANGE_REQUEST__SORT_TARGET__KEY;
+    if (minor_of(e) >= 7 && !(has_sort_target && avoids(e, AVOID_STREAM_SORT_TARGET)) &&
+        etcdctl_option(e, 3, "--stream")) {
+        c->method = METHOD_RANGE_STREAM;
+    }
     etcdctl_expect(e, &range->base);
 }
 

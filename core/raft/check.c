@@ -8,7 +8,7 @@ static void check_log(const struct raft *r)
     ASSERT(r->commit <= entries_last(log));
     ASSERT(r->durable <= entries_last(log));
     ASSERT(log->base <= log->spilled);
-    ASSERT_IF(log->spilled > log->base, log->spilled <= r->applied && log->spilled <= r->durable);
+    ASSERT_IF(log->spilled > log->base, log->spilled <= r->commit && log->spilled <= r->durable);
     ASSERT(r->applied <= r->commit);
     ASSERT(r->snapshot_index >= log->base);
     ASSERT_IF(r->installing == 0, r->applied >= log->base);

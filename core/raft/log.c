@@ -128,7 +128,7 @@ void entries_append(struct entries *log, term_t term, enum raft_entry_type type,
     ASSERT(term > 0);
     ASSERT(before <= term);
     uint8_t *copy = NULL;
-    if (payload.len > 0) {
+    if (payload.len > 0 && payload.ptr != NULL) {
         copy = mem_alloc(log->mem, payload.len);
         memcpy(copy, payload.ptr, payload.len);
     }

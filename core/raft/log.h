@@ -2,7 +2,7 @@
  *
  * It has the entries base+1..last. The base and earlier entries were compacted or are covered by a
  * snapshot. The oldest entries can be spilled: of those, memory has only the terms and sizes, and
- * the host reads them from its disk when a follower needs them. The log owns the payloads in
+ * the host reads them from its disk when it needs them. The log owns the payloads in
  * memory. It does not know which entries are committed or durable.
  * The cost of an operation depends on the number of entries that it adds or removes, plus a binary
  * search over the terms, not on the length of the log.
@@ -82,7 +82,8 @@ static inline size_t entries_size(const struct entries *log, index_t index)
 
 /* Returns the term of the entry at `index`, which may be the base; 0 if it is unknown. */
 term_t entries_term(const struct entries *log, index_t index);
-/* Appends an entry with the next index and a copy of the payload. */
+/* Appends an entry with the next index and a copy of the payload. If the payload has only a length,
+ * the entry must be spilled at once. */
 void entries_append(struct entries *log, term_t term, enum raft_entry_type type,
                     struct slice payload);
 /* Removes the oldest entries from memory, none after `to`, until the others use at most bytes_max.

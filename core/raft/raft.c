@@ -21,6 +21,11 @@ static void step_halted(struct raft *r, const struct raft_event *e)
     }
 }
 
+static void spill(struct raft *r, index_t to)
+{
+    entries_spill(&r->log, to < r->durable ? to : r->durable, r->config.log_memory_max);
+}
+
 static void step(struct raft *r, const struct raft_event *e)
 {
     switch (e->type) {
@@ -46,6 +51,7 @@ static void step(struct raft *r, const struct raft_event *e)
     case RAFT_EVENT_REACHABLE: event_reachable(r, e->member); return;
     case RAFT_EVENT_FAST_FORWARD: event_fast_forward(r, e->elapsed_ns); return;
     case RAFT_EVENT_HOLD_BACK: event_hold_back(r); return;
+    case RAFT_EVENT_SPILL: spill(r, r->role == RAFT_LEADER ? r->applied : r->commit); return;
     case RAFT_EVENT_STOP: halt(r); return;
     }
     UNREACHABLE();
@@ -56,8 +62,7 @@ void raft_step(struct raft *r, const struct raft_event *e, struct raft_update *u
     ASSERT(r->started == (e->type != RAFT_EVENT_START));
     ASSERT(!r->started || e->now_ns >= r->now_ns);
     r->now_ns = e->now_ns;
-    entries_spill(&r->log, r->applied < r->durable ? r->applied : r->durable,
-                  r->config.log_memory_max);
+    spill(r, r->applied);
     output_begin(r);
     if (r->role == RAFT_HALTED) {
         step_halted(r, e);
@@ -66,6 +71,11 @@ void raft_step(struct raft *r, const struct raft_event *e, struct raft_update *u
         recover_end(r);
     }
     output_finish(r, update);
+}
+
+index_t raft_spilled(const struct raft *r)
+{
+    return r->log.spilled;
 }
 
 const struct raft_entry *raft_log_entry(const struct raft *r, index_t index)

@@ -62,6 +62,9 @@ static int check_start(const struct raft_start *s)
         if (entries[i].index == s->snapshot_index && entries[i].term != s->snapshot_term) {
             return ERR_CORRUPT;
         }
+        if (raft_entry_is_spilled(&entries[i]) && entries[i].index > s->hard.commit) {
+            return ERR_CORRUPT;
+        }
         if (entries[i].type == RAFT_ENTRY_CONF &&
             raft_conf_change_decode(entries[i].payload, &change) != 0) {
             return ERR_PROTO;
@@ -123,6 +126,9 @@ static void load_log(struct raft *r, const struct raft_start *s)
     }
     for (size_t i = from; i < s->entry_count; i++) {
         entries_append(&r->log, entries[i].term, entries[i].type, entries[i].payload);
+        if (raft_entry_is_spilled(&entries[i])) {
+            entries_spill(&r->log, entries[i].index, 0);
+        }
     }
     entries_forget_confs(&r->log, s->snapshot_index);
     r->durable = entries_last(&r->log);

@@ -22,6 +22,7 @@ struct server;
     X(hashkv)          \
     X(snapshot_stream) \
     X(ranges)          \
+    X(replay)          \
     X(retire)          \
     X(leases)          \
     X(promotion)       \

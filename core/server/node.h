@@ -241,6 +241,10 @@ struct server {
     uint64_t refused_by; /* the voters that have refused its links since; bit i is voter i */
 };
 
+/* A running member that cannot read its own committed data stops after this many attempts in a row.
+ */
+#define SERVER_READ_ATTEMPTS 10
+
 /* etcd's limit for a request that waits for consensus: 5 s and two election timeouts. */
 static inline int64_t server_request_timeout_ns(const struct server *server)
 {

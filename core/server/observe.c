@@ -35,9 +35,11 @@ static void observe_append(struct server *server, index_t first, index_t last, b
     size_t count = (size_t)(last - first + 1);
     struct obs_entry *entries = mem_alloc(mem, count * sizeof(*entries));
     for (size_t i = 0; i < count; i++) {
-        const struct raft_entry *entry = raft_log_entry(server->raft, first + i);
-        entries[i].term = entry->term;
-        entries[i].hash = hash64(entry->payload.ptr, entry->payload.len, (uint64_t)entry->type);
+        index_t index = first + i;
+        entries[i].term = raft_log_term(server->raft, index);
+        entries[i].hash = index <= raft_spilled(server->raft)
+                              ? storage_spilled_hash(server->storage, index)
+                              : raft_entry_hash(raft_log_entry(server->raft, index));
     }
     struct obs_event event = begin(server, OBS_APPEND);
     event.append.first = first;

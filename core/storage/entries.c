@@ -96,9 +96,10 @@ static bool place(struct storage *s, index_t wanted)
     return true;
 }
 
-/* Takes the record at the position if it is the wanted entry. Returns false if it is another one,
- * which cannot be. */
-static bool take(struct storage_search *search, struct mem *mem, const struct wal_record *record)
+/* Takes the record at the position if it is the wanted entry. Returns false if it is a corrupt
+ * entry or out of order. Other records may be corrupt, as they may at a boot. */
+static bool take(struct storage_search *search, struct mem *mem, const struct wal_record *record,
+                 enum wal_step step)
 {
     if (record->type != WAL_ENTRY && record->type != WAL_ENTRY_LATER) {
         return true;
@@ -109,7 +110,7 @@ static bool take(struct storage_search *search, struct mem *mem, const struct wa
     entry.index = read_u64(&in);
     entry.type = (enum raft_entry_type)read_u8(&in);
     entry.payload = slice_of(NULL, in.len);
-    if (in.failed || entry.index != search->index) {
+    if (step == WAL_CORRUPT || in.failed || entry.index != search->index) {
         return false;
     }
     search->index++;
@@ -135,7 +136,7 @@ static int scan(struct storage *s)
         enum wal_step step = wal_read_record(rest, &at, &record);
         if (step == WAL_NONE) {
             err = ERR_AGAIN;
-        } else if (step == WAL_CORRUPT || !take(search, s->env->mem, &record)) {
+        } else if (!take(search, s->env->mem, &record, step)) {
             err = ERR_CORRUPT;
         } else {
             used += (size_t)(at.offset - search->at.offset);
@@ -226,8 +227,10 @@ static void was_read(struct storage *s, int status)
 
 static void closed(struct storage *s, int status)
 {
-    (void)s;
     (void)status; /* the file was only read, so a failed close loses nothing */
+    if (path_of(s, s->search.sequence) == NULL) {
+        s->search.placed = false; /* the next segment was removed meanwhile */
+    }
 }
 
 void storage_read_entries(struct storage *s, index_t first, size_t count,

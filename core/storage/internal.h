@@ -118,6 +118,16 @@ struct storage_search {
     struct buf payloads;
 };
 
+/* What remains of the segments that a boot has freed; see spill.c. */
+struct storage_spill {
+    uint64_t limit;         /* storage_options.payload_bytes */
+    uint64_t segment_bytes; /* size of the segments that entries borrow from */
+    uint8_t *payloads;
+    uint64_t *hashes; /* of the entries from hash_first on; only for an observer */
+    index_t hash_first;
+    size_t hash_count;
+};
+
 struct storage {
     struct env *env;
     const struct storage_events *events;
@@ -158,6 +168,7 @@ struct storage {
     uint64_t total; /* size of all segments up to the one that is being read */
     bool spare_exists;
     struct wal_replay replay;
+    struct storage_spill spill;
     struct storage_meta meta;
     uint64_t boot;
     /* The member gives no votes until the log is committed up to this index; 0: no entry is
@@ -277,6 +288,8 @@ void storage_renew_name(struct storage *s, void (*after)(struct storage *, int))
 /* Called with the names of the log's directory in `req`. If a segment has its temporary name, frees
  * the names, begins to rename that file back or to remove it, and returns true. */
 bool storage_finish_renaming(struct storage *s, void (*after)(struct storage *, int));
+/* Called after each segment was replayed: frees the segments read so far if they are too large. */
+void storage_spill(struct storage *s);
 void storage_drop_opening(struct storage *s);
 
 /* Prepares the first batch, which begins at the tail of the log. */

@@ -54,6 +54,8 @@ void storage_drop_opening(struct storage *s)
     if (s->replay.mem != NULL) {
         wal_replay_fini(&s->replay);
     }
+    mem_free(s->env->mem, s->spill.payloads);
+    s->spill.payloads = NULL;
     mem_free(s->env->mem, s->sync_path);
     s->sync_path = NULL;
 }
@@ -304,6 +306,7 @@ static void judge(struct storage *s)
     }
     segment->max_index = s->replay.segment_max;
     segment->end = s->replay.tail.offset;
+    storage_spill(s);
     if (!last) {
         env_disk_close(s->env, storage_begin(s, segment_closed), s->file);
         return;

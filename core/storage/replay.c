@@ -12,6 +12,9 @@
 #define COUNT_MAX (UINT64_C(1) << 62)
 /* With more corrupt records than this in one segment, the log is refused instead of repaired. */
 #define CORRUPT_MAX 4096
+/* A long unit gets a mark (marks.h) for each part of this size, so that its entries can be read
+ * again without those before them. */
+#define UNIT_PART_BYTES (UINT64_C(256) * 1024)
 
 /* True if the record at the tail, with which `rest` begins, has a valid head: a right checksum and
  * possible values. */
@@ -143,6 +146,7 @@ static void take_corrupt_entry(struct wal_replay *r)
     index_t committed = r->hard.commit > r->snapshot_index ? r->hard.commit : r->snapshot_index;
     lose(r, committed + 1, wal_replay_last(r));
     r->gaps++;
+    r->marks.next = 0; /* the next entry gets a mark, so that no read has to pass this record */
 }
 
 static int take_corrupt(struct wal_replay *r, enum wal_type type, uint64_t where)
@@ -315,7 +319,9 @@ static int take_unit(struct wal_replay *r, struct slice file, const struct wal_t
         size_t length = load_u32(head + 8);
         enum wal_type type = (enum wal_type)head[12];
         int err;
-        if (r->corrupt_taken < r->corrupt_count && r->corrupt[r->corrupt_taken] == where) {
+        bool is_corrupt =
+            r->corrupt_taken < r->corrupt_count && r->corrupt[r->corrupt_taken] == where;
+        if (is_corrupt) {
             r->corrupt_taken++;
             err = take_corrupt(r, type, where);
         } else {
@@ -328,6 +334,10 @@ static int take_unit(struct wal_replay *r, struct slice file, const struct wal_t
             return fail(r, err, where, "a record that contradicts those before it");
         }
         r->tail.offset += WAL_RECORD_BYTES + wal_padded(length);
+        r->tail.chain = load_u32(head + 4);
+        if (is_corrupt || r->tail.offset - r->unit.offset >= UNIT_PART_BYTES) {
+            r->unit = r->tail;
+        }
     }
     r->tail = *end;
     if (r->hard_corrupt == 0 && !fill_gaps(r, r->hard.commit)) {

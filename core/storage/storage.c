@@ -30,6 +30,7 @@ struct storage *storage_new(struct env *env, const char *dir, const struct stora
     s->data = data;
     s->segment_bytes = options->segment_bytes != 0 ? options->segment_bytes : STORAGE_SEGMENT_BYTES;
     ASSERT(s->segment_bytes >= STORAGE_SEGMENT_BYTES_MIN);
+    s->spill.limit = options->payload_bytes;
     s->dir = mem_strdup(env->mem, dir, strlen(dir));
     s->wal_dir = options->wal_dir == NULL
                      ? storage_join(s, dir, "wal")
@@ -93,6 +94,7 @@ void storage_free(struct storage *s)
         mem_free(mem, s->segments[i].path);
     }
     mem_free(mem, s->segments);
+    mem_free(mem, s->spill.hashes);
     mem_free(mem, s->snaps);
     mem_free(mem, s->snap_dir);
     mem_free(mem, s->dir);

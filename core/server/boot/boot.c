@@ -10,6 +10,7 @@
 #include "boot/boot.h"
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/macros.h"
 #include "base/probe.h"
 #include "discovery/discovery.h"
 #include "log/consensus.h"
@@ -89,6 +90,7 @@ struct boot {
     struct storage_boot *kept;
     struct raft_hard_state hard;
     size_t entries;
+    struct epoch_entries epochs;
     bool fresh;
     struct snapshot_restore *restore;
 };
@@ -147,6 +149,7 @@ static bool make_raft(struct server *server, const struct storage_boot *boot)
         buf_fini(&bytes);
         return false;
     }
+    force_list_epochs(server->env->mem, &start, &booting->epochs);
     int rv = raft_new(server->env->mem, &config, &start, &booting->raft);
     buf_fini(&bytes);
     if (rv != 0) {
@@ -161,6 +164,7 @@ static bool make_raft(struct server *server, const struct storage_boot *boot)
 
 static void free_boot(struct server *server)
 {
+    mem_free(server->env->mem, server->booting->epochs.items);
     mem_free(server->env->mem, server->booting->kept);
     mem_free(server->env->mem, server->booting);
     server->booting = NULL;
@@ -189,9 +193,9 @@ static void run(struct server *server)
         log_hex("member", server->id), log_hex("cluster", server->cluster_id),
         log_u64("boot", server->boot), log_u64("snapshot", server->applied),
         log_u64("commit", hard.commit), log_u64("entries", boot->entries));
+    force_find_epoch(server, &boot->epochs);
     free_boot(server);
     server->phase = SERVER_RUNNING;
-    force_find_epoch(server, hard.commit);
     peers_enter_epoch(&server->peers, server->begun.epoch);
     observe_boot(server, &hard);
     if (server->applied > 0) {
@@ -335,6 +339,7 @@ void server_boot(struct server *server)
     const struct storage_options options = {
         .wal_dir = config->wal_dir[0] != '\0' ? config->wal_dir : NULL,
         .segment_bytes = config->segment_bytes,
+        .payload_bytes = MAX(config->log_memory_max, REPLAY_BATCH_BYTES),
     };
     server->phase = SERVER_READING;
     server->storage = storage_new(server->env, config->data_dir, &options, &storage_events, server);

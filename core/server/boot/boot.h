@@ -66,8 +66,23 @@ bool force_plan(struct server *server, const struct storage_boot *boot, struct r
 void force_write(struct server *server);
 /* Frees the plan of force_plan. */
 void force_free(struct server *server);
-/* Sets server->begun to the newest cluster epoch in the log, up to the entry at `commit`. */
-void force_find_epoch(struct server *server, index_t commit);
+
+struct epoch_entry {
+    index_t index;
+    uint64_t epoch;
+};
+
+struct epoch_entries {
+    struct epoch_entry *items;
+    size_t count;
+    size_t cap;
+};
+
+/* Lists the committed entries after the snapshot that begin a cluster epoch. The caller frees
+ * list->items. */
+void force_list_epochs(struct mem *mem, const struct raft_start *start, struct epoch_entries *list);
+/* Sets server->begun to the newest cluster epoch of the restored state and these entries. */
+void force_find_epoch(struct server *server, const struct epoch_entries *list);
 
 /* Defined in publish.c. */
 void publish_start(struct server *server);

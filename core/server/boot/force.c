@@ -15,6 +15,7 @@
  * member that was the only voter of its cluster loses in etcd what it had acknowledged but not yet
  * recorded as committed. Here its whole log counts as committed, because it needed no other member
  * for that. */
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/probe.h"
@@ -38,24 +39,32 @@ struct forced {
     index_t dropped; /* number of entries not known to be committed */
 };
 
-void force_find_epoch(struct server *server, index_t commit)
+void force_list_epochs(struct mem *mem, const struct raft_start *start, struct epoch_entries *list)
 {
-    struct begun *begun = &server->begun;
-    *begun = (struct begun){.epoch = server->members.epoch};
-    for (index_t i = server->applied + 1; i <= commit && i <= raft_last(server->raft); i++) {
-        const struct raft_entry *entry = raft_log_entry(server->raft, i);
+    for (size_t i = 0; i < start->entry_count; i++) {
+        const struct raft_entry *entry = &start->entries[i];
         struct raft_conf_change conf;
         struct entry_head head;
         struct membership_change change;
-        if (entry->type != RAFT_ENTRY_CONF || raft_conf_change_decode(entry->payload, &conf) != 0 ||
-            !apply_read_change(&conf, &head, &change) || change.epoch == 0) {
-            continue;
+        if (entry->index > start->snapshot_index && entry->index <= start->hard.commit &&
+            entry->type == RAFT_ENTRY_CONF && raft_conf_change_decode(entry->payload, &conf) == 0 &&
+            apply_read_change(&conf, &head, &change) && change.epoch != 0) {
+            *ARRAY_PUSH(mem, *list) = (struct epoch_entry){entry->index, change.epoch};
         }
-        if (change.epoch != begun->epoch) {
+    }
+}
+
+void force_find_epoch(struct server *server, const struct epoch_entries *list)
+{
+    struct begun *begun = &server->begun;
+    *begun = (struct begun){.epoch = server->members.epoch};
+    for (size_t i = 0; i < list->count; i++) {
+        const struct epoch_entry *entry = &list->items[i];
+        if (entry->epoch != begun->epoch) {
             *begun = (struct begun){
-                .epoch = change.epoch, .parent = begun->epoch, .kept = i - 1, .last = i};
+                .epoch = entry->epoch, .parent = begun->epoch, .kept = entry->index - 1};
         }
-        begun->last = i;
+        begun->last = entry->index;
     }
 }
 
@@ -64,7 +73,8 @@ struct storage_boot *force_keep(struct server *server, const struct storage_boot
     size_t entries_bytes = boot->entry_count * sizeof(*boot->entries);
     size_t payload_bytes = 0;
     for (size_t i = 0; i < boot->entry_count; i++) {
-        payload_bytes += boot->entries[i].payload.len;
+        payload_bytes +=
+            raft_entry_is_spilled(&boot->entries[i]) ? 0 : boot->entries[i].payload.len;
     }
     /* One allocation holds the struct, the configuration, the entries and their payloads. */
     struct storage_boot *copy = mem_alloc(
@@ -82,11 +92,10 @@ struct storage_boot *force_keep(struct server *server, const struct storage_boot
     for (size_t i = 0; i < boot->entry_count; i++) {
         struct slice payload = boot->entries[i].payload;
         entries[i] = boot->entries[i];
-        entries[i].payload = slice_of(bytes, payload.len);
-        if (payload.len > 0) {
-            memcpy(bytes, payload.ptr, payload.len);
+        if (payload.ptr != NULL) {
+            entries[i].payload.ptr = memcpy(bytes, payload.ptr, payload.len);
+            bytes += payload.len;
         }
-        bytes += payload.len;
     }
     return copy;
 }

@@ -359,7 +359,7 @@ static void on_more(struct env_timer *timer)
     struct server *server = timer->data;
     uint64_t work = TURN_WORK;
     if (server->txn != NULL) {
-        term_t term = raft_log_entry(server->raft, server->applied + 1)->term;
+        term_t term = raft_log_term(server->raft, server->applied + 1);
         finish_entry(server, term, &work);
     } else if (mvcc_deleting(server->mvcc) > 0) {
         finish_deletion(server, &work);
@@ -367,14 +367,23 @@ static void on_more(struct env_timer *timer)
     /* Further entries are applied at the end of the turn. */
 }
 
+/* Returns the entry to apply next; NULL if none is committed, or it cannot be applied now. */
+static const struct raft_entry *next_entry(const struct server *server)
+{
+    if (server->applied >= server->commit || server->halted || server->raft == NULL ||
+        server->phase >= SERVER_REMOVED) {
+        return NULL;
+    }
+    return replay_next(server);
+}
+
 void apply_committed(struct server *server)
 {
     bool unfinished = server->txn != NULL || mvcc_deleting(server->mvcc) > 0;
     uint64_t work = unfinished ? 0 : TURN_WORK;
-    while (server->applied < server->commit && !server->halted && server->raft != NULL &&
-           server->phase < SERVER_REMOVED && work > 0) {
+    const struct raft_entry *entry;
+    while (work > 0 && (entry = next_entry(server)) != NULL) {
         index_t index = server->applied + 1;
-        const struct raft_entry *entry = raft_log_entry(server->raft, index);
         ASSERT(entry->index == index);
         server->snapshots.log_bytes += entry->payload.len;
         uint64_t cost = 1 + entry->payload.len / BYTES_PER_WORK;
@@ -391,7 +400,8 @@ void apply_committed(struct server *server)
     if (server->raft != NULL) {
         tell_applied(server);
     }
-    bool more = server->applied < server->commit || mvcc_deleting(server->mvcc) > 0;
+    bool more =
+        next_entry(server) != NULL || server->txn != NULL || mvcc_deleting(server->mvcc) > 0;
     if (more && !server->halted && server->phase < SERVER_REMOVED &&
         !env_timer_is_set(&server->apply_timer)) {
         server->apply_timer.fire = on_more;

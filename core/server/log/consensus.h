@@ -25,6 +25,15 @@ void apply_committed(struct server *server);
 bool apply_read_change(const struct raft_conf_change *conf, struct entry_head *head,
                        struct membership_change *change);
 
+/* Defined in replay.c. */
+#define REPLAY_BATCH_BYTES (UINT64_C(1024) * 1024)
+/* Returns the entry after the last applied one, which must be committed; NULL until it has been
+ * read from the disk. Valid until raft is stepped or the turn ends. */
+const struct raft_entry *replay_next(const struct server *server);
+/* True while the next entry to apply has to come from the disk. */
+bool replay_is_running(const struct server *server);
+bool replay_is_reading(const struct server *server);
+
 /* Defined in late.c. */
 /* Takes the message if it is an append whose entries are only on the disk, or one that must wait
  * for such an append. */

@@ -135,7 +135,8 @@ static void entries_read(void *data, int status, const struct raft_entry *entrie
 
 void late_read(struct server *server)
 {
-    if (server->late_count == 0 && !list_empty(&server->late) && !server->halted) {
+    if (server->late_count == 0 && !list_empty(&server->late) && !server->halted &&
+        !replay_is_reading(server)) {
         read_next(server);
     }
 }

@@ -308,7 +308,7 @@ static void turn(struct server *server)
 {
     struct corruption *self = state_of(server);
     int64_t interval_ns = server->config.corrupt_check_ns;
-    if (server->phase != SERVER_RUNNING || self->phase != PHASE_IDLE) {
+    if (server->phase != SERVER_RUNNING || self->phase != PHASE_IDLE || replay_is_running(server)) {
         return;
     }
     if (!self->checked) {

@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/hash.h"
 #include "base/limits.h"
 #include "base/slice.h"
 #include "base/types.h"
@@ -37,6 +38,19 @@ struct raft_entry {
     struct slice payload; /* the entry's content; memory of the caller or of the log */
     enum raft_entry_type type;
 };
+
+/* True if the payload is only on the disk, so that the entry has just its length. Only the log that
+ * a member starts from has such entries. They are committed, and none is a conf entry. */
+static inline bool raft_entry_is_spilled(const struct raft_entry *entry)
+{
+    return entry->payload.ptr == NULL && entry->payload.len > 0;
+}
+
+/* Returns the hash by which observers compare entries. */
+static inline uint64_t raft_entry_hash(const struct raft_entry *entry)
+{
+    return hash64(entry->payload.ptr, entry->payload.len, (uint64_t)entry->type);
+}
 
 enum raft_conf_type {
     /* Type that is reported when the server refused a change; changes nothing. */

@@ -60,6 +60,9 @@ enum raft_event_type {
      * the proposals are appended at most once. */
     RAFT_EVENT_FORWARD_AGAIN,
     RAFT_EVENT_STOP, /* halts the engine as after a failed persist, but is no failure */
+    /* Spills committed, durable entries beyond log_memory_max although they are not applied. A
+     * leader ignores it, so the unapplied entries of its own term are always in memory. */
+    RAFT_EVENT_SPILL,
 };
 
 struct raft_event {

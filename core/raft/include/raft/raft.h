@@ -75,7 +75,8 @@ struct raft_start {
     /* The configuration that was active at snapshot_index; NULL: an empty one. Applying the later
      * entries again gives the later configurations. */
     const struct raft_conf *conf;
-    /* consecutive entries of the log, which may include some up to snapshot_index */
+    /* consecutive entries of the log, which may include spilled ones and some up to snapshot_index
+     */
     const struct raft_entry *entries;
     size_t entry_count;
     /* If not 0, some entries up to this index were durable and are now corrupt. This member may
@@ -102,8 +103,11 @@ void raft_free(struct raft *raft);
 /* Processes one event. Overwrites `update`, which is valid until the next step. */
 void raft_step(struct raft *raft, const struct raft_event *event, struct raft_update *update);
 
-/* Returns the entry at `index`, which must be after raft_applied or, before the first step, from
- * raft_first on. It is borrowed until the next step. */
+/* Returns the last entry that is not in memory. It is after raft_applied only if the log has begun
+ * with spilled entries, or after RAFT_EVENT_SPILL; the host then applies entries from its disk. */
+index_t raft_spilled(const struct raft *raft);
+/* Returns the entry at `index`, which must be after raft_spilled. It is borrowed until the next
+ * step. */
 const struct raft_entry *raft_log_entry(const struct raft *raft, index_t index);
 /* Returns the size of the payload of the entry at `index`, from raft_first to raft_last. */
 size_t raft_log_size(const struct raft *raft, index_t index);

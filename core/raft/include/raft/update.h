@@ -75,7 +75,7 @@ struct raft_update {
     size_t message_count;
 
     /* Entries that were committed in this step: the host has to apply raft_log_entry(raft, i) for
-     * each i in [commit_first, commit_last]. 0: none. */
+     * each i in [commit_first, commit_last], or up to raft_spilled its own copy. 0: none. */
     index_t commit_first;
     index_t commit_last;
 

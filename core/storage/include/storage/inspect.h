@@ -86,7 +86,7 @@ enum wal_step wal_read_record(struct slice rest, struct wal_tail *tail, struct w
 
 /* Places of entries ----------------------------------------------------------------------------*/
 
-/* A unit of the log that begins with the entry at `index`, after records of other types. */
+/* A position in the log from which the next entry is the one at `index`. */
 struct wal_mark {
     index_t index;
     uint64_t sequence; /* number of the segment */
@@ -123,7 +123,7 @@ struct wal_replay {
     size_t entry_count;
     size_t entry_cap;
     struct wal_marks marks;
-    struct wal_tail unit;     /* the beginning of the unit that is being taken */
+    struct wal_tail unit;     /* start of the unit that is being taken, or of its current part */
     struct wal_header header; /* header of the last segment */
     size_t segments;
     index_t segment_max; /* the highest index of an entry in the last segment */

@@ -52,7 +52,7 @@ struct storage_boot {
     /* Configuration at snapshot_index; NULL while that is 0. */
     const struct raft_conf *snapshot_conf;
     /* Consecutive entries. The first index is at most snapshot_index + 1; entries before the
-     * snapshot are kept for slow followers. */
+     * snapshot are kept for slow followers. Some may be spilled (storage_options.payload_bytes). */
     const struct raft_entry *entries;
     size_t entry_count;
     uint64_t cut_bytes; /* length of the torn tail that was cut */
@@ -98,6 +98,9 @@ struct storage_options {
     /* Path of the log's directory after the caller has renamed it; NULL: it is not renamed. */
     const char *wal_dir_later;
     uint64_t segment_bytes; /* a segment ends with the batch that reaches this size; 0: 64 MiB */
+    /* A boot keeps about this many bytes of the newest payloads in memory, and those of conf
+     * entries and uncommitted entries. The other entries are spilled. 0: all payloads are kept. */
+    uint64_t payload_bytes;
 };
 
 /* Borrows env and events. Copies dir, which is the data directory, and the options, which may be
@@ -147,6 +150,10 @@ void storage_flush(struct storage *storage);
  * storage_close ends it without calling `done`. */
 void storage_read_entries(struct storage *storage, index_t first, size_t count,
                           void (*done)(void *data, int status, const struct raft_entry *entries));
+
+/* Returns raft_entry_hash of an entry of the boot, up to the last spilled one. Only if the env has
+ * an observer. */
+uint64_t storage_spilled_hash(const struct storage *storage, index_t index);
 
 /* Writes the gathered batch if the disk still works, and closes all files. `closed` is the only
  * event that follows. Allowed at any time after storage_open. */

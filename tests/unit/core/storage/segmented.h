@@ -17,7 +17,9 @@
 struct member {
     struct flat_disk disk;
     struct storage *storage;
-    const char *wal_dir; /* directory of the log; NULL: data/wal */
+    const char *wal_dir;    /* directory of the log; NULL: data/wal */
+    uint64_t payload_bytes; /* see storage_options */
+    index_t spilled;        /* last spilled entry at the boot; 0: none */
     int status;
     uint64_t boot;
     uint32_t instance;
@@ -52,6 +54,7 @@ static inline void on_opened(void *data, int status, const struct storage_boot *
     if (status != 0) {
         return;
     }
+    self->spilled = 0;
     self->boot = boot->boot;
     self->instance = boot->instance;
     self->hard = boot->hard;
@@ -65,6 +68,7 @@ static inline void on_opened(void *data, int status, const struct storage_boot *
     assert_true(self->first <= self->snapshot + 1 && self->last < 512);
     for (size_t i = 0; i < boot->entry_count; i++) {
         assert_int_equal(boot->entries[i].index, self->first + i);
+        self->spilled = raft_entry_is_spilled(&boot->entries[i]) ? self->first + i : self->spilled;
         self->terms[self->first + i] = boot->entries[i].term;
         assert_true(boot->entries[i].payload.len == 100 || boot->entries[i].payload.len < 100);
     }
@@ -124,7 +128,8 @@ static inline void again(uint64_t seed)
 
 static inline void start(void)
 {
-    const struct storage_options options = {.wal_dir = m.wal_dir, .segment_bytes = SEGMENT_BYTES};
+    const struct storage_options options = {
+        .wal_dir = m.wal_dir, .segment_bytes = SEGMENT_BYTES, .payload_bytes = m.payload_bytes};
     flat_boot(&m.disk);
     m.storage = storage_new(&m.disk.env, "data", &options, &events, &m);
     m.token = 0;

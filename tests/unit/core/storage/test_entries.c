@@ -110,6 +110,78 @@ static void test_a_corrupt_entry_is_reported_and_others_are_read(void **state)
     stop_cleanly();
 }
 
+static void test_boot_spills_only_old_committed_entries(void **state)
+{
+    (void)state;
+    boot_fresh();
+    append(40);
+    stop_cleanly();
+    m.payload_bytes = 1;
+    boot_again();
+    assert_int_equal(m.hard.commit, 36);
+    assert_int_equal(m.spilled, 36);
+    stop_cleanly();
+    m.payload_bytes = 1000;
+    boot_again();
+    assert_in_range(m.spilled, 20, 30);
+    stop_cleanly();
+}
+
+/* Flips a bit in the payload of the n-th record of the log. Returns false if there are fewer. */
+static bool corrupt_record(size_t n)
+{
+    struct flat_file *found[FLAT_FILES];
+    size_t count = list_segments(found, FLAT_FILES);
+    for (size_t i = 0; i < count; i++) {
+        struct wal_header header;
+        struct wal_tail tail;
+        struct wal_record record;
+        const char *what;
+        uint64_t where;
+        struct slice file = buf_slice(&found[i]->now);
+        assert_int_equal(wal_read_header(file, &header, &tail, &what, &where), 0);
+        while (wal_read_record(slice_from(file, tail.offset), &tail, &record) != WAL_NONE) {
+            if (n-- == 0) {
+                found[i]->now.ptr[record.payload.ptr - file.ptr] ^= 1;
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Otherwise a member would fail to replay its WAL at every start. */
+static void test_entries_of_a_boot_are_readable_despite_a_corrupt_record(void **state)
+{
+    size_t accepted = 0;
+    bool is_corrupt = true;
+    (void)state;
+    for (size_t n = 0; is_corrupt; n++) {
+        again(1);
+        m.payload_bytes = 1;
+        boot_fresh();
+        append(20);
+        snapshot(10, 0);
+        replace(18);
+        append(12);
+        stop_cleanly();
+        is_corrupt = corrupt_record(n);
+        boot_again();
+        if (m.status == 0) {
+            accepted++;
+            append(8);
+            stop_cleanly();
+            boot_again();
+            assert_int_equal(m.status, 0);
+            read_entries(m.first, (size_t)(m.last - m.first + 1), 0);
+            flat_settle(&m.disk);
+            assert_int_equal(want.status, 0);
+        }
+        stop_cleanly();
+    }
+    assert_true(accepted > 50);
+}
+
 static void test_removed_entries_are_not_found(void **state)
 {
     (void)state;
@@ -149,6 +221,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         unit(test_entries_are_read_as_they_were_written_last),
         unit(test_a_corrupt_entry_is_reported_and_others_are_read),
+        unit(test_boot_spills_only_old_committed_entries),
+        unit(test_entries_of_a_boot_are_readable_despite_a_corrupt_record),
         unit(test_removed_entries_are_not_found),
         unit(test_closing_ends_a_read_without_a_result),
     };

@@ -32,7 +32,7 @@ uint64_t mvcc_deleting(const struct mvcc *m)
 
 bool mvcc_unfinished(const struct mvcc *m)
 {
-    return m->deletion.left > 0 || m->in_txn;
+    return m->deletion.left > 0 || m->in_txn || m->is_stand_in;
 }
 
 size_t mvcc_write_delete_some(struct write *w, const struct index_range *range, size_t keys)

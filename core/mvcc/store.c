@@ -19,6 +19,18 @@ struct mvcc *mvcc_new(struct mem *mem)
     return m;
 }
 
+struct mvcc *mvcc_new_stand_in(const struct mvcc *m)
+{
+    struct mvcc *stand_in = mvcc_new(m->mem);
+    stand_in->is_stand_in = true;
+    stand_in->stand_in_live = mvcc_live(m);
+    stand_in->revision = m->revision;
+    stand_in->compacted = m->compacted;
+    stand_in->sweep = m->sweep;
+    stand_in->size = m->size;
+    return stand_in;
+}
+
 void mvcc_free(struct mvcc *m)
 {
     if (m != NULL) {
@@ -71,6 +83,9 @@ uint64_t mvcc_size(const struct mvcc *m)
 
 int64_t mvcc_live(const struct mvcc *m)
 {
+    if (m->is_stand_in) {
+        return m->stand_in_live;
+    }
     return (m->index.root == NULL ? 0 : m->index.root->live) - m->deletion.left;
 }
 
@@ -137,6 +152,10 @@ void mvcc_check(const struct mvcc *m)
     uint64_t leased = 0;
     revision_t newest = 1;
     struct history_at at = {0, 0};
+    if (m->is_stand_in) {
+        ASSERT(m->history.count == 0);
+        return;
+    }
     mvcc_index_check(&m->index);
     mvcc_history_check(&m->history);
     for (;; at.slot++) {

@@ -24,6 +24,7 @@ struct server;
     X(ranges)          \
     X(replay)          \
     X(retire)          \
+    X(unload)          \
     X(leases)          \
     X(promotion)       \
     X(origins)         \

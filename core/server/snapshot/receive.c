@@ -7,9 +7,9 @@
  *   SUSPENDED: the sender has stopped; the received part is kept for some time
  *
  * raft gets the message about the snapshot only when the state is restored; until then the member
- * continues with its log and state. If the same snapshot is offered again, perhaps by another
- * leader, the transfer continues at the end of the received part; for a later snapshot it starts
- * again. */
+ * continues with its log and state, but see unload.c. If the same snapshot is offered again,
+ * perhaps by another leader, the transfer continues at the end of the received part; for a later
+ * snapshot it starts again. */
 #include "base/assert.h"
 #include "base/probe.h"
 #include "boot/boot.h"
@@ -157,6 +157,8 @@ static void restored(struct server *server, int status, const struct snapshot_he
                      "cannot use a snapshot that was received", log_hex("from", receive->from),
                      log_u64("index", receive->index), log_err(rv), log_str("why", words));
         say_end(receive, SNAPSHOT_REFUSED);
+        retire(server, mvcc);
+        unload_end(server, false);
         storage_drop_snapshot(server->storage, receive->index);
         free_receive(receive);
         return;
@@ -172,6 +174,7 @@ static void restored(struct server *server, int status, const struct snapshot_he
     struct raft_event event = {.type = RAFT_EVENT_RECEIVE, .message = &message};
     consensus_step(server, &event);
     buf_fini(&offer);
+    unload_end(server, server->snapshots.mvcc == NULL);
     if (server->snapshots.mvcc == NULL) {
         LOG(server->env, INFO, "installed a snapshot", log_u64("index", index),
             log_duration("took", env_now_ns(server->env) - start_ns));
@@ -238,6 +241,12 @@ static void more(void *data)
     ask(receive);
 }
 
+static void begin_restore(struct server *server)
+{
+    struct snapshot_receive *receive = server->snapshots.receive;
+    receive->restore = snapshot_restore(server, receive->index, restored);
+}
+
 static void done(void *data, int status)
 {
     struct snapshot_receive *receive = data;
@@ -251,7 +260,7 @@ static void done(void *data, int status)
     if (status == 0) {
         receive->sink = NULL;
         receive->state = RECEIVE_RESTORING;
-        receive->restore = snapshot_restore(server, receive->index, restored);
+        unload_begin(server, receive->index, receive->size, begin_restore);
         return;
     }
     if (status != ERR_CANCELED) {
@@ -360,7 +369,7 @@ bool snapshot_offered(struct server *server, const struct raft_message *message,
     if (!is_wanted(server, message)) {
         return false;
     }
-    if (server->phase != SERVER_RUNNING) {
+    if (server->phase != SERVER_RUNNING || (receive == NULL && unload_is_active(server))) {
         PROBE("server.snapshot_offer_not_now");
         return true; /* the leader offers the snapshot again */
     }

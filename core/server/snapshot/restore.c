@@ -1,6 +1,6 @@
 /* Restores the state from a snapshot file, one chunk in each turn. All contents are validated,
  * because checksums only show that the bytes are unchanged, not that a correct member wrote
- * them. */
+ * them. Values that the member's present key space has, too, are shared with it. */
 #include "auth/access.h"
 #include "base/assert.h"
 #include "base/fmt.h"
@@ -100,7 +100,7 @@ static void chunk(void *data, int status, uint32_t type, struct slice bytes)
     } else if (type == STATE_CHUNK_MEMBER && !restore->has_state) {
         take_member(restore, bytes);
     } else if (type == STATE_CHUNK_KEYS && restore->has_state) {
-        int rv = mvcc_load_add(restore->loader, bytes);
+        int rv = mvcc_load_add_sharing(restore->loader, bytes, restore->server->mvcc);
         if (rv != 0) {
             fail(restore, rv, "the snapshot's keys cannot be read");
         } else {
@@ -145,13 +145,18 @@ snapshot_restore(struct server *server, index_t index,
     return restore;
 }
 
-void snapshot_adopt(struct server *server, struct state *state, struct mvcc *mvcc)
+void snapshot_replace_keys(struct server *server, struct mvcc *mvcc)
 {
     snapshot_take_outrun(server);
     features_replacing(server);
     txn_abandon(server);
     retire(server, server->mvcc);
     server->mvcc = mvcc;
+}
+
+void snapshot_adopt(struct server *server, struct state *state, struct mvcc *mvcc)
+{
+    snapshot_replace_keys(server, mvcc);
     membership_fini(&server->members);
     server->members = state->members;
     membership_init(&state->members, server->env->mem);

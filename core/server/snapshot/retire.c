@@ -40,7 +40,9 @@ static void on_step(struct env_timer *timer)
         drop(server, retired);
     }
     if (!list_empty(stores)) {
-        env_timer_set(server->env, timer, env_now_ns(server->env) + STEP_PAUSE_NS);
+        /* Without keys the member serves no clients, and the next store waits for the memory. */
+        int64_t pause_ns = unload_is_active(server) ? 0 : STEP_PAUSE_NS;
+        env_timer_set(server->env, timer, env_now_ns(server->env) + pause_ns);
     }
 }
 
@@ -57,6 +59,11 @@ void retire(struct server *server, struct mvcc *mvcc)
     if (!env_timer_is_set(&retiring->timer)) {
         env_timer_set(server->env, &retiring->timer, env_now_ns(server->env) + STEP_PAUSE_NS);
     }
+}
+
+bool retire_is_done(const struct server *server)
+{
+    return list_empty(&state_of(server)->stores);
 }
 
 static void init(struct server *server)

@@ -4,6 +4,7 @@
  *   snapshot/send.c     the leader sends pieces of the file to a lagging member that asks for them
  *   snapshot/receive.c  the lagging member receives the file and replaces its state
  *   snapshot/restore.c  reads the state from a file, at a start and after a transfer
+ *   snapshot/unload.c   frees the old key space before a received one is restored
  *   snapshot/replace.c  takes another snapshot when the leader's newest one is corrupt
  *
  * All work is done in chunks, one in each turn, so nothing blocks. A file counts as a snapshot only
@@ -61,6 +62,8 @@ void snapshots_stop(struct server *server);
 /* Called at the end of a turn: begins to take a snapshot if the log has grown enough, or one
  * is wanted. */
 void snapshot_consider(struct server *server);
+/* Begins to take a snapshot. None may be under way, and no write unfinished (mvcc_unfinished). */
+void snapshot_take(struct server *server);
 /* Called when entries up to `last` cannot be read from the log: members that need them get a
  * snapshot, which is taken if there is none that covers them. */
 void snapshot_replace_log(struct server *server, index_t last);
@@ -126,6 +129,18 @@ void snapshot_restore_cancel(struct snapshot_restore *restore);
 /* Replaces the server's state by the restored one, and takes ownership of `state` and `mvcc`.
  * Updates the list of peers. */
 void snapshot_adopt(struct server *server, struct state *state, struct mvcc *mvcc);
+/* Replaces only the key space, and takes ownership of `mvcc`. */
+void snapshot_replace_keys(struct server *server, struct mvcc *mvcc);
+
+/* Defined in unload.c. */
+/* Makes room for the received snapshot at `index`, if the member can do without its keys. Then
+ * calls `done`, perhaps at once, unless the member stops. */
+void unload_begin(struct server *server, index_t index, uint64_t file_bytes,
+                  void (*done)(struct server *server));
+/* Called when that snapshot was installed or given up. In the second case the old keys return. */
+void unload_end(struct server *server, bool installed);
+/* True while no entry may be applied and no further snapshot received. */
+bool unload_is_active(const struct server *server);
 
 /* Defined in replace.c. */
 /* Called when the snapshot could not be opened or read for a member that needs it, with the reason.
@@ -141,5 +156,6 @@ void snapshot_inspect(struct server *server, index_t index);
 /* Defined in retire.c. */
 /* Frees the store in steps. NULL is allowed. */
 void retire(struct server *server, struct mvcc *mvcc);
+bool retire_is_done(const struct server *server);
 
 #endif

@@ -308,6 +308,12 @@ void snapshot_consider(struct server *server)
     if (membership_voters(&server->members) == 0) {
         return; /* the first entries of a cluster are still being applied */
     }
+    snapshot_take(server);
+}
+
+void snapshot_take(struct server *server)
+{
+    struct snapshots *snapshots = &server->snapshots;
     snapshots->wanted = false;
     snapshots->tried = server->applied;
     snapshots->log_bytes = 0;

@@ -31,12 +31,19 @@ static void on_event(struct sim_cluster *cluster, struct sim_member *member,
 
 void snapshots_setup(struct snapshots *s, uint64_t seed)
 {
+    static const char *const flags[] = {"--snapshot-count=30",
+                                        "--experimental-snapshot-catchup-entries=5", NULL};
+    snapshots_setup_with(s, seed, flags);
+}
+
+void snapshots_setup_with(struct snapshots *s, uint64_t seed, const char *const *flags)
+{
     const struct world_options options = world_options_default(seed);
     memset(s, 0, sizeof(*s));
     sim_cluster_init(&s->cluster, &options, SNAPSHOTS_MEMBERS, true);
-    s->cluster.flags[0] = "--snapshot-count=30";
-    s->cluster.flags[1] = "--experimental-snapshot-catchup-entries=5";
-    s->cluster.flag_count = 2;
+    while (*flags != NULL) {
+        s->cluster.flags[s->cluster.flag_count++] = *flags++;
+    }
     s->cluster.tap = on_event;
     s->cluster.data = s;
     s->load = sim_client_new(&s->cluster, "load");
@@ -111,6 +118,19 @@ size_t snapshots_leave_behind(struct snapshots *s)
     node_crash(s->cluster.members[i].node);
     snapshots_put(s);
     return i;
+}
+
+void snapshots_isolate(struct snapshots *s, size_t i, bool off)
+{
+    const struct net_fault nothing = {.blocked = true};
+    struct net *net = world_net(s->cluster.world);
+    uint32_t machine = host_machine(s->cluster.members[i].host);
+    if (off) {
+        net_fault_add(net, "off", machine, 0, &nothing);
+        net_fault_add(net, "off", 0, machine, &nothing);
+    } else {
+        net_heal(net, "off");
+    }
 }
 
 void snapshots_move_leader(struct snapshots *s, size_t to)

@@ -21,6 +21,8 @@ struct snapshots {
 /* Starts the members with a snapshot every 30 entries and 5 entries kept before it, and waits for a
  * leader. */
 void snapshots_setup(struct snapshots *s, uint64_t seed);
+/* Like snapshots_setup, but with these flags instead, which end with NULL. */
+void snapshots_setup_with(struct snapshots *s, uint64_t seed, const char *const *flags);
 /* Fails the test if, up to now, a safety rule was broken or a process has failed. */
 void snapshots_sound(struct snapshots *s);
 void snapshots_teardown(struct snapshots *s);
@@ -39,6 +41,8 @@ size_t snapshots_follower(const struct snapshots *s);
 /* Kills a follower, then calls snapshots_put, so that the follower needs a snapshot when it
  * returns. Returns the number of the follower. */
 size_t snapshots_leave_behind(struct snapshots *s);
+/* Disconnects a member from the network, or reconnects it. */
+void snapshots_isolate(struct snapshots *s, size_t i, bool off);
 /* Asks the leader to transfer leadership to member `to`. The leader may refuse, or be in a transfer
  * already. */
 void snapshots_move_leader(struct snapshots *s, size_t to);

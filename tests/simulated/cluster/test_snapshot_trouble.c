@@ -173,20 +173,6 @@ static void test_a_snapshot_that_cannot_be_read_is_offered_again(void **state)
     assert_true(failed > 0);
 }
 
-/* Disconnects a member from the network, or reconnects it. */
-static void isolate(struct snapshots *s, size_t i, bool off)
-{
-    const struct net_fault nothing = {.blocked = true};
-    struct net *net = world_net(s->cluster.world);
-    uint32_t machine = host_machine(s->cluster.members[i].host);
-    if (off) {
-        net_fault_add(net, "off", machine, 0, &nothing);
-        net_fault_add(net, "off", 0, machine, &nothing);
-    } else {
-        net_heal(net, "off");
-    }
-}
-
 /* A member that is slowly writing its own snapshot receives a newer one. It discards its own, keeps
  * the newer one, and takes its next snapshot as usual. */
 static void test_received_snapshot_replaces_an_unfinished_one(void **state)
@@ -206,9 +192,9 @@ static void test_received_snapshot_replaces_an_unfinished_one(void **state)
         disk_fault_add(disk, &slow);
         snapshots_put(&s);
         assert_int_equal(s.taken[i], 0);
-        isolate(&s, i, true);
+        snapshots_isolate(&s, i, true);
         snapshots_put(&s);
-        isolate(&s, i, false);
+        snapshots_isolate(&s, i, false);
         passed_begin(&passed, s.cluster.world, "server.snapshot_outrun");
         snapshots_agree(&s);
         assert_int_equal(s.installed[i], 1);

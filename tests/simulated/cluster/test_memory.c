@@ -1,0 +1,301 @@
+/* A restart and a catch-up by snapshot need little more memory than the running member, and lose
+ * nothing if they fail halfway. */
+/* clang-format off */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <cmocka.h>
+/* clang-format on */
+
+#include "base/duration.h"
+#include "base/fmt.h"
+#include "ctl/ctl.h"
+#include "disk/fault.h"
+#include "snapshots.h"
+#include "support/ledger.h"
+#include "support/load_program.h"
+#include "support/passed.h"
+
+#define VALUE_BYTES 20000
+#define MANY_KEYS   1200 /* enough that buffers of a fixed size hardly count */
+#define FEW_KEYS    240  /* just enough that a member unloads its keys */
+
+static struct snapshots s;
+static struct passed passed;
+static struct sim_member *follower;
+static size_t follower_index;
+static unsigned revision;
+static unsigned rounds; /* calls of `put` so far */
+
+static void address_of(size_t i, char address[32])
+{
+    fmt(address, 32, "10.0.0.%zu:2379", i + 1);
+}
+
+/* Runs a command on member i, and expects success. The last two arguments may be NULL. */
+static void ctl(size_t i, const char *command, const char *argument, const char *flag)
+{
+    char address[32];
+    address_of(i, address);
+    const char *const args[] = {"quoratectl", "--endpoints", address, command,
+                                argument,     flag,          NULL};
+    sim_client_start(s.ctl, &ctl_program, args);
+    assert_true(sim_run_until_ended(&s.cluster, s.ctl, 60 * SEC_NS));
+    assert_int_equal(node_exit_code(s.ctl), 0);
+}
+
+/* Gives the first keys new values, and compacts. */
+static void put(unsigned keys)
+{
+    char address[32];
+    char number[16];
+    char bytes[16];
+    address_of(s.cluster.leader, address);
+    fmt(number, sizeof(number), "%u", keys / 4);
+    fmt(bytes, sizeof(bytes), "%u", VALUE_BYTES + rounds++);
+    const char *const args[] = {"load",   "--endpoints", address,   "--clients", "4",
+                                "--puts", number,        "--value", bytes,       NULL};
+    sim_client_start(s.load, &load_program, args);
+    assert_true(sim_run_until_ended(&s.cluster, s.load, 60 * SEC_NS));
+    revision += keys;
+    fmt(number, sizeof(number), "%u", revision);
+    ctl(s.cluster.leader, "compaction", number, "--physical");
+}
+
+static void take_snapshot(size_t i)
+{
+    ctl(i, "defrag", NULL, NULL);
+}
+
+static void setup(void)
+{
+    static const char *const flags[] = {"--wal-segment-bytes=1048576",
+                                        "--experimental-snapshot-catchup-entries=5", "--self-check",
+                                        NULL};
+    snapshots_setup_with(&s, 1, flags);
+    snapshots_agree(&s);
+    follower_index = snapshots_follower(&s);
+    follower = &s.cluster.members[follower_index];
+    revision = 1;
+    rounds = 0;
+}
+
+static void expect_peak_near(const struct node *node, uint64_t running)
+{
+    assert_in_range(node_memory_peak(node), MANY_KEYS * VALUE_BYTES, running + running / 4);
+}
+
+static void start_and_agree(void)
+{
+    sim_member_start(&s.cluster, follower_index);
+    snapshots_agree(&s);
+}
+
+static void run_until_passed(const char *probe)
+{
+    int64_t limit_ns = sim_now_ns(&s.cluster) + 30 * SEC_NS;
+    passed_begin(&passed, s.cluster.world, probe);
+    while (passed.count == 0) {
+        assert_true(sim_now_ns(&s.cluster) < limit_ns);
+        sim_run_until(&s.cluster, sim_now_ns(&s.cluster) + MS_NS / 20);
+    }
+}
+
+static void test_memory_of_restarts(void **state)
+{
+    (void)state;
+    setup();
+    put(MANY_KEYS);
+    uint64_t running = node_memory_peak(follower->node);
+    node_crash(follower->node);
+    start_and_agree(); /* from the WAL alone */
+    expect_peak_near(follower->node, running);
+
+    take_snapshot(follower_index);
+    node_stop(follower->node, 15);
+    assert_true(sim_run_until_ended(&s.cluster, follower->node, 10 * SEC_NS));
+    start_and_agree(); /* from the snapshot alone */
+    expect_peak_near(follower->node, running);
+
+    for (int i = 0; i < 15; i++) {
+        put(MANY_KEYS / 20);
+    }
+    host_power_off(follower->host);
+    start_and_agree(); /* from both, with compactions */
+    expect_peak_near(follower->node, running);
+    snapshots_teardown(&s);
+}
+
+static void test_memory_of_catch_ups(void **state)
+{
+    (void)state;
+    setup();
+    const struct node *leader = s.cluster.members[s.cluster.leader].node;
+    node_crash(follower->node);
+    put(MANY_KEYS);
+    uint64_t running = node_memory_peak(leader);
+    take_snapshot(s.cluster.leader);
+    start_and_agree(); /* an empty member */
+    assert_int_equal(s.installed[follower_index], 1);
+    expect_peak_near(follower->node, running);
+    expect_peak_near(leader, running);
+
+    snapshots_isolate(&s, follower_index, true);
+    put(MANY_KEYS / 20);
+    take_snapshot(s.cluster.leader);
+    sim_run_until(&s.cluster, sim_now_ns(&s.cluster) + 3 * SEC_NS);
+    snapshots_isolate(&s, follower_index, false);
+    for (int reads = 0; s.installed[follower_index] < 2; reads++) { /* a member that serves */
+        assert_true(reads < 10000);
+        ctl(follower_index, "get", "0-0", "--consistency=s");
+        assert_true(node_output(s.ctl, ENV_STDOUT).len > VALUE_BYTES);
+    }
+    snapshots_agree(&s);
+    expect_peak_near(follower->node, running);
+
+    node_crash(follower->node);
+    put(MANY_KEYS);
+    take_snapshot(s.cluster.leader);
+    start_and_agree(); /* a restarted member, all of whose values are outdated */
+    assert_int_equal(s.installed[follower_index], 3);
+    expect_peak_near(follower->node, running);
+    snapshots_teardown(&s);
+}
+
+static void test_only_lasting_read_errors_stop_the_replay(void **state)
+{
+    (void)state;
+    setup();
+    put(FEW_KEYS);
+    node_crash(follower->node);
+    sim_member_start(&s.cluster, follower_index);
+    run_until_passed("server.replay_from_disk");
+    disk_fail(host_disk(follower->host), DISK_READ, 3, ERR_IO, ".wal");
+    snapshots_agree(&s);
+
+    node_crash(follower->node);
+    sim_member_start(&s.cluster, follower_index);
+    run_until_passed("server.replay_from_disk");
+    disk_fail(host_disk(follower->host), DISK_READ, DISK_FOR_EVER, ERR_IO, ".wal");
+    assert_true(sim_run_until_ended(&s.cluster, follower->node, SEC_NS));
+    assert_int_equal(node_exit_code(follower->node), 1);
+    disk_heal(host_disk(follower->host));
+    start_and_agree();
+    snapshots_teardown(&s);
+}
+
+static void test_forced_cluster_replays_a_long_wal(void **state)
+{
+    (void)state;
+    setup();
+    take_snapshot(follower_index);
+    put(FEW_KEYS);
+    ledger_agree(&s.cluster, 1);
+    for (size_t i = 0; i < SNAPSHOTS_MEMBERS; i++) {
+        node_crash(s.cluster.members[i].node);
+    }
+    s.cluster.observed = false; /* the checker of this fixture knows only one cluster epoch */
+    s.cluster.flags[s.cluster.flag_count++] = "--force-new-cluster";
+    sim_member_start(&s.cluster, follower_index);
+    run_until_passed("server.replay_from_disk");
+    sim_run_until(&s.cluster, sim_now_ns(&s.cluster) + 5 * SEC_NS);
+    assert_int_equal(ledger_check(&s.cluster, s.ctl, 1, node_output(s.load, ENV_STDOUT)), FEW_KEYS);
+    snapshots_teardown(&s);
+}
+
+/* Starts a follower that has keys and needs a snapshot. */
+static void setup_outdated(void)
+{
+    setup();
+    put(FEW_KEYS);
+    node_crash(follower->node);
+    put(20);
+    take_snapshot(s.cluster.leader);
+    sim_member_start(&s.cluster, follower_index);
+}
+
+static void fail_read_of_received_snapshot(void)
+{
+    char name[32];
+    fmt(name, sizeof(name), "%016llx.snap", (unsigned long long)s.newest[s.cluster.leader]);
+    disk_fail(host_disk(follower->host), DISK_READ, 1, ERR_IO, name);
+}
+
+/* The received snapshot turns out to be unusable when the old keys are gone. The member gets them
+ * back, and continues from them with the entries of another leader. */
+static void test_unusable_snapshot_costs_only_the_transfer(void **state)
+{
+    (void)state;
+    setup_outdated();
+    size_t leader = s.cluster.leader;
+    fail_read_of_received_snapshot();
+    run_until_passed("server.keys_reloaded");
+    node_crash(s.cluster.members[leader].node);
+    sim_run_until(&s.cluster, sim_now_ns(&s.cluster) + 5 * SEC_NS);
+    sim_member_start(&s.cluster, leader);
+    snapshots_agree(&s);
+    assert_int_equal(s.installed[follower_index], 0);
+    snapshots_teardown(&s);
+}
+
+static void test_member_stops_if_it_can_read_neither_snapshot(void **state)
+{
+    (void)state;
+    setup_outdated();
+    run_until_passed("server.keys_unloaded");
+    disk_fail(host_disk(follower->host), DISK_READ, DISK_FOR_EVER, ERR_IO, ".snap");
+    assert_true(sim_run_until_ended(&s.cluster, follower->node, SEC_NS));
+    assert_int_equal(node_exit_code(follower->node), 1);
+    disk_heal(host_disk(follower->host));
+    start_and_agree();
+    snapshots_teardown(&s);
+}
+
+static void test_keys_stay_in_memory_if_they_cannot_be_saved(void **state)
+{
+    (void)state;
+    setup_outdated();
+    disk_fail(host_disk(follower->host), DISK_WRITE, DISK_FOR_EVER, ERR_IO, "writing.tmp");
+    passed_begin(&passed, s.cluster.world, "server.keys_unloaded");
+    snapshots_agree(&s);
+    assert_int_equal(passed.count, 0);
+    assert_int_equal(s.installed[follower_index], 1);
+    snapshots_teardown(&s);
+}
+
+static void test_stop_and_power_failure_in_each_phase(void **state)
+{
+    static const char *const probes[] = {"server.replay_from_disk", "server.keys_unloaded",
+                                         "server.keys_reloaded"};
+    (void)state;
+    for (size_t i = 0; i < 2 * sizeof(probes) / sizeof(probes[0]); i++) {
+        setup_outdated();
+        fail_read_of_received_snapshot();
+        run_until_passed(probes[i / 2]);
+        if (i % 2 == 0) {
+            node_stop(follower->node, 15);
+            assert_true(sim_run_until_ended(&s.cluster, follower->node, 10 * SEC_NS));
+        } else {
+            host_power_off(follower->host);
+        }
+        start_and_agree();
+        snapshots_teardown(&s);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_memory_of_restarts),
+        cmocka_unit_test(test_memory_of_catch_ups),
+        cmocka_unit_test(test_only_lasting_read_errors_stop_the_replay),
+        cmocka_unit_test(test_forced_cluster_replays_a_long_wal),
+        cmocka_unit_test(test_unusable_snapshot_costs_only_the_transfer),
+        cmocka_unit_test(test_member_stops_if_it_can_read_neither_snapshot),
+        cmocka_unit_test(test_keys_stay_in_memory_if_they_cannot_be_saved),
+        cmocka_unit_test(test_stop_and_power_failure_in_each_phase),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -547,14 +547,16 @@ static const struct bug rows[] = {
          "a RangeStream with a sort target but no sort order repeats some keys and omits others",
      .scenario = "etcd-stream-sorts-each-chunk",
      .evidence = "the request has a sort target other than the key and no sort order, and the "
-                 "stream has several chunks or `more`",
+                 "stream has several chunks or `more`; each chunk has correct values, of keys "
+                 "after the last key of the chunk before it",
      .avoided_by = AVOIDING(STREAM_SORT_TARGET),
      .claims = CLAIMS({.deviation = DEVIATION_STREAM_IN_STEPS, .allows = stream_with_sort_target})},
     {.name = "stream-mixes-revisions",
      .since = {"3.7.0"},
      .what = "a RangeStream with a negative revision shows writes that are newer than its header",
      .scenario = "etcd-stream-mixes-revisions",
-     .evidence = "the request has a negative revision, and the stream has several chunks or `more`",
+     .evidence = "the request has a negative revision, and the stream has several chunks or "
+                 "`more`; each chunk is correct at some revision during the call",
      .avoided_by = AVOIDING(NEGATIVE_STREAM),
      .claims =
          CLAIMS({.deviation = DEVIATION_STREAM_IN_STEPS, .allows = stream_with_negative_revision})},

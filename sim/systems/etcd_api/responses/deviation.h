@@ -15,7 +15,7 @@ enum deviation_kind {
     /* Keys and members; `x` is the call. */
     DEVIATION_STALE_READ,             /* a linearizable read counts as a serializable one */
     DEVIATION_OMITTED_LEASES,         /* a range with keys_only shows the lease 0 for every key */
-    DEVIATION_STREAM_IN_STEPS,        /* a RangeStream with several chunks or `more` is ignored */
+    DEVIATION_STREAM_IN_STEPS,        /* each chunk of a RangeStream counts as a separate read */
     DEVIATION_HEADER_WITHOUT_IDS,     /* the header of a Range has only a revision */
     DEVIATION_HASH_REFUSED,           /* fact: HashKV refuses the revision of the last compaction */
     DEVIATION_HASH_BEFORE_COMPACTION, /* fact: HashKV ignores a compaction at revision 0 */

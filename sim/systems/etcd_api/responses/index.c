@@ -208,7 +208,8 @@ static void index_call(struct verifier *a, struct exchange *x)
         return;
     }
     if (x->call->method == METHOD_RANGE_STREAM && !verifier_chunks(a, x)) {
-        x->outcome = OUTCOME_IGNORED;
+        x->outcome = a->stopped ? OUTCOME_IGNORED : OUTCOME_UNKNOWN;
+        find_epoch(a, x, NULL);
         return;
     }
     x->role = role_of(x, &u);

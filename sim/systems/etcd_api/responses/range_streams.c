@@ -3,7 +3,10 @@
  *
  * A *partial* stream has ended early, usually before the header that tells its revision. Its client
  * may already have used the keys, so they have to fit one of the revisions that the call may read.
- * They are compared with the finished model, which learns nothing from them. */
+ * They are compared with the finished model, which learns nothing from them.
+ *
+ * If a known bug claims that the chunks of a stream do not fit together, each is checked in that
+ * way by itself, as a read of the keys after the last key of the chunk before it. */
 #include "base/hash.h"
 #include "base/macros.h"
 #include "deviation.h"
@@ -23,10 +26,18 @@ static const char *chunk_problem(const Etcdserverpb__RangeResponse *chunk, bool 
     return NULL;
 }
 
+static bool has_claimed_steps(struct verifier *a, const struct exchange *x)
+{
+    const struct call_message *m = verifier_message(a, x, NULL);
+    const Etcdserverpb__RangeResponse *first =
+        m != NULL ? call_message_unpack(a->log, m, a->scratch) : NULL;
+    return first != NULL && (first->header == NULL || first->more) &&
+           deviation_is_claimed(a, &(struct deviation){DEVIATION_STREAM_IN_STEPS, .x = x});
+}
+
 bool verifier_chunks(struct verifier *a, const struct exchange *x)
 {
     bool has_header = false;
-    bool has_steps = false;
     size_t number = 0;
     for (const struct call_message *m = NULL; (m = verifier_message(a, x, m)) != NULL;) {
         if (!m->received) {
@@ -41,14 +52,12 @@ bool verifier_chunks(struct verifier *a, const struct exchange *x)
             return false;
         }
         has_header = chunk->header != NULL;
-        has_steps = has_steps || !has_header || chunk->more;
     }
     if (x->call->end == CALL_END_OK && !has_header) {
         verifier_fail(a, RULE_STREAM_CHUNKS, x, NULL, "a stream has succeeded without a header");
         return false;
     }
-    return !has_steps ||
-           !deviation_is_claimed(a, &(struct deviation){DEVIATION_STREAM_IN_STEPS, .x = x});
+    return !has_claimed_steps(a, x);
 }
 
 struct partial {
@@ -150,6 +159,12 @@ static const struct model_key *first_misfit(const struct partial *p, int64_t rev
             return key;
         }
     }
+    bool is_complete = p->merged->header != NULL && !p->merged->more && !p->request->count_only;
+    for (; is_complete && next != NULL; next = model_next_at(next, range, revision)) {
+        if (!(key_doubt(a, next, revision) & MAY_BE_GONE)) {
+            return next;
+        }
+    }
     return NULL;
 }
 
@@ -187,10 +202,56 @@ static void check_revision(const struct partial *p)
     }
 }
 
-static void check_partial(struct verifier *a, const struct exchange *x)
+static void check_keys(struct partial *p, const Etcdserverpb__RequestOp *op)
+{
+    struct verifier *a = p->verifier;
+    p->open = view_of(op, p->merged).open;
+    p->open |= verifier_omits_leases(a, p->x, op, p->merged) ? OPEN_LEASE : 0;
+    verifier_held(a, RULE_PARTIAL_STREAM);
+    for (size_t i = 0; i < p->merged->n_kvs; i++) {
+        const char *problem = key_problem(p, i);
+        if (problem != NULL) {
+            verifier_fail(a, RULE_PARTIAL_STREAM, p->x, NULL, "a stream shows %s %s",
+                          verifier_key(a, pb_slice(p->merged->kvs[i]->key)), problem);
+            return;
+        }
+    }
+    check_revision(p);
+}
+
+static void check_each_chunk(const struct partial *whole, const Etcdserverpb__RequestOp *op)
+{
+    struct verifier *a = whole->verifier;
+    const Etcdserverpb__RangeResponse *all = whole->merged;
+    if (all->header != NULL && !all->more && all->count != (int64_t)all->n_kvs) {
+        verifier_fail(a, RULE_STREAM_CHUNKS, whole->x, NULL, "`count` is %lld after %zu keys",
+                      (long long)all->count, all->n_kvs);
+    }
+    Etcdserverpb__RangeRequest rest = *whole->request;
+    struct partial p = *whole;
+    p.request = &rest;
+    for (const struct call_message *m = NULL;
+         !a->stopped && (m = verifier_message(a, p.x, m)) != NULL;) {
+        p.merged = call_message_unpack(a->log, m, a->scratch);
+        p.received = rest.revision < 0 ? m->order : whole->received;
+        check_keys(&p, op);
+        if (p.merged->n_kvs > 0) {
+            struct buf next = {.mem = a->scratch};
+            buf_add_slice(&next, pb_slice(p.merged->kvs[p.merged->n_kvs - 1]->key));
+            buf_add_u8(&next, 0);
+            rest.key = pb_bytes(buf_slice(&next));
+        }
+    }
+}
+
+static void check_stream(struct verifier *a, const struct exchange *x)
 {
     struct unpacked u;
     verifier_unpack(a, x, &u);
+    bool in_steps = has_claimed_steps(a, x);
+    if (!in_steps && !is_partial_stream(x)) {
+        return;
+    }
     struct buf bytes = {.mem = a->scratch};
     ProtobufCMessage *merged = NULL;
     call_merge_chunks(a->log, x->call, &bytes);
@@ -203,19 +264,12 @@ static void check_partial(struct verifier *a, const struct exchange *x)
                         .x = x,
                         .request = u.request,
                         .merged = (const Etcdserverpb__RangeResponse *)merged,
-                        .open = view_of(u.op, merged).open,
                         .received = verifier_message(a, x, NULL)->order};
-    p.open |= verifier_omits_leases(a, x, u.op, merged) ? OPEN_LEASE : 0;
-    verifier_held(a, RULE_PARTIAL_STREAM);
-    for (size_t i = 0; i < p.merged->n_kvs; i++) {
-        const char *problem = key_problem(&p, i);
-        if (problem != NULL) {
-            verifier_fail(a, RULE_PARTIAL_STREAM, x, NULL, "a stream shows %s %s",
-                          verifier_key(a, pb_slice(p.merged->kvs[i]->key)), problem);
-            return;
-        }
+    if (in_steps) {
+        check_each_chunk(&p, u.op);
+    } else {
+        check_keys(&p, u.op);
     }
-    check_revision(&p);
     if (!a->stopped && p.merged->n_kvs > 0 &&
         !verifier_may_permit(a, x, MODEL_RANGE(p.request), p.received, 0, false)) {
         verifier_fail(a, RULE_AUTH_PERMITTED, x, NULL,
@@ -226,8 +280,9 @@ static void check_partial(struct verifier *a, const struct exchange *x)
 void verifier_partial_streams(struct verifier *a)
 {
     VERIFIER_EACH (x, a) {
-        if (x->outcome != OUTCOME_IGNORED && is_partial_stream(x)) {
-            check_partial(a, x);
+        if (x->call->method == METHOD_RANGE_STREAM && x->outcome != OUTCOME_IGNORED &&
+            x->outcome != OUTCOME_OK) {
+            check_stream(a, x);
         }
     }
 }

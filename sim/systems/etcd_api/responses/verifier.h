@@ -287,7 +287,7 @@ void verifier_values(struct verifier *a);
 
 /* range_streams.c */
 /* Checks which fields the chunks of a RangeStream have. Returns false if its keys are not to be
- * checked, because that has failed or a known bug claims them. */
+ * replayed, because that has failed or a known bug claims them. */
 bool verifier_chunks(struct verifier *a, const struct exchange *x);
 void verifier_partial_streams(struct verifier *a);
 

@@ -508,9 +508,11 @@ static void test_only_etcd_3_7_tells_anybody_the_auth_status(void **state)
 KNOWN(stream_repeats_a_key, "stream-sorts-each-chunk", "3.7.1", "linearizability/wrong-value")
 {
     put_until(2, 2);
+    ok(METHOD_PUT, B, 3, "");
+    put_until(4, 4);
     ask(METHOD_RANGE_STREAM, wrong ? ALL : ALL ",'sort_target':'MOD'");
-    chunk(0, "'kvs':[" KV(A, 2, 2, 1) "]");
-    chunk(2, ONLY(KV(A, 2, 2, 1)));
+    chunk(0, "'kvs':[" KV(B, 3, 3, 1) "," KV(A, 2, 4, 2) "]");
+    chunk(4, "'count':3,'kvs':[" KV(B, 3, 3, 1) "]");
     end_stream(0);
 }
 
@@ -522,6 +524,43 @@ KNOWN(stream_shows_a_later_write, "stream-mixes-revisions", "3.7.1", "linearizab
     ok(METHOD_PUT, B, 3, "");
     chunk(2, "'count':2,'kvs':[" KV(B, 3, 3, 1) "]");
     end_stream(0);
+}
+
+static const struct wrong_stream {
+    const char *request;
+    const char *last_chunk;
+} * wrong_stream;
+
+static void stream_of_two_keys(void)
+{
+    put_until(2, 2);
+    ok(METHOD_PUT, B, 3, "");
+    ok(METHOD_PUT, B, 4, "");
+    ask(METHOD_RANGE_STREAM, wrong_stream->request);
+    chunk(0, "'kvs':[" KV(A, 2, 2, 1) "]");
+    chunk(4, wrong_stream->last_chunk);
+    end_stream(0);
+}
+
+static void test_stream_bugs_do_not_explain_a_wrong_chunk(void **state)
+{
+    (void)state;
+    static const struct wrong_stream cases[] = {
+        {ALL ",'sort_target':'MOD'", "'count':2,'kvs':[" KV(B, 3, 3, 1) "]"}, /* stale */
+        {ALL ",'sort_target':'MOD'", "'count':2,'kvs':[" KV(A, 2, 2, 1) "]"}, /* no progress */
+        {ALL ",'revision':-1", "'count':2,'kvs':[" KV(B, 3, 3, 1) "]"},       /* stale */
+        {ALL ",'revision':-1", "'count':1"},                                  /* missing key */
+        {ALL ",'revision':-1", "'count':3,'kvs':[" KV(B, 3, 4, 2) "]"},       /* wrong count */
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        wrong_stream = &cases[i];
+        check_history(stream_of_two_keys, "etcd 3.7.1", false);
+        bool is_unexplained = false;
+        for (size_t k = 0; k < found.list.count; k++) {
+            is_unexplained = is_unexplained || found.list.items[k].match.bug == NULL;
+        }
+        assert_true(is_unexplained);
+    }
 }
 
 int main(void)
@@ -536,6 +575,7 @@ int main(void)
         cmocka_unit_test(test_keys_only_without_leases),
         cmocka_unit_test(test_stream_repeats_a_key),
         cmocka_unit_test(test_stream_shows_a_later_write),
+        cmocka_unit_test(test_stream_bugs_do_not_explain_a_wrong_chunk),
         cmocka_unit_test(test_progress_before_events),
         cmocka_unit_test(test_progress_overtaken_by_an_event),
         cmocka_unit_test(test_progress_below_the_start),

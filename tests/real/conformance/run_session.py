@@ -274,11 +274,11 @@ class Player:
             step.out, step.err, step.exit, step.elapsed = better
 
     def command(self, step):
+        self.prepare(step)  # later commands rely on the condition, even if this one is skipped
         reason = sessions.skip_reason(step, self.name, self.ctl is not None)
         if reason is not None:
             self.skipped.append(f"{self.name}.txt:{step.line}: {step.text[:70]}: {reason}")
             return
-        self.prepare(step)
         text = self.names.to_here(step.text)
         began = time.monotonic()
         if text.startswith("curl "):

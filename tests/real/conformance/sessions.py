@@ -52,6 +52,10 @@ SKIPPED_BY_3_5 = {
     "member list -w json --hex": "3.5 prints the same answer as without --hex in a format of its own",
 }
 
+# Sections that list the members at a member without a quorum, which etcdctl 3.5 cannot do: (transcript, section).
+LISTS_WITHOUT_QUORUM = {("03", "A2"), ("03", "A3"), ("03b", "B"), ("03b", "C"), ("04", "C"), ("05", "E2"), ("05", "G"),
+                        ("07b", "A"), ("07b", "D")}
+
 # The wording of quorated's log is its own, so log lines (`| `) and the notes before them are not compared.
 LOG_NOTES = r"\w+\.log lines matching "
 
@@ -242,6 +246,8 @@ def skip_reason(step, transcript, by_client=False):
     for end, reason in SKIPPED_BY_3_5.items():
         if step.text.endswith(end) and stock.version("etcdctl") == (3, 5):
             return reason
+    if " member list" in step.text and key(step, transcript) in LISTS_WITHOUT_QUORUM and stock.version("etcdctl") == (3, 5):
+        return "3.5 asks for a linearizable list, which needs a quorum"
     for reason, entries in SKIPPED.items():
         for name, section, text in entries:
             if key(step, transcript) == (name, section) and step.text.startswith(text):

@@ -7,9 +7,6 @@
 #include "image.h"
 #include "store.h"
 
-/* A shared value keeps its old record alive, so sharing a shorter one saves too little. */
-#define SHARED_BYTES_MIN 128
-
 struct mvcc_loader {
     struct mvcc *m;
     bool begun;
@@ -94,19 +91,7 @@ static bool is_next(const struct mvcc_loader *loader, const struct record *recor
            (!tombstone || (record->value_len == 0 && record->lease == 0));
 }
 
-/* Returns the record that the key has in the other store at the same time, if the value is worth
- * sharing; otherwise NULL. */
-static struct record *find_twin(struct mvcc *other, const struct mvcc_fields *f)
-{
-    if (other == NULL || f->value.len < SHARED_BYTES_MIN) {
-        return NULL;
-    }
-    const struct key *key = mvcc_index_find(&other->index, f->key, NULL);
-    const struct stamp after = {f->record.mod, f->record.sub + 1};
-    return key != NULL ? mvcc_key_before(key, after) : NULL;
-}
-
-static int load_record(struct mvcc_loader *loader, const struct mvcc_fields *f, struct mvcc *other)
+static int load_record(struct mvcc_loader *loader, const struct mvcc_fields *f)
 {
     struct mvcc *m = loader->m;
     struct index_path path;
@@ -127,7 +112,7 @@ static int load_record(struct mvcc_loader *loader, const struct mvcc_fields *f, 
     } else if (lives != key->live) {
         mvcc_index_count(&path, lives ? 1 : -1);
     }
-    struct record *record = mvcc_record_new(m->mem, key, f->value, find_twin(other, f));
+    struct record *record = mvcc_record_new(m->mem, key, f->value);
     record->mod = f->record.mod;
     record->create = f->record.create;
     record->version = f->record.version;
@@ -140,11 +125,6 @@ static int load_record(struct mvcc_loader *loader, const struct mvcc_fields *f, 
 
 int mvcc_load_add(struct mvcc_loader *loader, struct slice bytes)
 {
-    return mvcc_load_add_sharing(loader, bytes, NULL);
-}
-
-int mvcc_load_add_sharing(struct mvcc_loader *loader, struct slice bytes, struct mvcc *other)
-{
     struct reader r = reader_of(bytes);
     int rv = 0;
     if (!loader->begun) {
@@ -155,7 +135,7 @@ int mvcc_load_add_sharing(struct mvcc_loader *loader, struct slice bytes, struct
         struct mvcc_fields f = {0};
         rv = read_record(&r, &f);
         if (rv == 0) {
-            rv = load_record(loader, &f, other);
+            rv = load_record(loader, &f);
         }
     }
     return rv;
@@ -182,7 +162,7 @@ int mvcc_load_entry(struct mvcc_loader *loader, struct slice key, struct slice v
         return 0;
     }
     int rv = mvcc_etcd_read(key, value, &f);
-    return rv != 0 ? rv : load_record(loader, &f, NULL);
+    return rv != 0 ? rv : load_record(loader, &f);
 }
 
 /* The newest record has to show the revision of the store. There is no such record if the revision
@@ -197,7 +177,7 @@ static int replace_newest(struct mvcc_loader *loader)
     } while (mvcc_index_find(&loader->m->index, buf_slice(&name), NULL) != NULL);
     const struct mvcc_fields f = {.key = buf_slice(&name),
                                   .record = {.mod = loader->m->compacted, .sub = PLACEHOLDER_SUB}};
-    int rv = load_record(loader, &f, NULL);
+    int rv = load_record(loader, &f);
     buf_fini(&name);
     return rv;
 }

@@ -76,7 +76,7 @@ void mvcc_key_pop(struct key *key, struct mem *mem)
     }
 }
 
-struct record *mvcc_key_before(const struct key *key, struct stamp end)
+const struct record *mvcc_key_before(const struct key *key, struct stamp end)
 {
     uint32_t low = 0;
     uint32_t high = key->count;
@@ -94,27 +94,15 @@ struct record *mvcc_key_before(const struct key *key, struct stamp end)
     return key_record(key, low - 1);
 }
 
-/* Returns the record that stores the value of `record`, if that is `value` and longer than a
- * reference to it; otherwise NULL. */
-static struct record *holder_of(struct record *record, struct slice value)
-{
-    if (record == NULL || value.len <= sizeof(record) || value.len != record->value_len) {
-        return NULL;
-    }
-    struct record *holder = record->users > 0 ? record : record_lender(record);
-    return memcmp(value.ptr, holder->value, value.len) == 0 ? holder : NULL;
-}
-
-struct record *mvcc_record_new(struct mem *mem, struct key *key, struct slice value,
-                               struct record *twin)
+struct record *mvcc_record_new(struct mem *mem, struct key *key, struct slice value)
 {
     ASSERT(value.len <= UINT32_MAX);
-    struct record *before = key->count > 0 && key->live ? key_record(key, key->count - 1) : NULL;
-    struct record *holder = holder_of(before, value);
-    if (holder == NULL) {
-        holder = holder_of(twin, value);
+    struct record *holder = key->count > 0 && key->live ? key_record(key, key->count - 1) : NULL;
+    if (holder != NULL && holder->users == 0) {
+        holder = record_lender(holder);
     }
-    bool repeats = holder != NULL;
+    bool repeats = holder != NULL && value.len > sizeof(holder) && value.len == holder->value_len &&
+                   memcmp(value.ptr, holder->value, value.len) == 0;
     struct record *record =
         mem_alloc(mem, sizeof(*record) + (repeats ? sizeof(holder) : value.len));
     *record = (struct record){.key = key, .value_len = (uint32_t)value.len, .users = !repeats};

@@ -5,8 +5,7 @@
  *
  * A put that repeats the value of its key does not store it again: the new record refers to the
  * record that has the value, whose memory stays until no record needs it. Programs that renew their
- * entries by such puts are common, and would else fill the memory between two compactions. A store
- * that is being loaded refers in the same way to values of the store that it will replace. */
+ * entries by such puts are common, and would else fill the memory between two compactions. */
 #ifndef MVCC_RECORD_H
 #define MVCC_RECORD_H
 
@@ -68,7 +67,7 @@ void mvcc_key_push(struct key *key, struct record *record, struct mem *mem);
 void mvcc_key_pop(struct key *key, struct mem *mem);
 /* Returns the newest record of the key before the stamp `end`; NULL if the key does not exist at
  * that time. */
-struct record *mvcc_key_before(const struct key *key, struct stamp end);
+const struct record *mvcc_key_before(const struct key *key, struct stamp end);
 /* Returns the newest record of the key at the revision; NULL if the key does not exist at that
  * time. */
 static inline const struct record *mvcc_key_at(const struct key *key, revision_t revision)
@@ -121,10 +120,8 @@ static inline struct slice record_value(const struct record *record)
     return slice_of(holder->value, record->value_len);
 }
 
-/* Creates the next record of the key. The caller sets the fields up to `sub`. `twin` is a record of
- * another store that may have the same value, or NULL. */
-struct record *mvcc_record_new(struct mem *mem, struct key *key, struct slice value,
-                               struct record *twin);
+/* Creates the next record of the key. The caller sets the fields up to `sub`. */
+struct record *mvcc_record_new(struct mem *mem, struct key *key, struct slice value);
 /* Frees a record that its key and the history do not have any more. */
 void mvcc_record_free(struct record *record, struct mem *mem);
 /* Returns a hash of all fields of the record and of its key. */

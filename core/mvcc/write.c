@@ -31,7 +31,7 @@ const struct record *mvcc_write_put(struct write *w, struct index_path *path, st
             mvcc_index_count(path, 1);
         }
     }
-    struct record *record = mvcc_record_new(m->mem, key, value, NULL);
+    struct record *record = mvcc_record_new(m->mem, key, value);
     record->create = before != NULL ? before->create : w->revision;
     record->version = before != NULL ? before->version + 1 : 1;
     record->lease = lease;
@@ -47,7 +47,7 @@ void mvcc_write_delete(struct write *w, struct key *key)
     ASSERT(found == key);
     ASSERT(key->live);
     mvcc_index_count(&path, -1);
-    push(w, mvcc_record_new(m->mem, key, slice_of(NULL, 0), NULL));
+    push(w, mvcc_record_new(m->mem, key, slice_of(NULL, 0)));
 }
 
 void mvcc_write_end(struct write *w)

@@ -192,6 +192,7 @@ struct server {
 
     struct txn_applied *txn; /* the transaction that is being applied, or NULL (log/txn.c) */
     struct read_rounds reads[ROUND_KINDS];
+    struct list key_waits; /* reads that wait for the key space (read_await_keys) */
 
     struct list pending;           /* calls that wait for something else than the log (pending.h) */
     struct map pending_of_call;    /* map from a struct grpc_call * to its struct pending */

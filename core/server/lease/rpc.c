@@ -138,6 +138,19 @@ static bool add_key(struct slice key, void *ctx)
 }
 
 static void tell(struct look *look);
+static void keys_known(struct read_wait *read, int err);
+
+/* True if the keys are not in memory. Then keys_known follows. */
+static bool awaits_keys(struct look *look)
+{
+    if (!unload_lacks_keys(look->pending.server)) {
+        return false;
+    }
+    look->reads = true;
+    look->read.ready = keys_known;
+    read_await_keys(look->pending.server, &look->read, grpc_call_deadline_ns(look->pending.call));
+    return true;
+}
 
 /* Adds the next keys to the answer, and sends the answer when it is complete. Each part is encoded
  * as a message of its own; protobuf reads such messages in a row as one message with all keys. */
@@ -145,6 +158,9 @@ static void add_keys(struct env_timer *timer)
 {
     struct look *look = timer->data;
     struct server *server = look->pending.server;
+    if (awaits_keys(look)) {
+        return;
+    }
     struct some_keys *keys = mem_alloc(server->env->mem, sizeof(*keys));
     Etcdserverpb__LeaseTimeToLiveResponse response;
     uint32_t turn_keys = server->config.turn_keys_max;
@@ -194,6 +210,9 @@ static int may_see_keys(struct look *look)
 static void tell(struct look *look)
 {
     struct server *server = look->pending.server;
+    if (look->with_keys && awaits_keys(look)) {
+        return;
+    }
     int rv = look->with_keys ? may_see_keys(look) : 0;
     if (rv != 0) {
         pending_fail(&look->pending, rv);
@@ -224,6 +243,8 @@ static void keys_known(struct read_wait *read, int err)
     look->reads = false;
     if (err != 0) {
         pending_fail(&look->pending, err);
+    } else if (look->next.len > 0) {
+        add_keys(&look->more);
     } else {
         tell(look);
     }
@@ -277,6 +298,12 @@ static void look_message(struct grpc_call *call, struct slice bytes)
 
 /* Bytes of a lease in the list, at most. */
 #define LISTED_BYTES 13
+
+struct listing {
+    struct pending pending;
+    struct read_wait read;
+    bool awaits_keys;
+};
 
 static int compare_expiry(const void *a, const void *b, void *ctx)
 {
@@ -337,13 +364,40 @@ static void send_list(struct pending *pending)
     mem_free(mem, rows);
 }
 
-static void end_list(struct pending *pending, int err)
+static void list_keys_loaded(struct read_wait *read, int err)
 {
-    (void)err;
-    mem_free(pending->server->env->mem, pending);
+    struct listing *listing = container_of(read, struct listing, read);
+    listing->awaits_keys = false;
+    if (err != 0) {
+        pending_fail(&listing->pending, err);
+    } else {
+        send_list(&listing->pending);
+    }
 }
 
-static const struct pending_hooks list_hooks = {.end = end_list, .granted = send_list};
+static void list_granted(struct pending *pending)
+{
+    struct listing *listing = container_of(pending, struct listing, pending);
+    listing->awaits_keys = permit_strict_lacks_keys(pending->server);
+    if (listing->awaits_keys) {
+        listing->read.ready = list_keys_loaded;
+        read_await_keys(pending->server, &listing->read, grpc_call_deadline_ns(pending->call));
+    } else {
+        send_list(pending);
+    }
+}
+
+static void end_list(struct pending *pending, int err)
+{
+    struct listing *listing = container_of(pending, struct listing, pending);
+    (void)err;
+    if (listing->awaits_keys) {
+        read_cancel(&listing->read);
+    }
+    mem_free(pending->server->env->mem, listing);
+}
+
+static const struct pending_hooks list_hooks = {.end = end_list, .granted = list_granted};
 
 static void list_message(struct grpc_call *call, struct slice bytes)
 {
@@ -358,10 +412,11 @@ static void list_message(struct grpc_call *call, struct slice bytes)
         return;
     }
     pb_free(mem, message);
-    struct pending *pending = mem_zalloc(mem, 1, sizeof(*pending));
+    struct listing *listing = mem_zalloc(mem, 1, sizeof(*listing));
+    struct pending *pending = &listing->pending;
     pending_begin(pending, &list_hooks, call);
     if (pending_has_memory(pending, leases_of(server)->lessor.count * LISTED_BYTES)) {
-        send_list(pending);
+        list_granted(pending);
     }
 }
 

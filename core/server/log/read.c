@@ -92,8 +92,23 @@ static void on_deadline(struct env_timer *timer)
     finish_wait(wait, ERR_ETCD_DEADLINE);
 }
 
+static void on_stopped(struct env_timer *timer)
+{
+    finish_wait(timer->data, ERR_ETCD_STOPPED);
+}
+
+static void set_timer(struct read_wait *wait, void (*fire)(struct env_timer *timer), int64_t at_ns)
+{
+    if (at_ns != INT64_MAX) {
+        wait->timer.fire = fire;
+        wait->timer.data = wait;
+        env_timer_set(wait->server->env, &wait->timer, at_ns);
+    }
+}
+
 void reads_init(struct server *server)
 {
+    list_init(&server->key_waits);
     for (size_t kind = 0; kind < ROUND_KINDS; kind++) {
         struct read_rounds *reads = &server->reads[kind];
         reads->server = server;
@@ -118,10 +133,18 @@ static void join_next(struct read_rounds *reads, struct read_wait *wait)
 void read_begin(struct server *server, struct read_wait *wait, int64_t deadline_ns)
 {
     join_next(&server->reads[ROUND_APPLIED], wait);
-    if (deadline_ns != INT64_MAX) {
-        wait->timer.fire = on_deadline;
-        wait->timer.data = wait;
-        env_timer_set(server->env, &wait->timer, deadline_ns);
+    set_timer(wait, on_deadline, deadline_ns);
+}
+
+void read_await_keys(struct server *server, struct read_wait *wait, int64_t deadline_ns)
+{
+    ASSERT(wait->ready != NULL && unload_lacks_keys(server));
+    wait->server = server;
+    list_push_back(&server->key_waits, &wait->link);
+    if (server->phase >= SERVER_REMOVED) {
+        set_timer(wait, on_stopped, env_now_ns(server->env)); /* the keys will not return */
+    } else {
+        set_timer(wait, on_deadline, deadline_ns);
     }
 }
 
@@ -143,7 +166,7 @@ void read_cancel(struct read_wait *wait)
 
 static void advance(struct read_rounds *reads)
 {
-    bool applied = reads->server->applied >= reads->index;
+    bool applied = reads->server->applied >= reads->index && !unload_lacks_keys(reads->server);
     if (reads->running && reads->confirmed && (applied || reads->kind == ROUND_CONFIRMED)) {
         end_round(reads, 0);
     }
@@ -171,6 +194,9 @@ void reads_answered(struct server *server, uint64_t context, uint64_t index, int
 
 void reads_applied(struct server *server)
 {
+    if (!list_empty(&server->key_waits) && !unload_lacks_keys(server)) {
+        finish_list(&server->key_waits, 0);
+    }
     for (size_t kind = 0; kind < ROUND_KINDS; kind++) {
         advance(&server->reads[kind]);
     }
@@ -194,6 +220,7 @@ void reads_leader_changed(struct server *server)
 
 void reads_fail(struct server *server, int err)
 {
+    finish_list(&server->key_waits, err);
     for (size_t kind = 0; kind < ROUND_KINDS; kind++) {
         struct read_rounds *reads = &server->reads[kind];
         stop_round(reads);

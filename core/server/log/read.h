@@ -43,6 +43,8 @@ void reads_init(struct server *server);
 /* Begins a linearizable read. Calls wait->ready when the local state is recent enough, or with an
  * error when the client's deadline has passed. */
 void read_begin(struct server *server, struct read_wait *wait, int64_t deadline_ns);
+/* Like read_begin, but waits only until the keys are in memory again (unload_lacks_keys). */
+void read_await_keys(struct server *server, struct read_wait *wait, int64_t deadline_ns);
 /* Begins a wait for a round of the kind ROUND_CONFIRMED. Within wait->ready without an error,
  * read_confirmed_index returns an index that covers all writes that were acknowledged before. */
 void read_confirm(struct server *server, struct read_wait *wait);
@@ -52,7 +54,7 @@ void read_cancel(struct read_wait *wait);
 /* Handles raft's answer to a read round. */
 void reads_answered(struct server *server, uint64_t context, uint64_t index, int err);
 /* Called when the applied index may have advanced: ends the waits of reads whose index is now
- * applied. */
+ * applied, and of those whose keys are back. */
 void reads_applied(struct server *server);
 /* True if reads wait for a round that reads_applied would start. */
 bool reads_are_due(const struct server *server);

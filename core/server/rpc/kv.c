@@ -148,7 +148,7 @@ static void range_message(struct grpc_call *call, struct slice bytes)
     if (rv == 0 && !pb->serializable && server->phase >= SERVER_REMOVED) {
         rv = ERR_ETCD_STOPPED;
     }
-    if (rv != 0 || pb->serializable) {
+    if (rv != 0 || (pb->serializable && !unload_lacks_keys(server))) {
         if (rv != 0) {
             port_call_err(call, rv);
         } else {
@@ -164,7 +164,11 @@ static void range_message(struct grpc_call *call, struct slice bytes)
     budget_count_request(&server->clients.budget, 0, bytes.len);
     wait->read.ready = range_ready;
     grpc_call_set_user(call, wait);
-    read_begin(server, &wait->read, grpc_call_deadline_ns(call));
+    if (pb->serializable) {
+        read_await_keys(server, &wait->read, grpc_call_deadline_ns(call));
+    } else {
+        read_begin(server, &wait->read, grpc_call_deadline_ns(call));
+    }
 }
 
 /* As in etcd, a learner refuses even a serializable stream. */

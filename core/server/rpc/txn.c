@@ -112,13 +112,17 @@ void txn_message(struct grpc_call *call, struct slice bytes)
     request_add_body(request, bytes);
     if (!txn.only_reads) {
         propose(request);
-    } else if (txn.serializable) {
+    } else if (txn.serializable && !unload_lacks_keys(server)) {
         serve(request, &txn);
     } else {
         request->state = REQUEST_READING;
         request->read.ready = ready;
         grpc_call_set_user(call, request);
-        read_begin(server, &request->read, grpc_call_deadline_ns(call));
+        if (txn.serializable) {
+            read_await_keys(server, &request->read, grpc_call_deadline_ns(call));
+        } else {
+            read_begin(server, &request->read, grpc_call_deadline_ns(call));
+        }
     }
     txn_request_fini(&txn);
 }

@@ -1,6 +1,6 @@
 /* Restores the state from a snapshot file, one chunk in each turn. All contents are validated,
  * because checksums only show that the bytes are unchanged, not that a correct member wrote
- * them. Values that the member's present key space has, too, are shared with it. */
+ * them. */
 #include "auth/access.h"
 #include "base/assert.h"
 #include "base/fmt.h"
@@ -100,7 +100,7 @@ static void chunk(void *data, int status, uint32_t type, struct slice bytes)
     } else if (type == STATE_CHUNK_MEMBER && !restore->has_state) {
         take_member(restore, bytes);
     } else if (type == STATE_CHUNK_KEYS && restore->has_state) {
-        int rv = mvcc_load_add_sharing(restore->loader, bytes, restore->server->mvcc);
+        int rv = mvcc_load_add(restore->loader, bytes);
         if (rv != 0) {
             fail(restore, rv, "the snapshot's keys cannot be read");
         } else {

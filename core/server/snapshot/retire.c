@@ -40,7 +40,7 @@ static void on_step(struct env_timer *timer)
         drop(server, retired);
     }
     if (!list_empty(stores)) {
-        /* Without keys the member serves no clients, and the next store waits for the memory. */
+        /* Clients wait for the next store, which waits for the memory. */
         int64_t pause_ns = unload_is_active(server) ? 0 : STEP_PAUSE_NS;
         env_timer_set(server->env, timer, env_now_ns(server->env) + pause_ns);
     }

@@ -141,6 +141,8 @@ void unload_begin(struct server *server, index_t index, uint64_t file_bytes,
 void unload_end(struct server *server, bool installed);
 /* True while no entry may be applied and no further snapshot received. */
 bool unload_is_active(const struct server *server);
+/* True while server->mvcc is a stand-in, whose keys and history must not be read. */
+bool unload_lacks_keys(const struct server *server);
 
 /* Defined in replace.c. */
 /* Called when the snapshot could not be opened or read for a member that needs it, with the reason.

@@ -8,8 +8,8 @@
  * the received snapshot is invalid or raft does not install it, the keys are restored from that
  * file. The rest of the state stays in memory, and raft keeps running.
  *
- * Only a member that serves no clients yet does this, which is the case after a restart. Otherwise
- * serializable reads need the old keys, and the two key spaces share their values (restore.c). */
+ * Clients are served as usual until FREEING. Then calls that need keys wait (read_await_keys), and
+ * watches get no events. Other calls see the revision and size of the old keys. */
 #include "base/assert.h"
 #include "base/probe.h"
 #include "node.h"
@@ -45,12 +45,19 @@ bool unload_is_active(const struct server *server)
     return state_of(server)->state != KEYS_LOADED;
 }
 
+bool unload_lacks_keys(const struct server *server)
+{
+    return unload_is_active(server) && state_of(server)->state != KEYS_SAVING;
+}
+
 static bool is_worthwhile(const struct server *server, index_t index, uint64_t file_bytes)
 {
     uint64_t size = mvcc_size(server->mvcc);
     /* The free space may have been queried before the transfer and before the last own snapshot. */
     bool has_space = storage_space(server->storage) >= file_bytes + 2 * size + SPACE_LEFT_BYTES;
-    return server->phase == SERVER_RUNNING && !server->published && server->commit < index &&
+    /* The pages of the discovery service read keys without waiting. */
+    bool needs_keys = server->config.discovery_service && server->published;
+    return server->phase == SERVER_RUNNING && !needs_keys && server->commit < index &&
            size >= STORE_BYTES_MIN && has_space && membership_voters(&server->members) > 0;
 }
 
@@ -77,7 +84,7 @@ static void save(struct server *server)
 {
     struct unload *unload = state_of(server);
     const struct snapshots *snapshots = &server->snapshots;
-    if (snapshots->take != NULL || mvcc_unfinished(server->mvcc)) {
+    if (snapshots->take != NULL || server->txn != NULL || mvcc_unfinished(server->mvcc)) {
         return;
     }
     if (snapshots->index == server->applied && !snapshot_is_replaced(snapshots)) {

@@ -69,17 +69,23 @@ static void take_snapshot(size_t i)
     ctl(i, "defrag", NULL, NULL);
 }
 
-static void setup(void)
+/* `flag` is an additional one, or NULL. */
+static void setup_with(const char *flag)
 {
-    static const char *const flags[] = {"--wal-segment-bytes=1048576",
-                                        "--experimental-snapshot-catchup-entries=5", "--self-check",
-                                        NULL};
+    const char *const flags[] = {"--wal-segment-bytes=1048576",
+                                 "--experimental-snapshot-catchup-entries=5", "--self-check", flag,
+                                 NULL};
     snapshots_setup_with(&s, 1, flags);
     snapshots_agree(&s);
     follower_index = snapshots_follower(&s);
     follower = &s.cluster.members[follower_index];
     revision = 1;
     rounds = 0;
+}
+
+static void setup(void)
+{
+    setup_with(NULL);
 }
 
 static void expect_peak_near(const struct node *node, uint64_t running)
@@ -143,7 +149,7 @@ static void test_memory_of_catch_ups(void **state)
     expect_peak_near(leader, running);
 
     snapshots_isolate(&s, follower_index, true);
-    put(MANY_KEYS / 20);
+    put(MANY_KEYS);
     take_snapshot(s.cluster.leader);
     sim_run_until(&s.cluster, sim_now_ns(&s.cluster) + 3 * SEC_NS);
     snapshots_isolate(&s, follower_index, false);
@@ -285,6 +291,186 @@ static void test_stop_and_power_failure_in_each_phase(void **state)
     }
 }
 
+/* Starts a client of member i. `line` has the arguments, separated by spaces. */
+static struct node *start_call(size_t i, const char *line, const char *input)
+{
+    char address[32];
+    char name[16];
+    char words[128];
+    const char *args[12] = {"quoratectl", "--endpoints", address, "--command-timeout=30s", words};
+    struct node_start start = {.program = &ctl_program,
+                               .args = args,
+                               .arg_count = 5,
+                               .input = slice_str(input),
+                               .log_level = LOG_ERROR};
+    address_of(i, address);
+    fmt(words, sizeof(words), "%s", line);
+    for (char *space = strchr(words, ' '); space != NULL; space = strchr(space + 1, ' ')) {
+        *space = '\0';
+        args[start.arg_count++] = space + 1;
+    }
+    fmt(name, sizeof(name), "call%zu", s.cluster.client_hosts);
+    struct node *node = sim_client_new(&s.cluster, name);
+    assert_int_equal(node_start(node, &start), 0);
+    return node;
+}
+
+static struct node *ask_follower(const char *command, const char *argument)
+{
+    char line[128];
+    fmt(line, sizeof(line), "%s %s", command, argument);
+    return start_call(follower_index, line, "");
+}
+
+static void expect_output(const struct node *call, enum env_output stream, const char *part)
+{
+    char text[1024];
+    struct slice output = node_output(call, stream);
+    fmt(text, sizeof(text), "%.*s", (int)output.len,
+        output.len > 0 ? (const char *)output.ptr : "");
+    if (strstr(text, part) == NULL) {
+        fail_msg("'%s' is not in '%s'", part, text);
+    }
+}
+
+static void expect_result(struct node *call, enum env_output stream, const char *part)
+{
+    assert_true(sim_run_until_ended(&s.cluster, call, 30 * SEC_NS));
+    expect_output(call, stream, part);
+}
+
+static void tell_leader(const char *line)
+{
+    struct node *call = start_call(s.cluster.leader, line, "");
+    assert_true(sim_run_until_ended(&s.cluster, call, 30 * SEC_NS));
+    assert_int_equal(node_exit_code(call), 0);
+}
+
+/* Writes a large state, and k=old with a lease, whose ID it returns. */
+static void setup_serving(char lease[17])
+{
+    setup_with("--auth-strict");
+    put(FEW_KEYS);
+    ctl(s.cluster.leader, "lease", "grant", "45");
+    fmt(lease, 17, "%.16s", (const char *)node_output(s.ctl, ENV_STDOUT).ptr + strlen("lease "));
+    expect_result(ask_follower("put k old --lease", lease), ENV_STDOUT, "OK");
+    revision++;
+}
+
+/* Lets the follower miss some writes, and runs until it has freed its keys for a slow restore. */
+static void fall_behind_and_unload(const char *write)
+{
+    static const struct disk_fault slow = {.kind = DISK_FAULT_SLOW,
+                                           .file = ".snap",
+                                           .count = DISK_FOR_EVER,
+                                           .low_ns = 200 * MS_NS,
+                                           .high_ns = 200 * MS_NS};
+    sim_run_until(&s.cluster, sim_now_ns(&s.cluster) + SEC_NS);
+    snapshots_isolate(&s, follower_index, true);
+    sim_run_until(&s.cluster, sim_now_ns(&s.cluster) + 3 * SEC_NS);
+    for (int i = 0; i < 10; i++) {
+        tell_leader(write);
+    }
+    tell_leader("defrag --user=root:pw");
+    snapshots_isolate(&s, follower_index, false);
+    run_until_passed("server.keys_unloaded");
+    disk_fault_add(host_disk(follower->host), &slow);
+}
+
+static void check_calls_during_the_load(bool is_usable)
+{
+    char lease[17];
+    char old[32];
+    setup_serving(lease);
+    struct node *early_watch = ask_follower("watch", "k");
+    fall_behind_and_unload("put k new --ignore-lease");
+    fmt(old, sizeof(old), "%u", revision);
+    struct node *late_watch = ask_follower("watch k --rev", old);
+    struct node *get = ask_follower("get k", "--consistency=s");
+    struct node *txn = start_call(follower_index, "txn", "\nget k --consistency=s\n\n\n");
+    struct node *impatient = ask_follower("get k --consistency=s", "--command-timeout=100ms");
+    struct node *lease_keys = ask_follower("lease timetolive --keys", lease);
+    fmt(old, sizeof(old), "\"revision\":%u,", revision);
+    expect_result(ask_follower("endpoint status", "-w json"), ENV_STDOUT, old);
+    expect_result(ask_follower("lease keep-alive --once", lease), ENV_STDOUT, "TTL(45)");
+    expect_result(ask_follower("lease", "list"), ENV_STDOUT, lease);
+    expect_result(impatient, ENV_STDERR, "deadline exceeded");
+    assert_int_equal(node_state(get), NODE_RUNNING);
+    assert_int_equal(node_state(txn), NODE_RUNNING);
+    assert_int_equal(s.installed[follower_index], 0);
+
+    disk_heal(host_disk(follower->host));
+    if (!is_usable) {
+        fail_read_of_received_snapshot();
+    }
+    expect_result(get, ENV_STDOUT, is_usable ? "k\nnew" : "k\nold");
+    expect_result(txn, ENV_STDOUT, is_usable ? "k\nnew" : "k\nold");
+    expect_result(lease_keys, ENV_STDOUT, "keys([k])");
+    snapshots_agree(&s);
+    sim_run_until(&s.cluster, sim_now_ns(&s.cluster) + 10 * SEC_NS);
+    expect_output(late_watch, ENV_STDOUT, "PUT\nk\nold\nPUT\nk\nnew\n");
+    assert_int_equal(node_output(late_watch, ENV_STDOUT).len, 11 * strlen("PUT\nk\nnew\n"));
+    assert_int_equal(node_output(early_watch, ENV_STDOUT).len, 10 * strlen("PUT\nk\nnew\n"));
+    node_crash(early_watch);
+    node_crash(late_watch);
+    snapshots_teardown(&s);
+}
+
+static void test_calls_wait_for_the_received_keys(void **state)
+{
+    (void)state;
+    check_calls_during_the_load(true);
+}
+
+static void test_calls_get_the_old_keys_if_the_snapshot_is_unusable(void **state)
+{
+    (void)state;
+    check_calls_during_the_load(false);
+}
+
+/* Without its keys, a lease would seem to need no permission. */
+static void test_strict_renewals_wait_for_the_keys(void **state)
+{
+    (void)state;
+    char lease[17];
+    static const struct disk_fault stall = {.kind = DISK_FAULT_SLOW,
+                                            .file = ".snap",
+                                            .count = DISK_FOR_EVER,
+                                            .low_ns = 15 * SEC_NS,
+                                            .high_ns = 15 * SEC_NS};
+    setup_serving(lease);
+    tell_leader("user add root:pw");
+    tell_leader("auth enable");
+    struct node *renewals = ask_follower("lease keep-alive --user=root:pw", lease);
+    fall_behind_and_unload("put k new --ignore-lease --user=root:pw");
+    disk_heal(host_disk(follower->host));
+    disk_fault_add(host_disk(follower->host), &stall);
+    size_t before = node_output(renewals, ENV_STDOUT).len;
+    assert_false(sim_run_until_ended(&s.cluster, renewals, 14 * SEC_NS));
+    assert_int_equal(node_output(renewals, ENV_STDOUT).len, before);
+    disk_heal(host_disk(follower->host));
+    assert_false(sim_run_until_ended(&s.cluster, renewals, 3 * SEC_NS));
+    assert_true(node_output(renewals, ENV_STDOUT).len > before);
+    node_crash(renewals);
+    snapshots_teardown(&s);
+}
+
+static void test_member_stops_while_calls_wait_for_keys(void **state)
+{
+    (void)state;
+    char lease[17];
+    setup_serving(lease);
+    fall_behind_and_unload("put k new");
+    struct node *get = ask_follower("get k", "--consistency=s");
+    assert_false(sim_run_until_ended(&s.cluster, get, 100 * MS_NS));
+    node_stop(follower->node, 15);
+    assert_true(sim_run_until_ended(&s.cluster, follower->node, 10 * SEC_NS));
+    disk_heal(host_disk(follower->host));
+    start_and_agree();
+    expect_result(get, ENV_STDOUT, "k\nnew"); /* the client has retried */
+    snapshots_teardown(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -296,6 +482,10 @@ int main(void)
         cmocka_unit_test(test_member_stops_if_it_can_read_neither_snapshot),
         cmocka_unit_test(test_keys_stay_in_memory_if_they_cannot_be_saved),
         cmocka_unit_test(test_stop_and_power_failure_in_each_phase),
+        cmocka_unit_test(test_calls_wait_for_the_received_keys),
+        cmocka_unit_test(test_calls_get_the_old_keys_if_the_snapshot_is_unusable),
+        cmocka_unit_test(test_strict_renewals_wait_for_the_keys),
+        cmocka_unit_test(test_member_stops_while_calls_wait_for_keys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -334,11 +334,6 @@ void mvcc_walk_free(struct mvcc_walk *walk);
  *   ERR_FORMAT   a newer version wrote the image */
 struct mvcc_loader *mvcc_load_new(struct mem *mem);
 MUST_CHECK int mvcc_load_add(struct mvcc_loader *loader, struct slice chunk);
-/* Like mvcc_load_add, but long values that `other` has under the same key are shared, not copied.
- * Both stores must use the same memory, and either may be changed or freed first. `other` may be
- * NULL. */
-MUST_CHECK int mvcc_load_add_sharing(struct mvcc_loader *loader, struct slice chunk,
-                                     struct mvcc *other);
 /* Builds a store from the entries of the bucket `key` in etcd's database instead, in their order.
  * mvcc_load_entry returns ERR_CORRUPT if an entry is malformed or impossible in its place. */
 struct mvcc_loader *mvcc_load_etcd(struct mem *mem, revision_t compacted);

@@ -14,9 +14,6 @@ from cluster import Cluster
 DATA_BYTES = 1 << 30
 VALUE_BYTES = (16_000, 1024, 100)
 RATIO_MAX = 1.25
-# A member that serves clients keeps its old keys until the new ones are restored, and shares only long, unchanged values.
-TWO_STORES_MAX = 2.25
-SHARED_VALUE_BYTES = 1000
 COMPACTIONS = 20  # while all keys are overwritten once
 PATIENCE_SECONDS = 300
 # Few snapshots, so that the WAL becomes as long as it can.
@@ -77,11 +74,11 @@ class Recovery:
             self.wait_until_current(i)
             self.ctl(i, "defrag").check_returncode()
 
-    def line(self, label, peak, running, seconds, ratio_max=RATIO_MAX):
+    def line(self, label, peak, running, seconds):
         ratio = peak / running
         missed = f"; misses {RATIO_MAX}" if ratio > RATIO_MAX else ""
         self.report.line(label, f"{peak // sizes.MIB:5} / {running // sizes.MIB:5} MiB = {ratio:.2f}, {seconds:4.1f} s{missed}",
-                         ratio <= ratio_max)
+                         ratio <= RATIO_MAX)
 
     def restart(self, label, sig):
         _, i = self.leader_and_follower()
@@ -94,7 +91,7 @@ class Recovery:
             sys.exit(f"the restart has changed the revision; see {self.cluster.dir}")
         self.line(label, self.memory(i, "VmHWM"), running, time.monotonic() - begin)
 
-    def catch_up(self, label, ratio_max=RATIO_MAX):
+    def catch_up(self, label):
         """Starts or resumes the lagging member."""
         self.take_snapshots()
         leader, follower = self.leader_and_follower()
@@ -111,7 +108,7 @@ class Recovery:
         seconds = time.monotonic() - begin
         if self.installed() == installed:
             sys.exit(f"the member has caught up without a snapshot; see {self.cluster.dir}")
-        self.line(label, self.memory(2, "VmHWM"), following, seconds, ratio_max)
+        self.line(label, self.memory(2, "VmHWM"), following, seconds)
         self.line("  the leader, against itself before", self.memory(leader, "VmHWM"), leading, seconds)
 
     def measure(self):
@@ -124,10 +121,10 @@ class Recovery:
         self.write(0.9)
         self.restart("restart after SIGKILL, 90% overwritten", signal.SIGKILL)
         self.catch_up("catch-up after a restart, 90% overwritten")
-        for share, ratio_max in ((0.05, RATIO_MAX if self.value_bytes >= SHARED_VALUE_BYTES else TWO_STORES_MAX), (0.9, TWO_STORES_MAX)):
+        for share in (0.05, 0.9):
             self.cluster.processes[2].send_signal(signal.SIGSTOP)
             self.write(share)
-            self.catch_up(f"catch-up while serving, {share:.0%} overwritten", ratio_max)
+            self.catch_up(f"catch-up while serving, {share:.0%} overwritten")
         self.cluster.stop()
 
 

@@ -67,7 +67,7 @@ static int result_of(const struct server *server, enum check check, int read_err
     case CHECK_CORRUPTION: return alarms_any(&server->alarms, ALARM_CORRUPT) ? ERR_CORRUPT : 0;
     case CHECK_LINEARIZABLE_READ: return read_err;
     case CHECK_NOT_LEARNER: return members_is_learner(server) ? ERR_ETCD_LEARNER_RPC : 0;
-    default: return 0; /* the serializable read succeeds on every member that can answer */
+    default: return 0; /* a serializable read never fails, though it may wait for a snapshot */
     }
 }
 

@@ -243,11 +243,14 @@ static void keys_known(struct read_wait *read, int err)
     look->reads = false;
     if (err != 0) {
         pending_fail(&look->pending, err);
-    } else if (look->next.len > 0) {
-        add_keys(&look->more);
-    } else {
-        tell(look);
+        return;
     }
+    /* A response that was begun before a snapshot replaced the keys begins again. */
+    buf_clear(&look->answer);
+    buf_clear(&look->next);
+    look->bytes = 0;
+    look->measures = false;
+    tell(look);
 }
 
 static void looked(struct lease_ask *ask, int err, const struct lease_facts *facts)

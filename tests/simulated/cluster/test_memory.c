@@ -388,6 +388,7 @@ static void check_calls_during_the_load(bool is_usable)
     struct node *late_watch = ask_follower("watch k --rev", old);
     struct node *get = ask_follower("get k", "--consistency=s");
     struct node *txn = start_call(follower_index, "txn", "\nget k --consistency=s\n\n\n");
+    struct node *stream = ask_follower("get k --stream", "--consistency=s");
     struct node *impatient = ask_follower("get k --consistency=s", "--command-timeout=100ms");
     struct node *lease_keys = ask_follower("lease timetolive --keys", lease);
     fmt(old, sizeof(old), "\"revision\":%u,", revision);
@@ -405,6 +406,7 @@ static void check_calls_during_the_load(bool is_usable)
     }
     expect_result(get, ENV_STDOUT, is_usable ? "k\nnew" : "k\nold");
     expect_result(txn, ENV_STDOUT, is_usable ? "k\nnew" : "k\nold");
+    expect_result(stream, ENV_STDOUT, is_usable ? "k\nnew" : "k\nold");
     expect_result(lease_keys, ENV_STDOUT, "keys([k])");
     snapshots_agree(&s);
     sim_run_until(&s.cluster, sim_now_ns(&s.cluster) + 10 * SEC_NS);

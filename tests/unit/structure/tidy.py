@@ -33,6 +33,11 @@ def linter_version() -> str:
     return subprocess.check_output(["clang-tidy", "--version"], text=True)
 
 
+def split_words(text: str) -> list[str]:
+    """Avoids shlex where it can, which takes longer than the preprocessor."""
+    return shlex.split(text) if any(quote in text for quote in "\\'\"") else text.split()
+
+
 def inputs_of(file: Path, compilations: list[dict[str, str]]) -> list[str] | None:
     """Returns None if the inputs of the file cannot be listed."""
     if not compilations:
@@ -40,14 +45,14 @@ def inputs_of(file: Path, compilations: list[dict[str, str]]) -> list[str] | Non
     inputs = [linter_version()]
     inputs += [checksum(parent / ".clang-tidy") for parent in file.parents if (parent / ".clang-tidy").exists()]
     for compilation in compilations:
-        words = shlex.split(compilation["command"])
+        words = split_words(compilation["command"])
         output = words.index("-o")
         del words[output : output + 2]
         rule = subprocess.run([*words, "-M"], cwd=compilation["directory"], capture_output=True, text=True)
         if rule.returncode != 0:
             return None
         inputs += words
-        for name in shlex.split(rule.stdout.replace("\\\n", " "))[1:]:
+        for name in split_words(rule.stdout.replace("\\\n", " "))[1:]:
             inputs += [name, checksum(Path(compilation["directory"], name))]
     return inputs
 

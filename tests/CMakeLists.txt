@@ -9,6 +9,9 @@ endif()
 add_link_options(LINKER:--build-id=none)
 
 find_program(PYTHON3 python3 REQUIRED)
+# The python3 in PATH may be a script of a version manager, which takes longer than many a test.
+execute_process(COMMAND ${PYTHON3} -c "import sys; print(sys.executable, end='')" OUTPUT_VARIABLE PYTHON3
+                COMMAND_ERROR_IS_FATAL ANY)
 set(QUORATE $<TARGET_FILE:quorate>)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT (QUORATE_SANITIZE OR QUORATE_COVERAGE OR QUORATE_FUZZ))
     set(PLAIN_BUILD ON)

@@ -1,33 +1,59 @@
 # How tests are declared. A test is named after its folder, as in `simulated.etcd.disks`, and belongs to one job of
-# `./dev test`. In the build with sanitizers that job is always `sanitized`. The job `quick` is for tests that need
+# `./dev test`. The job `sanitized` repeats the tests that are marked for it. The job `quick` is for tests that need
 # less than about two CPU seconds and race no real clock; `integration` has the longer ones of the same kinds.
 
-# quorate_test(NAME JOB [SANITIZED] [WAITS] [CORES n] [TIMEOUT seconds] [COST seconds] COMMAND word...)
+# quorate_test(NAME JOB [SANITIZED] [CORES n] [TIMEOUT seconds] COMMAND word...)
 # Declares a test, which runs in the top folder. It needs the programs, and each target whose file COMMAND names.
 #   SANITIZED  it also runs in the builds with sanitizers or counters
-#   WAITS      it mostly waits for real time, so it runs beside many others; any other test gets CORES processors (1)
+#   CORES      how many cores it keeps busy (1); tests of the job `real` get none of their own (support/pool.py)
 #   TIMEOUT    ends a test that hangs (1800)
-#   COST       long tests start first
 function(quorate_test name job)
-    cmake_parse_arguments(T "SANITIZED;WAITS" "CORES;TIMEOUT;COST" "COMMAND" CORES 1 TIMEOUT 1800 ${ARGN})
+    full_name(test ${name})
+    declare_test(${test} ${job} ${ARGN})
+    if(job STREQUAL real)
+        set_property(DIRECTORY APPEND PROPERTY REAL_TESTS ${name})
+    endif()
+endfunction()
+
+# Like quorate_test, with the test's full name.
+function(declare_test name job)
+    cmake_parse_arguments(T "SANITIZED" "CORES;TIMEOUT" "COMMAND" CORES 1 TIMEOUT 1800 ${ARGN})
     if(NOT PLAIN_BUILD AND NOT T_SANITIZED)
         return()
-    elseif(QUORATE_SANITIZE)
-        set(job sanitized)
     endif()
-    full_name(name ${name})
     add_test(NAME ${name} COMMAND ${T_COMMAND} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-    set_tests_properties(${name} PROPERTIES LABELS ${job} TIMEOUT ${T_TIMEOUT} ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
-    if(NOT T_WAITS)
-        set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS cores:${T_CORES})
-    endif()
-    if(T_COST)
-        set_tests_properties(${name} PROPERTIES COST ${T_COST})
-    endif()
+    set_tests_properties(${name} PROPERTIES LABELS ${job} TIMEOUT ${T_TIMEOUT} PROCESSORS ${T_CORES}
+                         ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+    set_property(DIRECTORY PROPERTY COMMAND_OF_${name} ${T_COMMAND})
     string(REGEX MATCHALL "TARGET_FILE:[^>]+" targets "${T_COMMAND}")
     list(TRANSFORM targets REPLACE "TARGET_FILE:" "")
     list(JOIN targets " " targets)
     set_property(GLOBAL APPEND_STRING PROPERTY QUORATE_TESTS "${name} ${job} ${targets}\n")
+endfunction()
+
+# quorate_virtual_tests([EXCEPT pattern...])
+# For each test real.NAME of the job `real` that this directory has declared, declares the test virtual.NAME, which runs
+# the same command in the simulator. CI runs it in place of the real one. Each pattern has to match a whole NAME without
+# its directory.
+function(quorate_virtual_tests)
+    cmake_parse_arguments(T "" "" "EXCEPT" ${ARGN})
+    if(NOT QUORATE_NATIVE)
+        return()
+    endif()
+    get_directory_property(names REAL_TESTS)
+    foreach(pattern ${T_EXCEPT})
+        set(before "${names}")
+        list(FILTER names EXCLUDE REGEX "^(${pattern})$")
+        if(names STREQUAL before)
+            message(FATAL_ERROR "no further test of the job `real` in this directory matches ${pattern}")
+        endif()
+    endforeach()
+    foreach(name ${names})
+        full_name(test ${name})
+        get_directory_property(command COMMAND_OF_${test})
+        string(REGEX REPLACE "^real(.*)" "virtual\\1" test ${test})
+        declare_test(${test} virtual COMMAND ${CMAKE_SOURCE_DIR}/tests/real/virtual/run ${QUORATE} ${command})
+    endforeach()
 endfunction()
 
 # Sets the variable `out` to the name of a test of this folder.
@@ -47,13 +73,13 @@ function(quorate_test_code target)
 endfunction()
 
 # quorate_tests(LIBS library... [SUPPORT source...] [JOB job] [INTEGRATION name...] [SLOW name...] [REAL name...]
-#               [UNSANITIZED name...] [LONG name...] [SYMBOLS])
+#               [UNSANITIZED name...] [SYMBOLS])
 # Declares a program and a test for each test_NAME.c of the folder and of its architecture's directory. The SUPPORT
 # files are compiled once and linked into each program.
-# The tests belong to JOB (quick), except those named after INTEGRATION, SLOW and REAL. The LONG
-# ones start early, so that none of them runs alone at the end. SYMBOLS is for programs that read their own symbol table.
+# The tests belong to JOB (quick), except those named after INTEGRATION, SLOW and REAL.
+# SYMBOLS is for programs that read their own symbol table.
 function(quorate_tests)
-    cmake_parse_arguments(T "SYMBOLS" "JOB" "LIBS;SUPPORT;INTEGRATION;SLOW;REAL;UNSANITIZED;LONG" JOB quick ${ARGN})
+    cmake_parse_arguments(T "SYMBOLS" "JOB" "LIBS;SUPPORT;INTEGRATION;SLOW;REAL;UNSANITIZED" JOB quick ${ARGN})
     file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.c ${CMAKE_CURRENT_SOURCE_DIR}/${QUORATE_ARCH}/test_*.c)
     set(support)
     if(T_SUPPORT)
@@ -82,9 +108,6 @@ function(quorate_tests)
         if(NOT name IN_LIST T_UNSANITIZED)
             list(APPEND how SANITIZED)
         endif()
-        if(name IN_LIST T_LONG)
-            list(APPEND how COST 30)
-        endif()
         quorate_test(${name} ${how} COMMAND $<TARGET_FILE:${program}>)
     endforeach()
 endfunction()
@@ -109,11 +132,9 @@ function(quorate_python_tests script job)
             set(how integration)
         elseif(class IN_LIST T_SLOW)
             set(how slow)
-        elseif(job STREQUAL real)
-            list(APPEND how WAITS)
         endif()
         string(TOLOWER ${prefix}${class} name)
-        quorate_test(${name} ${how} COST 20
+        quorate_test(${name} ${how}
                      COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${QUORATE} ${T_ARGS} ${class})
     endforeach()
 endfunction()

@@ -6,5 +6,7 @@ foreach(case tls+password:Quorum tls+password:Learners password+status:Replaceme
     string(REPLACE ":" ";" words ${case})
     string(MAKE_C_IDENTIFIER ${case} name)
     string(TOLOWER advice.${name} name)
-    quorate_test(${name} real WAITS COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/advice.py ${QUORATE} --with=${words})
+    quorate_test(${name} real COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/advice.py ${QUORATE} --with=${words})
 endforeach()
+# These two kinds run `read-copy`, which needs a network namespace.
+quorate_virtual_tests(EXCEPT diagnosis.damage "mistakes.*")

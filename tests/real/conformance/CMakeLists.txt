@@ -1,5 +1,4 @@
-# Comparisons with stock etcd: stock etcdctl uses quorated, and quoratectl uses stock etcd. They mostly wait for
-# deadlines, so many run at once, those with the longest time limit first.
+# Comparisons with stock etcd: stock etcdctl uses quorated, and quoratectl uses stock etcd.
 if(NOT PLAIN_BUILD)
     return()
 endif()
@@ -16,7 +15,7 @@ function(conformance_test name timeout script)
     if(script MATCHES "^(run_session|partitions)")
         set(priority)
     endif()
-    quorate_test(${name} real WAITS TIMEOUT ${timeout} COST ${timeout}
+    quorate_test(${name} real TIMEOUT ${timeout}
                  COMMAND ${priority} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:quorated> ${ARGN})
 endfunction()
 
@@ -37,12 +36,9 @@ endforeach()
 conformance_test(05b.1 100 run_session.py 05b-learner-update 1)
 conformance_test(06.A 400 run_session.py 06-membership-edge-cases A)
 
-# client_test(NAME TIMEOUT script argument...): declares a test that starts stock etcd. Each member of stock
-# etcd takes 64 MB of memory for its log, so only some of these tests run at once.
+# client_test(NAME TIMEOUT script argument...): declares a test that starts stock etcd.
 function(client_test name timeout)
-    quorate_test(client.${name} real WAITS TIMEOUT ${timeout} COST ${timeout} COMMAND ${PYTHON3} ${ARGN})
-    full_name(test client.${name})
-    set_tests_properties(${test} PROPERTIES RESOURCE_GROUPS etcds:1)
+    quorate_test(client.${name} real TIMEOUT ${timeout} COMMAND ${PYTHON3} ${ARGN})
 endfunction()
 
 # Runs the same command lines with etcdctl and with quoratectl.
@@ -78,7 +74,7 @@ conformance_test(auth 300 auth.py)
 conformance_test(signed_tokens 200 signed_tokens.py)
 conformance_test(certificate_users 200 certificate_users.py)
 conformance_test(certificate_rules 200 certificate_rules.py $<TARGET_FILE:quoratectl>)
-quorate_test(permissions real WAITS TIMEOUT 200
+quorate_test(permissions real TIMEOUT 200
              COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/permissions.py $<TARGET_FILE:quorated>)
 conformance_test(deployments 200 deployments.py $<TARGET_FILE:quoratectl>)
 conformance_test(refusals 200 refusals.py)
@@ -119,11 +115,11 @@ client_test(09b.B 200 ${CMAKE_CURRENT_SOURCE_DIR}/dns.py etcd $<TARGET_FILE:quor
 # This test mostly waits, because a member can be added only when all others were connected for 5 s.
 conformance_test(churn 1500 churn.py $<TARGET_FILE:quoratectl>)
 # Programs that were written for etcd, as Debian ships them.
-quorate_test(python_client real WAITS TIMEOUT 200
+quorate_test(python_client real TIMEOUT 200
              COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/python_client.py $<TARGET_FILE:quorated>)
-quorate_test(grpc_proxy real WAITS TIMEOUT 200
+quorate_test(grpc_proxy real TIMEOUT 200
              COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/python_client.py $<TARGET_FILE:quorated> proxy)
-quorate_test(differential_grpc real WAITS TIMEOUT 200
+quorate_test(differential_grpc real TIMEOUT 200
              COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/differential_grpc.py $<TARGET_FILE:quorated> 2 1500)
 conformance_test(patroni 600 patroni_failover.py)
 # These sessions need exact times. Session G compares IDs that depend on the second of the request. In session
@@ -131,3 +127,20 @@ conformance_test(patroni 600 patroni_failover.py)
 # first.
 set_tests_properties(real.conformance.03c.G real.conformance.03c.D real.conformance.client.03c.D
                      PROPERTIES RUN_SERIAL ON)
+
+# CI runs these tests on real sockets, and all others in the simulator.
+quorate_virtual_tests(EXCEPT
+    # The basic operations of a cluster, kills and lost packets have to work on a real kernel.
+    01.1 three_members.follower  # a static bootstrap, and writes through a follower
+    09.own client.09.members     # discovery by a service
+    "(client.)?09b.*"            # discovery by DNS
+    08.A 08.B                    # TLS
+    "(client.)?07.*"             # the client's balancer, and lost packets
+    03.A 04.A 05.A               # the two-member stall, replacing a member, and learners
+    three_members.kill
+    # These depend on the kernel's limits, socket buffers or scheduler statistics, or on other users.
+    deployments many_watches small_budget "differential.*" patroni
+    # In the simulator, curl's upload with `Expect: 100-continue` over HTTP/2 gets the status 413.
+    http_versions
+    # Its clients write without a pause, so the simulator needs nine times the CPU time.
+    churn)

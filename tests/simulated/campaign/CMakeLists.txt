@@ -1,8 +1,8 @@
 # Runs all scenarios as regression tests: `share` the first seed, and `whole` as many as are needed to reach every
 # rare branch.
 set(run ${CMAKE_CURRENT_SOURCE_DIR}/run ${QUORATE} ${CMAKE_BINARY_DIR}/campaign)
-quorate_test(share integration COST 200 COMMAND ${run} share)
-quorate_test(whole slow CORES 2 COST 400 COMMAND ${run})
+quorate_test(share integration COMMAND ${run} share)
+quorate_test(whole slow CORES 2 COMMAND ${run})
 foreach(name examples language)
     quorate_test(${name} integration COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${QUORATE})
 endforeach()

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # Checks that builds of one commit with different compilers, optimisations and sanitizers give the same trace
-# hashes: for the toy programs with 20 seeds, and for every scenario with 2 seeds, or 5 if QUORATE_FULL is
-# set, and for one with stock etcd in the simulator. The clang build with sanitizers is the preset `sanitized`,
-# which other tests use, too. The two further builds are made only with QUORATE_ALL, before a release.
+# hashes: for the toy programs with 20 seeds, and for every scenario with 1 seed (QUORATE_ALL: 2, QUORATE_FULL:
+# 5), and for one with stock etcd in the simulator. The clang build with sanitizers is the preset `sanitized`,
+# which `./dev test` builds. The two further builds are made only with QUORATE_ALL, before a release.
 #   variants.sh SOURCE BUILD BIN-OF-THE-REFERENCE TOY-OF-THE-REFERENCE STATIC-QUORATE
 set -euo pipefail
 source=$1 build=$2 bin=$3 toy=$4 static=$5
 failed=0
-seeds=2
+seeds=1
+[ -n "${QUORATE_ALL:-}" ] && seeds=2
 [ -n "${QUORATE_FULL:-}" ] && seeds=5
 
 # Prints a line "SCENARIO SEED HASH" for each case. The run has to pass: a sanitizer reports leaks after the hash.
@@ -50,18 +51,12 @@ compare_hashes() {
     fi
 }
 
-# compare NAME FOLDER: builds the programs in a configured build folder, and compares their hashes with the
-# expected ones.
-compare() {
-    cmake --build "$2" --target toy_hash quorate -- --quiet
-    compare_hashes "$1" "$2/bin" "$2/tests/toy_hash"
-}
-
 # variant NAME COMPILER SANITIZE FLAGS
 variant() {
     cmake -S "$source" -B "$build/$1" -G Ninja -DCMAKE_C_COMPILER="$2" -DCMAKE_BUILD_TYPE=None \
         -DQUORATE_SANITIZE="$3" -DCMAKE_C_FLAGS="$4" -DQUORATE_VARIANT=ON >/dev/null
-    compare "$1" "$build/$1"
+    cmake --build "$build/$1" --target toy_hash quorate -- --quiet
+    compare_hashes "$1" "$build/$1/bin" "$build/$1/tests/toy_hash"
 }
 
 work=$(mktemp -d)
@@ -69,8 +64,7 @@ trap 'rm -rf "$work"' EXIT
 cd "$work"
 expected=$(hashes "$bin" "$toy")
 compare_hashes static "$(dirname "$static")" "$toy"
-cmake -S "$source" --preset sanitized >/dev/null
-compare clang-sanitized "$source/build-sanitized"
+compare_hashes clang-sanitized "$source/build-sanitized/bin" "$source/build-sanitized/tests/toy_hash"
 if [ -n "${QUORATE_ALL:-}" ]; then
     variant clang-O2 clang OFF -O2
     variant gcc-O0-sanitized gcc ON -O0

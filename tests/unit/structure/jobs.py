@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""jobs.py BUILD: fails unless each test belongs to exactly one job that .ci/run runs or builds."""
+"""jobs.py BUILD: fails unless each test belongs to exactly one job that CI runs or builds."""
 import json
 import pathlib
 import re
@@ -19,7 +19,7 @@ def declared_tests():
 
 
 def mistakes():
-    jobs = re.findall(r"^job ./dev test ([\w-]+)(?: --build-only)?$", (ROOT / ".ci/run").read_text(), re.M)
+    jobs = re.search(r"^CI_JOBS=\((.*)\)$", (ROOT / "dev").read_text(), re.M)[1].split() + ["arm64"]
     rows = [line.split() for line in (BUILD / "tests.txt").read_text().splitlines()]
     for test in declared_tests():
         own = [job for name, job, *_ in rows if name == test["name"]]

@@ -1,1 +1,1 @@
-quorate_tests(LIBS plan runner INTEGRATION plan LONG plan)
+quorate_tests(LIBS plan runner INTEGRATION plan)

@@ -1,2 +1,2 @@
-quorate_tests(LIBS shrink INTEGRATION shrink LONG shrink)
+quorate_tests(LIBS shrink INTEGRATION shrink)
 target_include_directories(unit.sim.tools.shrink.calls PRIVATE ${CMAKE_SOURCE_DIR}/sim/tools/shrink)

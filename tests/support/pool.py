@@ -21,6 +21,8 @@ NICENESS = 15
 # In percent of a core: how much the tests on real clocks may use of each core, and the least that one of them counts.
 REAL_TIME_BUDGET = 60
 REAL_TIME_LEAST = 12
+# At most this many run at once, because each member of stock etcd keeps 64 MB of its WAL in memory.
+REAL_TIME_TESTS = 12
 
 
 @functools.cache
@@ -76,7 +78,7 @@ def main():
     tests = [declaration(directory, known, *line.split("\t")) for line in sys.stdin.read().splitlines()]
     (directory / "CTestTestfile.cmake").write_text("".join(tests))
     cores = max(len(os.sched_getaffinity(0)), 2)
-    slots = {"cores": cores, "real_time": cores * REAL_TIME_BUDGET}
+    slots = {"cores": cores, "real_time": min(cores * REAL_TIME_BUDGET, REAL_TIME_TESTS * REAL_TIME_LEAST)}
     resources.write_text(json.dumps({"version": {"major": 1, "minor": 0},
                                      "local": [{name: [{"id": "0", "slots": count}] for name, count in slots.items()}]}))
     subprocess.run(["ctest", "--test-dir", directory, "--output-on-failure", "--no-tests=error", "--output-junit", results,

@@ -112,7 +112,7 @@ foreach(section A B B2 C)
     conformance_test(09b.${section} 200 dns.py $<TARGET_FILE:quoratectl> ${section})
 endforeach()
 client_test(09b.B 200 ${CMAKE_CURRENT_SOURCE_DIR}/dns.py etcd $<TARGET_FILE:quoratectl> B)
-# This test mostly waits, because a member can be added only when all others were connected for 5 s.
+# This test takes minutes, because a member can be added only when all others were connected for 5 s.
 conformance_test(churn 1500 churn.py $<TARGET_FILE:quoratectl>)
 # Programs that were written for etcd, as Debian ships them.
 quorate_test(python_client real TIMEOUT 200
@@ -140,7 +140,7 @@ quorate_virtual_tests(EXCEPT
     three_members.kill
     # These depend on the kernel's limits, socket buffers or scheduler statistics, or on other users.
     deployments many_watches small_budget "differential.*" patroni
-    # In the simulator, curl's upload with `Expect: 100-continue` over HTTP/2 gets the status 413.
+    # With the small socket buffers of the simulator, curl 7.88 uploads more than its Content-Length over HTTP/2.
     http_versions
     # Its clients write without a pause, so the simulator needs nine times the CPU time.
     churn)

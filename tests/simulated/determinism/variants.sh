@@ -2,7 +2,7 @@
 # Checks that builds of one commit with different compilers, optimisations and sanitizers give the same trace
 # hashes: for the toy programs with 20 seeds, and for every scenario with 1 seed (QUORATE_ALL: 2, QUORATE_FULL:
 # 5), and for one with stock etcd in the simulator. The clang build with sanitizers is the preset `sanitized`,
-# which `./dev test` builds. The two further builds are made only with QUORATE_ALL, before a release.
+# which `./dev test hashes` builds. The two further builds are made only with QUORATE_ALL, before a release.
 #   variants.sh SOURCE BUILD BIN-OF-THE-REFERENCE TOY-OF-THE-REFERENCE STATIC-QUORATE
 set -euo pipefail
 source=$1 build=$2 bin=$3 toy=$4 static=$5

@@ -19,6 +19,9 @@ def declared_tests():
 
 
 def mistakes():
+    for command in "./dev test", "./dev test --ci", "./dev test arm64 --build-only":
+        if f"job {command}" not in (ROOT / ".ci/run").read_text().splitlines():
+            yield f".ci/run does not run {command}"
     jobs = re.search(r"^CI_JOBS=\((.*)\)$", (ROOT / "dev").read_text(), re.M)[1].split() + ["arm64"]
     rows = [line.split() for line in (BUILD / "tests.txt").read_text().splitlines()]
     for test in declared_tests():

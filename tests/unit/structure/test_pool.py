@@ -24,7 +24,7 @@ class Pool(unittest.TestCase):
     def test_an_exit_code_or_a_signal_fails_the_pool_and_the_other_tests_still_run(self):
         done = self.run_pool(("exits", "quick", "echo the-reason; exit 3"), ("dies", "real", "kill -9 $$"), ("passes", "slow", "true"))
         self.assertEqual(done.returncode, 1)
-        for text in "the-reason", "failed: exits", "failed: dies", "1 passed, 2 failed":
+        for text in "the-reason", "exit code 137", "failed: exits", "failed: dies", "1 passed, 2 failed":
             self.assertIn(text, done.stdout)
 
     def test_an_empty_pool_fails(self):

@@ -8,8 +8,9 @@ import sys
 
 def is_selected(variant, name, job, planned):
     if variant == "sanitized":
-        # Sanitizers make a test several times slower, which matters only for those that compute for long.
-        return job in ("quick", "real") or ("release", name) not in planned
+        # These feed malformed input to parsers, where only a sanitizer notices a read out of bounds.
+        needs_sanitizers = job == "quick" and name.startswith(("fuzz.", "unit.core."))
+        return needs_sanitizers or job == "real" or ("release", name) not in planned
     if job == "real":
         return ("sanitized", name) not in planned and ("release", "virtual" + name.removeprefix("real")) not in planned
     return job != "quick"

@@ -47,10 +47,10 @@ class Pool(unittest.TestCase):
 
 class Selection(unittest.TestCase):
     def test_only_repetitions_are_left_out(self):
-        kept = ["sanitized unit.short quick", "release unit.long integration target", "sanitized unit.sockets real",
+        kept = ["sanitized fuzz.parser quick", "release unit.long integration target", "sanitized unit.sockets real",
                 "release virtual.waits virtual", "release real.kills real", "sanitized unit.leaks slow"]
         left_out = ["release unit.short quick", "sanitized unit.long integration target", "release unit.sockets real",
-                    "release real.waits real"]
+                    "release real.waits real", "sanitized unit.short quick", "release fuzz.parser quick"]
         selected = subprocess.check_output([SUPPORT / "ci_selection.py"], input="\n".join(left_out + kept), text=True)
         self.assertEqual(selected.splitlines(), kept)
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs tests of several jobs and builds in one pool of ctest, and prints a summary. Exits with 1 unless all pass.
 
-Tests that compute get a core each and a low priority, the most expensive first. Tests on real clocks mostly wait, so
-they run beside them, as many at once as fit into a part of the CPUs by their measured costs (costs.py).
+Tests that compute get a core each, the most expensive first. Tests on real clocks mostly wait, so they run beside them
+with a higher priority, as many at once as fit into a part of the CPUs by their measured costs (costs.py).
 """
 import argparse
 import functools
@@ -40,7 +40,11 @@ def quoted(value):
     return f"[==[{';'.join(value) if isinstance(value, list) else value}]==]"
 
 
-def declaration(directory, known, build, name, variant=None, binaries=None):
+def has_real_clocks(build, name):
+    return "real" in declared_tests(build)[name][1]["LABELS"]
+
+
+def declaration(directory, known, niceness, build, name, variant=None, binaries=None):
     """Returns the CMake commands that put one test into the pool."""
     command, properties = declared_tests(build)[name]
     if command is None:
@@ -50,11 +54,12 @@ def declaration(directory, known, build, name, variant=None, binaries=None):
     cores = properties.get("PROCESSORS", 1)
     # Variants of a test in one build directory would write the same files.
     properties = {**properties, "RESOURCE_LOCK": f"{build}/{name}"}
-    if "real" in properties.pop("LABELS"):
+    del properties["LABELS"]
+    if has_real_clocks(build, name):
         percent = min(max(math.ceil(100 * cost.cpu / cost.elapsed), REAL_TIME_LEAST), 100)
         properties.update(RESOURCE_GROUPS=f"real_time:{percent}", COST=cost.elapsed)
     else:
-        command = ["nice", "-n", NICENESS, *command]
+        command = ["nice", "-n", niceness, *command]
         # A test that needs two cores starts first, because later two are hardly ever free at the same moment.
         properties.update(RESOURCE_GROUPS=f"cores:{cores}", COST=cost.cpu + 10000 * (cores - 1))
     if binaries:
@@ -75,7 +80,10 @@ def main():
     for file in results, directory / "costs.txt":
         file.unlink(missing_ok=True)
     known = costs.read(costs.RECORDED)
-    tests = [declaration(directory, known, *line.split("\t")) for line in sys.stdin.read().splitlines()]
+    rows = [line.split("\t") for line in sys.stdin.read().splitlines()]
+    # A low priority also yields to all other processes, which would starve the tests on a busy machine.
+    niceness = NICENESS if any(has_real_clocks(*row[:2]) for row in rows) else 0
+    tests = [declaration(directory, known, niceness, *row) for row in rows]
     (directory / "CTestTestfile.cmake").write_text("".join(tests))
     cores = max(len(os.sched_getaffinity(0)), 2)
     slots = {"cores": cores, "real_time": min(cores * REAL_TIME_BUDGET, REAL_TIME_TESTS * REAL_TIME_LEAST)}

@@ -1,4 +1,4 @@
-/* What the files of sim/output/figures share. Times are engine times. */
+/* What the files of sim/checkers/figures share. Times are engine times. */
 #ifndef FIGURES_IMPL_H
 #define FIGURES_IMPL_H
 

@@ -188,12 +188,23 @@ static void hold_lease(struct app_decoder *d, int64_t id, int64_t ttl_s, size_t 
     struct held_lease *lease = map_get(&d->leases_by_id, (uint64_t)id);
     if (lease == NULL) {
         lease = mem_zalloc(d->journal->mem, 1, sizeof(*lease));
-        *PUSH(d->journal, d->leases) = lease;
+        *PUSH(d->journal, d->view->requests.leases) = lease;
         map_put(&d->leases_by_id, (uint64_t)id, lease);
     }
     bool is_renewal = d->view->requests.list.items[request].method == METHOD_LEASE_KEEP_ALIVE;
     int64_t expires_ns = journal_now(d->journal) + MIN(MAX(ttl_s, 0), INT32_MAX) * SEC_NS;
     *lease = (struct held_lease){id, expires_ns, request, is_renewal};
+}
+
+int64_t app_overdue_leases(const struct app_requests *requests, int64_t from_ns, int64_t to_ns)
+{
+    int64_t count = 0;
+    for (size_t i = 0; i < requests->leases.count; i++) {
+        const struct held_lease *lease = requests->leases.items[i];
+        count += lease->is_kept_alive && lease->expires_ns != 0 && lease->expires_ns >= from_ns &&
+                 lease->expires_ns < to_ns;
+    }
+    return count;
 }
 
 static void read_grant(struct app_decoder *d, size_t request, struct slice bytes)
@@ -375,6 +386,10 @@ static enum app_result result_of(const struct client_event *event)
         slice_starts_with(event->bytes, "{\"result\"")) {
         return APP_SERVED;
     }
+    /* Newer versions of etcd give this error the status of a rejection. */
+    if (slice_eq_str(event->bytes, "etcdserver: rpc not supported for learner")) {
+        return APP_FAILED;
+    }
     return call_is_refused(&call) ? APP_REJECTED : APP_FAILED;
 }
 
@@ -399,6 +414,8 @@ static void end_call(struct app_decoder *d, struct open_call *call,
         bool stopped_waiting = is_abandoned && (was_interrupted || app_request_waits(request));
         end_request(d, call, stopped_waiting ? APP_PENDING : result,
                     stopped_waiting ? NULL : error);
+        request->is_denied |=
+            event->status == GRPC_PERMISSION_DENIED || event->status == GRPC_UNAUTHENTICATED;
     }
     if (is_abandoned && d->stopped_ns != 0) {
         error = "the program was stopped";
@@ -459,7 +476,9 @@ static void on_call(struct observer *observer, const struct client_event *event)
     if (d->journal->phase == RUN_OVER) {
         return;
     }
-    if (event->kind == CLIENT_NOTE && event->status != GRPC_OK) {
+    if (event->kind == CLIENT_NOTE && event->status == GRPC_UNKNOWN) {
+        d->view->requests.has_unread_connection = true; /* its bytes are not HTTP */
+    } else if (event->kind == CLIENT_NOTE && event->status != GRPC_OK) {
         d->view->requests.was_refused_page = true;
     } else if (event->kind == CLIENT_NOTE) {
         d->view->requests.has_unread_connection |= event->bytes.len == 0;
@@ -498,6 +517,7 @@ struct observer *app_decoder_begin(struct app_decoder *d)
 void app_decoder_note_stop(struct app_decoder *d)
 {
     d->stopped_ns = journal_now(d->journal);
+    *PUSH(d->journal, d->view->requests.exits) = (struct app_exit){d->stopped_ns, true};
     if (d->log != NULL) {
         d->log->stopped_ns = d->stopped_ns;
     }
@@ -509,13 +529,32 @@ void app_decoder_note_power_failure(struct app_decoder *d)
     d->has_lost_power = true;
 }
 
+void app_decoder_begin_backoff(struct app_decoder *d)
+{
+    *PUSH(d->journal, d->view->requests.backoffs) =
+        (struct app_backoff){.from_ns = journal_now(d->journal), .to_ns = INT64_MAX};
+}
+
+void app_decoder_end_backoff(struct app_decoder *d, bool has_connected)
+{
+    const size_t count = d->view->requests.backoffs.count;
+    struct app_backoff *last = count > 0 ? &d->view->requests.backoffs.items[count - 1] : NULL;
+    if (last != NULL && last->to_ns == INT64_MAX) {
+        last->to_ns = journal_now(d->journal);
+        last->has_connected = has_connected;
+    }
+}
+
 void app_decoder_end(struct app_decoder *d)
 {
-    for (size_t i = 0; i < d->leases.count; i++) {
-        release_lease(d, d->leases.items[i]);
-        mem_free(d->journal->mem, map_remove(&d->leases_by_id, (uint64_t)d->leases.items[i]->id));
+    app_decoder_end_backoff(d, false);
+    *PUSH(d->journal, d->view->requests.exits) = (struct app_exit){journal_now(d->journal), false};
+    for (size_t i = 0; i < d->view->requests.leases.count; i++) {
+        release_lease(d, d->view->requests.leases.items[i]);
+        mem_free(d->journal->mem,
+                 map_remove(&d->leases_by_id, (uint64_t)d->view->requests.leases.items[i]->id));
     }
-    d->leases.count = 0;
+    d->view->requests.leases.count = 0;
 }
 
 void app_decoder_note_dial(struct app_decoder *d, struct slice address, struct app_request dial)

@@ -7,9 +7,11 @@
 struct app_connection {
     struct traffic *traffic; /* NULL: its calls are not read */
     bool has_bytes;          /* other than those of a TLS handshake */
-    bool awaits_settings;    /* it has begun HTTP/2 without TLS, and the member has not */
+    bool awaits_settings;    /* it has begun HTTP/2, and the member has not */
     bool may_be_grpc;        /* its client is limited to HTTP/2 */
-    bool is_counted;         /* in simulated_task.member_connections */
+    bool is_counted;         /* in the `connections` of its process */
+    int64_t counted_ns;      /* since when */
+    bool was_slow;           /* its TLS handshake was reported for that */
     bool was_reported;       /* as still waiting at the end of the timeline */
 };
 
@@ -24,5 +26,6 @@ void dials_note_bytes(struct simulated *sim, struct native_connection *c, bool a
                       struct slice bytes);
 void dials_note_handshake(struct simulated *sim, struct native_connection *c);
 void dials_note_end(struct simulated *sim, struct native_connection *c);
+void dials_note_exit(struct simulated *sim, struct node *node, uint32_t process);
 
 #endif

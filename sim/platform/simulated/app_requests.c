@@ -199,6 +199,14 @@ static void on_ended(struct native_tap *tap, struct native_connection *c)
     mem_free(sim->platform.mem, own);
 }
 
+static void on_client_ended(struct native_tap *tap, struct node *node, uint32_t process)
+{
+    struct simulated *sim = container_of(tap, struct simulated, applications_tap);
+    if (!sim->detached) {
+        dials_note_exit(sim, node, process);
+    }
+}
+
 struct native_tap *app_requests_tap(struct simulated *sim)
 {
     sim->applications_tap = (struct native_tap){.keyring = sim->keyring,
@@ -207,6 +215,7 @@ struct native_tap *app_requests_tap(struct simulated *sim)
                                                 .read = on_read,
                                                 .established = on_established,
                                                 .ended = on_ended,
+                                                .client_ended = on_client_ended,
                                                 .sent_datagram = on_sent_datagram};
     return &sim->applications_tap;
 }

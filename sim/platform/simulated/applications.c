@@ -107,6 +107,7 @@ bool applications_start(struct simulated_task *t, struct node_start *node)
         return false;
     }
     node->ended = on_ended;
+    t->dialers.count = 0;
     t->observer = node->observer;
     node->observer = NULL;
     node->log_to_stderr = false;

@@ -74,9 +74,10 @@ struct simulated_task {
     /* A client of such members. */
     struct observer relay;
     struct observer *observer;
-    struct observer *listener; /* of an application */
-    size_t member_connections; /* of an application: the open ones that can carry calls */
-    int64_t grpc_ended_ns;     /* when one of those that may be of gRPC has last ended */
+    struct observer *listener;    /* of an application */
+    ARRAY(struct dialer) dialers; /* its processes that connect to members; see app_dials.c */
+    bool has_spoken_grpc;
+    bool has_spoken_other;
     struct polling_wait end;
 };
 

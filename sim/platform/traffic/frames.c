@@ -54,6 +54,7 @@ static struct stream *stream_of(struct traffic *t, uint32_t id, bool opens)
     *s = (struct stream){.id = id, .status = {.mem = t->mem}};
     exchange_init(&s->exchange, t->mem);
     list_push_back(&t->streams, &s->link);
+    t->has_had_stream = true;
     return s;
 }
 
@@ -187,6 +188,7 @@ static bool read_frame(struct traffic *t, bool answer, const uint8_t *head, stru
         return false;
     }
     if (type == NGHTTP2_GOAWAY && answer && payload.len >= 4) {
+        t->has_gone_away = true;
         refuse_after(t, big_endian(payload.ptr, 4) & INT32_MAX);
         return true;
     }
@@ -206,6 +208,9 @@ static bool read_frame(struct traffic *t, bool answer, const uint8_t *head, stru
         end_body(t, answer, s);
     }
     if (type == NGHTTP2_RST_STREAM || (answer && is_last)) {
+        if (s->is_grpc && type != NGHTTP2_RST_STREAM) {
+            observed_need_status(&s->exchange.observed, s->exchange.status);
+        }
         if (s->status.len > 0) {
             traffic_tell(t, answer, &s->exchange.call, buf_slice(&s->status));
         }
@@ -233,6 +238,11 @@ bool frames_read(struct traffic *t, bool answer, struct slice bytes)
     }
     buf_consume(held, used);
     return good;
+}
+
+bool traffic_was_turned_away(const struct traffic *t)
+{
+    return t->has_gone_away && !t->has_had_stream;
 }
 
 void frames_free(struct traffic *t)

@@ -27,6 +27,7 @@ struct observed_call {
     bool needs_leader;
     bool is_open; /* it was reported as sent, and not yet as ended */
     bool loses_response;
+    bool has_status; /* from gRPC */
     uint64_t status;
     struct buf token;
     struct buf error;
@@ -64,8 +65,11 @@ struct traffic {
         TRAFFIC_HTTP2,
         TRAFFIC_UNREADABLE
     } kind;
-    bool began; /* with a "P", which does not yet tell the kind */
+    bool has_had_stream; /* of HTTP/2 */
+    bool has_gone_away;  /* the server has sent GOAWAY */
+    bool began;          /* with a "P", which does not yet tell the kind */
     /* HTTP/1.1 */
+    bool awaits_body; /* a request has begun and not ended */
     struct http_reader http[2];
     struct exchange exchange;
     bool ends_by_close; /* the response that is being read has no length */
@@ -101,6 +105,8 @@ void observed_json(struct traffic *t, struct exchange *x, bool answer, bool is_e
 void observed_open_other(struct traffic *t, struct observed_call *call);
 /* Reports a response that is no call for the observer; see traffic_listen. */
 void observed_other(struct traffic *t, const char *path, enum grpc_status status);
+/* Fails a call of gRPC whose response has ended without a status. */
+void observed_need_status(struct observed_call *call, const char *http_status);
 void observed_field(const struct traffic *t, struct observed_call *call, struct slice name,
                     struct slice value);
 void observed_message(struct traffic *t, struct observed_call *call, bool answer,

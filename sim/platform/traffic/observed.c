@@ -147,8 +147,20 @@ void observed_field(const struct traffic *t, struct observed_call *call, struct 
     } else if (slice_eq_str(name, "grpc-message")) {
         buf_clear(&call->error);
         add_decoded(&call->error, value);
-    } else if (slice_eq_str(name, "grpc-status") && slice_to_u64(value, &call->status) != 0) {
+    } else if (slice_eq_str(name, "grpc-status")) {
+        call->has_status = true;
+        if (slice_to_u64(value, &call->status) != 0) {
+            call->status = GRPC_UNKNOWN;
+        }
+    }
+}
+
+void observed_need_status(struct observed_call *call, const char *http_status)
+{
+    if (!call->has_status) {
         call->status = GRPC_UNKNOWN;
+        buf_clear(&call->error);
+        buf_printf(&call->error, "the response has HTTP status %s and no gRPC status", http_status);
     }
 }
 

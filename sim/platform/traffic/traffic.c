@@ -28,6 +28,10 @@ void traffic_free(struct traffic *t)
     if (t->kind == TRAFFIC_HTTP1 && t->ends_by_close && t->exchange.bodies[1].len > 0) {
         observed_json(t, &t->exchange, true, false, buf_slice(&t->exchange.bodies[1]));
     }
+    /* A client whose certificate is rejected may not get as far as the body of its request. */
+    if (t->kind == TRAFFIC_HTTP1 && t->awaits_body && t->listens && !t->exchange.observed.is_open) {
+        observed_json(t, &t->exchange, false, true, slice_str(""));
+    }
     exchange_fini(t, &t->exchange, STREAM_BROKEN);
     for (size_t i = 0; i < 2; i++) {
         buf_fini(&t->held[i]);
@@ -89,6 +93,9 @@ static bool read_http(struct traffic *t, bool answer, struct slice bytes)
         } else if (part == HTTP_BODY) {
             exchange_add_body(t, x, answer, body);
         }
+        if (!answer) {
+            t->awaits_body = part != HTTP_END;
+        }
         bool empty = part == HTTP_HEAD && r->state == HTTP_AT_END;
         if (empty || (part == HTTP_END && x->bodies[answer].len > 0)) {
             exchange_tell_body(t, x, answer);
@@ -126,6 +133,7 @@ bool traffic_read(struct traffic *t, bool answer, struct slice bytes)
     }
     t->kind = TRAFFIC_UNREADABLE;
     observed_open_other(t, &t->exchange.observed);
+    observed_other(t, "", GRPC_UNKNOWN);
     engine_trace(t->engine, t->node, "request",
                  "to %s: the connection cannot be read; it may be encrypted", t->member);
     return false;

@@ -234,6 +234,14 @@ static void on_reported(struct task *task, const struct task_report *report, voi
         }
         return;
     }
+    if (report->kind == REPORT_BACKOFF) {
+        if (is_decoded(process) && report->number == BACKOFF_BEGINS) {
+            app_decoder_begin_backoff(&process->decoder);
+        } else {
+            app_decoder_end_backoff(&process->decoder, report->number == BACKOFF_CONNECTS);
+        }
+        return;
+    }
     if (report->kind == REPORT_QUESTION) {
         process->timeline->events->step_asked(process->timeline->listener, process,
                                               report->question);

@@ -126,6 +126,13 @@ class Calls(Case):
                               "until: 11s\nexpect: [{at: end, longest-unserved: '<= 4s'}]")
             self.result(file, "--app", "service=while :; do etcdctl get a; sleep 2; done", code=code)
 
+    def test_a_client_whose_certificate_is_rejected_is_unserved_beside_an_older_connection(self):
+        file = self.plain("tls: true\napps: {service: {}}\ntimeline: [{at: 1500ms, expire-certificate: clients}]\n"
+                          "until: 9s\nexpect: [{at: end, longest-unserved: '<= 4s'}]", 1)
+        post = f"""{CURL}/v3/kv/range -d '{{"key":"YQ=="}}'"""
+        for client in "etcdctl get a", post, post + " --http1.1", post + " --tls-max 1.2":
+            self.result(file, "--app", f"service=etcdctl watch a & while sleep 1; do {client}; done", code=7)
+
     def test_the_wait_for_a_handshake_counts_as_unserved_however_it_ends(self):
         for length, timeout in ("1m", 99), ("6s", 99), ("1m", 3):
             file = self.plain(f"leader: n2\napps: {{service: {{endpoints: n1}}}}\ntimeline: [{{at: 1s, pause: n1, for: {length}}}]\n"

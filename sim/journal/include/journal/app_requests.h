@@ -63,9 +63,25 @@ struct app_open_calls {
     int64_t last_end_ns; /* 0: none has ended */
 };
 
+/* A time after a failed attempt to connect, in which a gRPC client may keep calls unsent. */
+struct app_backoff {
+    int64_t from_ns;
+    int64_t to_ns; /* INT64_MAX: it has not ended */
+    bool has_connected;
+};
+
+/* A time at which the program of an instance has ended, or was told to. */
+struct app_exit {
+    int64_t time_ns;
+    bool is_stopped; /* by a step or by the run */
+};
+
 struct app_requests {
-    ARRAY(struct app_request) list; /* by end_ns for APP_CONNECT, otherwise by sent_ns */
-    ARRAY(struct app_loss) losses;  /* in no order; complete once the process has ended */
+    ARRAY(struct app_request) list;     /* by end_ns for APP_CONNECT, otherwise by sent_ns */
+    ARRAY(struct app_loss) losses;      /* in no order; complete once the process has ended */
+    ARRAY(struct app_backoff) backoffs; /* by time, as are `exits` */
+    ARRAY(struct app_exit) exits;
+    ARRAY(struct held_lease *) leases; /* of the process that runs; private to the decoder */
     struct app_open_calls open[SCENARIO_MEMBERS_MAX]; /* by the index of the member */
     bool has_unread_connection; /* one that was not decrypted, so requests may be missing */
     bool got_page;              /* some other successful response, such as that of /health */
@@ -86,7 +102,6 @@ struct app_decoder {
     struct map calls;        /* struct open_call, by client_event.call */
     bool has_lost_power;     /* so members do not learn that the calls of its process have ended */
     struct map leases_by_id;
-    ARRAY(struct held_lease *) leases; /* of the process that runs */
 };
 
 void app_decoder_init(struct app_decoder *d, struct journal *journal, struct instance_view *view);
@@ -101,6 +116,11 @@ void app_decoder_end(struct app_decoder *d);
 /* Adds an attempt to connect to this address, which ends now. It takes the `sent_ns`, `error`,
  * `result` and `is_for_request` of `dial`. */
 void app_decoder_note_dial(struct app_decoder *d, struct slice address, struct app_request dial);
+void app_decoder_begin_backoff(struct app_decoder *d);
+void app_decoder_end_backoff(struct app_decoder *d, bool has_connected);
+/* Returns how many leases that the running process keeps alive were due for a renewal between these
+ * times, and have got none. Each is lost unless one follows. */
+int64_t app_overdue_leases(const struct app_requests *requests, int64_t from_ns, int64_t to_ns);
 /* True if an application has had a call open at the member since this time, or may have had one on
  * a connection that could not be read. */
 bool apps_had_open_call(const struct journal *journal, size_t member, int64_t since_ns);

@@ -54,6 +54,13 @@ struct task_dial {
     bool is_for_request; /* the program had a request, which it would have sent without TLS */
 };
 
+/* A gRPC client backs off from a failed attempt to connect until it connects or exits. */
+enum task_backoff {
+    BACKOFF_BEGINS,
+    BACKOFF_CONNECTS,
+    BACKOFF_EXITS
+};
+
 /* What an external program tells the run beside its output. */
 struct task_report {
     enum task_report_kind {
@@ -72,6 +79,7 @@ struct task_report {
         REPORT_CHILD_LEFT,        /* the first process has exited with 0, and a child still ran */
         REPORT_REQUEST,           /* it has sent bytes to the member whose address is `text` */
         REPORT_UNREACHED, /* it has waited for a connection to that member, as `dial` says */
+        REPORT_BACKOFF,   /* `number` is an enum task_backoff */
         REPORT_QUESTION,
         REPORT_RESPONSE_LOST, /* of the member named `text`; see task.loses_response */
         /* One of its processes has ended after SIGNAL_STOP, and a shell may hide how. `number` is

@@ -103,9 +103,13 @@ static void close_listener(struct listener *listener)
     env_listener_close(listener->native->env, &listener->handle);
 }
 
-static void connect_to(struct native *native, const int64_t *args)
+static void connect_to(struct native *native, const struct stub_message *message)
 {
+    const int64_t *args = message->args;
     struct connection *connection = connection_new(native);
+    if (message->len == sizeof(connection->tapped.process)) {
+        memcpy(&connection->tapped.process, message->payload, message->len);
+    }
     connection->tapped.dialed_ns = world_engine(host_world(node_host(native->node)))->now_ns;
     connection->tapped.local_port = (uint16_t)args[3];
     set_remote(connection, (uint32_t)args[1], (uint16_t)args[2]);
@@ -142,6 +146,8 @@ void sockets_receive(struct native *native, const struct stub_message *message)
     struct connection *connection = map_get(&native->sockets, (uint64_t)args[0]);
     if (message->kind == STUB_DATAGRAM) {
         datagrams_send(native, message);
+    } else if (message->kind == STUB_CLIENT_ENDED) {
+        contents_end_client(native, (uint32_t)args[0]);
     } else if (message->kind == STUB_SECRET) {
         contents_take_secret(native, message);
     } else if (message->kind == STUB_UNACKNOWLEDGED) {
@@ -152,7 +158,7 @@ void sockets_receive(struct native *native, const struct stub_message *message)
     } else if (connection != NULL) {
         use_connection(connection, message);
     } else if (message->kind == STUB_CONNECT) {
-        connect_to(native, args);
+        connect_to(native, message);
     } else if (message->kind == STUB_BIND) {
         const struct host *host = node_host(native->node);
         bool waits =

@@ -98,6 +98,7 @@ struct process {
     int exit_signal; /* for its parent; may be 0 */
     bool adopts_orphans;
     bool has_run_exec;
+    bool has_dialed;        /* another host, with TCP */
     bool printed_traceback; /* of Python; also if a child has, and has then failed */
     bool was_told_to_stop;  /* by the signal of the supervisor */
     bool stop_is_deferred;  /* that signal is still to come */

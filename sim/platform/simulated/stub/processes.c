@@ -215,6 +215,9 @@ void process_end(struct process *process, int code)
     process->state = PROCESS_ENDED;
     threads_end_others(process, NULL);
     descriptors_close(process, true);
+    if (process->has_dialed) {
+        mail_post(STUB_CLIENT_ENDED, 0)->args[0] = process->id;
+    }
     file_release(process->heritage.working_dir);
     space_leave(process->space);
     process_release_lender(process);

@@ -311,7 +311,10 @@ long tcp_begin_connect(struct socket *socket, const struct address *address)
     socket->owes_result = true;
     port_choose(socket);
     give_id(socket);
-    struct stub_message *message = post(socket, STUB_CONNECT, 0);
+    struct stub_message *message = post(socket, STUB_CONNECT, sizeof(uint32_t));
+    const uint32_t process = current->process->id;
+    memcpy(message->payload, &process, sizeof(process));
+    current->process->has_dialed = true;
     message->args[1] = socket->remote.address;
     message->args[2] = socket->remote.port;
     message->args[3] = socket->local.port;

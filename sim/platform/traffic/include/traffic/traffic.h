@@ -45,5 +45,7 @@ bool traffic_read(struct traffic *traffic, bool answer, struct slice bytes);
 /* Ignores the rest of a connection that cannot be decrypted. A listener gets a CLIENT_NOTE with an
  * empty path. Returns false if the connection is ignored already. */
 bool traffic_skip_encrypted(struct traffic *traffic) MUST_CHECK;
+/* True if the server has sent GOAWAY on a connection that has not carried any call. */
+bool traffic_was_turned_away(const struct traffic *t);
 
 #endif

@@ -30,6 +30,7 @@ struct native_connection {
     uint64_t number;   /* in traces, the same at both ends; 0 until it is open */
     bool accepted;     /* false: this process has connected */
     int64_t dialed_ns; /* then: when, in the engine's time */
+    uint32_t process;  /* and the ID of the process */
     uint16_t local_port;
     uint16_t remote_port;
     char remote_address[16];
@@ -59,6 +60,8 @@ struct native_tap {
     void (*established)(struct native_tap *tap, struct native_connection *connection);
     /* The last call for a connection: the program has closed it, or its process has ended. */
     void (*ended)(struct native_tap *tap, struct native_connection *connection);
+    /* A process that has tried to connect has ended, and the node runs on. */
+    void (*client_ended)(struct native_tap *tap, struct node *node, uint32_t process);
     void (*sent_datagram)(struct native_tap *tap, struct node *node, const char *address);
     /* An fsync of a file or directory has completed, and the program does not know that yet. */
     void (*synced)(struct native_tap *tap, struct node *node);

@@ -39,16 +39,18 @@
  * IPv4, as numbers. Errors are negative values of errno. */
 enum stub_kind {
     /* From the stub. The comments list `args`. */
-    STUB_PRINT,   /* 1 for stdout or 2 for stderr; the payload is the text */
-    STUB_STDIN,   /* the most bytes to read, and their place, which the answer with them repeats */
-    STUB_HELD,    /* number of the hold, and the counter of its failpoint */
-    STUB_INPUT,   /* the payload is the path of a file of the real machine that was opened */
-    STUB_BIND,    /* 0, port; is answered with 0, or with an error if the port is in TIME_WAIT */
-    STUB_LISTEN,  /* socket, address, port; is answered with 0 or an error, and the socket */
-    STUB_CONNECT, /* socket, address, port, own port, own address, nanoseconds until it fails */
-    STUB_ACCEPT,  /* new socket (0: resets the connection), listener, serial of a STUB_INCOMING */
-    STUB_WRITE,   /* socket; the payload is the bytes */
-    STUB_READ,    /* socket, number of bytes that the program has read */
+    STUB_PRINT,  /* 1 for stdout or 2 for stderr; the payload is the text */
+    STUB_STDIN,  /* the most bytes to read, and their place, which the answer with them repeats */
+    STUB_HELD,   /* number of the hold, and the counter of its failpoint */
+    STUB_INPUT,  /* the payload is the path of a file of the real machine that was opened */
+    STUB_BIND,   /* 0, port; is answered with 0, or with an error if the port is in TIME_WAIT */
+    STUB_LISTEN, /* socket, address, port; is answered with 0 or an error, and the socket */
+    /* socket, address, port, own port, own address, nanoseconds until it fails; the payload is the
+     * ID of the process, as a uint32_t */
+    STUB_CONNECT,
+    STUB_ACCEPT, /* new socket (0: resets the connection), listener, serial of a STUB_INCOMING */
+    STUB_WRITE,  /* socket; the payload is the bytes */
+    STUB_READ,   /* socket, number of bytes that the program has read */
     STUB_UNACKNOWLEDGED, /* socket; is answered with the number of such bytes */
     STUB_SHUTDOWN,       /* socket; it sends no more bytes */
     STUB_CLOSE,          /* socket */
@@ -71,6 +73,7 @@ enum stub_kind {
      * background, and 1 if it has printed a Python traceback. With the code 0, the first process
      * has exited and left a child running. */
     STUB_CHILD_FAILED,
+    STUB_CLIENT_ENDED, /* the ID of a process that has sent STUB_CONNECT, and has now ended */
     /* The lengths of a label, a client's random and a secret of TLS, which are the payload. */
     STUB_SECRET,
     /* From the supervisor. */

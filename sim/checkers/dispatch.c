@@ -62,6 +62,18 @@ void checkers_timeline(struct checkers *checkers)
     checkers_run_stage(checkers, AFTER_TIMELINE);
 }
 
+bool checkers_await_requests(const struct checkers *checkers)
+{
+    struct journal *journal = checkers->facts->journal;
+    return journal_goes_on(journal) && !journal->timeline_incomplete &&
+           (expected_intervals_await_requests(journal) || expected_figures_await_requests(journal));
+}
+
+void checkers_requests(struct checkers *checkers)
+{
+    checkers_run_stage(checkers, AFTER_REQUESTS);
+}
+
 /* Raft's rules are checked at each event, by the check of the cluster epoch. */
 static void count_raft(const struct facts *facts)
 {

@@ -51,9 +51,11 @@ static void describe_calls(const struct figures *figures, size_t group, struct b
                  {FIGURE_UNSERVED, false, "; longest wait while the cluster could serve: ", ""}};
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         const struct figure *f = figures_find(figures, parts[i].kind, group);
-        if (f != NULL && (f->value > 0 || parts[i].is_shown_if_zero)) {
+        if (f != NULL &&
+            (f->value > 0 || (f->bounds.upper > 0 && f->bounds.upper != FIGURE_UNBOUNDED) ||
+             parts[i].is_shown_if_zero)) {
             buf_add_str(text, parts[i].before);
-            figure_write(f->kind, f->value, text);
+            figure_write_bounds(f, text);
             buf_add_str(text, parts[i].after);
         }
     }

@@ -34,7 +34,7 @@ static void print_server(const char *title, const struct figures *figures, struc
         const struct figure *f = figures_find(figures, kind, GROUP_CLUSTER);
         if (f != NULL && f->value > 0) {
             buf_printf(line, "%s%s ", line->len > 0 ? ", " : title, figure_types[kind].name);
-            figure_write(kind, f->value, line);
+            figure_write_bounds(f, line);
         }
     }
     if (line->len > 0) {
@@ -63,9 +63,14 @@ static void print_group(const struct figures *figures, size_t group, struct buf 
                  {FIGURE_HOLDER_GAP, ", longest "}};
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         const struct figure *f = figures_find(figures, parts[i].kind, group);
-        if (f != NULL) {
-            buf_add_str(out, parts[i].before);
-            figure_write(f->kind, f->value, out);
+        if (f == NULL) {
+            continue;
+        }
+        buf_add_str(out, parts[i].before);
+        if (f->kind == FIGURE_REQUESTS) {
+            figure_write(f->kind, f->bounds.upper, out); /* the bounds of the share are of all */
+        } else {
+            figure_write_bounds(f, out);
         }
     }
 }

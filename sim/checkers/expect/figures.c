@@ -25,22 +25,42 @@ static void begin_text(struct figure_checking *j, const char *subject, struct bu
                j->during != NULL ? j->during : "");
 }
 
-static void check_value(struct figure_checking *j, const struct figure_expect *e, size_t group,
-                        int64_t value)
+static void fail_undecided(struct figure_checking *j, const struct figure_expect *e,
+                           const struct figure *f)
 {
     struct buf text = {.mem = j->journal->mem};
     struct buf got = {.mem = j->journal->mem};
-    /* 0% means none, as 100% means all. */
-    bool rounds =
-        (e->compare.op == COMPARE_EQ || e->compare.op == COMPARE_NE) && e->compare.value != 0;
-    if (scenario_compare(&e->compare, rounds ? value / e->step * e->step : value)) {
-        rule_held(j->journal, RULE_EXPECT_FIGURE);
-        return;
+    struct buf why = {.mem = j->journal->mem};
+    begin_text(j, subject_of(j->journal, e->kind, f->group), &text);
+    buf_add_str(&text, " may or may not be as expected");
+    figure_write_bounds(f, &got);
+    figure_explain_bounds(f, &why);
+    if (j->journal->grace_ns >= SEC_NS) {
+        buf_printf(&why, "; the run waited for %llds after the timeline",
+                   (long long)(j->journal->grace_ns / SEC_NS));
     }
+    rule_broken(j->journal, RULE_EXPECT_BOUNDS,
+                (struct breach){.at = e->compare.at,
+                                .text = buf_cstr(&text),
+                                .expected = e->text,
+                                .got = buf_cstr(&got),
+                                .why = failure_wrapped(j->journal, buf_cstr(&why)),
+                                .origin = {.from_ns = j->from_ns, .to_ns = j->to_ns}});
+}
+
+static void fail_missed(struct figure_checking *j, const struct figure_expect *e,
+                        const struct figure *f)
+{
+    struct buf text = {.mem = j->journal->mem};
+    struct buf got = {.mem = j->journal->mem};
+    const size_t group = f->group;
+    const int64_t value = f->value;
     const char *subject = subject_of(j->journal, e->kind, group);
     begin_text(j, subject, &text);
     buf_add_str(&text, " was not as expected");
-    if (figure_types[e->kind].unit == UNIT_DURATION) {
+    if (f->bounds.unseen != 0) {
+        figure_write_bounds(f, &got);
+    } else if (figure_types[e->kind].unit == UNIT_DURATION) {
         char exact[32];
         duration_format(exact, sizeof(exact), value / US_NS * US_NS);
         buf_add_str(&got, exact);
@@ -48,17 +68,14 @@ static void check_value(struct figure_checking *j, const struct figure_expect *e
         figure_write(e->kind, value, &got);
     }
     struct buf why = {.mem = j->journal->mem};
-    figures_explain_leaders(j->journal, &(struct figure){e->kind, group, value}, j->from_ns,
-                            j->to_ns, &why);
+    figures_explain_leaders(j->journal, f, j->from_ns, j->to_ns, &why);
     struct buf parts = {.mem = j->journal->mem};
-    figures_explain_outage(j->journal, &(struct figure){e->kind, group, value}, j->from_ns,
-                           j->to_ns, &parts);
+    figures_explain_outage(j->journal, f, j->from_ns, j->to_ns, &parts);
     buf_add_str(&why, failure_wrapped(j->journal, buf_cstr(&parts)));
     const bool is_too_high = value > e->compare.value;
-    struct failure_origin origin = figures_origin(
-        j->journal, &(struct figure){e->kind, group, value}, is_too_high, j->from_ns, j->to_ns);
+    struct failure_origin origin = figures_origin(j->journal, f, is_too_high, j->from_ns, j->to_ns);
     if (is_too_high) {
-        figures_explain_calls(j->journal, &(struct figure){e->kind, group, value}, &origin, &why);
+        figures_explain_calls(j->journal, f, &origin, &why);
     }
     /* Otherwise `shrink` would turn a run with two leaders into one with none. */
     if (e->kind == FIGURE_MOST_LEADERS && value == 0) {
@@ -73,6 +90,27 @@ static void check_value(struct figure_checking *j, const struct figure_expect *e
                                 .why = buf_cstr(&why),
                                 .name = subject,
                                 .origin = origin});
+}
+
+static void check_value(struct figure_checking *j, const struct figure_expect *e,
+                        const struct figure *f)
+{
+    const enum limit_result result = figure_against(f, e);
+    if (result == LIMIT_UNDECIDED) {
+        fail_undecided(j, e, f);
+        return;
+    }
+    rule_held(j->journal, RULE_EXPECT_BOUNDS);
+    if (result == LIMIT_MET) {
+        rule_held(j->journal, RULE_EXPECT_FIGURE);
+    } else {
+        fail_missed(j, e, f);
+    }
+}
+
+static bool is_limited_by(const struct figure *f, const struct figure_expect *e)
+{
+    return f->kind == e->kind && (f->group == e->group || e->group == GROUP_EACH);
 }
 
 static const char *why_missing(enum figure_kind kind)
@@ -102,7 +140,7 @@ static void check_missing(struct figure_checking *j, const struct figure_expect 
     struct buf text = {.mem = j->journal->mem};
     if (e->kind == FIGURE_SERVED && j->during == NULL && e->group != GROUP_EACH) {
         /* A client may never begin if no member answers it. */
-        check_value(j, e, e->group, 0);
+        check_value(j, e, &(struct figure){.kind = e->kind, .group = e->group});
         return;
     }
     begin_text(j, subject_of(j->journal, e->kind, group), &text);
@@ -124,8 +162,8 @@ static void check_one(struct figure_checking *j, const struct figure_expect *e)
     size_t missing = e->group;
     bool found = false;
     ARRAY_EACH (f, j->figures.list) {
-        if (f->kind == e->kind && (f->group == e->group || e->group == GROUP_EACH)) {
-            check_value(j, e, f->group, f->value);
+        if (is_limited_by(f, e)) {
+            check_value(j, e, f);
             found = true;
         }
     }
@@ -153,6 +191,39 @@ static void check_list(struct journal *journal, const struct figure_expects *lis
         check_one(&j, &list->items[i]);
     }
     figures_fini(&j.figures);
+}
+
+static bool list_awaits(const struct journal *journal, const struct figure_expects *list,
+                        int64_t from_ns, int64_t to_ns)
+{
+    if (list->count == 0 || from_ns == NEVER_NS || to_ns == NEVER_NS) {
+        return false;
+    }
+    struct figures figures = figures_during(journal, from_ns, to_ns);
+    bool awaits = false;
+    ARRAY_EACH (e, *list) {
+        ARRAY_EACH (f, figures.list) {
+            awaits |= is_limited_by(f, e) && (f->bounds.unseen & UNSEEN_SO_FAR) != 0 &&
+                      figure_against(f, e) == LIMIT_UNDECIDED;
+        }
+    }
+    figures_fini(&figures);
+    return awaits;
+}
+
+bool expected_figures_await_requests(const struct journal *journal)
+{
+    bool awaits = false;
+    for (size_t i = 0; i < journal->s->end_count && !awaits; i++) {
+        awaits =
+            list_awaits(journal, &journal->s->ends[i].figures, journal->zero_ns, journal->end_ns);
+    }
+    for (size_t i = 0; i < journal->s->interval_count && !awaits; i++) {
+        const struct interval_expect *e = &journal->s->intervals[i];
+        awaits = list_awaits(journal, &e->figures, journal_point_ns(journal, &e->from),
+                             journal_point_ns(journal, &e->to));
+    }
+    return awaits;
 }
 
 void check_expected_figures(const struct facts *facts)

@@ -1,6 +1,7 @@
 /* Checks `during`: the availability of a service between two points of the timeline. */
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/macros.h"
 #include "impl.h"
 #include "journal/endpoints.h"
 
@@ -13,7 +14,9 @@ struct interval_checking {
     int64_t bound;
     int64_t quiet_until; /* no step has acted between the end of the interval and this time */
     size_t attempts;
-    size_t open; /* requests that were late at the end of the interval, and were not checked */
+    size_t open;   /* requests that were late at the end of the interval, and were not checked */
+    bool is_quiet; /* no step has acted after the interval at all */
+    bool awaits_response; /* to a request that can still be checked if the run goes on */
     const struct op *wrong;
 };
 
@@ -38,16 +41,17 @@ static void check_op(struct interval_checking *j, const struct op *op)
         j->attempts++;
         j->wrong = j->wrong == NULL ? op : j->wrong;
     } else {
+        j->awaits_response |= !returned && j->is_quiet && due >= j->quiet_until;
         j->open += op->call_ns + j->journal->oracle.timeouts.election_ns < j->to ||
                    (returned && op->return_ns < j->quiet_until);
     }
 }
 
-/* Returns when the first step acted whose effect may lie after the interval; at most the end of the
- * timeline. */
+/* Returns when the first step acted whose effect may lie after the interval; INT64_MAX: none
+ * has. */
 static int64_t quiet_until(const struct journal *journal, int64_t to_ns)
 {
-    int64_t until_ns = journal->end_ns;
+    int64_t until_ns = INT64_MAX;
     for (size_t i = 0; i < journal->s->step_count; i++) {
         const struct step_record *st = &journal->steps[i];
         enum action_kind kind = journal->s->steps[i].action.kind;
@@ -67,7 +71,8 @@ static void check_ops(struct interval_checking *j, bool lasting)
 {
     ARRAY_EACH (op, j->journal->ops) {
         bool counts = op->usual || op->fresh || (op->load && lasting);
-        if (op->service == j->service && counts && op->call_ns >= j->from && op->call_ns < j->to) {
+        if (op->service == j->service && counts && op->call_ns >= j->from && op->call_ns < j->to &&
+            !op->settling) {
             check_op(j, op);
         }
     }
@@ -125,35 +130,68 @@ void fail_open_interval(struct journal *journal, const struct interval_expect *e
     rule_broken(journal, RULE_EXPECT_INTERVAL, (struct breach){.at = e->at, .text = text});
 }
 
-static void check_interval(struct journal *journal, const struct interval_expect *e,
-                           enum service service)
+static bool is_demanded(const struct interval_expect *e, enum service service)
+{
+    return e->demand[service] != DEMAND_NONE && e->demand[service] != DEMAND_MAY;
+}
+
+/* Goes through the requests of the interval, unless it lacks its beginning or its end. */
+static struct interval_checking look_at(struct journal *journal, const struct interval_expect *e,
+                                        enum service service)
 {
     struct interval_checking j = {.journal = journal,
                                   .e = e,
                                   .service = service,
                                   .from = journal_point_ns(journal, &e->from),
                                   .to = journal_point_ns(journal, &e->to)};
-    enum demand demand = e->demand[service];
-    if (demand == DEMAND_NONE || demand == DEMAND_MAY) {
-        return;
+    if (j.from == NEVER_NS || j.to == NEVER_NS) {
+        return j;
     }
     j.bound =
         service == SERVICE_SERIALIZABLE ? journal->oracle.bound_local_ns : journal->oracle.bound_ns;
     j.bound =
         e->limit_ns[service] > 0 ? e->limit_ns[service] + journal->platform.slack_ns : j.bound;
+    j.quiet_until = quiet_until(journal, j.to);
+    j.is_quiet = j.quiet_until == INT64_MAX;
+    j.quiet_until = MIN(j.quiet_until, journal_observed_ns(journal));
+    /* A client of `load` with a lasting connection may take longer, because it has to reconnect. So
+     * it only counts for *must* if the other requests are too few. */
+    check_ops(&j, e->demand[service] == DEMAND_CANNOT);
+    if (j.wrong == NULL && j.attempts < ATTEMPTS_MIN) {
+        j.attempts = j.open = 0;
+        check_ops(&j, true);
+    }
+    return j;
+}
+
+bool expected_intervals_await_requests(struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->interval_count; i++) {
+        for (enum service service = 0; service < SERVICE_COUNT; service++) {
+            if (is_demanded(&journal->s->intervals[i], service)) {
+                const struct interval_checking j =
+                    look_at(journal, &journal->s->intervals[i], service);
+                if (j.wrong == NULL && j.awaits_response) {
+                    return true;
+                }
+            }
+        }
+    }
+    return false;
+}
+
+static void check_interval(struct journal *journal, const struct interval_expect *e,
+                           enum service service)
+{
+    if (!is_demanded(e, service)) {
+        return;
+    }
+    struct interval_checking j = look_at(journal, e, service);
     if (j.from == NEVER_NS || j.to == NEVER_NS) {
         fail_open_interval(journal, e);
         return;
     }
     rule_held(journal, RULE_EXPECT_INTERVAL);
-    j.quiet_until = quiet_until(journal, j.to);
-    /* A client of `load` with a lasting connection may take longer, because it has to reconnect. So
-     * it only counts for *must* if the other requests are too few. */
-    check_ops(&j, demand == DEMAND_CANNOT);
-    if (j.wrong == NULL && j.attempts < ATTEMPTS_MIN) {
-        j.attempts = j.open = 0;
-        check_ops(&j, true);
-    }
     if (j.wrong != NULL) {
         fail_interval(&j);
     } else if (j.attempts < ATTEMPTS_MIN) {

@@ -47,7 +47,8 @@ static int64_t last_gap_end_ns(const struct journal *journal, size_t member)
     *ARRAY_PUSH(journal->mem, acks) = journal->zero_ns;
     *ARRAY_PUSH(journal->mem, acks) = journal->end_ns;
     ARRAY_EACH (op, journal->ops) {
-        if (is_write_to(journal, op, member) && request_is_served(journal, op)) {
+        if (is_write_to(journal, op, member) && request_is_served(journal, op) &&
+            op->return_ns <= journal->end_ns) {
             *ARRAY_PUSH(journal->mem, acks) = request_end_ns(journal, op);
         }
     }

@@ -16,9 +16,6 @@ static bool has_known_calls(struct instances all)
 {
     bool has_calls = false;
     ARRAY_EACH (view, all) {
-        if (view->requests.has_unread_connection) {
-            return false;
-        }
         ARRAY_EACH (request, view->requests.list) {
             /* A program that gets pages, such as those of the v2 API, may only seem unserved. */
             has_calls = has_calls || request->method != APP_CONNECT || !view->requests.got_page;
@@ -53,100 +50,6 @@ static bool has_met_fault(const struct journal *journal, const struct app_reques
     return false;
 }
 
-struct intervals {
-    struct measuring *items;
-    size_t count;
-    size_t cap;
-};
-
-/* Returns the parts of the interval in which a leader had a quorum. The caller frees the items. */
-static struct intervals serving_periods(const struct measuring *m)
-{
-    struct reigns reigns = reigns_of(m->journal);
-    struct intervals periods = {0};
-    for (size_t i = 0; i < reigns.count; i++) {
-        int64_t from_ns = MAX(reigns.items[i].time_ns, m->from_ns);
-        if (reigns.items[i].leader == SIZE_MAX) {
-            continue;
-        }
-        while (i + 1 < reigns.count && reigns.items[i + 1].leader != SIZE_MAX) {
-            i++;
-        }
-        int64_t to_ns =
-            MIN(i + 1 < reigns.count ? reigns.items[i + 1].time_ns : INT64_MAX, m->to_ns);
-        if (from_ns < to_ns) {
-            *ARRAY_PUSH(m->journal->mem, periods) =
-                (struct measuring){.journal = m->journal, .from_ns = from_ns, .to_ns = to_ns};
-        }
-    }
-    mem_free(m->journal->mem, reigns.items);
-    return periods;
-}
-
-/* True if a request that waits for another client has ended because its own had enough. */
-static bool has_stopped_waiting(const struct app_request *r)
-{
-    return r->result == APP_PENDING ||
-           (r->error != NULL && (strstr(r->error, "deadline exceeded") != NULL ||
-                                 strstr(r->error, "canceled") != NULL));
-}
-
-/* The success of some requests says nothing about others, so each of these sets is taken alone. */
-enum request_set {
-    ALL_REQUESTS,
-    DATA_REQUESTS, /* a member without a quorum still tells its status */
-    KEY_REQUESTS,  /* a member renews a lease for a client whose token has expired */
-    REQUEST_SETS
-};
-
-/* A login is of no use by itself, so one that succeeds ends no outage. */
-static bool is_attempt(const struct app_request *r, enum request_set set)
-{
-    if (r->method == METHOD_AUTHENTICATE) {
-        return !app_request_got_service(r);
-    }
-    if (app_request_waits(r) && has_stopped_waiting(r)) {
-        return false;
-    }
-    bool is_of_lease = r->method == METHOD_LEASE_GRANT || r->method == METHOD_LEASE_KEEP_ALIVE;
-    switch (set) {
-    case DATA_REQUESTS: return r->method == APP_CONNECT || app_request_uses_data(r);
-    case KEY_REQUESTS: return r->is_for_request || (app_request_uses_data(r) && !is_of_lease);
-    default: return true;
-    }
-}
-
-static int64_t longest_outage_of(const struct measuring *m, const struct app_requests *requests,
-                                 enum request_set set)
-{
-    struct attempt_list attempts = {0};
-    for (size_t i = 0; i < requests->list.count; i++) {
-        const struct app_request *r = &requests->list.items[i];
-        bool has_failed_dial = !app_request_is_call(r) && r->result == APP_FAILED;
-        /* A client that cannot connect stays unserved for its whole back-off. */
-        bool dials_again =
-            has_failed_dial && i + 1 < requests->list.count && r[1].method == APP_CONNECT;
-        int64_t from_ns = app_request_waits(r) ? r->end_ns : r->sent_ns;
-        int64_t to_ns = MIN(dials_again ? MAX(r[1].sent_ns, r->end_ns) : r->end_ns, m->to_ns);
-        if (is_attempt(r, set) && from_ns < m->to_ns) {
-            *ARRAY_PUSH(m->journal->mem, attempts) =
-                (struct attempt){from_ns, to_ns, app_request_got_service(r), true};
-        }
-    }
-    const struct outage outage = longest_outage(m, &attempts);
-    return outage_ns(&outage);
-}
-
-static int64_t longest_unserved_ns(const struct measuring *m, const struct app_requests *requests)
-{
-    int64_t longest_ns = 0;
-    for (enum request_set set = 0; set < REQUEST_SETS; set++) {
-        int64_t of_set_ns = longest_outage_of(m, requests, set);
-        longest_ns = MAX(longest_ns, of_set_ns);
-    }
-    return longest_ns;
-}
-
 uint64_t app_instances_behind(const struct measuring *m, const struct figure *figure)
 {
     const struct instances all = instances_of(m->journal, figure->group);
@@ -156,7 +59,7 @@ uint64_t app_instances_behind(const struct measuring *m, const struct figure *fi
         size_t index = (size_t)(view - m->journal->instances);
         bool is_behind = figure->kind != FIGURE_UNSERVED;
         for (size_t i = 0; i < periods.count && !is_behind; i++) {
-            is_behind = longest_unserved_ns(&periods.items[i], &view->requests) >= figure->value;
+            is_behind = app_unserved(&periods.items[i], &view->requests).lower >= figure->value;
         }
         set |= is_behind && index < SCENARIO_INSTANCES_MAX ? bit(index) : 0;
     }
@@ -164,44 +67,101 @@ uint64_t app_instances_behind(const struct measuring *m, const struct figure *fi
     return set;
 }
 
-void measure_app_calls(struct measuring *m, size_t group)
+static struct bounds longest_unserved(const struct measuring *m, struct instances all)
 {
-    const struct instances all = instances_of(m->journal, group);
-    int64_t results[APP_FAILED + 1] = {0};
-    int64_t losses[APP_WATCH_CLOSED + 1] = {0};
-    int64_t sent = 0;
-    int64_t in_faults = 0;
-    int64_t unserved_ns = 0;
-    if (all.count == 0) {
-        return;
-    }
     struct intervals periods = serving_periods(m);
+    struct bounds longest = {0};
     ARRAY_EACH (view, all) {
-        ARRAY_EACH (r, view->requests.list) {
-            if (app_request_is_call(r) && r->sent_ns >= m->from_ns && r->sent_ns < m->to_ns) {
-                sent++;
-                results[r->end_ns <= m->journal->end_ns ? r->result : APP_PENDING]++;
-                in_faults += has_met_fault(m->journal, r);
-            }
-        }
-        ARRAY_EACH (loss, view->requests.losses) {
-            losses[loss->kind] += loss->time_ns >= m->from_ns && loss->time_ns < m->to_ns;
-        }
         ARRAY_EACH (period, periods) {
-            int64_t longest_ns = longest_unserved_ns(period, &view->requests);
-            unserved_ns = MAX(unserved_ns, longest_ns);
+            const struct bounds one = app_unserved(period, &view->requests);
+            longest.lower = MAX(longest.lower, one.lower);
+            longest.upper = MAX(longest.upper, one.upper);
+            longest.unseen |= one.unseen;
         }
     }
     mem_free(m->journal->mem, periods.items);
-    figure_add(m, FIGURE_CALLS_SERVED, group, results[APP_SERVED]);
-    if (sent > 0) {
-        figure_add(m, FIGURE_CALLS_FAILED, group, results[APP_FAILED]);
-        figure_add(m, FIGURE_CALLS_REJECTED, group, results[APP_REJECTED]);
+    return longest;
+}
+
+/* What the instances of an application have done within an interval. */
+struct call_counts {
+    int64_t sent;
+    int64_t open;
+    int64_t results[APP_FAILED + 1];
+    int64_t in_faults;
+    int64_t losses[APP_WATCH_CLOSED + 1];
+    int64_t overdue_leases;
+    bool has_unsent;
+    bool has_unread;
+};
+
+static void count_calls(const struct measuring *m, const struct app_requests *requests,
+                        struct call_counts *counts)
+{
+    ARRAY_EACH (r, requests->list) {
+        if (app_request_is_call(r) && r->sent_ns >= m->from_ns && r->sent_ns < m->to_ns) {
+            const bool has_ended = r->end_ns <= journal_observed_ns(m->journal);
+            counts->sent++;
+            counts->open += !has_ended && !app_request_waits(r);
+            counts->results[has_ended ? r->result : APP_PENDING]++;
+            counts->in_faults += has_met_fault(m->journal, r);
+        }
     }
-    figure_add(m, FIGURE_CALLS_IN_FAULTS, group, in_faults);
-    figure_add(m, FIGURE_LOST_LEASES, group, losses[APP_LEASE_LOST]);
-    figure_add(m, FIGURE_CANCELED_WATCHES, group, losses[APP_WATCH_CANCELED]);
-    figure_add(m, FIGURE_UNSERVED, group, unserved_ns);
+    ARRAY_EACH (loss, requests->losses) {
+        counts->losses[loss->kind] += loss->time_ns >= m->from_ns && loss->time_ns < m->to_ns;
+    }
+    counts->overdue_leases += app_overdue_leases(requests, m->from_ns, m->to_ns);
+    counts->has_unsent |= app_may_have_unsent_calls(m, requests);
+    counts->has_unread |= requests->has_unread_connection;
+}
+
+static struct bounds bounds_of(const struct call_counts *c, enum figure_kind kind)
+{
+    const int64_t *results = c->results;
+    struct bounds b = {.unseen = UNSEEN_RESPONSE};
+    int64_t more = c->open;
+    switch (kind) {
+    case FIGURE_CALLS_SERVED: b.lower = results[APP_SERVED]; break;
+    case FIGURE_CALLS_FAILED: b.lower = results[APP_FAILED]; break;
+    case FIGURE_CALLS_REJECTED: b.lower = results[APP_REJECTED]; break;
+    case FIGURE_CALLS_IN_FAULTS:
+        b.lower = c->in_faults;
+        more = 0;
+        break;
+    case FIGURE_LOST_LEASES:
+        b = (struct bounds){.lower = c->losses[APP_LEASE_LOST], .unseen = UNSEEN_RENEWAL};
+        more = c->overdue_leases;
+        break;
+    default:
+        b.lower = c->losses[APP_WATCH_CANCELED];
+        more = 0;
+        break;
+    }
+    b.unseen = more > 0 ? b.unseen : 0;
+    b.unseen |= kind == FIGURE_CALLS_FAILED && c->has_unsent ? UNSEEN_CALLS : 0;
+    b.unseen |= c->has_unread ? UNSEEN_TRAFFIC : 0;
+    b.upper = (b.unseen & (UNSEEN_CALLS | UNSEEN_TRAFFIC)) != 0 ? FIGURE_UNBOUNDED : b.lower + more;
+    return b;
+}
+
+void measure_app_calls(struct measuring *m, size_t group)
+{
+    const struct instances all = instances_of(m->journal, group);
+    struct call_counts counts = {0};
+    if (all.count == 0) {
+        return;
+    }
+    ARRAY_EACH (view, all) {
+        count_calls(m, &view->requests, &counts);
+    }
+    for (enum figure_kind kind = FIGURE_CALLS_SERVED; kind <= FIGURE_CANCELED_WATCHES; kind++) {
+        const struct bounds bounds = bounds_of(&counts, kind);
+        if (counts.sent > 0 || (kind != FIGURE_CALLS_FAILED && kind != FIGURE_CALLS_REJECTED)) {
+            figure_add_bounded(m, kind, group, bounds.lower, bounds);
+        }
+    }
+    const struct bounds unserved = longest_unserved(m, all);
+    figure_add_bounded(m, FIGURE_UNSERVED, group, unserved.lower, unserved);
 }
 
 int64_t app_denied_calls(const struct journal *journal, size_t group)
@@ -210,7 +170,8 @@ int64_t app_denied_calls(const struct journal *journal, size_t group)
     int64_t count = 0;
     ARRAY_EACH (view, all) {
         ARRAY_EACH (r, view->requests.list) {
-            count += r->is_denied && r->result == APP_REJECTED && r->end_ns <= journal->end_ns;
+            count += r->is_denied && r->result == APP_REJECTED &&
+                     r->end_ns <= journal_observed_ns(journal);
         }
     }
     return count;
@@ -287,5 +248,5 @@ bool app_marks_of(const struct journal *journal, size_t instance, int64_t slot_n
             marks[i] |= loss->kind == APP_LEASE_LOST ? MARK_LOST_LEASE : MARK_CANCELED_WATCH;
         }
     }
-    return has_known_calls((struct instances){view, 1});
+    return !view->requests.has_unread_connection && has_known_calls((struct instances){view, 1});
 }

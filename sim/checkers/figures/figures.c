@@ -1,9 +1,19 @@
 /* Collects the figures of the cluster and of each group. */
+#include "base/macros.h"
 #include "impl.h"
 
 void figure_add(struct measuring *m, enum figure_kind kind, size_t group, int64_t value)
 {
-    *ARRAY_PUSH(m->figures.mem, m->figures.list) = (struct figure){kind, group, value};
+    figure_add_bounded(m, kind, group, value, (struct bounds){value, value, 0});
+}
+
+void figure_add_bounded(struct measuring *m, enum figure_kind kind, size_t group, int64_t value,
+                        struct bounds bounds)
+{
+    bounds.lower = MIN(bounds.lower, value);
+    bounds.upper = MAX(bounds.upper, value);
+    bounds.unseen = bounds.lower != bounds.upper ? bounds.unseen : 0;
+    *ARRAY_PUSH(m->figures.mem, m->figures.list) = (struct figure){kind, group, value, bounds};
 }
 
 int64_t figure_overlap_ns(const struct measuring *m, int64_t from_ns, int64_t to_ns)

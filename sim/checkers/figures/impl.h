@@ -15,7 +15,11 @@ struct measuring {
 };
 
 /* figures.c */
+/* Adds a figure that is known exactly. */
 void figure_add(struct measuring *m, enum figure_kind kind, size_t group, int64_t value);
+/* Widens the bounds to the value if necessary. */
+void figure_add_bounded(struct measuring *m, enum figure_kind kind, size_t group, int64_t value,
+                        struct bounds bounds);
 /* Adds the figures of a group, or of GROUP_CLUSTER. */
 void measure_group(struct measuring *m, size_t group);
 /* Returns how much of the time from `from_ns` to `to_ns` lies within the interval. */
@@ -32,11 +36,24 @@ struct times {
 };
 
 void times_sort(struct times *times, struct mem *mem);
+
+/* Durations of which figures are percentiles. Both lists are sorted. */
+struct durations {
+    struct times ended;
+    struct times open; /* how long each has lasted so far */
+    unsigned unseen;   /* what the open ones wait for */
+};
+
+/* percentiles.c: adds the figure unless no duration counts for its value. An open one does if it is
+ * longer than `patience_ns`. */
+void figure_add_percentile(struct measuring *m, enum figure_kind kind, size_t group,
+                           const struct durations *d, int64_t patience_ns);
+/* requests.c */
 /* Returns the group of a request's client; GROUP_CLUSTER for a command. */
 size_t request_group(const struct journal *journal, const struct op *op);
-/* True if the request has ended before the timeline did. */
+/* False if the request is open. */
 bool request_ended(const struct journal *journal, const struct op *op);
-/* Returns when the request has ended, at the latest the end of the timeline. */
+/* Returns when the request has ended, at the latest journal_observed_ns. */
 int64_t request_end_ns(const struct journal *journal, const struct op *op);
 bool request_is_served(const struct journal *journal, const struct op *op);
 /* Returns how long the slowest served request of the group in the interval took. */
@@ -122,6 +139,24 @@ void measure_holding(struct measuring *m, size_t group);
 void measure_leaders(struct measuring *m, size_t group);
 /* Returns the time that figures_explain_leaders names, with its instances; zeros: there is none. */
 struct failure_origin leaders_origin(const struct measuring *m, const struct figure *figure);
+
+/* app_unserved.c */
+struct intervals {
+    struct measuring *items;
+    size_t count;
+    size_t cap;
+};
+
+/* Returns the parts of the interval in which a leader had a quorum. The caller frees the items. */
+struct intervals serving_periods(const struct measuring *m);
+/* Returns the longest time within a serving period in which one instance was not served. */
+struct bounds app_unserved(const struct measuring *period, const struct app_requests *requests);
+/* True if the instance may have had calls within the interval that it had no connection for. */
+bool app_may_have_unsent_calls(const struct measuring *m, const struct app_requests *requests);
+
+/* bounds.c: returns the longest time for which a client may have been unserved by the less
+ * favourable bounds, in a run whose outcome is otherwise good. */
+int64_t worst_case_unserved_ns(const struct journal *journal, const struct figures *figures);
 
 /* app_calls.c: the group has to be an application or GROUP_COMMAND. */
 void measure_app_calls(struct measuring *m, size_t group);

@@ -369,5 +369,8 @@ struct run_outcome outcome_of_run(const struct journal *journal, const struct fi
     bool is_bad = outcome_grade(&o) == GRADE_BAD;
     o.harms[HARM_UNCHECKED] = unconfirmed && !is_bad;
     o.harms[HARM_FAILED_CHECK] = has_failed_check(journal) && !unconfirmed && !is_bad;
+    if (outcome_grade(&o) == GRADE_GOOD) {
+        note_time(journal, worst_case_unserved_ns(journal, figures), &o.harms[HARM_MAYBE_UNSERVED]);
+    }
     return o;
 }

@@ -33,12 +33,12 @@ size_t request_group(const struct journal *journal, const struct op *op)
 
 bool request_ended(const struct journal *journal, const struct op *op)
 {
-    return op->return_ns != NEVER_NS && op->return_ns <= journal->end_ns;
+    return op->return_ns != NEVER_NS && op->return_ns <= journal_observed_ns(journal);
 }
 
 int64_t request_end_ns(const struct journal *journal, const struct op *op)
 {
-    return request_ended(journal, op) ? op->return_ns : journal->end_ns;
+    return request_ended(journal, op) ? op->return_ns : journal_observed_ns(journal);
 }
 
 bool request_is_served(const struct journal *journal, const struct op *op)
@@ -69,40 +69,56 @@ bool request_counts(const struct measuring *m, const struct op *op, size_t group
                     int64_t patience_ns)
 {
     return is_sent_by(m, op, group) &&
-           (request_ended(m->journal, op) || m->journal->end_ns - op->call_ns > patience_ns);
+           (request_ended(m->journal, op) ||
+            journal_observed_ns(m->journal) - op->call_ns > patience_ns);
+}
+
+static void measure_latency(struct measuring *m, size_t group, int64_t patience_ns)
+{
+    const struct journal *journal = m->journal;
+    struct durations took = {.unseen = UNSEEN_RESPONSE};
+    ARRAY_EACH (op, journal->ops) {
+        const bool ended = request_ended(journal, op);
+        if (is_sent_by(m, op, group) && op->service != SERVICE_COUNT &&
+            !(ended && op->outcome == LOAD_REFUSED)) {
+            struct times *list = ended ? &took.ended : &took.open;
+            *ARRAY_PUSH(journal->mem, *list) = request_end_ns(journal, op) - op->call_ns;
+        }
+    }
+    times_sort(&took.ended, journal->mem);
+    times_sort(&took.open, journal->mem);
+    for (enum figure_kind kind = FIGURE_LATENCY_P50; kind <= FIGURE_LATENCY_MAX; kind++) {
+        figure_add_percentile(m, kind, group, &took, patience_ns);
+    }
+    mem_free(journal->mem, took.ended.items);
+    mem_free(journal->mem, took.open.items);
 }
 
 void measure_requests(struct measuring *m, size_t group)
 {
     const struct journal *journal = m->journal;
-    int64_t patience_ns = request_patience_ns(m, group);
-    struct times took = {0};
-    int64_t requests = 0;
+    const int64_t patience_ns = request_patience_ns(m, group);
+    int64_t sent = 0;
+    int64_t counted = 0;
     int64_t served = 0;
-    for (size_t i = 0; i < journal->ops.count; i++) {
-        const struct op *op = &journal->ops.items[i];
-        bool ended = request_ended(journal, op);
-        int64_t took_ns = request_end_ns(journal, op) - op->call_ns;
-        if (!request_counts(m, op, group, patience_ns)) {
-            continue;
-        }
-        requests++;
-        served += request_is_served(journal, op);
-        if (op->service != SERVICE_COUNT && !(ended && op->outcome == LOAD_REFUSED)) {
-            *ARRAY_PUSH(journal->mem, took) = took_ns;
+    int64_t open = 0;
+    ARRAY_EACH (op, journal->ops) {
+        if (is_sent_by(m, op, group)) {
+            sent++;
+            counted += request_counts(m, op, group, patience_ns);
+            served += request_is_served(journal, op);
+            open += !request_ended(journal, op);
         }
     }
-    if (requests > 0) {
-        figure_add(m, FIGURE_REQUESTS, group, requests);
-        figure_add(m, FIGURE_SERVED, group, served * SHARE_WHOLE / requests);
+    if (counted == 0) {
+        return;
     }
-    if (took.count > 0) {
-        times_sort(&took, journal->mem);
-        figure_add(m, FIGURE_LATENCY_P50, group, took.items[figures_rank(took.count, 50)]);
-        figure_add(m, FIGURE_LATENCY_P99, group, took.items[figures_rank(took.count, 99)]);
-        figure_add(m, FIGURE_LATENCY_MAX, group, took.items[took.count - 1]);
-    }
-    mem_free(journal->mem, took.items);
+    figure_add_bounded(m, FIGURE_REQUESTS, group, counted,
+                       (struct bounds){counted, sent, UNSEEN_RESPONSE});
+    figure_add_bounded(m, FIGURE_SERVED, group, served * SHARE_WHOLE / counted,
+                       (struct bounds){served * SHARE_WHOLE / sent,
+                                       (served + open) * SHARE_WHOLE / sent, UNSEEN_RESPONSE});
+    measure_latency(m, group, patience_ns);
 }
 
 /* The requests by which an outage is measured. */

@@ -12,9 +12,10 @@ static bool counts(const struct measuring *m, const struct metric_sample *s, enu
     return s->kind == kind && s->time_ns >= m->from_ns && s->time_ns <= m->to_ns;
 }
 
-/* Returns the bound of the bucket that has a member's 99th percentile; twice the last finite bound
- * if it lies beyond that. */
-static int64_t p99_of(const struct measuring *m, enum figure_kind kind, size_t member)
+/* Returns the bound of the bucket that has a member's 99th percentile; the last finite bound if it
+ * lies beyond that, and then sets *is_beyond. */
+static int64_t p99_of(const struct measuring *m, enum figure_kind kind, size_t member,
+                      bool *is_beyond)
 {
     int64_t bounds_ns[BUCKETS_MAX];
     int64_t sums[BUCKETS_MAX] = {0};
@@ -38,15 +39,13 @@ static int64_t p99_of(const struct measuring *m, enum figure_kind kind, size_t m
     while (k + 1 < count && (size_t)sums[k] <= figures_rank((size_t)sums[count - 1], 99)) {
         k++;
     }
-    return k + 1 < count ? bounds_ns[k] : 2 * bounds_ns[count - 2];
+    *is_beyond |= k + 1 == count;
+    return bounds_ns[k + 1 < count ? k : count - 2];
 }
 
 static int64_t metric_of(const struct measuring *m, enum figure_kind kind, size_t member)
 {
     int64_t value = NOT_MEASURED;
-    if (figure_types[kind].unit == UNIT_DURATION) {
-        return p99_of(m, kind, member);
-    }
     for (size_t i = 0; i < m->journal->metrics.count; i++) {
         const struct metric_sample *s = &m->journal->metrics.items[i];
         if (!counts(m, s, kind) || s->member != member) {
@@ -66,11 +65,17 @@ static void measure_metrics(struct measuring *m)
 {
     for (enum figure_kind kind = FIGURE_DATABASE; kind <= FIGURE_BACKEND_COMMIT; kind++) {
         int64_t worst = NOT_MEASURED;
+        bool is_beyond = false;
         for (size_t i = 0; i < m->journal->member_count; i++) {
-            int64_t value = metric_of(m, kind, i);
+            int64_t value = figure_types[kind].unit == UNIT_DURATION
+                                ? p99_of(m, kind, i, &is_beyond)
+                                : metric_of(m, kind, i);
             worst = value > worst ? value : worst;
         }
-        if (worst != NOT_MEASURED) {
+        if (is_beyond) {
+            figure_add_bounded(m, kind, GROUP_CLUSTER, 2 * worst,
+                               (struct bounds){worst, FIGURE_UNBOUNDED, UNSEEN_BUCKET});
+        } else if (worst != NOT_MEASURED) {
             figure_add(m, kind, GROUP_CLUSTER, worst);
         }
     }

@@ -40,6 +40,23 @@ void figure_write(enum figure_kind kind, int64_t value, struct buf *out)
     }
 }
 
+void figure_write_bounds(const struct figure *figure, struct buf *out)
+{
+    const size_t start = out->len;
+    figure_write(figure->kind, figure->bounds.lower, out);
+    const size_t len = out->len - start;
+    if (figure->bounds.upper == FIGURE_UNBOUNDED) {
+        buf_add_str(out, " or more");
+        return;
+    }
+    buf_add_str(out, " to ");
+    const size_t second = out->len;
+    figure_write(figure->kind, figure->bounds.upper, out);
+    if (slice_eq(slice_of(out->ptr + start, len), slice_of(out->ptr + second, out->len - second))) {
+        out->len = start + len;
+    }
+}
+
 void figure_write_key(enum figure_kind kind, struct buf *out)
 {
     static const char *const suffixes[] = {
@@ -50,14 +67,38 @@ void figure_write_key(enum figure_kind kind, struct buf *out)
     buf_add_str(out, suffixes[figure_types[kind].unit]);
 }
 
+static void write_bounds(const struct figure *from, const struct figure *to, struct buf *key,
+                         struct json *j)
+{
+    json_key_object(j, "bounds");
+    for (const struct figure *f = from; f < to; f++) {
+        buf_clear(key);
+        figure_write_key(f->kind, key);
+        json_key_object(j, buf_cstr(key));
+        json_key_i64(j, "lower", f->bounds.lower);
+        json_key(j, "upper");
+        if (f->bounds.upper == FIGURE_UNBOUNDED) {
+            json_null(j);
+        } else {
+            json_i64(j, f->bounds.upper);
+        }
+        json_object_end(j);
+    }
+    json_object_end(j);
+}
+
 /* Writes the figures of one group, which begin at index `i`. Returns the index after them. */
 static size_t write_group(const struct figures *figures, size_t i, size_t group, struct json *j)
 {
     struct buf key = {.mem = figures->mem};
+    const size_t first = i;
     for (; i < figures->list.count && figures->list.items[i].group == group; i++) {
         buf_clear(&key);
         figure_write_key(figures->list.items[i].kind, &key);
         json_key_i64(j, buf_cstr(&key), figures->list.items[i].value);
+    }
+    if (i > first) {
+        write_bounds(&figures->list.items[first], &figures->list.items[i], &key, j);
     }
     buf_fini(&key);
     return i;

@@ -1,6 +1,8 @@
 /* The delay of watch events: from the answer to a put until a client that watches has its event. */
 #include "impl.h"
 
+#include "base/each.h"
+#include "base/macros.h"
 #include "base/map.h"
 #include "pb/pb.h"
 #include "pb/rpc.pb-c.h"
@@ -17,7 +19,7 @@ struct delays {
     size_t clients;
     struct watcher *watchers;
     struct map puts; /* the acknowledged puts of the interval, by revision */
-    struct times took;
+    struct durations took;
 };
 
 static bool is_seeded(const struct op *op)
@@ -33,7 +35,8 @@ static bool find_watches(struct delays *d, size_t group)
     bool found = false;
     for (size_t i = 0; i < journal->ops.count; i++) {
         const struct op *op = &journal->ops.items[i];
-        if (!op->load || op->group != group || op->service != SERVICE_COUNT) {
+        if (!op->load || op->group != group || op->service != SERVICE_COUNT ||
+            op->call_ns > journal_observed_ns(journal)) {
             continue;
         }
         if (strcmp(op->kind, workloads[LOAD_OP_WATCH].name) == 0) {
@@ -100,7 +103,7 @@ static void add_events(struct delays *d, struct watcher *w, const struct call_me
         const struct op *put = map_get(&d->puts, (uint64_t)kv->mod_revision);
         if (put != NULL) {
             int64_t from_ns = put->return_ns > since_ns ? put->return_ns : since_ns;
-            *ARRAY_PUSH(journal->mem, d->took) =
+            *ARRAY_PUSH(journal->mem, d->took.ended) =
                 message->at_ns > from_ns ? message->at_ns - from_ns : 0;
         }
     }
@@ -115,8 +118,8 @@ static void find_delays(struct delays *d)
 {
     const struct journal *journal = d->m->journal;
     const struct call_log *log = &journal->calls;
-    for (size_t i = 0; i < log->messages.count && log->messages.items[i].at_ns <= journal->end_ns;
-         i++) {
+    const int64_t until_ns = journal_observed_ns(journal);
+    for (size_t i = 0; i < log->messages.count && log->messages.items[i].at_ns <= until_ns; i++) {
         const struct call_message *message = &log->messages.items[i];
         const struct call *call = &log->calls.items[message->call];
         struct watcher *w = call->method == METHOD_WATCH && message->received
@@ -128,29 +131,32 @@ static void find_delays(struct delays *d)
     }
 }
 
-/* Adds how long open watches have waited for events at the end of the timeline, where that is
- * longer than for any event that came. */
+/* True if the put is one of the interval whose event the watcher lacks, or may lack. */
+static bool is_missing(const struct delays *d, const struct watcher *w, const struct op *put)
+{
+    if (request_ended(d->m->journal, put)) {
+        return put->revision > w->revision && map_get(&d->puts, (uint64_t)put->revision) == put;
+    }
+    return put->call_ns >= d->m->from_ns && put->call_ns < d->m->to_ns &&
+           strcmp(put->kind, workloads[LOAD_OP_PUT].name) == 0;
+}
+
+/* Adds how long open watches have waited for events that have not come. */
 static void add_missing(struct delays *d, size_t group)
 {
     const struct journal *journal = d->m->journal;
-    int64_t patience_ns = 0;
-    for (size_t i = 0; i < d->took.count; i++) {
-        patience_ns = d->took.items[i] > patience_ns ? d->took.items[i] : patience_ns;
-    }
+    const int64_t until_ns = journal_observed_ns(journal);
     for (struct watcher *w = d->watchers; w < d->watchers + d->clients; w++) {
         if (w->watches.count == 0 ||
             request_ended(journal, w->watches.items[w->watches.count - 1])) {
             continue;
         }
-        int64_t since_ns = watching_since_ns(journal, w, journal->end_ns);
-        for (size_t i = 0; i < journal->ops.count; i++) {
-            const struct op *put = &journal->ops.items[i];
-            int64_t waited_ns =
-                journal->end_ns - (put->return_ns > since_ns ? put->return_ns : since_ns);
-            if (put->revision > w->revision && waited_ns > patience_ns && put->load &&
-                put->group == group && put->call_ns >= w->watches.items[0]->call_ns &&
-                map_get(&d->puts, (uint64_t)put->revision) == put) {
-                *ARRAY_PUSH(journal->mem, d->took) = waited_ns;
+        const int64_t since_ns = watching_since_ns(journal, w, until_ns);
+        ARRAY_EACH (put, journal->ops) {
+            if (put->load && put->group == group && put->call_ns >= w->watches.items[0]->call_ns &&
+                is_missing(d, w, put)) {
+                *ARRAY_PUSH(journal->mem, d->took.open) =
+                    until_ns - MAX(request_end_ns(journal, put), since_ns);
             }
         }
     }
@@ -162,7 +168,8 @@ void measure_watch_delay(struct measuring *m, size_t group)
     if (group >= m->journal->s->load_count || m->journal->calls.calls.count == 0) {
         return;
     }
-    struct delays d = {.m = m, .clients = m->journal->s->loads[group].clients};
+    struct delays d = {
+        .m = m, .clients = m->journal->s->loads[group].clients, .took.unseen = UNSEEN_EVENT};
     d.watchers = mem_zalloc(mem, d.clients, sizeof(*d.watchers));
     map_init(&d.puts, mem);
     if (find_watches(&d, group)) {
@@ -170,15 +177,17 @@ void measure_watch_delay(struct measuring *m, size_t group)
         find_delays(&d);
         add_missing(&d, group);
     }
-    if (d.took.count > 0) {
-        times_sort(&d.took, mem);
-        figure_add(m, FIGURE_WATCH_DELAY_P99, group, d.took.items[figures_rank(d.took.count, 99)]);
-        figure_add(m, FIGURE_WATCH_DELAY_MAX, group, d.took.items[d.took.count - 1]);
-    }
+    times_sort(&d.took.ended, mem);
+    times_sort(&d.took.open, mem);
+    const int64_t longest_ns =
+        d.took.ended.count > 0 ? d.took.ended.items[d.took.ended.count - 1] : 0;
+    figure_add_percentile(m, FIGURE_WATCH_DELAY_P99, group, &d.took, longest_ns);
+    figure_add_percentile(m, FIGURE_WATCH_DELAY_MAX, group, &d.took, longest_ns);
     for (size_t i = 0; i < d.clients; i++) {
         mem_free(mem, d.watchers[i].watches.items);
     }
     mem_free(mem, d.watchers);
-    mem_free(mem, d.took.items);
+    mem_free(mem, d.took.ended.items);
+    mem_free(mem, d.took.open.items);
     map_fini(&d.puts);
 }

@@ -3,6 +3,7 @@
 #include "impl.h"
 
 #include "base/hash.h"
+#include "base/macros.h"
 #include "base/sort.h"
 #include "pb/pb.h"
 #include "pb/rpc.pb-c.h"
@@ -22,7 +23,7 @@ struct news_list {
     size_t cap;
 };
 
-/* What one client has received within the timeline. */
+/* What one client has received by journal_observed_ns. */
 struct received {
     struct news_list lists;  /* by time */
     struct news_list events; /* by key, then by time */
@@ -71,7 +72,8 @@ static void add_list(const struct journal *journal, const struct call *call, str
 static void add_events(const struct journal *journal, const struct call *call, struct received *r)
 {
     const struct call_message *messages = journal->calls.messages.items;
-    for (uint32_t i = call->first_message; i != CALL_NONE && messages[i].at_ns <= journal->end_ns;
+    for (uint32_t i = call->first_message;
+         i != CALL_NONE && messages[i].at_ns <= journal_observed_ns(journal);
          i = messages[i].next) {
         Etcdserverpb__WatchResponse *response =
             messages[i].received ? call_message_unpack(&journal->calls, &messages[i], journal->mem)
@@ -101,7 +103,7 @@ static struct received received_by(const struct journal *journal, const char *cl
     struct received r = {0};
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
-        bool lists = call->method == METHOD_RANGE && call->end_ns <= journal->end_ns;
+        bool lists = call->method == METHOD_RANGE && call->end_ns <= journal_observed_ns(journal);
         if ((!lists && call->method != METHOD_WATCH) ||
             strcmp(call->route->client->name, client) != 0) {
             continue;
@@ -164,12 +166,13 @@ void measure_watch_staleness(struct measuring *m, size_t group)
     struct news_list puts = find_puts(m);
     struct buf name = {.mem = journal->mem};
     int64_t stale_ns = 0;
-    int64_t most_missed = 0;
+    struct bounds most_missed = {.unseen = UNSEEN_EVENT};
     for (size_t number = 1; number <= journal->s->loads[group].clients; number++) {
         buf_clear(&name);
         buf_printf(&name, "%s.%zu", journal->s->loads[group].name, number);
         struct received r = received_by(journal, buf_cstr(&name));
         int64_t missed = 0;
+        int64_t awaited = 0;
         for (size_t i = 0; i < puts.count; i++) {
             bool skipped = false;
             int64_t at_ns = caught_up_ns(&r, &puts.items[i], &skipped);
@@ -177,14 +180,16 @@ void measure_watch_staleness(struct measuring *m, size_t group)
                 (at_ns < journal->end_ns ? at_ns : journal->end_ns) - puts.items[i].received_ns;
             stale_ns = late_ns > stale_ns ? late_ns : stale_ns;
             missed += skipped;
+            awaited += !skipped && at_ns == INT64_MAX;
         }
-        most_missed = missed > most_missed ? missed : most_missed;
+        most_missed.lower = MAX(most_missed.lower, missed);
+        most_missed.upper = MAX(most_missed.upper, missed + awaited);
         mem_free(journal->mem, r.lists.items);
         mem_free(journal->mem, r.events.items);
     }
     if (puts.count > 0) {
         figure_add(m, FIGURE_WATCH_STALENESS, group, stale_ns);
-        figure_add(m, FIGURE_MISSED_EVENTS, group, most_missed);
+        figure_add_bounded(m, FIGURE_MISSED_EVENTS, group, most_missed.lower, most_missed);
     }
     mem_free(journal->mem, puts.items);
     buf_fini(&name);

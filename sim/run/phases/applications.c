@@ -24,7 +24,7 @@ static void await_finally(const struct phase_host *host)
     const struct timeline *t = host->timeline;
     const struct journal *journal = t->journal;
     bool is_stalled = !journal->settle.done;
-    phase_await_recovery(host, is_stalled ? journal_now(journal) : journal->end_ns);
+    phase_await_recovery(host, is_stalled ? journal_now(journal) : journal_observed_ns(journal));
     if (is_stalled && journal->settle.done && goes_on(t) && instances_owe_finally(t)) {
         phase_await_recovery(host, journal_now(journal));
     }
@@ -46,7 +46,7 @@ void phase_finish_applications(const struct phase_host *host)
     }
     wait_ns = goes_on(t) ? application_await(t) : 0;
     if (wait_ns > 0) {
-        wait_until(host, journal->end_ns + wait_ns);
+        wait_until(host, journal_observed_ns(journal) + wait_ns);
     }
     application_end(t);
     wait_ns = goes_on(t) ? takeovers_await(t) : 0;

@@ -8,7 +8,7 @@ void phase_read_expected_keys(const struct phase_host *host)
     struct timeline *t = host->timeline;
     if (journal_goes_on(t->journal) && !t->journal->timeline_incomplete && keys_begin(t)) {
         t->journal->stopping = false;
-        phase_advance(host, t->journal->end_ns + 2 * OP_TIMEOUT_NS);
+        phase_advance(host, journal_observed_ns(t->journal) + 2 * OP_TIMEOUT_NS);
     }
 }
 

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/hash.h"
+#include "base/macros.h"
 #include "base/probe.h"
 #include "diagnosis/diagnosis.h"
 #include "journal/accepted.h"
@@ -16,8 +17,10 @@
 #include "simulated/simulated.h"
 #include "systems/systems.h"
 #include "timeline/failpoints.h"
+#include "timeline/instances.h"
 
 #define RUN_MEMORY_MAX    (UINT64_C(8) << 30)
+#define GRACE_MAX_NS      (150 * SEC_NS) /* more than the longest back-off of gRPC */
 #define EVENTS_BASE       UINT64_C(50000000)
 #define EVENTS_PER_MINUTE UINT64_C(1000000)
 #define POLLED_WARM_UP_NS MIN_NS /* how much longer than built-in ones other members may need */
@@ -299,6 +302,23 @@ static enum engine_end run_with_pauses(struct run *run, int64_t until_ns, uint64
     return run->is_cut ? ENGINE_STOPPED : run_world(run, until_ns, most);
 }
 
+/* Lets the clients go on under the faults that the timeline has left, while an expectation depends
+ * on how their requests end. Each look at the expectations reads all requests, so the steps grow.
+ */
+static void await_open_requests(struct run *run)
+{
+    struct journal *journal = run->journal;
+    int64_t grace_ns = 0;
+    while (grace_ns < GRACE_MAX_NS && run->platform->trouble == NULL &&
+           !run->timeline->app_checks->has_ended_run && checkers_await_requests(run->checkers)) {
+        grace_ns = MIN(grace_ns + grace_ns / 2 + 10 * MS_NS, GRACE_MAX_NS);
+        journal->phase = RUN_SETTLING;
+        journal->stopping = false;
+        run_loop(run, journal->end_ns + grace_ns);
+        journal->grace_ns = journal_now(journal) - journal->end_ns;
+    }
+}
+
 /* Records when the timeline ended, and checks it. Called when its time is over, when every step has
  * finished, or when a failure has ended it. */
 static void end_timeline(struct run *run)
@@ -316,6 +336,8 @@ static void end_timeline(struct run *run)
     steps_list_not_done(run->timeline);
     tcp_waits_add_caveat(run);
     checkers_timeline(run->checkers);
+    await_open_requests(run);
+    checkers_requests(run->checkers);
 }
 
 void run_loop(struct run *run, int64_t until_ns)

@@ -120,7 +120,7 @@ static void read_after_leases(struct timeline *t)
 {
     int64_t left_ns = leases_left_ns(t);
     int64_t limit_ns =
-        t->journal->end_ns + t->s->settle_ns - journal_now(t->journal) - OP_TIMEOUT_NS;
+        journal_observed_ns(t->journal) + t->s->settle_ns - journal_now(t->journal) - OP_TIMEOUT_NS;
     if (left_ns == 0 || left_ns > limit_ns) {
         read_all(t);
         return;
@@ -327,7 +327,7 @@ int64_t leases_left_ns(const struct timeline *t)
     size_t leader = journal_leader(t->journal);
     int64_t election_ns = t->journal->oracle.timeouts.election_ns;
     int64_t ttl_ns = 2 * election_ns > TTL_NS ? 2 * election_ns : TTL_NS;
-    int64_t from_ns = t->journal->end_ns;
+    int64_t from_ns = journal_observed_ns(t->journal);
     if (leader != SIZE_MAX && t->notes[leader].event_ns[AIM_ELECTION] > from_ns) {
         from_ns = t->notes[leader].event_ns[AIM_ELECTION];
     }

@@ -95,6 +95,50 @@ class Metrics(Case):
         self.assertIn(">calls<", "".join(page.read_text() for page in (self.dir / "page").glob("*.svg")))
 
 
+class Bounds(Case):
+    def limited(self, line, limit, *steps, until=20, code=0):
+        return json_run(self, "endpoints: n1", "w=" + line, *steps, more=f"until: {until}s\nexpect: [{{at: end, {limit}}}]",
+                        code=code)
+
+    def test_the_last_back_off_does_not_count_as_service(self):
+        line = "while :; do quoratectl --command-timeout=5m get a; sleep 1; done"
+        self.limited(line, "longest-unserved: '<= 37s'", "at: 1s, crash: n1", until=40, code=7)
+        calls, _ = self.limited(line, "calls-served: '>= 1'", "at: 1s, crash: n1", until=40)
+        self.assertGreater(calls["bounds"]["longest_unserved_ns"]["upper"], 37e9)
+        self.assertEqual(calls["bounds"]["calls_failed"], {"lower": 0, "upper": None})
+
+    def test_the_back_off_before_a_connection_leaves_a_limit_undecided(self):
+        line = "sleep 1; quoratectl --command-timeout=5m get a; sleep 99"
+        calls, _ = self.limited(line, "calls-served: 1", "at: 0s, crash: n1, for: 8s")
+        bounds = calls["bounds"]["longest_unserved_ns"]
+        self.assertGreater(bounds["upper"], 7e9)
+        self.assertLess(bounds["lower"], 7e9)
+        self.limited(line, "longest-unserved: '<= 7s'", "at: 0s, crash: n1, for: 8s", code=6)
+
+    def test_a_slow_poller_is_decided_by_its_next_attempt(self):
+        post = "curl -s $ETCDCTL_ENDPOINTS/v3/kv/range -d '{\"key\": \"YQ==\"}'"
+        for poll in GET, post:
+            for length, code in ("2s", 0), ("1h", 7):
+                self.limited(f"while :; do {poll}; sleep 15; done", "longest-unserved: '<= 5s'",
+                             f"at: 15s, crash: n1, for: {length}" if code == 0 else "at: 15s, crash: n1", until=28, code=code)
+
+    def test_a_client_that_is_refused_at_long_intervals_is_not_good(self):
+        line = f"quoratectl get a; while sleep 7; do {GET}; done"
+        self.limited(line, "longest-unserved: '<= 5s'", *LOGIN, code=6)
+        _, outcome = self.limited(line, "calls-failed: 0", *LOGIN)
+        self.assertEqual((outcome["grade"], set(outcome["harms"])), ("unknown", {"maybe_unserved_ns"}))
+
+    def test_a_call_that_is_open_at_the_end_is_waited_for(self):
+        self.limited("sleep 2.9; quoratectl put a 1; sleep 99", "calls-failed: 0, calls-served: 1",
+                     "at: 1s, disk: {member: all, slow: 200ms}", until=3)
+        self.limited("sleep 2; quoratectl put a 1; sleep 99", "calls-failed: 0", "at: 1s, pause: [n2, n3]", until=3, code=7)
+
+    def test_a_lease_that_is_overdue_at_the_end_may_be_lost(self):
+        line = "quoratectl lease keep-alive --once $(quoratectl lease grant 3 | cut -d' ' -f2); sleep 999"
+        self.limited(line, "lost-leases: 0", until=2)
+        self.limited(line, "lost-leases: 0", until=6, code=6)
+
+
 LOGIN = 'at: 0s, ctl: "user add root:pw"', "ctl: user grant-role root root", 'ctl: "user add guest:pw"', "ctl: auth enable"
 
 

@@ -23,8 +23,12 @@ void checkers_changed(struct checkers *checkers);
 void checkers_due(struct checkers *checkers);
 /* To be called when members lose their links for a moment, see facts_disturbed. */
 void checkers_disturbance(struct checkers *checkers, uint64_t victims);
-/* To be called when the timeline has ended, and when the run has. */
+/* To be called when the timeline has ended. */
 void checkers_timeline(struct checkers *checkers);
+/* True if an expectation depends on requests of the timeline that may still end. */
+bool checkers_await_requests(const struct checkers *checkers);
+/* To be called when the run stops waiting for those, and when it has ended. */
+void checkers_requests(struct checkers *checkers);
 void checkers_run(struct checkers *checkers);
 
 #endif

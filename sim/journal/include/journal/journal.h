@@ -129,6 +129,8 @@ struct journal {
     /* when the timeline ends, as engine time; INT64_MAX: when every step has finished */
     int64_t until_ns;
     int64_t end_ns; /* when the timeline ended, as engine time; valid in the phases after it */
+    /* how long the run has gone on after that, with its faults, to see how open requests end */
+    int64_t grace_ns;
 
     /* What members have reported. The cluster writes it. */
     struct member_view members[SCENARIO_MEMBERS_MAX]; /* in the order of the scenario */
@@ -205,6 +207,12 @@ static inline int64_t journal_now(const struct journal *journal)
 static inline bool journal_goes_on(const struct journal *journal)
 {
     return !journal->halted && !journal->cut_short;
+}
+
+/* Returns until when the requests of the timeline were followed to their ends. */
+static inline int64_t journal_observed_ns(const struct journal *journal)
+{
+    return journal->end_ns + journal->grace_ns;
 }
 
 /* Converts an engine time to a time of the timeline. */

@@ -6,6 +6,7 @@
 
 enum checker_stage {
     AFTER_TIMELINE,
+    AFTER_REQUESTS, /* of the timeline, as far as expectations depend on how they end */
     AFTER_RUN
 };
 

@@ -12,6 +12,11 @@ void check_expected_step(struct journal *journal, size_t index);
 /* `got` is NULL if the key has the expected value. */
 void check_expected_key(struct journal *journal, const struct key_expect *e, const char *got);
 
+/* figures.c, intervals.c */
+/* True if an expectation is undecided, and further time after the timeline may decide it. */
+bool expected_figures_await_requests(const struct journal *journal);
+bool expected_intervals_await_requests(struct journal *journal);
+
 /* vacuous.c */
 bool check_is_idle(const struct journal *journal);
 

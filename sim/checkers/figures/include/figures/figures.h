@@ -3,9 +3,13 @@
  *
  * All are computed for an interval of the timeline. Warm-up and settle phase never count.
  *
- * requests     Requests that a group has sent within the interval. One that still waits at the end
- *              of the timeline is left out, unless it has waited longer than every served request
- *              of the group in the interval; then it counts as not served.
+ * Each has a lower and an upper bound, which whatever was not observed widens; see enum unseen.
+ * Only the bounds decide whether a limit is met. A request of the timeline has a result if it has
+ * ended by journal_observed_ns; otherwise it is *open*.
+ *
+ * requests     Requests that a group has sent within the interval. The value leaves out an open
+ *              one, unless it has waited longer than every served request of the group in the
+ *              interval; then it counts as not served. The upper bound has all.
  * served       The share of these that were acknowledged.
  * latency      The time from the call of a read or write until its answer or the client's timeout.
  *              Refused requests are left out, because a quick error would improve the figure; so
@@ -35,7 +39,7 @@
  * watch-delay  For a group with `watch` and no random kinds: the time from the answer to one of its
  *              puts until a client first has the event; 0 if the event came first. If the client
  *              began to watch after the answer, it counts from then. An event that has not come
- *              by the end of the timeline counts if it is later by then than all that came.
+ *              counts for the value if it is later than all that came.
  * watch-staleness
  *              For a group with `hold: watch`: the longest time from the answer to a put on the
  *              keys of any group until a client had that put or a later write of its key, by an
@@ -56,12 +60,12 @@
  * leader-changes
  *              How often an instance began to lead that was not the last one to do so.
  * calls-served, calls-failed, calls-rejected, calls-in-faults, lost-leases, canceled-watches
- *              Of all instances of an application, as journal/app_requests.h defines them. A call
- *              that has not ended when the timeline does has no result.
+ *              Of all instances of an application, as journal/app_requests.h defines them. The
+ *              value is the lower bound. A call that waits for another client widens no bound.
  * longest-unserved
  *              The longest outage of one instance's requests and attempts to connect, as for
  *              writes, within a time in which some leader had a quorum. A request that is
- *              refused for its credentials is not served.
+ *              refused for its credentials is not served. app_unserved.c explains the upper bound.
  *
  * A figure without data, such as the latency of a group that sent nothing, is missing, not 0. */
 #ifndef FIGURES_FIGURES_H
@@ -72,12 +76,42 @@
 
 struct failure_origin;
 struct journal;
+struct figure_expect;
 struct json;
+
+#define FIGURE_UNBOUNDED INT64_MAX
+
+/* What was not observed. */
+enum unseen {
+    UNSEEN_RESPONSE = 1 << 0, /* to an open request */
+    UNSEEN_EVENT = 1 << 1,    /* that a watcher still lacks */
+    UNSEEN_RENEWAL = 1 << 2,  /* of a lease whose TTL has run out */
+    UNSEEN_RETRY = 1 << 3,    /* after the last failed attempt of an instance */
+    /* The ones above may still be seen if the run goes on. */
+    UNSEEN_SO_FAR = (1 << 4) - 1,
+    UNSEEN_BACKOFF = 1 << 4, /* whether an instance has waited between two attempts */
+    UNSEEN_CALLS = 1 << 5,   /* that an instance could not send */
+    UNSEEN_TRAFFIC = 1 << 6, /* on a connection that could not be read */
+    UNSEEN_BUCKET = 1 << 7   /* values beyond the last bucket of a histogram */
+};
+
+struct bounds {
+    int64_t lower;
+    int64_t upper;   /* may be FIGURE_UNBOUNDED */
+    unsigned unseen; /* UNSEEN_…: why they differ; 0 if they do not */
+};
 
 struct figure {
     enum figure_kind kind;
-    size_t group; /* see scenario/figure.h */
-    int64_t value;
+    size_t group;  /* see scenario/figure.h */
+    int64_t value; /* within the bounds; comparisons of runs use it */
+    struct bounds bounds;
+};
+
+enum limit_result {
+    LIMIT_MET,
+    LIMIT_MISSED,
+    LIMIT_UNDECIDED
 };
 
 /* Those of the cluster come first, then those of each group. */
@@ -100,6 +134,12 @@ const struct figure *figures_find(const struct figures *figures, enum figure_kin
 bool figure_fits_group(const struct scenario *s, enum figure_kind kind, size_t group);
 /* Returns the index of a percentile among `count` sorted values, by nearest rank. */
 size_t figures_rank(size_t count, size_t percent);
+
+/* bounds.c */
+/* A limit is met if each value within the bounds meets it, and missed if none does. */
+enum limit_result figure_against(const struct figure *figure, const struct figure_expect *limit);
+/* Appends why the bounds differ, as clauses. */
+void figure_explain_bounds(const struct figure *figure, struct buf *out);
 
 /* causes.c */
 /* Appends a line with the parts of a long outage during which the cluster was healthy; one for each
@@ -134,9 +174,12 @@ void figures_explain_calls(const struct journal *journal, const struct figure *f
 /* Appends a value for people, with three or four digits: "1.20s", "84.3ms", "99.98%". A share is
  * rounded down, so that "100%" means all. */
 void figure_write(enum figure_kind kind, int64_t value, struct buf *out);
+/* Appends the bounds, once if they read the same: "98.50% to 100%", "1.20s or more", "3". */
+void figure_write_bounds(const struct figure *figure, struct buf *out);
 /* Appends the name of a figure for programs, with its unit: "latency_p99_ns", "served_ppm". */
 void figure_write_key(enum figure_kind kind, struct buf *out);
-/* Writes one object: the figures of the cluster, and "groups" with an object for each group. */
+/* Writes one object: the figures of the cluster, and "groups" with an object for each group. Beside
+ * the values of each, "bounds" has their "lower" and "upper" bounds; null: there is none. */
 void figures_json(const struct scenario *s, const struct figures *figures, struct json *j);
 
 #endif

@@ -42,6 +42,7 @@ enum grade {
     X(APP_FAILED_CALLS, "app_failed_calls", DEGRADED, "# call~ of an application failed")     \
     X(FAILED_REQUESTS, "failed_ppm", DEGRADED, "% of a group's requests failed")              \
     X(STALE_WATCH, "stale_watch_ns", DEGRADED, "a watcher was @ behind")                      \
+    X(MAYBE_UNSERVED, "maybe_unserved_ns", UNKNOWN, "a client may have been unserved for @")  \
     X(NOT_DONE, "not_done", UNKNOWN, "# flag~ or step~ not carried out")                      \
     X(FAILED_CHECK, "failed_check", UNKNOWN, "a check failed")                                \
     X(UNCHECKED, "unchecked", UNKNOWN, "not checked to the end")

@@ -84,6 +84,15 @@ static int64_t whole(enum figure_kind kind, size_t group)
     return during(0, 20000, kind, group);
 }
 
+static void assert_bounds(enum figure_kind kind, const char *text)
+{
+    struct figures figures = figures_of_run(journal);
+    struct buf got = {.mem = journal->mem};
+    figure_write_bounds(figures_find(&figures, kind, 0), &got);
+    assert_string_equal(buf_cstr(&got), text);
+    figures_fini(&figures);
+}
+
 static void test_percentiles_are_by_nearest_rank(void **state)
 {
     (void)state;
@@ -119,6 +128,43 @@ static void test_waiting_request_counts_only_if_it_is_slower_than_all_served_one
     assert_int_equal(whole(FIGURE_REQUESTS, 0), 2);
     assert_int_equal(whole(FIGURE_SERVED, 0), 500000);
     assert_int_equal(whole(FIGURE_LATENCY_MAX, 0), 101);
+}
+
+static void test_open_requests_widen_the_bounds_until_they_are_seen_to_end(void **state)
+{
+    (void)state;
+    put(0, 0, 4000, LOAD_OK);
+    put(0, 1, 11, LOAD_OK);
+    put(0, 2, 22, LOAD_OK);
+    put(0, 19000, 20500, LOAD_OK);
+    put(0, 19500, 24500, LOAD_UNKNOWN);
+    assert_bounds(FIGURE_SERVED, "60.00% to 100%");
+    assert_bounds(FIGURE_LATENCY_P50, "20.0ms to 4.00s");
+    assert_bounds(FIGURE_LATENCY_MAX, "4.00s or more");
+    journal->grace_ns = SEC_NS;
+    assert_bounds(FIGURE_SERVED, "80.00% to 100%");
+    assert_bounds(FIGURE_LATENCY_P50, "20.0ms to 1.50s");
+    journal->grace_ns = 5 * SEC_NS;
+    assert_bounds(FIGURE_SERVED, "80.00%");
+    assert_bounds(FIGURE_LATENCY_MAX, "5.00s");
+}
+
+static void test_limit_is_decided_only_if_all_values_within_the_bounds_agree(void **state)
+{
+    (void)state;
+    for (enum compare_op op = COMPARE_EQ; op <= COMPARE_GE; op++) {
+        const struct figure_expect limit = {.compare = {.op = op, .value = 2}, .step = 1};
+        for (int64_t lower = 0; lower < 5; lower++) {
+            int64_t met = 0;
+            for (int64_t upper = lower; upper < 6; upper++) {
+                const struct figure f = {
+                    .bounds = {lower, upper < 5 ? upper : FIGURE_UNBOUNDED, 0}};
+                met += scenario_compare(&limit.compare, upper);
+                assert_int_equal(figure_against(&f, &limit) == LIMIT_MET, met == upper - lower + 1);
+                assert_int_equal(figure_against(&f, &limit) == LIMIT_MISSED, met == 0);
+            }
+        }
+    }
 }
 
 static void test_pause_between_writes_is_no_outage(void **state)
@@ -229,6 +275,8 @@ int main(void)
         TEST(test_percentiles_are_by_nearest_rank),
         TEST(test_latency_counts_timeouts_but_not_refusals_or_watches),
         TEST(test_waiting_request_counts_only_if_it_is_slower_than_all_served_ones),
+        TEST(test_open_requests_widen_the_bounds_until_they_are_seen_to_end),
+        TEST(test_limit_is_decided_only_if_all_values_within_the_bounds_agree),
         TEST(test_pause_between_writes_is_no_outage),
         TEST(test_outage_lasts_from_the_first_attempt_to_the_next_acknowledgement),
         TEST(test_writer_that_waits_for_a_read_has_an_outage),

@@ -67,9 +67,9 @@ static void add_runs(struct comparison *c, const struct scenario *s, struct runs
     const struct run_outcome outcome = outcome_unknown();
     comparison_add_side(c, s, runs.target);
     for (uint64_t seed = 1; seed <= runs.count; seed++) {
-        struct figure both[] = {
-            {FIGURE_WRITE_OUTAGE, GROUP_CLUSTER, (seed == 1 ? runs.low_ms : runs.high_ms) * MS_NS},
-            {FIGURE_ELECTIONS, GROUP_CLUSTER, runs.elections}};
+        struct figure both[] = {{FIGURE_WRITE_OUTAGE, GROUP_CLUSTER,
+                                 .value = (seed == 1 ? runs.low_ms : runs.high_ms) * MS_NS},
+                                {FIGURE_ELECTIONS, GROUP_CLUSTER, .value = runs.elections}};
         const struct figures figures = {.list = {both, 2, 2}};
         comparison_add_run(c, &(struct campaign_run){s, seed, &passed, &figures, NULL, &outcome,
                                                      runs.all_serve_ns});

@@ -1,0 +1,73 @@
+/* What the bounds of figures mean for limits and for the outcome. */
+#include "base/each.h"
+#include "base/macros.h"
+#include "impl.h"
+
+enum limit_result figure_against(const struct figure *figure, const struct figure_expect *limit)
+{
+    const struct compare *c = &limit->compare;
+    const bool is_equality = c->op == COMPARE_EQ || c->op == COMPARE_NE;
+    /* 0% means none, as 100% means all. */
+    const int64_t step = is_equality && c->value != 0 ? limit->step : 1;
+    const int64_t lower = figure->bounds.lower / step * step;
+    const int64_t upper = figure->bounds.upper / step * step;
+    const bool is_met = scenario_compare(c, lower);
+    if (is_met != scenario_compare(c, upper) ||
+        (is_equality && lower < c->value && c->value < upper)) {
+        return LIMIT_UNDECIDED;
+    }
+    return is_met ? LIMIT_MET : LIMIT_MISSED;
+}
+
+void figure_explain_bounds(const struct figure *figure, struct buf *out)
+{
+    static const struct {
+        enum unseen unseen;
+        const char *clause;
+    } reasons[] = {
+        {UNSEEN_RESPONSE, "some requests got neither a response nor a timeout"},
+        {UNSEEN_EVENT, "a watcher has not yet received the events of some puts"},
+        {UNSEEN_RENEWAL, "the TTL of a lease ran out, and no renewal showed whether it exists"},
+        {UNSEEN_RETRY, "the last attempt of an instance failed, and it was not served again"},
+        {UNSEEN_BACKOFF, "after a failed attempt, an instance may have waited in its back-off"},
+        {UNSEEN_CALLS, "an instance could not connect, so calls may have failed unsent"},
+        {UNSEEN_TRAFFIC, "a connection could not be read"},
+        {UNSEEN_BUCKET, "the percentile lies beyond the last bucket of the histogram"}};
+    const char *joint = "";
+    for (size_t i = 0; i < COUNT(reasons); i++) {
+        if ((figure->bounds.unseen & reasons[i].unseen) != 0) {
+            buf_printf(out, "%s%s", joint, reasons[i].clause);
+            joint = "; ";
+        }
+    }
+}
+
+/* Failed requests count like an outage that would cost the same share. */
+static int64_t unserved_share_ns(const struct journal *journal, const struct figure *served)
+{
+    const bool counts = served->bounds.unseen != 0 && !journal->s->grades_applications &&
+                        figure_fits_group(journal->s, FIGURE_LATENCY_MAX, served->group) &&
+                        !requests_are_random(journal);
+    const int64_t timeline_ns = journal->end_ns - journal->zero_ns;
+    return counts ? timeline_ns / SHARE_WHOLE * (SHARE_WHOLE - served->bounds.lower) : 0;
+}
+
+int64_t worst_case_unserved_ns(const struct journal *journal, const struct figures *figures)
+{
+    int64_t worst_ns = 0;
+    ARRAY_EACH (f, figures->list) {
+        if (f->kind == FIGURE_UNSERVED) {
+            worst_ns = MAX(worst_ns, f->bounds.upper);
+        } else if (f->kind == FIGURE_SERVED) {
+            const int64_t share_ns = unserved_share_ns(journal, f);
+            worst_ns = MAX(worst_ns, share_ns);
+        }
+    }
+    /* An application of which no call could be read has no figures. */
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        if (journal->instances[i].requests.has_unread_connection) {
+            return journal->end_ns - journal->zero_ns;
+        }
+    }
+    return worst_ns;
+}

@@ -1,0 +1,48 @@
+/* Percentiles of durations of which some have not ended. */
+#include "base/each.h"
+#include "impl.h"
+
+static size_t percent_of(enum figure_kind kind)
+{
+    switch (kind) {
+    case FIGURE_LATENCY_P50: return 50;
+    case FIGURE_LATENCY_P99:
+    case FIGURE_WATCH_DELAY_P99: return 99;
+    default: return 100;
+    }
+}
+
+/* Takes the ended durations, and the open ones from index `first` on as if they ended now. Both
+ * lists are sorted, and at least one duration counts. */
+static int64_t percentile_of(const struct durations *d, size_t first, size_t percent)
+{
+    const size_t rank = figures_rank(d->ended.count + d->open.count - first, percent);
+    size_t ended = 0;
+    size_t open = first;
+    int64_t ns = 0;
+    for (size_t i = 0; i <= rank; i++) {
+        const bool takes_ended =
+            open == d->open.count ||
+            (ended < d->ended.count && d->ended.items[ended] <= d->open.items[open]);
+        ns = takes_ended ? d->ended.items[ended++] : d->open.items[open++];
+    }
+    return ns;
+}
+
+void figure_add_percentile(struct measuring *m, enum figure_kind kind, size_t group,
+                           const struct durations *d, int64_t patience_ns)
+{
+    const size_t percent = percent_of(kind);
+    size_t young = 0;
+    ARRAY_EACH (ns, d->open) {
+        young += *ns <= patience_ns;
+    }
+    if (d->ended.count == 0 && young == d->open.count) {
+        return;
+    }
+    const size_t rank = figures_rank(d->ended.count + d->open.count, percent);
+    const struct bounds bounds = {percentile_of(d, 0, percent),
+                                  rank < d->ended.count ? d->ended.items[rank] : FIGURE_UNBOUNDED,
+                                  d->unseen};
+    figure_add_bounded(m, kind, group, percentile_of(d, young, percent), bounds);
+}

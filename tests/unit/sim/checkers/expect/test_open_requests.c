@@ -1,0 +1,58 @@
+/* What is still open at the end of the timeline does not count in favour of a limit. */
+#include "support/evidence.h"
+#include "support/played.h"
+
+#define THREE HEAD "members: [n1, n2, n3]\nleader: n1\n"
+#define LOAD  THREE "load: {name: app, rate: 20/s open}\n"
+
+static void test_earlier_slow_requests_do_not_hide_those_that_are_open(void **state)
+{
+    (void)state;
+#define DOWN_AT_END(limit)                                                   \
+    LOAD "timeline: [{at: 1s, pause: all, for: 4s}, {at: 8s, crash: all}]\n" \
+         "until: 11500ms\nsettle: none\nexpect: [{" limit "}]\n"
+    assert_ends(DOWN_AT_END("at: end, served: '>= 99%'"), VERDICT_UNMET, "percentage served");
+    assert_ends(DOWN_AT_END("at: end, latency: {max: '< 4900ms'}"), VERDICT_UNMET, "latency-max");
+    assert_ends(DOWN_AT_END("at: end, served: '>= 10%'"), VERDICT_PASS, "% to ");
+}
+
+static void test_requests_in_flight_leave_an_ordinary_run_decided(void **state)
+{
+    (void)state;
+    assert_ends(THREE "load: {name: app, clients: 4}\nuntil: 300ms\n"
+                      "expect: [{at: end, served: 100%, latency: {max: '< 1s'}}]\n",
+                VERDICT_PASS, "app: 100% served");
+}
+
+static void test_must_covers_the_last_requests_of_the_timeline(void **state)
+{
+    (void)state;
+#define LAST_WRITES(fault)                                                        \
+    THREE "probe: {put: 100ms}\ntimeline: [{at: 2500ms, " fault "}]\nuntil: 3s\n" \
+          "expect: [{during: 1s .. end, writes: must}]\n"
+    assert_ends(LAST_WRITES("pause: all"), VERDICT_UNMET, "writes must be served");
+    assert_ends(LAST_WRITES("disk: {member: all, slow: 200ms}"), VERDICT_PASS, "verdict: pass");
+}
+
+static void test_watcher_that_stays_behind_may_miss_events(void **state)
+{
+    (void)state;
+#define WATCHED(member)                                                   \
+    THREE "load: [{name: app, rate: 1/s, mix: {put: 1}, endpoints: n1}, " \
+          "{name: cache, hold: watch, endpoints: " member "}]\n"          \
+          "timeline: [{at: 1s, pause: n3}]\nuntil: 4s\nexpect: [{at: end, missed-events: 0}]\n"
+    assert_ends(WATCHED("n2"), VERDICT_PASS, "missed events 0\n");
+    assert_ends(WATCHED("n3"), VERDICT_UNDECIDED, "a watcher has not yet received the events");
+    BROKEN(RULE_EXPECT_BOUNDS);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_earlier_slow_requests_do_not_hide_those_that_are_open),
+        cmocka_unit_test(test_requests_in_flight_leave_an_ordinary_run_decided),
+        cmocka_unit_test(test_must_covers_the_last_requests_of_the_timeline),
+        cmocka_unit_test(test_watcher_that_stays_behind_may_miss_events),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -105,16 +105,6 @@ void contents_end(struct connection *connection)
     }
 }
 
-void contents_end_client(struct native *native, uint32_t process)
-{
-    struct native_tap *tap = native->program->options.tap;
-    if (tap != NULL && tap->client_ended != NULL) {
-        struct turn *turn = turn_enter(NULL);
-        tap->client_ended(tap, native->node, process);
-        turn_leave(turn);
-    }
-}
-
 /* What arrives --------------------------------------------------------------------------------- */
 
 static struct message_fate fate_of_message(void *data, enum message_kind kind)

@@ -164,6 +164,8 @@ void reports_receive(struct native *native, const struct stub_message *message);
 /* sockets.c */
 /* Adapts the send buffers to the faults of links. To be called before each turn. */
 void sockets_note_faults(struct native *native);
+/* Tells the tap which clients have ended, once the outbox has closed their connections. */
+void sockets_note_ended_clients(struct native *native);
 void sockets_receive(struct native *native, const struct stub_message *message);
 /* Tells the tap that all connections have ended. */
 void sockets_drop(struct native *native);

@@ -63,7 +63,6 @@ void contents_receive(struct connection *connection, struct slice bytes);
 void contents_release(struct connection *connection, int64_t due_ns);
 /* Tells the tap that the connection has ended. */
 void contents_end(struct connection *connection);
-void contents_end_client(struct native *native, uint32_t process);
 void contents_free(struct connection *connection);
 /* Receives STUB_SECRET. */
 void contents_take_secret(struct native *native, const struct stub_message *message);

@@ -3,6 +3,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/turn.h"
 #include "socket.h"
 
 #define BACKLOG_MAX 4096 /* connections that wait for accept; further ones are reset */
@@ -140,14 +141,29 @@ void sockets_note_faults(struct native *native)
     }
 }
 
+void sockets_note_ended_clients(struct native *native)
+{
+    struct stub_shared *shared = native->child.shared;
+    struct native_tap *tap = native->program->options.tap;
+    if (shared->ended_client_count == 0 || shared->outbox_len > 0) {
+        return;
+    }
+    if (tap != NULL && tap->client_ended != NULL) {
+        struct turn *turn = turn_enter(NULL);
+        for (size_t i = 0; i < shared->ended_client_count && i < STUB_PROCESSES_MAX; i++) {
+            tap->client_ended(tap, native->node, shared->ended_clients[i]);
+        }
+        turn_leave(turn);
+    }
+    shared->ended_client_count = 0;
+}
+
 void sockets_receive(struct native *native, const struct stub_message *message)
 {
     const int64_t *args = message->args;
     struct connection *connection = map_get(&native->sockets, (uint64_t)args[0]);
     if (message->kind == STUB_DATAGRAM) {
         datagrams_send(native, message);
-    } else if (message->kind == STUB_CLIENT_ENDED) {
-        contents_end_client(native, (uint32_t)args[0]);
     } else if (message->kind == STUB_SECRET) {
         contents_take_secret(native, message);
     } else if (message->kind == STUB_UNACKNOWLEDGED) {

@@ -218,6 +218,7 @@ void native_advance(void *data)
         } else {
             give_up(native, TURN_RETURNED);
         }
+        sockets_note_ended_clients(native);
     }
     if (due_ns(native) < STUB_NEVER) {
         env_timer_set(native->env, &native->timer, due_ns(native));

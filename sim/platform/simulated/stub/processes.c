@@ -215,8 +215,8 @@ void process_end(struct process *process, int code)
     process->state = PROCESS_ENDED;
     threads_end_others(process, NULL);
     descriptors_close(process, true);
-    if (process->has_dialed) {
-        mail_post(STUB_CLIENT_ENDED, 0)->args[0] = process->id;
+    if (process->has_dialed && SHARED->ended_client_count < STUB_PROCESSES_MAX) {
+        SHARED->ended_clients[SHARED->ended_client_count++] = process->id;
     }
     file_release(process->heritage.working_dir);
     space_leave(process->space);

@@ -73,7 +73,6 @@ enum stub_kind {
      * background, and 1 if it has printed a Python traceback. With the code 0, the first process
      * has exited and left a child running. */
     STUB_CHILD_FAILED,
-    STUB_CLIENT_ENDED, /* the ID of a process that has sent STUB_CONNECT, and has now ended */
     /* The lengths of a label, a client's random and a secret of TLS, which are the payload. */
     STUB_SECRET,
     /* From the supervisor. */
@@ -248,6 +247,10 @@ struct stub_shared {
     /* The first calls that have failed although Linux can grant them, without repetitions. */
     uint32_t refusal_count;
     struct stub_refusal refusals[STUB_REFUSAL_KINDS * STUB_REFUSALS_MAX];
+    /* The IDs of processes that have sent STUB_CONNECT, and have ended since the supervisor last
+     * looked. They are no messages, because those end a turn sooner and so change the trace. */
+    uint32_t ended_client_count;
+    uint32_t ended_clients[STUB_PROCESSES_MAX];
     struct stub_running running;
     int32_t real_ids[STUB_PROCESSES_MAX + 1]; /* of all real processes; 0: none */
     uint64_t real_exits;                      /* number of those that were told to exit */

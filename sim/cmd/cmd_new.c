@@ -24,6 +24,8 @@ static const char body[] =
     "  - {at: 5s, crash: leader, for: 10s, as: outage}\n"
     "  # - {at: 20s, ctl: compaction 9999, expect: {error: future revision}}\n"
     "  # - {at: 20s, partition: {isolate: follower}, for: 3s}\n"
+    "  # - {at: 20s, link: n3 <-> other-members, loss: 10%, for: 3s}\n"
+    "  # - {at: 20s, link: clients <-> n1, delay: 200ms, for: 3s}\n"
     "  # - {at: 20s, disk: {member: leader, slow: 50ms}, for: 3s}\n"
     "  # - {at: 20s, rolling-restart: all}\n"
     "until: 30s\n\n"

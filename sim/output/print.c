@@ -247,13 +247,14 @@ static void print_reach(struct printing *t)
     }
 }
 
-/* A written step without an effect is most likely an error in the file, so even the short output
- * names it. */
+/* A written step without an effect, or with one on unexpected links, is most likely an error in the
+ * file, so even the short output names it. */
 static void print_futile_steps(struct printing *t)
 {
     for (size_t i = 0; i < t->journal->not_done.count; i++) {
         const struct not_done *entry = &t->journal->not_done.items[i];
-        if (entry->kind == NOT_DONE_NO_EFFECT && entry->line != 0) {
+        if ((entry->kind == NOT_DONE_NO_EFFECT && entry->line != 0) ||
+            entry->kind == NOT_DONE_OTHER_LINKS) {
             print_counted(t, "caveat", entry->text, entry->count);
         }
     }

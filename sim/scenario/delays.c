@@ -56,7 +56,8 @@ static bool only_delays_and_loses(const struct action *a)
     const struct net_fault *f = &a->link.fault;
     return a->kind == ACTION_LINK && !a->link.clients && !a->link.reset_now && !f->hang &&
            f->duplicate_ppm == 0 && f->reorder_ppm == 0 && f->reset_ppm == 0 &&
-           f->bytes_per_second == 0 && f->messages == 0 && !f->reject && !action_spares_members(a);
+           f->bytes_per_second == 0 && f->messages == 0 && !f->reject &&
+           !action_spares_members(a) && !action_names_clients(a);
 }
 
 int64_t scenario_pure_delay_ns(const struct action *a)

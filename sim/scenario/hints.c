@@ -30,6 +30,8 @@ static const struct {
     {"a step", " name label ", "as: LABEL"},
     {"a step", " resume ", "{pause: n1, for: 5s}"},
     {"a step", " latency jitter ", "{link: n1 <-> n2, delay: 80ms..120ms}"},
+    {"a step", " firewall iptables block ", "{link: clients -> n1, port: 2379}"},
+    {"a step", " mtu ", "{link: members <-> members, larger-than: 1400B}"},
     {"a step", " bandwidth ", "{link: n1 <-> n2, rate: 4Mbit/s}"},
     {"a step", " slow-disk ", "disk: {member: n1, slow: 100ms}"},
     {"a step", " etcdctl quoratectl put get ", "ctl: put color blue"},

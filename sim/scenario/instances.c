@@ -58,17 +58,6 @@ bool host_at(struct parser *p, const char *word, struct position at, struct who 
     return false;
 }
 
-bool link_end_at(struct parser *p, const char *word, struct position at, struct who *out)
-{
-    bool is_taken = app_named_by(p->s, word) >= 0 || member_spec_find(p->s, word) >= 0 ||
-                    site_find(p->s, word) >= 0;
-    if (!p->s->control || is_taken || strcmp(word, COMMAND_NAME) != 0) {
-        return host_at(p, word, at, out);
-    }
-    *out = (struct who){.kind = WHO_COMMAND, .at = at, .word = COMMAND_NAME};
-    return true;
-}
-
 bool instances_place(struct parser *p, const struct tree *name, size_t site)
 {
     struct who who;
@@ -128,18 +117,6 @@ bool action_spares_members(const struct action *a)
                               : count_instances(&a->who) == a->who.count;
 }
 
-static bool names_command(const struct action *a)
-{
-    for (size_t i = 0; i < a->group_count; i++) {
-        for (size_t k = 0; k < a->groups[i].count; k++) {
-            if (a->groups[i].items[k].kind == WHO_COMMAND) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 void instances_check_step(struct parser *p, const struct step *step)
 {
     const struct action *a = &step->action;
@@ -161,11 +138,11 @@ void instances_check_step(struct parser *p, const struct step *step)
     } else if (a->kind == ACTION_PARTITION && a->partition >= PARTITION_BRIDGE &&
                !action_spares_members(a)) {
         problem = "a bridge or ring has either members or instances";
-    } else if (a->link.fault.messages != 0 && names_command(a)) {
+    } else if (a->link.fault.messages != 0 && action_has_end(a, WHO_COMMAND)) {
         problem = "`messages` is for links between members; the command after `--` sends no Raft "
                   "messages";
     } else if (a->link.clients) {
-        problem = "`clients: true` takes members; a link of an instance is worker.1 <-> all";
+        problem = "`clients: true` takes members; a link of an instance is worker.1 <-> members";
     }
     if (problem != NULL) {
         diagnostic_add(p->m, a->at, "%s", problem);

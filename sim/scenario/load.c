@@ -401,7 +401,8 @@ static const struct key_rule load_keys[] = {
      "How clients choose an endpoint, modelled on the etcd 3.4, 3.1 and 3.3 clients; default: "
      "round-robin"},
     {"name", read_name, "text", "Name of the group; default: load-N"},
-    {"site", read_site, "text", "Site where the clients run; default: the first site"},
+    {"site", read_site, "text",
+     "Site where the clients run; default: none, with the latencies of the first"},
     {"timeout", read_timeout, "duration", "Timeout of each attempt; default: 5s"},
     {"retries", read_retries, "0..1000 | retries",
      "Number of retries for a request whose outcome is unknown; default: 0"},

@@ -22,7 +22,7 @@ static void read_ring(struct parser *p, void *into, const struct tree *t)
 {
     struct action *a = into;
     a->partition = PARTITION_RING;
-    value_hosts(p, t, &a->groups[0]);
+    value_link_ends(p, t, &a->groups[0]);
 }
 
 /* Reads the members on one side of an arrow, separated by commas: the part of the text between the
@@ -79,7 +79,8 @@ void arrow_read(struct parser *p, struct action *a, const struct tree *t, const 
 }
 
 static const struct key_rule partition_keys[] = {
-    {"isolate", read_isolate, "texts", "Isolates each of these members or sites from the rest"},
+    {"isolate", read_isolate, "texts",
+     "Isolates each of these members or sites from all other machines"},
     {"bridge", read_bridge, "texts",
      "Splits the cluster into two halves that can both reach this member"},
     {"ring", read_ring, "texts",
@@ -267,7 +268,9 @@ const struct key_rule link_keys[] = {
      "Selects larger IP packets; without `loss`, all are dropped, as in an MTU black hole"},
     {"connections", read_connections, "=all | =existing",
      "`existing` selects the established connections; without another effect, they go silent"},
-    {"clients", IN_LINK(clients), "bool", "Affects client traffic instead of peer traffic"},
+    {"clients", IN_LINK(clients), "bool",
+     "Affects the links of these members to `load` and applications instead; prefer the end "
+     "`clients`"},
     {"messages", read_messages, "message-type | [message-type]",
      "Restricts `loss` and `delay` to these types of Raft messages"},
 };

@@ -169,9 +169,14 @@ void pattern_check(struct parser *p, const char *pattern, struct position at, co
 /* Like who_at and value_whos, but they also accept instances of applications. */
 bool host_at(struct parser *p, const char *word, struct position at, struct who *out);
 bool value_hosts(struct parser *p, const struct tree *t, struct who_list *out);
-/* These two also accept the command after `--`, if the scenario has `control`. */
+
+/* link_ends.c */
+/* These two also accept words for machines, and with `control` the command after `--`. */
 bool link_end_at(struct parser *p, const char *word, struct position at, struct who *out);
 bool value_link_ends(struct parser *p, const struct tree *t, struct who_list *out);
+/* Returns the word for machines that is equal or similar to this one; NULL: none. */
+const char *machines_word_like(const char *word);
+void link_ends_check(struct parser *p, const struct action *a);
 
 /* etcd_tools.c; `into` is a struct app_spec. */
 void tool_read(struct parser *p, void *into, const struct tree *t);

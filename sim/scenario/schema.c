@@ -25,7 +25,9 @@ static const struct {
     {"size", "string integer", "^" SIZE "( *\\.\\. *" SIZE ")?$", "a size such as 100B or 4KiB"},
     {"bandwidth", "string", "^" SIZE "(/s|bps)$", "a rate such as 100KiB/s or 4Mbit/s"},
     {"frequency", "string", "^[0-9.]+/[0-9a-z.]+( open)?$", "a rate such as 20/s or 0.5/s"},
-    {"arrow", "string", "->", "n1 -> n2, or n1 <-> n2"},
+    {"arrow", "string", "->",
+     "n1 -> n2, or n1 <-> n2; an end may also be members, other-members, clients, machines or "
+     "other-machines"},
 };
 
 static const struct {

@@ -8,7 +8,7 @@ static const char *const roles[] = {
 
 const char *scenario_who_name(const struct scenario *s, const struct who *who)
 {
-    if (who_is_instance(who)) {
+    if (who->kind > WHO_SITE) {
         return who->kind == WHO_INSTANCE ? s->instances[who->member].name : who->word;
     }
     return who->kind == WHO_MEMBER ? s->members[who->member].name
@@ -51,11 +51,21 @@ static void unknown_member(struct parser *p, const char *word, struct position a
                        "groups or the arrow of a `partition` or `link`");
         return;
     }
+    const char *machines = machines_word_like(word);
+    if (machines != NULL && strcmp(machines, word) == 0) {
+        diagnostic_add(p->m, at,
+                       "`%s` names machines, so it can only be an end of a `link` or a group of a "
+                       "`partition`; name members here, or write `all`",
+                       word);
+        return;
+    }
     const char *role = diagnostic_suggest(word, roles + WHO_LEADER, WHO_FOLLOWERS);
     if (strchr(word, ',') != NULL) {
         buf_printf(&more, "; several are a list: [%s]", word);
     } else if (role != NULL) {
         buf_printf(&more, "; did you mean \"%s\"?", role);
+    } else if (machines != NULL) {
+        buf_printf(&more, "; a network fault can have \"%s\"", machines);
     }
     diagnostic_add(p->m, at, "unknown member \"%s\"; known here: %s%s", word, known_members(p),
                    buf_cstr(&more));

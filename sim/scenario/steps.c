@@ -328,7 +328,8 @@ static const struct key_rule own_keys[] = {
     {"via", keep_via, "texts",
      "Members that the command uses as endpoints; default: all running voters"},
     {"host", keep_host, "text",
-     "The machine or site where the command runs; default: a machine in the first site"},
+     "The machine or site where the command runs; default: a machine with the latencies of the "
+     "first site"},
     {"stdin", keep_input, "text", "Standard input of the command"},
     {"program", keep_program, "text",
      "Server binary whose version of etcdctl or etcdutl applies to the command; default: first"},
@@ -399,6 +400,7 @@ static void read_step(struct parser *p, const struct tree *t, const struct key_r
     }
     command_check(p, &r);
     instances_check_step(p, r.step);
+    link_ends_check(p, &r.step->action);
     r.step->drawn = p->s->from.given && !r.is_strict && r.expect == NULL && !r.step->expect.present;
     if (r.action == NULL && r.at == NULL && r.after == NULL && r.when == NULL && r.every == NULL &&
         r.step->label == NULL && p->m->count == before) {

@@ -76,6 +76,7 @@ void facts_end_timeline(struct facts *facts)
     oracle_track_join(&oracle->predicted, &oracle->writes, &facts->leader.track);
     healthy_end_timeline(facts);
     samples_doubt_unreached(journal);
+    faults_doubt_client_links(journal);
     struct period transfer;
     for (size_t i = 0; facts_next_transfer(facts, &i, &transfer);) {
         oracle_track_doubt(&oracle->predicted, transfer.from_ns, transfer.to_ns);

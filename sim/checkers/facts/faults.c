@@ -172,15 +172,26 @@ static bool may_have_begun(const struct journal *journal, size_t step, const str
            (record->firings > 1 && record->fired_ns > fault->from_ns);
 }
 
-static bool reaches_clients(const struct action *a)
+void faults_doubt_client_links(struct journal *journal)
 {
-    bool names_site = false;
-    for (size_t i = 0; i < a->group_count; i++) {
-        ARRAY_EACH (who, a->groups[i]) {
-            names_site |= who->kind == WHO_SITE;
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct action *a = &journal->s->steps[i].action;
+        if (a->kind != ACTION_LINK || !action_names_clients(a)) {
+            continue;
+        }
+        ARRAY_EACH (fault, journal->faults) {
+            if (fault->client_links != 0 && (fault->effects & DELAYS_MESSAGES) != 0 &&
+                may_have_begun(journal, i, fault)) {
+                oracle_track_doubt(&journal->oracle.predicted, fault->from_ns,
+                                   MIN(end_of(fault), journal->end_ns));
+            }
         }
     }
-    return a->link.clients || names_site;
+}
+
+static bool reaches_clients(const struct action *a)
+{
+    return a->link.clients || action_names_clients(a) || action_has_end(a, WHO_SITE);
 }
 
 /* True if the fault is between clients and the member, and of this kind. */

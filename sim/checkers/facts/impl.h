@@ -120,6 +120,9 @@ int64_t faults_linger_until_ns(const struct facts *facts);
 /* samples.c */
 /* Makes *may* of the predictions for the times in which clients reached none of the voters. */
 void samples_doubt_unreached(struct journal *journal);
+/* The same for the times in which the links of all clients to a member had a `link` fault. The
+ * members still have to serve the requests that reach them. */
+void faults_doubt_client_links(struct journal *journal);
 
 /* transfers.c */
 /* Follows the MoveLeader calls to polled members, which do not report their transfers. */

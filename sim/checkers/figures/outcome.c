@@ -298,6 +298,7 @@ static bool omission_matters(const struct journal *journal, const struct not_don
 {
     switch (entry->kind) {
     case NOT_DONE_RENAMED:
+    case NOT_DONE_OTHER_LINKS:
     case NOT_DONE_UNREACHED: return false;
     case NOT_DONE_NOT_DRAWN:
         return journal->s->step_count == journal->given->step_count && !journal->given->swarm;

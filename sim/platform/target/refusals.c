@@ -231,7 +231,8 @@ static void check_between_instances(struct checking *c, const struct action *a)
     bool only = a->group_count > 1 || a->partition >= PARTITION_BRIDGE;
     for (size_t i = 0; i < a->group_count; i++) {
         for (size_t k = 0; k < a->groups[i].count; k++) {
-            only = only && who_is_instance(&a->groups[i].items[k]);
+            const struct who *who = &a->groups[i].items[k];
+            only = only && (who_is_instance(who) || who->kind == WHO_CLIENTS);
         }
     }
     if (only || c->s->member_count == 0) {

@@ -155,7 +155,7 @@ size_t added_steps_add(struct run *run, const char *keys, bool is_asked, struct 
     }
     renumber(added, a);
     if (a->ctl.host != NULL && machine_find(run->platform, a->ctl.host) == NULL) {
-        machine_new(run->platform, a->ctl.host, a->ctl.host);
+        network_add_command_host(run->timeline, a->ctl.host);
     }
     step->drawn = !step->expect.present; /* so it is skipped if it makes no sense */
     step->is_asked = is_asked;

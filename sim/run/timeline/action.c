@@ -316,37 +316,19 @@ static void do_end(struct timeline *t, size_t index)
     }
 }
 
-/* True if the words of a fault of links do not tell which members it hits. */
-static bool groups_have_roles(const struct action *a)
-{
-    bool has = false;
-    for (size_t i = 0; i < a->group_count; i++) {
-        for (size_t k = 0; k < a->groups[i].count; k++) {
-            const struct who *who = &a->groups[i].items[k];
-            has = has || (who->kind != WHO_MEMBER && !who_is_instance(who));
-        }
-    }
-    return has;
-}
-
 static void do_network(struct timeline *t, size_t index)
 {
-    const struct action *a = &t->s->steps[index].action;
-    bool partition = a->kind == ACTION_PARTITION;
-    const char *label = step_name(t, index);
-    const char *target =
-        partition ? network_partition(t, index, label) : network_link(t, index, label);
-    struct fault *fault = note_fault(t, index, target);
-    fault->client_links = network_client_links(t, a);
-    if (partition) {
-        fault->link_ends[0] = fault->link_ends[1] = UINT64_MAX;
-    } else if (!a->link.clients) {
-        fault->link_ends[0] = whos_placed(t, &a->groups[0]);
-        fault->link_ends[1] = whos_placed(t, &a->groups[1]);
+    const size_t own_row = t->journal->rows.count - 1;
+    const struct network_hit hit = network_begin(t, index, step_name(t, index));
+    struct fault *fault = note_fault(t, index, hit.target);
+    fault->client_links = hit.client_links;
+    fault->link_ends[0] = hit.link_ends[0];
+    fault->link_ends[1] = hit.link_ends[1];
+    if (action_has_roles_as_ends(&t->s->steps[index].action)) {
+        fault->title = journal_text(t->journal, "%s (%s)", fault->title, hit.target);
     }
-    if (groups_have_roles(a)) {
-        fault->title = journal_text(t->journal, "%s (%s)", fault->title, target);
-    }
+    t->journal->rows.items[own_row].detail = hit.links;
+    t->journal->rows.items[own_row].members |= hit.members;
     step_finish(t, index);
 }
 
@@ -563,7 +545,7 @@ static bool makes_sense(struct timeline *t, size_t index)
     return drawn_records_fit(t, &a->dns) && (a->who.count == 0 || whos_resolve(t, &a->who) != 0) &&
            (a->group_count == 0 || whos_resolve(t, &a->groups[0]) != 0 ||
             instances_resolve(t, &a->groups[0], true) != 0 ||
-            a->groups[0].items[0].kind == WHO_SITE);
+            (a->groups[0].items[0].kind >= WHO_SITE && !who_is_instance(a->groups[0].items)));
 }
 
 static uint64_t members_meant(const struct timeline *t, const struct action *a)

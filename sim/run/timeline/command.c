@@ -323,6 +323,7 @@ void ctl_do(struct timeline *t, size_t index)
     }
     uint64_t via = ctl->via.count > 0 ? whos_resolve(t, &ctl->via) : ctl_default_members(t);
     t->journal->rows.items[row_index].via = ctl->via.count > 0 ? via : 0;
+    link_warnings_look(t, via & journal_running(t->journal), st->node->machine);
     const char *obstacle = tool != TOOL_NONE ? tool_obstacle(t, index, tool, &start) : NULL;
     if (runs && would_block_test(t, st, via)) {
         obstacle = "it writes to the test's disk, and the test's link to the member has a fault";

@@ -198,13 +198,21 @@ uint64_t site_members(const struct timeline *t, size_t site);
 void dns_apply(struct timeline *t, const struct dns_list *list);
 
 /* network.c */
-/* The first two functions begin the network fault of a step and return the names of the
- * affected members, for output. */
-const char *network_partition(struct timeline *t, size_t index, const char *label);
-const char *network_link(struct timeline *t, size_t index, const char *label);
-/* Returns the members whose links to clients may have the fault that this action has just begun. */
-uint64_t network_client_links(struct timeline *t, const struct action *a);
+/* What a network fault has hit. `client_links` and `link_ends` are those of struct fault. */
+struct network_hit {
+    const char *target; /* the names in each of its ends */
+    const char *links;  /* for the row of its step; NULL: the step's own words tell them */
+    uint64_t members;   /* of its ends */
+    uint64_t client_links;
+    uint64_t link_ends[2];
+};
+struct network_hit network_begin(struct timeline *t, size_t index, const char *label);
 void network_heal(struct timeline *t, size_t index, const char *label);
+
+/* link_warnings.c */
+/* To be called with the running members when one has started, and with the endpoints and the
+ * machine of a command when that starts. */
+void link_warnings_look(struct timeline *t, uint64_t members, const struct machine *commands);
 
 /* disk.c */
 void action_disk_begin(struct timeline *t, size_t index);

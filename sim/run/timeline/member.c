@@ -74,6 +74,7 @@ bool timeline_start_member(struct timeline *t, struct member *m, const struct ac
     }
     if (started) {
         overlaps_note_start(t, HOST_MEMBER, m->index);
+        link_warnings_look(t, journal_running(t->journal) | bit(m->index), NULL);
         protocol_note_return(t, m);
     }
     t->changed = t->changed || started;

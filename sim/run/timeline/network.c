@@ -1,412 +1,67 @@
-/* Network faults of a scenario: partitions and bad links. */
+/* Begins and ends the network faults of steps, and tells the oracle about them. */
+#include "base/each.h"
 #include "impl.h"
+#include "links.h"
 
 #define LIGHT_LOSS_PPM 50000
 
-static bool is_member(const struct timeline *t, const struct machine *machine)
+/* A fault in force on a link of the default machine of commands. */
+struct client_fault {
+    size_t step;
+    const char *label;
+    struct machine_pair pair;
+    struct net_fault fault;
+};
+
+/* False for a link that is unlikely to carry anything, such as one between a probe and an instance.
+ */
+static bool counts_as_hit(enum machine_use a, enum machine_use b)
 {
-    for (size_t i = 0; i < t->member_count; i++) {
-        if (t->members[i].host == machine) {
-            return true;
+    return a == USE_MEMBER || b == USE_MEMBER ||
+           (a == USE_INSTANCE && (b == USE_INSTANCE || b == USE_LOAD)) ||
+           (a == USE_LOAD && b == USE_INSTANCE);
+}
+
+static void add_faults(struct timeline *t, size_t index, const char *label,
+                       const struct link_list *links, const struct machine_role *roles,
+                       const struct net_fault *fault)
+{
+    bool has_hit = false;
+    ARRAY_EACH (pair, links->pairs) {
+        machine_link_fault(pair->from, pair->to, label, fault);
+        has_hit |= counts_as_hit(roles[pair->from->index].use, roles[pair->to->index].use);
+        if (pair->from == t->client_host || pair->to == t->client_host) {
+            *PUSH(t, t->client_faults) = (struct client_fault){index, label, *pair, *fault};
         }
     }
-    return false;
+    t->journal->steps[index].misses += !has_hit;
 }
 
-static bool is_instance(const struct timeline *t, const struct machine *machine)
+void network_add_command_host(struct timeline *t, const char *name)
 {
-    for (size_t i = 0; i < instance_machine_count(t); i++) {
-        if (instance_machine(t, i) == machine) {
-            return true;
+    struct machine *host = machine_new(t->platform, name, name);
+    ARRAY_EACH (f, t->client_faults) {
+        machine_link_fault(f->pair.from == t->client_host ? host : f->pair.from,
+                           f->pair.to == t->client_host ? host : f->pair.to, f->label, &f->fault);
+    }
+}
+
+/* Resets the connections of clients, and then those between the members of both ends. */
+static void reset_links(struct timeline *t, const struct action *a, const struct link_list *links,
+                        const struct machine_role *roles, const uint64_t *sides)
+{
+    ARRAY_EACH (pair, links->pairs) {
+        const bool from_member = roles[pair->from->index].use == USE_MEMBER;
+        if (a->link.clients ? from_member
+                            : !from_member || roles[pair->to->index].use != USE_MEMBER) {
+            machine_link_reset(pair->from, pair->to);
         }
     }
-    return false;
-}
-
-static void add_fault(struct timeline *t, struct machine *from, struct machine *to,
-                      const char *label, const struct net_fault *fault)
-{
-    machine_link_fault(from, to, label, fault);
-    t->links_hit +=
-        is_member(t, from) || is_member(t, to) || (is_instance(t, from) && is_instance(t, to));
-}
-
-static void set_instances(struct timeline *t, uint32_t *group, uint64_t set, uint32_t number)
-{
-    for (size_t i = 0; i < instance_machine_count(t); i++) {
-        if ((set & bit(i)) != 0) {
-            group[instance_machine(t, i)->index] = number;
-        }
-    }
-}
-
-static void set_group(struct timeline *t, uint32_t *group, uint64_t set, uint32_t number)
-{
-    for (size_t i = 0; i < t->member_count; i++) {
-        if ((set & bit(i)) != 0 && t->members[i].host != NULL) {
-            group[t->members[i].host->index] = number;
-        }
-    }
-}
-
-/* Puts every machine that belongs to no member, such as those of clients, into the group
- * `number`. */
-static void set_clients(struct timeline *t, uint32_t *group, size_t machines, uint32_t number)
-{
-    for (size_t i = 0; i < machines; i++) {
-        if (!is_member(t, t->platform->machines.items[i])) {
-            group[i] = number;
-        }
-    }
-}
-
-/* True if the list names the site of a client's machine. */
-static bool has_client(const struct who_list *list, const struct site_client *client)
-{
-    for (size_t i = 0; i < list->count; i++) {
-        if (list->items[i].kind == WHO_SITE && list->items[i].member == client->site) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Puts the clients of the sites in the list into the group `number`. */
-static void set_site_clients(struct timeline *t, uint32_t *group, const struct who_list *list,
-                             uint32_t number)
-{
-    for (size_t i = 0; i < t->site_clients.count; i++) {
-        if (has_client(list, &t->site_clients.items[i])) {
-            group[t->site_clients.items[i].machine->index] = number;
-        }
-    }
-}
-
-/* Returns all instances of the applications that the step names. They are the servers of its
- * partition, and the instances of other applications are clients. */
-static uint64_t peer_instances(const struct timeline *t, const struct action *a)
-{
-    uint64_t named = 0;
-    uint64_t peers = 0;
-    for (size_t i = 0; i < a->group_count; i++) {
-        named |= instances_resolve(t, &a->groups[i], false);
-    }
-    for (size_t k = 0; k < t->s->app_count; k++) {
-        uint64_t all = app_instances(&t->s->apps[k]);
-        peers |= (all & named) != 0 ? all : 0;
-    }
-    return peers;
-}
-
-/* Blocks the links between machines of different groups. Machines of group 0 reach all. */
-static void separate(struct timeline *t, const char *label, const uint32_t *group)
-{
-    const struct net_fault blocked = {.blocked = true};
-    struct machine **machines = t->platform->machines.items;
-    for (size_t a = 0; a < t->platform->machines.count; a++) {
-        for (size_t b = 0; b < t->platform->machines.count; b++) {
-            if (group[a] != 0 && group[b] != 0 && group[a] != group[b]) {
-                add_fault(t, machines[a], machines[b], label, &blocked);
-            }
-        }
-    }
-}
-
-/* Begins a partition into the groups that the step lists. Clients are in the largest group (the
- * first, if several are equally large) or with their site, or reach all with `keep: clients`. */
-static void cut_groups(struct timeline *t, size_t index, const char *label)
-{
-    const struct action *a = &t->s->steps[index].action;
-    size_t machines = t->platform->machines.count;
-    uint32_t *group = mem_zalloc(t->mem, machines, sizeof(*group));
-    size_t largest = 0;
-    uint32_t clients = 1;
-    for (size_t i = 0; i < a->group_count; i++) {
-        uint64_t set = whos_placed(t, &a->groups[i]);
-        set_group(t, group, set, (uint32_t)i + 1);
-        size_t size = (size_t)__builtin_popcountll(t->member_count > 0
-                                                       ? whos_resolve(t, &a->groups[i])
-                                                       : instances_resolve(t, &a->groups[i], true));
-        if (size > largest) {
-            largest = size;
-            clients = (uint32_t)i + 1;
-        }
-    }
-    set_instances(t, group, peer_instances(t, a), clients);
-    if (!a->keep_clients) {
-        set_clients(t, group, machines, clients);
-        for (size_t i = 0; i < a->group_count; i++) {
-            set_site_clients(t, group, &a->groups[i], (uint32_t)i + 1);
-        }
-    }
-    for (size_t i = 0; i < a->group_count; i++) {
-        set_instances(t, group, instances_resolve(t, &a->groups[i], false), (uint32_t)i + 1);
-    }
-    separate(t, label, group);
-}
-
-/* Begins a partition in which each isolated member is alone, and each isolated site is alone with
- * its clients. All other members and clients stay connected. */
-static void cut_isolated(struct timeline *t, size_t index, const char *label)
-{
-    const struct action *a = &t->s->steps[index].action;
-    size_t machines = t->platform->machines.count;
-    uint32_t *group = mem_zalloc(t->mem, machines, sizeof(*group));
-    uint64_t alone = whos_placed(t, &a->groups[0]);
-    uint32_t next = 2;
-    for (size_t i = 0; i < t->member_count; i++) {
-        set_group(t, group, bit(i), (alone & bit(i)) != 0 ? next++ : 1);
-    }
-    set_instances(t, group, peer_instances(t, a), 1);
-    if (!a->keep_clients) {
-        set_clients(t, group, machines, 1);
-    }
-    for (size_t i = 0; i < a->groups[0].count; i++) {
-        const struct who_list one = {&a->groups[0].items[i], 1};
-        if (one.items->kind == WHO_SITE) {
-            set_group(t, group, whos_placed(t, &one), next);
-            set_site_clients(t, group, &one, a->keep_clients ? 0 : next);
-            next++;
-        }
-    }
-    for (size_t i = 0; i < instance_machine_count(t); i++) {
-        set_instances(t, group, instances_resolve(t, &a->groups[0], false) & bit(i), next++);
-    }
-    separate(t, label, group);
-}
-
-/* Adds the fault to each link from a member of `from` to a member of `to`. */
-static void fault_links(struct timeline *t, const char *label, uint64_t from, uint64_t to,
-                        const struct net_fault *fault)
-{
-    for (size_t i = 0; i < t->member_count; i++) {
+    for (size_t i = 0; i < t->member_count && !a->link.clients; i++) {
         for (size_t k = 0; k < t->member_count; k++) {
-            if ((from & bit(i)) != 0 && (to & bit(k)) != 0 && i != k &&
-                t->members[i].host != NULL && t->members[k].host != NULL) {
-                add_fault(t, t->members[i].host, t->members[k].host, label, fault);
-            }
-        }
-    }
-}
-
-/* Adds the fault to the links between the clients of the sites on one side of the step's arrow and
- * the members on the other side. */
-static void fault_site_clients(struct timeline *t, const char *label, const struct action *a,
-                               const struct net_fault *fault)
-{
-    const uint64_t sides[] = {whos_placed(t, &a->groups[0]), whos_placed(t, &a->groups[1])};
-    for (size_t k = 0; k < t->site_clients.count; k++) {
-        struct machine *client = t->site_clients.items[k].machine;
-        uint64_t to = has_client(&a->groups[0], &t->site_clients.items[k]) ? sides[1] : 0;
-        uint64_t from = has_client(&a->groups[1], &t->site_clients.items[k]) ? sides[0] : 0;
-        uint64_t any = to | from;
-        for (size_t i = 0; i < t->member_count; i++) {
-            struct machine *member = t->members[i].host;
-            if ((any & bit(i)) == 0 || member == NULL) {
-                continue;
-            }
-            if (a->link.both || (to & bit(i)) != 0) {
-                add_fault(t, client, member, label, fault);
-            }
-            if (a->link.both || (from & bit(i)) != 0) {
-                add_fault(t, member, client, label, fault);
-            }
-            if (a->link.reset_now) {
-                machine_link_reset(member, client);
-            }
-        }
-    }
-}
-
-/* Marks the machines on one side of the step's arrow with `mark`. Instances that are only there
- * with their site get it shifted by two, because fault_site_clients has their links to members. */
-static void mark_side(struct timeline *t, const struct action *a, const struct who_list *side,
-                      uint32_t mark, uint32_t *marks)
-{
-    uint64_t members = whos_placed(t, side);
-    uint64_t named = instances_resolve(t, side, false);
-    uint64_t all = instances_resolve(t, side, !a->keep_clients);
-    for (size_t i = 0; i < t->member_count; i++) {
-        if ((members & bit(i)) != 0 && t->members[i].host != NULL) {
-            marks[t->members[i].host->index] |= mark;
-        }
-    }
-    for (size_t i = 0; i < instance_machine_count(t); i++) {
-        marks[instance_machine(t, i)->index] |= (named & bit(i)) != 0 ? mark
-                                                : (all & bit(i)) != 0 ? mark << 2
-                                                                      : 0;
-    }
-}
-
-/* Adds the fault to the links of the step's arrow that begin or end at an instance. */
-static void fault_instances(struct timeline *t, const char *label, const struct action *a,
-                            const struct net_fault *fault)
-{
-    size_t count = instance_machine_count(t) > 0 ? t->platform->machines.count : 0;
-    uint32_t *marks = mem_zalloc(t->mem, t->platform->machines.count, sizeof(marks[0]));
-    mark_side(t, a, &a->groups[0], 1, marks);
-    mark_side(t, a, &a->groups[1], 2, marks);
-    for (size_t n = 0; n < count * count; n++) {
-        struct machine *from = t->platform->machines.items[n / count];
-        struct machine *to = t->platform->machines.items[n % count];
-        uint32_t here = marks[from->index];
-        uint32_t there = marks[to->index];
-        if (here == 0 || there == 0 || from == to || (is_member(t, from) && is_member(t, to))) {
-            continue;
-        }
-        here |= is_member(t, to) ? 0 : here >> 2;
-        there |= is_member(t, from) ? 0 : there >> 2;
-        if ((here & there >> 1 & 1) != 0 || (a->link.both && (here >> 1 & there & 1) != 0)) {
-            add_fault(t, from, to, label, fault);
-            if (a->link.reset_now) {
-                machine_link_reset(from, to);
-            }
-        }
-    }
-    mem_free(t->mem, marks);
-}
-
-/* Adds the fault to the links that the step's arrow names. */
-static void fault_arrow(struct timeline *t, const char *label, const struct action *a,
-                        const struct net_fault *fault)
-{
-    uint64_t from = whos_placed(t, &a->groups[0]);
-    uint64_t to = whos_placed(t, &a->groups[1]);
-    fault_links(t, label, from, to, fault);
-    if (a->link.both) {
-        /* The links between members that are on both sides already have the fault. */
-        fault_links(t, label, to & ~from, from, fault);
-        fault_links(t, label, to & from, from & ~to, fault);
-    }
-    if (!a->keep_clients) {
-        fault_site_clients(t, label, a, fault);
-    }
-    fault_instances(t, label, a, fault);
-}
-
-/* Blocks the links between two sets: of instances if the step names any, and else of members. */
-static void block_links(struct timeline *t, const struct action *a, const char *label,
-                        uint64_t from, uint64_t to)
-{
-    const struct net_fault fault = {.blocked = true};
-    if (!action_names_instances(a)) {
-        fault_links(t, label, from, to, &fault);
-        return;
-    }
-    for (size_t i = 0; i < instance_machine_count(t); i++) {
-        for (size_t k = 0; k < instance_machine_count(t); k++) {
-            if ((from & bit(i)) != 0 && (to & bit(k)) != 0) {
-                add_fault(t, instance_machine(t, i), instance_machine(t, k), label, &fault);
-            }
-        }
-    }
-}
-
-/* Splits the running members into two halves that are only connected through the bridge, a member
- * that reaches both. The halves are taken in the order of the scenario file. Clients reach all
- * members. */
-static void cut_bridged(struct timeline *t, size_t index, const char *label)
-{
-    const struct action *a = &t->s->steps[index].action;
-    uint64_t rest = journal_running(t->journal) & ~whos_placed(t, &a->groups[0]);
-    if (action_names_instances(a)) {
-        rest = peer_instances(t, a) & instances_running(t) &
-               ~instances_resolve(t, &a->groups[0], false);
-    }
-    size_t half = (size_t)__builtin_popcountll(rest) / 2;
-    uint64_t left = 0;
-    for (size_t i = 0; half > 0; i++) {
-        if ((rest & bit(i)) != 0) {
-            left |= bit(i);
-            half--;
-        }
-    }
-    block_links(t, a, label, left, rest & ~left);
-    block_links(t, a, label, rest & ~left, left);
-}
-
-/* Connects the members in a ring: each reaches only the members before and after it in the scenario
- * file, and the last one reaches the first. Clients reach all members. */
-static void cut_ring(struct timeline *t, size_t index, const char *label)
-{
-    const struct action *a = &t->s->steps[index].action;
-    uint64_t set = action_names_instances(a) ? instances_resolve(t, &a->groups[0], false)
-                                             : whos_resolve(t, &a->groups[0]);
-    size_t ring[SCENARIO_INSTANCES_MAX];
-    size_t count = 0;
-    for (size_t i = 0; i < SCENARIO_INSTANCES_MAX; i++) {
-        if ((set & bit(i)) != 0) {
-            ring[count++] = i;
-        }
-    }
-    for (size_t i = 0; i < count; i++) {
-        uint64_t near =
-            bit(ring[i]) | bit(ring[(i + 1) % count]) | bit(ring[(i + count - 1) % count]);
-        block_links(t, a, label, bit(ring[i]), set & ~near);
-    }
-}
-
-/* Returns the names of the members in each group of a partition, for output. */
-static const char *targets(struct timeline *t, const struct action *a)
-{
-    struct buf target;
-    buf_init(&target, t->mem);
-    for (size_t i = 0; i < a->group_count; i++) {
-        buf_printf(&target, "%s%s", i > 0 ? " | " : "",
-                   hosts_named(t, whos_resolve(t, &a->groups[i]),
-                               instances_resolve(t, &a->groups[i], !a->keep_clients)));
-    }
-    return buf_cstr(&target);
-}
-
-const char *network_partition(struct timeline *t, size_t index, const char *label)
-{
-    const struct action *a = &t->s->steps[index].action;
-    const char *target = targets(t, a);
-    t->links_hit = 0;
-    switch (a->partition) {
-    case PARTITION_GROUPS: cut_groups(t, index, label); break;
-    case PARTITION_ISOLATE: cut_isolated(t, index, label); break;
-    case PARTITION_ONE_WAY: fault_arrow(t, label, a, &(struct net_fault){.blocked = true}); break;
-    case PARTITION_BRIDGE: cut_bridged(t, index, label); break;
-    case PARTITION_RING: cut_ring(t, index, label); break;
-    }
-    t->journal->steps[index].misses += t->links_hit == 0;
-    t->cluster.changed = true;
-    return target;
-}
-
-static void reset_links(struct timeline *t, uint64_t from, uint64_t to)
-{
-    for (size_t i = 0; i < t->member_count; i++) {
-        for (size_t k = 0; k < t->member_count; k++) {
-            if ((from & bit(i)) != 0 && (to & bit(k)) != 0 && i != k &&
+            if ((sides[0] & bit(i)) != 0 && (sides[1] & bit(k)) != 0 && i != k &&
                 t->members[i].host != NULL && t->members[k].host != NULL) {
                 machine_link_reset(t->members[i].host, t->members[k].host);
-            }
-        }
-    }
-}
-
-/* Adds the fault to the links between these members and the clients of `load` or instances, in both
- * directions. */
-static void fault_clients(struct timeline *t, const char *label, uint64_t set,
-                          const struct link_action *link, const struct net_fault *fault)
-{
-    for (size_t i = 0; i < t->member_count; i++) {
-        for (size_t k = 0;
-             k < t->clients.count + instance_machine_count(t) && t->members[i].host != NULL; k++) {
-            struct machine *member = t->members[i].host;
-            struct machine *client = k < t->clients.count
-                                         ? t->clients.items[k].node->machine
-                                         : instance_machine(t, k - t->clients.count);
-            if ((set & bit(i)) == 0) {
-                continue;
-            }
-            add_fault(t, member, client, label, fault);
-            add_fault(t, client, member, label, fault);
-            if (link->reset_now) {
-                machine_link_reset(member, client);
             }
         }
     }
@@ -457,46 +112,51 @@ static bool is_light_loss(const struct timeline *t, const struct action *a)
                timeouts->election_least_ns;
 }
 
-const char *network_link(struct timeline *t, size_t index, const char *label)
+static void begin_link(struct timeline *t, size_t index, const char *label,
+                       const struct link_list *links, const struct machine_role *roles,
+                       const uint64_t *sides)
 {
     const struct action *a = &t->s->steps[index].action;
-    const struct link_action *link = &a->link;
-    uint64_t from = whos_placed(t, &a->groups[0]);
-    uint64_t to = whos_placed(t, &a->groups[1]);
-    struct net_fault fault = link->fault;
+    struct net_fault fault = a->link.fault;
     fault.key = engine_rng(t->engine, "scenario-link", step_key(t, index)).key;
-    const char *target = targets(t, a);
-    t->links_hit = 0;
-    if (link->clients) {
-        fault_clients(t, label, from | to, link, &fault);
-        t->journal->steps[index].misses += t->links_hit == 0;
-        return target;
-    }
     /* A step that fires again and again without `for` adds its delay to the last one. */
     bool single = t->journal->steps[index].firings <= 1 || t->s->steps[index].duration.present;
-    fault.known = single && is_known(t, index, (uint64_t[]){from, to});
-    t->steps[index].delayed[0] |= fault.known ? from : 0;
-    t->steps[index].delayed[1] |= fault.known ? to : 0;
-    fault_arrow(t, label, a, &fault);
-    t->journal->steps[index].misses += t->links_hit == 0;
-    if (link->reset_now) {
-        reset_links(t, from, to);
+    fault.known = single && is_known(t, index, sides);
+    t->steps[index].delayed[0] |= fault.known ? sides[0] : 0;
+    t->steps[index].delayed[1] |= fault.known ? sides[1] : 0;
+    add_faults(t, index, label, links, roles, &fault);
+    if (a->link.reset_now) {
+        reset_links(t, a, links, roles, sides);
+    }
+    if (a->link.clients) {
+        return; /* the oracle predicts for `probe` and commands, which this spares */
     }
     size_t bad = fault.known || is_light_loss(t, a) || action_spares_members(a) ? 0 : 1;
     t->journal->bad_link_count += bad;
     t->steps[index].bad_links += bad;
     t->cluster.changed = true;
-    return target;
 }
 
-uint64_t network_client_links(struct timeline *t, const struct action *a)
+/* Returns the members whose links to clients may have the fault that the action has just begun. */
+static uint64_t client_links_of(const struct timeline *t, const struct action *a,
+                                const struct link_list *links, const struct machine_role *roles,
+                                uint64_t members)
 {
     uint64_t set = 0;
     if (action_spares_members(a)) {
         return 0;
     }
     if (a->kind == ACTION_LINK && a->link.clients) {
-        return whos_placed(t, &a->groups[0]) | whos_placed(t, &a->groups[1]);
+        return members;
+    }
+    if (action_names_clients(a)) {
+        ARRAY_EACH (pair, links->pairs) {
+            const struct machine_role *from = &roles[pair->from->index];
+            const struct machine_role *to = &roles[pair->to->index];
+            set |= from->use == USE_MEMBER && role_is_client(to) ? bit(from->number) : 0;
+            set |= to->use == USE_MEMBER && role_is_client(from) ? bit(to->number) : 0;
+        }
+        return set;
     }
     if (t->s->site_count > 0) {
         return UINT64_MAX;
@@ -509,11 +169,77 @@ uint64_t network_client_links(struct timeline *t, const struct action *a)
     return set;
 }
 
+/* Fills in the names and members of the action's ends. */
+static void name_ends(struct timeline *t, const struct action *a, struct network_hit *hit)
+{
+    struct buf target = {.mem = t->mem};
+    for (size_t i = 0; i < a->group_count; i++) {
+        const struct who_list *list = &a->groups[i];
+        const uint64_t members =
+            whos_resolve(t, list) | link_end_of(t, a, i, READ_AS_DEFINED).others;
+        const char *names = hosts_named(t, members, instances_resolve(t, list, !a->keep_clients));
+        buf_printf(&target, "%s%s", i > 0 ? " | " : "", names);
+        if (who_list_has_clients(list)) {
+            buf_add_str(&target, *names != '\0' ? ", clients" : "clients");
+        }
+        hit->members |= members;
+    }
+    hit->target = buf_cstr(&target);
+}
+
+static bool words_tell_links(const struct action *a)
+{
+    return (a->kind == ACTION_LINK || a->partition == PARTITION_ONE_WAY) && !a->link.clients &&
+           !action_has_roles_as_ends(a) && !action_has_end(a, WHO_APP_LEADER) &&
+           !action_has_end(a, WHO_APP_FOLLOWER) && !action_has_end(a, WHO_APP_FOLLOWERS);
+}
+
+struct network_hit network_begin(struct timeline *t, size_t index, const char *label)
+{
+    const struct action *a = &t->s->steps[index].action;
+    struct machine_role *roles = machine_roles(t);
+    const struct link_list links = links_of_action(t, a, roles, READ_AS_DEFINED);
+    struct network_hit hit = {0};
+    uint64_t sides[2] = {0};
+    name_ends(t, a, &hit);
+    link_warnings_begin(t, index, &links, roles);
+    if (a->kind == ACTION_PARTITION) {
+        add_faults(t, index, label, &links, roles, &(struct net_fault){.blocked = true});
+        hit.link_ends[0] = hit.link_ends[1] = UINT64_MAX;
+        t->cluster.changed = true;
+    } else {
+        for (size_t i = 0; i < 2; i++) {
+            sides[i] = end_members(link_end_of(t, a, i, READ_AS_DEFINED));
+            hit.link_ends[i] = a->link.clients ? 0 : sides[i];
+        }
+        begin_link(t, index, label, &links, roles, sides);
+    }
+    hit.client_links = client_links_of(t, a, &links, roles, sides[0] | sides[1]);
+    const char *names = words_tell_links(a) ? "" : links_named(t, &links, roles);
+    hit.links = *names != '\0' ? journal_text(t->journal, "hits %s", names) : NULL;
+    mem_free(t->mem, links.pairs.items);
+    mem_free(t->mem, roles);
+    return hit;
+}
+
+static void forget_client_faults(struct timeline *t, size_t index)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < t->client_faults.count; i++) {
+        if (t->client_faults.items[i].step != index) {
+            t->client_faults.items[kept++] = t->client_faults.items[i];
+        }
+    }
+    t->client_faults.count = kept;
+}
+
 void network_heal(struct timeline *t, size_t index, const char *label)
 {
     struct step_state *st = &t->steps[index];
     (void)platform_heal_links(t->platform, label);
     protocol_note_healing(t);
+    forget_client_faults(t, index);
+    link_warnings_end(t, index);
     t->journal->bad_link_count -= st->bad_links;
     st->bad_links = 0;
     st->delayed[0] = 0;

@@ -1,5 +1,4 @@
 /* Lists the steps that were not carried out as written. */
-#include "base/each.h"
 #include "impl.h"
 
 void step_not_done(struct timeline *t, size_t index, enum not_done_kind kind, const char *why)
@@ -51,11 +50,13 @@ static void list_idle_port(struct timeline *t, size_t index)
         (t->journal->system->lacks & NEEDS_ETCD_API) != 0) {
         return;
     }
-    bool names_site = false;
+    /* Only the end that sends to the port counts. */
+    const bool has_clients = a->link.clients || action_has_end(a, WHO_SITE) ||
+                             who_list_has_clients(&a->groups[0]) ||
+                             (a->link.both && who_list_has_clients(&a->groups[1]));
+    bool has_peers = !a->link.clients;
     for (size_t i = 0; i < a->group_count; i++) {
-        ARRAY_EACH (who, a->groups[i]) {
-            names_site |= who->kind == WHO_SITE;
-        }
+        has_peers &= a->groups[i].count > 1 || a->groups[i].items[0].kind != WHO_CLIENTS;
     }
     bool is_of_peers = false;
     bool is_of_clients = false;
@@ -63,12 +64,16 @@ static void list_idle_port(struct timeline *t, size_t index)
         is_of_peers |= t->s->members[i].peer_port == port;
         is_of_clients |= t->s->members[i].client_port == port;
     }
-    if ((is_of_peers && !a->link.clients) || (is_of_clients && (a->link.clients || names_site))) {
+    if ((is_of_peers && has_peers) || (is_of_clients && has_clients)) {
         return;
     }
-    const char *why = is_of_peers     ? "is a peer port; remove `clients: true`"
-                      : is_of_clients ? "is a client port; add `clients: true`"
-                                      : "is no member's `peer` or `client` port";
+    const char *why = "is no member's `peer` or `client` port";
+    if (is_of_peers) {
+        why = a->link.clients ? "is a peer port; remove `clients: true`"
+                              : "is a peer port, which clients do not use";
+    } else if (is_of_clients) {
+        why = "is a client port; write `clients` as the sender, as in `clients -> n1`";
+    }
     step_not_done(t, index, NOT_DONE_NO_EFFECT,
                   journal_text(t->journal, "had no effect: %d %s", (int)port, why));
 }

@@ -104,7 +104,7 @@ static void narrow(struct draft *d, struct action *a, struct rng *rng)
         a->kind = a->kind == ACTION_CRASH ? ACTION_CRASH_AT : ACTION_POWER_OFF_AT;
         a->failpoint =
             (struct failpoint){.op = FILE_OP_SYNC, .nth = (uint64_t)rng_range(rng, 1, 4)};
-    } else if (a->kind == ACTION_LINK && !a->link.clients &&
+    } else if (a->kind == ACTION_LINK && !a->link.clients && !action_names_clients(a) &&
                target_can(d->target, SEES_ELECTIONS)) {
         a->link.reset_now = false;
         a->link.fault = (struct net_fault){

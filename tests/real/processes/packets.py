@@ -51,8 +51,8 @@ class Namespaces(Case):
 
     def test_etcd_with_tls_and_its_tools_meet_faults_of_packets(self):
         """The cluster has to settle afterwards."""
-        file = write(self, "link: all -> all, loss: 1%, duplicate: 1%, reorder: 1%", f"ctl: put a 1 {PATIENT}",
-                     "link: others -> n3, port: 2380, reject: true, for: 300ms, as: rejected",
+        file = write(self, "link: members -> members, loss: 1%, duplicate: 1%, reorder: 1%", f"ctl: put a 1 {PATIENT}",
+                     "link: other-members -> n3, port: 2380, reject: true, for: 300ms, as: rejected",
                      "after: rejected.end, power-off: n2, for: 100ms, as: off", "after: off.end, heal: ",
                      members=3, more="tls: true")
         said = self.quorate("run", file, "--on", "etcd", "--json", "--db", "r.db")
@@ -62,6 +62,11 @@ class Namespaces(Case):
         self.assertNotRegex(log, r"127\.0\.0\.2:\d")
         self.quorate("run", write(self, "link: n1 -> n1, clients: true, duplicate: 1%", more="tls: true"), "--on", "etcd", "--",
                      "etcdctl", "endpoint", "status", "--cluster", PATIENT, "--dial-timeout=60s")
+
+    def test_a_fault_of_the_clients_spares_the_links_between_members(self):
+        file = write(self, "link: clients -> n2, port: 2379", "ctl: get a, via: n2, expect: {error: deadline}",
+                     f"{PUT}, via: n1", members=2)
+        self.assertIn("hits clients -> n2", self.quorate("run", file, "--on", "quorated"))
 
     def test_random_rejections_get_namespaces_in_version_1(self):
         file = write(self, version=1, members=3, more="nemesis: {link: {mean-every: 50ms, for: 10ms, reject: true}}\nuntil: 1s")

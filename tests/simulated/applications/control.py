@@ -185,6 +185,13 @@ class OwnConnection(Case):
             ask 200 '' 'ctl: snapshot status /data/a.db'""", "--json"))
         self.assertEqual(run["outcome"]["leaderless_ns"], 0)
 
+    def test_a_fault_of_the_clients_hits_the_command_and_a_machine_that_is_added_later(self):
+        said = script(self, IS + """ask 200 '' 'partition: clients <-> n1'; slow 1; slow 2 && exit 1
+            ask 409 failed 'ctl: get a --command-timeout=1s, via: n1, host: new'
+            ask 200 '' undo-all; ask 200 '' 'ctl: get a, via: n1, host: new'
+            ask 200 '' 'link: follower <-> others, delay: 1ms'""")
+        self.assertRegex(" ".join(said.split()), "spares n. <-> n.: `others` are")
+
 
 class Runner(Case):
     def test_the_command_shares_its_files_with_the_steps_of_the_file(self):

@@ -100,7 +100,7 @@ class Language(unittest.TestCase):
         self.validator.validate(yaml.load(path.read_text(), Loader))
         self.quorate("campaign", "first.yaml", "--seeds", "1..5", "--jobs", "1")
         path.write_text(re.sub(r"# (sites:|round-trip:|- \{)", r"\1", path.read_text()))
-        self.assertIn("3 members, 6 steps", self.quorate("scenario", "check", "first.yaml"))
+        self.assertIn("3 members, 8 steps", self.quorate("scenario", "check", "first.yaml"))
         self.quorate("run", "first.yaml")
 
     def test_new_replaces_no_file_and_refuses_bad_names(self):

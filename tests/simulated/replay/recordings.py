@@ -42,6 +42,8 @@ BUILT_IN = [(THREE, steps) for steps in (
     "{partition: [[n1], [n2, n3]]}, {partition: n1 -> n2}, {heal: }",
     "{link: n1 <-> n2, loss: 1%, delay: 1ms..2ms, duplicate: 2%, reorder: 3%, rate: 900000B/s, reset: 4%, clients: true}, "
     "{link: n1 -> n3, hang: true, reset: true}, {link: n2 -> n3, messages: [append], loss: 5%}",
+    "{link: n1 <-> other-members, delay: 1ms}, {link: clients -> members, delay: 1ms}, {partition: n3 -> machines}, "
+    "{partition: [[n1, clients], [other-machines]]}",
     "{link: n1 -> n3, port: 2380, larger-than: 1000B, connections: existing, reject: reset}",
     "{disk: {member: n3, fail: {op: sync, count: 1, error: no-space, file: wal}, lie: {count: 1, file: wal}, "
     "rot: {file: wal, bytes: 1, offset: 9}, flip: {count: 1, bits: 2, file: wal}, misdirect: true, stale: true, "

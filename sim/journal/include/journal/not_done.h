@@ -9,14 +9,15 @@
 struct journal;
 
 enum not_done_kind {
-    NOT_DONE_DROPPED,   /* a flag or setting that the server or platform lacks */
-    NOT_DONE_NOT_DRAWN, /* random faults that the platform lacks */
-    NOT_DONE_RENAMED,   /* a flag that the server got in another spelling */
-    NOT_DONE_LIMITED,   /* held back by a limit that the manual describes, as the disk budget */
-    NOT_DONE_NO_MEMBER, /* a fault that matched no member */
-    NOT_DONE_NO_EFFECT, /* a fault that was in force and never struck */
-    NOT_DONE_UNREACHED, /* an event of `reaches` that has not happened */
-    NOT_DONE_SKIPPED    /* any other written step; it makes the run undecided */
+    NOT_DONE_DROPPED,     /* a flag or setting that the server or platform lacks */
+    NOT_DONE_NOT_DRAWN,   /* random faults that the platform lacks */
+    NOT_DONE_RENAMED,     /* a flag that the server got in another spelling */
+    NOT_DONE_LIMITED,     /* held back by a limit that the manual describes, as the disk budget */
+    NOT_DONE_NO_MEMBER,   /* a fault that matched no member */
+    NOT_DONE_NO_EFFECT,   /* a fault that was in force and never struck */
+    NOT_DONE_OTHER_LINKS, /* a network fault whose words suggest other links than it has hit */
+    NOT_DONE_UNREACHED,   /* an event of `reaches` that has not happened */
+    NOT_DONE_SKIPPED      /* any other written step; it makes the run undecided */
 };
 
 struct not_done {

@@ -284,6 +284,11 @@ unsigned action_effects(const struct action *a);
 int64_t action_lag_ns(const struct action *a);
 const char *action_failure_name(const struct action *a);
 bool action_names_instances(const struct action *a);
+/* These three are about the ends of a network fault: the sides of its arrow, or its groups. */
+bool action_has_end(const struct action *a, enum who_kind kind);
+bool action_names_clients(const struct action *a);
+/* True if the words do not tell which members it hits. */
+bool action_has_roles_as_ends(const struct action *a);
 /* True if the action hits only instances of applications, or their links. */
 bool action_spares_members(const struct action *a);
 

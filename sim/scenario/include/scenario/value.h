@@ -27,6 +27,13 @@ enum who_kind {
     WHO_FOLLOWER,  /* the first of WHO_FOLLOWERS in file order */
     WHO_FOLLOWERS, /* the running voters except the leader */
     WHO_SITE,
+    /* The following five are only ends of network faults. They mean machines, whatever runs there.
+     */
+    WHO_MEMBERS,        /* those of all members, also if they are down or added later */
+    WHO_OTHER_MEMBERS,  /* those of them that no other end has */
+    WHO_CLIENTS,        /* those of `load`, `probe`, commands and applications */
+    WHO_MACHINES,       /* all */
+    WHO_OTHER_MACHINES, /* all that no other end has */
     /* The following kinds are instances of applications, and no members. */
     WHO_INSTANCE,
     WHO_APP,           /* all its instances */
@@ -40,7 +47,7 @@ struct who {
     enum who_kind kind;
     size_t member; /* index into the scenario's members, sites, instances or applications */
     struct position at;
-    const char *word; /* from WHO_APP on: as the file has it */
+    const char *word; /* from WHO_MEMBERS on, except WHO_INSTANCE: as the file has it */
 };
 
 static inline bool who_is_instance(const struct who *who)
@@ -52,6 +59,10 @@ struct who_list {
     struct who *items;
     size_t count;
 };
+
+bool who_list_has(const struct who_list *list, enum who_kind kind);
+/* True if the list has `clients`, or a word for machines that includes them. */
+bool who_list_has_clients(const struct who_list *list);
 
 struct flag {
     const char *name; /* name of the flag without its dashes */

@@ -9,7 +9,9 @@
 
 struct app_checks;
 struct app_process;
+struct client_fault;
 struct instance;
+struct link_surprise;
 struct timeline;
 
 #define PROBE_COUNT  3
@@ -176,7 +178,8 @@ struct timeline {
     size_t probe_count;
     ARRAY(struct load_client) clients; /* the clients of `load` */
     ARRAY(struct site_client) site_clients;
-    size_t links_hit; /* how many links of members the newest fault of the network has */
+    ARRAY(struct client_fault) client_faults;   /* see network.c */
+    ARRAY(struct link_surprise) link_surprises; /* see link_warnings.c */
     struct engine_event boot_event;
     struct engine_event standstill; /* when a timeline without `until` gives up its steps */
     int64_t stated_ns;              /* scenario_stated_time_ns, for such a timeline */
@@ -267,6 +270,10 @@ bool timeline_start_member(struct timeline *t, struct member *m, const struct ac
 /* Prepares the state of a step. To be called for each step that is added during the run. */
 void step_init(struct timeline *t, size_t index);
 void step_fire(struct timeline *t, size_t index);
+
+/* network.c */
+/* Adds a machine for commands during the run. It gets the network faults that clients have. */
+void network_add_command_host(struct timeline *t, const char *name);
 
 /* overlaps.c */
 /* Returns the members that steps keep down or paused. */

@@ -12,7 +12,7 @@ timeline:
   - {at: 7s, ctl: "member add n4 --learner --peer-urls=${n4.peer}", via: n2}
   - {at: 7s, ctl: "member add n4 --learner --peer-urls=${n4.peer}", via: n3}
   - {at: 9s, start: n4}
-  - {at: 10s, link: all <-> all, loss: 10%, delay: 1ms..80ms, duplicate: 10%, reorder: 20%, as: rough}
+  - {at: 10s, link: members <-> members, loss: 10%, delay: 1ms..80ms, duplicate: 10%, reorder: 20%, as: rough}
   - repeat:
       times: 6
       steps:

@@ -10,7 +10,7 @@ load:
   - {clients: 1, mix: {put: 1}, rate: 4/s open, session: fresh, endpoints: [n1, n2]}
 timeline:
   - {at: 8s, ctl: "member add n4 --learner --peer-urls=${n4.peer}", expect: ok, as: added}
-  - {link: all <-> n4, rate: 50KiB/s}
+  - {link: other-members <-> n4, rate: 50KiB/s}
   - {start: n4, as: joined}
   - {after: joined + 2s, crash: n3, as: crashed}
 until: 25s

@@ -6,8 +6,8 @@ about: |
 members: [n1, n2, n3]
 vary:
   leader-is:
-    mute: {cut: n1 -> others}
-    deaf: {cut: others -> n1}
+    mute: {cut: n1 -> other-members}
+    deaf: {cut: other-members -> n1}
 leader: n1
 probe: {put: 500ms, get: 500ms}
 timeline:

@@ -10,7 +10,7 @@ load:
   - {clients: 3, mix: {put: 3, get: 3, get-serializable: 1, delete: 1}, keys: {count: 20, skew: zipf 1.1}, rate: 60/s}
   - {clients: 2, mix: {get: 4, put: 1}, endpoints: [n4, n5], rate: 40/s}
 timeline:
-  - {at: 1s, link: all <-> all, loss: 15%, delay: 1ms..120ms, duplicate: 10%, reorder: 15%, as: rough}
+  - {at: 1s, link: members <-> members, loss: 15%, delay: 1ms..120ms, duplicate: 10%, reorder: 15%, as: rough}
   - {every: 3s..5s, transfer: n2}
   - {every: 4s..7s, transfer: n3}
   - {every: 6s..9s, partition: {isolate: leader}, keep: clients, for: 1500ms..3s}

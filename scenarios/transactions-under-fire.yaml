@@ -8,7 +8,7 @@ members: [n1, n2, n3]
 load:
   - {clients: 4, mix: {txn: 6, put: 1, get: 2, delete: 1}, keys: {count: 3}, rate: 60/s}
 timeline:
-  - {at: 5s, link: all <-> all, loss: 5%, delay: 1ms..40ms, duplicate: 5%, reorder: 10%, as: rough}
+  - {at: 5s, link: members <-> members, loss: 5%, delay: 1ms..40ms, duplicate: 5%, reorder: 10%, as: rough}
   - repeat:
       times: 5
       steps:

@@ -16,8 +16,8 @@ load:
   - {name: only-n3, endpoints: n3, mix: {put: 1}, rate: 2/s open, timeout: 1s}
   - {name: others, endpoints: [n1, n2], mix: {put: 1}, rate: 2/s open, timeout: 1s}
 timeline:
-  - {at: 2s, if: firewall == drops, link: n3 <-> all, connections: existing}
-  - {at: 2s, if: firewall == resets, link: n3 <-> all, connections: existing, reject: reset}
+  - {at: 2s, if: firewall == drops, link: n3 <-> other-members, connections: existing}
+  - {at: 2s, if: firewall == resets, link: n3 <-> other-members, connections: existing, reject: reset}
 until: 120s
 expect:
   - {during: 1s .. end, served: {others: 100%}}

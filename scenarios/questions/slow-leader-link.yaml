@@ -12,7 +12,7 @@ load:
   - {name: linearizable, mix: {get: 1}, endpoints: [n2, n3], rate: 4/s open}
   - {name: serializable, mix: {get-serializable: 1}, endpoints: [n2, n3], rate: 4/s open}
 timeline:
-  - {at: 0s, link: n1 -> others, delay: 300ms}
+  - {at: 0s, link: n1 -> other-members, delay: 300ms}
 until: 5s
 expect:
   - {at: end, elections: 0, latency: {linearizable: {p50: ">= 600ms"}, serializable: {p50: "<= 100ms"}}}

@@ -11,14 +11,14 @@ sweep: point
 members: [n1, n2, n3]
 timeline:
   - {at: 0s, ctl: put first 1}
-  - {after: 100ms, link: all <-> n3, hang: true, as: cut}
+  - {after: 100ms, link: other-members <-> n3, hang: true, as: cut}
   - {after: cut + 1500ms, when: leader != none and leader != n3 and stable(500ms), within: 2m}
   - {calls: &writes {Put: {key: old, value: x}, times: snapshot-writes}, via: leader}
   # Some stores drop their log only at a restart, and others get it back by one.
   - {after: 6s, crash: [n1, n2], for: 50ms, as: restart}
   - {after: restart.end, when: leader != none and leader != n3 and stable(500ms), within: 2m}
   - {calls: *writes, via: leader}
-  - {after: 6s, link: all <-> n3, reset: true, for: 1ms, as: ready}
+  - {after: 6s, link: other-members <-> n3, reset: true, for: 1ms, as: ready}
   - {after: ready + 5ms, heal: cut}
   - {if: how == crash, after: ready, as: point, for: 100ms,
      crash: &point {member: n3, op: any, file: data/, distinct: true, nth: "${point}", within: 20s}}

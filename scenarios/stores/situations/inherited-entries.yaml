@@ -11,7 +11,7 @@ probe: {put: 1s}
 timeline:
   - {at: 1s, link: followers -> leader, hang: true, for: 300ms..600ms}
   - {at: 1300ms, partition: {isolate: leader}, keep: clients, for: 2s..5s}
-  - {at: 1300ms, link: all <-> all, delay: 60ms..140ms, for: 14s}
+  - {at: 1300ms, link: members <-> members, delay: 60ms..140ms, for: 14s}
   - {when: election(leader), each: true, partition: {isolate: leader}, keep: clients, for: 500ms..1s, as: fall}
 reaches:
   - {at: fall, after: 1300ms, when: election(n1) or election(n2) or election(n3)}

@@ -10,7 +10,7 @@ load:
 probe: {put: 1s}
 timeline:
   - {at: 1s, partition: {isolate: leader}, keep: clients, for: 2s, until-recovered: true, as: old}
-  - {after: old.end, link: all <-> all, delay: 20ms..80ms, for: 10ms..1500ms, as: return}
+  - {after: old.end, link: members <-> members, delay: 20ms..80ms, for: 10ms..1500ms, as: return}
   - {after: return.end, partition: {isolate: leader}, keep: clients, for: 1s, until-recovered: true, as: new}
   - {after: new.end, power-off: all, unsynced: random, for: 10ms..500ms, as: dark}
   - {after: dark.end + 1s}

@@ -10,7 +10,7 @@ load:
   - {name: register, clients: 3, mix: {put: 1, get: 2}, rate: 5/s, keys: {count: 1}, timeout: 1s}
 probe: {put: 1s}
 timeline:
-  - {at: 1s, link: all <-> n4, hang: true, as: cut}
+  - {at: 1s, link: other-members <-> n4, hang: true, as: cut}
   - {at: 1s, ctl: "member promote ${n4.id}"}
   - {after: 200ms, power-off: leader, for: 2s, until-recovered: true, as: down}
   - {power-off: n4, for: 10ms}

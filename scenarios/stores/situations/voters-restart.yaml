@@ -7,7 +7,7 @@ members: [n1, n2, n3]
 load: {name: once, clients: 2, mix: {put: 1}, rate: 6/s, keys: {count: 100000}, timeout: 1s}
 probe: {put: 1s}
 timeline:
-  - {at: 1s, link: all <-> all, delay: 20ms..120ms, for: 10s}
+  - {at: 1s, link: members <-> members, delay: 20ms..120ms, for: 10s}
   - {at: 1s, partition: {isolate: leader}, keep: clients, for: 12s, as: cut}
   - {when: election(leader), each: true, power-off: others, unsynced: random, for: 1ms..50ms, as: dark}
 reaches:

@@ -190,6 +190,15 @@ class Calls(Case):
                          ["a connection from app to port 61378 of n1 could not be read, because its cipher suite 0xc009 has "
                           "neither AES-GCM nor ChaCha20-Poly1305"])
 
+    def test_a_connection_that_cannot_be_read_widens_the_bounds(self):
+        get = f"""{CURL}/v3/kv/range -d '{{"key":"YQ=="}}'"""
+        app = f"service={get}; {get} --tls-max 1.2 --ciphers ECDHE-ECDSA-AES128-SHA; sleep 99"
+        for limit, code in ("calls-served: '>= 1'", 0), ("calls-served: 0", 7), ("calls-failed: 0", 6):
+            run = self.result(self.plain(f"apps: {{service: {{}}}}\nuntil: 6s\nexpect: [{{at: end, {limit}}}]", 1),
+                              "--app", app, code=code)
+            self.assertEqual(run["figures"]["groups"]["service"]["bounds"]["calls_served"], {"lower": 1, "upper": None})
+            self.assertEqual(run["outcome"]["grade"], "unknown")
+
     def test_only_the_response_to_a_write_is_lost(self):
         said = self.quorate("run", "controlled", *SIMULATED, "--tls", "--", "sh", "-ec", """
             curl -sf $QUORATE_CONTROL -d lose-response

@@ -1,1 +1,1 @@
-quorate_tests(LIBS traffic engine)
+quorate_tests(LIBS traffic engine client env)

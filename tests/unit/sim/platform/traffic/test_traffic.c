@@ -6,7 +6,9 @@
 
 #include <cmocka.h>
 
+#include "client/event.h"
 #include "engine/engine.h"
+#include "env/observer.h"
 #include "traffic/traffic.h"
 
 #define BYTES(text)                               \
@@ -136,6 +138,58 @@ static void test_each_chunk_of_a_range_stream_is_read(void **state)
                "answer from n1: RangeStream range_response={count=1}\n");
 }
 
+struct results {
+    struct observer observer;
+    size_t served;
+    size_t failed;
+    bool was_turned_away;
+};
+
+static void on_call(struct observer *observer, const struct client_event *event)
+{
+    struct results *results = (struct results *)observer;
+    if (event->kind == CLIENT_FINISHED || event->kind == CLIENT_ABANDONED) {
+        *(event->status == GRPC_OK ? &results->served : &results->failed) += 1;
+    }
+}
+
+/* Reads a whole connection, as for an application. */
+static struct results results_of(struct slice requests, struct slice responses)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 26, 0xA5);
+    struct results results = {.observer.call = on_call};
+    struct engine engine;
+    engine_init(&engine, mem_pool_mem(pool), 1);
+    struct traffic *traffic = traffic_new(mem_pool_mem(pool), &engine, 1, "n1");
+    traffic_listen(traffic, &results.observer, "http://10.0.0.1:2379");
+    assert_true(traffic_read(traffic, false, requests));
+    assert_true(traffic_read(traffic, true, responses));
+    results.was_turned_away = traffic_was_turned_away(traffic);
+    traffic_free(traffic);
+    mem_pool_free(pool);
+    return results;
+}
+
+static void test_refusals_below_the_api_are_no_service(void **state)
+{
+#define PREFACE "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+    static const struct slice put =
+        BYTES(PREFACE "\0\0\x29\x01\x04\0\0\0\x01\x04\x14/etcdserverpb.KV/Put" IS_GRPC
+                      "\0\0\x05\x00\x01\0\0\0\x01\0\0\0\0\0");
+    static const struct slice status_ok = BYTES("\0\0\x0f\x01\x05\0\0\0\x01\0\x0bgrpc-status\x01"
+                                                "0");
+    static const struct slice not_found = BYTES("\0\0\x01\x01\x05\0\0\0\x01\x8d");
+    static const struct slice goaway = BYTES("\0\0\x08\x07\0\0\0\0\0\0\0\0\0\0\0\0\0");
+    static const struct slice head = BYTES("POST /v3/kv/put HTTP/1.1\r\nContent-Length: 2\r\n\r\n");
+    (void)state;
+    assert_int_equal(results_of(put, status_ok).served, 1);
+    assert_int_equal(results_of(put, not_found).failed, 1);
+    assert_int_equal(results_of(put, goaway).failed, 1);
+    assert_false(results_of(put, goaway).was_turned_away);
+    assert_true(results_of(slice_str(PREFACE), goaway).was_turned_away);
+    assert_int_equal(results_of(head, slice_str("")).failed, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +197,7 @@ int main(void)
         cmocka_unit_test(test_another_protocol_is_reported_once),
         cmocka_unit_test(test_changed_bytes_do_no_harm),
         cmocka_unit_test(test_each_chunk_of_a_range_stream_is_read),
+        cmocka_unit_test(test_refusals_below_the_api_are_no_service),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -63,6 +63,15 @@ static const char *key_to_read(const struct journal *journal)
     return UNUSED_KEY;
 }
 
+/* False if a fault that is still in force could keep a request or its response away. */
+static bool is_reachable(const struct timeline *t, size_t member)
+{
+    const struct machine *host = t->members[member].host;
+    return t->journal->members[member].reached &&
+           machine_link_is(t->client_host, host, LINK_IS_PLAIN) &&
+           machine_link_is(host, t->client_host, LINK_IS_PLAIN);
+}
+
 void phase_read_each_voter(const struct phase_host *host)
 {
     struct timeline *t = host->timeline;
@@ -83,7 +92,7 @@ void phase_read_each_voter(const struct phase_host *host)
     }
     int64_t until_ns = journal_now(journal) + final_request_limit_ns(t);
     for (size_t i = 0; i < t->member_count; i++) {
-        if ((voters & bit(i)) != 0 && journal->members[i].reached) {
+        if ((voters & bit(i)) != 0 && is_reachable(t, i)) {
             requests[i] = final_request_new(t, journal_text(journal, "first-read.%zu", i + 1));
             requests[i]->kind = FINAL_READ;
             requests[i]->key = key_to_read(journal);

@@ -9,8 +9,6 @@
 #include "pb/rpc.pb-c.h"
 
 #define UNSTEADY_TIME (SLOWS_MEMBER | SHIFTS_CLOCK | PAUSES_MEMBER)
-/* A Go program that panics stops all goroutines, and can take so long to exit in the simulator. */
-#define PANIC_NS (250 * MS_NS)
 /* A member that has answered so many calls at different times has had a turn with a self-check. */
 #define SELF_CHECK_CALLS 200
 
@@ -175,20 +173,6 @@ static bool was_reconnecting(const struct facts *facts, size_t member, size_t le
     return is_renewed;
 }
 
-/* True if the member exits within PANIC_NS with an error that has failed the run, and does not do
- * this periodic work in between. */
-static bool is_panicking(const struct journal *journal, size_t member, enum obs_work work,
-                         int64_t time_ns)
-{
-    ARRAY_EACH (f, journal->failures) {
-        if (f->row == rule_at(RULE_NODE_EXIT) && f->members == bit(member) &&
-            f->time_ns >= time_ns && f->time_ns <= time_ns + PANIC_NS) {
-            return !has_worked(&journal->members[member], work, time_ns, f->time_ns);
-        }
-    }
-    return false;
-}
-
 /* The leader of a prompt follower has to do the work in each period. */
 static void check_periodic(const struct facts *facts, enum obs_work work, const char *flag,
                            int64_t more_ns)
@@ -210,9 +194,6 @@ static void check_periodic(const struct facts *facts, enum obs_work work, const 
                     has_worked(&journal->members[time->leader], work, at_ns, at_ns + period_ns);
                 if (worked) {
                     rule_held(journal, RULE_FLAG);
-                } else if (is_panicking(journal, time->leader, work, at_ns)) {
-                    rule_exempted(journal, RULE_FLAG, EXEMPTION_PANICKING_LEADER);
-                    break;
                 } else if (!rule_needs(journal, RULE_FLAG, NEED_SOUND_LINKS,
                                        !was_reconnecting(facts, m, time->leader, at_ns,
                                                          at_ns + period_ns))) {

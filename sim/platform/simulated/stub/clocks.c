@@ -5,8 +5,9 @@
 
 #define SLACK_NS (50 * US_NS) /* by which Linux lengthens a sleep */
 
-/* Go has timers of its own. Of its threads, only the monitor sleeps for this long. */
-#define MONITOR_MIN_NS (20 * US_NS)
+/* The first sleep of Go's monitor thread has this length. Other threads of a Go program sleep too,
+ * such as the one that panics, and do not oversleep. */
+#define MONITOR_FIRST_NS (20 * US_NS)
 
 int64_t clock_ns_of(const struct timespec *time)
 {
@@ -137,7 +138,8 @@ static long sleep_on(long clock, bool is_absolute, const struct timespec *time,
     if (signal_next() != 0 && !is_absolute) {
         put_time(rest, MAX(0, current->deadline_ns - SHARED->clock_ns));
     }
-    bool is_monitor = space->program.is_go && clock_ns_of(time) >= MONITOR_MIN_NS && !is_absolute;
+    bool is_monitor = space->program.is_go && !is_absolute &&
+                      (current->was_monitor || clock_ns_of(time) == MONITOR_FIRST_NS);
     return is_monitor ? wait_as_monitor(0) : wait_until_limit(0);
 }
 

@@ -401,31 +401,6 @@ static bool is_blamed_for_a_gap(int64_t ended_ms, int64_t renewed_ms)
     return ends_with(RULE_FLAG);
 }
 
-/* n1 sends its last heartbeat at 2 s, and leads until this time, at which a member panics. */
-static bool is_blamed_for_its_last_gap(size_t exiting, int64_t exit_ms)
-{
-    begin();
-    *PUSH(journal, facts->members[N2].prompt) =
-        (struct prompt_time){.from_ns = SEC_NS, .to_ns = exit_ms * MS_NS, .leader = N1};
-    for (int64_t ms = 1000; ms <= 2000; ms += 100) {
-        *PUSH(journal, journal->members[N1].worked_ns[OBS_WORK_HEARTBEAT]) = ms * MS_NS;
-    }
-    at(exit_ms);
-    rule_broken(journal, RULE_NODE_EXIT, (struct breach){.text = "", .members = bit(exiting)});
-    check_flag_effects(facts);
-    return ends_with(RULE_FLAG);
-}
-
-static void test_heartbeats_may_be_missing_only_just_before_the_leader_panics(void **state)
-{
-    (void)state;
-    assert_false(is_blamed_for_its_last_gap(N1, 2290));
-    EXEMPTED(EXEMPTION_PANICKING_LEADER);
-    assert_true(is_blamed_for_its_last_gap(N2, 2290));
-    assert_true(is_blamed_for_its_last_gap(N1, 2600));
-    BEYOND(EXEMPTION_PANICKING_LEADER);
-}
-
 static void test_heartbeats_may_be_missing_only_while_their_stream_is_renewed(void **state)
 {
     (void)state;
@@ -451,7 +426,6 @@ int main(void)
         cmocka_unit_test(test_a_candidate_needs_pre_votes_for_its_own_term),
         cmocka_unit_test(test_a_snapshot_may_wait_only_for_the_end_of_a_batch),
         cmocka_unit_test(test_a_leader_elected_after_a_timeout_does_not_count_as_a_hand_over),
-        cmocka_unit_test(test_heartbeats_may_be_missing_only_just_before_the_leader_panics),
         cmocka_unit_test(test_heartbeats_may_be_missing_only_while_their_stream_is_renewed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

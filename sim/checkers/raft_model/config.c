@@ -59,6 +59,23 @@ struct change change_decode(struct change_history *history, index_t index, struc
     return change;
 }
 
+static const struct contact *contact_of(const struct change_history *history, member_id_t id)
+{
+    ARRAY_EACH (contact, history->contacts) {
+        if (contact->id == id) {
+            return contact;
+        }
+    }
+    return NULL;
+}
+
+void history_note_contact(struct change_history *history, member_id_t id, index_t index)
+{
+    if (contact_of(history, id) == NULL) {
+        *ARRAY_PUSH(history->mem, history->contacts) = (struct contact){id, index};
+    }
+}
+
 unsigned config_roles(const struct config *config, member_id_t id)
 {
     for (size_t i = 0; i < config->count; i++) {
@@ -133,6 +150,19 @@ static bool may_reject_addition(const struct config *config, const struct change
     return may;
 }
 
+/* etcd 3.4 proposes the promotion of any ID, and rejects it when it applies it. So a promotion does
+ * not show that the learner's addition was accepted. An earlier append to it does. */
+static unsigned roles_after_promotion(unsigned roles, const struct change *change,
+                                      const struct change_history *history)
+{
+    const struct contact *contact = contact_of(history, change->id);
+    const bool is_member = contact != NULL && contact->index < change->index &&
+                           !follows(history, change, CHANGE_REMOVE);
+    /* After an update, some releases take the learner for a voter, and reject its promotion. */
+    const unsigned learner = follows(history, change, CHANGE_UPDATE) ? ROLE_LEARNER : 0;
+    return ROLE_VOTER | learner | (is_member ? 0 : roles & ROLE_ABSENT);
+}
+
 void config_apply(struct config *config, const struct change *change,
                   const struct change_history *history)
 {
@@ -146,10 +176,8 @@ void config_apply(struct config *config, const struct change *change,
         }
         break;
     case CHANGE_PROMOTE:
-        /* A leader proposes this only for a learner that it has. After an update, some releases
-         * take the learner for a voter, and reject its promotion. */
         if ((roles & ROLE_LEARNER) != 0) {
-            roles = follows(history, change, CHANGE_UPDATE) ? roles | ROLE_VOTER : ROLE_VOTER;
+            roles = roles_after_promotion(roles, change, history);
         }
         break;
     case CHANGE_REMOVE: roles = ROLE_ABSENT; break;

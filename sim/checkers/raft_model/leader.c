@@ -217,6 +217,7 @@ void leader_sent(struct raft_process *p, int64_t now_ns, const struct etcd_messa
     }
     switch (m->type) {
     case ETCD_APPEND:
+        history_note_contact(&p->model->history, m->to, MAX(p->log.last, m->commit));
         check_entry(p, m, (struct entry_id){m->previous, m->previous_term});
         check_entry(p, m, (struct entry_id){m->index, m->log_term});
         check_change(p, t, m);

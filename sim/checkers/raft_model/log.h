@@ -58,11 +58,19 @@ struct change_history {
         uint64_t url; /* hash of a peer URL that the change gives to the member; 0: none */
     })
     past;
+    /* The members to which a leader has sent an append, and the end of its log at the first one. */
+    ARRAY(struct contact {
+        member_id_t id;
+        index_t index;
+    })
+    contacts;
 };
 
 /* config.c */
 /* Decodes the data of the entry at `index`, and adds the change to the history. */
 struct change change_decode(struct change_history *history, index_t index, struct slice data);
+/* Notes that a leader whose log ends at this index treats the ID as a member. */
+void history_note_contact(struct change_history *history, member_id_t id, index_t index);
 void config_apply(struct config *config, const struct change *change,
                   const struct change_history *history);
 /* Decodes a raftpb.ConfState. */

@@ -96,6 +96,64 @@ static void test_an_applied_configuration_replaces_the_earlier_one(void **state)
     expect_violation(m, RULE_COMMIT_QUORUM, "n1: yes, n2: yes, n3: no, n4: no");
 }
 
+/* The member applies the promotion of 4 at this index, and commits a later entry with 2 alone. */
+static void promote_and_commit_without_4(struct member *m, index_t promotion)
+{
+    save_change(m, promotion, 3, ADD_VOTER, 4, "{\"id\":4,\"peerURLs\":null,\"isPromote\":true}");
+    for (index_t index = promotion + 1; index <= promotion + 3; index++) {
+        raft_process_applied(m->process, promotion);
+        save_entry(m, index, 3);
+        sync_wal(m);
+    }
+    READS(m, 2, APPEND_RESULT, 3, .index = promotion + 3);
+    send_commit(m, promotion + 3, promotion + 3);
+}
+
+static void send_append_to_4(struct member *m, index_t last)
+{
+    sync_wal(m);
+    SENDS(m, 4, APPEND, 3, .previous = last, .previous_term = 3, .index = last, .log_term = 3);
+}
+
+static void test_the_promotion_of_a_removed_id_adds_no_voter(void **state)
+{
+    struct member *m = *state;
+    win_term_3(m, 5);
+    READS(m, 2, APPEND_RESULT, 3, .index = 5);
+    send_commit(m, 5, 5);
+    save_change(m, 6, 3, ADD_LEARNER, 4, NULL);
+    send_append_to_4(m, 6);
+    save_change(m, 7, 3, REMOVE, 4, NULL);
+    save_change(m, 8, 3, ADD_LEARNER, 4, NULL);
+    promote_and_commit_without_4(m, 9);
+    expect_none(m);
+}
+
+/* --max-learners decides whether etcd accepts 4 as a second learner. */
+static void add_two_learners(struct member *m)
+{
+    win_term_3(m, 5);
+    save_change(m, 6, 3, ADD_LEARNER, 5, NULL);
+    save_change(m, 7, 3, ADD_LEARNER, 4, NULL);
+}
+
+static void test_the_promotion_of_a_learner_that_may_be_rejected_adds_no_voter(void **state)
+{
+    struct member *m = *state;
+    add_two_learners(m);
+    promote_and_commit_without_4(m, 8);
+    expect_none(m);
+}
+
+static void test_a_promoted_learner_that_has_got_appends_is_a_voter(void **state)
+{
+    struct member *m = *state;
+    add_two_learners(m);
+    send_append_to_4(m, 7);
+    promote_and_commit_without_4(m, 8);
+    expect_violation(m, RULE_COMMIT_QUORUM, "n1: yes, n2: yes, n3: no, n4: no");
+}
+
 static void test_an_entry_of_an_earlier_term_is_not_committed_by_counting(void **state)
 {
     struct member *m = *state;
@@ -211,6 +269,9 @@ int main(void)
         MEMBER_TEST(test_a_learner_does_not_count_for_a_commit),
         MEMBER_TEST(test_a_leader_counts_itself_only_with_a_durable_entry),
         MEMBER_TEST(test_an_applied_configuration_replaces_the_earlier_one),
+        MEMBER_TEST(test_the_promotion_of_a_removed_id_adds_no_voter),
+        MEMBER_TEST(test_the_promotion_of_a_learner_that_may_be_rejected_adds_no_voter),
+        MEMBER_TEST(test_a_promoted_learner_that_has_got_appends_is_a_voter),
         MEMBER_TEST(test_an_entry_of_an_earlier_term_is_not_committed_by_counting),
         MEMBER_TEST(test_a_heartbeat_commits_only_what_its_receiver_has_acknowledged),
         MEMBER_TEST(test_an_inherited_change_is_committed_before_the_next_one),

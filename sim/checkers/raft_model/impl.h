@@ -108,6 +108,7 @@ enum request_kind {
 struct peer {
     member_id_t id;
     int streams;            /* on which the process can send to it */
+    bool may_discard;       /* etcd may not have emptied the queue of an earlier stream yet */
     int64_t rival_until_ns; /* until when Raft may not have seen its last message as a leader */
     struct open_request {
         term_t term;     /* 0: there is none */

@@ -2,7 +2,10 @@
  *
  * No deadline is involved. The process sends all its responses to a member through one queue. If
  * that queue's stream has stayed open, and has carried three further rounds of messages, then Raft
- * has dealt with the request: one round may have been ready before it, and one may go with it. */
+ * has dealt with the request: one round may have been ready before it, and one may go with it.
+ *
+ * etcd's writer discards the queue when it gives up a stream. That can be long after the connection
+ * has ended, and after the next one was accepted, but it is before any further message leaves. */
 #include "impl.h"
 
 #define ROUNDS 3
@@ -22,6 +25,7 @@ static struct peer *peer_of(struct raft_process *p, member_id_t id)
 void raft_process_stream(struct raft_process *p, member_id_t to, bool open)
 {
     struct peer *peer = peer_of(p, to);
+    peer->may_discard |= peer->streams > 0;
     peer->streams += open ? 1 : -1;
     memset(peer->requests, 0, sizeof(peer->requests));
 }
@@ -64,7 +68,7 @@ void silence_read(struct raft_process *p, int64_t now_ns, const struct etcd_mess
         drop_other_appends(p, m->from);
         peer->rival_until_ns = now_ns + p->start.election_ns / 2;
     }
-    if (peer->streams == 0 || m->to != p->id || m->cluster != p->cluster) {
+    if (peer->streams == 0 || peer->may_discard || m->to != p->id || m->cluster != p->cluster) {
         return;
     }
     for (size_t kind = 0; kind < REQUEST_KINDS; kind++) {
@@ -144,6 +148,7 @@ void silence_sent(struct raft_process *p, int64_t now_ns, const struct etcd_mess
         return; /* these have connections of their own */
     }
     struct peer *peer = peer_of(p, m->to);
+    peer->may_discard = false;
     for (size_t kind = 0; kind < REQUEST_KINDS; kind++) {
         struct open_request *request = &peer->requests[kind];
         if (request->term != 0 && responds_to(m, (enum request_kind)kind, request)) {

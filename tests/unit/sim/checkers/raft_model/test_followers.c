@@ -204,6 +204,33 @@ static void test_a_response_may_be_lost_with_its_stream(void **state)
     expect_none(m);
 }
 
+static void replace_stream(struct member *m)
+{
+    restart(m);
+    raft_process_stream(m->process, 3, true);
+    raft_process_stream(m->process, 3, false);
+    raft_process_stream(m->process, 3, true);
+}
+
+static void test_a_response_may_be_discarded_with_the_queue_of_an_earlier_stream(void **state)
+{
+    struct member *m = *state;
+    replace_stream(m);
+    ignore_candidate(m);
+    respond_to_heartbeats(m, 30);
+    expect_none(m);
+}
+
+static void test_a_new_stream_that_has_carried_a_message_loses_no_response(void **state)
+{
+    struct member *m = *state;
+    replace_stream(m);
+    SENDS(m, 3, PRE_VOTE, 3, .index = 4, .log_term = 2);
+    ignore_candidate(m);
+    respond_to_heartbeats(m, 11);
+    expect_violation(m, RULE_MESSAGE_ANSWERED, "MsgVote");
+}
+
 static void test_a_failpoint_explains_silence_only_while_it_holds(void **state)
 {
     struct member *m = *state;
@@ -286,6 +313,8 @@ int main(void)
         MEMBER_TEST(test_a_member_without_a_leader_responds_to_a_candidate),
         MEMBER_TEST(test_a_member_with_a_leader_may_ignore_a_candidate),
         MEMBER_TEST(test_a_response_may_be_lost_with_its_stream),
+        MEMBER_TEST(test_a_response_may_be_discarded_with_the_queue_of_an_earlier_stream),
+        MEMBER_TEST(test_a_new_stream_that_has_carried_a_message_loses_no_response),
         MEMBER_TEST(test_a_failpoint_explains_silence_only_while_it_holds),
         MEMBER_TEST(test_requests_of_an_earlier_term_are_rejected),
         MEMBER_TEST(test_a_response_to_another_leader_may_replace_a_rejection),

@@ -22,6 +22,9 @@ uint64_t cluster_members_in(const struct cluster *cluster, struct slice initial_
 
 /* logged_config.c: `text` is one or more lines of the log of a polled member. */
 void member_logged(struct member *m, struct slice text);
+/* Sets `data_id` of an added member whose disk has the data of an earlier one that never responded
+ * to a poll. */
+void member_note_old_data(struct member *m);
 
 /* epochs.c: cluster epochs */
 void epochs_init(struct cluster *cluster);

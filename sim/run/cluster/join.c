@@ -36,6 +36,7 @@ static void set_id(struct member *m, member_id_t id)
     m->joined = id == m->added_id ? m->joined : id == m->view->id;
     m->added_id = id;
     m->view->id = m->view->running ? m->view->id : id;
+    member_note_old_data(m);
     if (member_is_new(m) && m->data_id == 0) {
         m->view->wiped = false; /* the new member has lost nothing */
     }

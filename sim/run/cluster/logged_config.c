@@ -1,4 +1,4 @@
-/* Changes of the membership that only the log of a member of etcd shows.
+/* Changes of the membership, and IDs, that only the log of a member of etcd shows.
  *
  * After a start, etcd answers no poll until it has a leader. If all members end between the commit
  * of a change and the next poll, and the change has cost them their quorum, no poll ever shows it.
@@ -98,6 +98,29 @@ static void read_peer(struct cluster *cluster, struct slice message)
     }
 }
 
+static bool has_unpolled_data(const struct member *m)
+{
+    return m->data_id == 0 || m->data_id == UINT64_MAX;
+}
+
+void member_note_old_data(struct member *m)
+{
+    if (member_is_new(m) && has_unpolled_data(m) && m->logged_data_id != 0 &&
+        m->logged_data_id != m->added_id) {
+        m->data_id = m->logged_data_id;
+    }
+}
+
+static void read_own_id(struct member *m, struct slice message)
+{
+    struct slice id = log_after(message, "\"local-member-id\":\"");
+    member_id_t number = 0;
+    if (slice_hex_to_u64(slice_cut(&id, '"'), &number) == 0 && number != 0) {
+        m->logged_data_id = number;
+        member_note_old_data(m);
+    }
+}
+
 /* Gives the added member its settings, unless the answer to `member add` has done so. */
 static void join_added(struct cluster *cluster)
 {
@@ -117,6 +140,9 @@ void member_logged(struct member *m, struct slice text)
     }
     while (text.len > 0) {
         struct slice message = log_after(slice_cut(&text, '\n'), "\"msg\":\"");
+        if (has_unpolled_data(m)) {
+            read_own_id(m, message);
+        }
         if (slice_starts_with(message, "added remote peer\"")) {
             read_peer(m->cluster, message);
         } else {

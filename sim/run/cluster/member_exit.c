@@ -88,6 +88,7 @@ void member_replace_disk(struct member *m, const struct image *image)
     m->source = SIZE_MAX;
     m->source_host = NULL;
     m->data_id = image != NULL ? UINT64_MAX : 0;
+    m->logged_data_id = 0;
     /* What the earlier disk has lost says nothing about this one. */
     m->view->on_damaged_disk = false;
     m->view->lacks_writes = false;
@@ -146,6 +147,7 @@ void member_move_data(struct member *m, const char *data)
     if (strcmp(data, m->data) != 0) {
         m->data = data;
         m->data_id = UINT64_MAX;
+        m->logged_data_id = 0;
         m->view->wiped = true;
         m->view->ever_booted = false;
         member_check_amnesia(m);

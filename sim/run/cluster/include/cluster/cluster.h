@@ -73,6 +73,7 @@ struct member {
     /* ID of the member whose data the disk has; 0: the disk is empty; UINT64_MAX: it has a copy of
      * other data, and no process has read it yet */
     member_id_t data_id;
+    member_id_t logged_data_id; /* the same by etcd's log, until a poll shows it; 0: not known */
     member_id_t epoch_id;   /* the ID with which it has entered its epoch; 0: it has entered none */
     struct obs_event begun; /* the OBS_EPOCH of the process; zeros: it has reported none */
     bool founds;     /* polled: the process has started as one of the first members of a cluster */

@@ -306,20 +306,25 @@ bool crash_lines_show_defect(struct slice lines, const char *text, int number)
 
 bool crash_log_ends_with_error(struct slice log, const char *text, int number)
 {
+    static const char *const announcements[] = {"PANIC", "FATAL", NULL};
+    bool are_errors = true;    /* all lines from this one on */
+    bool is_announced = false; /* a later line says that the process gives up */
     for (size_t count = 0; count < PRINTED_LINES && log.len > 0; count++) {
         const struct slice line = last_lines_of(log, 1);
         const enum line_level level = crash_line_level(line);
         const bool is_survived = level == LINE_ROUTINE || last_words_mention(line, "retrying") ||
                                  last_words_mention(line, "will retry");
-        if (is_survived || (count > 0 && level != LINE_ERROR)) {
+        if (is_survived || crash_lines_show_defect(line, text, number)) {
             return false;
         }
+        are_errors &= level == LINE_ERROR;
         if (last_words_name_error(line, text, number)) {
-            return true;
+            return count == 0 || are_errors || is_announced;
         }
-        if (level != LINE_ERROR || crash_lines_show_defect(line, text, number)) {
+        if (begins_dump(line)) {
             return false;
         }
+        is_announced |= level == LINE_ERROR && has_one(line, announcements);
         log = without_last_line(log);
     }
     return false;

@@ -243,6 +243,13 @@ class Exits(Case):
         self.end(fatal + "INFO serving\n" * 9 + "the log has a gap\n" + dump, disk_fails=True)
         self.end(fatal + "log.c:9: sync: Assertion `ok' failed.\n" + dump, disk_fails=True)
 
+    def test_a_dump_does_not_hide_the_disk_error_before_a_panic(self):
+        panic = "# cannot fsync: Input/output error\nSERVER PANIC\ncannot flush the log\n"
+        dump = "=== SERVER BUG REPORT START ===\n# crashed by signal: 6\n" + "counter:0\n" * 40
+        self.assertIn("exits by itself", self.end(panic + dump, disk_fails=True, code=0))
+        self.end(panic + dump)
+        self.end(panic + dump.replace("6", "11"), disk_fails=True)
+
     def test_a_panic_that_the_server_has_survived_does_not_name_its_exit(self):
         self.assertIn("fingerprint: node/exit/no-quorum\n", self.end("no quorum\n", first=RUST % "bad request"))
 

@@ -33,7 +33,8 @@ struct crash_dump crash_dump_of(struct slice output, int code);
 struct slice crash_log_of(struct slice output, int code);
 
 /* True if the last line of such a log names this error, or is one of a series of errors of which
- * one names it. `text` and `number` are as for last_words_name_error. */
+ * one names it. Between that error and a later PANIC or FATAL, and after that, there may also be
+ * lines without a level. `text` and `number` are as for last_words_name_error. */
 bool crash_log_ends_with_error(struct slice log, const char *text, int number);
 /* True if a line reports a memory error, a broken invariant or a signal such as SIGSEGV, and does
  * not name this error itself. */

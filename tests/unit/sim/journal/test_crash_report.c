@@ -167,6 +167,9 @@ static void test_only_the_message_and_the_errors_next_to_it_explain_an_abort(voi
         "cannot write: " EIO_TEXT "\n" FRAMES,
         "[ERROR] [FATAL] InnoDB: fdatasync() returned 5\n[ERROR] mysqld got signal 6 ;\nhints\n",
         "ERROR write: " EIO_TEXT "\nFATAL cannot continue\n" FRAMES,
+        "# fsync: " EIO_TEXT
+        "\n!!!\nRAFT PANIC\n!!!\n\nno log\n= BUG REPORT START =\nsignal: 6\nend\n",
+        "fsync: " EIO_TEXT "\nFATAL cannot continue\nsee the manual\n" FRAMES,
         "F0102 a.cc:1] Check failed: ok " EIO_TEXT "\n*** Check failure stack trace: ***\n"
         "    @ 0x4000 a::b()\n*** Aborted at 1\n*** SIGABRT received\n",
         "=== VALKEY BUG REPORT START ===\n# Guru Meditation: " EIO_TEXT "\nused_memory:1\n",
@@ -176,6 +179,9 @@ static void test_only_the_message_and_the_errors_next_to_it_explain_an_abort(voi
         "cannot write (errno=5), retrying\n",
         "WARN " EIO_TEXT "\nFATAL gap\n" FRAMES,
         "ERROR " EIO_TEXT "\ngap\n" FRAMES,
+        "fsync: " EIO_TEXT ", retrying\nPANIC\ngap\n" FRAMES,
+        "fsync: " EIO_TEXT "\nPANIC\ndouble free or corruption\n" FRAMES,
+        "fsync: " EIO_TEXT "\nPANIC\nno log\n= BUG REPORT START =\ncrashed by signal: 11\n",
         "ERROR " EIO_TEXT "\nINFO serving\nFATAL gap\n" FRAMES,
         "FATAL " EIO_TEXT "\n[0x7f12ab] serving\n",
         "FATAL " EIO_TEXT "\n0x7f12ab the log has a gap\n",

@@ -2,6 +2,7 @@
  * rule, in the order of time, and ranks those that tell most. */
 #include <stdlib.h>
 
+#include "base/macros.h"
 #include "history.h"
 
 #define ALWAYS_SHOWN 3 /* of each clue that every page has */
@@ -117,6 +118,15 @@ static bool choose(struct choice *c, enum clue clue)
     return false;
 }
 
+static void choose_beginning(struct choice *c, enum beginning beginning)
+{
+    for (size_t i = 0; i < c->h->items.count; i++) {
+        if (c->events[i].rank == 0 && c->h->items.items[i].beginning == beginning) {
+            c->events[i].rank = ++c->ranked;
+        }
+    }
+}
+
 static bool comes_in_series(enum clue clue)
 {
     return clue == CLUE_LOG || clue == CLUE_ALARMS || clue == CLUE_VOTES || clue == CLUE_RENEWALS ||
@@ -217,6 +227,7 @@ static void drop_repetitions(struct history *h)
         }
         if (k < kept) {
             items[k].clue = CLUE_LOSS;
+            items[k].beginning = MAX(items[k].beginning, items[i].beginning);
         } else {
             items[kept++] = items[i];
         }
@@ -311,12 +322,15 @@ static struct history history_of(struct scene *scene)
 struct past_events scene_events(struct scene *scene)
 {
     struct history h = history_of(scene);
+    history_add_beginning(&h);
     const struct past_events events = events_of(&h);
     struct choice c = {&h, events.items, 0};
     (void)choose(&c, CLUE_FAILED);
     (void)choose(&c, CLUE_EARLIER);
+    choose_beginning(&c, BEGINS_HERE);
     if (!scene->diverged.explains) {
         choose_clues(&c);
     }
+    choose_beginning(&c, BEGINS_LATER);
     return events;
 }

@@ -7,6 +7,13 @@
 /* What happened so long before the first call of a failure is seldom its cause. */
 #define RECENT_NS (10 * SEC_NS)
 
+/* How close to an item the failure begins. */
+enum beginning {
+    BEGINS_ELSEWHERE,
+    BEGINS_LATER, /* but before any further step */
+    BEGINS_HERE
+};
+
 struct history_item {
     int64_t time_ns;
     enum clue clue;
@@ -15,6 +22,8 @@ struct history_item {
     struct exchange_text text;
     bool routine; /* it gets no rank, as the end of a fault */
     bool disarms; /* it is a request to end an alarm */
+    enum beginning beginning;
+    const struct row *row; /* of the timeline; may be NULL */
     /* As in struct past_event. */
     uint32_t call;
     uint32_t message;
@@ -46,8 +55,13 @@ void history_leave_out(struct history *h, size_t count, const char *what, const 
 /* Returns that text with the names of members in the place of their IDs, and empties it. */
 const char *history_take_text(struct history *h);
 
+/* history_beginning.c; the other items have to be there already. */
+void history_add_beginning(struct history *h);
+
 /* history_calls.c */
 void history_add_calls(struct history *h);
+/* `mark` is a word such as "fails", or NULL. */
+void history_add_call(struct history *h, uint32_t index, enum clue clue, const char *mark);
 /* Returns what the call is to the failure if a checker or the search for a divergence has named it;
  * otherwise CLUE_END_OF_LIST. `told` gets the call in the proof, or NULL. */
 enum clue history_role_of(const struct scene *scene, uint32_t index,

@@ -185,7 +185,7 @@ static void write_stream(struct history *h, const struct call *call)
                (long long)revision);
 }
 
-static void add_call(struct history *h, uint32_t index, enum clue clue, const char *mark)
+void history_add_call(struct history *h, uint32_t index, enum clue clue, const char *mark)
 {
     const struct call *call = &h->journal->calls.calls.items[index];
     const struct divergence_told *d = &h->scene->diverged;
@@ -269,7 +269,7 @@ static void add_named(struct history *h, uint32_t index, enum clue clue,
     if (told != NULL && told->creation != CALL_NONE) {
         history_add_message(h, &messages[told->creation], clue)->text.mark = mark;
     } else {
-        add_call(h, index, clue, mark);
+        history_add_call(h, index, clue, mark);
     }
 }
 
@@ -329,7 +329,7 @@ static void add_calls(struct history *h)
         } else if (call->sent_order == CALL_NONE) {
             if (history_wants(h, CLUE_CLIENT, call->queued_ns) &&
                 scene_is_of_client(h->scene, call)) {
-                add_call(h, i, CLUE_CLIENT, NULL);
+                history_add_call(h, i, CLUE_CLIENT, NULL);
             } else {
                 cut += history_wants(&empty, CLUE_CLIENT, call->queued_ns) &&
                        scene_is_of_client(h->scene, call);
@@ -337,7 +337,7 @@ static void add_calls(struct history *h)
         } else if (call->sent_ns <= h->scene->time_ns && searched++ < CALLS_SEARCHED) {
             clue = clue_of_call(h, call);
             if (h->room[clue] > 0) {
-                add_call(h, i, clue, NULL);
+                history_add_call(h, i, clue, NULL);
             } else {
                 cut += is_cut_off(&empty, call);
             }

@@ -144,6 +144,7 @@ void history_add_row(struct history *h, const struct row *row, enum clue clue)
         format_time(h->journal, until_ns, &h->text);
     }
     struct history_item *item = history_note(h, clue, row->time_ns);
+    item->row = row;
     item->routine = is_routine(h, row);
     item->is_in_timeline = row->kind == ROW_PLAIN;
 }

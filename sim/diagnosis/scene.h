@@ -54,6 +54,7 @@ enum clue {
     CLUE_LASTING_LOSS, /* such a lease or watch that was not replaced */
     CLUE_MESSAGES,     /* the last Raft messages of a culprit among polled members */
     CLUE_UNDIALLED,    /* the members that another one has not dialled since its start */
+    CLUE_BEGINNING, /* the step or call at which the failure begins, unless another clue has it */
     CLUE_COUNT
 };
 

@@ -13,6 +13,7 @@ struct bug_match {
     const struct bug *resembles;
     char version[32];   /* of the member concerned */
     char evidence[320]; /* what the run has shown */
+    int64_t began_ns;   /* the engine's time of the bug's first step; 0: not known */
     /* What could not be checked because of the bug, and from when on; "": the checkers continued.
      */
     char undecided[160];

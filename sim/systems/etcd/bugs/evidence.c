@@ -22,6 +22,7 @@ struct responses_split *etcd_split_of(struct journal *journal, const struct bug 
     struct responses_split *split = mem_alloc(journal->mem, sizeof(*split));
     *split = (struct responses_split){etcd_match(journal, bug, member, from_ns, evidence), from_ns,
                                       CALL_NONE};
+    split->match.began_ns = from_ns;
     fmt(split->match.undecided, sizeof(split->match.undecided),
         "after %s, no response is checked, nor whether the members agree",
         etcd_seconds(journal, from_ns));

@@ -126,7 +126,9 @@ struct bug_match signature_match(const struct bug *bug, const struct signature *
     if (it == NULL) {
         return NO_MATCH;
     }
-    return etcd_match(
+    struct bug_match match = etcd_match(
         journal, bug, it->member, it->from_ns,
         journal_text(journal, "on %s, %s: %s", it->name, when_seen(journal, f, it), bug->evidence));
+    match.began_ns = it->kind != INCIDENT_PROCESS ? it->from_ns : 0;
+    return match;
 }

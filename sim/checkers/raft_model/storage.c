@@ -330,6 +330,15 @@ bool raft_process_has_two_databases(struct raft_process *p)
            database_durable_index(&p->start, p->mem, &applied) && applied >= p->snapshot.index;
 }
 
+index_t raft_process_snapshot_before_orphan(struct raft_process *p)
+{
+    char name[FILE_NAME_BYTES];
+    const bool has_orphan =
+        p->snapshot.index != 0 &&
+        snap_file_has_newer(&p->start, p->mem, snap_file_name(p->snapshot, name));
+    return has_orphan ? p->snapshot.index : 0;
+}
+
 index_t raft_process_snapshot(struct raft_process *p)
 {
     struct wal_record record;

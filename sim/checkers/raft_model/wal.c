@@ -121,6 +121,30 @@ enum file_state snap_file_state(const struct raft_process_start *start, struct m
     return state;
 }
 
+struct newer_search {
+    const char *name;
+    bool found;
+};
+
+static void visit_newer_file(void *context, const char *name, bool durable)
+{
+    struct newer_search *search = context;
+    const char *suffix = strrchr(name, '.');
+    (void)durable;
+    search->found |=
+        suffix != NULL && strcmp(suffix, ".snap") == 0 && strcmp(name, search->name) > 0;
+}
+
+bool snap_file_has_newer(const struct raft_process_start *start, struct mem *mem, const char *name)
+{
+    struct newer_search search = {name, false};
+    struct buf path = {.mem = mem};
+    buf_printf(&path, "%s/member/snap", start->data_dir);
+    start->host->list(start->data, buf_cstr(&path), visit_newer_file, &search);
+    buf_fini(&path);
+    return search.found;
+}
+
 struct slice snap_file_members(const struct raft_process_start *start, const char *name,
                                struct buf *file)
 {

@@ -49,6 +49,8 @@ enum file_state {
 /* Returns the state of a file in member/snap. */
 enum file_state snap_file_state(const struct raft_process_start *start, struct mem *mem,
                                 const char *name);
+/* True if member/snap has a .snap file whose name sorts after this one. */
+bool snap_file_has_newer(const struct raft_process_start *start, struct mem *mem, const char *name);
 /* Returns the raftpb.ConfState of that .snap file, which lies in `file`; empty: it is unreadable.
  */
 struct slice snap_file_members(const struct raft_process_start *start, const char *name,

@@ -104,10 +104,9 @@ static bool ends_run(struct journal *journal, enum rule_name rule)
            !journal->s->unbounded && !journal_explains(journal, f);
 }
 
-static void note_incident(const struct member *m, enum incident_kind kind)
+static void note_incident(const struct member *m, enum incident_kind kind, index_t snapshot)
 {
     struct journal *journal = m->cluster->journal;
-    index_t snapshot = kind == INCIDENT_UNSYNCED_NAME ? member_wal_snapshot(m) : 0;
     *PUSH(journal, *journal->incidents) = (struct incident){.kind = kind,
                                                             .member = m->index,
                                                             .name = m->spec->name,
@@ -125,7 +124,7 @@ static void violated(void *data, enum rule_name rule, const char *text, enum raf
                                                    [RAFT_REPEATED_ROUND] = INCIDENT_REPEATED_ROUND,
                                                    [RAFT_UNSYNCED_NAME] = INCIDENT_UNSYNCED_NAME};
     if (seen != RAFT_NOTHING_ELSE) {
-        note_incident(m, incidents[seen]);
+        note_incident(m, incidents[seen], seen == RAFT_UNSYNCED_NAME ? member_wal_snapshot(m) : 0);
     }
     invariants_report(place_of(m), engine->now_ns, engine->event, rule, text,
                       seen != RAFT_NOTHING_ELSE);
@@ -149,7 +148,11 @@ void member_follow(struct member *m, struct raft_process_start start)
     start.data = m;
     m->followed = raft_process_new(cluster->raft_model, &start);
     if (raft_process_has_two_databases(m->followed)) {
-        note_incident(m, INCIDENT_OLD_DATABASE);
+        note_incident(m, INCIDENT_OLD_DATABASE, 0);
+    }
+    const index_t snapshot = raft_process_snapshot_before_orphan(m->followed);
+    if (snapshot != 0) {
+        note_incident(m, INCIDENT_ORPHAN_SNAPSHOT, snapshot);
     }
 }
 
@@ -168,7 +171,7 @@ void member_follow_message(struct member *m, const struct etcd_message *message,
     }
     if (!sent && message->type == ETCD_READ_INDEX &&
         raft_process_knows_read(m->followed, message->context)) {
-        note_incident(m, INCIDENT_REPEATED_READ);
+        note_incident(m, INCIDENT_REPEATED_READ, 0);
     }
     raft_process_message(m->followed, m->cluster->platform->engine->now_ns, message, sent);
 }

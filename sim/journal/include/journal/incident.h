@@ -38,6 +38,7 @@
     X(INSTALLING, "installing", "replaces its database by a snapshot")                          \
     X(SNAPSHOT_SAVED, "snapshot-saved", "has saved the leader's snapshot at entry `number`")    \
     X(BOOT_SNAPSHOT, "boot-snapshot", "restarts from the snapshot at entry `number`")           \
+    X(SNAPSHOT_PURGED, "snapshot-purged", "purges the .snap file of entry `number`")            \
     X(URL_REJECTED, "url-rejected", "rejects a committed change, because its URL is in use")    \
     X(REPLAYED_UPDATE, "replayed-update", "has applied a member's update again at its start")   \
     X(JOIN_REFUSED, "join-refused", "gives up joining, because a peer lists other members")     \
@@ -62,6 +63,7 @@
     X(STOPPING, "stopping", "has got SIGTERM")                                                  \
     /* From the model of Raft, at a start or a violation. */                                    \
     X(OLD_DATABASE, "old-database", "starts with its snapshot's database beside its own")       \
+    X(ORPHAN_SNAPSHOT, "orphan-snapshot", "starts with a .snap file newer than entry `number`") \
     X(OVERWRITTEN_TAIL, "overwritten-tail", "has overwritten entries after its snapshot")       \
     X(REPEATED_ROUND, "repeated-round", "has begun the heartbeats of a read a second time")     \
     X(UNSYNCED_NAME, "unsynced-name", "needs the unsynced name of the database at `number`")    \

@@ -1,4 +1,4 @@
-/* The known bugs of etcd by which a member exits or restarts wrongly after a leader's snapshot. */
+/* The known bugs of etcd by which a member exits or restarts wrongly after a snapshot. */
 #include "evidence.h"
 #include "journal/call_parts.h"
 
@@ -209,6 +209,49 @@ static struct bug_match discarded_snapshot(const struct bug *bug, struct journal
                 : NO_MATCH;
 }
 
+/* Returns the member's first incident of this kind and number; NULL: there is none. */
+static const struct incident *first_incident(const struct incidents *all, enum incident_kind kind,
+                                             size_t member, uint64_t number)
+{
+    ARRAY_EACH (it, *all) {
+        if (it->kind == kind && it->member == member && it->number == number) {
+            return it;
+        }
+    }
+    return NULL;
+}
+
+/* The purge keeps the .snap files with the highest names, but a start accepts only those that the
+ * WAL records. */
+static struct bug_match purged_snapshot(const struct bug *bug, struct journal *journal,
+                                        const struct symptom *s)
+{
+    const struct incidents *all = journal->incidents;
+    const struct incident *process = s->process;
+    const size_t member = process->member;
+    const struct incident *orphan =
+        incident_during(all, INCIDENT_ORPHAN_SNAPSHOT, member, process->from_ns, process->to_ns);
+    const struct incident *purge =
+        orphan != NULL ? first_incident(all, INCIDENT_SNAPSHOT_PURGED, member, orphan->number)
+                       : NULL;
+    if (purge == NULL || purge->from_ns > process->from_ns || !exits_for_gap(s->failure->details)) {
+        return NO_MATCH;
+    }
+    orphan = first_incident(all, INCIDENT_ORPHAN_SNAPSHOT, member, orphan->number);
+    const struct incident *writer =
+        incident_during(all, INCIDENT_PROCESS, member, INT64_MIN, orphan->from_ns - 1);
+    const int64_t crash_ns = writer != NULL ? writer->to_ns : orphan->from_ns;
+    struct bug_match match = match_exit(
+        bug, journal, s,
+        journal_text(journal,
+                     "lacks its snapshot at entry %llu, which it purged at %s; its WAL does not "
+                     "record the newer .snap file that it left when it went down at %s",
+                     (unsigned long long)purge->number, etcd_seconds(journal, purge->from_ns),
+                     etcd_seconds(journal, crash_ns)));
+    match.began_ns = crash_ns;
+    return match;
+}
+
 static bool exits_for_database(const char *words)
 {
     return mentions(words, "failed to open snapshot backend") &&
@@ -293,6 +336,14 @@ static const struct bug rows[] = {
      .evidence = "the process logs an I/O error after it has opened its database and before it "
                  "starts Raft, and then exits because its WAL lacks entries",
      .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = discarded_snapshot})},
+    {.name = "last-valid-snapshot-purged",
+     .fixed = {"3.7.0"},
+     .what = "with --max-snapshots=1, a member that crashes between a snapshot's file and its WAL "
+             "record purges its last valid snapshot, and does not survive its next restart",
+     .scenario = "etcd-last-valid-snapshot-purged",
+     .evidence = "the member has a .snap file that its WAL does not record, has purged the newest "
+                 "one that it does record, and exits because its WAL lacks entries",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = purged_snapshot})},
     {.name = "second-snapshot-panics",
      .issue = 18055,
      .what = "a follower that gets a second snapshot before it has opened the database of the "

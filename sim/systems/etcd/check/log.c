@@ -222,12 +222,28 @@ static void note_role(struct journal *journal, size_t member, struct slice messa
     }
 }
 
+/* The name of the file is TERM-INDEX.snap, in hexadecimal. */
+static void note_purge(struct journal *journal, size_t member, struct slice message)
+{
+    struct slice name = log_after(message, "/member/snap/");
+    uint64_t index = 0;
+    (void)slice_cut(&name, '-');
+    if (slice_hex_to_u64(slice_cut(&name, '.'), &index) == 0 && slice_starts_with(name, "snap\"")) {
+        struct incident *it = begin(journal, INCIDENT_SNAPSHOT_PURGED, member);
+        it->number = index;
+        it->to_ns = it->from_ns;
+    }
+}
+
 static void note_line(struct journal *journal, size_t member, struct slice line)
 {
     struct slice message = log_after(line, "\"msg\":\"");
     note_slowness(journal, message);
     note_config(journal, member, message);
     note_role(journal, member, message);
+    if (slice_starts_with(message, "purged\"")) {
+        note_purge(journal, member, message);
+    }
     if (slice_starts_with(message, "applied snapshot\"")) {
         journal->members[member].installed = number_after(message, INCOMING_INDEX);
     }

@@ -96,6 +96,10 @@ void raft_process_free(struct raft_process *p);
  * received with, although its own database has that snapshot's index. This breaks no rule, because
  * a snapshot can be received twice. It is evidence for a known bug. */
 bool raft_process_has_two_databases(struct raft_process *p);
+/* If a new process finds a .snap file that is newer than the snapshot from which its WAL restarts,
+ * returns the index of the latter; otherwise 0. A crash leaves such a file without breaking a rule.
+ * It is evidence for a known bug. */
+index_t raft_process_snapshot_before_orphan(struct raft_process *p);
 /* True if the process has read a request for a read index with this context before. */
 bool raft_process_knows_read(const struct raft_process *p, uint64_t context);
 /* Returns the index of the newest snapshot that the WAL records, also if the process is no longer

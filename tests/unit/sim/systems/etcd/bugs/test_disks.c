@@ -250,6 +250,40 @@ KNOWN(discarded_snapshot_explains_only_a_gap, "read-error-discards-snapshot", "3
                 : "panic: state.commit 94 is out of range [0, 34]");
 }
 
+#define SNAP_FILE(name) ",\"path\":\"data/member/snap/" name "\""
+#define NO_WAL          "failed to open WAL (error: wal: file not found)"
+
+/* The member purges a file, and restarts. Its WAL records the snapshot at entry 0x2c. */
+static void purge_and_restart(const char *path, bool has_orphan)
+{
+    at(S(1));
+    logs(0, "purged", path);
+    at(S(2));
+    restarts(0);
+    if (has_orphan) {
+        model_sees(INCIDENT_ORPHAN_SNAPSHOT, 0);
+        journal->incidents->items[journal->incidents->count - 1].number = 0x2c;
+    }
+}
+
+KNOWN(last_valid_snapshot_is_purged, "last-valid-snapshot-purged", "3.5.30")
+{
+    purge_and_restart(wrong ? SNAP_FILE("02-21.snap") : SNAP_FILE("02-2c.snap"), true);
+    exits(NO_WAL);
+}
+
+KNOWN(only_a_newer_file_explains_the_purge_of_a_snapshot, "last-valid-snapshot-purged", "3.4.23")
+{
+    purge_and_restart(SNAP_FILE("02-2c.snap"), !wrong);
+    exits(NO_WAL);
+}
+
+KNOWN(purged_snapshot_explains_only_a_gap, "last-valid-snapshot-purged", "3.5.30")
+{
+    purge_and_restart(SNAP_FILE("02-2c.snap"), true);
+    exits(wrong ? "panic: tocommit(94) is out of range [lastIndex(34)]" : NO_WAL);
+}
+
 KNOWN(log_is_damaged_after_a_failed_write, "log-damaged-after-failed-write", "3.5.30")
 {
     logs(0, "failed to save Raft hard state and entries", "");
@@ -379,6 +413,9 @@ int main(void)
         cmocka_unit_test(test_read_error_discards_the_snapshot),
         cmocka_unit_test(test_only_an_io_error_at_the_start_explains_a_gap),
         cmocka_unit_test(test_discarded_snapshot_explains_only_a_gap),
+        cmocka_unit_test(test_last_valid_snapshot_is_purged),
+        cmocka_unit_test(test_only_a_newer_file_explains_the_purge_of_a_snapshot),
+        cmocka_unit_test(test_purged_snapshot_explains_only_a_gap),
         cmocka_unit_test(test_log_is_damaged_after_a_failed_write),
         cmocka_unit_test(test_verification_fails_after_a_crash),
         cmocka_unit_test(test_only_a_member_that_has_never_joined_may_lack_its_wal),

@@ -258,6 +258,17 @@ static bool lost_key(const struct bug *bug, struct verifier *a, struct deviation
                            (long long)revision);
 }
 
+static bool newer_key(const struct bug *bug, struct verifier *a, struct deviation *d)
+{
+    const struct exchange *x = d->x;
+    return verifier_allows(a, bug, verifier_member(a, x), x->call->end_ns,
+                           "the call waited from %s to %s behind an older key; its own key %s was "
+                           "deleted meanwhile, and a call at %s put it again",
+                           verifier_seconds(a, x->call->sent_ns),
+                           verifier_seconds(a, x->call->end_ns), fields_quoted(a->scratch, d->key),
+                           verifier_seconds(a, d->time_ns));
+}
+
 static const struct bug rows[] = {
     {.name = "renewed-lease-ends",
      .issue = 15247,
@@ -349,10 +360,19 @@ static const struct bug rows[] = {
      .scenario = "etcd-lock-without-lease",
      .evidence = "the key existed during the call of Lock, behind an older key, and was gone "
                  "before the response",
-     .unnamed = "such a lock if its lease is granted again",
+     .unnamed = "later responses that lack the key, if it could have been created again",
      .impact = IMPACT_MISLEADS_CLIENTS,
      .needs = WITH_LEASES,
      .claims = CLAIMS({.deviation = DEVIATION_LOCK_WITHOUT_KEY, .allows = lost_key})},
+    {.name = "lock-won-with-newer-key",
+     .what = "two clients hold a lock if the key of a waiting client is deleted and created again, "
+             "as after its lease was revoked and granted again",
+     .scenario = "etcd-lock-won-with-newer-key",
+     .evidence = "during the call of Lock, its key was deleted or its lease was granted again, "
+                 "another call put that key, and all keys from before the call were deleted",
+     .impact = IMPACT_MISLEADS_CLIENTS,
+     .needs = WITH_LEASES,
+     .claims = CLAIMS({.deviation = DEVIATION_LOCK_WITH_NEWER_KEY, .allows = newer_key})},
     {.name = "election-without-lease",
      .hazard = true,
      .issue = 19597,

@@ -38,6 +38,7 @@ enum deviation_kind {
     DEVIATION_LEASE_AFTER_ITS_END, /* x, grant, order: the call needs the lease from then on */
     DEVIATION_LOCK_WITHOUT_KEY,    /* x, key, revision: the call wins after its key has gone */
     DEVIATION_ELECTION_WITHOUT_KEY, /* the same */
+    DEVIATION_LOCK_WITH_NEWER_KEY,  /* x, key, time_ns of the new put: it wins out of turn */
 
     /* Users and permissions; `x` is the call. */
     DEVIATION_UNCHECKED_NESTED_TXN,  /* fact: only a nested transaction lacks a permission */

@@ -124,6 +124,15 @@ unsigned pendings_doubt(const struct verifier *a, struct model_key *key, int64_t
 /* True if the range may have keys whose names the checker does not know. */
 bool pendings_hide_keys(const struct verifier *a, struct model_range range, int64_t revision);
 
+/* The calls that overlap a successful Lock and concern its key. Each may be NULL. */
+struct lost_key {
+    const struct exchange *remover; /* deletes the key, or grants its lease again */
+    const struct exchange *creator; /* puts it again after that */
+};
+
+/* lost_keys.c; it empties the scratch memory. */
+struct lost_key lost_key_of(struct verifier *a, const struct exchange *lock, struct slice key);
+
 /* absent_keys.c */
 /* Notes that the keys of a range that are absent in the model at a revision certainly were so. */
 void vacancy_add(struct verifier *a, struct model_range range, int64_t revision);

@@ -1,5 +1,6 @@
 /* A client holds a lock, or leads an election, while its key is the oldest one of the name. Each
  * answer that says so needs a revision at which that was possible. */
+#include "base/macros.h"
 #include "base/ordered.h"
 #include "deviation.h"
 #include "fields.h"
@@ -82,27 +83,35 @@ static bool may_exist(struct verifier *a, const struct victory *won, int64_t rev
                          lease_may_exist(a, v->base.lease, verifier_span_of_revision(a, revision)));
 }
 
+/* True if a Lock may have waited for another key up to the revision `last`, and no key that is
+ * older than the call is left at the revision `first`. */
+static bool has_waited(struct verifier *a, const struct victory *won, int64_t last, int64_t first)
+{
+    int64_t before = verifier_floor(a, won->by->call->sent_order);
+    bool waited = false;
+    MODEL_EACH (key, &a->model, won->rivals) {
+        const struct version *v = version_at(key, first);
+        if (v != NULL && v->base.revision <= before && key != won->key &&
+            !(key_doubt(a, key, first) & MAY_BE_GONE)) {
+            return false;
+        }
+        for (int64_t r = before; r <= last && !waited && key != won->key; r++) {
+            waited = version_at(key, r) != NULL || key_doubt(a, key, r) & MAY_BE_PUT;
+        }
+    }
+    return waited;
+}
+
 /* If a Lock that has won without its key has waited for all older keys, returns the last revision
  * at which it may have had the key; otherwise 0. */
 static int64_t waited_until(struct verifier *a, const struct victory *won, int64_t first)
 {
     int64_t before = verifier_floor(a, won->by->call->sent_order);
     int64_t last = first;
-    bool waited = false;
     while (last >= before && !may_exist(a, won, last)) {
         last--;
     }
-    MODEL_EACH (key, &a->model, won->rivals) {
-        const struct version *v = version_at(key, first);
-        if (v != NULL && v->base.revision <= before && key != won->key &&
-            !(key_doubt(a, key, first) & MAY_BE_GONE)) {
-            return 0;
-        }
-        for (int64_t r = before; r <= last && !waited && key != won->key; r++) {
-            waited = version_at(key, r) != NULL || key_doubt(a, key, r) & MAY_BE_PUT;
-        }
-    }
-    return waited ? last : 0;
+    return has_waited(a, won, last, first) ? last : 0;
 }
 
 /* True if a Lock may have found the key of an earlier call that its client had just given up. The
@@ -257,7 +266,7 @@ static int by_name_and_revision(const void *a, const void *b, void *ctx)
 /* A put of a key of the name, and the call to which that key gave the lock. */
 struct rival {
     const struct version *version;
-    const struct exchange *holder;
+    const struct victory *holder;
 };
 
 ORDER_BY(by_revision, struct rival, it->version->base.revision)
@@ -272,6 +281,53 @@ static bool has_outwaited(struct verifier *a, const struct victory *won,
             key_doubt(a, rival->base.key, last) & MAY_BE_GONE);
 }
 
+/* Returns how a Lock has lost its key while it waited for the keys that were older than that one;
+ * zeros if it has not. */
+static struct lost_key key_lost_by(struct verifier *a, const struct victory *won)
+{
+    const struct lost_key none = {NULL, NULL};
+    const struct lost_key lost =
+        won->by->call->method == METHOD_LOCK ? lost_key_of(a, won->by, won->key->name) : none;
+    if (lost.remover == NULL) {
+        return none;
+    }
+    const uint32_t gone = MIN(lost.remover->call->end_order, won->by->call->end_order);
+    const int64_t last = MIN(won->revision, verifier_ceiling(a, gone));
+    return has_waited(a, won, last, won->by->revision) ? lost : none;
+}
+
+/* True if a known bug lets a Lock that has lost its key win out of turn. */
+static bool may_jump_queue(struct verifier *a, const struct victory *won, struct lost_key lost)
+{
+    if (lost.creator != NULL) {
+        return deviation_is_claimed(a, &(struct deviation){DEVIATION_LOCK_WITH_NEWER_KEY,
+                                                           .x = won->by, .key = won->key->name,
+                                                           .time_ns = lost.creator->call->sent_ns});
+    }
+    return lost.remover != NULL && lost.remover->call->method == METHOD_LEASE_GRANT &&
+           may_win_without_key(a, won->by, won->key->name,
+                               verifier_floor(a, won->by->call->sent_order));
+}
+
+/* Reports a victory although the key `rival` was older, or its call `witness` held the lock. */
+static void fail_victory(struct verifier *a, const struct victory *won,
+                         const struct model_key *rival, const struct exchange *witness,
+                         bool is_older)
+{
+    const struct lost_key lost = key_lost_by(a, won);
+    if (may_jump_queue(a, won, lost)) {
+        return;
+    }
+    const char *remark =
+        lost.remover != NULL ? "; the winner's key was deleted while it waited" : "";
+    const char *winner = verifier_key(a, won->key->name); /* the page begins with its key */
+    verifier_fail(a, won->ended ? RULE_LOCK_WITHOUT_KEY : RULE_TWO_HOLDERS, won->by, witness,
+                  is_older ? "%s has won, although the older key %s existed at revision %lld%s"
+                           : "%s has won, although %s held the lock at revision %lld%s",
+                  winner, verifier_key(a, rival->name), (long long)won->revision,
+                  won->ended ? ", after which the winner's key was gone" : remark);
+}
+
 /* Returns false if the rival may be gone, and so concerns no later victory either. */
 static bool check_rival(struct verifier *a, const struct victory *won, struct rival *rival)
 {
@@ -280,19 +336,26 @@ static bool check_rival(struct verifier *a, const struct victory *won, struct ri
         key_doubt(a, v->base.key, won->revision) & MAY_BE_GONE) {
         return false;
     }
-    bool locks = won->by->call->method == METHOD_LOCK;
-    int64_t created = v->open & OPEN_ORIGIN ? v->base.revision : v->base.create;
+    const struct victory *holder = rival->holder;
+    const bool locks = won->by->call->method == METHOD_LOCK;
+    const int64_t created = v->open & OPEN_ORIGIN ? v->base.revision : v->base.create;
+    const bool is_older = created < won->created;
     if (v->base.key == won->key) {
-        rival->holder = locks ? won->by : rival->holder;
-    } else if ((created < won->created || (locks && rival->holder != NULL)) &&
-               !(has_outwaited(a, won, v) &&
-                 may_win_without_key(a, won->by, won->key->name, won->revision))) {
-        const char *winner = verifier_key(a, won->key->name); /* the page begins with its key */
-        verifier_fail(a, won->ended ? RULE_LOCK_WITHOUT_KEY : RULE_TWO_HOLDERS, won->by,
-                      rival->holder != NULL ? rival->holder : writer_of(a, created),
-                      "%s has won, although the older key %s existed at revision %lld%s", winner,
-                      verifier_key(a, v->base.key->name), (long long)won->revision,
-                      won->ended ? ", after which the winner's key was gone" : "");
+        rival->holder = locks ? won : holder;
+    } else if (is_older) {
+        if (!has_outwaited(a, won, v) ||
+            !may_win_without_key(a, won->by, won->key->name, won->revision)) {
+            fail_victory(a, won, v->base.key, holder != NULL ? holder->by : writer_of(a, created),
+                         true);
+        }
+    } else if (locks && holder != NULL) {
+        /* Either key may be the older one. A call that has lost its key has lost its turn, too. */
+        const bool blames_holder = key_lost_by(a, holder).remover != NULL;
+        const struct victory *wrong = blames_holder ? holder : won;
+        const struct victory *right = blames_holder ? won : holder;
+        struct victory at_conflict = *wrong;
+        at_conflict.revision = won->revision;
+        fail_victory(a, &at_conflict, right->key, right->by, false);
     }
     return true;
 }

@@ -358,6 +358,99 @@ KNOWN(lock_waits_with_the_key_of_an_abandoned_call, "lock-without-lease", "3.4.2
     ok(METHOD_LOCK, NAME ",'lease':2", 4, LOCK_2);
 }
 
+#define LOCK_3 "'key':'bC8z'" /* l/3 */
+
+/* These tell the Lock calls apart that are open at the same time. */
+static const char second[1], third[1], repeated[1];
+
+static void report_lock(const char *call, enum client_event_kind kind, struct slice bytes)
+{
+    const struct client_event event = {.kind = kind,
+                                       .call = call,
+                                       .method = call_methods[METHOD_LOCK],
+                                       .bytes = bytes,
+                                       .endpoint = called};
+    client->observer.call(&client->observer, &event);
+}
+
+static void waits_for_lock(const char *call, const char *request)
+{
+    report_lock(call, CLIENT_QUEUED, encode(call_methods[METHOD_LOCK]->request, 0, request));
+    report_lock(call, CLIENT_SENT, slice_str(""));
+}
+
+static void wins_lock(const char *call, int revision, const char *key)
+{
+    report_lock(call, CLIENT_FINISHED, encode(call_methods[METHOD_LOCK]->response, revision, key));
+}
+
+/* The client with lease 2 waits behind the one with lease 1. */
+static void second_client_waits(void)
+{
+    ok(METHOD_LEASE_GRANT, "'ID':1,'TTL':60", 1, "'ID':1,'TTL':60");
+    ok(METHOD_LEASE_GRANT, "'ID':2,'TTL':60", 1, "'ID':2,'TTL':60");
+    ok(METHOD_LEASE_GRANT, "'ID':3,'TTL':60", 1, "'ID':3,'TTL':60");
+    ok(METHOD_LOCK, NAME ",'lease':1", 2, LOCK_1);
+    waits_for_lock(second, NAME ",'lease':2");
+}
+
+/* Unless `is_revoked`, the key of the second client is deleted directly, or with `wrong` kept. */
+static void key_is_created_again(bool is_revoked)
+{
+    second_client_waits();
+    if (is_revoked) {
+        ok(METHOD_LEASE_REVOKE, "'ID':2", 4, "");
+        ok(METHOD_LEASE_GRANT, "'ID':2,'TTL':60", 4, "'ID':2,'TTL':60");
+    } else if (!wrong) {
+        ok(METHOD_UNLOCK, LOCK_2, 4, "");
+    }
+    waits_for_lock(third, NAME ",'lease':3");
+    waits_for_lock(repeated, NAME ",'lease':2");
+    const int revision = is_revoked || !wrong ? 7 : 5;
+    ok(METHOD_UNLOCK, LOCK_1, revision, "");
+    wins_lock(second, revision, LOCK_2);
+    wins_lock(third, revision, LOCK_3);
+}
+
+KNOWN(lock_is_won_with_a_newer_key, "lock-won-with-newer-key", "3.7.1", "lock/two holders")
+{
+    key_is_created_again(false);
+}
+
+KNOWN(lock_is_won_after_its_lease_was_granted_again, "lock-won-with-newer-key", "3.5.30",
+      "lock/two holders")
+{
+    key_is_created_again(!wrong);
+}
+
+/* With `wrong`, the call wins although the first holder has not left. */
+KNOWN(newer_key_excuses_no_victory_over_an_earlier_holder, "lock-won-with-newer-key", "3.7.1",
+      "lock/two holders")
+{
+    if (!wrong) {
+        key_is_created_again(true);
+        return;
+    }
+    second_client_waits();
+    ok(METHOD_UNLOCK, LOCK_2, 4, "");
+    waits_for_lock(repeated, NAME ",'lease':2");
+    wins_lock(second, 5, LOCK_2);
+}
+
+/* No second call puts the key, so only etcd 3.4 lets this one win. */
+KNOWN(lock_without_its_key_after_a_new_grant, "lock-without-lease", "3.4.23", "lock/two holders")
+{
+    second_client_waits();
+    if (!wrong) {
+        ok(METHOD_LEASE_REVOKE, "'ID':2", 4, "");
+        ok(METHOD_LEASE_GRANT, "'ID':2,'TTL':60", 4, "'ID':2,'TTL':60");
+    }
+    waits_for_lock(third, NAME ",'lease':3");
+    ok(METHOD_UNLOCK, LOCK_1, wrong ? 5 : 6, "");
+    wins_lock(third, wrong ? 5 : 6, LOCK_3);
+    wins_lock(second, wrong ? 5 : 6, LOCK_2);
+}
+
 KNOWN(election_without_its_key, "election-without-lease", "3.5.30", "lock/no key")
 {
     wait_and_lose_key(METHOD_CAMPAIGN, "'leader':{" NAME "," LOCK_1 ",'rev':2,'lease':1}",
@@ -601,6 +694,10 @@ int main(void)
         cmocka_unit_test(test_dropped_expiry_under_the_same_leader),
         cmocka_unit_test(test_lock_without_its_key),
         cmocka_unit_test(test_lock_waits_with_the_key_of_an_abandoned_call),
+        cmocka_unit_test(test_lock_is_won_with_a_newer_key),
+        cmocka_unit_test(test_lock_is_won_after_its_lease_was_granted_again),
+        cmocka_unit_test(test_newer_key_excuses_no_victory_over_an_earlier_holder),
+        cmocka_unit_test(test_lock_without_its_key_after_a_new_grant),
         cmocka_unit_test(test_election_without_its_key),
         cmocka_unit_test(test_a_known_bug_hides_no_later_failure),
         cmocka_unit_test(test_the_version_of_the_member_that_answers_counts),

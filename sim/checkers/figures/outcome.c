@@ -277,7 +277,8 @@ static void take_audit(const struct audit_record *audit, struct run_outcome *o)
     for (enum state_kind kind = 0; kind < STATE_KINDS; kind++) {
         lost += (int64_t)audit->lost[kind];
     }
-    if (lost > 0 || ((audit->covered & needed) == needed && o->harms[HARM_UNSAFE] == 0)) {
+    if (lost > 0 || (audit->compared_changes && (audit->covered & needed) == needed &&
+                     o->harms[HARM_UNSAFE] == 0)) {
         o->lost_changes = o->harms[HARM_LOST_CHANGES] = lost;
     }
 }

@@ -167,6 +167,25 @@ class BuiltIn(Case):
         outcome = self.outcome(self.scenario(*LOSES_THREE))
         self.assertEqual((outcome["grade"], outcome["lost_writes"], outcome["at_least"]), ("bad", 3, False))
 
+    def restore(self, before, after):
+        """Returns the outcome of a restore from the backup between these commands."""
+        steps = [f"ctl: '{command}', expect: ok" for command in (*before, "snapshot save b.db", *after)]
+        steps[len(before)] += ", host: vault"
+        return self.outcome(self.scenario(*steps, "stop: n1", RESTORE, "start: {member: n1, dir: vault, data: n1.etcd}",
+                                          "after: 3s, ctl: user list", members=1, rest="flags: {bcrypt-cost: 4}"))
+
+    def test_a_restore_loses_the_users_and_leases_after_its_backup(self):
+        changes = "user add ann:pw", "lease grant 600"
+        outcome = self.restore((), changes)
+        self.assertEqual((outcome["grade"], outcome["lost_changes"]), ("bad", 2))
+        outcome = self.restore(changes, ())
+        self.assertEqual((outcome["summary"], outcome["lost_changes"]), ("the cluster serves, and nothing was lost", 0))
+
+    def test_changes_that_were_not_compared_are_not_called_kept(self):
+        outcome = self.restore(("user add ann:pw", "role add reader"), ("user grant-role ann reader",))
+        self.assertIsNone(outcome["lost_changes"])
+        self.assertNotIn("nothing was lost", outcome["summary"])
+
     def test_every_output_says_that_a_cluster_is_dead(self):
         file = self.scenario(*DEAD, "disk: {member: n2, wipe: true}", "after: 1s", rest=WRITER + "budget: none")
         brief = self.quorate("run", file, "--brief", "--db=r.db")

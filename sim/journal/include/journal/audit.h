@@ -52,6 +52,7 @@ struct audit_record {
     uint64_t stopped;
     uint64_t covered;           /* bit(STATE_…) of the kinds that were read */
     uint64_t lost[STATE_KINDS]; /* acknowledged changes that are missing, except those of keys */
+    bool compared_changes;      /* `lost` covers all that the cluster can have lost of them */
     const struct member_state *state; /* of one voter, before the audit changed anything */
     ARRAY(struct state_difference) differences;
     ARRAY(struct stack_sample) stacks;
@@ -64,9 +65,9 @@ struct examination_record {
     uint64_t read;   /* the voters that have served a read before the settle phase */
     uint64_t silent; /* those that had to, and have not */
     int64_t silent_until_ns;
-    size_t readers;     /* how many clients have read the keys one by one */
-    uint64_t isolated;  /* the voters without which a quorum has served */
-    int64_t removal_ns; /* when it began to remove a voter; 0: it has not */
+    size_t readers;         /* how many clients have read the keys one by one */
+    uint64_t isolated;      /* the voters without which a quorum has served */
+    int64_t removal_ns;     /* when it began to remove a voter; 0: it has not */
 };
 
 #endif

@@ -1,6 +1,7 @@
 /* Looks for the acknowledged changes of leases, users, roles, alarms and members in the state that
  * the final audit has read. A change is required if every other change of its item had ended before
- * it was sent, because then it is certainly the last. */
+ * it was sent, because then it is certainly the last. A restore or a forced cluster may lose
+ * changes without breaking a rule, but the outcome counts them. */
 #define _GNU_SOURCE
 #include "base/duration.h"
 #include "base/macros.h"
@@ -32,6 +33,8 @@ static enum state_kind kind_of(enum call_method method)
     case METHOD_USER_DELETE: return STATE_USER;
     case METHOD_ROLE_ADD:
     case METHOD_ROLE_DELETE: return STATE_ROLE;
+    case METHOD_AUTH_ENABLE:
+    case METHOD_AUTH_DISABLE: return STATE_SETTING;
     case METHOD_ALARM: return STATE_ALARM;
     case METHOD_MEMBER_ADD:
     case METHOD_MEMBER_REMOVE:
@@ -90,6 +93,11 @@ static struct change change_of(struct journal *journal, const struct call *call)
     case METHOD_ROLE_DELETE:
         c.name = slice_str(((const Etcdserverpb__AuthRoleDeleteRequest *)request)->role);
         c.part = NULL;
+        break;
+    case METHOD_AUTH_ENABLE:
+    case METHOD_AUTH_DISABLE:
+        c.name = slice_str("authentication");
+        c.part = call->method == METHOD_AUTH_ENABLE ? "enabled" : "disabled";
         break;
     case METHOD_ALARM: describe_alarm(&c, request, mem); break;
     case METHOD_MEMBER_ADD:
@@ -150,13 +158,48 @@ static bool may_be_undone(const struct facts *facts, const struct change *c)
            (c->ttl_s <= age_s + 1 || facts_had(facts, SHIFTS_CLOCK, NOT_YET_NS));
 }
 
+/* Within a cluster epoch, the model of the API checks these kinds. */
+static bool is_of_model(enum state_kind kind)
+{
+    return kind == STATE_USER || kind == STATE_ROLE || kind == STATE_SETTING;
+}
+
+/* True if the call changes users, roles or authentication in a way that `check` does not look for.
+ */
+static bool is_not_compared(const struct journal *journal, enum call_method method)
+{
+    switch (method) {
+    case METHOD_USER_CHANGE_PASSWORD:
+    case METHOD_USER_GRANT_ROLE:
+    case METHOD_USER_REVOKE_ROLE:
+    case METHOD_ROLE_GRANT_PERMISSION:
+    case METHOD_ROLE_REVOKE_PERMISSION: return true;
+    default:
+        return kind_of(method) == STATE_SETTING &&
+               (journal->audit.covered & bit(STATE_SETTING)) == 0;
+    }
+}
+
+/* True if the call was acknowledged by another cluster epoch than the one that the audit has read.
+ */
+static bool precedes_recovery(const struct journal *journal, const struct call *call)
+{
+    return journal->epochs.count > 1 && call->end == CALL_END_OK &&
+           epoch_of_machine(journal, journal_find_endpoint(journal, call->route->endpoint),
+                            call->sent_ns) != journal->epoch;
+}
+
 static void check(struct journal *journal, const struct change *c)
 {
     const char *value = member_state_find(journal->audit.state, c->kind, c->name);
     bool is_kept =
         c->part == NULL ? value == NULL : value != NULL && strcasestr(value, c->part) != NULL;
+    /* A recovery is meant to replace the members, and their alarms with them. */
+    if (journal->epochs.count > 1 && (c->kind == STATE_MEMBER || c->kind == STATE_ALARM)) {
+        return;
+    }
     journal->audit.lost[c->kind] += is_kept ? 0 : 1;
-    if (c->kind == STATE_USER || c->kind == STATE_ROLE || !rule_applies(journal, RULE_AUDIT_KEPT)) {
+    if (is_of_model(c->kind) || !rule_applies(journal, RULE_AUDIT_KEPT)) {
         return;
     }
     if (is_kept) {
@@ -175,8 +218,16 @@ static void check(struct journal *journal, const struct change *c)
 void check_final_losses(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
-    if (journal->audit.state == NULL || !rule_applies(journal, RULE_AUDIT_KEPT)) {
+    if (journal->audit.state == NULL) {
         return;
+    }
+    (void)rule_applies(journal, RULE_AUDIT_KEPT); /* reports the preconditions that are lacking */
+    if (has_other_clients(journal)) {
+        return;
+    }
+    bool is_complete = true;
+    ARRAY_EACH (call, journal->calls.calls) {
+        is_complete &= !is_not_compared(journal, call->method) || !precedes_recovery(journal, call);
     }
     const struct changes all = collect(journal);
     uint32_t others_ended = 0; /* the order by which the earlier changes of the item had ended */
@@ -190,8 +241,11 @@ void check_final_losses(const struct facts *facts)
         }
         if (is_acknowledged && others_ended < c->call->sent_order && !may_be_undone(facts, c)) {
             check(journal, c);
+        } else if (journal->epochs.count > 1 && is_of_model(c->kind)) {
+            is_complete = false;
         }
         others_ended = 0;
     }
+    journal->audit.compared_changes = is_complete;
     mem_free(journal->mem, all.items);
 }

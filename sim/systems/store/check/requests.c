@@ -2,7 +2,6 @@
 #include "facts/requests.h"
 #include "base/assert.h"
 #include "base/each.h"
-#include "base/hash.h"
 #include "base/macros.h"
 #include "facts/facts.h"
 #include "facts/failure_details.h"
@@ -76,6 +75,19 @@ static void add_call(struct store_history *h, const struct call *call)
     pb_free(journal->mem, response);
 }
 
+struct store_history store_history_of(struct journal *journal)
+{
+    struct store_history h = {.journal = journal, .history = history_new(journal->mem)};
+    ARRAY_EACH (call, journal->calls.calls) {
+        bool writes = (call->method == METHOD_PUT || call->method == METHOD_TXN) &&
+                      call->sent_order != CALL_NONE;
+        if (writes || (call->method == METHOD_RANGE && call->end == CALL_END_OK)) {
+            add_call(&h, call);
+        }
+    }
+    return h;
+}
+
 static const char *receiver_of(const struct journal *journal, const struct call *call)
 {
     size_t member = call_responder(journal, call);
@@ -94,8 +106,8 @@ static const char *route_of(struct journal *journal, const struct call *call)
                         receiver_of(journal, call));
 }
 
-static struct failure *fail(struct store_history *h, enum rule_name rule, const char *what,
-                            const char *details, size_t earlier, size_t wrong)
+struct failure *store_history_fail(struct store_history *h, enum rule_name rule, const char *what,
+                                   const char *details, size_t earlier, size_t wrong)
 {
     struct journal *journal = h->journal;
     ASSERT(wrong < h->calls.count);
@@ -114,117 +126,11 @@ static struct failure *fail(struct store_history *h, enum rule_name rule, const 
     return failure;
 }
 
-/* Lost writes -----------------------------------------------------------------------------------*/
-
-static bool is_final_read(const struct store_history *h, size_t number)
-{
-    return h->calls.items[number]->route->client->source == SOURCE_AUDIT;
-}
-
-static uint64_t hash_of(struct slice text, uint64_t seed)
-{
-    return hash64(text.ptr, text.len, seed);
-}
-
-/* Returns until when a write may take effect. */
-static int64_t latest_effect_ns(const struct history_op *op)
-{
-    return op->outcome == HISTORY_OK ? op->return_ns : INT64_MAX;
-}
-
-/* Both maps have pointers to requests. */
-struct writes {
-    struct map newest;  /* by key: the acknowledged write that was sent last */
-    struct map writers; /* by key and value: the write that may take effect last */
-};
-
-static void note_write(struct writes *writes, const struct history_op *op)
-{
-    uint64_t key = hash_of(op->key, 0);
-    const struct history_op *newest = map_get(&writes->newest, key);
-    const struct history_op *writer = map_get(&writes->writers, hash_of(op->value, key));
-    if (op->outcome == HISTORY_OK && (newest == NULL || op->call_ns > newest->call_ns)) {
-        map_put(&writes->newest, key, (void *)(uintptr_t)op);
-    }
-    if (writer == NULL || latest_effect_ns(op) > latest_effect_ns(writer)) {
-        map_put(&writes->writers, hash_of(op->value, key), (void *)(uintptr_t)op);
-    }
-}
-
-/* Returns the acknowledged write that the read should have seen; NULL: there is none. */
-static const struct history_op *write_missed_by(const struct writes *writes,
-                                                const struct history_op *read)
-{
-    uint64_t key = hash_of(read->key, 0);
-    const struct history_op *newest = map_get(&writes->newest, key);
-    if (newest == NULL || newest->return_ns >= read->call_ns) {
-        return NULL;
-    }
-    if (read->count == 0) {
-        return newest;
-    }
-    const struct history_op *writer = map_get(&writes->writers, hash_of(read->kvs[0].value, key));
-    return writer != NULL && latest_effect_ns(writer) < newest->call_ns ? newest : NULL;
-}
-
 static bool shows_value_of(const struct history_op *read, const struct history_op *write)
 {
     return read->kind == HISTORY_RANGE && read->count > 0 && slice_eq(read->key, write->key) &&
            slice_eq(read->kvs[0].value, write->value);
 }
-
-/* Returns the number of keys that have lost a write. */
-static size_t check_final_reads(struct store_history *h)
-{
-    struct journal *journal = h->journal;
-    struct writes writes;
-    const struct history_op *first = NULL;
-    size_t first_read = 0;
-    size_t lost = 0;
-    struct map counted; /* by key and result; the next leader reads each key again */
-    map_init(&counted, journal->mem);
-    map_init(&writes.newest, journal->mem);
-    map_init(&writes.writers, journal->mem);
-    for (size_t i = 0; i < h->calls.count; i++) {
-        const struct history_op *op = history_at(h->history, i);
-        if (op->kind == HISTORY_PUT) {
-            note_write(&writes, op);
-        }
-        if (!is_final_read(h, i)) {
-            continue;
-        }
-        const struct history_op *missed = write_missed_by(&writes, op);
-        uint64_t hash = hash_of(op->key, missed == NULL);
-        if (map_get(&counted, hash) != NULL) {
-            continue;
-        }
-        map_put(&counted, hash, h);
-        if (missed == NULL) {
-            rule_held(journal, RULE_STORE_DURABLE);
-        } else if (lost++ == 0 || missed->call_ns < first->call_ns) {
-            first = missed;
-            first_read = i;
-        }
-    }
-    if (first != NULL) {
-        struct buf text = {.mem = journal->mem};
-        buf_printf(&text, "keys that lack an acknowledged write: %zu; the earliest:", lost);
-        history_write_op(&text, first);
-        history_write_op(&text, history_at(h->history, first_read));
-        const struct anomaly anomaly = find_anomaly(h, first->key);
-        const bool is_single = lost == 1 && anomaly.kind == ANOMALY_OF_MEMBER &&
-                               anomaly.origin.to_ns >= journal->zero_ns + first->call_ns;
-        fail(h, RULE_STORE_DURABLE, "an acknowledged write was lost", buf_cstr(&text),
-             (size_t)(first - history_at(h->history, 0)), first_read)
-            ->origin =
-            is_single ? anomaly.origin
-                      : origin_of_loss(journal, h->calls.items[first - history_at(h->history, 0)],
-                                       h->calls.items[first_read]->end_ns, journal->mem);
-    }
-    return lost;
-}
-
-/* Linearizability -------------------------------------------------------------------------------*/
 
 static void reject_denied_write(struct store_history *h, const struct value_search_verdict *v)
 {
@@ -240,8 +146,8 @@ static void reject_denied_write(struct store_history *h, const struct value_sear
     const char *details = journal_text(
         journal, "%s\nthe driver reported %s for it, which means that it can never take effect",
         v->text, result);
-    fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", details, v->shown[0],
-         v->shown[1])
+    store_history_fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", details,
+                       v->shown[0], v->shown[1])
         ->origin =
         (struct failure_origin){.from_ns = write->sent_ns,
                                 .to_ns = write->end_ns,
@@ -291,24 +197,17 @@ static void reject(struct store_history *h, const struct value_search_verdict *v
         anomaly = (struct anomaly){
             .wrong = wrong, .earlier = earlier, .text = with_source(h, v->text, earlier, wrong)};
     }
-    fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", anomaly.text,
-         anomaly.earlier, anomaly.wrong)
+    store_history_fail(h, RULE_STORE_LINEARIZABLE, "the history is not linearizable", anomaly.text,
+                       anomaly.earlier, anomaly.wrong)
         ->origin = anomaly.origin;
 }
 
 void check_store_history(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
-    struct store_history h = {.journal = journal, .history = history_new(journal->mem)};
+    struct store_history h = store_history_of(journal);
     const struct value_search_limits limits = value_search_limits_default();
     struct value_search_verdict v;
-    ARRAY_EACH (call, journal->calls.calls) {
-        bool writes = (call->method == METHOD_PUT || call->method == METHOD_TXN) &&
-                      call->sent_order != CALL_NONE;
-        if (writes || (call->method == METHOD_RANGE && call->end == CALL_END_OK)) {
-            add_call(&h, call);
-        }
-    }
     size_t lost = check_final_reads(&h);
     value_search_check(h.history, &limits, &v);
     switch (v.result) {

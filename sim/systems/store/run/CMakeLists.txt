@@ -1,1 +1,1 @@
-quorate_module(store_run DEPS phases LIBS pb)
+quorate_module(store_run DEPS phases LIBS pb store_check)

@@ -1,10 +1,11 @@
 /* Reads each key that has an acknowledged write, after the store has settled and again under its
- * next leader. */
+ * next leader. A key that lacks a write is read again later, to tell a loss from a stale read. */
 #include "base/each.h"
 #include "journal/call_parts.h"
 #include "journal/rule_results.h"
 #include "pb/rpc.pb-c.h"
 #include "scenario/driver.h"
+#include "store/lost_writes.h"
 #include "store/run.h"
 
 #define READERS  4
@@ -13,7 +14,7 @@
 struct final_reads {
     struct timeline *timeline;
     uint64_t via;
-    ARRAY(const char *) keys;
+    struct key_list keys;
     size_t taken;
     size_t done;
     int64_t progress_ns;
@@ -28,9 +29,9 @@ struct final_reads {
     } readers[READERS];
 };
 
-static void collect_keys(struct final_reads *all)
+static struct key_list written_keys(struct journal *journal)
 {
-    struct journal *journal = all->timeline->journal;
+    struct key_list keys = {0};
     struct map seen;
     map_init(&seen, journal->mem);
     ARRAY_EACH (call, journal->calls.calls) {
@@ -44,11 +45,12 @@ static void collect_keys(struct final_reads *all)
             call->method == METHOD_PUT ? request : txn->success[0]->request_put;
         uint64_t hash = hash64(put->key.data, put->key.len, 0);
         if (map_get(&seen, hash) == NULL) {
-            map_put(&seen, hash, all);
-            *PUSH(journal, all->keys) = journal_copy(journal, pb_slice(put->key));
+            map_put(&seen, hash, journal);
+            *PUSH(journal, keys) = journal_copy(journal, pb_slice(put->key));
         }
         pb_free(journal->mem, request);
     }
+    return keys;
 }
 
 static void on_read(struct task *task, void *data)
@@ -90,13 +92,14 @@ static void read_next(struct engine_event *event)
     (void)cluster_start_command(&t->cluster, reader->task, bit(reader->member), start);
 }
 
-void store_read_keys_via(const struct phase_host *host, uint64_t via)
+/* Returns false if not all keys could be read. */
+static bool read_keys(const struct phase_host *host, struct key_list keys, uint64_t via)
 {
     struct timeline *t = host->timeline;
     struct journal *journal = t->journal;
     struct final_reads *all = mem_alloc(t->mem, sizeof(*all));
-    *all = (struct final_reads){.timeline = t, .via = via, .progress_ns = journal_now(journal)};
-    collect_keys(all);
+    *all = (struct final_reads){
+        .timeline = t, .via = via, .keys = keys, .progress_ns = journal_now(journal)};
     for (size_t i = 0; i < READERS; i++) {
         const char *name = journal_text(journal, "final.%zu", ++journal->examination.readers);
         all->readers[i] =
@@ -124,6 +127,32 @@ void store_read_keys_via(const struct phase_host *host, uint64_t via)
         }
     }
     all->is_over = true;
+    return all->done == all->keys.count;
+}
+
+void store_read_keys_via(const struct phase_host *host, uint64_t via)
+{
+    struct timeline *t = host->timeline;
+    struct journal *journal = t->journal;
+    const int64_t began_ns = journal_now(journal);
+    (void)read_keys(host, written_keys(journal), via);
+    const struct key_list missed = store_keys_missed_since(journal, began_ns);
+    if (missed.count == 0) {
+        return;
+    }
+    journal_add_row(journal, ROW_STORY, "settle",
+                    "some keys lack a write; they are read again after the recovery time");
+    const int64_t until_ns = journal_now(journal) + journal->oracle.bound_ns;
+    while (journal_now(journal) < until_ns && journal_goes_on(journal) &&
+           t->platform->trouble == NULL) {
+        journal->stopping = false;
+        phase_advance(host, until_ns);
+    }
+    for (size_t i = 0; i < t->member_count; i++) {
+        if ((via & journal_running(journal) & bit(i)) != 0 && !read_keys(host, missed, bit(i))) {
+            return;
+        }
+    }
 }
 
 void store_read_keys(const struct phase_host *host)

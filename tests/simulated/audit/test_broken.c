@@ -134,6 +134,22 @@ static void test_a_corruption_check_that_raises_no_alarm_is_found(void **state)
     teardown(&f);
 }
 
+/* The restarted leader has dropped the entries that the learner lacks. */
+static void test_a_learner_that_gets_no_snapshot_is_found_after_the_timeline(void **state)
+{
+    struct fixture f;
+    (void)state;
+    run_broken(&f,
+               HEAD "members: [n1]\nlearners: [n2]\nboot: quick\ntimeline:\n"
+                    "  - {link: n1 -> n2, messages: append, loss: 100%, as: cut}\n"
+                    "  - {calls: {Put: {key: a}, times: 20}, via: n1}\n"
+                    "  - {after: 120ms, restart: n1}\n  - {heal: cut}\n"
+                    "flags: {heartbeat-interval: 100, election-timeout: 500, snapshot-count: 8}\n",
+               "rafthttp.(*snapshotSender).send", FUNCTION_HANGS);
+    assert_failure(&f, "audit/responds/catch-up", "has stayed behind its leader");
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +161,7 @@ int main(void)
         cmocka_unit_test(test_a_hanging_shutdown_names_its_goroutine),
         cmocka_unit_test(test_a_file_may_stay_only_if_its_removal_could_fail),
         cmocka_unit_test(test_a_corruption_check_that_raises_no_alarm_is_found),
+        cmocka_unit_test(test_a_learner_that_gets_no_snapshot_is_found_after_the_timeline),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* Fails the run for a member without faults that the audit could not read. The settle phase demands
- * progress only of a quorum of voters, so such a member may be a learner that never serves. */
+/* Fails the run for a member without faults that the audit could not read, or that stays behind.
+ * The settle phase demands progress only of a quorum of voters, and a learner's reads are local. */
 #include "impl.h"
 
 static bool has_fault_in_force(const struct journal *journal)
@@ -24,18 +24,36 @@ bool auditing_is_healthy(const struct auditing *a, size_t member)
            strstr(listed, settle_peer_url(a->host->timeline, v)) != NULL;
 }
 
+/* Returns the learners that were read, and lack what was committed in the settle phase. */
+static uint64_t lagging_learners(const struct auditing *a)
+{
+    const struct journal *journal = a->journal;
+    uint64_t set = 0;
+    EACH_MEMBER (i, journal->audit.read) {
+        const struct member_view *m = &journal->members[i];
+        if (!config_votes(&journal->newest, m->id) && config_has(&journal->newest, m->id) &&
+            member_reached(m) < a->healing.written) {
+            set |= bit(i);
+        }
+    }
+    return set;
+}
+
 static uint64_t silent_members(const struct auditing *a)
 {
     const struct journal *journal = a->journal;
     bool is_healed = a->healing.rest == REST_HEALED ||
                      (a->healing.rest == REST_UNCHANGED && !has_fault_in_force(journal));
     uint64_t silent = 0;
-    if (!is_healed || !auditing_goes_on(a) || a->stalled != 0 || journal->audit.state == NULL ||
+    if (!auditing_goes_on(a) || a->stalled != 0 || journal->audit.state == NULL ||
         journal->epochs.count > 1 || a->host->timeline->beyond_budget) {
         return 0;
     }
-    EACH_MEMBER (i, journal->audit.unread & ~a->limited) {
-        silent |= auditing_is_healthy(a, i) ? bit(i) : 0;
+    EACH_MEMBER (i, (journal->audit.unread | lagging_learners(a)) & ~a->limited) {
+        /* The fault of another member does not excuse a voter of a healthy quorum. */
+        bool is_due = is_healed || (a->healing.rest == REST_UNCHANGED &&
+                                    journal->oracle.healthy_since_ns[i] <= journal->audit.began_ns);
+        silent |= is_due && auditing_is_healthy(a, i) ? bit(i) : 0;
     }
     return silent;
 }
@@ -47,8 +65,9 @@ void auditing_check_silent_members(struct auditing *a)
     while (silent_members(a) != 0 &&
            journal_now(journal) < began_ns + TIMEOUTS_PER_PART * a->timeout_ns) {
         uint64_t serving = 0;
-        auditing_wait(a, a->timeout_ns / 4);
-        EACH_MEMBER (i, silent_members(a)) {
+        bool only_lag = (silent_members(a) & journal->audit.unread) == 0;
+        auditing_wait(a, only_lag ? a->timeout_ns / 40 : a->timeout_ns / 4);
+        EACH_MEMBER (i, silent_members(a) & journal->audit.unread) {
             serving |= journal->members[i].published ? bit(i) : 0;
         }
         if (serving != 0) {
@@ -61,12 +80,14 @@ void auditing_check_silent_members(struct auditing *a)
     }
     size_t member = next_member(silent, 0);
     sample_stacks(a, UINT64_MAX);
+    const bool lags = (journal->audit.unread & bit(member)) == 0;
     const char *what =
-        journal_text(journal, "%s runs without faults, and has served no read for %llds",
-                     name_of(a, member), (long long)((journal_now(journal) - began_ns) / SEC_NS));
+        journal_text(journal, "%s runs without faults, and has %s for %llds", name_of(a, member),
+                     lags ? "stayed behind its leader" : "served no read",
+                     (long long)((journal_now(journal) - began_ns) / SEC_NS));
     rule_broken(journal, RULE_AUDIT_RESPONDS,
                 (struct breach){.what = what,
-                                .place = "silent-member",
+                                .place = lags ? "catch-up" : "silent-member",
                                 .members = silent,
                                 .origin.from_ns = journal->audit.began_ns});
     a->stalled |= silent;

@@ -21,8 +21,9 @@ timeline:
      crash: &point {member: n3, op: any, file: data/, distinct: true, nth: "${point}", within: 10s}}
   - {if: how == power-off, after: ready, as: point, for: 100ms, power-off: *point}
   - {if: how == election, after: ready, as: point, for: 3s, pause: *point}
-  # The relay begins at once, because n1 would repair whatever the fault has left. Its first quorum is n2 and n3.
+  # n1 goes down at once, because it would repair whatever the fault has left. The relay's first quorum is n2 and n3.
   - {after: point, start: n2}
+  - {crash: n1}
   - {relay: n3}
 reaches:
   - {at: point}

@@ -173,8 +173,8 @@ static uint64_t silent_members(const struct journal *journal)
         const char *host = journal->members[i].spec->host;
         const struct driver_member *own =
             host != NULL ? driver_member_of(driver, driver_member_id(host)) : NULL;
-        if (own != NULL && !own->has_served &&
-            (!own->has_status || journal->examination.isolated == 0)) {
+        if (own != NULL && own->served_ns == 0 &&
+            (own->status_ns == 0 || journal->examination.isolated == 0)) {
             silent |= bit(i);
         }
     }

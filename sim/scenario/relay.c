@@ -2,13 +2,14 @@
  *
  * The member acknowledges writes in a bare quorum. It restarts, and forms a quorum with those that
  * have missed the writes, which are then read. While all members run, the leader repairs whatever
- * one of them has lost or mixed up, and no client notices. */
+ * one of them has lost or mixed up, and no client notices. A restart can also cure a member that is
+ * stuck, so the members are checked before each round of restarts. */
 #include "base/macros.h"
 #include "expand.h"
 #include "steps.h"
 #include "write.h"
 
-const char *const relay_part_names[RELAY_GET + 1] = {"", "wait", "put", "get"};
+const char *const relay_part_names[RELAY_GET + 1] = {"", "wait", "check", "put", "get"};
 
 /* Returns the name of the listed member at this place among those other than `member`. */
 static const char *other(const struct parser *p, size_t member, size_t place)
@@ -45,10 +46,12 @@ static void add_steps(const struct parser *p, size_t member, size_t number, stru
     const char *first = others(p, member, half, count);
     /* They restart because a leader may wait long before it dials a returned member again. */
     if (count > 0) {
+        buf_add_str(out, "- {relay-part: check}\n");
         buf_printf(out, "- {crash: [%s]}\n", others(p, member, 0, count) + 2);
         buf_printf(out, "- {after: 50ms, start: [%s]}\n", first + 2);
     }
     await_quorum(p, member, half, count, out);
+    buf_add_str(out, "- {relay-part: check}\n");
     for (int i = 1; i <= RELAY_WRITES; i++) {
         buf_printf(out, "- {ctl: put relay-%zu-%d x}\n", number, i);
     }
@@ -66,6 +69,9 @@ static void add_steps(const struct parser *p, size_t member, size_t number, stru
 enum relay_part relay_part_of(const struct tree *step)
 {
     const struct tree *ctl = tree_get(step, "ctl");
+    if (tree_get(step, "relay-part") != NULL) {
+        return RELAY_CHECK;
+    }
     if (ctl == NULL) {
         return tree_get(step, "when") != NULL ? RELAY_WAIT : RELAY_NONE;
     }

@@ -289,6 +289,10 @@ static void check_companions(struct parser *p, struct step_reading *r)
     if (r->step->relay_part >= RELAY_PUT && a->kind != ACTION_CTL) {
         diagnostic_add(p->m, r->step->at, "`relay-part: put` and `get` belong to `ctl` or `calls`");
     }
+    if (r->step->relay_part == RELAY_CHECK && a->kind != ACTION_WAIT) {
+        diagnostic_add(p->m, r->step->at,
+                       "`relay-part: check` belongs to a step without an action");
+    }
     if (r->step->until_recovered && (!r->step->duration.present || p->s->probe.put_ns == 0)) {
         diagnostic_add(p->m, r->step->at,
                        "`until-recovered` needs `for`, and a `probe` with `put`");
@@ -354,7 +358,7 @@ static const struct key_rule own_keys[] = {
     {"repeat", read_nothing, "repeat", "Runs a list of steps several times"},
     {"relay", read_nothing, "text",
      "Makes this member alone carry acknowledged writes from one bare quorum to another"},
-    {"relay-part", relay_part_read, "=wait | =put | =get",
+    {"relay-part", relay_part_read, "=wait | =check | =put | =get",
      "In a recorded run, the part that the step had in a `relay`"},
     {"strict", read_strict, "bool",
      "In a recorded run, lets the step fail as in other files, instead of being skipped; default: "
@@ -403,7 +407,7 @@ static void read_step(struct parser *p, const struct tree *t, const struct key_r
     link_ends_check(p, &r.step->action);
     r.step->drawn = p->s->from.given && !r.is_strict && r.expect == NULL && !r.step->expect.present;
     if (r.action == NULL && r.at == NULL && r.after == NULL && r.when == NULL && r.every == NULL &&
-        r.step->label == NULL && p->m->count == before) {
+        r.step->label == NULL && r.step->relay_part != RELAY_CHECK && p->m->count == before) {
         diagnostic_add(p->m, t->at, "this step has neither a trigger nor an action");
     }
 }

@@ -30,6 +30,8 @@ timeline:
   - {if: how == crash, after: ready, as: point, for: 50ms,
      crash: &point {member: n3, op: any, file: "${file}", distinct: true, nth: "${point}", within: 500ms}}
   - {if: how == power-off, after: ready, as: point, for: 50ms, power-off: *point}
+  # Without this, the leader waits 30 s for the response to its snapshot (the known bug snapshot-waits-for-dead-peer).
+  - {if: how == power-off, after: point + 10ms, link: all <-> n3, reset: true, for: 1ms}
   - {if: again == true, after: ready, as: point, for: 1600ms, pause: *point}
   - {if: how == election, after: ready, as: point, for: 600ms, pause: *point}
   - {if: how == commands, after: ready, as: point, for: 1600ms, pause: *point}

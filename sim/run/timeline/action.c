@@ -367,6 +367,10 @@ static void do_discovery(struct timeline *t, size_t index)
 static void do_wait(struct timeline *t, size_t index)
 {
     const struct step *step = &t->s->steps[index];
+    if (step->relay_part == RELAY_CHECK) {
+        member_check_step(t, index);
+        return;
+    }
     if (step->trigger.kind == TRIGGER_WHEN) {
         journal_add_row(t->journal, ROW_STORY, "step",
                         journal_text(t->journal, "now %s", step->trigger.when_text));

@@ -96,6 +96,10 @@ void role_write(const struct timeline *t, const struct member *m, struct buf *ou
  * a safety rule. */
 void checks_observe(struct timeline *t, struct member *m, const struct obs_event *event);
 
+/* member_check.c */
+/* Checks the members that run for this step of a relay, and then finishes the step. */
+void member_check_step(struct timeline *t, size_t index);
+
 /* member_trace.c */
 void trace_observed(struct timeline *t, const struct member *m, const struct obs_event *e);
 

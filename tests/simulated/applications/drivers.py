@@ -130,7 +130,7 @@ class Members(Case):
         write(self, DRIVER, "members: 3\nuntil: 1s\nprobe: {put: 200ms}")
         said = run_toy(self, code=6)
         self.assertIn("fingerprint: run/never-served/member", said)
-        self.assertIn("n2 has never served a request itself", said)
+        self.assertIn("n2 has served no request itself since its start", said)
         self.assertNotIn("never served", run_toy(self, "--env", "PROXY=1"))
 
     def test_a_run_without_a_final_test_names_them(self):

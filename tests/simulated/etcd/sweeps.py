@@ -14,7 +14,7 @@ import unittest
 QUORATE = os.path.abspath(sys.argv.pop(1))
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 ETCD, STORE = "--on=sim:etcd", "--on=sim:store=./driver"
-INVALID, UNDECIDED = 2, 6
+INVALID, STALLED, UNDECIDED = 2, 3, 6
 FAST = "boot: quick\nflags: {heartbeat-interval: 30, election-timeout: 150, strict-reconfig-check: false}\n"
 # A store of one member. Its clients reach it by the Unix socket in SOCKET.
 DRIVER = r"""#!/usr/bin/python3 -S
@@ -195,12 +195,19 @@ class Relay(Case):
             file = self.scenario(f"timeline: [{steps}, {{after: 1s, relay: n3}}]")
             self.assertIn(why, self.quorate("run", file, "--json", code=UNDECIDED)["reason"])
 
+    def test_its_restarts_do_not_hide_a_member_that_refuses_its_clients(self):
+        deaf = '{crash: n2}, {start: {member: n2, flags: {listen-client-urls: "http://10.0.0.2:1234"}}}'
+        text = f"{FAST}timeline: [{deaf}, {{after: 1s, relay: n3}}]"
+        said = self.quorate("run", self.scenario(text), code=STALLED)
+        self.assertIn("n2 served no read within 40s", said)
+        self.assertIn("fingerprint: audit/responds/member", said)
+
     def test_a_learner_is_in_no_quorum(self):
         self.quorate("run", self.scenario("learners: [n4]\ntimeline: [{at: 1s, relay: n3}]"))
 
     def test_a_campaign_counts_all_its_steps(self):
         file = self.scenario("timeline: [{at: 1s, relay: n3}]")
-        self.assertRegex(self.quorate("campaign", file, "--seeds=1..1", "--verbose"), r" 14/14\n")
+        self.assertRegex(self.quorate("campaign", file, "--seeds=1..1", "--verbose"), r" 16/16\n")
 
     def test_it_needs_an_odd_number_of_members(self):
         self.assertIn("odd number", self.quorate("run", self.scenario("timeline: [{relay: n1}]", 4), code=INVALID))

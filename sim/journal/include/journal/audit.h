@@ -65,6 +65,7 @@ struct examination_record {
     uint64_t read;   /* the voters that have served a read before the settle phase */
     uint64_t silent; /* those that had to, and have not */
     int64_t silent_until_ns;
+    size_t member_requests; /* how many the checks of timeline/member_check.h have sent */
     size_t readers;         /* how many clients have read the keys one by one */
     uint64_t isolated;      /* the voters without which a quorum has served */
     int64_t removal_ns;     /* when it began to remove a voter; 0: it has not */

@@ -193,11 +193,13 @@ static void note_response(struct driver_client *client)
     size_t concurrent = 0;
     record->answered[request->op]++;
     client->has_responded = true;
-    if (request->op > DRIVER_CAS) {
-        record->members.items[server->index].has_status |= is_ok;
-    } else {
-        record->members.items[server->index].has_served |= is_ok;
+    if (request->op <= DRIVER_CAS) {
         server->serves = is_ok;
+    }
+    if (is_ok && request->op <= DRIVER_STATUS) {
+        struct driver_member *own = &record->members.items[server->index];
+        *(request->op == DRIVER_STATUS ? &own->status_ns : &own->served_ns) =
+            server->adapter->engine->now_ns;
     }
     for (size_t i = 0; i < CLIENTS_MAX && is_ok && is_of_keys(request); i++) {
         concurrent += server->clients[i].has_responded && is_of_keys(server->clients[i].request);

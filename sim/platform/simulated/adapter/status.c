@@ -163,8 +163,12 @@ static void on_own_trial(struct request *request)
     const struct driver *driver = server->adapter->options.driver;
     bool has_started =
         driver->offers[DRIVER_STATUS] || server->adapter->engine->now_ns >= driver->recovery_ns;
+    bool follows = driver->offers[DRIVER_STATUS] ? server->reported.leader != 0 : has_started;
+    struct driver_record *record = server->adapter->options.record;
     server->awaits_trial = request->reply.result != RESULT_OK &&
                            (request->reply.result != RESULT_FAILED || !has_started);
+    record->trials_served += request->reply.result == RESULT_OK;
+    record->followers_refuse |= request->reply.result == RESULT_FAILED && follows;
     await_next(server);
 }
 

@@ -54,11 +54,11 @@ struct driver_relay {
     const char *to_host;
 };
 
-/* What a member's own driver has responded with `ok`, in all its processes. */
+/* When a member's own driver has last responded with `ok`; 0: never. */
 struct driver_member {
     member_id_t id;
-    bool has_status;
-    bool has_served; /* any other request */
+    int64_t status_ns;
+    int64_t served_ns; /* to a put, get or swap */
 };
 
 /* How a driver has behaved in a run. */
@@ -68,6 +68,8 @@ struct driver_record {
     bool reports_voters;
     /* It reports none, and its store changes them. Otherwise all members are assumed to vote. */
     bool has_unknown_voters;
+    size_t trials_served;  /* how many founders have served the get of the warm-up themselves */
+    bool followers_refuse; /* one has refused it, although its server was up and had a leader */
     uint64_t answered[DRIVER_OPS];
     uint64_t unanswered; /* requests after which its client had to be restarted */
     enum driver_op last_unanswered;
@@ -82,6 +84,12 @@ struct driver_record {
 static inline bool driver_lacks_terms(const struct driver_record *driver)
 {
     return driver != NULL && !driver->reports_terms;
+}
+
+/* True if the warm-up has shown that followers serve reads. `driver` is NULL for other systems. */
+static inline bool driver_followers_serve(const struct driver_record *driver)
+{
+    return driver != NULL && driver->trials_served > 1 && !driver->followers_refuse;
 }
 
 /* Returns NULL if the member was never started. */

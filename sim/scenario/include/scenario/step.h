@@ -71,8 +71,9 @@ struct step_expect {
 /* The steps that `relay` stands for have RELAY_WRITES puts in a row, and later a get for each. */
 #define RELAY_WRITES 3
 enum relay_part {
-    RELAY_NONE, /* also for its crashes and starts */
-    RELAY_WAIT, /* if its time is up, the relay continues */
+    RELAY_NONE,  /* also for its crashes and starts */
+    RELAY_WAIT,  /* if its time is up, the relay continues */
+    RELAY_CHECK, /* of the members, before it restarts them */
     RELAY_PUT,
     RELAY_GET
 };

@@ -1,49 +1,33 @@
-/* `status` can show a member as a follower although it has never returned from a fault. So after
- * the faults each voter has to serve a write and a read, before the examination of the quorums.
- * Another member may serve those in its place, so without that examination it has to respond
- * itself. */
+/* `status` can show a member as a follower although it has never returned from a fault, and the
+ * examination of the quorums may cure it with a new leader. So the members are checked before it.
+ * Without that examination, each one has to respond itself. */
+#include "base/macros.h"
 #include "journal/rule_results.h"
 #include "phases/examination.h"
 #include "phases/request.h"
 #include "scenario/driver.h"
 #include "store/run.h"
+#include "timeline/member_check.h"
 
 #define ASK_NS (250 * MS_NS) /* between the reads at a member that has not responded yet */
 
-/* Repeats the request until the member serves it, or fails the run. */
-static void require(const struct phase_host *host, struct final_request *request,
-                    enum final_kind kind, size_t member)
+static void check_members(const struct phase_host *host, uint64_t voters)
 {
     struct timeline *t = host->timeline;
-    struct journal *journal = t->journal;
-    if (!store_has_settled(t)) {
-        return;
-    }
-    const int64_t from_ns = journal_now(journal);
-    request->kind = kind;
-    if (final_request_repeat(host, request, bit(member))) {
-        rule_held(journal, RULE_STORE_RECOVERS);
-    } else if (store_has_settled(t)) {
-        const char *text = journal_text(
-            journal,
-            "%s served no %s within %llds\n"
-            "the faults of the timeline had ended; has a member never recovered?%s",
-            journal->members[member].spec->name, kind == FINAL_WRITE ? "write" : "read",
-            (long long)(journal->oracle.bound_ns / SEC_NS),
-            buf_cstr(&t->platform->driver_record->last_error));
-        rule_broken(journal, RULE_STORE_RECOVERS,
-                    (struct breach){.text = text,
-                                    .place = "member",
-                                    .members = bit(member),
-                                    .origin.from_ns = from_ns});
+    bool *is_over = mem_zalloc(t->mem, 1, sizeof(*is_over));
+    member_check_begin(t, voters, is_over);
+    while (!*is_over && store_has_settled(t)) {
+        t->journal->stopping = false;
+        phase_advance(host, journal_now(t->journal) + SEC_NS);
     }
 }
 
+/* An earlier process of the member does not count. */
 static bool has_responded(const struct timeline *t, size_t member)
 {
     const struct driver_member *own =
         driver_member_of(t->platform->driver_record, store_member_id(t->members[member].spec));
-    return own->has_status || own->has_served;
+    return MAX(own->status_ns, own->served_ns) > t->members[member].started_ns;
 }
 
 /* A driver's `failed` does not tell a follower that refuses from a server that has never listened,
@@ -65,7 +49,8 @@ static void require_own_response(const struct phase_host *host, struct final_req
     } else if (store_has_settled(t)) {
         const char *text = journal_text(
             journal,
-            "%s has never served a request itself, not even within %llds after the timeline\n"
+            "%s has served no request itself since its start, not even within %llds after the "
+            "timeline\n"
             "it may never have joined; if it is a follower that refuses requests, let the driver "
             "offer `status`%s",
             journal->members[member].spec->name, (long long)(journal->oracle.bound_ns / SEC_NS),
@@ -89,11 +74,8 @@ void store_test_voters(const struct phase_host *host)
     }
     struct final_request *request = final_request_new(t, "each-voter");
     request->key = "each-voter";
-    for (size_t i = 0; i < t->member_count && journal_first_fault_ns(journal) != INT64_MAX; i++) {
-        if ((voters & bit(i)) != 0) {
-            require(host, request, FINAL_WRITE, i);
-            require(host, request, FINAL_READ, i);
-        }
+    if (journal_first_fault_ns(journal) != INT64_MAX) {
+        check_members(host, voters);
     }
     if (store_has_settled(t) && !t->platform->driver_record->has_unknown_voters) {
         examine_quorums(host, &(struct examination){

@@ -83,7 +83,7 @@ CREATE TABLE IF NOT EXISTS role ( -- each change of role, term or leader that a 
     time_ns      INTEGER NOT NULL, -- when
     member       TEXT NOT NULL,    -- who
     role         TEXT NOT NULL,    -- follower, pre-candidate, candidate, leader, learner, running, down
-    term         INTEGER NOT NULL, -- its term
+    term         INTEGER NOT NULL, -- its term; 0: it has reported none
     leader       TEXT NOT NULL     -- whom it believes to lead; '' if nobody
 );
 

@@ -299,6 +299,7 @@ static void add_campaigns(struct history *h)
     const struct journal *journal = h->journal;
     size_t campaigns[SCENARIO_MEMBERS_MAX] = {0};
     uint64_t leaders = 0;
+    uint64_t roleless = UINT64_MAX; /* the members whose process has reported no role */
     int64_t since_ns = NEVER_NS;
     for (size_t i = 0;
          i < journal->roles.count && journal->roles.items[i].time_ns <= h->scene->time_ns; i++) {
@@ -309,6 +310,7 @@ static void add_campaigns(struct history *h)
         }
         leaders = !c->down && c->role == OBS_LEADER ? leaders | bit(c->member)
                                                     : leaders & ~bit(c->member);
+        roleless = c->down ? roleless | bit(c->member) : roleless & ~bit(c->member);
         campaigns[c->member] +=
             !c->down && (c->role == OBS_CANDIDATE || c->role == OBS_PRE_CANDIDATE);
     }
@@ -316,12 +318,14 @@ static void add_campaigns(struct history *h)
         !journal_can(journal, SEES_ROLES)) {
         return;
     }
-    buf_add_str(&h->text, "no leader since ");
+    const struct oracle_sample *sample = journal_sample_at(journal, h->scene->time_ns);
+    const uint64_t silent = sample != NULL ? sample->running & roleless : 0;
+    buf_add_str(&h->text, silent != 0 ? "no leader was seen since " : "no leader since ");
     format_time(journal, since_ns, &h->text);
-    buf_add_str(&h->text, "; elections started:");
     for (size_t i = 0, count = 0; i < journal->member_count; i++) {
-        if (journal->members[i].ever_started) {
-            buf_printf(&h->text, "%s %zu by %s", count++ > 0 ? "," : "", campaigns[i],
+        if (journal->members[i].ever_started && (silent & bit(i)) == 0) {
+            buf_printf(&h->text, "%s %zu by %s",
+                       count++ > 0 ? "," : "; elections started:", campaigns[i],
                        journal->members[i].spec->name);
         }
     }

@@ -170,12 +170,40 @@ static void write_idle(const struct scene *scene, size_t member, size_t leader, 
         journal_now(journal) - since_ns < journal->oracle.timeouts.election_ns) {
         return;
     }
-    buf_printf(out, "%s has been stuck at entry %llu of %llu since ", m->spec->name,
-               (unsigned long long)m->applied,
-               (unsigned long long)(last > journal->commit_max ? last : journal->commit_max));
+    if (m->applied > 0 || journal_can(journal, SEES_EVENTS)) {
+        buf_printf(out, "%s has been stuck at entry %llu of %llu since ", m->spec->name,
+                   (unsigned long long)m->applied,
+                   (unsigned long long)(last > journal->commit_max ? last : journal->commit_max));
+    } else {
+        buf_printf(out, "%s has reported no applied entry since ", m->spec->name);
+    }
     format_time(journal, since_ns, out);
     buf_add_str(out, ": ");
     write_awaited(journal, member, leader, out);
+}
+
+static int64_t last_start_ns(const struct journal *journal, const struct member_view *m)
+{
+    for (size_t i = journal->record->lines.count; i-- > 0;) {
+        const struct record_line *line = &journal->record->lines.items[i];
+        if (line->node == m->node && strcmp(line->kind, "start") == 0) {
+            return line->time_ns;
+        }
+    }
+    return NEVER_NS;
+}
+
+/* A long run may have dropped the trace line of the start. */
+static void write_silent(const struct journal *journal, const struct member_view *m,
+                         struct buf *out)
+{
+    const int64_t start_ns = last_start_ns(journal, m);
+    buf_printf(out, "%s has not %s since its start", m->spec->name,
+               journal_can(journal, SEES_EVENTS) ? "finished reading its log" : "responded");
+    if (start_ns != NEVER_NS) {
+        buf_add_str(out, " at ");
+        format_time(journal, start_ns, out);
+    }
 }
 
 static void write_running(const struct scene *scene, size_t i, size_t leader, struct buf *out)
@@ -184,6 +212,8 @@ static void write_running(const struct scene *scene, size_t i, size_t leader, st
     const struct member_view *m = &journal->members[i];
     if (m->stopping) {
         buf_printf(out, "%s got SIGTERM, and has not exited", m->spec->name);
+    } else if (!m->has_reported && !m->paused) {
+        write_silent(journal, m, out);
     } else if (leader == SIZE_MAX && m->config.voter_count > 0 &&
                (m->role == OBS_CANDIDATE || m->role == OBS_PRE_CANDIDATE ||
                 (config_votes(&m->config, m->id) && m->leader == 0))) {
@@ -375,6 +405,11 @@ static void inquire_election(struct inquiry *q)
     }
     /* The driver of a store need not report roles. */
     q->origin.why = has_had_leader ? "there was no leader" : NULL;
+    for (size_t i = 0; i < then->member_count && has_had_leader; i++) {
+        if (then->members[i].running && !then->members[i].has_reported) {
+            q->origin.why = "no member that responded was the leader";
+        }
+    }
     for (size_t i = 0; i < then->member_count && journal_can(then, SEES_EVENTS); i++) {
         const struct member_view *m = &then->members[i];
         if (m->running && !m->paused && m->open_to != 0 && config_votes(&then->newest, m->id) &&
@@ -413,6 +448,9 @@ static void inquire_members(struct inquiry *q)
                       "did not respond in the final consistency check");
     } else if (q->journal->member_count == 1 && q->f->verdict == VERDICT_STALLED) {
         inquiry_blame(q, 0, "is the only member, and does not serve");
+    } else if (laggard != SIZE_MAX &&
+               !journal_at_failure(q->scene)->members[laggard].has_reported) {
+        inquiry_blame(q, laggard, "is the only member that has not responded since its start");
     } else if (laggard != SIZE_MAX && laggard == leader) {
         begin_at_last_progress(q, leader);
         inquiry_blame(q, leader, "leads, and has not applied all committed entries");

@@ -58,6 +58,17 @@ uint64_t journal_running(const struct journal *journal)
     return set;
 }
 
+const char *member_role_word(const struct journal *journal, const struct member_view *m)
+{
+    if (!journal_can(journal, SEES_ROLES)) {
+        return "running";
+    }
+    if (!m->has_reported) {
+        return journal_can(journal, SEES_EVENTS) ? "starting" : "no response";
+    }
+    return obs_role_name(m->role);
+}
+
 static bool contains(const member_id_t *ids, size_t count, member_id_t id)
 {
     for (size_t i = 0; i < count; i++) {

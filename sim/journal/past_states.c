@@ -8,7 +8,7 @@ static bool is_same(const struct record_state *a, const struct record_state *b)
 {
     return a->word == b->word && a->term == b->term && a->last == b->last &&
            a->commit == b->commit && a->applied == b->applied && a->durable == b->durable &&
-           a->config == b->config;
+           a->config == b->config && a->is_known == b->is_known;
 }
 
 struct record_state record_state_now(const struct journal *journal, size_t member)
@@ -16,7 +16,7 @@ struct record_state record_state_now(const struct journal *journal, size_t membe
     const struct member_view *m = &journal->members[member];
     const struct record_member *r = &journal->record->members[member];
     bool exists = m->spec->listed || m->added || m->ever_started;
-    const char *role = journal_can(journal, SEES_ROLES) ? obs_role_name(m->role) : "running";
+    const char *role = member_role_word(journal, m);
     return (struct record_state){.event = journal->engine->event,
                                  .member = member,
                                  .word = !exists            ? NULL
@@ -24,6 +24,7 @@ struct record_state record_state_now(const struct journal *journal, size_t membe
                                          : !m->running      ? m->stopping ? "stopped" : "down"
                                          : m->paused        ? "paused"
                                                             : role,
+                                 .is_known = m->has_reported,
                                  .term = m->term,
                                  .last = r->last,
                                  .commit = m->commit,

@@ -224,7 +224,7 @@ static void write_states(const struct diagnosis *d, struct buf *out)
             continue;
         }
         buf_printf(out, "    %-21.21s ", journal->members[i].spec->name);
-        if (roles && driver_lacks_terms(journal->platform.driver)) {
+        if (roles && (!s.is_known || driver_lacks_terms(journal->platform.driver))) {
             buf_printf(out, "%5s  ", "?");
         } else if (roles) {
             buf_printf(out, "%5llu  ", (unsigned long long)s.term);
@@ -232,14 +232,18 @@ static void write_states(const struct diagnosis *d, struct buf *out)
         buf_printf(out, "%-13s", s.word);
         const index_t indexes[] = {s.last, s.commit, s.applied, s.durable};
         for (size_t k = logs ? 0 : 1; k < (logs ? 4 : 3); k++) {
-            if (indexes[k] == 0 && !logs) {
+            if (!s.is_known || (indexes[k] == 0 && !logs)) {
                 buf_printf(out, " %7s", "?"); /* no poll has shown it */
             } else {
                 buf_printf(out, " %7llu", (unsigned long long)indexes[k]);
             }
         }
         buf_add_str(out, "  ");
-        format_config(journal, s.config, out);
+        if (s.config->voter_count > 0 || (logs && s.is_known)) {
+            format_config(journal, s.config, out);
+        } else {
+            buf_add_str(out, "?");
+        }
         buf_add_str(out, "\n");
     }
 }

@@ -1,6 +1,7 @@
 /* Writes everything that a recorded run knows of one member: what it reported, and the true state
  * of its process, disk and links. */
 #include "impl.h"
+#include "scenario/driver.h"
 
 #define U(x)      ((unsigned long long)(x))
 #define LINES_MAX 8
@@ -48,31 +49,56 @@ static void state_log(const struct journal *journal, const struct member_view *m
                U(r->first), U(r->last), U(r->durable), U(r->durable_term), U(r->snapshot));
 }
 
-static void state_raft(const struct journal *journal, const struct member_view *m, struct buf *out)
+/* An index of a polled member is 0 until a poll has shown it. */
+static void state_position(const struct journal *journal, const struct member_view *m,
+                           struct buf *out)
 {
-    if (!journal_can(journal, SEES_ROLES)) {
+    const bool is_exact = journal_can(journal, SEES_EVENTS);
+    if (is_exact || m->commit > 0) {
+        buf_printf(out, "  commit     %llu (largest of any member: %llu)\n", U(m->commit),
+                   U(journal->commit_max));
+    }
+    if (!is_exact && m->applied == 0) {
+        buf_add_str(out, "  applied    not known\n");
         return;
     }
-    buf_printf(out, "  term       %llu\n  role       %s, leader ", U(m->term),
-               m->running ? obs_role_name(m->role) : "none");
-    add_name(journal, m->leader, out);
-    buf_add_str(out, "\n");
-    if (journal_can(journal, SEES_EVENTS)) {
-        state_log(journal, m, out);
+    buf_printf(out, "  applied    %llu", U(m->applied));
+    if (journal->system->has_revisions) {
+        buf_printf(out, ", revision %lld", (long long)m->revision);
     }
-    buf_printf(out, "  commit     %llu (largest of any member: %llu)\n", U(m->commit),
-               U(journal->commit_max));
-    buf_printf(out, "  applied    %llu, revision %lld", U(m->applied), (long long)m->revision);
-    if (journal_can(journal, SEES_EVENTS)) {
+    if (is_exact) {
         buf_printf(out, ", state %016llx", U(m->state_hash));
     }
     buf_printf(out, "%s\n",
                m->replaying  ? ", replaying its log"
                : m->fetching ? ", fetching earlier committed entries"
                              : "");
-    buf_printf(out, "  config     index %llu: voters ", U(m->config.index));
-    format_config(journal, &m->config, out);
-    buf_printf(out, "; quorum %zu\n", oracle_quorum(m->config.voter_count));
+}
+
+static void state_raft(const struct journal *journal, const struct member_view *m, struct buf *out)
+{
+    if (!journal_can(journal, SEES_ROLES)) {
+        return;
+    }
+    if (!m->has_reported) {
+        buf_add_str(out, "  role       not known: its last process has not reported its state\n");
+        return;
+    }
+    if (!driver_lacks_terms(journal->platform.driver)) {
+        buf_printf(out, "  term       %llu\n", U(m->term));
+    }
+    buf_printf(out, "  role       %s, leader ", m->running ? obs_role_name(m->role) : "none");
+    add_name(journal, m->leader, out);
+    buf_add_str(out, "\n");
+    if (journal_can(journal, SEES_EVENTS)) {
+        state_log(journal, m, out);
+    }
+    state_position(journal, m, out);
+    if (m->config.voter_count > 0 || journal_can(journal, SEES_EVENTS)) {
+        buf_printf(out, "  config     index %llu: voters ", U(m->config.index));
+        format_config(journal, &m->config, out);
+        buf_printf(out, "; quorum %zu\n", oracle_quorum(m->config.voter_count));
+    }
 }
 
 static void state_links(const struct journal *journal, const struct member_view *m, struct buf *out)

@@ -369,6 +369,13 @@ static bool only_deletion_passed(const struct journal *journal)
     return false;
 }
 
+/* False for a store whose driver reports no log indexes. */
+static bool has_positions(const struct journal *journal)
+{
+    return journal->members[__builtin_ctzll(journal->settle.healed)].applied > 0 ||
+           journal->system->has_revisions;
+}
+
 static void print_settle(struct printing *t)
 {
     const struct journal *journal = t->journal;
@@ -390,7 +397,7 @@ static void print_settle(struct printing *t)
     }
     buf_printf(t->out, ": a %s succeeded%s after ",
                only_deletion_passed(journal) ? "deletion (out of space)" : "write",
-               journal_can(journal, SEES_ROLES) ? " and they agree" : "");
+               has_positions(journal) ? " and they agree" : "");
     format_took(journal->settle.agreed_ns - journal->end_ns, t->out);
     buf_add_str(t->out, "\n");
     buf_clear(&t->scratch);

@@ -157,20 +157,7 @@ static void print_lane(struct printing *t, struct lanes *lanes, enum lane_kind k
                lanes->name - (alone ? 0 : columns), "", lane);
 }
 
-/* Returns the letter of a member that has reported no role since its process ended. A new
- * process begins as a follower or learner. */
-static char ended_letter(const struct journal *journal, size_t member, int64_t at_ns)
-{
-    const struct oracle_sample *s = journal_sample_at(journal, at_ns);
-    if (s == NULL || ((s->running | s->paused) & bit(member)) == 0) {
-        return 'x';
-    }
-    bool learner =
-        config_has(&s->newest, s->ids[member]) && !config_votes(&s->newest, s->ids[member]);
-    return learner ? 'l' : 'f';
-}
-
-/* Returns the letter of a member that has never reported a role, as a proxy does not. */
+/* Returns the letter of a member whose process has not reported a role, as a proxy never does. */
 static char roleless_letter(const struct journal *journal, size_t member, int64_t at_ns,
                             char unstarted)
 {
@@ -210,16 +197,14 @@ static void print_member(struct printing *t, struct lanes *lanes, size_t member)
                 ? '-'
                 : '.';
         char unstarted = letter;
-        bool had_role = false;
+        bool has_role = false;
         for (size_t r = 0; r < journal->roles.count && journal->roles.items[r].time_ns <= at; r++) {
             if (journal->roles.items[r].member == member) {
                 letter = role_letter(&journal->roles.items[r]);
-                had_role = had_role || letter != 'x';
+                has_role = letter != 'x';
             }
         }
-        lane[i] = !had_role       ? roleless_letter(journal, member, at, unstarted)
-                  : letter == 'x' ? ended_letter(journal, member, at)
-                                  : letter;
+        lane[i] = has_role ? letter : roleless_letter(journal, member, at, unstarted);
         if (!journal_can(journal, SEES_ROLES) && strchr("fu", lane[i]) != NULL) {
             lane[i] = 'r';
         }

@@ -3,6 +3,7 @@
 
 #include "figures/no_space.h"
 #include "resultdb/rules.h"
+#include "scenario/driver.h"
 
 #include "base/duration.h"
 #include "base/each.h"
@@ -148,6 +149,7 @@ static void save_holds(struct saving *s)
 
 static void save_roles(struct saving *s)
 {
+    const bool has_terms = !driver_lacks_terms(s->journal->platform.driver);
     for (size_t i = 0; i < s->journal->roles.count; i++) {
         const struct role_change *r = &s->journal->roles.items[i];
         const char *role = journal_can(s->journal, SEES_ROLES) ? obs_role_name(r->role) : "running";
@@ -161,7 +163,8 @@ static void save_roles(struct saving *s)
         }
         RESULTDB_ROW(s->store, RESULTDB_ROLE, resultdb_int(s->number), time_value(s, r->time_ns),
                      resultdb_text(s->journal->members[r->member].spec->name),
-                     resultdb_text(r->down ? "down" : role), resultdb_int((int64_t)r->term),
+                     resultdb_text(r->down ? "down" : role),
+                     resultdb_int(has_terms ? (int64_t)r->term : 0),
                      resultdb_text(buf_cstr(&s->text)));
     }
 }

@@ -63,7 +63,7 @@ static void check_roles(struct journal *journal, const struct end_expect *e)
     for (size_t i = 0; i < e->role_count; i++) {
         const struct role_expect *r = &e->roles[i];
         const struct member_view *m = &journal->members[r->member];
-        const char *got = m->running ? obs_role_name(m->role) : "down";
+        const char *got = m->running ? member_role_word(journal, m) : "down";
         if (strcmp(got, scenario_role_name(r->role)) == 0) {
             rule_held(journal, RULE_EXPECT_END);
         } else {

@@ -45,7 +45,8 @@ const char *lane_label(const struct lane_span *span, int64_t width, struct mem *
     const char *words = span->state == LANE_NEVER ? "never started" : lane_state_name(span->state);
     struct buf text = {.mem = mem};
     buf_printf(&text, "%s, term %lld", words, (long long)span->term);
-    if (span->state == LANE_LEADER && text_width(buf_cstr(&text), FONT_SMALL) + 6 <= width) {
+    if (span->state == LANE_LEADER && span->term > 0 &&
+        text_width(buf_cstr(&text), FONT_SMALL) + 6 <= width) {
         return buf_cstr(&text);
     }
     return text_width(words, FONT_SMALL) + 6 <= width ? words : NULL;

@@ -60,6 +60,7 @@ static void observe_boot(struct member *m, const struct obs_event *e)
     m->joined = m->joined || e->member == m->added_id;
     m->booting = false;
     m->view->ever_booted = true;
+    m->view->has_reported = true;
     m->view->expected = 0;
     m->boot_commit = e->boot.commit;
     m->view->replaying = e->boot.commit > 0;

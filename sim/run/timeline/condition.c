@@ -34,7 +34,8 @@ static int64_t role_value(const struct timeline *t, const struct predicate *p)
         return p->value;
     }
     size_t member = member_of(t, &p->who);
-    if (member == SIZE_MAX || !t->journal->members[member].running) {
+    if (member == SIZE_MAX || !t->journal->members[member].running ||
+        !t->journal->members[member].has_reported) {
         return -1;
     }
     return (int64_t)roles[t->journal->members[member].role];

@@ -81,7 +81,7 @@ static void observe_role(struct timeline *t, struct member *m, const struct obs_
     checks_observe(t, m, e);
     if (role == m->view->role && term == m->view->term && leader == m->view->leader) {
         /* A member that has started again is a follower in the term of its boot. */
-        if (journal_can(t->journal, SEES_EVENTS) && is_recorded_as_down(t->journal, m->index)) {
+        if (journal_can(t->journal, SEES_ROLES) && is_recorded_as_down(t->journal, m->index)) {
             role_record(t, m, false);
         }
         return;

@@ -2,6 +2,7 @@
  * written. */
 #include "impl.h"
 #include "journal/trace_words.h"
+#include "scenario/driver.h"
 
 #define U(x) ((unsigned long long)(x))
 
@@ -24,9 +25,13 @@ static void trace_ids(struct buf *out, const char *name, const member_id_t *ids,
     }
 }
 
-static void trace_role(const struct obs_event *e, struct buf *out)
+static void trace_role(const struct journal *journal, const struct obs_event *e, struct buf *out)
 {
-    buf_printf(out, "%s term %llu leader ", obs_role_name(e->role.role), U(e->role.term));
+    buf_add_str(out, obs_role_name(e->role.role));
+    if (!driver_lacks_terms(journal->platform.driver)) {
+        buf_printf(out, " term %llu", U(e->role.term));
+    }
+    buf_add_str(out, " leader ");
     trace_id(e->role.leader, out);
     if (e->role.vote_count > 0) {
         trace_ids(out, " votes", e->role.votes, e->role.vote_count);
@@ -62,6 +67,16 @@ static void trace_log(const struct obs_event *e, struct buf *out)
     }
 }
 
+/* A driver reports only the indexes of entries. */
+static void trace_position(const struct obs_event *e, struct buf *out)
+{
+    if (e->kind == OBS_COMMIT) {
+        buf_printf(out, "%llu%s", U(e->commit.index), e->commit.by_leader ? " as leader" : "");
+    } else if (e->kind == OBS_APPLY) {
+        buf_printf(out, "%llu", U(e->apply.index));
+    }
+}
+
 static const char *const snapshots[] = {"taken", "installed", "restored"};
 
 void trace_observed(struct timeline *t, const struct member *m, const struct obs_event *e)
@@ -91,7 +106,7 @@ void trace_observed(struct timeline *t, const struct member *m, const struct obs
         trace_id(e->boot.vote, &out);
         break;
     case OBS_EXIT: buf_printf(&out, "code %d", e->exit.code); break;
-    case OBS_ROLE: trace_role(e, &out); break;
+    case OBS_ROLE: trace_role(t->journal, e, &out); break;
     case OBS_VOTE:
         buf_add_str(&out, "for ");
         trace_id(e->vote.candidate, &out);
@@ -121,7 +136,7 @@ void trace_observed(struct timeline *t, const struct member *m, const struct obs
         break;
     case OBS_TRANSFER: buf_add_str(&out, "begins a leadership transfer"); break;
     case OBS_PUBLISHED: buf_add_str(&out, "serves clients"); break;
-    default: trace_log(e, &out); break;
+    default: (t->journal->platform.driver != NULL ? trace_position : trace_log)(e, &out); break;
     }
     engine_trace(t->engine, m->node->number, obs_kind_name(e->kind), "%s", buf_cstr(&out));
     record_line_fields(t->journal, m->node->number, e);

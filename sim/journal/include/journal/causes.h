@@ -61,6 +61,7 @@ struct record_state {
     uint64_t event;
     size_t member;
     const char *word; /* its role, or why it has none; NULL: it is only a spare machine */
+    bool is_known;    /* false: its last process has reported none of the following */
     term_t term;
     index_t last;
     index_t commit;

@@ -47,6 +47,9 @@ struct member_view {
     bool replaying;
     /* the process has not applied all entries that the cluster had committed when it started */
     bool fetching;
+    /* Its last process has reported its state. Until then the following fields are only initial
+     * values, which no output may show. */
+    bool has_reported;
     enum obs_role role;
     term_t term;
     member_id_t leader;
@@ -189,6 +192,8 @@ size_t journal_find_endpoint(const struct journal *journal, const char *endpoint
 size_t journal_leader(const struct journal *journal);
 /* Returns the set of running members; bit i is member i. */
 uint64_t journal_running(const struct journal *journal);
+/* Returns the role of a member that runs, or a word that says why none is known. */
+const char *member_role_word(const struct journal *journal, const struct member_view *m);
 bool config_votes(const struct oracle_config *config, member_id_t id);
 /* True if the member is a voter or a learner in this configuration. */
 bool config_has(const struct oracle_config *config, member_id_t id);

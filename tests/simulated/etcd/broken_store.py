@@ -7,6 +7,16 @@ The first member that reaches a majority leads. Members exchange their keys with
     needs-all   a write fails unless all members get it
     no-changes  every removal of a member times out
     keeps-three no defect: the store refuses to shrink
+    late        a write of `load` can be read only after 0.5 s
+
+These defects begin when n3 restarts, and end with the next leader:
+
+    lags        its applied index stays at 1
+    mute        it responds to `status` only for a second
+    refuses     it refuses its clients
+    closed      it never opens its port
+
+The variable HAS lists what the store has: `status` (the default), `indexes` in it, and `follower-reads`.
 """
 import _thread
 import json
@@ -18,6 +28,10 @@ import time
 PORT = 7000
 DEFECT = os.environ.get("DEFECT")
 PEERS = sorted(os.environ.get("QUORATE_PEERS", "").split(","))
+HAS = os.environ.get("HAS", "status").split(",")
+LOG = os.environ.get("QUORATE_DIR", "") + "/log"
+STARTED = time.time()
+stuck = None  # the defect that this process has now
 data = {}  # for each key: the time of its write, and its value
 
 
@@ -30,10 +44,16 @@ def ask(host, request, timeout):
         return None
 
 
+def keep(key, entry):
+    data[key] = entry
+    with open(LOG, "a") as log:
+        print(json.dumps([key, entry]), file=log)
+
+
 def merge(message):
     for key, entry in message["data"].items():
-        if not (DEFECT == "drops" and key.startswith("load-")):
-            data[key] = max(entry, data.get(key, entry))
+        if not (DEFECT == "drops" and key.startswith("load-")) and entry > data.get(key, []):
+            keep(key, entry)
 
 
 def exchange():
@@ -47,23 +67,35 @@ def exchange():
     return alive
 
 
+def status(role):
+    if stuck == "mute" and time.time() > STARTED + 1:
+        return {"result": "unknown", "error": "timed out"}
+    applied = 1 if stuck == "lags" else int(max(data.values(), default=[1])[0] * 1000)
+    return {"role": role, "voters": PEERS, **({"applied": applied} if "indexes" in HAS else {})}
+
+
 def handle(request):
+    global stuck
     op = request["op"]
     if op == "exchange":
         merge(request)
         return {"data": data}
     alive = exchange()
     leads = len(alive) > 1 and alive[0] == os.environ["QUORATE_HOST"]
+    if PEERS[0] not in alive:
+        stuck = None
     if op == "status":
-        return {"role": "leader" if leads else "follower" if len(alive) > 1 else "candidate", "voters": PEERS}
-    if not leads:
+        return status("leader" if leads else "follower" if len(alive) > 1 else "candidate")
+    if not leads and not (op == "get" and "follower-reads" in HAS and len(alive) > 1 and stuck != "refuses"):
         return {"result": "failed", "error": "not the leader"}
     if op == "remove":  # only the end of a run asks for it, so the member can stay
         return {"no-changes": {"result": "unknown", "error": "timed out"},
                 "keeps-three": {"result": "failed", "error": "too few voters"}}.get(DEFECT, {})
     if op == "get":
-        return {"value": data.get(request["key"], [0, None])[1]}
-    data[request["key"]] = [time.time(), request["value"]]
+        written, value = data.get(request["key"], [0, None])
+        is_late = DEFECT == "late" and request["key"].startswith("load-") and time.time() < written + 0.5
+        return {"value": None if is_late else value}
+    keep(request["key"], [time.time(), request["value"]])
     needed = len(PEERS) if DEFECT == "needs-all" else 2
     return {} if len(exchange()) >= needed else {"result": "unknown"}
 
@@ -78,8 +110,16 @@ def respond(connection):
 
 
 if sys.argv[1] == "describe":
-    print(json.dumps({"protocol": 1, "name": "toy", "operations": ["put", "get", "status", "remove"], "recovery_seconds": 2}))
+    operations = ["put", "get", "status", "remove"] if "status" in HAS else ["put", "get"]
+    print(json.dumps({"protocol": 1, "name": "toy", "operations": operations, "recovery_seconds": 2}))
 elif sys.argv[1] == "serve":
+    if os.environ["QUORATE_NAME"] == "n3" and os.path.exists(LOG):
+        stuck = DEFECT
+    with open(LOG, "a+") as saved:
+        saved.seek(0)
+        data.update(map(json.loads, saved))
+    if stuck == "closed":
+        time.sleep(9999)
     listener = socket.create_server(("", PORT))
     while True:
         _thread.start_new_thread(respond, (listener.accept()[0],))

@@ -124,6 +124,14 @@ configuration: [several-urls]
 until: 3s""")
         self.assertRegex(said, r"recovery of the quorum n., n3")
 
+    def test_a_member_has_to_serve_although_another_one_is_down(self):
+        """The recovery phase of this seed heals a quorum without n2."""
+        said = self.run_scenario(FAST % "" + """timeline:
+  - {crash: [n2, n5]}
+  - {start: {member: n2, flags: {listen-client-urls: "http://10.0.0.2:1234"}}}
+  - {after: 100ms}""", "sim", 3, members="n1, n2, n3, n4, n5")
+        self.assertIn("fingerprint: audit/responds/silent-member", said)
+
 
 class Store(Case):
     def run_store(self, defect, text, code):
@@ -143,6 +151,39 @@ class Store(Case):
     def test_a_store_has_to_serve_beside_a_lossy_link(self):
         text = WRITES + "timeline: [{at: 500ms, link: n1 -> n3, delay: 200ms..300ms, loss: 10%}]\nsettle: none\nuntil: 5s"
         self.assertIn("is in a quorum without faults", self.run_store("needs-all", text, 3))
+
+    def test_a_write_that_appears_later_was_not_lost(self):
+        said = self.run_store("late", WRITES + "until: 1s", 1)
+        self.assertIn("fingerprint: store/linearizable", said)
+        self.assertNotRegex(said, r"was lost|write lost|lost +at least")
+
+
+class StoreMembers(Case):
+    """A new leader would cure each of these defects of n3."""
+
+    RESTART = "{at: 100ms, crash: n3, for: 50ms}"
+
+    def run_store(self, defect, has, steps, code):
+        return self.run_scenario(f"timeline: [{self.RESTART}, {steps}]", f"sim:store={DRIVER}", code,
+                                 ("--env", f"DEFECT={defect}", "--env", f"HAS={has}"))
+
+    def test_a_member_has_to_catch_up_before_a_relay(self):
+        self.run_store("none", "status,indexes", "{at: 1s, relay: n3}", 0)
+        self.assertIn("n3 did not catch up", self.run_store("lags", "status,indexes", "{at: 1s, relay: n3}", 3))
+
+    def test_a_member_has_to_respond_to_status_at_the_end(self):
+        self.assertIn("n3 did not respond to `status`", self.run_store("mute", "status", "{at: 1500ms}", 3))
+
+    def test_a_member_has_to_serve_reads_itself_if_followers_did(self):
+        for has in "status,follower-reads", "follower-reads":
+            self.run_store("none", has, "{at: 1s}", 0)
+            self.assertIn("n3 served no read itself", self.run_store("refuses", has, "{at: 1s}", 3))
+
+    def test_a_member_that_has_not_responded_has_no_role_or_position(self):
+        said = self.run_store("closed", "status,indexes", "{at: 1s}", 3)
+        self.assertIn("n3 has not responded since its start at 0.150", said)
+        self.assertIn(" n3 ? no response ? ? ? ", said)
+        self.assertRegex(said, r" n3 f*x+u+ ")
 
 
 if __name__ == "__main__":

@@ -101,7 +101,7 @@ int server_file_flags(struct mem *mem, struct slice text, server_flag_fn *take, 
             name = at >= 0 ? config_flags[at].name : absent->name;
             value = value_of(entry, at, absent, number);
         }
-        value = value != NULL ? server_flag_decimal(name, value, digits) : "";
+        value = value != NULL ? server_flag_canonical(name, value, digits) : "";
         take(data, name, entry->nested ? NULL : value, entry->line);
     }
     mem_free(mem, entries.at);

@@ -376,10 +376,17 @@ static const char *as_decimal(const char *value, char *digits)
     return digits;
 }
 
-const char *server_flag_decimal(const char *name, const char *value,
-                                char digits[SERVER_FLAG_DIGITS])
+const char *server_flag_canonical(const char *name, const char *value,
+                                  char digits[SERVER_FLAG_DIGITS])
 {
     int index = config_flag_find(slice_str(name));
+    const struct config_absent *absent = index < 0 ? config_absent_find(slice_str(name)) : NULL;
+    bool is_boolean =
+        index >= 0 ? config_flags[index].kind == FLAG_BOOL : absent != NULL && absent->bare;
+    bool truth = false;
+    if (is_boolean && config_read_bool(value, &truth)) {
+        return truth ? "true" : "false";
+    }
     return index >= 0 && config_flags[index].kind >= FLAG_MILLISECONDS ? as_decimal(value, digits)
                                                                        : value;
 }

@@ -230,7 +230,7 @@ int etcd_config_take(const struct settings *settings, struct target *target, str
         r.path = item->path;
         r.is_key = item->source == SETTING_KEY;
         take(&r, item->name,
-             item->value != NULL ? server_flag_decimal(item->name, item->value, digits) : NULL,
+             item->value != NULL ? server_flag_canonical(item->name, item->value, digits) : NULL,
              item->line);
     }
     if (r.refused > 0 || !timeouts_fit(&r)) {

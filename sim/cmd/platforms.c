@@ -4,6 +4,7 @@
 #include "cmd.h"
 #include "etcd_config.h"
 #include "runner/runner.h"
+#include "server/flags.h"
 
 static const char *copy(struct mem *mem, struct slice text)
 {
@@ -36,8 +37,11 @@ static int read_flags(struct target *target, const char *given, struct buf *why)
         struct slice value = cut_flag(&rest);
         const char *name = copy(why->mem, slice_cut(&value, '='));
         struct flag *flag = &target->flags.items[target->flags.count++];
-        *flag = (struct flag){.name = name + strspn(name, "-"),
-                              .value = value.len > 0 ? copy(why->mem, value) : "true"};
+        char digits[SERVER_FLAG_DIGITS];
+        name += strspn(name, "-");
+        const char *text =
+            server_flag_canonical(name, value.len > 0 ? copy(why->mem, value) : "true", digits);
+        *flag = (struct flag){.name = name, .value = copy(why->mem, slice_str(text))};
         for (size_t i = 0; i <= target->program_count; i++) {
             if (!target_accepts(i == 0 ? target : &target->programs[i - 1], flag, why)) {
                 return ERR_USAGE;

@@ -149,8 +149,8 @@ static void read_flag(struct parser *p, struct flag_list *list, const struct tre
     if (value_any_text(p, value, "a flag's value", &flag.value)) {
         char digits[SERVER_FLAG_DIGITS];
         convert_unit(p, value, &flag);
-        /* The checkers read numbers only in decimal. */
-        flag.value = server_flag_decimal(flag.name, flag.value, digits);
+        /* The testbed reads only one spelling of each value. */
+        flag.value = server_flag_canonical(flag.name, flag.value, digits);
         flag.value = flag.value == digits ? mem_strdup(p->mem, digits, strlen(digits)) : flag.value;
         list->items = mem_resize(p->mem, list->items, (list->count + 1) * sizeof(flag));
         list->items[list->count++] = flag;

@@ -13,8 +13,8 @@ struct facts *facts_new(struct journal *journal)
     facts->journal = journal;
     facts->limits = limits_of(&oracle->timeouts);
     facts->following = f;
-    f->short_memory = flag_lowest(journal, "log-memory-bytes", UINT64_MAX) < SHORT_MEMORY_BYTES;
-    f->has_quota = flag_is_given(journal, "quota-backend-bytes");
+    f->short_memory = flag_lowest(journal, "log-memory-bytes") < SHORT_MEMORY_BYTES;
+    f->has_quota = !flag_is_default(journal, "quota-backend-bytes");
     f->pairs = mem_zalloc(mem, journal->member_count * journal->member_count, sizeof(f->pairs[0]));
     f->cuts = mem_zalloc(mem, journal->member_count * journal->member_count, sizeof(f->cuts[0]));
     f->short_turns = facts_have_short_turns(facts);

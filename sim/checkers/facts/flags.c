@@ -1,75 +1,240 @@
 #include "facts/flags.h"
 
-/* Returns the value of a flag of member i; after the members, that of a step that starts one. */
-static const char *flag_of(const struct journal *journal, size_t i, const char *name)
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "base/duration.h"
+#include "base/macros.h"
+#include "scenario/target.h"
+#include "systems/system.h"
+
+enum flag_type {
+    TEXT,
+    SWITCH,
+    NUMBER,
+    MILLISECONDS,
+    DURATION
+};
+
+/* The flags that checkers read, with the defaults of quorated and etcd 3.5. The hooks flag_default
+ * and lacks_flag of a system say where a version differs. */
+static const struct flag_row {
+    const char *name; /* without "experimental-" */
+    enum flag_type type;
+    const char *initial;
+    const char *zero; /* what 0, or an empty text, stands for; NULL: itself */
+    const char *gate; /* the item of --feature-gates that switches it on */
+} rows[] = {
+#define SAME_AS_ZERO(value) .initial = (value), .zero = (value)
+    {"auth-strict", SWITCH, .initial = "false"},
+    {"auth-token", TEXT, .initial = "simple"},
+    {"auth-token-ttl", NUMBER, SAME_AS_ZERO("300")},
+    {"auto-compaction-mode", TEXT, SAME_AS_ZERO("periodic")},
+    {"auto-compaction-retention", TEXT, SAME_AS_ZERO("0")},
+    {"backend-batch-limit", NUMBER, SAME_AS_ZERO("10000")},
+    {"compaction-batch-limit", NUMBER, SAME_AS_ZERO("1000")},
+    {"corrupt-check-time", DURATION, .initial = "0s"},
+    {"election-timeout", MILLISECONDS, .initial = "1000"},
+    {"enable-grpc-gateway", SWITCH, .initial = "true"},
+    {"enable-lease-checkpoint", SWITCH, .initial = "false", .gate = "LeaseCheckpoint=true"},
+    {"grpc-keepalive-interval", DURATION, .initial = "2h"},
+    {"grpc-keepalive-timeout", DURATION, .initial = "20s"},
+    {"heartbeat-interval", MILLISECONDS, .initial = "100"},
+    {"host-whitelist", TEXT, SAME_AS_ZERO("*")},
+    {"initial-corrupt-check", SWITCH, .initial = "false", .gate = "InitialCorruptCheck=true"},
+    {"initial-election-tick-advance", SWITCH, .initial = "true"},
+    {"lease-checkpoint-interval", DURATION, .initial = "5m"},
+    {"log-memory-bytes", NUMBER, .initial = "2097152"},
+    {"max-concurrent-streams", NUMBER, SAME_AS_ZERO("4294967295")},
+    {"max-feature-level", NUMBER, .initial = "1"},
+    {"max-learners", NUMBER, .initial = "1"},
+    {"max-request-bytes", NUMBER, .initial = "1572864"},
+    {"max-snapshots", NUMBER, .initial = "5", .zero = "-1"},
+    {"max-turn-keys", NUMBER, .initial = "4000"},
+    {"max-txn-ops", NUMBER, .initial = "128"},
+    {"max-wals", NUMBER, .initial = "5", .zero = "-1"},
+    {"metrics", TEXT, SAME_AS_ZERO("basic")},
+    {"pre-vote", SWITCH, .initial = "true"},
+    {"quota-backend-bytes", NUMBER, SAME_AS_ZERO("2147483648")},
+    {"raft-read-timeout", DURATION, .initial = "5s"},
+    {"self-check", SWITCH, .initial = "false"},
+    {"snapshot-catchup-entries", NUMBER, SAME_AS_ZERO("5000")},
+    {"snapshot-count", NUMBER, SAME_AS_ZERO("100000")},
+    {"strict-reconfig-check", SWITCH, .initial = "true"},
+    {"wal-dir", TEXT, .initial = ""},
+    {"watch-progress-notify-interval", DURATION, SAME_AS_ZERO("10m")},
+#undef SAME_AS_ZERO
+};
+
+static const struct flag_row *row_of(const char *name)
+{
+    const struct flag_row *row = rows;
+    name = flag_short_name(name);
+    while (strcmp(row->name, name) != 0) {
+        row++;
+        ASSERT(row < rows + COUNT(rows));
+    }
+    return row;
+}
+
+/* One value -------------------------------------------------------------------------------------*/
+
+/* A negative number switches a limit off. A text is 0 if it is empty or a time of zero. */
+static uint64_t number_of(enum flag_type type, const char *text)
+{
+    int64_t ns = 0;
+    char *end = NULL;
+    if (type == SWITCH) {
+        return strcmp(text, "true") == 0;
+    }
+    if (type == TEXT || type == DURATION) {
+        bool is_valid = *text == '\0' || duration_parse(slice_str(text), &ns) == 0;
+        return is_valid && ns >= 0 ? (uint64_t)ns : FLAG_NO_LIMIT;
+    }
+    uint64_t number = strtoull(text, &end, 0);
+    if (*end != '\0' || *text == '-' || (type == MILLISECONDS && number > INT32_MAX)) {
+        return FLAG_NO_LIMIT;
+    }
+    return type == MILLISECONDS ? number * MS_NS : number;
+}
+
+static bool are_equal(const struct flag_row *row, struct flag_value a, struct flag_value b)
+{
+    return row->type == TEXT ? strcmp(a.text, b.text) == 0 : a.number == b.number;
+}
+
+/* Returns what a server of this minor version makes of a value; NULL stands for no value. */
+static struct flag_value effective(const struct journal *journal, const struct flag_row *row,
+                                   int minor, const char *text)
+{
+    const struct system *system = journal->system;
+    const char *own = system->flag_default != NULL ? system->flag_default(row->name, minor) : NULL;
+    const char *initial = own != NULL ? own : row->initial;
+    if (text == NULL || (system->lacks_flag != NULL && system->lacks_flag(row->name, minor))) {
+        text = initial;
+    } else if (row->zero != NULL && number_of(row->type, text) == 0) {
+        text = strcmp(row->zero, row->initial) == 0 ? initial : row->zero;
+    }
+    const struct flag_value usual = {initial, number_of(row->type, initial), true};
+    struct flag_value value = {text, number_of(row->type, text), false};
+    value.is_default = are_equal(row, value, usual);
+    return value;
+}
+
+/* Returns the value that the scenario gives member i; after the members, that of a step. */
+static const char *given_text(const struct journal *journal, const struct flag_row *row, size_t i)
 {
     static const struct member_spec nobody;
-    return i < journal->member_count
-               ? member_flag(&journal->s->members[i], &journal->s->flags, name)
-               : member_flag(&nobody, &journal->s->steps[i - journal->member_count].action.flags,
-                             name);
+    const struct scenario *s = journal->s;
+    bool is_member = i < journal->member_count;
+    const struct member_spec *spec = is_member ? &s->members[i] : &nobody;
+    const struct flag_list *flags =
+        is_member ? &s->flags : &s->steps[i - journal->member_count].action.flags;
+    const char *gates = row->gate != NULL ? member_flag(spec, flags, "feature-gates") : NULL;
+    return gates != NULL && strstr(gates, row->gate) != NULL ? "true"
+                                                             : member_flag(spec, flags, row->name);
 }
 
-const char *flag_next(const struct journal *journal, const char *name, size_t *cursor)
+struct flag_value flag_of_member(const struct journal *journal, size_t member, const char *name)
 {
-    const char *text = NULL;
-    while (text == NULL && *cursor < journal->member_count + journal->s->step_count) {
-        text = flag_of(journal, (*cursor)++, name);
+    const struct flag_row *row = row_of(name);
+    return effective(journal, row, target_api_minor(journal->options.target),
+                     given_text(journal, row, member));
+}
+
+uint64_t flag_default(const struct journal *journal, const char *name)
+{
+    return effective(journal, row_of(name), target_api_minor(journal->options.target), NULL).number;
+}
+
+/* All values ------------------------------------------------------------------------------------*/
+
+/* Like flag_next, for the servers of one minor version; 0: for all. */
+static bool next_in_version(const struct journal *journal, const struct flag_row *row, int minor,
+                            size_t *cursor, struct flag_value *value)
+{
+    const struct target *target = journal->options.target;
+    size_t servers = 1 + (target != NULL ? target->program_count : 0);
+    while (*cursor / servers < journal->member_count + journal->s->step_count) {
+        size_t start = *cursor / servers;
+        size_t server = (*cursor)++ % servers;
+        const char *text = given_text(journal, row, start);
+        if (text == NULL && start >= journal->member_count) {
+            continue;
+        }
+        int own = target_api_minor(server == 0 ? target : &target->programs[server - 1]);
+        if (minor == 0 || own == minor) {
+            *value = effective(journal, row, own, text);
+            return true;
+        }
     }
-    return text;
+    return false;
 }
 
-const char *flag_common(const struct journal *journal, const char *name)
+bool flag_next(const struct journal *journal, const char *name, size_t *cursor,
+               struct flag_value *value)
 {
-    const char *first = journal->member_count > 0 ? flag_of(journal, 0, name) : NULL;
-    for (size_t i = 1; first != NULL && i < journal->member_count + journal->s->step_count; i++) {
-        const char *text = flag_of(journal, i, name);
-        if (text != NULL ? strcmp(text, first) != 0 : i < journal->member_count) {
-            return NULL;
+    return next_in_version(journal, row_of(name), 0, cursor, value);
+}
+
+uint64_t flag_lowest_in_version(const struct journal *journal, const char *name, int minor)
+{
+    uint64_t lowest = FLAG_NO_LIMIT;
+    struct flag_value value;
+    for (size_t i = 0; next_in_version(journal, row_of(name), minor, &i, &value);) {
+        lowest = MIN(lowest, value.number);
+    }
+    return lowest;
+}
+
+uint64_t flag_lowest(const struct journal *journal, const char *name)
+{
+    return flag_lowest_in_version(journal, name, 0);
+}
+
+uint64_t flag_highest(const struct journal *journal, const char *name)
+{
+    uint64_t highest = 0;
+    struct flag_value value;
+    for (size_t i = 0; flag_next(journal, name, &i, &value);) {
+        highest = MAX(highest, value.number);
+    }
+    return highest;
+}
+
+struct flag_value flag_common(const struct journal *journal, const char *name)
+{
+    const struct flag_row *row = row_of(name);
+    struct flag_value first = effective(journal, row, 0, NULL);
+    struct flag_value value;
+    size_t i = 0;
+    (void)flag_next(journal, name, &i, &first);
+    while (flag_next(journal, name, &i, &value)) {
+        if (!are_equal(row, first, value)) {
+            return (struct flag_value){0};
         }
     }
     return first;
 }
 
-uint64_t flag_lowest(const struct journal *journal, const char *name, uint64_t otherwise)
+bool flag_is_always(const struct journal *journal, const char *name, const char *text)
 {
-    uint64_t lowest = UINT64_MAX;
-    for (size_t i = 0; i < journal->member_count + journal->s->step_count; i++) {
-        const char *text = flag_of(journal, i, name);
-        uint64_t value = i < journal->member_count ? otherwise : UINT64_MAX;
-        if (text == NULL || slice_to_u64(slice_str(text), &value) == 0) {
-            lowest = value < lowest ? value : lowest;
-        }
-    }
-    return lowest;
+    const struct flag_value common = flag_common(journal, name);
+    return common.text != NULL && strcmp(common.text, text) == 0;
 }
 
-uint64_t flag_highest(const struct journal *journal, const char *name, uint64_t otherwise)
+bool flag_is_default(const struct journal *journal, const char *name)
 {
-    uint64_t highest = 0;
-    for (size_t i = 0; i < journal->member_count + journal->s->step_count; i++) {
-        const char *text = flag_of(journal, i, name);
-        uint64_t value = i < journal->member_count ? otherwise : 0;
-        if (text != NULL && (slice_to_u64(slice_str(text), &value) != 0 || value == 0)) {
-            return UINT64_MAX;
-        }
-        highest = value > highest ? value : highest;
-    }
-    return highest;
-}
-
-bool flag_is_only(const struct journal *journal, const char *name, const char *value)
-{
-    const char *text;
-    for (size_t i = 0; (text = flag_next(journal, name, &i)) != NULL;) {
-        if (strcmp(text, value) != 0) {
+    struct flag_value value;
+    for (size_t i = 0; flag_next(journal, name, &i, &value);) {
+        if (!value.is_default) {
             return false;
         }
     }
     return true;
 }
 
-bool flag_is_always(const struct journal *journal, const char *name, const char *value)
+bool flag_is_lowered(const struct journal *journal, const char *name)
 {
-    return flag_common(journal, name) != NULL && flag_is_only(journal, name, value);
+    return flag_lowest(journal, name) < flag_default(journal, name);
 }

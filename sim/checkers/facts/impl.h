@@ -59,7 +59,7 @@ struct following {
     struct link_pair *pairs; /* see pair_of */
     bool disturbed;          /* true during facts_disturbed */
     bool short_memory;       /* true if a member keeps only a few entries of its log in memory */
-    bool has_quota;          /* true if a member has --quota-backend-bytes */
+    bool has_quota;          /* true if a member has another quota than the default */
     uint64_t misaddressed;   /* the members of which the cluster has no URL that works */
     size_t calls_seen;       /* by addresses_update */
     size_t transfers_seen;   /* calls, by transfers_update */

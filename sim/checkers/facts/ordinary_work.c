@@ -2,11 +2,9 @@
  * know how fast a server is. */
 #include "impl.h"
 
-#define TURN_KEYS 4000 /* the default of --max-turn-keys */
-
 bool facts_have_short_turns(const struct facts *facts)
 {
-    return flag_lowest(facts->journal, "max-turn-keys", TURN_KEYS) < TURN_KEYS;
+    return flag_is_lowered(facts->journal, "max-turn-keys");
 }
 
 bool facts_ordinary(const struct facts *facts, int64_t from_ns, int64_t to_ns)

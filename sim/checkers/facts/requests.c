@@ -22,7 +22,7 @@ const struct op *op_of_call(const struct journal *journal, const struct call *ca
 
 bool requests_exceed_streams(const struct journal *journal)
 {
-    uint64_t limit = flag_lowest(journal, "max-concurrent-streams", UINT64_MAX);
+    uint64_t limit = flag_lowest(journal, "max-concurrent-streams");
     ARRAY(const struct call *) open = {0};
     bool exceeds = false;
     for (size_t i = 0;

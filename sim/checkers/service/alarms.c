@@ -34,8 +34,7 @@ static bool lacked_space(const struct facts *facts, size_t member, int64_t time_
             return true;
         }
     }
-    return facts->members[member].most_bytes >=
-           flag_lowest(journal, "quota-backend-bytes", UINT64_MAX);
+    return facts->members[member].most_bytes >= flag_lowest(journal, "quota-backend-bytes");
 }
 
 /* Returns the most that an etcd member can have compared with its quota by this time: its database
@@ -71,7 +70,7 @@ static void check_alarm(struct naming *n, const struct call *call, member_id_t i
         if (!rule_needs(journal, RULE_ALARM_MEMBER, NEED_FRESH_VIEW, bytes != UINT64_MAX)) {
             return;
         }
-        has_cause = bytes >= flag_lowest(journal, "quota-backend-bytes", UINT64_MAX);
+        has_cause = bytes >= flag_lowest(journal, "quota-backend-bytes");
     }
     if (has_cause) {
         rule_held(journal, RULE_ALARM_MEMBER);

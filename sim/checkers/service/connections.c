@@ -69,7 +69,7 @@ static bool missed_ping(const struct facts *facts, const struct call *call, size
 {
     int64_t ping_ns = call->end_ns - facts->limits.client_ping_ns;
     int64_t answer_ns = ping_ns + facts->limits.round_trip_ns + facts_lag_ns(facts, call->end_ns);
-    return flag_is_given(facts->journal, "grpc-keepalive-timeout") ||
+    return flag_is_lowered(facts->journal, "grpc-keepalive-timeout") ||
            facts_hit(facts, member, PAUSES_MEMBER, ping_ns, answer_ns) ||
            facts_hit(facts, member, CUTS_LINKS, ping_ns, answer_ns) ||
            facts_client_loss(facts, member, ping_ns, answer_ns) ||

@@ -12,30 +12,24 @@
 /* A member that has answered so many calls at different times has had a turn with a self-check. */
 #define SELF_CHECK_CALLS 200
 
-static const char *value_of(struct journal *journal, const char *name)
+static struct flag_value value_of(struct journal *journal, const char *name)
 {
-    const char *text = flag_common(journal, name);
-    (void)rule_needs(journal, RULE_FLAG, NEED_USUAL_FLAGS,
-                     text != NULL || !flag_is_given(journal, name));
-    return text;
+    const struct flag_value value = flag_common(journal, name);
+    (void)rule_needs(journal, RULE_FLAG, NEED_USUAL_FLAGS, value.text != NULL);
+    return value;
 }
 
-static bool flag_is(struct journal *journal, const char *name, const char *value)
+static bool flag_is(struct journal *journal, const char *name, const char *beginning)
 {
-    const char *text = value_of(journal, name);
-    return text != NULL && slice_starts_with(slice_str(text), value);
+    const char *text = value_of(journal, name).text;
+    return text != NULL && slice_starts_with(slice_str(text), beginning);
 }
 
-/* Returns 0 unless all members have the same time. A bare number is milliseconds. */
+/* Returns 0 unless all members have the same time. */
 static int64_t flag_ns(struct journal *journal, const char *name)
 {
-    const char *text = value_of(journal, name);
-    int64_t value = 0;
-    if (text != NULL && slice_to_i64(slice_str(text), &value) == 0) {
-        return value <= INT32_MAX ? value * MS_NS : 0;
-    }
-    bool valid = text != NULL && duration_parse(slice_str(text), &value) == 0;
-    return valid && value < journal->end_ns ? value : 0;
+    const struct flag_value value = value_of(journal, name);
+    return value.number < (uint64_t)journal->end_ns ? (int64_t)value.number : 0;
 }
 
 static struct failure *fail(struct journal *journal, size_t member, const char *flag,
@@ -119,7 +113,8 @@ void flags_observed(struct service_checkers *checkers, const struct member_view 
                               ? facts_started_ns(checkers->facts, m->index, journal_now(journal))
                               : journal_now(journal);
         note->too_new = 0;
-        note->wal_dir = value_of(journal, "wal-dir");
+        const struct flag_value wal_dir = value_of(journal, "wal-dir");
+        note->wal_dir = wal_dir.is_default ? NULL : wal_dir.text;
     } else if (e->kind == OBS_ROLE && m->config.voter_count > 1 &&
                (m->role == OBS_CANDIDATE || m->role == OBS_PRE_CANDIDATE)) {
         check_campaign(checkers, m);
@@ -301,7 +296,7 @@ static void check_reported_work(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     bool times = flag_is(journal, "metrics", "extensive");
-    int64_t ping_ns = flag_is_given(journal, "grpc-keepalive-timeout")
+    int64_t ping_ns = !flag_is_default(journal, "grpc-keepalive-timeout")
                           ? 0
                           : flag_ns(journal, "grpc-keepalive-interval");
     int64_t checkpoint_ns = checked_checkpoint_ns(journal);

@@ -6,8 +6,6 @@
 #include "journal/halt.h"
 #include "journal/past_roles.h"
 
-#define BACKEND_BATCH 10000 /* the default of etcd's --backend-batch-limit */
-
 /* Returns when a request that was open between these times was due at the member; NOT_YET_NS: the
  * member did not have to serve for long enough in that time. */
 static int64_t due_ns_of(const struct facts *facts, size_t member, int64_t sent_ns, int64_t end_ns)
@@ -21,16 +19,29 @@ static int64_t due_ns_of(const struct facts *facts, size_t member, int64_t sent_
     return NOT_YET_NS;
 }
 
+/* True if small batches can add over a quarter of the time limit to a backlog of all entries. etcd
+ * commits its database, with two fsyncs, after each entry that fills a batch. */
+static bool batches_may_delay(const struct facts *facts)
+{
+    static const char flag[] = "backend-batch-limit";
+    const struct journal *journal = facts->journal;
+    if (!flag_is_lowered(journal, flag)) {
+        return false;
+    }
+    uint64_t entries = journal->commit_max;
+    uint64_t writes = entries * MIN(flag_highest(journal, "max-txn-ops"), UINT32_MAX);
+    uint64_t further = writes / flag_lowest(journal, flag) - writes / flag_default(journal, flag);
+    return 2 * (int64_t)MIN(further, entries) * journal->oracle.timeouts.sync_ns >
+           facts->limits.prompt_ns / 4;
+}
+
 /* True if nothing but the cluster can have delayed the request. */
 static bool is_checked(const struct facts *facts, enum rule_name rule, size_t member,
                        int64_t sent_ns, int64_t due_ns)
 {
     int64_t since_ns = sent_ns - facts_lag_ns(facts, due_ns);
-    /* With small batches, applying a backlog takes an fsync for every few entries. */
-    bool has_usual_batches =
-        flag_lowest(facts->journal, "backend-batch-limit", BACKEND_BATCH) >= BACKEND_BATCH;
     return rule_needs(facts->journal, rule, NEED_ORDINARY,
-                      has_usual_batches && facts_ordinary_data(facts, sent_ns, due_ns)) &&
+                      !batches_may_delay(facts) && facts_ordinary_data(facts, sent_ns, due_ns)) &&
            rule_needs(facts->journal, rule, NEED_SOUND_LINKS,
                       !facts_client_fault(facts, member, since_ns, due_ns));
 }

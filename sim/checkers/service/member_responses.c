@@ -159,7 +159,7 @@ static const char *mistake_of_success(const struct journal *journal, struct clai
         if (differs && journal_can(journal, CAN_AUTO_PROMOTE)) { /* etcd has no such field */
             return "autoPromote of the new learner is not as requested";
         }
-        return learners > flag_highest(journal, "max-learners", 1)
+        return learners > flag_highest(journal, "max-learners")
                    ? "there are more learners than allowed"
                    : NULL;
     }
@@ -284,9 +284,8 @@ static const char *mistake_of_error(struct journal *journal, struct claim *claim
         slice_eq_str(error, err_text(ERR_ETCD_BAD_URLS))) {
         return peer_urls_are_valid(journal, claim->call) ? "a member can listen at this URL" : NULL;
     }
-    bool has_flag = etcd_minor_of(journal, claim->member, claim->call->sent_ns) >=
-                    (uint64_t)journal->system->max_learners_since_minor;
-    claim->learners_max = has_flag ? flag_lowest(journal, "max-learners", 1) : 1;
+    int minor = (int)etcd_minor_of(journal, claim->member, claim->call->sent_ns);
+    claim->learners_max = flag_lowest_in_version(journal, "max-learners", minor);
     for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
         if (!slice_eq_str(error, err_text(causes[i].err))) {
             continue;

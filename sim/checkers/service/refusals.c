@@ -5,7 +5,6 @@
 #include "pb/rpc.pb-c.h"
 #include "responses/responses.h"
 
-#define DEFAULT_QUOTA_BYTES (UINT64_C(2) << 30)
 /* What the quota counts for a key beside its name and value. */
 #define KEY_OVERHEAD_BYTES 256
 /* The size of the shortest operation in a transaction. */
@@ -42,9 +41,8 @@ uint64_t most_growth(const struct call *call)
 static int64_t quota_reached_ns(struct refusing *r)
 {
     const struct journal *journal = r->journal;
-    uint64_t quota = flag_lowest(journal, "quota-backend-bytes", DEFAULT_QUOTA_BYTES);
-    quota = quota != 0 ? quota : DEFAULT_QUOTA_BYTES;
-    if (!journal_can(journal, SEES_EVENTS) && quota < DEFAULT_QUOTA_BYTES) {
+    uint64_t quota = flag_lowest(journal, "quota-backend-bytes");
+    if (!journal_can(journal, SEES_EVENTS) && flag_is_lowered(journal, "quota-backend-bytes")) {
         return 0;
     }
     uint64_t sum = 0;

@@ -7,7 +7,6 @@
 #include "journal/symptom.h"
 #include "pb/rpc.pb-c.h"
 
-#define NO_LIMIT UINT64_MAX
 /* What etcd's estimate adds to the key and value of a put. */
 #define PUT_OVERHEAD_BYTES 256
 
@@ -122,7 +121,7 @@ static void check_write(struct enforcing *e, const struct call *call)
     /* An operation takes at least two bytes. */
     bool may_have_many = call->method == METHOD_TXN && bytes / 2 > e->txn_ops;
     struct weight weight = {0};
-    if (bytes > e->request_bytes || may_have_many || e->quota_bytes != NO_LIMIT) {
+    if (bytes > e->request_bytes || may_have_many || e->quota_bytes != FLAG_NO_LIMIT) {
         weight = weight_of(e->journal->mem, call);
     }
     if (weight.writes && bytes > e->request_bytes) {
@@ -136,7 +135,7 @@ static void check_write(struct enforcing *e, const struct call *call)
             journal_text(e->journal,
                          "the transaction has %llu operations, and --max-txn-ops is %llu",
                          (unsigned long long)weight.ops, (unsigned long long)e->txn_ops));
-    } else if (e->quota_bytes != NO_LIMIT) {
+    } else if (e->quota_bytes != FLAG_NO_LIMIT) {
         check_quota(e, call, weight);
     }
 }
@@ -148,7 +147,8 @@ static void count_refusal(struct enforcing *e, const struct call *call)
     if (slice_eq_str(error, err_text(ERR_ETCD_TOO_LARGE)) ||
         slice_eq_str(error, err_text(ERR_ETCD_TOO_MANY_OPS))) {
         rule_held(e->journal, RULE_LIMITS);
-    } else if (e->quota_bytes != NO_LIMIT && slice_eq_str(error, err_text(ERR_ETCD_NO_SPACE))) {
+    } else if (e->quota_bytes != FLAG_NO_LIMIT &&
+               slice_eq_str(error, err_text(ERR_ETCD_NO_SPACE))) {
         rule_held(e->journal, RULE_QUOTA);
     }
 }
@@ -177,16 +177,16 @@ static void check_compaction(struct enforcing *e, const struct call *call)
 static void read_token_flags(struct enforcing *e)
 {
     const struct journal *journal = e->journal;
-    e->signs_tokens = flag_is_given(journal, "auth-token");
+    e->signs_tokens = !flag_is_default(journal, "auth-token");
     if (!e->signs_tokens) {
-        uint64_t seconds = flag_highest(journal, "auth-token-ttl", 300);
+        uint64_t seconds = flag_highest(journal, "auth-token-ttl");
         e->token_ns = seconds <= INT32_MAX ? (int64_t)seconds * SEC_NS : 0;
         if (e->token_ns != 0) {
             e->token_ns += journal->system->token_sweep_ns;
         }
         return;
     }
-    const char *kind = flag_common(journal, "auth-token");
+    const char *kind = flag_common(journal, "auth-token").text;
     const char *ttl =
         kind != NULL && slice_starts_with(slice_str(kind), "jwt") ? strstr(kind, ",ttl=") : NULL;
     if (ttl != NULL &&
@@ -270,21 +270,28 @@ static void check_tokens(struct enforcing *e)
     map_fini(&last);
 }
 
+/* No run is large enough to reach the default quota. */
+static uint64_t checked_quota(struct journal *journal)
+{
+    static const char flag[] = "quota-backend-bytes";
+    if (!flag_is_lowered(journal, flag) || !rule_applies(journal, RULE_QUOTA)) {
+        return FLAG_NO_LIMIT;
+    }
+    uint64_t bytes = flag_highest(journal, flag);
+    return rule_needs(journal, RULE_QUOTA, NEED_USUAL_FLAGS, bytes < flag_default(journal, flag))
+               ? bytes
+               : FLAG_NO_LIMIT;
+}
+
 void check_enforced(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     bool sees_stores = journal_can(journal, SEES_EVENTS);
-    struct enforcing e = {
-        .facts = facts,
-        .journal = journal,
-        .request_bytes = flag_highest(journal, "max-request-bytes", UINT64_C(1536) * 1024),
-        .txn_ops = flag_highest(journal, "max-txn-ops", 128),
-        .quota_bytes = journal_can(journal, SEES_STORAGE)
-                           ? flag_highest(journal, "quota-backend-bytes", NO_LIMIT)
-                           : NO_LIMIT};
-    if (flag_is_given(journal, "quota-backend-bytes") && rule_applies(journal, RULE_QUOTA)) {
-        (void)rule_needs(journal, RULE_QUOTA, NEED_USUAL_FLAGS, e.quota_bytes != NO_LIMIT);
-    }
+    struct enforcing e = {.facts = facts,
+                          .journal = journal,
+                          .request_bytes = flag_highest(journal, "max-request-bytes"),
+                          .txn_ops = flag_highest(journal, "max-txn-ops"),
+                          .quota_bytes = checked_quota(journal)};
     size_t failures = failures_so_far(journal);
     for (size_t i = 0;
          i < journal->calls.calls.count && failures_so_far(journal) <= failures + e.known_failures;

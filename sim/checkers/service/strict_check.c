@@ -331,7 +331,7 @@ static const char *mistake_of(const struct change *c, int err)
     }
     unsigned outcomes =
         (flag_is_always(c->journal, "strict-reconfig-check", "false") ? 0 : outcomes_of(c, true)) |
-        (flag_is_only(c->journal, "strict-reconfig-check", "true") ? 0 : outcomes_of(c, false));
+        (flag_is_always(c->journal, "strict-reconfig-check", "true") ? 0 : outcomes_of(c, false));
     if (err == 0) {
         return (outcomes & PASSES) == 0 ? "the member should have refused the change" : NULL;
     }

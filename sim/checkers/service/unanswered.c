@@ -322,7 +322,7 @@ static void read_scenario(struct waiting *w)
     const struct moment first = facts_at(w->facts, journal->zero_ns - 1);
     w->has_level = first.voters > 0 &&
                    (size_t)__builtin_popcountll(first.published) >= first.voters + first.learners &&
-                   journal->epochs.count == 1 && !flag_is_given(journal, "max-feature-level");
+                   journal->epochs.count == 1 && flag_is_default(journal, "max-feature-level");
     w->has_level = w->has_level || !journal->system->has_feature_levels;
     w->has_hosts = facts_commands_have_hosts(w->facts);
 }

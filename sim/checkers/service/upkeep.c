@@ -5,7 +5,6 @@
 #include "env/state_hash.h"
 #include "impl.h"
 
-#define CATCHUP_DEFAULT 5000
 /* A member keeps fewer entries for followers if they have more bytes. */
 #define CATCHUP_BYTES (UINT64_C(16) << 20)
 /* A member keeps two snapshots, and removes the third when it has reported a new one. */
@@ -103,8 +102,7 @@ void upkeep_observed(struct service_checkers *checkers, const struct member_view
         mem_free(journal->mem, u->taken.items);
         /* If the member starts from a snapshot, OBS_SNAPSHOT_RESTORED follows. */
         *u = (struct upkeep){.boot_ns = journal_now(journal),
-                             .snapshot_count =
-                                 flag_highest(journal, "snapshot-count", SNAPSHOT_COUNT_DEFAULT),
+                             .snapshot_count = flag_highest(journal, "snapshot-count"),
                              .first = e->boot.first,
                              .longest = m->last > u->longest ? m->last : u->longest};
         break;
@@ -199,10 +197,9 @@ static void check_log(const struct last_state *s, const struct taken_snapshot *l
         rule_needs(journal, RULE_LOG_LENGTH, NEED_SOUND_DISK, s->sound_disk && last->files.known) &&
         rule_needs(journal, RULE_LOG_LENGTH, NEED_ORDINARY,
                    s->facts->sent_bytes < CATCHUP_BYTES / 2)) {
-        bool too_few = last->cuts && last->kept < flag_lowest(journal, flag, CATCHUP_DEFAULT);
+        bool too_few = last->cuts && last->kept < flag_lowest(journal, flag);
         /* A leader also keeps the entries of followers that catch up from a snapshot. */
-        bool too_many =
-            !last->by_leader && last->kept > flag_highest(journal, flag, CATCHUP_DEFAULT);
+        bool too_many = !last->by_leader && last->kept > flag_highest(journal, flag);
         conclude(s, RULE_LOG_LENGTH, !too_few && !too_many,
                  "keeps %llu entries before its last snapshot", (unsigned long long)last->kept);
     }
@@ -247,11 +244,12 @@ int64_t retention_limit_ns(const struct facts *facts)
 {
     static const char flag[] = "auto-compaction-retention";
     struct journal *journal = facts->journal;
-    const char *text = flag_common(journal, flag);
+    const char *text = flag_common(journal, flag).text;
     int64_t kept_ns = 0;
-    bool is_periodic = text != NULL && flag_is_only(journal, "auto-compaction-mode", "periodic") &&
+    bool is_periodic = text != NULL &&
+                       flag_is_always(journal, "auto-compaction-mode", "periodic") &&
                        duration_parse(slice_str(text), &kept_ns) == 0 && kept_ns > 0;
-    if (!flag_is_given(journal, flag) || !rule_applies(journal, RULE_AUTO_COMPACTION) ||
+    if (flag_is_default(journal, flag) || !rule_applies(journal, RULE_AUTO_COMPACTION) ||
         !rule_needs(journal, RULE_AUTO_COMPACTION, NEED_USUAL_FLAGS, is_periodic)) {
         return 0;
     }

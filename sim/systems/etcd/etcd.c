@@ -40,7 +40,6 @@ const struct system etcd_system = {
     .removes_last_voter = true,
     .needs_tls_srv_records = true,
     .pre_vote_since_minor = 5,
-    .max_learners_since_minor = 6,
 
     .has_known_timeouts = true,
     .blocks_on_disk = true,
@@ -68,6 +67,8 @@ const struct system etcd_system = {
     .recognise = etcd_name_failures,
     .claim = etcd_claim,
     .known_triggers = etcd_known_triggers,
+    .flag_default = etcd_flag_default,
+    .lacks_flag = etcd_lacks_flag,
     .adds_with_quorum = etcd_adds_with_quorum,
     .stream_timeout_ns = etcd_stream_timeout_ns,
 };

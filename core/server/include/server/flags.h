@@ -15,9 +15,10 @@ const char *server_flag_text(size_t index);
 
 #define SERVER_FLAG_DIGITS 32
 /* Returns the value as the server reads it: a number such as 0x400 or 1_024 as decimal `digits` if
- * the flag takes numbers, and anything else unchanged. */
-const char *server_flag_decimal(const char *name, const char *value,
-                                char digits[SERVER_FLAG_DIGITS]);
+ * the flag takes numbers, a boolean such as T or 0 as "true" or "false", and anything else
+ * unchanged. */
+const char *server_flag_canonical(const char *name, const char *value,
+                                  char digits[SERVER_FLAG_DIGITS]);
 
 /* Gets an entry of a configuration file as a flag; `value` is NULL for a map or a nested list. The
  * texts are valid during the call. */

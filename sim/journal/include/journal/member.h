@@ -29,7 +29,7 @@ struct member_view {
     member_id_t id; /* the member's ID; 0: not known yet */
     size_t epoch;   /* index in cluster.epochs of the cluster epoch to which the member belongs */
     const char *moved_to; /* the address at which it listens for members; NULL: its first one */
-    /* Until when it was started with --max-feature-level; INT64_MAX: also last time; 0: never. */
+    /* Until when it was started with --max-feature-level=0; INT64_MAX: also last time; 0: never. */
     int64_t older_until_ns;
     bool has_level_0; /* its process was started with --max-feature-level=0 */
     bool running;
@@ -200,7 +200,7 @@ bool config_has(const struct oracle_config *config, member_id_t id);
 /* True if both configurations have the same voters and learners. */
 bool config_same_members(const struct oracle_config *a, const struct oracle_config *b);
 /* Returns the value of a flag for a member: its own, or else that for all members; NULL: neither is
- * set, so quorated's default applies. */
+ * set. Checkers need the effective value instead (facts/flags.h). */
 const char *member_flag(const struct member_spec *spec, const struct flag_list *flags,
                         const char *name);
 

@@ -7,10 +7,7 @@
 
 static int64_t election_timeout_ms(const struct journal *journal, size_t member)
 {
-    const char *text =
-        member_flag(journal->members[member].spec, &journal->s->flags, "election-timeout");
-    int64_t ms = 0;
-    return text != NULL && slice_to_i64(slice_str(text), &ms) == 0 ? ms : 1000;
+    return (int64_t)(flag_of_member(journal, member, "election-timeout").number / MS_NS);
 }
 
 /* Returns how many terms a member has begun without a leader in the time before the failure. */
@@ -429,7 +426,7 @@ static struct bug_match removed_all_voters(const struct bug *bug, struct journal
 {
     const char *words = s->failure->details;
     bool fits = mentions(words, "removed all voters") &&
-                !flag_is_only(journal, "strict-reconfig-check", "true");
+                !flag_is_always(journal, "strict-reconfig-check", "true");
     return fits ? match_exit(bug, journal, s,
                              "panicked with \"removed all voters\", and the strict check is off")
                 : NO_MATCH;

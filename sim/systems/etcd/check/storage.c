@@ -6,8 +6,7 @@
 #include "pb/rpc.pb-c.h"
 #include "service/deadlines.h"
 
-#define KEPT_FILES_DEFAULT 5             /* of --max-snapshots and --max-wals */
-#define PURGE_INTERVAL_NS  (30 * SEC_NS) /* etcd also purges when it starts */
+#define PURGE_INTERVAL_NS (30 * SEC_NS) /* etcd also purges when it starts */
 
 struct inspection {
     const struct facts *facts;
@@ -242,12 +241,11 @@ static void check_retention(const struct inspection *s)
 void check_etcd_storage(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
-    struct inspection s = {
-        .facts = facts,
-        .journal = journal,
-        .snapshot_count = flag_highest(journal, "snapshot-count", SNAPSHOT_COUNT_DEFAULT),
-        .max_snapshots = flag_highest(journal, "max-snapshots", KEPT_FILES_DEFAULT),
-        .max_wals = flag_highest(journal, "max-wals", KEPT_FILES_DEFAULT)};
+    struct inspection s = {.facts = facts,
+                           .journal = journal,
+                           .snapshot_count = flag_highest(journal, "snapshot-count"),
+                           .max_snapshots = flag_highest(journal, "max-snapshots"),
+                           .max_wals = flag_highest(journal, "max-wals")};
     for (; s.member < journal->member_count; s.member++) {
         s.storage = journal->members[s.member].storage;
         if (s.storage == NULL) {

@@ -15,6 +15,17 @@ static const char *version_of(const struct journal *journal, size_t member, int6
     return version != NULL ? version : journal->options.target->version;
 }
 
+const char *etcd_flag_default(const char *name, int minor)
+{
+    return minor >= 6 && strcmp(name, "snapshot-count") == 0 ? "10000" : NULL;
+}
+
+bool etcd_lacks_flag(const char *name, int minor)
+{
+    return strcmp(name, "max-turn-keys") == 0 || strcmp(name, "log-memory-bytes") == 0 ||
+           (minor < 6 && strcmp(name, "max-learners") == 0);
+}
+
 bool etcd_adds_with_quorum(const struct journal *journal, size_t member, int64_t time_ns)
 {
     static const struct bug needs_all = {.fixed = {"3.5.30", "3.6.11"}};
@@ -23,13 +34,9 @@ bool etcd_adds_with_quorum(const struct journal *journal, size_t member, int64_t
 
 int64_t etcd_read_timeout_ns(const struct journal *journal)
 {
-    int64_t longest_ns = READ_TIMEOUT_NS;
-    size_t cursor = 0;
-    for (const char *text; (text = flag_next(journal, "raft-read-timeout", &cursor)) != NULL;) {
-        int64_t ns = 0;
-        longest_ns = duration_parse(slice_str(text), &ns) == 0 ? MAX(longest_ns, ns) : longest_ns;
-    }
-    return longest_ns;
+    uint64_t longest_ns = flag_highest(journal, "raft-read-timeout");
+    return longest_ns != FLAG_NO_LIMIT ? MAX((int64_t)longest_ns, READ_TIMEOUT_NS)
+                                       : READ_TIMEOUT_NS;
 }
 
 int64_t etcd_stream_timeout_ns(const struct journal *journal, size_t member, int64_t time_ns)

@@ -96,7 +96,7 @@ static const char *illness_of(const struct facts *facts, const struct health *h)
 /* True if a member can have raised NOSPACE by this time. */
 static bool may_lack_space(const struct facts *facts, int64_t time_ns)
 {
-    bool possible = flag_is_given(facts->journal, "quota-backend-bytes");
+    bool possible = flag_is_lowered(facts->journal, "quota-backend-bytes");
     for (size_t i = 0; i < facts->journal->member_count; i++) {
         possible = possible || periods_meet(&facts->members[i].bad_disk, 0, time_ns);
     }
@@ -217,8 +217,8 @@ void check_client_checks(const struct facts *facts)
                                            [LOAD_CHECK_COMMAND] = RULE_COMMAND,
                                            [LOAD_CHECK_HEALTH] = RULE_HEALTH};
     struct journal *journal = facts->journal;
-    bool other_pages =
-        flag_is_given(journal, "enable-grpc-gateway") || flag_is_given(journal, "host-whitelist");
+    bool other_pages = !flag_is_default(journal, "enable-grpc-gateway") ||
+                       !flag_is_default(journal, "host-whitelist");
     size_t failures = failures_so_far(journal);
     check_drawn_restores(journal);
     for (size_t i = 0; i < journal->client_checks.count && failures_so_far(journal) == failures;

@@ -62,13 +62,9 @@ static void read_retention(const struct facts *known, struct responses_facts *fa
     const struct journal *journal = known->journal;
     int64_t revisions = INT64_MAX;
     int64_t kept_ns = INT64_MAX;
-    size_t by_revision = 0;
-    size_t modes = 0;
-    const char *text;
-    for (size_t i = 0; (text = flag_next(journal, "auto-compaction-mode", &i)) != NULL; modes++) {
-        by_revision += strcmp(text, "revision") == 0;
-    }
-    for (size_t i = 0; (text = flag_next(journal, "auto-compaction-retention", &i)) != NULL;) {
+    struct flag_value value;
+    for (size_t i = 0; flag_next(journal, "auto-compaction-retention", &i, &value);) {
+        const char *text = value.text;
         uint64_t number = 0; /* of revisions, or of hours */
         int64_t time_ns = 0;
         if (slice_to_u64(slice_str(text), &number) == 0 && number <= INT32_MAX) {
@@ -87,9 +83,11 @@ static void read_retention(const struct facts *known, struct responses_facts *fa
         journal->epochs.count > 1) {
         return;
     }
-    if (by_revision == 0 && !facts_had(known, SHIFTS_CLOCK, NOT_YET_NS)) {
+    if (flag_is_always(journal, "auto-compaction-mode", "periodic") &&
+        !facts_had(known, SHIFTS_CLOCK, NOT_YET_NS)) {
         facts->kept_ns = kept_ns / 10 * 8;
-    } else if (by_revision == modes && modes >= journal->member_count && revisions != INT64_MAX) {
+    } else if (flag_is_always(journal, "auto-compaction-mode", "revision") &&
+               revisions != INT64_MAX) {
         facts->kept_revisions = revisions;
     }
 }
@@ -99,7 +97,7 @@ static void read_retention(const struct facts *known, struct responses_facts *fa
 static int64_t signed_ttl_ns(const struct facts *known)
 {
     const struct journal *journal = known->journal;
-    const char *kind = flag_common(journal, "auth-token");
+    const char *kind = flag_common(journal, "auth-token").text;
     bool is_known = kind != NULL && slice_starts_with(slice_str(kind), "jwt") &&
                     strstr(kind, "ttl=") == NULL && journal_can(journal, SEES_EVENTS) &&
                     !facts_had(known, SHIFTS_CLOCK, NOT_YET_NS);
@@ -109,31 +107,17 @@ static int64_t signed_ttl_ns(const struct facts *known)
 static int64_t token_ttl_ns(const struct facts *known)
 {
     const struct journal *journal = known->journal;
-    uint64_t seconds = flag_lowest(journal, "auth-token-ttl", 300);
-    return flag_is_given(journal, "auth-token") ? signed_ttl_ns(known)
-           : seconds < 300                      ? (int64_t)seconds * SEC_NS
-                                                : 300 * SEC_NS;
+    uint64_t seconds = flag_lowest(journal, "auth-token-ttl");
+    return !flag_is_default(journal, "auth-token") ? signed_ttl_ns(known)
+           : seconds < 300                         ? (int64_t)seconds * SEC_NS
+                                                   : 300 * SEC_NS;
 }
 
-/* Returns the longest interval of progress notifications; 0 unless all members have the flag. */
+/* Returns the longest interval of progress notifications; 0: it is not known. */
 static int64_t notify_ns(const struct journal *journal)
 {
-    static const char name[] = "experimental-watch-progress-notify-interval";
-    int64_t longest_ns = 0;
-    const char *text;
-    for (size_t i = 0; i < journal->member_count; i++) {
-        if (member_flag(&journal->s->members[i], &journal->s->flags, name) == NULL) {
-            return 0;
-        }
-    }
-    for (size_t i = 0; (text = flag_next(journal, name, &i)) != NULL;) {
-        int64_t time_ns = 0;
-        if (duration_parse(slice_str(text), &time_ns) != 0 || time_ns <= 0) {
-            return 0;
-        }
-        longest_ns = time_ns > longest_ns ? time_ns : longest_ns;
-    }
-    return longest_ns;
+    uint64_t longest_ns = flag_highest(journal, "watch-progress-notify-interval");
+    return longest_ns <= INT64_MAX / 4 ? (int64_t)longest_ns : 0;
 }
 
 static size_t epoch_of(const void *data, uint64_t member, const char *endpoint, int64_t time_ns)
@@ -175,7 +159,7 @@ static bool installed(const void *data, const char *endpoint, int64_t from_ns, i
 /* As etcd, a member divides responses at the size of the largest message that it accepts. */
 static size_t fragment_bytes(const struct journal *journal)
 {
-    uint64_t bytes = flag_highest(journal, "max-request-bytes", UINT64_C(1536) * 1024);
+    uint64_t bytes = flag_highest(journal, "max-request-bytes");
     return bytes <= UINT32_MAX ? (size_t)bytes + (size_t)512 * 1024 : 0;
 }
 
@@ -371,8 +355,8 @@ static void check(const struct facts *known, struct responses_findings *found)
         .notify_ns = notify_ns(journal),
         .delay_ns = known->limits.write_ns,
         .election_ns = journal->oracle.timeouts.election_ns,
-        .txn_ops_max = flag_lowest(journal, "max-txn-ops", 128),
-        .request_bytes_max = flag_lowest(journal, "max-request-bytes", UINT64_C(1536) * 1024),
+        .txn_ops_max = flag_lowest(journal, "max-txn-ops"),
+        .request_bytes_max = flag_lowest(journal, "max-request-bytes"),
         .fragment_bytes = fragment_bytes(journal),
         .zero_ns = journal->zero_ns,
         .etcd = is_stock_etcd(journal),

@@ -49,14 +49,13 @@ struct system {
     int64_t token_sweep_ns;   /* how long after its expiry a simple token may still be accepted */
 
     /* Membership */
-    bool founders_join_singly;    /* the first leader may be elected before all founders vote */
-    bool rejoins_after_wipe;      /* a member whose disk was emptied has to catch up by itself */
-    bool needs_old_links;         /* it refuses membership changes until its links are 5 s old */
-    bool removes_last_voter;      /* it does not refuse that without the strict check */
-    bool needs_tls_srv_records;   /* discovery by DNS fails without SRV records for TLS */
-    bool needs_three_voters;      /* smaller clusters need not work */
-    int pre_vote_since_minor;     /* pre-vote is the default from this minor version on */
-    int max_learners_since_minor; /* --max-learners exists from this minor version on */
+    bool founders_join_singly;  /* the first leader may be elected before all founders vote */
+    bool rejoins_after_wipe;    /* a member whose disk was emptied has to catch up by itself */
+    bool needs_old_links;       /* it refuses membership changes until its links are 5 s old */
+    bool removes_last_voter;    /* it does not refuse that without the strict check */
+    bool needs_tls_srv_records; /* discovery by DNS fails without SRV records for TLS */
+    bool needs_three_voters;    /* smaller clusters need not work */
+    int pre_vote_since_minor;   /* pre-vote is the default from this minor version on */
 
     /* Timing */
     bool has_known_timeouts;     /* the deadlines of a leader follow from the members' flags */
@@ -116,6 +115,10 @@ struct system {
     struct bug_match (*claim)(struct journal *journal, const struct symptom *symptom);
     /* Returns the set of the triggers (rules/triggers.h) of the known bugs of this version. */
     uint64_t (*known_triggers)(const char *version);
+    /* Returns the default of a flag in this minor version; NULL: it is that of facts/flags.c. */
+    const char *(*flag_default)(const char *name, int minor);
+    /* True if the flag is not passed to this minor version, which does not have it. */
+    bool (*lacks_flag)(const char *name, int minor);
     /* True if a member may exit with this code at any time. */
     bool (*is_normal_exit)(const struct journal *journal, int code);
     /* True if, to add a voter, the member needs links to a quorum only, and not to all voters. */

@@ -6,8 +6,6 @@
 #include "facts/queries.h"
 #include "journal/rule_results.h"
 
-#define SNAPSHOT_COUNT_DEFAULT 100000
-
 /* True if the rule's deadline applies to a case between these times. */
 static inline bool deadline_applies(const struct facts *facts, enum rule_name rule, int64_t from_ns,
                                     int64_t to_ns)
@@ -27,7 +25,7 @@ static inline bool deadline_applies_to(const struct facts *facts, enum rule_name
 
 static inline bool has_small_batches(const struct journal *journal)
 {
-    return flag_lowest(journal, "experimental-compaction-batch-limit", 1000) < 1000;
+    return flag_is_lowered(journal, "compaction-batch-limit");
 }
 
 /* upkeep.c */

@@ -4,7 +4,9 @@
 
 #include "journal/journal.h"
 
-/* See adds_with_quorum in systems/system.h. */
+/* See flag_default, lacks_flag and adds_with_quorum in systems/system.h. */
+const char *etcd_flag_default(const char *name, int minor);
+bool etcd_lacks_flag(const char *name, int minor);
 bool etcd_adds_with_quorum(const struct journal *journal, size_t member, int64_t time_ns);
 
 /* Returns the longest --raft-read-timeout that a member of the run may have. */

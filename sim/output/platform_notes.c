@@ -217,6 +217,16 @@ void output_concurrency(size_t most, struct buf *out)
     }
 }
 
+const char *output_unreachable_races(bool has_pauses)
+{
+    if (has_pauses) {
+        return "goroutines were paused at functions and locks, so only races between plain memory "
+               "accesses, or in inlined code and libraries without failpoints, cannot be reached";
+    }
+    return "races without a system call, clock read or channel operation in them cannot be "
+           "reached, such as between two locks; failpoints reach them in Go, but no run had any";
+}
+
 static void add_refused(struct slice names, struct buf *out)
 {
     while (names.len > 0) {

@@ -10,6 +10,7 @@
 #include "base/duration.h"
 #include "base/hash.h"
 #include "impl.h"
+#include "scenario/driver.h"
 
 #define ROUND_NS   (100 * MS_NS)
 #define SPELLS_MAX 24 /* beyond this, the chance stays the same */
@@ -170,12 +171,17 @@ static void draw_traps(struct failpoint_rounds *r, const struct victim *victim)
     uint32_t least = is_early && draws->prefixes.count == 0 ? SPELLS_AT_FIRST : 0;
     uint32_t favoured_ppm =
         (draws->kinds & bit(FAILPOINT_PAUSE)) != 0 ? draws->chance_ppm / FAVOURED_DIVISOR : 0;
+    struct driver_record *driver =
+        victim->who.kind == WHO_MEMBER ? r->nemesis->timeline->platform->driver_record : NULL;
     for (const struct failpoint_use *use = uses; count > 0 && use < uses + count; use++) {
         if (use->is_dormant) {
             continue;
         }
         bool is_file = use->at.function == NULL;
         r->has_candidates = r->has_candidates || failpoint_is_wanted(draws, use);
+        if (driver != NULL && !driver->has_pauses) {
+            driver->has_pauses = !is_file && favoured_ppm > 0 && failpoint_is_wanted(draws, use);
+        }
         uint32_t spells = use->spells > least || is_file ? use->spells : least;
         spells = 1 + (spells < SPELLS_MAX ? spells : SPELLS_MAX);
         uint32_t ppm = draws->chance_ppm * (is_file ? FILE_FACTOR : 1) / (spells * spells);

@@ -79,6 +79,7 @@ struct run_result {
     char *not_done;
     char *notes;            /* of output_campaign_notes; may be NULL */
     size_t most_concurrent; /* as in driver_record */
+    bool has_pauses;        /* likewise */
     char *functions;        /* see run_functions */
     char *stored_id;        /* under which the worker has stored the run; NULL or "": it has not */
     /* how often each of the probe_count() probes was reached; NULL: unknown, because the run
@@ -362,6 +363,7 @@ struct campaign {
     uint64_t idle;
     struct not_done_sums notes;
     size_t most_concurrent;
+    uint64_t runs_with_pauses; /* of a store; see driver_record.has_pauses */
     struct {
         uint64_t runs; /* whose metrics have these counts */
         uint64_t served;

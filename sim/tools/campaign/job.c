@@ -152,6 +152,7 @@ static void add_notes(const struct journal *journal, struct slice known, struct 
     output_campaign_notes(journal, known, &notes);
     add_text(out, buf_cstr(&notes));
     buf_add(out, &most_concurrent, sizeof(most_concurrent));
+    buf_add_u8(out, driver != NULL && driver->has_pauses);
     buf_fini(&notes);
 }
 
@@ -319,6 +320,7 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     if (!r.failed) {
         memcpy(&out->most_concurrent, most_concurrent.ptr, sizeof(out->most_concurrent));
     }
+    out->has_pauses = read_u8(&r) != 0;
     if (out->sum.drawn.focus != FOCUS_NONE) {
         out->sum.drawn.text = out->drawn = take_text(mem, &r);
     }

@@ -86,6 +86,8 @@ static void add_left_out(const struct campaign *c, struct json *j)
     json_array_end(j);
     if (c->most_concurrent > 0) {
         json_key_u64(j, "most_concurrent_requests", c->most_concurrent);
+        json_key_u64(j, "runs_with_paused_goroutines", c->runs_with_pauses);
+        json_key_cstr(j, "unreachable_races", output_unreachable_races(c->runs_with_pauses > 0));
     }
     if (c->notes.list.count > 0) {
         json_key_array(j, "notes");

@@ -3,11 +3,14 @@
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 #include "rules/explain.h"
 #include "rules/table.h"
 
-#define ROWS_MAX 12 /* with more scenarios than this, the table omits those that passed */
+#define ROWS_MAX      12 /* with more scenarios than this, the table omits those that passed */
+#define LABEL_COLUMNS 13
+#define TEXT_COLUMNS  87
 
 void campaign_number(uint64_t n, struct buf *out)
 {
@@ -310,7 +313,9 @@ static void tell_worth(const struct campaign *c, bool verbose, struct buf *out)
     if (c->most_concurrent > 0) {
         buf_add_str(out, "  requests   ");
         output_concurrency(c->most_concurrent, out);
-        buf_add_str(out, "\n");
+        buf_add_str(out, "\n  races      ");
+        text_wrap(out, output_unreachable_races(c->runs_with_pauses > 0), LABEL_COLUMNS,
+                  TEXT_COLUMNS);
     }
     not_done_sums_write(&c->notes, "  note       ", out);
     if (c->options.target != NULL) {

@@ -211,6 +211,7 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, 
     }
     not_done_sums_add(&c->notes, o->notes, c->mem);
     c->most_concurrent = MAX(c->most_concurrent, o->most_concurrent);
+    c->runs_with_pauses += o->has_pauses;
     add_app_calls(c, &o->figures);
     c->with_known_bugs += has_known_bug(sum);
     stalls_add(c, number, sum);

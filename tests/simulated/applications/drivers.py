@@ -86,7 +86,9 @@ class Concurrency(Case):
         said = run_toy(self, "--env", "LOCK=1", "--trace")
         self.assertEqual(self.most_inside(said), 8)
         self.assertIn("up to 8 requests open at one server at once", said)
-        self.assertIn("up to 8 requests open at one server", campaign(self, "--env", "LOCK=1"))
+        said = campaign(self, "--env", "LOCK=1")
+        self.assertIn("up to 8 requests open at one server", said)
+        self.assertRegex(said, "races +races without a system call")
 
     def test_a_server_gets_at_most_eight_writes_at_once(self):
         write(self, DRIVER, "members: 1\nuntil: 200ms\nload: {clients: 20, mix: {put: 1}}")

@@ -105,12 +105,30 @@ class Races(Case):
         (self.dir / "store.go").write_text(source)
         shutil.copy(HERE.parents[1] / "planted/stores/races.go", self.dir)
         self.start(["sh", "-c", "sed -i 's/client.go$/& races.go/' build && ./build"], 0)
-        self.quorate("campaign", "stores/contention", *ON, "--seeds", "1..1", "--jobs", "1")
+        said = self.quorate("campaign", "stores/contention", *ON, "--seeds", "1..1", "--jobs", "1")
+        self.assertRegex(said, "races +goroutines were paused")
         for race in "cas-outside-log", "shared-read", "cache-fill", "group-commit":
             self.assertIn("store/linearizable", find(self, "contention", "--env", f"PLANTED_BUG={race}"))
         # A get receives the response of a write, which has no value.
         self.assertIn("driver/bad-response", self.quorate("run", "stores/contention/paused-threads", *ON,
                                                           "--env", "PLANTED_BUG=reply-slot", code=6))
+
+
+class ModuleNames(Case):
+    def test_a_package_gets_failpoints_even_if_its_module_looks_like_a_library(self):
+        (self.dir / "kv").mkdir()
+        (self.dir / "kv/kv.go").write_text(
+            'package kv\nimport ("sort"; "time")\nfunc Serve() { for { step() } }\n'
+            '//go:noinline\nfunc step() { sort.Strings([]string{"b", "a"}); time.Sleep(1e7) }\n')
+        file = self.scenario("w: ", members="[]",
+                             more="until: 1s\nnemesis: {failpoints: {chance: 100%, kinds: pause, for: 1ms..2ms, hits: w}}")
+        for module in "mystore", "database", "example.com/metrics-pb":
+            (self.dir / "go.mod").write_text(f"module {module}\ngo 1.18\n")
+            (self.dir / "main.go").write_text(f'package main\nimport "{module}/kv"\nfunc main() {{ kv.Serve() }}\n')
+            self.start(["env", "-u", "TMPDIR", "go", "build", "-ldflags=-w", "-o", "worker"], 0)
+            said = self.quorate("run", file, "--app", "w=./worker")
+            self.assertRegex(said, r"in\s+kv\.step", module)
+            self.assertNotRegex(said, r"in\s+sort\.", module)
 
 
 class LargeProgram(Case):

@@ -75,6 +75,8 @@ const char *output_version(const struct target *target);
 void output_computing_note(struct buf *out);
 /* Appends the notes of a run that a campaign counts, each as a line. `known` is its --known. */
 void output_campaign_notes(const struct journal *journal, struct slice known, struct buf *out);
+/* Says which races in a store a campaign cannot find; see driver_record.has_pauses. */
+const char *output_unreachable_races(bool has_pauses);
 /* Appends the words for driver_record.most_concurrent; nothing for 0. */
 void output_concurrency(size_t most, struct buf *out);
 /* Appends where etcd differs (see etcd_differences), and the beginning of a line, to which the

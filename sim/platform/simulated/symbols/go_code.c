@@ -112,6 +112,7 @@ static void add_functions(struct scan *s, const struct symbols *symbols, struct 
 {
     const struct function *all = symbols->functions.items;
     struct go_function *found = mem_zalloc(s->mem, symbols->functions.count, sizeof(*found));
+    const struct slice module = go_main_module(symbols);
     bool is_etcd = false;
     uint8_t wrapper = 1; /* the last of Go's kinds of functions, whose numbers change */
     for (const struct function *f = all; f < all + symbols->functions.count; f++) {
@@ -134,7 +135,7 @@ static void add_functions(struct scan *s, const struct symbols *symbols, struct 
         go_name_shorten(f->name, name);
         found[code->count++] = (struct go_function){
             mem_strdup(s->mem, name, strlen(name)),
-            is_etcd ? go_name_is_own(f->name) : go_name_is_of_user(f->name), locks,
+            is_etcd ? go_name_is_own(f->name) : go_name_is_of_user(f->name, module), locks,
             (uint32_t)s->spots.count, memcpy(mem_alloc(s->mem, size), s->spots.items, size)};
     }
     sort_stable(found, code->count, sizeof(*found), by_name, NULL, s->mem);

@@ -44,15 +44,31 @@ bool go_name_is_own(const char *name)
            (strncmp(name, "go.etcd.io/bbolt", 16) != 0 || contains_one(name, of_database));
 }
 
-bool go_name_is_of_user(const char *name)
+/* True if the path of the name's package begins as those of Go's standard library do. */
+static bool is_standard(const char *name)
+{
+    static const char roots[] =
+        " archive bufio bytes cmp compress container context crypto database debug embed encoding"
+        " errors expvar flag fmt go hash html image index io iter log maps math mime net os path"
+        " plugin regexp slices sort strconv strings structs testing text unicode unique uuid "
+        "vendor weak ";
+    char root[GO_NAME_MAX];
+    size_t len = strcspn(name, "/([");
+    fmt(root, sizeof(root), " %.*s ", (int)(name[len] == '/' ? len : strcspn(name, ".")), name);
+    return strstr(roots, root) != NULL;
+}
+
+bool go_name_is_of_user(const char *name, struct slice module)
 {
     /* Generated code, encodings, logging and metrics. */
     static const char *const others[] = {
         "golang.org/", "pb.",        "pb/",     "protobuf", "codec.", "Logger", "/zap",
         "metrics.",    "prometheus", ".String", ".init",    ".glob.", NULL};
-    size_t first_len = strcspn(name, "/([");
-    bool has_domain = name[first_len] == '/' && memchr(name, '.', first_len) != NULL;
-    return (has_domain || strncmp(name, "main.", 5) == 0) && !contains_one(name, others);
+    if (module.len > 0 && strncmp(name, (const char *)module.ptr, module.len) == 0 &&
+        (name[module.len] == '/' || name[module.len] == '.')) {
+        return !contains_one(name + module.len, others);
+    }
+    return strchr(name, '.') != NULL && !is_standard(name) && !contains_one(name, others);
 }
 
 static const char *last_folder(const char *name, const char *end)

@@ -1,6 +1,7 @@
-/* Reads the version of Go from .go.buildinfo, which does not depend on the function table. It
- * begins with a mark, the size of a pointer and flags. Since Go 1.18 the version follows at byte
- * 32, after its length; Go 1.13 to 1.17 have a pointer to it. */
+/* Reads the version of Go and the main module from .go.buildinfo, which does not depend on the
+ * function table. It begins with a mark, the size of a pointer and flags. Since Go 1.18 the version
+ * follows at byte 32, after its length; Go 1.13 to 1.17 have a pointer to it. */
+#include "base/text.h"
 #include "impl.h"
 
 #define MARK       "\xff Go buildinf:"
@@ -28,4 +29,14 @@ int symbols_go_version(const struct symbols *symbols)
         minor = 10 * minor + (text.ptr[i] - '0');
     }
     return minor;
+}
+
+/* After the version come the lines that `go version -m` prints. */
+struct slice go_main_module(const struct symbols *symbols)
+{
+    static const char mark[] = "\nmod\t";
+    struct slice info = elf_section_named(symbols, ".go.buildinfo");
+    ptrdiff_t at = text_find(info, mark);
+    struct slice rest = slice_from(info, at >= 0 ? (size_t)at + strlen(mark) : info.len);
+    return slice_cut(&rest, '\t');
 }

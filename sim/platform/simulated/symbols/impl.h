@@ -86,13 +86,17 @@ struct dwarf {
 };
 void go_dwarf_write(const struct symbols *symbols, struct mem *mem, struct dwarf *out);
 
+/* go_version.c */
+/* Returns the path of the binary's main module; empty: it has none. */
+struct slice go_main_module(const struct symbols *symbols);
+
 /* go_names.c */
 #define GO_NAME_MAX 256
 /* These three take a name with the path of its package. */
 bool go_name_is_of_runtime(const char *name);
 bool go_name_is_own(const char *name);
-/* The same in any other binary: its main package, and libraries beyond those of Go itself. */
-bool go_name_is_of_user(const char *name);
+/* The same in any other binary: its main module, and libraries beyond those of Go itself. */
+bool go_name_is_of_user(const char *name, struct slice module);
 void go_name_shorten(const char *name, char out[GO_NAME_MAX]);
 /* Like strcmp, but it ignores the "(*" and ")" of methods. */
 int go_name_compare(const char *a, const char *b);

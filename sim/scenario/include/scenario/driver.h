@@ -75,6 +75,7 @@ struct driver_record {
     enum driver_op last_unanswered;
     /* The most puts, gets and swaps that one server had at once when one of them succeeded. */
     size_t most_concurrent;
+    bool has_pauses; /* random failpoints could pause the goroutines of a server */
     ARRAY(struct driver_member) members; /* those that were started */
     ARRAY(struct driver_relay) relays;   /* by time */
     struct buf last_error; /* the last request that did not succeed, and its response */

@@ -75,7 +75,8 @@ static bool check_error(const struct facts *facts, const struct call *call, size
 {
     struct journal *journal = facts->journal;
     bool malformed = slice_eq_str(error, err_text(ERR_PROTO));
-    if (call->method == METHOD_AUTH_STATUS && etcd_minor_of(journal, member, call->sent_ns) == 4) {
+    if (call->method == METHOD_AUTH_STATUS && call->status == GRPC_UNIMPLEMENTED &&
+        etcd_minor_of(journal, member, call->sent_ns) == 4) {
         return true; /* the method exists since etcd 3.5 */
     }
     if (call->method == METHOD_RANGE_STREAM && call->status == GRPC_UNIMPLEMENTED) {
@@ -86,9 +87,12 @@ static bool check_error(const struct facts *facts, const struct call *call, size
         return fail(journal, call, RULE_GRPC, error);
     }
     if (is_defined(error) || is_refused_watch(call, error) ||
-        is_dropped_in_transfer(facts, call, error) ||
-        responses_rejects_password(call, error, journal->mem) || has_cause(facts, call, member)) {
+        responses_rejects_password(call, error, journal->mem)) {
         rule_held(journal, RULE_API_ERROR);
+    } else if (is_dropped_in_transfer(facts, call, error)) {
+        rule_exempted(journal, RULE_API_ERROR, EXEMPTION_DROPPED_PROPOSAL);
+    } else if (has_cause(facts, call, member)) {
+        rule_exempted(journal, RULE_API_ERROR, EXEMPTION_FAILED_DEFRAGMENT);
     } else if (call->route->client->source == SOURCE_COMMAND &&
                (malformed || call->status == GRPC_INVALID_ARGUMENT)) {
         rule_exempted(journal, RULE_API_ERROR, EXEMPTION_OTHER_ERROR);
@@ -105,8 +109,7 @@ static bool check_call(const struct facts *facts, const struct call *call)
     struct journal *journal = facts->journal;
     /* Steps may close their streams, and their hosts may have faults. */
     bool of_load = call->route->client->source == SOURCE_LOAD;
-    bool observes = call->method == METHOD_OBSERVE && !journal->system->ends_observations;
-    bool endless = of_load && (call->method == METHOD_WATCH || observes);
+    bool endless = of_load && (call->method == METHOD_WATCH || call->method == METHOD_OBSERVE);
     if (call->end == CALL_END_OK && !endless) {
         rule_held(journal, RULE_GRPC);
         if (of_load) {
@@ -116,6 +119,11 @@ static bool check_call(const struct facts *facts, const struct call *call)
     }
     size_t member = member_of(journal, call);
     if (member == SIZE_MAX) {
+        return true;
+    }
+    if (call->end == CALL_END_OK && call->method == METHOD_OBSERVE &&
+        journal->system->ends_observations) {
+        rule_exempted(journal, RULE_STREAM_END, EXEMPTION_ENDED_OBSERVATION);
         return true;
     }
     if (call->end == CALL_END_OK) {
@@ -129,10 +137,16 @@ static bool check_call(const struct facts *facts, const struct call *call)
         rule_held(journal, RULE_STREAM_END);
     }
     bool stops = slice_eq_str(error, err_text(ERR_ETCD_STOPPED));
+    bool closed = slice_eq_str(error, "transport is closing");
+    if (!of_load || (!stops && !closed)) {
+        return true;
+    }
     /* The journal shows the reset of a JSON request as the same error. */
-    bool may_be_json = call->bare && journal->system->resets_json_on_h2c;
-    bool closed = !may_be_json && slice_eq_str(error, "transport is closing");
-    return !of_load || (!stops && !closed) || connection_may_end(facts, call, member, stops) ||
+    if (closed && call->bare && journal->system->resets_json_on_h2c) {
+        rule_exempted(journal, RULE_CONNECTION, EXEMPTION_JSON_RESET);
+        return true;
+    }
+    return connection_may_end(facts, call, member, stops) ||
            fail(journal, call, RULE_CONNECTION, error);
 }
 

@@ -344,6 +344,10 @@ void check_exit(struct journal *journal, const struct member_view *m, bool expec
     }
     enum exemption_name exemption =
         code != 0 ? exemption_of_error(journal, m, why) : exemption_of_success(journal, m);
+    if (journal->system->crashed_at_poll != NULL &&
+        journal->system->crashed_at_poll(journal, m->index)) {
+        exemption = EXEMPTION_OWN_POLL;
+    }
     bool defect = has_defect(journal, m);
     if (!defect && !expected && joined_with_removed_id(journal, m)) {
         const char *text =

@@ -1,7 +1,6 @@
 #include "polling/polling.h"
 
 #include "base/duration.h"
-#include "base/text.h"
 #include "client/event.h"
 #include "pb/rpc.pb-c.h"
 #include "poller.h"
@@ -137,7 +136,7 @@ void polling_remove(struct polled_process *process)
     }
 }
 
-/* True if the member may apply its own removal at any moment. */
+/* True if the member may apply its own removal at any moment. Status then makes etcd panic. */
 static bool may_leave(const struct polled_process *process)
 {
     const struct polling *polling = process->polling;
@@ -177,21 +176,6 @@ void polling_note_call(struct polling *polling, const struct client_event *event
         *ARRAY_PUSH(mem, polling->leaving) = ((Etcdserverpb__MemberRemoveRequest *)request)->id;
         pb_free(mem, request);
     }
-}
-
-/* A call of Status can still make a removed etcd panic, shortly before it would have ended with
- * code 0: if an application has removed it, or if the call has waited in a paused process. */
-int polling_exit_code(int code, struct slice log)
-{
-    bool panicked = false;
-    while (code == 2 && log.len > 0) {
-        struct slice line = slice_cut(&log, '\n');
-        panicked = panicked || slice_starts_with(line, "panic: failed to find local ID in cluster");
-        if (panicked && text_find(line, "maintenanceServer).Status(") >= 0) {
-            return 0;
-        }
-    }
-    return code;
 }
 
 void polling_wait(struct polling *polling, struct polling_wait *wait)

@@ -187,8 +187,7 @@ static void on_ended(void *data, int code, int64_t cpu_ns)
     proxy_resume(&p->proxy);
     if (!p->finished) {
         loop_enter(p);
-        task_ended(&t->task, t->killed ? TASK_KILLED : TASK_EXITED,
-                   polling_exit_code(code, buf_slice(&t->output[1])));
+        task_ended(&t->task, t->killed ? TASK_KILLED : TASK_EXITED, code);
     }
 }
 

@@ -208,8 +208,7 @@ static void on_program_ended(struct node *node, void *data)
     if (node_state(node) == NODE_ABORTED) { /* each such fault is one of the supervisor */
         unmodified_give_up(t, t->program);
     } else {
-        simulated_report_end(
-            t, polling_exit_code(node_exit_code(node), node_output(node, ENV_STDERR)));
+        simulated_report_end(t, node_exit_code(node));
     }
 }
 

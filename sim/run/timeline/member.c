@@ -9,6 +9,7 @@
 #include "journal/crash_lines.h"
 #include "journal/crash_report.h"
 #include "journal/exit_output.h"
+#include "journal/rule_results.h"
 #include "rules/table.h"
 #include "scenario/driver.h"
 
@@ -147,6 +148,12 @@ static bool has_panicked(const struct member_view *m)
            (m->exit_code > 0 && last_words_panic(words).len > 0);
 }
 
+/* etcd sends itself the signal again, and a shell or Java reports it as a code. */
+static bool is_clean_stop(int code)
+{
+    return code == 0 || code == -SIGTERM || code == 128 + SIGTERM;
+}
+
 /* Searches the output of a server whose messages are not known for the reason of its end. */
 static void note_unknown_error(struct journal *journal, const struct member *m)
 {
@@ -205,6 +212,8 @@ static void on_ended(struct cluster *cluster, struct member *m)
         }
     } else if (m->node->state == TASK_EXITED && has_panicked(m->view)) {
         exited(t, m);
+    } else if (m->node->state == TASK_EXITED && !is_clean_stop(m->node->exit_code)) {
+        rule_exempted(t->journal, RULE_NODE_EXIT, EXEMPTION_ERROR_AT_STOP);
     }
     note->waiting_stop = SIZE_MAX;
     if (stop != SIZE_MAX && --t->steps[stop].pending == 0) {

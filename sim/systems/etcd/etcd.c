@@ -69,6 +69,7 @@ const struct system etcd_system = {
     .known_triggers = etcd_known_triggers,
     .flag_default = etcd_flag_default,
     .lacks_flag = etcd_lacks_flag,
+    .crashed_at_poll = etcd_crashed_at_poll,
     .adds_with_quorum = etcd_adds_with_quorum,
     .stream_timeout_ns = etcd_stream_timeout_ns,
 };

@@ -34,22 +34,27 @@ static void test_a_size_outside_of_the_range_is_dropped(void **state)
     assert_false(rolls_over(WRITES("wal-segment-bytes: 1023"), "no number of bytes from 1024"));
 }
 
+/* The crash leaves the file of a snapshot without its record. */
+#define UNRECORDED                                                                              \
+    HEAD "members: [n1]\nboot: quick\nuntil: 4s\n"                                              \
+         "flags: {snapshot-count: 8, max-wals: 1, wal-segment-bytes: 4096}\ntimeline:\n"        \
+         "  - {at: 0s, calls: {Put: {key: a, value: {bytes: 3000}}, times: 20}}\n"              \
+         "  - {after: 100ms, as: ready}\n"                                                      \
+         "  - {after: ready, crash: {member: n1, in: 'wal.(*WAL).SaveSnapshot'}, for: 100ms}\n" \
+         "  - {after: ready + 1ms, calls: {Put: {key: a}, times: 9, timeout: 200ms}}\n"
+
 static void test_a_snapshot_that_the_wal_lacks_releases_no_segments(void **state)
 {
     struct fixture f;
     (void)state;
-    setup(&f,
-          HEAD
-          "members: [n1]\nboot: quick\nuntil: 4s\n"
-          "flags: {snapshot-count: 8, max-wals: 1, wal-segment-bytes: 4096}\ntimeline:\n"
-          "  - {at: 0s, calls: {Put: {key: a, value: {bytes: 3000}}, times: 20}}\n"
-          "  - {after: 100ms, as: ready}\n"
-          "  - {after: ready, crash: {member: n1, in: 'wal.(*WAL).SaveSnapshot'}, for: 100ms}\n"
-          "  - {after: ready + 1ms, calls: {Put: {key: a}, times: 9, timeout: 200ms}}\n",
-          false);
+    setup(&f, UNRECORDED, false);
     go_on(&f, "sim:etcd");
     assert_string_equal(run_summary(f.run).fingerprint, "");
     assert_int_not_equal(f.run->journal->tally.rules[RULE_OLD_FILES].held, 0);
+    EXEMPTED(EXEMPTION_UNRECORDED_SNAPSHOT);
+    teardown(&f);
+    run_broken(&f, UNRECORDED, "etcdserver.(*EtcdServer).purgeFile", FUNCTION_HANGS);
+    BEYOND(EXEMPTION_UNRECORDED_SNAPSHOT);
     teardown(&f);
 }
 

@@ -6,6 +6,8 @@ The first member that reaches a majority leads. Members exchange their keys with
     drops       followers drop the writes of `load`
     needs-all   a write fails unless all members get it
     no-changes  every removal of a member times out
+    exits       it exits with 1 at SIGTERM
+    aborts      it aborts at SIGTERM
     keeps-three no defect: the store refuses to shrink
     late        a write of `load` can be read only after 0.5 s
 
@@ -21,6 +23,7 @@ The variable HAS lists what the store has: `status` (the default), `indexes` in 
 import _thread
 import json
 import os
+import signal
 import socket
 import sys
 import time
@@ -120,6 +123,8 @@ elif sys.argv[1] == "serve":
         data.update(map(json.loads, saved))
     if stuck == "closed":
         time.sleep(9999)
+    if DEFECT in ("exits", "aborts"):
+        signal.signal(signal.SIGTERM, lambda *_: os._exit(1) if DEFECT == "exits" else os.abort())
     listener = socket.create_server(("", PORT))
     while True:
         _thread.start_new_thread(respond, (listener.accept()[0],))

@@ -111,7 +111,8 @@ class Races(Case):
                  "removed-member-panics", "log-damaged-after-failed-write", "new-watch-lacks-prev-kv",
                  "new-leader-tells-endless-lease", "forced-cluster-keeps-learner", "join-takes-removed-id",
                  "dropped-expiry-waits", "initial-check-waits", "backup-reads-replaced-database",
-                 "auto-tls-files-not-synced", "backup-never-ends", "read-error-discards-snapshot"]
+                 "auto-tls-files-not-synced", "backup-never-ends", "read-error-discards-snapshot",
+                 "status-panics-removed-member"]
         rows = self.quorate("bugs", "--only", ",".join(names), "--jobs", "1", "--json")["bugs"]
         self.assertEqual({row["name"]: row["result"] for row in rows}, dict.fromkeys(names, "shows"))
         for name, code in ("auth-reads-closed-database", ABORTED), ("first-boot-interrupted", STALLED):

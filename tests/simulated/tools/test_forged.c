@@ -209,6 +209,39 @@ static void test_only_a_refused_write_is_repeated(void **state)
     assert_string_equal(put(learner, NULL, "etcdctl/retry/learner"), "");
 }
 
+static void test_only_a_stream_may_give_up_at_a_learner(void **state)
+{
+    struct forgery g;
+    (void)state;
+    begin(&g, COMMAND_UNARY);
+    g.command.code = 1;
+    open_call(&g, call_methods[METHOD_RANGE_STREAM], "{\"key\":\"YQ==\"}");
+    fail_call(&g, err_text(ERR_ETCD_LEARNER_RPC));
+    end(&g, NULL);
+    EXEMPTED(EXEMPTION_UNRETRIED_STREAM);
+    put(err_text(ERR_ETCD_LEARNER_RPC), NULL, "etcdctl/retry/learner");
+    BEYOND(EXEMPTION_UNRETRIED_STREAM);
+}
+
+static void test_a_command_fails_after_its_response_only_if_its_time_may_be_over(void **state)
+{
+    (void)state;
+    for (int is_quick = 0; is_quick < 2; is_quick++) {
+        struct forgery g;
+        begin(&g, COMMAND_UNARY);
+        g.command.code = 1;
+        g.command.limit_ns = 5 * SEC_NS;
+        g.command.ended_ns += is_quick ? 0 : 5 * SEC_NS;
+        open_call(&g, &client_put, "{\"key\":\"YQ==\"}");
+        respond(&g, "{}");
+        end(&g, is_quick ? "etcdctl/output/command" : NULL);
+        if (!is_quick) {
+            EXEMPTED(EXEMPTION_COMMAND_DEADLINE);
+        }
+    }
+    BEYOND(EXEMPTION_COMMAND_DEADLINE);
+}
+
 /* The command has got one renewal with a TTL of 2 s, and exits by itself after this time. */
 static void keep_alive(int64_t exit_ns, const char *fingerprint)
 {
@@ -412,8 +445,12 @@ static void test_a_proxy_does_not_serve_what_it_has_overwritten(void **state)
         respond(&g, "{\"header\":{\"member_id\":1,\"revision\":5}}");
         read_serializably(&g, cases[i].member, cases[i].revision);
         end(&g, cases[i].fingerprint);
+        if (cases[i].revision < 5 && cases[i].fingerprint == NULL) {
+            EXEMPTED(EXEMPTION_STALE_SOURCE);
+        }
     }
     BROKEN(RULE_PROXY_CACHE);
+    BEYOND(EXEMPTION_STALE_SOURCE);
 }
 
 int main(void)
@@ -423,6 +460,8 @@ int main(void)
         cmocka_unit_test(test_a_watch_does_not_exit_for_a_lost_connection),
         cmocka_unit_test(test_a_watch_prints_what_it_has_received),
         cmocka_unit_test(test_only_a_refused_write_is_repeated),
+        cmocka_unit_test(test_only_a_stream_may_give_up_at_a_learner),
+        cmocka_unit_test(test_a_command_fails_after_its_response_only_if_its_time_may_be_over),
         cmocka_unit_test(test_a_lease_is_renewed_and_kept_for_its_ttl),
         cmocka_unit_test(test_a_request_has_to_be_that_of_the_command_line),
         cmocka_unit_test(test_each_format_has_to_show_the_response),

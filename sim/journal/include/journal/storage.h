@@ -24,6 +24,9 @@ struct file_listing {
     index_t snapshot; /* the newest, in a file or since etcd 3.7 in the WAL; 0: none */
     struct file_series snapshots;
     struct file_series segments;
+    /* How many further segments would be unlocked if the WAL had a record of the newest snapshot.
+     */
+    size_t held_segments;
     index_t unsynced; /* the oldest snapshot that a power failure could lose; 0: none */
 };
 

@@ -99,4 +99,8 @@ struct bug_match match_exit(const struct bug *bug, struct journal *journal, cons
 struct bug_match match_dead_connection(const struct bug *bug, struct journal *journal,
                                        const struct failure *f, enum incident_kind kind);
 
+/* removal_status.c */
+struct bug_match match_removal_status(const struct bug *bug, struct journal *journal,
+                                      const struct symptom *s);
+
 #endif

@@ -299,6 +299,13 @@ static const struct bug rows[] = {
                         .during = {INCIDENT_LEAVING, 0}}},
          {.signature = {"node/exit/failed-to-commit-tx-tx-closed", .texts = {".Defragment"},
                         .during = {INCIDENT_LEAVING, 0}}})},
+    {.name = "status-panics-removed-member",
+     .issue = 21966,
+     .what = "a removed member panics at a Status request before it has stopped",
+     .scenario = "etcd-status-panics-removed-member",
+     .evidence = "the member's removal was requested, and it panics because its own ID is missing "
+                 "when it looks up whether it is a learner",
+     .claims = CLAIMS({.symptoms = SYMPTOM_EXIT, .recognise = match_removal_status})},
     {.name = "defragment-overwrites-snapshot",
      .issue = 20271,
      .pull = 20553,

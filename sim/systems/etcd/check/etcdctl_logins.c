@@ -84,6 +84,8 @@ void check_logins(struct etcdctl_check *j)
             conclude(
                 j, RULE_ETCDCTL_LOGIN, "after-disable", call,
                 "has kept its token although authentication was disabled, and was refused for it");
+        } else {
+            rule_exempted(j->journal, RULE_ETCDCTL_LOGIN, EXEMPTION_UNRETRIED_STREAM);
         }
     }
 }

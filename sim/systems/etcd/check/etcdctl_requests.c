@@ -84,6 +84,16 @@ static bool may_be_late(const struct etcdctl_command *c)
     return c->disturbed || (c->limit_ns != 0 && c->ended_ns - c->started_ns >= START_NS);
 }
 
+/* For a command that has failed after the responses that it needed. */
+static const char *mistake_of_exit(struct etcdctl_check *j, const char *responses)
+{
+    if (may_be_late(j->c)) {
+        rule_exempted(j->journal, RULE_ETCDCTL_OUTPUT, EXEMPTION_COMMAND_DEADLINE);
+        return NULL;
+    }
+    return journal_text(j->journal, "has exited with code %d after %s", j->c->code, responses);
+}
+
 /* Commands with one request ---------------------------------------------------------------------*/
 
 static bool was_refused_by_learner(struct etcdctl_check *j, const struct call *call)
@@ -104,13 +114,16 @@ static void check_attempt(struct etcdctl_check *j, const struct call *call, bool
     /* Its time may be over before a later attempt is sent. */
     bool has_time =
         !j->c->signaled && !j->c->disturbed && j->c->ended_ns - j->c->started_ns < START_NS;
-    bool may_retry = j->c->has_other_endpoints && call->method != METHOD_RANGE_STREAM;
-    if (!of_learner || !may_retry || call != etcdctl_next_call(j->c, NULL)) {
+    if (!of_learner || !j->c->has_other_endpoints || call != etcdctl_next_call(j->c, NULL)) {
         return;
     }
     if (!is_last) {
         rule_held(j->journal, RULE_ETCDCTL_RETRY);
-    } else if (has_time) {
+    } else if (call->method == METHOD_RANGE_STREAM) {
+        rule_exempted(j->journal, RULE_ETCDCTL_RETRY, EXEMPTION_UNRETRIED_STREAM);
+    } else if (!has_time) {
+        rule_exempted(j->journal, RULE_ETCDCTL_RETRY, EXEMPTION_COMMAND_DEADLINE);
+    } else {
         conclude(j, RULE_ETCDCTL_RETRY, "learner", call,
                  "has given up after a learner has refused it");
     }
@@ -126,11 +139,11 @@ static const char *mistake_in_result(struct etcdctl_check *j, const struct call 
         bool succeeds = has_result || (c->code == 0 && !c->signaled);
         return succeeds ? "has succeeded without a response" : NULL;
     }
-    if ((printed.len == 0 && c->signaled) || (c->code != 0 && !c->signaled && may_be_late(c))) {
+    if (printed.len == 0 && c->signaled) {
         return NULL;
     }
     if (c->code != 0 && !c->signaled) {
-        return journal_text(j->journal, "has exited with code %d after a response", c->code);
+        return mistake_of_exit(j, "a response");
     }
     const char *mistake =
         c->method != METHOD_COMPACT ? printed_difference(j, &printed, response) : NULL;
@@ -212,11 +225,11 @@ static const char *mistake_in_report(struct etcdctl_check *j)
         return journal_text(j->journal, "has succeeded with responses from %zu of %zu endpoints",
                             served, wanted);
     }
-    if (c->code != 0 && may_be_late(c)) {
-        return NULL;
-    }
     if (c->code != 0 && served >= wanted && wanted > 0 && !has_bad_news(j)) {
-        return journal_text(j->journal, "has exited with code %d after all its responses", c->code);
+        return mistake_of_exit(j, "all its responses");
+    }
+    if (c->code != 0 && may_be_late(c)) {
+        return NULL; /* it may have given up before it printed a response */
     }
     buf_add_slice(&output, buf_slice(&c->printed));
     buf_add_slice(&output, buf_slice(&c->messages));

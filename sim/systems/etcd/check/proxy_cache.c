@@ -135,6 +135,8 @@ static void check_serializable(struct checking *c, const struct call *read,
         } else if (had_write(c, w, read, header) && !may_have_refilled(c, w, header->revision)) {
             report(c, read, w, is_open_ended(range) ? "open-ended" : "serializable",
                    header->revision);
+        } else {
+            rule_exempted(c->journal, RULE_PROXY_CACHE, EXEMPTION_STALE_SOURCE);
         }
         return;
     }

@@ -126,9 +126,14 @@ static void check_purge(const struct inspection *s, const struct file_listing *n
     const struct file_listing *then = listing_at(s, due_ns);
     size_t snapshots = surplus_of(&then->snapshots, s->max_snapshots);
     size_t segments = surplus_of(&then->segments, s->max_wals);
-    if (snapshots + segments == 0 || !had_time(s, RULE_OLD_FILES, running_ns, now->time_ns) ||
+    bool is_held = then->held_segments > 0 && then->segments.count - segments > s->max_wals;
+    if ((snapshots + segments == 0 && !is_held) ||
+        !had_time(s, RULE_OLD_FILES, running_ns, now->time_ns) ||
         !had_sound_disk(s, RULE_OLD_FILES, then->time_ns, now->time_ns)) {
         return;
+    }
+    if (is_held) {
+        rule_exempted(s->journal, RULE_OLD_FILES, EXEMPTION_UNRECORDED_SNAPSHOT);
     }
     if (snapshots > 0) {
         conclude(s, RULE_OLD_FILES, removed_between(&then->snapshots, &now->snapshots) >= snapshots,

@@ -28,6 +28,7 @@ struct lister {
     struct file_listing now;
     index_t released; /* the snapshot up to which etcd has released the locks of segments */
     size_t covered;   /* segments that begin before it */
+    size_t behind;    /* segments that begin before the newest snapshot */
 };
 
 static void count_in(struct file_series *now, const struct file_series *before, uint64_t number,
@@ -70,9 +71,8 @@ static void list_file(void *data, const char *name, bool durable)
         }
     } else if (slice_eq_str(rest, "wal")) {
         count_in(&l->now.segments, &l->before.segments, first + 1, first + 1);
-        if (index < l->released) {
-            l->covered++;
-        }
+        l->covered += index < l->released;
+        l->behind += index < l->before.snapshot;
     }
 }
 
@@ -117,6 +117,7 @@ void etcd_list_files(const struct member *m, bool at_once)
     l.now.snapshots.unlocked = l.now.snapshots.count;
     /* WAL.ReleaseLockTo keeps the lock of the segment that has the snapshot's entry. */
     l.now.segments.unlocked = l.covered > 0 ? l.covered - 1 : 0;
+    l.now.held_segments = l.behind > 0 ? l.behind - 1 - l.now.segments.unlocked : 0;
     *PUSH(journal, storage->listings) = l.now;
 }
 

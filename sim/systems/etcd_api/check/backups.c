@@ -251,6 +251,8 @@ void check_backups(const struct facts *facts)
         buf_clear(&bytes);
         read_stream(journal, call, &bytes);
         if (bytes.len <= HASH_BYTES || !bolt_is_database(buf_slice(&bytes))) {
+            /* quorated also has a format of its own. */
+            (void)rule_needs(journal, RULE_BACKUP, NEED_COMPARABLE, journal->system->imitates_etcd);
             continue;
         }
         if (!rule_applies(journal, RULE_BACKUP)) {

@@ -94,10 +94,13 @@ static void check_status(struct verifier *a, const struct exchange *x,
                           "the status lists an error that is not an alarm");
         }
     }
-    /* etcd reads the fields at different moments. */
-    bool fit = a->facts->etcd || (status->dbsizeinuse <= status->dbsize &&
-                                  status->raftappliedindex <= status->raftindex &&
-                                  status->raftterm == status->header->raft_term);
+    bool fit = status->dbsizeinuse <= status->dbsize &&
+               status->raftappliedindex <= status->raftindex &&
+               status->raftterm == status->header->raft_term;
+    if (!fit && a->facts->etcd) {
+        verifier_exempted(a, RULE_WRONG_FIELD, EXEMPTION_TORN_STATUS);
+        fit = true;
+    }
     if (!fit || status->dbsize <= 0 || says_no_leader != (status->leader == 0)) {
         verifier_fail(a, RULE_WRONG_FIELD, x, NULL,
                       "the fields of the status contradict each other");

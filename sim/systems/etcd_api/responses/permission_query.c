@@ -148,17 +148,13 @@ static void outer_steps(struct verifier *a, const Etcdserverpb__RequestOp *op,
     }
 }
 
-/* True if a step has a range that ends before it begins, which etcd permits to some users. */
-static bool has_empty_range(const struct model_steps *steps)
+/* True if the step has a range that ends before it begins, which etcd permits to some users. */
+static bool has_empty_range(const Etcdserverpb__RequestOp *op)
 {
-    bool empty = false;
-    for (size_t i = 0; i < steps->count; i++) {
-        const Etcdserverpb__RequestOp *op = steps->items[i];
-        empty |= !model_covers(model_op_range(op), model_op_range(op).key);
-        for (size_t k = 0; op->request_case == OP_TXN && k < op->request_txn->n_compare; k++) {
-            struct model_range range = MODEL_RANGE(op->request_txn->compare[k]);
-            empty |= !model_covers(range, range.key);
-        }
+    bool empty = !model_covers(model_op_range(op), model_op_range(op).key);
+    for (size_t k = 0; op->request_case == OP_TXN && k < op->request_txn->n_compare; k++) {
+        struct model_range range = MODEL_RANGE(op->request_txn->compare[k]);
+        empty |= !model_covers(range, range.key);
     }
     return empty;
 }
@@ -167,18 +163,18 @@ static int permit_op(struct verifier *a, const struct permission_query *q,
                      const struct model_auth *auth)
 {
     const char *user = q->x->call->route->user;
-    bool lax = a->facts->etcd && q->error == 0;
+    bool lax = a->facts->etcd && q->error == 0 && user != NULL;
     struct model_steps all = {0};
     int err = 0;
     model_steps(a->scratch, q->u.op, NULL, NULL, &all);
-    if (lax && user != NULL && has_empty_range(&all)) {
-        return 0;
-    }
     if (q->skips_nested && q->u.op->request_case == OP_TXN) {
         all.count = 0;
         outer_steps(a, q->u.op, &all);
     }
     for (size_t i = 0; err == 0 && i < all.count; i++) {
+        if (lax && has_empty_range(all.items[i])) {
+            continue;
+        }
         if (q->skips_put_options && all.items[i]->request_case == OP_PUT) {
             err = model_permit(auth, a->scratch, user, ACCESS_WRITE, model_op_range(all.items[i]));
             continue;

@@ -145,8 +145,9 @@ static void check_branch(struct verifier *a, const struct exchange *x, const str
 static void replay_request(struct verifier *a, const struct exchange *x, const struct unpacked *u)
 {
     int err = u->op != NULL ? model_validate(a->scratch, u->op, SIZE_MAX) : ELECTION_NO_KEY;
-    /* etcd 3.4 does not check the order of a sort. */
-    if (err == 0 || (err == ERR_ETCD_INVALID_SORT && a->facts->etcd)) {
+    /* Before 3.6, etcd does not validate the options for sorting. */
+    if (err == 0 ||
+        (err == ERR_ETCD_INVALID_SORT && a->facts->etcd && verifier_etcd_minor(a, x) < 6)) {
         err = verifier_check(a, x, &u->steps);
     }
     verifier_held(a, RULE_WRONG_ERROR);

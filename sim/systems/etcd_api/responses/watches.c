@@ -205,10 +205,11 @@ static const char *take_stream_progress(struct verifier *a, struct stream *s, in
     uint32_t asked = s->progress.items[s->progress_answered++];
     for (size_t i = 0; i < s->answered; i++) {
         struct watcher *w = s->watchers.items[i];
-        /* etcd may send the answer after it has created a later watch, or has cancelled one. */
         bool raced = a->facts->etcd &&
                      (w->created > asked || map_get(&s->canceled_ids, (uint64_t)w->id) != NULL);
-        if (!w->ended && !raced) {
+        if (!w->ended && raced) {
+            verifier_exempted(a, RULE_WATCH_MISSING, EXEMPTION_OVERTAKEN_PROGRESS);
+        } else if (!w->ended) {
             a->watch = w->number;
             take_progress(a, w, revision, asked);
         }

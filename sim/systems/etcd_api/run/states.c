@@ -65,6 +65,8 @@ static void record(struct auditing *a, struct differences *found)
                                 d->expected == NULL && a->journal->epochs.count > 1;
         if (!is_former_member || a->journal->s->audit == AUDIT_FULL) {
             *PUSH(a, a->journal->audit.differences) = *d;
+        } else {
+            rule_exempted(a->journal, RULE_AUDIT_DATABASE, EXEMPTION_FORMER_MEMBER);
         }
     }
     mem_free(a->mem, found->items);

@@ -119,6 +119,8 @@ struct system {
     const char *(*flag_default)(const char *name, int minor);
     /* True if the flag is not passed to this minor version, which does not have it. */
     bool (*lacks_flag)(const char *name, int minor);
+    /* True if the member has just crashed at one of Quorate's own requests, and at no client's. */
+    bool (*crashed_at_poll)(const struct journal *journal, size_t member);
     /* True if a member may exit with this code at any time. */
     bool (*is_normal_exit)(const struct journal *journal, int code);
     /* True if, to add a voter, the member needs links to a quorum only, and not to all voters. */

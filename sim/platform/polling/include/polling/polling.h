@@ -72,9 +72,6 @@ void polling_turn(struct polled_process *process, struct env *env);
 
 /* To be called with each event of a client's calls. */
 void polling_note_call(struct polling *polling, const struct client_event *event);
-/* Returns the exit code that a member would have had without polling. `log` is the end of what it
- * has printed. */
-int polling_exit_code(int code, struct slice log);
 
 /* The next step may depend on what a command has done, such as a new member or leader. So its end
  * is reported when all members that can answer have been asked since, or after 100 ms. */

@@ -20,4 +20,7 @@ struct bug_match etcd_match_difference(struct journal *journal, const struct sta
 /* True if etcd_name_failures will give the failure of this finding a known bug. */
 bool etcd_has_signature(struct journal *journal, const struct responses_finding *finding);
 
+/* See crashed_at_poll in systems/system.h. */
+bool etcd_crashed_at_poll(const struct journal *journal, size_t member);
+
 #endif

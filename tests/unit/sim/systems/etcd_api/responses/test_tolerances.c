@@ -279,6 +279,17 @@ LIMIT(etcd_permits_only_empty_ranges_without_a_permission, "auth: permitted")
     ok(METHOD_RANGE, wrong ? B ",'range_end':'cccc'" : B ",'range_end':'aaaa'", 1, "");
 }
 
+LIMIT(an_empty_range_permits_no_other_step_of_its_transaction, "auth: permitted")
+{
+    facts.etcd = true;
+    log_in_for_one_key();
+#define EMPTY_AND(key) \
+    "'success':[{'request_range':{" B ",'range_end':'aaaa'}},{'request_range':{" key "}}]"
+#define NOTHING "{'response_range':{'header':{'revision':1}}}"
+    ok(METHOD_TXN, wrong ? EMPTY_AND(B) : EMPTY_AND(A), 1,
+       "'succeeded':true,'responses':[" NOTHING "," NOTHING "]");
+}
+
 LIMIT(a_replaced_leader_of_etcd_may_not_deny_a_live_lease, "lease: early")
 {
     static const struct responses_start starts[] = {{1, "n1", 0}, {1, "n1", SEC_NS}};
@@ -340,7 +351,17 @@ SHOWN(hashes_of_etcd_differ_only_after_a_compaction, "answer: hash", BROKEN(RULE
        wrong ? "'hash':2,'compact_revision':-1" : "'hash':2,'compact_revision':2");
 }
 
-LIMIT(progress_of_etcd_passes_only_watches_that_were_requested_later, "watch: missing")
+SHOWN(only_etcd_may_tear_a_status, "answer: field", EXEMPTED(EXEMPTION_TORN_STATUS);
+      BEYOND(EXEMPTION_TORN_STATUS))
+{
+    facts.etcd = !wrong;
+    ok(METHOD_STATUS, "", 1,
+       "'version':'3.5.0','leader':1,'dbSize':1,'raftIndex':4,'raftAppliedIndex':5");
+}
+
+SHOWN(progress_of_etcd_passes_only_watches_that_were_requested_later, "watch: missing",
+      EXEMPTED(EXEMPTION_OVERTAKEN_PROGRESS);
+      BEYOND(EXEMPTION_OVERTAKEN_PROGRESS))
 {
     facts.etcd = true;
     ok(METHOD_PUT, A, 2, "");
@@ -457,6 +478,8 @@ int main(void)
         cmocka_unit_test(test_a_strict_member_compacts_only_for_root),
         cmocka_unit_test(test_etcd_skips_the_permissions_of_nested_transactions_only),
         cmocka_unit_test(test_etcd_permits_only_empty_ranges_without_a_permission),
+        cmocka_unit_test(test_an_empty_range_permits_no_other_step_of_its_transaction),
+        cmocka_unit_test(test_only_etcd_may_tear_a_status),
         cmocka_unit_test(test_a_replaced_leader_of_etcd_may_not_deny_a_live_lease),
         cmocka_unit_test(test_an_impossible_end_is_blamed_instead_of_the_later_use_of_the_lease),
         cmocka_unit_test(test_the_use_of_a_lease_is_blamed_after_a_possible_end),

@@ -1,0 +1,112 @@
+/* What is exempted when a member of etcd stops or is removed, and what is not. */
+#define _DEFAULT_SOURCE
+#include "on_etcd.h"
+
+#include "target/target.h"
+
+#define THREE \
+    HEAD "members: [n1, n2, n3]\nleader: n1\nboot: quick\nflags: {strict-reconfig-check: false}\n"
+
+static const char *bug_of(const struct fixture *f)
+{
+    const struct bug *bug = run_summary(f->run).match.bug;
+    return bug != NULL ? bug->name : "";
+}
+
+/* An application removes the leader, which Quorate polls while its exit is delayed. */
+static void remove_by_application(struct fixture *f)
+{
+    static const char *const command[] = {
+        "sh", "-c",
+        "export ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS%%,*}; "
+        "etcdctl member remove $(etcdctl member list | grep ', n1,' | cut -d, -f1); sleep 2",
+        NULL};
+    setup(f,
+          THREE "until: 3s\ntimeline: [{at: 0s, pause: {member: n1, in: os.Exit}, for: 1200ms}]\n",
+          false);
+    go_beside(f, "sim:etcd", command);
+}
+
+static void test_a_panic_at_the_status_fails_the_run_unless_only_quorate_has_asked(void **state)
+{
+    struct fixture f;
+    (void)state;
+    remove_by_application(&f);
+    assert_string_equal(run_summary(f.run).fingerprint, "");
+    assert_int_equal(f.run->journal->exits.items[0].code, 2);
+    EXEMPTED(EXEMPTION_OWN_POLL);
+    teardown(&f);
+
+    setup(&f,
+          THREE "timeline: [{at: 0s, ctl: put a 1}, {ctl: 'member remove ${n1.id}', via: n1}, "
+                "{calls: {Status: {}}, via: n1}]\n",
+          false);
+    go_on(&f, "sim:etcd");
+    assert_string_equal(bug_of(&f), "status-panics-removed-member");
+    BEYOND(EXEMPTION_OWN_POLL);
+    teardown(&f);
+}
+
+static void stop_store(const char *defect)
+{
+    struct fixture f;
+    struct run_options options = run_options_default(1);
+    setup(&f,
+          HEAD
+          "members: [n1, n2, n3]\nsettle: none\ntimeline: [{at: 0s, stop: n3}]\nuntil: 500ms\n",
+          false);
+    struct target target = *find_target(&f, "sim:store=tests/simulated/etcd/broken_store.py");
+    assert_int_equal(target_set_variables(&target, defect, &f.told), 0);
+    options.target = &target;
+    run_free(f.run);
+    f.run = run_new(f.s, &options);
+    go(&f);
+    teardown(&f);
+}
+
+static void test_a_member_that_is_told_to_stop_may_report_an_error_but_not_crash(void **state)
+{
+    (void)state;
+    stop_store("DEFECT=exits");
+    EXEMPTED(EXEMPTION_ERROR_AT_STOP);
+    stop_store("DEFECT=aborts");
+    BEYOND(EXEMPTION_ERROR_AT_STOP);
+}
+
+/* The database of n1 keeps n2, which this step takes out of the cluster. */
+static void keep_member_in_database(const char *step)
+{
+    struct fixture f;
+    char text[512];
+    fmt(text, sizeof(text),
+        HEAD "members: [n1, n2]\nleader: n1\nboot: quick\nflags: {strict-reconfig-check: false}\n"
+             "timeline: [{at: 0s, ctl: put a 1}, %s]\n",
+        step);
+    setup(&f, text, false);
+    go_broken(&f,
+              target_api_minor(find_target(&f, "sim:etcd")) == 4
+                  ? "membership.mustDeleteMemberFromBackend"
+                  : "membership.unsafeDeleteMemberFromBackend",
+              FUNCTION_DOES_NOTHING);
+    teardown(&f);
+}
+
+static void test_a_database_may_keep_a_former_member_only_after_a_recovery(void **state)
+{
+    (void)state;
+    keep_member_in_database("{after: 500ms, stop: [n1, n2]}, {start: {member: n1, flags: "
+                            "{force-new-cluster: true}}}, {after: 3s, ctl: put a 2, via: n1}");
+    EXEMPTED(EXEMPTION_FORMER_MEMBER);
+    keep_member_in_database("{ctl: 'member remove ${n2.id}', via: n1}");
+    BEYOND(EXEMPTION_FORMER_MEMBER);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_panic_at_the_status_fails_the_run_unless_only_quorate_has_asked),
+        cmocka_unit_test(test_a_member_that_is_told_to_stop_may_report_an_error_but_not_crash),
+        cmocka_unit_test(test_a_database_may_keep_a_former_member_only_after_a_recovery),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -369,6 +369,18 @@ static void read_balancer(struct parser *p, void *into, const struct tree *t)
     ((struct load_spec *)into)->balancer = choice >= 0 ? names[choice] : NULL;
 }
 
+static void read_user(struct parser *p, void *into, const struct tree *t)
+{
+    const char **user = &((struct load_spec *)into)->user;
+    if (!value_text(p, t, "`user`", user)) {
+        return;
+    }
+    const char *colon = strchr(*user, ':');
+    if (colon == NULL || colon == *user || colon[1] == '\0') {
+        diagnostic_add(p->m, t->at, "`user` is NAME:PASSWORD, for instance root:secret");
+    }
+}
+
 static void read_name(struct parser *p, void *into, const struct tree *t)
 {
     const char *name;
@@ -400,6 +412,8 @@ static const struct key_rule load_keys[] = {
     {"balancer", read_balancer, "=round-robin | =pinned | =single",
      "How clients choose an endpoint, modelled on the etcd 3.4, 3.1 and 3.3 clients; default: "
      "round-robin"},
+    {"user", read_user, "text",
+     "NAME:PASSWORD with which the clients log in while authentication is enabled"},
     {"name", read_name, "text", "Name of the group; default: load-N"},
     {"site", read_site, "text",
      "Site where the clients run; default: none, with the latencies of the first"},

@@ -395,6 +395,11 @@ static void add_load(const struct scenario *s, const struct load_spec *load, str
         buf_add_str(out, "}\n");
     }
     buf_add_str(out, load->fresh ? "    session: fresh\n" : "");
+    if (load->user != NULL) {
+        buf_add_str(out, "    user: ");
+        write_text(out, load->user);
+        buf_add_u8(out, '\n');
+    }
     if (load->balancer != NULL) {
         buf_printf(out, "    balancer: %s\n", load->balancer);
     }

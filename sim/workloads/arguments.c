@@ -42,6 +42,17 @@ struct env_tls *arguments_tls(struct env *env)
     return opened ? tls : NULL;
 }
 
+static void read_user(struct env *env, struct client_config *config)
+{
+    const char *user = argument(env, "user");
+    const char *colon = user != NULL ? strchr(user, ':') : NULL;
+    if (colon != NULL) {
+        config->user = mem_strdup(env->mem, user, (size_t)(colon - user));
+        config->password = colon + 1;
+        config->login_timeout_ns = (int64_t)argument_number(env, "timeout-ns", 5 * SEC_NS);
+    }
+}
+
 int arguments_client(struct env *env, struct client_config *config)
 {
     const char *balancer = argument(env, "balancer");
@@ -53,6 +64,7 @@ int arguments_client(struct env *env, struct client_config *config)
         .keepalive_time_ns = 2 * SEC_NS,
         .keepalive_timeout_ns = 6 * SEC_NS,
         .balancer = balancer != NULL ? client_balancer_of(slice_str(balancer)) : 0};
+    read_user(env, config);
     for (struct slice rest = slice_str(list != NULL ? list : "");
          rest.len > 0 && config->endpoint_count < ENDPOINTS_MAX;) {
         endpoints[config->endpoint_count++] = slice_cut(&rest, ',');

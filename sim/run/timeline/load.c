@@ -182,6 +182,9 @@ static void client_begin(struct timeline *t, struct load_client *client)
     if (load->balancer != NULL) {
         *PUSH(t, args) = journal_text(t->journal, "--balancer=%s", load->balancer);
     }
+    if (load->user != NULL) {
+        *PUSH(t, args) = journal_text(t->journal, "--user=%s", load->user);
+    }
     if (load->recorded) {
         *PUSH(t, args) = requests_of(t, load, client->number);
     }

@@ -79,6 +79,7 @@ struct load_spec {
     bool open;            /* clients send at this rate even if answers are late */
     bool fresh;           /* each request uses a new client, which has no open connections */
     const char *balancer; /* how a client chooses its endpoint; NULL: as by default */
+    const char *user;     /* NAME:PASSWORD with which the clients log in; NULL: they do not */
     bool recorded; /* the clients send `requests` instead of drawing them from `mix` and `rate` */
     struct load_request *requests; /* the requests in the order of their times */
     size_t request_count;

@@ -59,6 +59,7 @@
  *   --calling=open|paced    default: open
  *   --session=fresh|lasting default: fresh with an interval, lasting without
  *   --balancer=round-robin|pinned|single  default: round-robin
+ *   --user=NAME:PASSWORD    with which the client logs in
  *   --timeout-ns=N          --count=N: number of requests; 0: no end
  *   --retries=N             how often a plain read or write with an unknown outcome is sent again
  *   --retry-pause-ns=N      the pause before that; each retry is a new call of the same request

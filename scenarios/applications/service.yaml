@@ -3,8 +3,8 @@ scenario: service
 about: |
   Random faults that break long-running clients of etcd: long outages, silent and isolated members, connections
   that a firewall has forgotten, compaction, a learner among the endpoints, a replaced member, and a restore from a
-  backup. Each seed has a few of them. The program of `--app service=COMMAND` must keep running, and must not stay
-  unserved after the faults.
+  backup. Each seed has a few of them. The program of `--app service=COMMAND` must keep running, and must be served
+  and hold a watch again if the faults have cut it off.
 members: [n1, n2, n3]
 flags: {heartbeat-interval: 200}    # fewer heartbeats make the runs cheaper
 known-stalls: warn    # a known stall of etcd does not fail the run
@@ -15,12 +15,18 @@ apps:
     instances: 1
     # never: ["^STALE", "Traceback"]    # such a line fails the run
     # finally: "^in sync"               # each instance has to print this after the faults
+    # recovery-check: false             # if it may stop calling, or give up its watches, after a fault
     # leads: "^leading"                 # with several instances, and `most-leaders` below
     # yields: "^following"
     # restart: 1s                       # if it may exit with an error and be started again
 
 # Another client writes unrelated keys, so that compaction passes a watcher that has fallen behind.
-load: {name: other, mix: {put: 1}, rate: 2/s open, timeout: 1s}
+load:
+  name: other
+  mix: {put: 1}
+  rate: 2/s open
+  timeout: 1s
+  # user: "root:secret"    # if the timeline enables authentication
 outcome: applications    # the outcome rates the calls of the program, not those of this client
 
 # Faults begin in the first 70 s, and end by 100 s. The longest outlast the 60 s of a session of etcd's Go client.
@@ -35,7 +41,7 @@ nemesis:
   recovery: {mean-every: 100s, kinds: restore-all}    # loses the last writes; remove it if you never restore
   calm: 50s
 timeline:
-  # For a program that logs in. Add its own user and role here, if it is not root.
+  # For a program that logs in, with `user` in `load`. Add its own user and role here, if it is not root.
   # - {at: 0s, ctl: "user add root:secret"}
   # - {ctl: user grant-role root root}
   # - {ctl: auth enable}

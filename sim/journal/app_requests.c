@@ -1,4 +1,5 @@
 /* Turns the events of an application's connections into its requests and losses. */
+#include "app_watches.h"
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
@@ -17,6 +18,7 @@ struct open_call {
     enum call_method method;
     uint32_t logged; /* index in journal.instance_calls, or CALL_NONE */
     const char *member;
+    const void *connection;
     /* Indexes of its requests. A stream responds in their order, and has done so up to `next`. */
     ARRAY(size_t) requests;
     size_t next;
@@ -85,6 +87,14 @@ bool app_request_waits(const struct app_request *request)
 {
     return request->method == METHOD_LOCK || request->method == METHOD_CAMPAIGN ||
            request->method == METHOD_OBSERVE;
+}
+
+bool app_request_stopped_waiting(const struct app_request *request)
+{
+    const char *error = request->error;
+    return request->result == APP_PENDING ||
+           (error != NULL &&
+            (strstr(error, "deadline exceeded") != NULL || strstr(error, "canceled") != NULL));
 }
 
 /* Returns NULL if the bytes are malformed, or too large to read. */
@@ -273,11 +283,19 @@ static void read_watch_response(struct app_decoder *d, struct open_call *call,
         size_t created = end_request(d, call, APP_SERVED, NULL);
         if (created != SIZE_MAX) {
             *PUSH(d->journal, call->watches) = (struct open_watch){r->watch_id, created};
+            app_watch_begin(d, created, call->connection);
         }
     } else if (r->canceled || r->compact_revision != 0) {
         request = close_watch(call, r->watch_id);
+    } else {
+        ARRAY_EACH (watch, call->watches) {
+            if (watch->id == r->watch_id) {
+                app_watch_note_event(d, watch->request);
+            }
+        }
     }
     if (request != SIZE_MAX) {
+        app_watch_end(d, request, why_canceled(d, r));
         add_loss(d, (struct app_loss){APP_WATCH_CANCELED, journal_now(d->journal), r->watch_id,
                                       why_canceled(d, r), request});
     }
@@ -311,7 +329,7 @@ static void take_request(struct app_decoder *d, struct open_call *call, struct s
         add_request(d, call);
     } else if (watch->request_union_case ==
                ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST) {
-        close_watch(call, watch->cancel_request->watch_id);
+        app_watch_end(d, close_watch(call, watch->cancel_request->watch_id), NULL);
     }
     if (request != NULL && method == METHOD_LEASE_KEEP_ALIVE) {
         const Etcdserverpb__LeaseKeepAliveRequest *renewal = request;
@@ -374,8 +392,12 @@ static void begin_call(struct app_decoder *d, const struct client_event *event)
     call->member = member_at(d, address_of(event));
     call->logged =
         is_logged(d, event) ? (uint32_t)d->journal->instance_calls.calls.count - 1 : CALL_NONE;
+    call->connection = event->connection;
     map_put(&d->calls, (uintptr_t)event->call, call);
     take_request(d, call, event->bytes);
+    if (app_request_waits(&(struct app_request){.method = (uint8_t)call->method})) {
+        app_watch_begin(d, call->requests.items[0], call->connection);
+    }
 }
 
 static enum app_result result_of(const struct client_event *event)
@@ -393,6 +415,25 @@ static enum app_result result_of(const struct client_event *event)
     return call_is_refused(&call) ? APP_REJECTED : APP_FAILED;
 }
 
+/* Tells app_watches.c of the end of a call. `error` is NULL if the client has ended it. */
+static void end_watches(struct app_decoder *d, const struct open_call *call, const char *error)
+{
+    /* A member also ends a call when the deadline has passed that its client has set. */
+    const char *why_lost =
+        error != NULL && strstr(error, "deadline exceeded") != NULL ? NULL : error;
+    ARRAY_EACH (watch, call->watches) {
+        app_watch_end(d, watch->request, why_lost);
+    }
+    if (call->method != METHOD_WATCH && call->requests.count > 0) {
+        app_watch_end(d, call->requests.items[0], why_lost);
+    }
+    if (why_lost != NULL &&
+        (call->method == METHOD_LEASE_KEEP_ALIVE || call->method == METHOD_OBSERVE)) {
+        app_cut_add(d, (struct app_cut){journal_now(d->journal), call->member, why_lost,
+                                        call->method == METHOD_OBSERVE});
+    }
+}
+
 static void end_call(struct app_decoder *d, struct open_call *call,
                      const struct client_event *event)
 {
@@ -404,6 +445,9 @@ static void end_call(struct app_decoder *d, struct open_call *call,
         error = "the member closed the stream";
     }
     bool is_abandoned = event->kind == CLIENT_ABANDONED;
+    /* Each renewal of the JSON API is a stream of its own. */
+    bool is_complete = call->method == METHOD_LEASE_KEEP_ALIVE && event->status == GRPC_OK;
+    end_watches(d, call, is_abandoned || is_complete ? NULL : error);
     if (result == APP_SERVED && call->method == METHOD_LEASE_GRANT) {
         read_grant(d, end_request(d, call, result, NULL), event->bytes);
     }
@@ -483,6 +527,7 @@ static void on_call(struct observer *observer, const struct client_event *event)
     } else if (event->kind == CLIENT_NOTE) {
         d->view->requests.has_unread_connection |= event->bytes.len == 0;
         d->view->requests.got_page = true;
+        d->view->requests.page_ns = journal_now(d->journal);
     } else if (event->kind == CLIENT_QUEUED) {
         begin_call(d, event);
     } else if (call != NULL && event->kind == CLIENT_MESSAGE_OUT) {

@@ -144,6 +144,14 @@ void platform_report_dials(struct platform *platform)
     }
 }
 
+void task_report_broken_connections(struct task *task)
+{
+    const struct platform_ops *driver = task->machine->platform->driver;
+    if (task->state == TASK_RUNNING && driver->report_broken_connections != NULL) {
+        driver->report_broken_connections(task);
+    }
+}
+
 bool task_goroutines(struct task *task, struct buf *out)
 {
     const struct platform_ops *driver = task->machine->platform->driver;

@@ -186,6 +186,9 @@ static const struct key_rule app_keys[] = {
      "Regexes that must match an output line in at least one run of a campaign"},
     {"finally", read_finally, "texts",
      "Regexes that each instance's output must match after the cluster has recovered"},
+    {"recovery-check", IN(struct app_spec, checks_recovery), "bool",
+     "Requires an instance that a fault has cut off to be served or to hold a watch again, unless "
+     "`finally` checks it; default: true"},
     {"history", IN(struct app_spec, history), "bool",
      "Requires the application to record its calls in QUORATE_HISTORY; default: false"},
     {"endpoints", read_later, "texts | {texts}",
@@ -252,7 +255,11 @@ static void add_instances(struct parser *p, struct app_spec *app)
 
 static void read_app(struct parser *p, const struct tree *key, const struct tree *t)
 {
-    struct app_spec app = {.name = key->text, .at = key->at, .count = 1, .running = UINT64_MAX};
+    struct app_spec app = {.name = key->text,
+                           .at = key->at,
+                           .count = 1,
+                           .running = UINT64_MAX,
+                           .checks_recovery = true};
     if (!name_is_word(p, app.name, app.at) ||
         (t->kind != TREE_NULL && !MAP_READ(p, t, "an application", app_keys, &app))) {
         return;

@@ -63,8 +63,9 @@ void tool_read_user(struct parser *p, void *into, const struct tree *t)
 
 void tool_check(struct parser *p, const struct app_spec *app, const struct tree *t)
 {
-    static const char *const of_own_programs[] = {"ready",   "leads", "yields",  "finally",
-                                                  "history", "exit",  "restart", "env"};
+    static const char *const of_own_programs[] = {"ready",   "leads",   "yields",
+                                                  "finally", "history", "exit",
+                                                  "restart", "env",     "recovery-check"};
     if (app->uses != 0 && app->tool != APP_ETCDCTL) {
         diagnostic_add(p->m, tree_get(t, "commands")->at, "`commands` needs `tool: etcdctl`");
     }

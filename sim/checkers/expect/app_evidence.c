@@ -40,13 +40,12 @@ void fail_unmet(struct journal *journal, const char *text, const char *why)
     }
 }
 
-/* True if a fault may explain what went wrong at this time. */
-static bool is_near_fault(const struct journal *journal, int64_t time_ns)
+bool is_near_fault(const struct journal *journal, int64_t time_ns, int64_t margin_ns)
 {
     ARRAY_EACH (fault, journal->faults) {
         int64_t open_ns = fault->once ? fault->from_ns : journal->end_ns;
         int64_t to_ns = fault->to_ns != NEVER_NS ? fault->to_ns : open_ns;
-        if (fault_harms(fault) && fault->from_ns <= time_ns && time_ns <= to_ns + RETRY_NS) {
+        if (fault_harms(fault) && fault->from_ns <= time_ns && time_ns <= to_ns + margin_ns) {
             return true;
         }
     }
@@ -99,7 +98,7 @@ static bool has_tried_to_connect(const struct journal *journal, struct subject s
     for (const struct instance_view *v = s.views; v < s.views + s.count && !has_tried; v++) {
         has_tried = v->connected || v->reached_instance;
         ARRAY_EACH (request, v->requests.list) {
-            has_tried = has_tried || is_near_fault(journal, request->end_ns);
+            has_tried = has_tried || is_near_fault(journal, request->end_ns, RETRY_NS);
         }
     }
     return has_tried;
@@ -162,7 +161,7 @@ static bool could_have_served(const struct journal *journal, const struct app_re
     }
     const struct oracle_sample *sample = journal_sample_at(journal, request->end_ns);
     return sample != NULL && sample->answer.writes == ORACLE_SOUND &&
-           !is_near_fault(journal, request->end_ns) &&
+           !is_near_fault(journal, request->end_ns, RETRY_NS) &&
            strstr(request->error, "space exceeded") == NULL &&
            strstr(request->error, "corrupt cluster") == NULL;
 }
@@ -237,5 +236,8 @@ void check_application_evidence(struct journal *journal)
     }
     if (!attempts_may_fail(journal, SIZE_MAX)) {
         check_service(journal, command, (struct position){0});
+    }
+    if (s->app_count == 0 && command.views->has_succeeded) {
+        check_suite(journal, command.views);
     }
 }

@@ -342,4 +342,5 @@ void check_evidence(const struct facts *facts)
         check_promotion(journal);
     }
     check_application_evidence(journal);
+    check_load_groups(journal);
 }

@@ -24,10 +24,18 @@ void add_evidence(struct journal *journal, const char *what, bool is_seen, size_
 void fail_unserved(struct journal *journal, const char *kind, struct position at, const char *what,
                    const char *error);
 
+/* unserved_suite.c: for a command after `--` that has exited with 0, in a run without `apps`. */
+void check_suite(struct journal *journal, const struct instance_view *suite);
+
+/* unserved_loads.c */
+void check_load_groups(struct journal *journal);
+
 /* app_leaders.c */
 void check_application_leaders(struct journal *journal, const struct app_spec *app);
 
 /* app_evidence.c */
+/* True if a fault lasts at this time, or has ended at most `margin_ns` before. */
+bool is_near_fault(const struct journal *journal, int64_t time_ns, int64_t margin_ns);
 /* Makes a run undecided, because its faults cannot have had an effect. */
 void fail_unmet(struct journal *journal, const char *text, const char *why);
 void check_application_evidence(struct journal *journal);

@@ -37,14 +37,6 @@ struct intervals serving_periods(const struct measuring *m)
     return periods;
 }
 
-/* True if a request that waits for another client has ended because its own had enough. */
-static bool has_stopped_waiting(const struct app_request *r)
-{
-    return r->result == APP_PENDING ||
-           (r->error != NULL && (strstr(r->error, "deadline exceeded") != NULL ||
-                                 strstr(r->error, "canceled") != NULL));
-}
-
 /* The success of some requests says nothing about others, so each of these sets is taken alone. */
 enum request_set {
     ALL_REQUESTS,
@@ -59,7 +51,7 @@ static bool is_attempt(const struct app_request *r, enum request_set set)
     if (r->method == METHOD_AUTHENTICATE) {
         return !app_request_got_service(r);
     }
-    if (app_request_waits(r) && has_stopped_waiting(r)) {
+    if (app_request_waits(r) && app_request_stopped_waiting(r)) {
         return false;
     }
     bool is_of_lease = r->method == METHOD_LEASE_GRANT || r->method == METHOD_LEASE_KEEP_ALIVE;

@@ -1,4 +1,4 @@
-/* What app_requests.c and app_dials.c know about a connection of an application. */
+/* What the files app_*.c know about a connection of an application. */
 #ifndef SIMULATED_APP_CONNECTION_H
 #define SIMULATED_APP_CONNECTION_H
 
@@ -13,6 +13,7 @@ struct app_connection {
     int64_t counted_ns;      /* since when */
     bool was_slow;           /* its TLS handshake was reported for that */
     bool was_reported;       /* as still waiting at the end of the timeline */
+    bool has_reported_end;
 };
 
 /* app_requests.c */
@@ -27,5 +28,8 @@ void dials_note_bytes(struct simulated *sim, struct native_connection *c, bool a
 void dials_note_handshake(struct simulated *sim, struct native_connection *c);
 void dials_note_end(struct simulated *sim, struct native_connection *c);
 void dials_note_exit(struct simulated *sim, struct node *node, uint32_t process);
+
+/* app_connection_ends.c: to be called before the calls of a connection to a member are ended. */
+void connection_ends_note_close(struct simulated *sim, struct native_connection *c);
 
 #endif

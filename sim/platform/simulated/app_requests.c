@@ -189,6 +189,7 @@ static void on_ended(struct native_tap *tap, struct native_connection *c)
     } else if (!sim->detached) {
         app_task_of(sim, c)->task.connections += !own->has_bytes && c->number != 0;
         dials_note_end(sim, c);
+        connection_ends_note_close(sim, c);
     }
     if (own->traffic != NULL) {
         if (sim->detached) {

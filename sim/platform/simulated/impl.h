@@ -93,6 +93,9 @@ void simulated_report_end(struct simulated_task *t, int exit_code);
 /* app_requests.c */
 struct native_tap *app_requests_tap(struct simulated *sim);
 
+/* app_connection_ends.c */
+void connection_ends_report_broken(struct task *task);
+
 /* app_dials.c */
 void dials_report_waiting(struct platform *platform);
 

@@ -485,6 +485,7 @@ static const struct platform_ops driver = {
     .stacks = unmodified_stacks,
     .checksums = applications_checksums,
     .report_dials = dials_report_waiting,
+    .report_broken_connections = connection_ends_report_broken,
 };
 
 struct platform *simulated_new(struct mem *mem, const struct simulated_options *options)

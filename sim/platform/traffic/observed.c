@@ -170,6 +170,7 @@ static void report(struct traffic *t, const struct observed_call *call, struct c
     event.method = call->method;
     event.needs_leader = call->needs_leader;
     event.endpoint = t->endpoint;
+    event.connection = t;
     event.bare = event.own_endpoints = true;
     t->observer->call(t->observer, &event);
 }

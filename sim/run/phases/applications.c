@@ -1,6 +1,9 @@
 /* The last phases of a run with applications. */
+#include "base/duration.h"
 #include "phases/phases.h"
 #include "timeline/instances.h"
+
+#define LOOK_AGAIN_NS (500 * MS_NS)
 
 static bool goes_on(const struct timeline *t)
 {
@@ -30,6 +33,23 @@ static void await_finally(const struct phase_host *host)
     }
 }
 
+void phase_find_cut_off_instances(const struct phase_host *host)
+{
+    if (goes_on(host->timeline)) {
+        recoveries_plan(host->timeline);
+    }
+}
+
+static void await_recoveries(const struct phase_host *host)
+{
+    struct timeline *t = host->timeline;
+    const int64_t began_ns = journal_now(t->journal);
+    for (int64_t waited_ns = 0; goes_on(t) && recoveries_await(t, waited_ns);) {
+        waited_ns += LOOK_AGAIN_NS;
+        wait_until(host, began_ns + waited_ns);
+    }
+}
+
 void phase_finish_applications(const struct phase_host *host)
 {
     struct timeline *t = host->timeline;
@@ -49,6 +69,7 @@ void phase_finish_applications(const struct phase_host *host)
         wait_until(host, journal_observed_ns(journal) + wait_ns);
     }
     application_end(t);
+    await_recoveries(host);
     wait_ns = goes_on(t) ? takeovers_await(t) : 0;
     if (wait_ns > 0) {
         wait_until(host, journal_now(journal) + wait_ns);

@@ -268,7 +268,8 @@ bool instance_check_end(struct instance *instance)
         journal_add_row(journal, ROW_PLAIN, instance->spec->name,
                         journal_text(journal, "exits by itself, %s", how));
     }
-    if (is_expected(instance, code) || exit_steps_of(instance, code).compare) {
+    bool is_in_overtime = code == 0 && process->timeline->app_checks->prolongs_for_recovery;
+    if (is_expected(instance, code) || exit_steps_of(instance, code).compare || is_in_overtime) {
         rule_held(journal, RULE_INSTANCE_EXIT);
         return true;
     }

@@ -242,6 +242,14 @@ static void on_reported(struct task *task, const struct task_report *report, voi
         }
         return;
     }
+    if (report->kind == REPORT_CONNECTION_END) {
+        const struct task_connection_end *end = report->end;
+        app_decoder_note_connection_end(
+            &process->decoder,
+            &(struct app_connection_end){report->text, end->connection, end->broken_ns,
+                                         end->is_impaired, end->may_be_grpc});
+        return;
+    }
     if (report->kind == REPORT_QUESTION) {
         process->timeline->events->step_asked(process->timeline->listener, process,
                                               report->question);

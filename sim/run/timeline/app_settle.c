@@ -16,7 +16,8 @@ static bool apps_have_finally(const struct scenario *s)
 
 bool apps_outlast_timeline(const struct timeline *t)
 {
-    return apps_have_finally(t->s) || scenario_tool_count(t->s) > 0 || takeovers_are_pending(t);
+    return apps_have_finally(t->s) || scenario_tool_count(t->s) > 0 || takeovers_are_pending(t) ||
+           recoveries_are_pending(t);
 }
 
 static void heal(struct instance *instance)
@@ -59,7 +60,8 @@ void instances_settle(struct timeline *t)
     for (size_t i = 0; i < t->s->instance_count; i++) {
         struct instance *instance = &t->instances[i];
         heal(instance);
-        if (instance->doomed && instance->process.view->ever_started && instance->etcdctl == NULL) {
+        if (instance->doomed && instance->process.view->ever_started && instance->etcdctl == NULL &&
+            !t->app_checks->prolongs_for_recovery) {
             journal_add_row(t->journal, ROW_PLAIN, "settle",
                             journal_text(t->journal, "starts %s", instance->spec->name));
             instance_start(instance);

@@ -314,6 +314,9 @@ void instance_hit(struct instance *instance, enum action_kind kind)
 {
     struct timeline *t = timeline_of(instance);
     struct task *task = instance->process.task;
+    if (t->journal->phase == RUN_TIMELINE && instance_runs(instance)) {
+        app_decoder_note_fault(&instance->process.decoder, kind != ACTION_PAUSE);
+    }
     if (kind == ACTION_PAUSE) {
         task_signal(task, SIGNAL_PAUSE);
         instance->paused = instance_runs(instance);

@@ -77,6 +77,7 @@ static void on_ended(struct app_process *process)
         app_process_fail(process, RULE_APPLICATION_EXIT,
                          journal_text(t->journal, "the application exited %s", how), "");
     } else {
+        process->view->has_succeeded = true;
         rule_held(t->journal, RULE_APPLICATION_EXIT);
         show_output(process, row);
     }

@@ -131,7 +131,8 @@ class StoppingLeader(Case):
 class OpenCalls(Case):
     def hang(self, line, *steps):
         """Returns the failure page and the metrics of a client whose member stops responding."""
-        file = self.scenario("w: {endpoints: n3}", "at: 500ms, pause: n3", *steps, members="[n1, n2, n3]",
+        file = self.scenario("w: {endpoints: n3, recovery-check: false}", "at: 500ms, pause: n3", *steps,
+                             members="[n1, n2, n3]",
                              more="leader: n1\nuntil: 9s\nexpect: [{at: end, longest-unserved: '<= 1s'}]")
         words = file, "--app", f"w=quoratectl get a; sleep 1; {line}; sleep 99"
         said = " ".join(self.quorate("run", *words, code=7).split())

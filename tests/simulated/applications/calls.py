@@ -12,7 +12,7 @@ CUT_OFF = "at: 2500ms, partition: {isolate: n1}, keep: clients, for: 12s"
 
 
 def json_run(case, app, line, *steps, more="until: 18s", code=0):
-    file = case.scenario(f"w: {{{app}}}", *steps, members=MEMBERS, more=more)
+    file = case.scenario(f"w: {{recovery-check: false, {app}}}", *steps, members=MEMBERS, more=more)
     run = json.loads(case.quorate("run", file, "--app", line, "--json", code=code))
     return run["figures"]["groups"].get("w"), run["outcome"]
 
@@ -61,7 +61,8 @@ class Metrics(Case):
         post = "curl -s ${ETCDCTL_ENDPOINTS%%,*}/v3"
         line = (f"""w={post}/kv/put -d '{{"key": "YQ=="}}'; {post}/kv/put -d '{{"key": "YQ==", "lease": 7}}'; sleep 5; """
                 f"""{post}/watch -H 'Grpc-Metadata-hasleader: true' -d '{{"create_request": {{"key": "YQ=="}}}}'; sleep 99""")
-        file = self.scenario("w: {endpoints: n1}", "at: 1s, crash: [n2, n3]", members=MEMBERS, more="until: 8s")
+        file = self.scenario("w: {endpoints: n1, recovery-check: false}", "at: 1s, crash: [n2, n3]", members=MEMBERS,
+                             more="until: 8s")
         for platform in "sim", "sim:etcd":
             self.quorate("run", file, "--on", platform, "--app", line, "--db", f"{platform}.db")
             replay = "replay", "--db", f"{platform}.db", "--app", line

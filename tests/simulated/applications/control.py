@@ -197,7 +197,7 @@ class Runner(Case):
     def test_the_command_shares_its_files_with_the_steps_of_the_file(self):
         (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: 1\ncontrol: true\nuntil: 3s\n"
                                          "timeline: [{at: 0s, ctl: snapshot save /data/x.db}]")
-        script(self, "sleep 1; quoratectl snapshot status /data/x.db", scenario="t.yaml")
+        script(self, "sleep 1; quoratectl get a && quoratectl snapshot status /data/x.db", scenario="t.yaml")
 
     def test_a_failed_command_shows_its_lines_unchanged_up_to_the_limit(self):
         said = script(self, "printf 'a\\n\\n\\tb%0500d\\n' 0; seq 30; exit 1", code=7)

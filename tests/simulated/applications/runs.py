@@ -172,13 +172,13 @@ class Steps(Case):
                                      ("link: w.2 <-> n3, delay: 2s", " 1 2 3", " 1 2"),
                                      ("partition: {isolate: b}", " 1 2", " 3"),
                                      ("partition: a <-> b", " 1 2", " 3")):
-            file = self.scenario("w: {instances: 2}", f"at: 0s, {fault}", members=3,
+            file = self.scenario("w: {instances: 2, recovery-check: false}", f"at: 0s, {fault}", members=3,
                                  more="until: 4s\nsites: {a: [n1, n2, w.1], b: [n3, w.2]}")
             self.assertEqual(self.lines(file, "w=./reach.sh"), {"w.1": ["reaches" + first], "w.2": ["reaches" + second]},
                              fault)
 
     def test_a_site_has_its_distance_and_its_crashes(self):
-        file = self.scenario("w: {instances: 2}", "at: 2s, crash: b", "at: 3s, start: b",
+        file = self.scenario("w: {instances: 2, recovery-check: false}", "at: 2s, crash: b", "at: 3s, start: b",
                              more="until: 5s\nsites: {a: [n1, w.1], b: w.2}\nround-trip: 2s")
         self.assertEqual(self.lines(file, "w=./reach.sh"), {"w.1": ["reaches 1"], "w.2": ["reaches", "reaches"]})
         self.assertNotIn("hit no", self.said)
@@ -285,15 +285,15 @@ class Commands(Case):
         self.assertIn("not in PATH", self.quorate("run", file, "--app", "w=reach.sh", code=2))
         self.assertIn("NAME=COMMAND", self.quorate("run", file, "--app", "./reach.sh", code=2))
         self.assertIn("--app v is ignored", self.quorate("run", file, "--app", TURNS, "--app", "v=true", "--db", "r.db", code=7))
-        self.quorate("run", "two-member-stall", "--db", "beside.db", "--", "true")
+        self.quorate("run", "two-member-stall", "--db", "beside.db", "--", "true", code=6)
         for command in "replay", "shrink", "blame", "record":
             self.assertIn(" --app w='echo up;", self.quorate(command, "--db", "r.db", code=2))
             self.assertIn("\n -- true", self.quorate(command, "--db", "beside.db", code=2))
-        self.assertIn("the same run as recorded", self.quorate("replay", "--db", "beside.db", "--", "true"))
+        self.assertIn("the same run as recorded", self.quorate("replay", "--db", "beside.db", "--", "true", code=6))
 
     def test_a_member_may_have_the_name_of_the_command(self):
         (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: [app]\nuntil: 1s\n")
-        self.assertIn("exits with code 0", self.quorate("run", "t.yaml", "--", "true"))
+        self.assertIn("exits with code 0", self.quorate("run", "t.yaml", "--", "quoratectl", "get", "a"))
 
     def test_printed_commands_repeat_the_run(self):
         beside = ["--wait", "9s", "--", "sh", "-c", "echo 'it'\\''s'; sleep 1"]
@@ -441,16 +441,17 @@ class Host(Case):
 
     def test_pytest_gunicorn_sqlite_and_pools(self):
         shutil.copy(HERE / "host_needs.py", self.dir)
-        self.assertIn("3 passed", self.command("--", "/usr/bin/python3", "-m", "pytest", "host_needs.py"))
+        suite = "quoratectl get a && /usr/bin/python3 -m pytest host_needs.py"
+        self.assertIn("3 passed", self.command("--", "sh", "-c", suite))
 
     def test_java_runs_and_repeats(self):
         self.start(["javac", "-d", ".", HERE / "HostNeeds.java"], 0)
         self.assertIn('{"health":"true" eth0 1', self.command("--twice", "--", "java", "HostNeeds"))
 
     def test_large_files_keep_their_bytes_and_do_not_fill_the_memory(self):
-        fill = ("cd; fill() { dd if=/dev/zero of=$1 bs=1M count=$2; }; seq 9999 >a; fill b 200; rm b; "
+        fill = ("quoratectl get a; cd; fill() { dd if=/dev/zero of=$1 bs=1M count=$2; }; seq 9999 >a; fill b 200; rm b; "
                 "seq 9999 >b; fill c 1100; seq 9999 | cmp - a && cmp a b")
-        self.command("--", "true")
+        self.command("--", "quoratectl", "get", "a")
         with subprocess.Popen([QUORATE, "run", "t.yaml", "--", "sh", "-c", fill], cwd=self.dir) as run:
             _, status, usage = os.wait4(run.pid, 0)
         self.assertEqual(status, 0)

@@ -42,7 +42,8 @@ struct client_event {
     /* The client library never sets these. */
     bool bare;          /* QUEUED: the program sends the call without the library, and only once */
     bool own_endpoints; /* QUEUED: the call is of a command, which has endpoints of its own */
-    const void *note;   /* NOTE: its type is agreed between the program and the observer */
+    const void *connection; /* of an application: identifies it among those that are open */
+    const void *note;       /* NOTE: its type is agreed between the program and the observer */
 };
 
 #endif

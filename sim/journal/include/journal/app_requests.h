@@ -57,6 +57,32 @@ struct app_loss {
     size_t request;  /* index of the last served request for the lease, or of the watch's own */
 };
 
+/* A watch that a member has created, or a request that waits at a member, such as Lock. */
+struct app_watch {
+    size_t request;
+    const void *connection; /* as in struct client_event, while the member holds the watch */
+    int64_t event_ns;       /* when the program last read events or progress of it; 0: never */
+    int64_t to_ns;          /* INT64_MAX: the member still holds it */
+    const char *why_lost;   /* NULL: it is held, or the program has closed it without a fault */
+};
+
+/* Something that has cut an instance off, and need not show in any of its requests. */
+struct app_cut {
+    int64_t time_ns;
+    const char
+        *member; /* whose connection or stream has ended; NULL: a step has hit the instance */
+    const char *why;
+    bool had_watch; /* it has hit a struct app_watch */
+};
+
+struct app_connection_end {
+    struct slice address; /* of the member */
+    const void *connection;
+    int64_t broken_ns; /* when the member or the network ended it; 0: the program closes it now */
+    bool is_impaired;  /* by a fault of its links */
+    bool may_be_grpc;
+};
+
 /* The calls, streams and other HTTP requests of an instance at one member. */
 struct app_open_calls {
     uint32_t count;
@@ -82,6 +108,10 @@ struct app_requests {
     ARRAY(struct app_backoff) backoffs; /* by time, as are `exits` */
     ARRAY(struct app_exit) exits;
     ARRAY(struct held_lease *) leases; /* of the process that runs; private to the decoder */
+    ARRAY(struct app_watch) watches;
+    ARRAY(struct app_cut) cuts;
+    int64_t grpc_cut_ns; /* when a fault has last ended a connection of gRPC; 0: never */
+    int64_t page_ns;     /* when it last had a response that sets `got_page`; 0: never */
     struct app_open_calls open[SCENARIO_MEMBERS_MAX]; /* by the index of the member */
     bool has_unread_connection; /* one that was not decrypted, so requests may be missing */
     bool got_page;              /* some other successful response, such as that of /health */
@@ -101,6 +131,7 @@ struct app_decoder {
     int64_t stopped_ns;      /* as in struct call_client */
     struct map calls;        /* struct open_call, by client_event.call */
     bool has_lost_power;     /* so members do not learn that the calls of its process have ended */
+    ARRAY(size_t) open_watches; /* indexes in app_requests.watches */
     struct map leases_by_id;
 };
 
@@ -111,6 +142,10 @@ struct observer *app_decoder_begin(struct app_decoder *d);
 void app_decoder_note_stop(struct app_decoder *d);
 /* The same before the host of the process loses its power. */
 void app_decoder_note_power_failure(struct app_decoder *d);
+/* To be called before a step pauses the process, or ends it. */
+void app_decoder_note_fault(struct app_decoder *d, bool ends_process);
+/* To be called once for each connection to a member, before its open calls are ended. */
+void app_decoder_note_connection_end(struct app_decoder *d, const struct app_connection_end *end);
 /* Notes that the process or the run has ended. */
 void app_decoder_end(struct app_decoder *d);
 /* Adds an attempt to connect to this address, which ends now. It takes the `sent_ns`, `error`,
@@ -138,5 +173,7 @@ bool app_request_uses_data(const struct app_request *request);
 bool app_request_got_service(const struct app_request *request);
 /* True for a request that waits for another client on purpose, such as Lock. */
 bool app_request_waits(const struct app_request *request);
+/* True if such a request still waits, or has ended because its own client had enough. */
+bool app_request_stopped_waiting(const struct app_request *request);
 
 #endif

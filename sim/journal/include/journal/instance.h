@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "journal/app_recovery.h"
 #include "journal/app_requests.h"
 
 enum instance_state {
@@ -22,16 +23,17 @@ struct instance_view {
     bool ever_started;
     bool ever_ready;
     bool ever_led;
-    bool ever_slowed;      /* by the simulator, because it never slept */
-    bool connected;        /* true if it has opened a connection to a member; valid after the run */
-    int64_t ended_ns;      /* when it ended by itself, if it has not run since; else NEVER_NS */
+    bool ever_slowed; /* by the simulator, because it never slept */
+    bool connected;   /* true if it has opened a connection to a member; valid after the timeline */
+    int64_t ended_ns; /* when it ended by itself, if it has not run since; else NEVER_NS */
     int64_t traffic_ns;    /* when it last exchanged bytes with a simulated member; 0: never */
     bool reached_instance; /* it has tried to talk to another simulated instance */
     struct app_requests requests;
-    uint64_t lines;       /* how many it has printed */
-    uint64_t lines_shown; /* how many of them are rows of the kind ROW_PLAIN */
-    bool clock_changed;   /* by a step */
-    uint64_t calls;       /* how many lines of a history it has written */
+    struct app_recovery recovery; /* valid after the timeline */
+    uint64_t lines;               /* how many it has printed */
+    uint64_t lines_shown;         /* how many of them are rows of the kind ROW_PLAIN */
+    bool clock_changed;           /* by a step */
+    uint64_t calls;               /* how many lines of a history it has written */
     uint64_t asked_steps;
     bool kept_response; /* it has asked to lose one, and no call followed that could */
     uint64_t starts;
@@ -41,6 +43,7 @@ struct instance_view {
     bool may_have_lost_assertions; /* a signal ended it after it had opened their file */
     const char *thread_exception;  /* the first that has ended one of its threads; NULL: none */
     int background_error;          /* the last error code of a background process; 0: none */
+    bool has_succeeded;            /* of the command after `--`: it has exited with 0 */
     bool left_child;               /* it has exited with 0 while a child process still ran */
     /* At the end of the run, in words. */
     const char *process;

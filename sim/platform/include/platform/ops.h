@@ -69,6 +69,7 @@ struct platform_ops {
     bool (*stacks)(struct task *task, struct buf *out);
     void (*checksums)(const struct platform *platform, struct buf *out);
     void (*report_dials)(struct platform *platform);
+    void (*report_broken_connections)(struct task *task);
     /* This is NULL in the simulator. */
     void (*real_url)(struct platform *platform, const char *url, struct buf *out);
 };

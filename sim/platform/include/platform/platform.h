@@ -61,6 +61,14 @@ enum task_backoff {
     BACKOFF_EXITS
 };
 
+/* The end of a connection from an external program to a member. */
+struct task_connection_end {
+    const void *connection; /* as in the events of its calls */
+    int64_t broken_ns;      /* when the member or the network ended it; 0: the program closes it */
+    bool is_impaired;       /* by a fault of its links */
+    bool may_be_grpc;
+};
+
 /* What an external program tells the run beside its output. */
 struct task_report {
     enum task_report_kind {
@@ -81,7 +89,8 @@ struct task_report {
         REPORT_UNREACHED, /* it has waited for a connection to that member, as `dial` says */
         REPORT_BACKOFF,   /* `number` is an enum task_backoff */
         REPORT_QUESTION,
-        REPORT_RESPONSE_LOST, /* of the member named `text`; see task.loses_response */
+        REPORT_RESPONSE_LOST,  /* of the member named `text`; see task.loses_response */
+        REPORT_CONNECTION_END, /* to the member whose address is `text`, as `end` says */
         /* One of its processes has ended after SIGNAL_STOP, and a shell may hide how. `number` is
          * the exit code, or minus a signal. */
         REPORT_STOPPED,
@@ -92,6 +101,7 @@ struct task_report {
     int number;
     struct slice text;
     const struct task_dial *dial;
+    const struct task_connection_end *end;
     struct task_question *question;
     bool printed_traceback; /* of Python, by the process that has failed or its failed child */
 };
@@ -307,6 +317,9 @@ bool task_stacks(struct task *task, struct buf *out);
 /* Has external programs that are still trying to connect report REPORT_UNREACHED for the time so
  * far, and not again. */
 void platform_report_dials(struct platform *platform);
+/* Has an external program report REPORT_CONNECTION_END for the broken connections that it has not
+ * closed. The run is not influenced. */
+void task_report_broken_connections(struct task *task);
 /* Appends a line for each waiting goroutine of a Go process: its functions from the innermost on,
  * each followed by a tab. The run is not influenced. Returns false if they cannot be read. */
 bool task_goroutines(struct task *task, struct buf *out);

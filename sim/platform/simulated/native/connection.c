@@ -262,6 +262,18 @@ void connection_set_options(struct connection *connection, const int64_t *args)
     update_closing(connection);
 }
 
+int64_t native_connection_broken_ns(struct native_connection *tapped)
+{
+    const struct connection *connection = container_of(tapped, struct connection, tapped);
+    return net_broken_ns(node_stream_end(&connection->stream));
+}
+
+bool native_connection_is_impaired(struct native_connection *tapped)
+{
+    const struct connection *connection = container_of(tapped, struct connection, tapped);
+    return net_is_impaired(node_stream_end(&connection->stream));
+}
+
 /* Opening and closing -------------------------------------------------------------------------- */
 
 static void stop_timer(struct connection *connection)

@@ -76,10 +76,33 @@ bool end_is_gone(const struct net_end *end)
 
 /* Breaking connections. */
 
+/* An end that closes after its peer has ended the stream only does what the peer has asked for. */
+static void note_broken(struct net_end *end)
+{
+    if (end->conn->broken_ns == 0 && !end_peer(end)->out.fin) {
+        end->conn->broken_ns = end->conn->net->engine->now_ns;
+    }
+}
+
+int64_t net_broken_ns(const struct net_end *end)
+{
+    return end->conn->broken_ns;
+}
+
+bool net_is_impaired(const struct net_end *end)
+{
+    const struct conn *conn = end->conn;
+    const struct net_end *ends = conn->end;
+    return !net_is_plain(conn->net, ends[0].machine, ends[1].machine) ||
+           !net_is_plain(conn->net, ends[1].machine, ends[0].machine) ||
+           ends[0].out.retransmit.pending || ends[1].out.retransmit.pending;
+}
+
 static void fail_event(struct engine_event *event)
 {
     struct net_end *end = container_of(event, struct net_end, failed);
     struct conn *conn = conn_hold(end->conn);
+    note_broken(end);
     end->broken = true;
     end->open = false;
     pipe_clear(&end->out, true);
@@ -171,6 +194,7 @@ void net_reset(struct net *net, uint32_t a, uint32_t b)
 static void forget_end(struct net_end *end)
 {
     struct engine *engine = end->conn->net->engine;
+    note_broken(end);
     end->closed = true;
     end->open = false;
     wait_note_close(end);

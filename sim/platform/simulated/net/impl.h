@@ -251,7 +251,8 @@ struct conn {
     uint64_t number;
     bool is_link;
     bool answered;
-    uint32_t busy; /* number of running callbacks; the connection is freed only at 0 */
+    int64_t broken_ns; /* see net_broken_ns */
+    uint32_t busy;     /* number of running callbacks; the connection is freed only at 0 */
     uint16_t port;
     struct engine_event syn; /* the next SYN arrives, or is lost */
     uint32_t syn_retries;

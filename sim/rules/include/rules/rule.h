@@ -83,6 +83,8 @@
       "the store changes its voters by itself, and the driver does not report them")            \
     X(NO_WRITERS, "no-writers", "no application writes during the check",                       \
       "an application may have written during the check")                                       \
+    X(READ_CALLS, "readable-calls", "Quorate can read the calls of the application",            \
+      "the calls of an application could not be read")                                          \
     X(USUAL_FLAGS, "usual-flags", "the members' flags are among those that the rule covers",    \
       "the members have flags that the rule does not cover")
 

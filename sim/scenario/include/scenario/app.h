@@ -93,7 +93,8 @@ struct app_spec {
     int64_t restart_ns;
     struct flag_list env;
     struct pattern_list checks[APP_CHECKS];
-    bool history; /* true if its instances have to write their calls */
+    bool checks_recovery; /* false turns the rule application/recovered off */
+    bool history;         /* true if its instances have to write their calls */
 };
 
 struct instance_spec {

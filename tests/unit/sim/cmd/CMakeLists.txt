@@ -1,11 +1,11 @@
 add_compile_definitions(QUORATE_BIN="${QUORATE}" SCENARIOS="${CMAKE_SOURCE_DIR}/scenarios"
                         DATA="${CMAKE_CURRENT_SOURCE_DIR}/data")
-# The sanitizers reserve more addresses than `ulimit -v` in the test `limits` allows. `evidence` runs quoratectl as an
-# application, and a sanitized program cannot start in the simulator.
+# The sanitizers reserve more addresses than `ulimit -v` in the test `limits` allows. `evidence` and `recovery` run
+# quoratectl as an application, and a sanitized program cannot start in the simulator.
 quorate_tests(LIBS rules base PkgConfig::SQLITE
-              INTEGRATION baseline campaign evidence open_failures outages plan replay report run self_check
-                          shrink stores
-              REAL limits UNSANITIZED limits evidence self_check)
+              INTEGRATION baseline campaign evidence open_failures outages plan recovery replay report run
+                          self_check shrink stores
+              REAL limits UNSANITIZED limits evidence recovery self_check)
 target_sources(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim/cmd/progress.c ${CMAKE_SOURCE_DIR}/sim/cmd/file.c)
 target_include_directories(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim/cmd)
 target_link_libraries(unit.sim.cmd.progress PRIVATE runner)
@@ -14,6 +14,7 @@ if(NOT QUORATE_NATIVE)
     set_tests_properties(unit.sim.cmd.applications unit.sim.cmd.baseline unit.sim.cmd.open_failures unit.sim.cmd.stores
                          unit.sim.cmd.architectures PROPERTIES DISABLED ON)
     if(PLAIN_BUILD)
-        set_tests_properties(unit.sim.cmd.evidence unit.sim.cmd.self_check PROPERTIES DISABLED ON)
+        set_tests_properties(unit.sim.cmd.evidence unit.sim.cmd.recovery unit.sim.cmd.self_check
+                             PROPERTIES DISABLED ON)
     endif()
 endif()

@@ -265,7 +265,7 @@ static void test_the_report_follows_the_files_of_an_application(void **state)
     write_file("main.sh", ". ./library.sh\n");
     write_file("library.sh", "exit 3\n");
     assert_int_equal(quorate("campaign a.yaml --seeds 1..1 --db a.db -- sh main.sh"), 7);
-    write_file("library.sh", "exit 0\n");
+    write_file("library.sh", "etcdctl get a\n");
     assert_int_equal(quorate("campaign a.yaml --seeds 2..2 --db a.db -- sh main.sh"), 0);
     assert_int_equal(quorate("report --campaign --db a.db -o a && grep '<h2>' a/index.html"), 0);
     assert_says("Clean since a fix");

@@ -18,7 +18,8 @@ struct traffic;
 struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t node,
                             const char *member);
 /* Also reports gRPC calls as events of a client (client/event.h), whose `user` is the token of the
- * call. The endpoint is copied. With a NULL observer, nothing more is reported. */
+ * call, and whose `connection` is `traffic`. The endpoint is copied. With a NULL observer, nothing
+ * more is reported. */
 void traffic_observe(struct traffic *traffic, struct observer *observer, const char *endpoint);
 /* Like traffic_observe, for the calls that the trace shows: with the JSON API and all services, but
  * without tokens, and with empty messages for Auth. Any other response with an HTTP status of 2xx

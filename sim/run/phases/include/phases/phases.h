@@ -17,7 +17,10 @@ int64_t settle_limit_ns(const struct timeline *t);
 void phase_await_recovery(const struct phase_host *host, int64_t began_ns);
 
 /* applications.c */
-/* Waits for `finally`, for the command after `--`, for takeovers and for the instances to exit. */
+/* Finds the instances that have not recovered, so that the settle phase keeps them running. */
+void phase_find_cut_off_instances(const struct phase_host *host);
+/* Waits for `finally`, for the command after `--`, for those instances, for takeovers and for the
+ * instances to exit. */
 void phase_finish_applications(const struct phase_host *host);
 
 #endif

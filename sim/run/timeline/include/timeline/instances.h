@@ -148,6 +148,9 @@ struct app_checks {
     bool has_ended_run;
     bool awaits_finally;
     bool awaits_takeovers;
+    /* Instances would have been stopped with the timeline, but one has yet to recover. A program
+     * that reaches its regular end meanwhile has done nothing wrong. */
+    bool prolongs_for_recovery;
     bool awaits_ends;
     bool awaits_tools;
 };
@@ -233,6 +236,14 @@ void app_reports_end(struct app_process *process);
 /* app_settle.c */
 /* Stops the event loop if it has waited for instances, and these have printed or ended. */
 void instances_look(struct timeline *t);
+
+/* app_recovery.c */
+/* Finds out which instances have yet to recover. To be called when the timeline ends. */
+void recoveries_plan(struct timeline *t);
+bool recoveries_are_pending(const struct timeline *t);
+/* Looks at those instances again, after the settle phase and this further time. Returns true if
+ * the run is to wait longer. */
+bool recoveries_await(struct timeline *t, int64_t waited_ns);
 
 /* app_takeover.c */
 /* Decides which applications still have to show a takeover. To be called when the timeline ends. */

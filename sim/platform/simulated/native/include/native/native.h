@@ -47,6 +47,10 @@ struct native_connection {
     bool is_lost;
 };
 
+/* net_broken_ns and net_is_impaired for a connection to another machine that has carried bytes. */
+int64_t native_connection_broken_ns(struct native_connection *connection);
+bool native_connection_is_impaired(struct native_connection *connection);
+
 /* Sees the bytes of all connections when the program writes or reads them. It is called outside of
  * turns, and must not change the world. Each function may be NULL. */
 struct native_tap {

@@ -152,6 +152,11 @@ void net_remote(const struct net_end *end, char *out, size_t size);
 
 /* Returns the number of the connection in traces, which is the same at both ends. */
 uint64_t net_connection_number(const struct net_end *end);
+/* For an open connection: returns when it failed, or its peer closed or lost it, whether or not
+ * this end has learned of that; 0: it has not. */
+int64_t net_broken_ns(const struct net_end *end);
+/* True if a fault affects the links of an open connection, or it waits for a retransmission. */
+bool net_is_impaired(const struct net_end *end);
 
 /* The network does not know the messages in a stream. So the receiver asks whether the link to its
  * end has faults with `messages`, and what they do to each message. */

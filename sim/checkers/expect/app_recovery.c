@@ -1,0 +1,84 @@
+/* Reports the instances that a fault has cut off, and that were not seen to recover. */
+#include "base/duration.h"
+#include "impl.h"
+#include "systems/checker.h"
+
+static const char *state_of(struct journal *journal, const struct app_recovery *r)
+{
+    const char *since = failure_time(journal, r->since_ns);
+    const char *silent = failure_time(journal, r->silent_ns);
+    bool still_calls = r->silent_ns > journal->end_ns;
+    if (r->state == APP_WITHOUT_WATCH) {
+        return journal_text(journal, "it has had no watch since %ss, %s", since,
+                            still_calls
+                                ? "although it still makes calls"
+                                : journal_text(journal, "and been silent since %ss", silent));
+    }
+    if (still_calls) {
+        return journal_text(journal, "it has not been served since %ss, and last tried at %ss",
+                            since, silent);
+    }
+    return r->silent_ns == r->since_ns
+               ? journal_text(journal, "it has been silent since %ss", since)
+               : journal_text(journal, "it was cut off at %ss, and has been silent since %ss",
+                              since, silent);
+}
+
+static void report(struct journal *journal, const struct app_spec *app,
+                   const struct instance_view *view)
+{
+    const struct app_recovery *r = &view->recovery;
+    char waited[32];
+    duration_format(waited, sizeof(waited), r->waited_ns / SEC_NS * SEC_NS);
+    const char *got = r->what != NULL
+                          ? journal_text(journal, "%s to %s: %s", r->what, r->member, r->why)
+                          : r->why;
+    rule_broken(
+        journal, RULE_APPLICATION_RECOVERED,
+        (struct breach){
+            .text = journal_text(journal, "%s was not seen to recover: %s", view->name,
+                                 state_of(journal, r)),
+            .got = got,
+            .why = journal_text(journal,
+                                "it ran for another %s after the faults; if it needs longer, raise "
+                                "`settle`; if this is intended, give %s its own `finally` check, "
+                                "or `recovery-check: false`",
+                                waited, app->name),
+            .tail = view->tail != NULL && *view->tail != '\0' ? view->tail : NULL,
+            .place = app->name,
+            .instance = view->name,
+            .origin = {
+                .from_ns = r->since_ns, .to_ns = r->silent_ns, .why = "was not seen to recover"}});
+}
+
+static void check_instance(struct journal *journal, const struct app_spec *app,
+                           const struct instance_view *view)
+{
+    const struct app_recovery *r = &view->recovery;
+    if (!rule_needs(journal, RULE_APPLICATION_RECOVERED, NEED_READ_CALLS,
+                    r->state != APP_CALLS_UNREAD)) {
+        return;
+    }
+    if (r->state == APP_RECOVERED) {
+        rule_held(journal, RULE_APPLICATION_RECOVERED);
+    } else if (!r->is_final) {
+        rule_exempted_as(journal, RULE_APPLICATION_RECOVERED, EXEMPTION_NO_TIME_TO_RECOVER,
+                         journal_text(journal, "%s was not seen to recover, but %s", view->name,
+                                      exemption_at(EXEMPTION_NO_TIME_TO_RECOVER)->reason),
+                         1);
+    } else {
+        report(journal, app, view);
+    }
+}
+
+void check_application_recovery(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    const struct scenario *s = journal->s;
+    for (size_t i = 0; i < s->instance_count; i++) {
+        if (journal->instances[i].recovery.state != APP_NOT_CUT_OFF &&
+            rule_applies(journal, RULE_APPLICATION_RECOVERED)) {
+            check_instance(journal, &s->apps[s->instances[i].app], &journal->instances[i]);
+        }
+    }
+}

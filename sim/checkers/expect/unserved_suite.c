@@ -1,0 +1,48 @@
+/* Finds a test suite that the cluster has never served. Suites skip their tests if they find no
+ * server that works, and exit with 0 all the same. */
+#include "impl.h"
+#include "journal/attempts.h"
+
+static bool is_explained_by_fault(const struct journal *journal, const struct app_request *request)
+{
+    const struct oracle_sample *sample = journal_sample_at(journal, request->sent_ns);
+    return is_near_fault(journal, request->sent_ns, 0) ||
+           is_near_fault(journal, request->end_ns, 0) || sample == NULL ||
+           sample->answer.writes != ORACLE_SOUND;
+}
+
+/* Only the simulator sees the bytes of a suite, and the connections that a fault has prevented. */
+static bool has_connected(const struct journal *journal, const struct instance_view *suite)
+{
+    if (journal_can(journal, HAS_VIRTUAL_TIME)) {
+        return suite->traffic_ns != 0 || suite->requests.list.count > 0;
+    }
+    return suite->connected || journal_first_fault_ns(journal) != INT64_MAX;
+}
+
+void check_suite(struct journal *journal, const struct instance_view *suite)
+{
+    const struct app_requests *requests = &suite->requests;
+    if (!has_connected(journal, suite)) {
+        fail_unmet(journal, "the application never connected to a member",
+                   "has it skipped its tests? It has to use ETCDCTL_ENDPOINTS, and the simulator "
+                   "gives it other variables only with `-- env NAME=VALUE COMMAND`");
+        return;
+    }
+    bool is_served = requests->got_page;
+    const struct app_request *refused = NULL;
+    ARRAY_EACH (request, requests->list) {
+        bool has_failed = request->result == APP_FAILED || request->is_denied;
+        is_served |= app_request_got_service(request) && request->method != METHOD_AUTHENTICATE;
+        refused = has_failed && !is_explained_by_fault(journal, request) ? request : refused;
+    }
+    if (is_served || (refused == NULL && !requests->was_refused_page) ||
+        attempts_may_fail(journal, SIZE_MAX) || rule_has_failed(journal, RULE_KIND_SERVED)) {
+        return;
+    }
+    fail_unserved(journal, refused != NULL ? app_request_name(refused) : "page",
+                  (struct position){0},
+                  "no request of the application succeeded, although the cluster worked; has it "
+                  "skipped its tests?",
+                  refused != NULL ? refused->error : "an HTTP status of 4xx");
+}

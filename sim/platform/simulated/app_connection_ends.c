@@ -1,0 +1,41 @@
+/* Reports how the connections of applications to members end, also if the program does not notice.
+ */
+#include "app_connection.h"
+
+static void report_end(struct simulated *sim, struct native_connection *c, bool is_closing)
+{
+    struct task *task = &app_task_of(sim, c)->task;
+    struct app_connection *own = app_connection_of(sim, c);
+    if (own->traffic == NULL || own->has_reported_end || task->reported == NULL) {
+        return;
+    }
+    int64_t broken_ns = c->is_lost ? sim->platform.engine->now_ns : native_connection_broken_ns(c);
+    const struct task_connection_end end = {.connection = own->traffic,
+                                            .broken_ns = broken_ns,
+                                            .is_impaired = native_connection_is_impaired(c),
+                                            .may_be_grpc = own->may_be_grpc};
+    if (is_closing || end.broken_ns != 0) {
+        const struct task_report report = {
+            .kind = REPORT_CONNECTION_END, .text = slice_str(c->remote_address), .end = &end};
+        own->has_reported_end = true;
+        task->reported(task, &report, task->data);
+    }
+}
+
+void connection_ends_note_close(struct simulated *sim, struct native_connection *c)
+{
+    report_end(sim, c, true);
+}
+
+static void report_if_broken(void *data, struct native_connection *c)
+{
+    if (app_member_of(data, c) != NULL) {
+        report_end(data, c, false);
+    }
+}
+
+void connection_ends_report_broken(struct task *task)
+{
+    const struct simulated_task *t = (const void *)task;
+    native_visit_connections(t->node, report_if_broken, simulated_of(task));
+}

@@ -1,0 +1,278 @@
+/* Services that a fault has cut off, and suites and loads that the cluster has never served. */
+#include "program.h"
+
+#include "support/evidence.h"
+
+#define HEAD     "version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n2\nboot: quick\n"
+#define GET      "quoratectl --command-timeout=1s get a"
+#define POLLS    "while sleep 1; do " GET "; done"
+#define GIVES_UP "while sleep 1 && " GET "; do :; done; sleep 9999"
+#define CRASH    "{at: 4500ms, crash: n1, for: 3s}"
+#define WATCH_ONCE \
+    "curl -sN $ETCDCTL_ENDPOINTS/v3/watch -d '{\"create_request\": {\"key\": \"YQ==\"}}'"
+#define LOGIN \
+    "{at: 0s, ctl: \"user add root:pw\"}, {ctl: user grant-role root root}, {ctl: auth enable}"
+#define NOT_SERVED "fingerprint: application/recovered/w"
+
+/* Applications find quoratectl beside quorate. Each line break in `output` becomes one blank. */
+static int run(const char *words)
+{
+    int code = shell("PATH=$(dirname %s):$PATH %s %s", QUORATE_BIN, QUORATE_BIN, words);
+    evidence_note_output(output);
+    char *to = output;
+    for (const char *from = output; *from != '\0'; from++) {
+        if (strchr(" \n", *from) == NULL || (to > output && to[-1] != ' ')) {
+            *to++ = *from == '\n' ? ' ' : *from;
+        }
+    }
+    *to = '\0';
+    return code;
+}
+
+/* The service `w` knows only n1. */
+static void write_scenario(const char *keys, const char *steps, const char *more)
+{
+    char text[1024];
+    assert_in_range(snprintf(text, sizeof(text),
+                             HEAD "flags: {heartbeat-interval: 200}\nuntil: 10s\n"
+                                  "apps: {w: {endpoints: n1, %s}}\ntimeline: [%s]\n%s",
+                             keys, steps, more),
+                    1, sizeof(text) - 1);
+    write_file("t.yaml", text);
+}
+
+static int run_service(const char *script)
+{
+    write_file("w.sh", script);
+    return run("run t.yaml --story --app w='bash w.sh'");
+}
+
+static void assert_passes_at_once(const char *script)
+{
+    assert_int_equal(run_service(script), 0);
+    assert_null(strstr(output, "waits for instances"));
+}
+
+static void assert_passes_later(const char *script)
+{
+    assert_int_equal(run_service(script), 0);
+    assert_says("waits for instances to recover");
+}
+
+static void assert_undecided(const char *script, const char *words)
+{
+    assert_int_equal(run_service(script), 6);
+    assert_says(NOT_SERVED);
+    assert_says(words);
+    assert_null(strstr(output, "outcome: good"));
+}
+
+static void test_a_service_that_falls_silent_is_undecided(void **state)
+{
+    (void)state;
+    write_scenario("", CRASH, "");
+    assert_passes_at_once(POLLS);
+    assert_undecided(GIVES_UP, "silent since 5.");
+    BROKEN(RULE_APPLICATION_RECOVERED);
+}
+
+static void test_each_instance_has_to_recover(void **state)
+{
+    (void)state;
+    write_scenario("instances: 2", CRASH, "");
+    assert_undecided("[ $QUORATE_INSTANCE = 2 ] || " POLLS "\n" GIVES_UP, "w.2 was not seen");
+    assert_null(strstr(output, "w.1 was not seen"));
+}
+
+static void test_a_service_that_is_refused_for_ever_gets_no_long_wait(void **state)
+{
+    (void)state;
+    write_scenario("", LOGIN ", " CRASH, "");
+    assert_undecided("sleep 1; while " GET " --user=root:pw; do sleep 1; done\n"
+                     "while sleep 0.5; do " GET " --user=root:no; done",
+                     "it ran for another 20s");
+    assert_says("it has not been served since");
+}
+
+static void test_a_status_does_not_make_up_for_a_failed_read(void **state)
+{
+    (void)state;
+    write_scenario("", "{at: 2500ms, partition: {isolate: n1}, keep: clients, for: 4s}", "");
+    assert_undecided("while sleep 1 && " GET "; do :; done\n"
+                     "while sleep 30; do quoratectl endpoint status; done",
+                     "Range to n1");
+}
+
+static void test_a_slow_poller_gets_further_time(void **state)
+{
+    (void)state;
+    write_scenario("", CRASH, "");
+    assert_passes_later("sleep 5; while :; do " GET "; sleep 240; done");
+    assert_undecided("sleep 5; while :; do " GET "; sleep 700; done", "it ran for another 10m");
+    write_scenario("", CRASH, "settle: 12m\n");
+    assert_passes_later("sleep 5; while :; do " GET "; sleep 700; done");
+}
+
+static void test_an_exit_in_the_further_time_is_no_failure_and_no_recovery(void **state)
+{
+    (void)state;
+    write_scenario("instances: 2", CRASH, "");
+    assert_passes_later("[ $QUORATE_INSTANCE = 2 ] && exec sleep 15\n"
+                        "while sleep 5; do " GET "; sleep 20; done");
+    assert_undecided("sleep 5; " GET "; sleep 20", "silent since");
+}
+
+static void test_a_program_that_has_finished_its_calls_needs_no_further_one(void **state)
+{
+    (void)state;
+    write_scenario("", "{at: 2s, pause: w, for: 1s}, " CRASH, "");
+    assert_passes_at_once(GET "; " GET "; " GET "; sleep 9999");
+    assert_passes_at_once("timeout 1 " WATCH_ONCE "; sleep 9999");
+}
+
+static void test_a_pause_cuts_off_a_poller_between_its_calls(void **state)
+{
+    (void)state;
+    write_scenario("", "{at: 4500ms, pause: w, for: 3s}", "");
+    assert_passes_at_once(POLLS);
+    assert_undecided("while t=$SECONDS; sleep 1; [ $((SECONDS - t)) -lt 3 ]; do " GET "; done\n"
+                     "sleep 9999",
+                     "it has been silent since 4.500s");
+}
+
+static void test_a_lost_watch_has_to_be_replaced(void **state)
+{
+    (void)state;
+    write_scenario("", CRASH, "");
+    assert_passes_at_once("while :; do " WATCH_ONCE "; sleep 1; done");
+    assert_int_equal(run_service("quoratectl watch a"), 0);
+    assert_undecided(WATCH_ONCE "; while sleep 30; do " GET "; done",
+                     "it has had no watch since 4.500s, although it still makes calls");
+}
+
+static void test_a_watch_is_lost_although_the_program_does_not_notice(void **state)
+{
+    (void)state;
+    write_scenario("", "{at: 4500ms, power-off: n1, for: 1s}", "");
+    assert_undecided("while :; do " WATCH_ONCE " --no-keepalive; sleep 1; done",
+                     "it has had no watch since 4.500s, and been silent since 4.500s");
+    assert_passes_later("while :; do " WATCH_ONCE " --keepalive-time 30; sleep 1; done");
+}
+
+static void test_a_watch_that_times_out_during_a_fault_is_lost(void **state)
+{
+    (void)state;
+    write_scenario("", "{at: 2s, partition: {isolate: w}, for: 4s}", "");
+    assert_passes_at_once(WATCH_ONCE);
+    assert_undecided(WATCH_ONCE " --max-time 5; sleep 9999",
+                     "closed the connection during a fault");
+}
+
+static void test_a_watch_that_is_canceled_again_and_again_is_no_replacement(void **state)
+{
+    (void)state;
+    write_scenario("", "{ctl: put a 1}, {ctl: put a 2}, {ctl: compaction 3}, " CRASH, "");
+    assert_undecided(WATCH_ONCE "; while sleep 1; do timeout 0.5 quoratectl watch a --rev=1; done",
+                     "it has had no watch since 4.500s");
+}
+
+static void test_finally_replaces_the_rule_and_a_key_turns_it_off(void **state)
+{
+    (void)state;
+    write_scenario("finally: ^ok", CRASH, "");
+    assert_passes_at_once("while sleep 1 && " GET "; do :; done; while sleep 1; do echo ok; done");
+    write_scenario("recovery-check: false", CRASH, "");
+    assert_passes_at_once(GIVES_UP);
+}
+
+static void test_a_cluster_that_does_not_recover_cannot_serve_the_service(void **state)
+{
+    (void)state;
+    write_scenario("", "{at: 4500ms, crash: n1}", "settle: none\n");
+    assert_int_equal(run_service(POLLS), 0);
+    assert_says("w.1 was not seen to recover, but");
+    assert_int_equal(run("run t.yaml --json --app w='bash w.sh'"), 0);
+    EXEMPTED(EXEMPTION_NO_TIME_TO_RECOVER);
+    write_scenario("", "{at: 4500ms, crash: n1}", "");
+    assert_passes_later(POLLS);
+    assert_undecided(GIVES_UP, "silent since");
+    BEYOND(EXEMPTION_NO_TIME_TO_RECOVER);
+}
+
+static void test_the_rule_is_unchecked_if_the_calls_cannot_be_read(void **state)
+{
+    (void)state;
+    write_scenario("", CRASH, "");
+    assert_passes_at_once("while curl -sf $ETCDCTL_ENDPOINTS/health; do sleep 1; done; sleep 9999");
+    assert_says("the calls of an application could not be read");
+}
+
+static void test_a_suite_that_skips_its_tests_is_undecided(void **state)
+{
+    (void)state;
+    assert_int_equal(run("run controlled -- " GET), 0);
+    assert_int_equal(run("run controlled -- echo 1 skipped"), 6);
+    assert_says("the application never connected to a member");
+    write_file("t.yaml", HEAD "until: 3s\ntimeline: [" LOGIN "]\n");
+    assert_int_equal(run("run t.yaml -- sh -c 'sleep 1; " GET " --user=root:pw'"), 0);
+    assert_int_equal(run("run t.yaml -- sh -c 'sleep 1; " GET " || echo 1 skipped'"), 6);
+    assert_says("user name is empty");
+}
+
+#define GROUPS(second)                        \
+    HEAD "until: 9s\ntimeline: [" LOGIN "]\n" \
+         "load: [{name: admin, rate: 2/s, user: \"root:pw\"}, {name: other, " second "}]\n"
+
+static void test_each_group_of_a_load_has_to_be_served(void **state)
+{
+    (void)state;
+    write_file("t.yaml", GROUPS("rate: 1/s"));
+    assert_int_equal(run("run t.yaml"), 6);
+    assert_says("fingerprint: run/never-served/other");
+    assert_says("let the group log in");
+    write_file("t.yaml", GROUPS("rate: 1/s, user: \"root:no\""));
+    assert_int_equal(run("run t.yaml"), 6);
+    assert_says("authentication failed");
+    write_file("t.yaml", GROUPS("rate: 1/s") "expect: [{at: end, served: {other: 0%}}]\n");
+    assert_int_equal(run("run t.yaml"), 0);
+}
+
+static void test_a_load_that_logs_in_can_be_recorded(void **state)
+{
+    (void)state;
+    write_file(
+        "t.yaml",
+        GROUPS("hold: lock, ttl: 3s, user: \"root:pw\"") "expect: [{at: end, losses: {other: 0}, "
+                                                         "served: \">= 90%\"}]\n");
+    assert_int_equal(run("run t.yaml"), 0);
+    assert_int_equal(run("record t.yaml -o r.yaml"), 0);
+    assert_int_equal(run("run r.yaml"), 0);
+    write_file("t.yaml", GROUPS("user: root"));
+    assert_int_equal(run("run t.yaml"), 2);
+    assert_says("`user` is NAME:PASSWORD");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_service_that_falls_silent_is_undecided),
+        cmocka_unit_test(test_each_instance_has_to_recover),
+        cmocka_unit_test(test_a_service_that_is_refused_for_ever_gets_no_long_wait),
+        cmocka_unit_test(test_a_status_does_not_make_up_for_a_failed_read),
+        cmocka_unit_test(test_a_slow_poller_gets_further_time),
+        cmocka_unit_test(test_an_exit_in_the_further_time_is_no_failure_and_no_recovery),
+        cmocka_unit_test(test_a_program_that_has_finished_its_calls_needs_no_further_one),
+        cmocka_unit_test(test_a_pause_cuts_off_a_poller_between_its_calls),
+        cmocka_unit_test(test_a_lost_watch_has_to_be_replaced),
+        cmocka_unit_test(test_a_watch_is_lost_although_the_program_does_not_notice),
+        cmocka_unit_test(test_a_watch_that_times_out_during_a_fault_is_lost),
+        cmocka_unit_test(test_a_watch_that_is_canceled_again_and_again_is_no_replacement),
+        cmocka_unit_test(test_finally_replaces_the_rule_and_a_key_turns_it_off),
+        cmocka_unit_test(test_a_cluster_that_does_not_recover_cannot_serve_the_service),
+        cmocka_unit_test(test_the_rule_is_unchecked_if_the_calls_cannot_be_read),
+        cmocka_unit_test(test_a_suite_that_skips_its_tests_is_undecided),
+        cmocka_unit_test(test_each_group_of_a_load_has_to_be_served),
+        cmocka_unit_test(test_a_load_that_logs_in_can_be_recorded),
+    };
+    return cmocka_run_group_tests(tests, enter_folder, leave_folder);
+}

@@ -257,7 +257,8 @@ static void read_known_stalls(struct parser *p, void *into, const struct tree *t
 
 static const struct key_rule root_keys[] = {
     {"version", read_version, "1..2",
-     "Version of the scenario format; with 2, `tcp-backoff` is on by default"},
+     "Version of the scenario format; with 2, `tcp-backoff` is on by default, and a `delay` holds "
+     "no packet beyond its end"},
     {"scenario", read_name, "text",
      "Name of the scenario, used in run IDs and file names; one word"},
     {"about", read_about, "text", "Description of what the scenario tests"},

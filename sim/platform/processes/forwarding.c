@@ -6,8 +6,7 @@
 
 struct kept_packet {
     struct list link;
-    int64_t departure_ns; /* when it has passed the rate of its link */
-    int64_t arrival_ns;
+    struct link_passage passage;
     struct segment segment;
     uint8_t data[];
 };
@@ -155,9 +154,10 @@ static void delay(struct packet_switch *sw, struct flow_end *from, const struct 
     struct kept_packet *packet = keep(sw, s);
     struct list *before = from->delayed.prev;
     from->last_arrival_ns = MAX(from->last_arrival_ns, fate->arrival_ns); /* jitter keeps order */
-    packet->departure_ns = fate->departure_ns;
-    packet->arrival_ns = from->last_arrival_ns + fate->reordered_ns;
-    while (before != &from->delayed && packet_at(before)->arrival_ns > packet->arrival_ns) {
+    packet->passage.departure_ns = fate->departure_ns;
+    packet->passage.arrival_ns = from->last_arrival_ns + fate->reordered_ns;
+    while (before != &from->delayed &&
+           packet_at(before)->passage.arrival_ns > packet->passage.arrival_ns) {
         before = before->prev;
     }
     list_push_front(before, &packet->link);
@@ -251,7 +251,8 @@ int64_t forwarding_deliver_due(struct packet_switch *sw)
     for (struct list *it; (it = list_pop_front(&unseen)) != NULL;) {
         struct flow_end *from = container_of(it, struct flow_end, link);
         list_push_back(&sw->delaying, it);
-        while (!list_empty(&from->delayed) && packet_at(from->delayed.next)->arrival_ns <= now_ns) {
+        while (!list_empty(&from->delayed) &&
+               packet_at(from->delayed.next)->passage.arrival_ns <= now_ns) {
             struct kept_packet *packet = packet_at(list_pop_front(&from->delayed));
             arrive(sw, from, &packet->segment);
             mem_free(sw->mem, packet);
@@ -262,29 +263,27 @@ int64_t forwarding_deliver_due(struct packet_switch *sw)
     }
     list_each (it, &sw->delaying) {
         const struct flow_end *from = container_of(it, struct flow_end, link);
-        next_ns = MIN(next_ns, packet_at(from->delayed.next)->arrival_ns);
+        next_ns = MIN(next_ns, packet_at(from->delayed.next)->passage.arrival_ns);
     }
     return next_ns;
 }
 
-/* Lets the packets that wait for a rate leave now. */
-static void skip_queue(struct flow_end *from, int64_t now_ns)
+/* Brings the packets forward that wait for a rate or delay which has ended. */
+static void release_delayed(struct packet_switch *sw, struct flow_end *from)
 {
+    const struct link_packet any = flow_packet(from, NET_MTU_BYTES);
+    const int64_t now_ns = switch_now_ns(sw);
     from->last_arrival_ns = 0;
     list_each (it, &from->delayed) {
-        struct kept_packet *packet = packet_at(it);
-        packet->arrival_ns -= MAX(packet->departure_ns - now_ns, 0);
-        packet->departure_ns = 0;
-        from->last_arrival_ns = MAX(from->last_arrival_ns, packet->arrival_ns);
+        struct link_passage *passage = &packet_at(it)->passage;
+        links_release(sw->links, &any, now_ns, passage);
+        from->last_arrival_ns = MAX(from->last_arrival_ns, passage->arrival_ns);
     }
 }
 
 void forwarding_resume(struct packet_switch *sw, struct flow_end *from)
 {
-    const struct link_packet any = flow_packet(from, NET_MTU_BYTES);
-    if (!links_have_rate(sw->links, &any)) {
-        skip_queue(from, switch_now_ns(sw));
-    }
+    release_delayed(sw, from);
     while (!list_empty(&from->held) && !is_held_back(sw, from)) {
         struct kept_packet *packet = packet_at(list_pop_front(&from->held));
         /* The receiver has seen newer acknowledgements, and would discard it (RFC 7323, 5). */

@@ -111,8 +111,8 @@ void links_pace(const struct links *links, uint32_t from, uint32_t to, struct li
     }
 }
 
-int64_t links_arrival_ns(struct links *links, uint32_t from, uint32_t to, size_t bytes,
-                         int64_t now_ns)
+bool links_pass_chunk(struct links *links, uint32_t from, uint32_t to, size_t bytes, int64_t now_ns,
+                      struct link_passage *passage)
 {
     int64_t sent_ns = now_ns;
     int64_t delay_ns = draw_distance_ns(links, from, to);
@@ -122,7 +122,7 @@ int64_t links_arrival_ns(struct links *links, uint32_t from, uint32_t to, size_t
             continue;
         }
         if (rng_chance(&f->rng, f->fault.reset_ppm)) {
-            return LINK_RESETS;
+            return false;
         }
         delay_ns += rng_range(&f->rng, f->fault.delay_min_ns, f->fault.delay_max_ns);
         if (f->fault.bytes_per_second != 0) {
@@ -131,7 +131,8 @@ int64_t links_arrival_ns(struct links *links, uint32_t from, uint32_t to, size_t
             sent_ns = f->free_ns > sent_ns ? f->free_ns : sent_ns;
         }
     }
-    return sent_ns + delay_ns;
+    *passage = (struct link_passage){sent_ns, sent_ns + delay_ns};
+    return true;
 }
 
 /* Packets ---------------------------------------------------------------------------------------*/
@@ -146,6 +147,11 @@ static bool affects(const struct link_fault *f, const struct link_packet *packet
     return f->from == packet->from && f->to == packet->to &&
            net_fault_matches(&f->fault, packet->dialled_port, packet->established_ns <= f->since_ns,
                              packet->ip_bytes);
+}
+
+static int64_t reorder_max_ns(const struct net_fault *fault)
+{
+    return fault->reorder_ns > 0 ? fault->reorder_ns : REORDER_NS;
 }
 
 static int64_t time_at_rate_ns(const struct link_fault *f, uint64_t bytes)
@@ -188,8 +194,7 @@ struct packet_fate links_packet_fate(struct links *links, const struct link_pack
         delay_ns += rng_range(&f->rng, f->fault.delay_min_ns, f->fault.delay_max_ns);
         fate.copies = rng_chance(&f->rng, f->fault.duplicate_ppm) ? 2 : fate.copies;
         if (rng_chance(&f->rng, f->fault.reorder_ppm)) {
-            fate.reordered_ns +=
-                rng_range(&f->rng, 1, f->fault.reorder_ns > 0 ? f->fault.reorder_ns : REORDER_NS);
+            fate.reordered_ns += rng_range(&f->rng, 1, reorder_max_ns(&f->fault));
         }
         if (f->fault.bytes_per_second != 0) {
             f->free_ns = MAX(f->free_ns, now_ns) + time_at_rate_ns(f, packet->ip_bytes);
@@ -214,12 +219,24 @@ enum link_loss links_loss(const struct links *links, const struct link_packet *p
     return loss;
 }
 
-bool links_have_rate(const struct links *links, const struct link_packet *packet)
+void links_release(const struct links *links, const struct link_packet *packet, int64_t now_ns,
+                   struct link_passage *passage)
 {
+    const struct link_distance *distance =
+        map_get(&links->distances, (uint64_t)packet->from << 32 | packet->to);
+    int64_t longest_ns = distance != NULL ? distance->high_ns : 0;
+    int64_t empty_ns = now_ns; /* when the queues of all rates are empty */
     ARRAY_EACH (f, links->faults) {
-        if (affects(f, packet) && f->fault.bytes_per_second != 0) {
-            return true;
+        if (affects(f, packet)) {
+            empty_ns = MAX(empty_ns, f->free_ns);
+            longest_ns += f->fault.delay_max_ns;
+            longest_ns += f->fault.reorder_ppm != 0 ? reorder_max_ns(&f->fault) : 0;
         }
     }
-    return false;
+    const int64_t skipped_ns = MAX(passage->departure_ns - empty_ns, 0);
+    passage->departure_ns -= skipped_ns;
+    passage->arrival_ns -= skipped_ns;
+    if (links->releases_delayed) {
+        passage->arrival_ns = MIN(passage->arrival_ns, passage->departure_ns + longest_ns);
+    }
 }

@@ -29,6 +29,7 @@ struct links {
     struct mem *mem;
     ARRAY(struct link_fault) faults;
     struct map distances;
+    bool releases_delayed; /* see links_release */
 };
 
 /* Delays each chunk of the link by a time between low_ns and high_ns, beside its faults. */
@@ -55,10 +56,14 @@ struct link_pace {
  * bursts after long silences, and one connection does not queue seconds of data before another. */
 void links_pace(const struct links *links, uint32_t from, uint32_t to, struct link_pace *pace);
 
-#define LINK_RESETS INT64_MIN
-/* Returns when a chunk that is sent now arrives; LINK_RESETS: it breaks its connection. */
-int64_t links_arrival_ns(struct links *links, uint32_t from, uint32_t to, size_t bytes,
-                         int64_t now_ns);
+struct link_passage {
+    int64_t departure_ns; /* when the chunk or packet has passed the link's rate */
+    int64_t arrival_ns;
+};
+
+/* Draws the passage of a chunk that is sent now. Returns false if it breaks its connection. */
+bool links_pass_chunk(struct links *links, uint32_t from, uint32_t to, size_t bytes, int64_t now_ns,
+                      struct link_passage *passage);
 
 /* What faults select a packet by. */
 struct link_packet {
@@ -96,6 +101,9 @@ enum link_loss {
 
 /* Returns how many such packets links_packet_fate loses or rejects. */
 enum link_loss links_loss(const struct links *links, const struct link_packet *packet);
-bool links_have_rate(const struct links *links, const struct link_packet *packet);
+/* Shortens the passage of such a packet to what the faults that are still in force explain. Without
+ * `releases_delayed`, it keeps the delays of faults that have ended. */
+void links_release(const struct links *links, const struct link_packet *packet, int64_t now_ns,
+                   struct link_passage *passage);
 
 #endif

@@ -82,6 +82,7 @@ void network_init(struct processes *p)
     p->proxy.dialler = program_dialler;
     p->proxy.look = external_look;
     p->proxy.is_on = is_on;
+    links_of(p)->releases_delayed = p->options.releases_delayed;
     if (!p->options.passes_packets) {
         return;
     }

@@ -18,7 +18,7 @@ struct chunk {
     uv_write_t write;
     struct list link;
     struct half *from;
-    int64_t arrival_ns;
+    struct link_passage passage;
     size_t len;
     char bytes[];
 };
@@ -127,9 +127,9 @@ static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buf)
     if (len < 0) {
         half->state = len == UV_EOF ? HALF_ENDED : HALF_BROKEN;
     } else if (len > 0) {
-        int64_t arrival_ns = links_arrival_ns(&c->proxy->links, half->machine, half->other->machine,
-                                              (size_t)len, (int64_t)uv_hrtime());
-        if (arrival_ns == LINK_RESETS) {
+        struct link_passage passage;
+        if (!links_pass_chunk(&c->proxy->links, half->machine, half->other->machine, (size_t)len,
+                              (int64_t)uv_hrtime(), &passage)) {
             close_connection(c, true);
             return;
         }
@@ -138,7 +138,7 @@ static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buf)
         }
         struct chunk *chunk = mem_alloc(c->proxy->mem, sizeof(*chunk) + (size_t)len);
         chunk->from = half;
-        chunk->arrival_ns = arrival_ns;
+        chunk->passage = passage;
         chunk->len = (size_t)len;
         memcpy(chunk->bytes, buf->base, chunk->len);
         list_push_back(&half->held, &chunk->link);
@@ -194,8 +194,8 @@ static int64_t deliver(struct half *half)
     }
     for (int64_t now_ns = (int64_t)uv_hrtime(); !list_empty(&half->held);) {
         struct chunk *chunk = container_of(half->held.next, struct chunk, link);
-        if (chunk->arrival_ns > now_ns) {
-            return chunk->arrival_ns - now_ns;
+        if (chunk->passage.arrival_ns > now_ns) {
+            return chunk->passage.arrival_ns - now_ns;
         }
         list_remove(&chunk->link);
         write_chunk(chunk);
@@ -386,10 +386,25 @@ void proxy_fini(struct proxy *proxy)
     }
 }
 
+/* Brings the chunks forward that wait for a rate or delay which has ended. */
+static void release_held(struct half *half)
+{
+    const struct link_packet any = {
+        .from = half->machine, .to = half->other->machine, .ip_bytes = NET_MTU_BYTES};
+    const int64_t now_ns = (int64_t)uv_hrtime();
+    list_each (it, &half->held) {
+        links_release(&half->connection->proxy->links, &any, now_ns,
+                      &container_of(it, struct chunk, link)->passage);
+    }
+}
+
 void proxy_resume(struct proxy *proxy)
 {
     list_each_safe (it, &proxy->connections) {
-        advance(container_of(it, struct connection, link));
+        struct connection *c = container_of(it, struct connection, link);
+        release_held(&c->client);
+        release_held(&c->server);
+        advance(c);
     }
 }
 

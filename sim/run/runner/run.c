@@ -143,6 +143,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
                                                 .sync_min_ns = run->s->sync_min_ns,
                                                 .file_system = run->s->file_system,
                                                 .tcp_backoff = run->s->tcp_backoff,
+                                                .releases_delayed = run->s->version >= 2,
                                                 .tcp_observer = &run->tcp_observer,
                                                 .recorded_files = options->recorded_files};
     run->platform = journal_can(run->journal, HAS_VIRTUAL_TIME) ? simulated_new(mem, &simulated)

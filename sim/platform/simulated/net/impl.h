@@ -60,11 +60,12 @@ struct link {
     uint32_t blocked;
     uint32_t hung;
     uint32_t refusing;
-    uint32_t selective;   /* number of faults with `messages` */
-    uint32_t lossy;       /* number of faults that lose packets */
-    uint32_t loses_all;   /* number of those that lose every packet, without a selection */
-    bool has_healed_rate; /* until rates_release_all */
-    int64_t cut_ns;       /* when a fault has last made it drop all packets */
+    uint32_t selective;    /* number of faults with `messages` */
+    uint32_t lossy;        /* number of faults that lose packets */
+    uint32_t loses_all;    /* number of those that lose every packet, without a selection */
+    bool has_healed_rate;  /* until rates_release_all */
+    bool has_healed_delay; /* until delays_release_all */
+    int64_t cut_ns;        /* when a fault has last made it drop all packets */
     struct fault_here *faults;
     size_t fault_count;
     struct list waiters;
@@ -376,6 +377,9 @@ bool rate_release(const struct link *link, const struct flow *flow, struct passa
 /* To be called when faults that limit the rate have ended. */
 void rates_release_all(struct net *net);
 
+/* delay.c: to be called when faults that delay packets have ended, after rates_release_all. */
+void delays_release_all(struct net *net);
+
 /* congestion.c */
 /* Gives the sender a window, unless it has one. */
 void congestion_begin(struct congestion *c, size_t packets_in_flight);
@@ -434,6 +438,8 @@ bool retransmit_loses_on_the_way(struct pipe *pipe, struct segment *segment);
 /* With tcp_backoff: true if a record that is sent now meets a cut, or the silence after one. */
 bool retransmit_holds_record(struct pipe *pipe);
 void retransmit_stop(struct pipe *pipe);
+/* To be called when the round trip has become shorter. Brings the sender's timers forward. */
+void retransmit_note_faster_link(struct pipe *pipe);
 int64_t retransmit_rto_ns(const struct pipe *pipe);
 
 /* waits.c */

@@ -28,6 +28,11 @@ static bool loses_all(const struct fault *fault)
     return packet_loss_ppm(fault) >= NET_LOSS_OF_ALL && !net_fault_selects(&fault->what);
 }
 
+static bool delays_packets(const struct fault *fault)
+{
+    return fault->what.messages == 0 && fault->what.delay_max_ns > 0;
+}
+
 static void attach(struct link *link, const struct fault *fault)
 {
     struct net *net = link->net;
@@ -60,6 +65,7 @@ static void detach(struct link *link, const struct fault *fault)
             link->lossy -= packet_loss_ppm(fault) != 0;
             link->loses_all -= loses_all(fault);
             link->has_healed_rate |= fault->what.bytes_per_second != 0;
+            link->has_healed_delay |= delays_packets(fault);
             link->hung -= fault->what.hang;
             link->refusing -= fault->what.refuse;
             link->selective -= fault->what.messages != 0;
@@ -250,7 +256,10 @@ int64_t link_split_gap(struct link *link)
 
 int64_t link_resume_delay(struct link *link)
 {
-    return rng_range(&link->rng, MS_NS, link->net->options.resume_max_ns);
+    const struct net_options *o = &link->net->options;
+    /* Without tcp_backoff, this time stands for the retransmission after a partition. */
+    return o->releases_delayed && o->tcp_backoff ? link_latency(link)
+                                                 : rng_range(&link->rng, MS_NS, o->resume_max_ns);
 }
 
 static void fault_fate(struct link *link, struct fault_here *here, size_t len, bool is_record,
@@ -457,16 +466,21 @@ bool net_heal(struct net *net, const char *label)
 {
     bool found = false;
     bool had_rate = false;
+    bool had_delay = false;
     list_each_safe (it, &net->faults) {
         struct fault *fault = container_of(it, struct fault, link);
         if (label == NULL || strcmp(fault->label, label) == 0) {
             had_rate |= fault->what.bytes_per_second != 0;
+            had_delay |= delays_packets(fault);
             fault_free(net, fault);
             found = true;
         }
     }
     if (had_rate) {
         rates_release_all(net);
+    }
+    if (had_delay && net->options.releases_delayed) {
+        delays_release_all(net);
     }
     if (found) {
         net->fault_changes++;

@@ -130,6 +130,21 @@ static void restart(struct pipe *pipe)
     set_timer(pipe, RETRANSMIT_TIMEOUT, r->due_ns);
 }
 
+void retransmit_note_faster_link(struct pipe *pipe)
+{
+    struct retransmit *r = &pipe->retransmit;
+    const int64_t round_end_ns = engine_of(pipe)->now_ns + round_trip_ns(pipe);
+    pipe->congestion.round_end_ns = MIN(pipe->congestion.round_end_ns, round_end_ns);
+    if (!engine_is_set(&r->timer)) {
+        return;
+    }
+    r->due_ns = MIN(r->due_ns, next_timeout_ns(pipe));
+    const int64_t at_ns = r->action == RETRANSMIT_TIMEOUT ? r->due_ns : round_end_ns;
+    if (at_ns < r->timer.at_ns) {
+        set_timer(pipe, r->action, at_ns);
+    }
+}
+
 /* The sender has received an acknowledgement. */
 static void take_acknowledgement(struct pipe *pipe, bool hole_reported)
 {

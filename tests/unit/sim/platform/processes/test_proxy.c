@@ -154,6 +154,23 @@ static void test_delay_and_rate_keep_the_order(void **state)
     assert_true(uv_hrtime() - began_ns >= 120 * MS_NS);
 }
 
+static void test_a_healed_delay_releases_its_bytes(void **state)
+{
+    const struct net_fault slow = {.delay_min_ns = 10 * MIN_NS, .delay_max_ns = 20 * MIN_NS};
+    (void)state;
+    proxy.links.releases_delayed = true;
+    links_add(&proxy.links, "slow", CLIENT, SERVER, &slow, 0);
+    links_add(&proxy.links, "slower", CLIENT, SERVER, &slow, 0);
+    transmit(client, 'a');
+    assert_true(stays_silent(server));
+    heal("slower");
+    assert_true(stays_silent(server));
+    heal("slow");
+    transmit(client, 'b');
+    assert_int_equal(receive(server), 'a');
+    assert_int_equal(receive(server), 'b');
+}
+
 /* At this rate the bytes need 17 minutes together, and the first of them 100 ms. */
 static void test_a_slow_link_delivers_a_large_write_bit_by_bit(void **state)
 {
@@ -222,6 +239,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_new_connection_needs_both_directions, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_delay_and_rate_keep_the_order, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_healed_delay_releases_its_bytes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_slow_link_delivers_a_large_write_bit_by_bit, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_a_cut_link_holds_few_bytes_and_loses_none, set_up,

@@ -309,6 +309,23 @@ static void test_a_healed_rate_releases_its_queue(void **state)
     assert_int_equal(receive(server), 7);
 }
 
+static void test_a_healed_delay_releases_its_packets(void **state)
+{
+    (void)state;
+    links.releases_delayed = true;
+    begin(CLIENT, SERVER,
+          (struct net_fault){.delay_min_ns = 10 * MIN_NS, .delay_max_ns = 20 * MIN_NS});
+    transmit(client, 7);
+    assert_true(stays_silent(server));
+    switch_update(&sw, switch_now_ns(&sw));
+    assert_true(stays_silent(server));
+    (void)heal();
+    assert_true(list_empty(&sw.delaying));
+    transmit(client, 8);
+    assert_int_equal(receive(server), 7);
+    assert_int_equal(receive(server), 8);
+}
+
 static void test_a_reset_reaches_both_ends_also_behind_lost_data(void **state)
 {
     (void)state;
@@ -438,6 +455,7 @@ int main(void)
         TEST(test_a_wait_is_closed_if_the_dialler_has_given_up),
         TEST(test_without_backoff_a_partition_holds_one_direction),
         TEST(test_a_healed_rate_releases_its_queue),
+        TEST(test_a_healed_delay_releases_its_packets),
         TEST(test_a_reset_reaches_both_ends_also_behind_lost_data),
         TEST(test_a_machine_without_power_sends_nothing),
         TEST(test_a_fault_selects_by_the_destination_port),

@@ -50,6 +50,28 @@ static void test_version_1_has_a_caveat_only_where_linux_would_stay_silent(void 
     teardown(&f);
 }
 
+static int64_t slowest_request_ns(int version)
+{
+    struct fixture f;
+    int64_t slowest_ns = 0;
+    play(&f, version, "timeline: [{at: 1s, link: n1 -> n1, clients: true, delay: 3s, for: 1s}]\n");
+    for (size_t i = 0; i < f.run->journal->ops.count; i++) {
+        const struct op *op = &f.run->journal->ops.items[i];
+        if (op->outcome == LOAD_OK && op->return_ns - op->call_ns > slowest_ns) {
+            slowest_ns = op->return_ns - op->call_ns;
+        }
+    }
+    teardown(&f);
+    return slowest_ns;
+}
+
+static void test_a_delay_outlasts_its_end_only_in_version_1(void **state)
+{
+    (void)state;
+    assert_in_range(slowest_request_ns(1), 3 * SEC_NS, 3100 * MS_NS);
+    assert_in_range(slowest_request_ns(2), 800 * MS_NS, 1100 * MS_NS);
+}
+
 static void test_waiting_client_leaves_the_prediction_alone(void **state)
 {
     struct fixture f;
@@ -80,6 +102,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_version_2_has_backoff_unless_the_file_turns_it_off),
         cmocka_unit_test(test_version_1_has_a_caveat_only_where_linux_would_stay_silent),
+        cmocka_unit_test(test_a_delay_outlasts_its_end_only_in_version_1),
         cmocka_unit_test(test_waiting_client_leaves_the_prediction_alone),
         cmocka_unit_test(test_written_run_keeps_its_version_and_setting),
     };

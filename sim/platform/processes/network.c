@@ -212,6 +212,9 @@ void network_reset(struct machine *a, struct machine *b)
 bool network_is(const struct machine *from, const struct machine *to, enum link_quality quality)
 {
     const struct links *links = links_of(processes_of(from));
+    if (quality == LINK_IS_RECOVERING) {
+        return false;
+    }
     if (quality == LINK_IS_PLAIN) {
         return links_plain(links, machine_number(from), machine_number(to));
     }

@@ -303,8 +303,11 @@ static bool sim_link_is(const struct machine *from, const struct machine *to,
                         enum link_quality quality)
 {
     const struct net *net = net_of(from->platform);
-    return quality == LINK_IS_OPEN ? net_is_open(net, number_of(from), number_of(to))
-                                   : net_is_plain(net, number_of(from), number_of(to));
+    switch (quality) {
+    case LINK_IS_OPEN: return net_is_open(net, number_of(from), number_of(to));
+    case LINK_IS_PLAIN: return net_is_plain(net, number_of(from), number_of(to));
+    default: return net_is_recovering(net, number_of(from), number_of(to));
+    }
 }
 
 static uint32_t sim_disk_fault(struct machine *machine, const struct disk_fault *fault)

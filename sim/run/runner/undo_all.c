@@ -1,6 +1,7 @@
 /* The step `undo-all`: withdraws what applications have asked for, and then repairs the cluster
  * with ordinary steps, one at a time, until it is as the first of their steps found it. */
 #include "base/duration.h"
+#include "base/macros.h"
 #include "run.h"
 #include "timeline/repair.h"
 
@@ -20,6 +21,7 @@ struct membership {
 /* The state of one `undo-all`. */
 struct repairs {
     struct membership wanted;
+    int64_t began_ns;
     int64_t deadline_ns;
     int64_t healthy_since_ns; /* NEVER_NS: the cluster is not healthy */
     size_t step;              /* the one in progress; SIZE_MAX: none */
@@ -157,6 +159,22 @@ static uint64_t missing_members(const struct undoing *u)
     return set;
 }
 
+/* Returns a running member whose connection to another one is still silent; NULL: none. */
+static const struct member *silent_member(const struct timeline *t)
+{
+    const uint64_t running = journal_running(t->journal) & ~members_kept_away(t);
+    for (uint64_t from = running; from != 0; from &= from - 1) {
+        const struct member *m = &t->members[__builtin_ctzll(from)];
+        for (uint64_t to = running & ~bit(m->index); to != 0; to &= to - 1) {
+            if (machine_link_is(m->host, t->members[__builtin_ctzll(to)].host,
+                                LINK_IS_RECOVERING)) {
+                return m;
+            }
+        }
+    }
+    return NULL;
+}
+
 /* Returns true if it has begun to give the leadership back. */
 static bool restore_leader(struct undoing *u)
 {
@@ -183,7 +201,11 @@ static bool advance(struct undoing *u)
         add_step(u, "ctl: member list");
         return false;
     }
-    if (repair_next(u) || missing_members(u) != 0 || restore_leader(u)) {
+    const bool is_silent = u->has_disturbed_members && silent_member(u->run->timeline) != NULL;
+    if (is_silent) {
+        r->deadline_ns = MIN(now_ns, r->began_ns + TCP_RTO_MAX_NS) + PATIENCE_NS;
+    }
+    if (repair_next(u) || missing_members(u) != 0 || is_silent || restore_leader(u)) {
         r->healthy_since_ns = NEVER_NS;
         return false;
     }
@@ -216,6 +238,11 @@ static const char *why_unhealthy(const struct undoing *u)
     if (op != SIZE_MAX && journal->ops.items[op].outcome != LOAD_OK) {
         return journal_text(journal, "`%s` failed: %s", journal->ops.items[op].arg,
                             journal->ops.items[op].result);
+    }
+    const struct member *silent = silent_member(u->run->timeline);
+    if (silent != NULL) {
+        return journal_text(journal, "a connection of %s to another member is still silent",
+                            silent->spec->name);
     }
     return missing != 0 ? journal_text(journal, "%s has not joined",
                                        journal->members[__builtin_ctzll(missing)].spec->name)
@@ -299,6 +326,7 @@ static void on_begin(struct engine_event *event)
     u->failure = NULL;
     u->repairs = (struct repairs){
         .wanted = u->has_changed_membership ? u->origin : membership_of(run->timeline),
+        .began_ns = journal_now(run->journal),
         .deadline_ns = journal_now(run->journal) + PATIENCE_NS,
         .healthy_since_ns = NEVER_NS,
         .step = SIZE_MAX};

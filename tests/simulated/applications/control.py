@@ -129,6 +129,16 @@ class Undoing(Case):
         script(self, "quoratectl get a; sleep 5; ask 409 'no leader' undo-all", scenario="t.yaml")
 
 
+class SilentLinks(Case):
+    def test_the_members_that_a_fault_has_parted_can_elect_a_leader_after_undo_all(self):
+        """On etcd 3.5, the streams between the followers stay silent, or are dead after the power failure."""
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: [n1, n2, n3]\nleader: n1\ncontrol: true\n"
+                                         "until: 5m\nknown-stalls: warn\naudit: none\nsettle: none")
+        for fault, seconds in ("partition: n2 <-> n3", 15), ("power-off: n3", 1):
+            script(self, f"""quoratectl put a 1; ask 200 '' '{fault}'; sleep {seconds}; ask 200 healthy undo-all
+                ask 200 '' 'crash: n1'; ask 200 '' 'when: leader != none, within: 4s'""", "--on", "sim:etcd", scenario="t.yaml")
+
+
 class Suite(Case):
     def test_twenty_tests_give_the_same_results_in_any_order(self):
         shutil.copy(HERE.parents[2] / "examples/control/conftest.py", self.dir)

@@ -327,8 +327,11 @@ bool task_goroutines(struct task *task, struct buf *out);
 /* Links, each in one direction ------------------------------------------------------------------*/
 
 enum link_quality {
-    LINK_IS_OPEN, /* both machines have power, and bytes pass */
-    LINK_IS_PLAIN /* no fault is in force */
+    LINK_IS_OPEN,  /* both machines have power, and bytes pass */
+    LINK_IS_PLAIN, /* no fault is in force */
+    /* A connection that `from` has opened is still silent after a fault that has ended, and TCP
+     * will resume or reset it. Only the simulator tells. */
+    LINK_IS_RECOVERING
 };
 
 /* Adds a time between low_ns and high_ns to each message. This is no fault, and never heals. */

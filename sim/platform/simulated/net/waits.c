@@ -110,6 +110,51 @@ void waits_update(struct net *net)
     }
 }
 
+/* True if the listening side has forgotten the connection, and the other side will only learn of
+ * that by a keep-alive probe. One that takes longer than any retransmission is not awaited. */
+static bool awaits_probe(const struct conn *conn)
+{
+    const struct net_end *dialer = &conn->end[0];
+    return dialer->open && end_is_gone(&conn->end[1]) && !conn->end[1].out.fin_sent &&
+           !engine_is_set(&dialer->failed) && dialer->timers.idle_ns > 0 &&
+           dialer->timers.idle_ns <= TCP_RTO_MAX_NS;
+}
+
+/* True if a fault that has ended still delays data of the pipe, as without releases_delayed. */
+static bool has_delayed_data(const struct pipe *pipe)
+{
+    const struct link *link = pipe->link;
+    const int64_t usual_ns = link->net->options.latency_max_ns + link->distance_high_ns;
+    return link->fault_count == 0 && pipe->last_ns > link->net->engine->now_ns + usual_ns;
+}
+
+static bool is_recovering(const struct conn *conn)
+{
+    const struct pipe *there = &conn->end[0].out;
+    const struct pipe *back = &conn->end[1].out;
+    if (end_is_gone(&conn->end[0]) || !link_is_open(there->link) || !link_is_open(back->link) ||
+        pipe_may_drop(there) || pipe_may_drop(back)) {
+        return false;
+    }
+    if (!conn->answered) {
+        return conn->syn_retries > 0 && engine_is_set(&conn->syn);
+    }
+    return engine_is_set(&there->retransmit.timer) ||
+           (engine_is_set(&back->retransmit.timer) && !back->retransmit.has_given_up) ||
+           awaits_probe(conn) || has_delayed_data(there) || has_delayed_data(back);
+}
+
+bool net_is_recovering(const struct net *net, uint32_t from, uint32_t to)
+{
+    list_each (it, &net->conns) {
+        const struct conn *conn = container_of(it, struct conn, link);
+        if (conn->end[0].machine == from && conn->end[1].machine == to && is_recovering(conn)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Without tcp_backoff -------------------------------------------------------------------------- */
 
 static bool is_partitioned(const struct pipe *pipe)

@@ -117,6 +117,9 @@ uint64_t net_fault_changes(const struct net *net);
 bool net_is_open(const struct net *net, uint32_t from, uint32_t to);
 /* True if no fault affects the link from `from` to `to`, except known delays. */
 bool net_is_plain(const struct net *net, uint32_t from, uint32_t to);
+/* True if a connection that `from` has opened to `to` waits for a retransmission, a keep-alive
+ * probe or delayed data, although the fault that has caused this has ended. */
+bool net_is_recovering(const struct net *net, uint32_t from, uint32_t to);
 
 /* Connections ----------------------------------------------------------------------------------
  *

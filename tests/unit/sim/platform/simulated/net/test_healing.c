@@ -1,4 +1,4 @@
-/* What the end of a fault does to the bytes and records that it still delays or holds. */
+/* What connections do when a fault ends that has delayed, held or dropped their data. */
 #include "net_fixture.h"
 
 static const struct net_fault half_minute = {.delay_min_ns = 30 * SEC_NS,
@@ -97,6 +97,58 @@ static void test_delayed_records_are_released_in_order(void **state)
     fixture_free(f);
 }
 
+static bool is_recovering(const struct fixture *f)
+{
+    return net_is_recovering(f->net, f->machine[0], f->machine[1]);
+}
+
+static void test_a_link_recovers_from_the_end_of_a_cut_until_the_retransmission(void **state)
+{
+    struct fixture *f = connected(true, false);
+    (void)state;
+    net_break(f, &(struct net_fault){.blocked = true});
+    net_say(f, &f->server, "a");
+    net_run_for(f, 15 * SEC_NS);
+    assert_false(is_recovering(f));
+    assert_true(net_heal(f->net, "fault"));
+    net_run_for(f, 10 * SEC_NS);
+    assert_true(is_recovering(f));
+    net_run_for(f, 5 * SEC_NS);
+    assert_false(is_recovering(f));
+    fixture_free(f);
+}
+
+static void test_a_link_recovers_until_its_delayed_data_has_arrived(void **state)
+{
+    struct fixture *f = connected(false, false);
+    (void)state;
+    net_break(f, &half_minute);
+    net_say(f, &f->client, "a");
+    assert_true(net_heal(f->net, "fault"));
+    net_run_for(f, 29 * SEC_NS);
+    assert_true(is_recovering(f));
+    net_run_for(f, 2 * SEC_NS);
+    net_say(f, &f->client, "b");
+    assert_false(is_recovering(f));
+    fixture_free(f);
+}
+
+static void test_a_half_open_connection_recovers_by_its_keep_alive(void **state)
+{
+    struct fixture *f = connected(true, false);
+    (void)state;
+    net_vanish(f->server.end);
+    assert_false(is_recovering(f)); /* nothing would end the wait */
+    net_set_timers(f->client.end,
+                   &(struct net_timers){.idle_ns = 15 * SEC_NS, .interval_ns = SEC_NS});
+    net_run_for(f, 14 * SEC_NS);
+    assert_true(is_recovering(f));
+    net_run_for(f, 2 * SEC_NS);
+    assert_int_equal(f->client.failed, ERR_CONN_RESET);
+    assert_false(is_recovering(f));
+    fixture_free(f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -105,6 +157,9 @@ int main(void)
         cmocka_unit_test(test_without_the_option_later_bytes_wait),
         cmocka_unit_test(test_a_delay_that_remains_keeps_its_share),
         cmocka_unit_test(test_delayed_records_are_released_in_order),
+        cmocka_unit_test(test_a_link_recovers_from_the_end_of_a_cut_until_the_retransmission),
+        cmocka_unit_test(test_a_link_recovers_until_its_delayed_data_has_arrived),
+        cmocka_unit_test(test_a_half_open_connection_recovers_by_its_keep_alive),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -154,11 +154,26 @@ static void print_counted(struct printing *t, const char *title, const char *tex
     print_list(t, title, buf_cstr(&t->scratch));
 }
 
+/* True for the caveats that short outputs only count. */
+static bool is_minor(const struct caveat *caveat)
+{
+    return !caveat_is_not_done(caveat->kind) && !caveat_distorts_metrics(caveat->kind);
+}
+
+static void print_distortions(struct printing *t)
+{
+    ARRAY_EACH (caveat, t->journal->caveats) {
+        if (caveat_distorts_metrics(caveat->kind)) {
+            print_counted(t, "caveat", caveat->text, caveat->count);
+        }
+    }
+}
+
 static void print_caveats(struct printing *t)
 {
     for (size_t i = 0; i < t->journal->caveats.count; i++) {
         const struct caveat *caveat = &t->journal->caveats.items[i];
-        if (!caveat_is_not_done(caveat->kind) && (t->story || !caveat->is_routine)) {
+        if (is_minor(caveat) && (t->story || !caveat->is_routine)) {
             print_counted(t, "caveat", caveat->text, caveat->count);
         }
     }
@@ -169,7 +184,7 @@ static size_t count_caveats(const struct journal *journal)
     size_t count = 0;
     for (size_t i = 0; i < journal->caveats.count; i++) {
         const struct caveat *caveat = &journal->caveats.items[i];
-        count += !caveat_is_not_done(caveat->kind) && !caveat->is_routine;
+        count += is_minor(caveat) && !caveat->is_routine;
     }
     return count;
 }
@@ -511,6 +526,7 @@ static void print_notes(struct printing *t, const struct print_options *options,
 {
     const struct journal *journal = t->journal;
     print_outcome_lines(outcome, t->out);
+    print_distortions(t);
     print_epochs(journal, t->out);
     print_concise_figures(journal, t->out);
     print_applications(journal, false, t->out);
@@ -608,6 +624,7 @@ void output_print(const struct journal *journal, const struct print_options *opt
         print_failed_requests(&t);
         print_caveat_count(&t);
     }
+    print_distortions(&t);
     print_not_done(&t);
     print_reach(&t);
     if (!options->brief) {

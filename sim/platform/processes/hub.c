@@ -44,6 +44,11 @@ int hub_open(struct hub *hub, int socket)
 void hub_close(struct hub *hub)
 {
     if (hub->ring != NULL) {
+        struct tpacket_stats stats;
+        socklen_t len = sizeof(stats);
+        if (getsockopt(hub->socket, SOL_PACKET, PACKET_STATISTICS, &stats, &len) == 0) {
+            hub->drops += stats.tp_drops;
+        }
         (void)munmap(hub->ring, RING_BYTES);
         (void)close(hub->socket);
         hub->ring = NULL;
@@ -73,12 +78,15 @@ void hub_pop(struct hub *hub)
     hub->next = (hub->next + 1) % FRAMES;
 }
 
-void hub_send(const struct hub *hub, int device, struct slice packet)
+void hub_send(struct hub *hub, int device, struct slice packet)
 {
     const struct sockaddr_ll to = {.sll_family = AF_PACKET,
                                    .sll_protocol = htons(ETH_P_IP),
                                    .sll_ifindex = device,
                                    .sll_halen = ETH_ALEN,
                                    .sll_addr = DEVICE_ADDRESS};
-    (void)sendto(hub->socket, packet.ptr, packet.len, 0, (const struct sockaddr *)&to, sizeof(to));
+    if (sendto(hub->socket, packet.ptr, packet.len, 0, (const struct sockaddr *)&to, sizeof(to)) <
+        0) {
+        hub->drops += errno == ENOBUFS || errno == EAGAIN || errno == ENOMEM;
+    }
 }

@@ -9,6 +9,8 @@ struct hub {
     int socket;
     uint8_t *ring; /* NULL: the hub is not open */
     size_t next;   /* the frame that is read next */
+    uint64_t
+        drops; /* packets that found the ring or a device's queue full; complete after hub_close */
 };
 
 /* Takes a result of namespaces_open_hub. Returns 0 or a negative errno. */
@@ -17,6 +19,6 @@ void hub_close(struct hub *hub);
 /* Returns the oldest packet and the index of its device, until hub_pop; empty: there is none. */
 struct slice hub_peek(const struct hub *hub, int *device);
 void hub_pop(struct hub *hub);
-void hub_send(const struct hub *hub, int device, struct slice packet);
+void hub_send(struct hub *hub, int device, struct slice packet);
 
 #endif

@@ -104,6 +104,7 @@ void network_fini(struct processes *p)
 {
     proxy_fini(&p->proxy);
     switch_close(&p->packets);
+    p->platform.overload_drops = p->packets.hub.drops;
 }
 
 bool network_admit(struct real_machine *m, struct child_options *options)

@@ -1,5 +1,5 @@
-/* What only a run on real processes needs: its platform, a caveat if that lacks network
- * namespaces, and a verdict that does not blame the server for a busy machine. */
+/* What only a run on real processes needs: its platform, caveats if that lacks network
+ * namespaces or was overloaded, and a verdict that does not blame the server for a busy machine. */
 #include "base/duration.h"
 #include "base/each.h"
 #include "journal/rule_results.h"
@@ -44,15 +44,20 @@ struct platform *real_platform(struct run *run)
     return processes_new(&options);
 }
 
+/* False for a wait during the warm-up of a run that has reached its timeline. */
+static bool is_relevant(const struct journal *journal, const struct starvation *s)
+{
+    return s->to_ns > (journal->end_ns > journal->zero_ns ? journal->zero_ns : 0);
+}
+
 /* Returns the longest wait for a processor before the failure; NULL: there was none. A wait long
  * before may have caused an election, after which the steps hit other members than they meant. */
 static const struct starvation *starved_before(const struct run *run, const struct failure *f)
 {
     const struct starvation *worst = NULL;
-    int64_t from_ns = run->journal->end_ns > run->journal->zero_ns ? run->journal->zero_ns : 0;
     for (size_t i = 0; i < run->platform->starved.count; i++) {
         const struct starvation *s = &run->platform->starved.items[i];
-        if (s->to_ns > from_ns && s->from_ns <= f->time_ns + run->platform->slack_ns &&
+        if (is_relevant(run->journal, s) && s->from_ns <= f->time_ns + run->platform->slack_ns &&
             (worst == NULL || s->waited_ns > worst->waited_ns)) {
             worst = s;
         }
@@ -90,9 +95,50 @@ static void note_proxy(struct journal *journal)
     }
 }
 
+static void note_starvation(struct run *run)
+{
+    const struct starvation *worst = NULL;
+    int64_t total_ns = 0;
+    struct buf at = {.mem = run->mem};
+    ARRAY_EACH (s, run->platform->starved) {
+        if (is_relevant(run->journal, s)) {
+            total_ns += s->waited_ns;
+            worst = worst == NULL || s->waited_ns > worst->waited_ns ? s : worst;
+        }
+    }
+    if (worst == NULL) {
+        return;
+    }
+    format_time(run->journal, worst->from_ns, &at);
+    const char *text = journal_text(
+        run->journal,
+        "the machine was too busy: the run was starved of CPU for %lldms in all, and longest at "
+        "%ss, when %s waited %lldms. Times and outages may be too long; use fewer --jobs or an "
+        "idle machine",
+        (long long)(total_ns / MS_NS), buf_cstr(&at), worst->who,
+        (long long)(worst->waited_ns / MS_NS));
+    journal_add_caveat(run->journal, CAVEAT_STARVED, text, 1);
+}
+
+static void note_switch_loss(struct run *run)
+{
+    const uint64_t drops = run->platform->overload_drops;
+    if (drops > 0) {
+        const char *text = journal_text(
+            run->journal,
+            "Quorate's packet switch was overloaded, and dropped %llu packet%s that no fault had "
+            "hit. Retransmissions may have lengthened times and outages; use less load, fewer "
+            "--jobs or an idle machine",
+            (unsigned long long)drops, drops == 1 ? "" : "s");
+        journal_add_caveat(run->journal, CAVEAT_SWITCH_LOSS, text, 1);
+    }
+}
+
 void real_check(struct run *run)
 {
     note_proxy(run->journal);
+    note_starvation(run);
+    note_switch_loss(run);
     for (size_t i = 0; i < run->journal->failures.count; i++) {
         struct failure *f = &run->journal->failures.items[i];
         const struct starvation *s = depends_on_time(f) ? starved_before(run, f) : NULL;

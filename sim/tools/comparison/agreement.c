@@ -112,7 +112,7 @@ static const char *why_unfit(const struct agreement *a)
     if (a->is_random) {
         return "each seed has other faults; compare a run that `quorate record` has written";
     }
-    if (!a->real->has_instant_heal) {
+    if (a->real->caveats[CAVEAT_INSTANT_HEAL] == 0) {
         return NULL;
     }
     return a->real->s->tcp_backoff
@@ -215,6 +215,7 @@ void agreements_write(const struct comparison *c, struct buf *out)
         if (!a.is_random) {
             write_rows(&a, out);
         }
+        side_write_distortions(a.real, "  caveat  ", out);
     }
 }
 

@@ -7,7 +7,6 @@
 #include "base/duration.h"
 #include "base/sort.h"
 #include "figures/all_serve.h"
-#include "rules/caveat.h"
 
 #define MARKED 0.1 /* a relative difference from which a figure is shown before the others */
 
@@ -49,6 +48,16 @@ const char *side_platform(const struct side *side)
     return side->target != NULL ? side->target->name : "sim";
 }
 
+void side_write_distortions(const struct side *side, const char *title, struct buf *out)
+{
+    for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT; kind++) {
+        if (caveat_distorts_metrics(kind) && side->caveats[kind] > 0) {
+            buf_printf(out, "%s%llu run%s: %s\n", title, (unsigned long long)side->caveats[kind],
+                       side->caveats[kind] == 1 ? "" : "s", caveat_words(kind));
+        }
+    }
+}
+
 void comparison_add_run(struct comparison *c, const struct campaign_run *run)
 {
     struct side *side = c->sides.items;
@@ -57,7 +66,9 @@ void comparison_add_run(struct comparison *c, const struct campaign_run *run)
     }
     enum verdict verdict = run->summary->verdict;
     side->runs++;
-    side->has_instant_heal |= (run->summary->caveats >> CAVEAT_INSTANT_HEAL & 1) != 0;
+    for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT; kind++) {
+        side->caveats[kind] += run->summary->caveats >> kind & 1;
+    }
     outcome_sums_add(&side->outcomes, run->outcome, NULL, run->seed);
     not_done_sums_add(&side->not_done, run->summary->not_done, c->mem);
     if (side->verdicts[verdict]++ == 0 || run->seed < side->first_seed[verdict]) {

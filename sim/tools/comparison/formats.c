@@ -40,6 +40,16 @@ static void json_side(const struct comparison *c, const struct side *side, struc
         }
     }
     json_object_end(j);
+    json_key_array(j, "caveats");
+    for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT; kind++) {
+        if (side->caveats[kind] > 0) {
+            json_object(j);
+            json_key_cstr(j, "kind", caveat_name(kind));
+            json_key_u64(j, "runs", side->caveats[kind]);
+            json_object_end(j);
+        }
+    }
+    json_array_end(j);
     json_key_array(j, "not_done");
     not_done_sums_json(&side->not_done, side->s->name, j);
     json_array_end(j);
@@ -183,6 +193,9 @@ void comparison_script(const struct comparison *c, const char *name, struct buf 
     }
     for (size_t i = 0; i < c->sides.count; i++) {
         const struct side *side = &c->sides.items[i];
+        struct buf title = {.mem = c->mem};
+        buf_printf(&title, "warning for %s: ", side->label);
+        side_write_distortions(side, buf_cstr(&title), &rest);
         for (size_t k = 0; k < side->not_done.list.count; k++) {
             buf_printf(&rest, "warning for %s: %s\n", side->label,
                        side->not_done.list.items[k].text);

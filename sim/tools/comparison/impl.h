@@ -6,6 +6,7 @@
 #include "figures/figures.h"
 #include "journal/not_done.h"
 #include "journal/summary.h"
+#include "rules/caveat.h"
 
 struct sample {
     int64_t value;
@@ -28,8 +29,8 @@ struct side {
     uint64_t first_seed[VERDICT_COUNT]; /* the lowest seed with each verdict */
     struct outcome_sums outcomes;
     ARRAY(struct series) series;
-    ARRAY(int64_t) all_serve_ns; /* of the runs that have it; see figures/all_serve.h */
-    bool has_instant_heal;       /* a run has that caveat */
+    ARRAY(int64_t) all_serve_ns;    /* of the runs that have it; see figures/all_serve.h */
+    uint64_t caveats[CAVEAT_COUNT]; /* the number of runs with each kind */
     struct not_done_sums not_done;
 };
 
@@ -65,6 +66,8 @@ struct comparison {
 
 /* Returns NULL if no run of the side has the figure. */
 const struct series *side_series(const struct side *side, const struct subject *subject);
+/* Appends "TITLE3 runs: TEXT" for each kind of caveat that distorts the side's metrics. */
+void side_write_distortions(const struct side *side, const char *title, struct buf *out);
 const char *side_platform(const struct side *side);
 /* Percentile 100 is the worst run; of several equally bad ones that with the lowest seed. */
 struct sample series_percentile(const struct series *series, size_t percent);

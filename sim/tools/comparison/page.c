@@ -36,15 +36,24 @@ static void write_side(const struct side *side, struct buf *out)
     buf_fini(&text);
 }
 
-static void write_not_done(const struct side *side, struct buf *out)
+static void write_box(const char *title, const struct side *side, struct buf *text, struct buf *out)
 {
-    struct buf text = {.mem = out->mem};
-    not_done_sums_write(&side->not_done, "", &text);
-    if (text.len > 0) {
-        say(out, "<div class=\"why\"><strong>Not done as written: ", side->label);
-        say(out, "</strong>\n", buf_cstr(&text));
+    if (text->len > 0) {
+        say(out, "<div class=\"why\"><strong>", title);
+        say(out, ": ", side->label);
+        say(out, "</strong>\n", buf_cstr(text));
         buf_add_str(out, "</div>\n");
     }
+}
+
+static void write_warnings(const struct side *side, struct buf *out)
+{
+    struct buf text = {.mem = out->mem};
+    side_write_distortions(side, "", &text);
+    write_box("Distorted metrics", side, &text, out);
+    buf_clear(&text);
+    not_done_sums_write(&side->not_done, "", &text);
+    write_box("Not done as written", side, &text, out);
     buf_fini(&text);
 }
 
@@ -111,7 +120,7 @@ void comparison_page(const struct comparison *c, struct slice svg, const char *n
     }
     buf_add_str(out, "</table></div>\n");
     for (size_t i = 0; i < c->sides.count; i++) {
-        write_not_done(&c->sides.items[i], out);
+        write_warnings(&c->sides.items[i], out);
     }
     write_agreements(c, out);
     write_figures(c, out);

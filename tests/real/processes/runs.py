@@ -164,7 +164,8 @@ class Commands(Case):
         self.assertIn('unknown member "n9"', said)
         self.assertRegex(self.quorate("run", "saved.yaml"), r"(?s)put a 1 \S+ +ok.*pause")
 
-    def test_a_late_answer_is_undecided_if_the_runner_was_starved(self):
+    def starve(self, typed):
+        """Stops the runner for a while, then types the lines. Returns the exit code and the output."""
         command = [QUORATE, "run", self.scenario(), "--on", "quorated", "--interactive"]
         with subprocess.Popen(command, cwd=self.dir, env=self.env, text=True, stdin=subprocess.PIPE,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as runner:
@@ -173,9 +174,18 @@ class Commands(Case):
             os.waitpid(runner.pid, os.WUNTRACED)
             self.assertRaises(subprocess.TimeoutExpired, runner.wait, 0.6)
             runner.send_signal(signal.SIGCONT)
-            said, _ = runner.communicate("pause n1\nctl put a 1 --command-timeout=50ms, expect: ok\nsleep 1m\n")
-        self.assertEqual(runner.returncode, 6, said)
+            said, _ = runner.communicate(typed)
+        return runner.returncode, said
+
+    def test_a_late_answer_is_undecided_if_the_runner_was_starved(self):
+        code, said = self.starve("pause n1\nctl put a 1 --command-timeout=50ms, expect: ok\nsleep 1m\n")
+        self.assertEqual(code, 6, said)
         self.assertIn("machine/starved", said)
+
+    def test_a_run_that_passes_says_that_it_was_starved(self):
+        code, said = self.starve(f"ctl put a 1 {PATIENT}\nquit\n")
+        self.assertEqual(code, 0, said)
+        self.assertRegex(said, "caveat +the machine was too busy")
 
 
 class Faults(Case):

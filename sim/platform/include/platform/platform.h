@@ -233,6 +233,8 @@ struct platform {
     /* how late an answer or a polled change may be seen without starvation; 0: exactly */
     int64_t slack_ns;
     ARRAY(struct starvation) starved;
+    uint64_t overload_drops; /* packets that the switch has lost without a fault; after
+                                platform_finish */
     /* What has ended the run without being a fault of the server; NULL: nothing. It is an error of
      * the real machine, or with a trouble_kind ("stuck", "unsupported") a limit of the simulator.
      */

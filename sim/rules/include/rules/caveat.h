@@ -48,7 +48,9 @@
     X(ACCEPTED, "accepted",                                                                       \
       "a rule was violated, but --known or `known-stalls` accepted the failure")                  \
     X(UNREAD, "unread-connection", "a connection's calls or Raft messages could not be read")     \
-    X(PLAINTEXT, "plaintext", "an application bypassed TLS")
+    X(PLAINTEXT, "plaintext", "an application bypassed TLS")                                      \
+    X(STARVED, "starved", "the machine was too busy, so times and outages may be too long")       \
+    X(SWITCH_LOSS, "switch-loss", "Quorate's packet switch was overloaded, and dropped packets")
 
 enum caveat_kind {
 #define X(NAME, name, words) CAVEAT_##NAME,
@@ -68,6 +70,13 @@ struct caveat {
 static inline bool caveat_is_not_done(enum caveat_kind kind)
 {
     return kind == CAVEAT_NOT_DONE || kind == CAVEAT_NO_MEMBER;
+}
+
+/* True for the kinds by which the real machine has distorted the run's metrics. Even the shortest
+ * output shows them. */
+static inline bool caveat_distorts_metrics(enum caveat_kind kind)
+{
+    return kind == CAVEAT_STARVED || kind == CAVEAT_SWITCH_LOSS;
 }
 
 const char *caveat_name(enum caveat_kind kind);

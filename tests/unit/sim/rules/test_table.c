@@ -42,11 +42,12 @@ static void test_no_id_is_the_fingerprint_of_another_rule(void **state)
 
 static void test_each_excuse_has_a_rule_and_each_caveat_an_excuse(void **state)
 {
-    /* These come from preconditions, from what was not done or read, and from accepted failures. */
+    /* These come from preconditions, from what was not done or read, from accepted failures, and
+     * from the real machine. */
     bool printed[CAVEAT_COUNT] = {
         [CAVEAT_NOT_CHECKED] = true,  [CAVEAT_NOT_DONE] = true, [CAVEAT_NO_MEMBER] = true,
         [CAVEAT_INSTANT_HEAL] = true, [CAVEAT_ACCEPTED] = true, [CAVEAT_UNREAD] = true,
-        [CAVEAT_PLAINTEXT] = true};
+        [CAVEAT_PLAINTEXT] = true,    [CAVEAT_STARVED] = true,  [CAVEAT_SWITCH_LOSS] = true};
     (void)state;
     for (size_t i = EXEMPTION_NONE + 1; i < EXEMPTION_COUNT; i++) {
         bool listed = false;

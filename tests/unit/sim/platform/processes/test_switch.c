@@ -443,6 +443,20 @@ static void test_only_ended_flows_are_freed(void **state)
     close(other_server);
 }
 
+static void test_packets_that_overflow_the_hub_are_counted(void **state)
+{
+    const struct sockaddr_in to = loopback_address(address->ports[SIDE_OUTER]);
+    (void)state;
+    transfer(100000);
+    for (int i = 0; i < 9000; i++) { /* each sends a SYN while the switch reads nothing */
+        int fd = open_at(0, ipv4(CLIENT_SOURCES + CLIENT, 0));
+        assert_int_equal(connect(fd, (const struct sockaddr *)&to, sizeof(to)), -1);
+        close(fd);
+    }
+    switch_close(&sw);
+    assert_in_range(sw.hub.drops, 9000 - 8192, 1000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -464,6 +478,7 @@ int main(void)
         TEST(test_only_the_sender_learns_of_a_rejection),
         TEST(test_a_half_open_connection_waits_until_its_dialler_sends),
         TEST(test_only_ended_flows_are_freed),
+        TEST(test_packets_that_overflow_the_hub_are_counted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -98,6 +98,34 @@ static void test_a_wait_for_a_processor_explains_only_a_failure(void **state)
     play_changed(HEAD "until: 2s\n", SEC_NS, starve, "");
 }
 
+static void overload(struct engine_event *event)
+{
+    starve(event);
+    run_of(event)->platform->overload_drops = 12;
+}
+
+static void test_an_overloaded_machine_is_reported_whatever_the_verdict(void **state)
+{
+    static const char *const scenarios[] = {HEAD "until: 2s\n", UNMET};
+    static const struct print_options lengths[] = {
+        {.build = "t"}, {.build = "t", .brief = true}, {.build = "t", .concise = true}};
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        struct fixture f;
+        setup(&f, scenarios[i], false);
+        f.event.run = overload;
+        engine_set(f.run->engine, &f.event, f.run->journal->zero_ns + SEC_NS);
+        go(&f);
+        for (size_t k = 0; k < 3; k++) {
+            struct buf text = {.mem = f.run->mem};
+            output_print(f.run->journal, &lengths[k], &text);
+            assert_non_null(strstr(buf_cstr(&text), "starved of CPU for 200ms"));
+            assert_non_null(strstr(buf_cstr(&text), "dropped 12 packets"));
+        }
+        teardown(&f);
+    }
+}
+
 static void restart_with_a_bad_flag(struct engine_event *event)
 {
     struct flag flag = {.name = "election-timeout", .value = "1"};
@@ -249,6 +277,7 @@ int main(void)
         cmocka_unit_test(test_a_loop_of_events_at_one_instant_stalls_the_run),
         cmocka_unit_test(test_an_error_of_the_machine_replaces_every_failure),
         cmocka_unit_test(test_a_wait_for_a_processor_explains_only_a_failure),
+        cmocka_unit_test(test_an_overloaded_machine_is_reported_whatever_the_verdict),
         cmocka_unit_test(test_only_a_member_that_never_joined_may_fail_to_start),
         cmocka_unit_test(test_only_a_removed_etcd_may_report_its_stop_as_an_error),
     };

@@ -141,6 +141,18 @@ static void test_real_runs_that_heal_at_once_show_nothing(void **state)
     expect(RUNS(5, 9000, 9000), proxied, "undecided");
 }
 
+static void test_starved_real_runs_are_counted_beside_the_answer(void **state)
+{
+    const struct runs calm = {.target = &simulated, .count = 5};
+    const struct runs starved = {
+        .target = &real, .count = 3, .caveats = UINT64_C(1) << CAVEAT_STARVED};
+    (void)state;
+    const char *table = table_of(HEAD, calm, starved);
+    assert_non_null(strstr(table, "\n    caveat  3 runs: the machine was too busy"));
+    assert_non_null(strstr(strstr(table, "simulated and real, t: agree"), "too busy"));
+    assert_null(strstr(table_of(HEAD, calm, (struct runs){.target = &real, .count = 3}), "caveat"));
+}
+
 static void test_few_runs_show_no_difference(void **state)
 {
     (void)state;
@@ -208,6 +220,7 @@ int main(void)
         cmocka_unit_test(test_each_metric_has_to_agree),
         cmocka_unit_test(test_a_member_that_never_serves_again_is_close_to_no_time),
         cmocka_unit_test(test_real_runs_that_heal_at_once_show_nothing),
+        cmocka_unit_test(test_starved_real_runs_are_counted_beside_the_answer),
         cmocka_unit_test(test_few_runs_show_no_difference),
         cmocka_unit_test(test_other_versions_and_random_faults_are_not_compared),
         cmocka_unit_test(test_all_serve_when_the_last_gap_of_any_member_ends),

@@ -207,6 +207,13 @@ static bool decides_verdict(const struct journal *journal, const struct step *st
     return decides;
 }
 
+/* True if a person has typed the step, and the disk budget would soften it if it counted as drawn.
+ */
+static bool is_literal_damage(const struct step *step)
+{
+    return step->is_literal && (step->action.kind == ACTION_DISK || step->action.dir != DIR_OWN);
+}
+
 void output_scenario(const struct journal *journal, const char *build, struct buf *out)
 {
     const struct failure *worst = journal_worst_failure(journal);
@@ -219,6 +226,7 @@ void output_scenario(const struct journal *journal, const char *build, struct bu
     for (size_t i = 0; i < s.step_count; i++) {
         s.steps[i] = settled(journal, i, mem);
         s.steps[i].drawn |= !s.from.given && !decides_verdict(journal, &s.steps[i]);
+        s.steps[i].drawn &= !is_literal_damage(&s.steps[i]);
         fired_ns[i] = fired_time(journal, i);
     }
     for (size_t i = 0; i < s.load_count; i++) {

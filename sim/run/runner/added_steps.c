@@ -15,14 +15,33 @@ struct added_steps {
     ARRAY(struct scenario *) parsed; /* for each added step: the owner of its memory */
 };
 
+/* Appends the member with what its URLs consist of, because the flags of a step may contain them.
+ */
+static void add_member(const struct member_spec *m, size_t index, struct buf *file)
+{
+    /* One that cannot start may share its address with another, which a file must not say. */
+    const char *host = m->startable ? scenario_url_host(m->host, file->mem) : NULL;
+    if (host == NULL) {
+        buf_printf(file, "  %s: {peer: \"[100::%zx]:2380\"}\n", m->name, index + 1);
+        return;
+    }
+    buf_printf(file, "  %s: {peer: \"%s:%d\", client: \"%s:%d\"%s%s}\n", m->name, host,
+               (int)m->peer_port, host, (int)m->client_port, m->dns_name != NULL ? ", name: " : "",
+               m->dns_name != NULL ? m->dns_name : "");
+}
+
 static void begin_file(const struct scenario *s, struct buf *file)
 {
-    buf_add_str(file, "version: 1\nscenario: added\nmembers: [");
-    for (size_t i = 0; i < s->member_count; i++) {
-        buf_add_str(file, i == s->listed_count ? "]\nspares: [" : i > 0 ? ", " : "");
-        buf_add_str(file, s->members[i].name);
+    buf_add_str(file, "version: 1\nscenario: added\n");
+    if (s->tls != TLS_NOWHERE) {
+        buf_printf(file, "tls: %s\n", s->tls == TLS_ALL ? "true" : "members");
     }
-    buf_add_str(file, s->site_count > 0 ? "]\nsites:\n" : "]\n");
+    buf_add_str(file, s->listed_count > 0 ? "members:\n" : "members: []\n");
+    for (size_t i = 0; i < s->member_count; i++) {
+        buf_add_str(file, i == s->listed_count ? "spares:\n" : "");
+        add_member(&s->members[i], i, file);
+    }
+    buf_add_str(file, s->site_count > 0 ? "sites:\n" : "");
     for (size_t i = 0; i < s->site_count; i++) {
         const char *separator = "";
         buf_printf(file, "  %s: [", s->sites[i].name);
@@ -59,6 +78,23 @@ static bool awaits_line(const struct predicate *p)
     return p != NULL && (p->op == PRED_PRINTED || awaits_line(p->a) || awaits_line(p->b));
 }
 
+/* True if the step moves its member to an address that another machine has, or has had. */
+static bool takes_used_address(const struct run *run, const struct action *a)
+{
+    if (a->address == NULL) {
+        return false;
+    }
+    const size_t member = a->who.items[0].member;
+    const struct machine *owner = machine_find(run->platform, a->address);
+    bool is_used = owner != NULL && owner != run->timeline->members[member].host;
+    for (size_t i = 0; i < run->s->step_count; i++) {
+        const struct action *other = &run->s->steps[i].action;
+        is_used |= other->address != NULL && other->who.items[0].member != member &&
+                   strcmp(other->address, a->address) == 0;
+    }
+    return is_used;
+}
+
 /* Returns why the last step of the file cannot be added to the run; NULL: it can. */
 static const char *why_unfit(struct run *run, const struct scenario *s, bool is_asked)
 {
@@ -80,6 +116,13 @@ static const char *why_unfit(struct run *run, const struct scenario *s, bool is_
     }
     if (is_asked && (step->expect.present || step->action.kind == ACTION_EXIT)) {
         return "`expect` and `exit` work only in the scenario's file; check the response instead";
+    }
+    if (step->action.dir == DIR_FOREIGN && run->timeline->stranger == NULL) {
+        return "`dir: foreign` works only if a step in the scenario's file has it too";
+    }
+    if (takes_used_address(run, &step->action)) {
+        return journal_text(run->journal, "%s is the address of another machine",
+                            step->action.address);
     }
     if (is_kept(step) && added->kept.count == KEPT_MAX) {
         return "too many steps have had `as` or `host`, or have added a member";
@@ -159,6 +202,7 @@ size_t added_steps_add(struct run *run, const char *keys, bool is_asked, struct 
     }
     step->drawn = !step->expect.present; /* so it is skipped if it makes no sense */
     step->is_asked = is_asked;
+    step->is_literal = true;
     step_init(run->timeline, index);
     return index;
 }

@@ -140,7 +140,11 @@ static int conclude(struct run *run, size_t index, struct task_question *q)
     if (run->timeline->steps[index].is_withdrawn) {
         return respond(q, STATUS_NOT_DONE, UNDO_ALL " has canceled the step\n");
     }
-    if (record->fired_ns == NEVER_NS && record->op != SIZE_MAX) {
+    if (run->timeline->steps[index].refusal != NULL) {
+        buf_printf(q->response, "%s\n", run->timeline->steps[index].refusal);
+        return STATUS_NOT_DONE;
+    }
+    if (record->fired_ns == NEVER_NS && step->action.kind == ACTION_CTL && *record->got != '\0') {
         buf_printf(q->response, "the command cannot start: %s\n", record->got);
         return STATUS_NOT_DONE;
     }

@@ -92,7 +92,9 @@ static void add_step(struct undoing *u, const char *keys)
     struct buf errors = {.mem = u->run->mem};
     size_t index = control_add_step(u->run, keys, &errors);
     if (index != SIZE_MAX) {
-        nemesis_scenario(u->run->nemesis)->steps[index].action.ctl.as_root = true;
+        struct step *step = &nemesis_scenario(u->run->nemesis)->steps[index];
+        step->is_literal = false; /* a repair must not destroy the last copy of an entry */
+        step->action.ctl.as_root = true;
         u->run->timeline->steps[index].is_repair = true;
     } else {
         u->failure =

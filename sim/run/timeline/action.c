@@ -532,6 +532,33 @@ static void do_heal(struct timeline *t, size_t index)
     step_finish(t, index);
 }
 
+/* Returns why a member of the set cannot be started; NULL: all can. */
+static const char *why_unstartable(struct timeline *t, uint64_t set)
+{
+    const uint64_t running = set & journal_running(t->journal);
+    if (running != 0) {
+        return journal_text(t->journal, "the step has no target, because it finds %s running",
+                            members_named(t, running));
+    }
+    for (uint64_t rest = set; rest != 0; rest &= rest - 1) {
+        const struct member *m = &t->members[__builtin_ctzll(rest)];
+        if (!m->spec->startable) {
+            return journal_text(t->journal, "no machine has the peer URL of %s", m->spec->name);
+        }
+    }
+    return set == 0 ? "the step has no target, because none of these members is down" : NULL;
+}
+
+/* Returns false after refusing a literal `start` that cannot be carried out as written. */
+static bool accept_start(struct timeline *t, size_t index)
+{
+    const char *why = why_unstartable(t, starters(t, &t->s->steps[index].action.who));
+    if (why != NULL) {
+        step_refuse(t, index, why);
+    }
+    return why == NULL;
+}
+
 /* True if a step of a recorded run can still have an effect: the member can start, and the fault
  * hits at least one member. */
 static bool makes_sense(struct timeline *t, size_t index)
@@ -540,13 +567,18 @@ static bool makes_sense(struct timeline *t, size_t index)
     if (instance_step_victims(t, a) != 0 || action_has_failpoint(a)) {
         return true;
     }
+    const bool is_literal = t->s->steps[index].is_literal;
+    if (a->kind == ACTION_START && is_literal) {
+        return accept_start(t, index);
+    }
     if (a->kind == ACTION_START) {
         bool one = a->who.count == 1 && a->who.items[0].kind == WHO_MEMBER;
         uint64_t set = starters(t, &a->who);
         return one ? drawn_start_prepare(t, index)
                    : set != 0 && (set & journal_running(t->journal)) == 0;
     }
-    return drawn_records_fit(t, &a->dns) && (a->who.count == 0 || whos_resolve(t, &a->who) != 0) &&
+    return (is_literal || drawn_records_fit(t, &a->dns)) &&
+           (a->who.count == 0 || whos_resolve(t, &a->who) != 0) &&
            (a->group_count == 0 || whos_resolve(t, &a->groups[0]) != 0 ||
             instances_resolve(t, &a->groups[0], true) != 0 ||
             (a->groups[0].items[0].kind >= WHO_SITE && !who_is_instance(a->groups[0].items)));

@@ -227,7 +227,9 @@ static const struct env_program *program_of(const struct timeline *t, const stru
     if (step->action.ctl.script != NULL) {
         return &script_program;
     }
-    return tool == TOOL_NONE && !step->drawn ? ctl_program_of(target_api_minor(server)) : NULL;
+    return tool == TOOL_NONE && !step_may_be_softened(step)
+               ? ctl_program_of(target_api_minor(server))
+               : NULL;
 }
 
 /* Commands that use files share them with the command after `--`. */

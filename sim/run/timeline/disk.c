@@ -63,7 +63,15 @@ static bool repeats(const struct step *step)
 /* True if the step may skip members. */
 static bool recurs(const struct step *step)
 {
-    return repeats(step) || step->drawn;
+    return repeats(step) || step_may_be_softened(step);
+}
+
+static void exceed_budget(struct timeline *t, size_t index, const struct member *m, const char *why)
+{
+    t->steps[index].beyond_budget = true;
+    t->beyond_budget = true;
+    journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
+                    journal_text(t->journal, "beyond the disk budget: %s", why));
 }
 
 /* Counts the step's fault on this member's disk against the disk budget and writes the result to
@@ -99,10 +107,7 @@ static bool charge(struct timeline *t, size_t index, struct member *m)
         step_not_done(t, index, NOT_DONE_LIMITED, "skipped a member" FOR_BUDGET);
         return false;
     }
-    t->steps[index].beyond_budget = true;
-    t->beyond_budget = true;
-    journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
-                    journal_text(t->journal, "beyond the disk budget: %s", buf_cstr(&who)));
+    exceed_budget(t, index, m, buf_cstr(&who));
     return true;
 }
 
@@ -133,6 +138,12 @@ void disk_power_fails(struct timeline *t, struct member *m)
     buf_init(&who, t->mem);
     if (cluster_can_forget(&t->cluster, m->index, &who)) {
         return;
+    }
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        if (t->s->steps[i].is_literal && falsifies_syncs(&t->steps[i], m)) {
+            exceed_budget(t, i, m, buf_cstr(&who));
+            return;
+        }
     }
     machine_disk_spare(disk);
     journal_add_row(t->journal, ROW_PLAIN, m->spec->name,
@@ -186,15 +197,20 @@ static void found_no_place(struct timeline *t, size_t index, const struct member
                            const struct disk_fault_spec *spec)
 {
     const struct disk_fault *rot = &spec->fault;
-    if (t->s->steps[index].drawn) {
+    const struct step *step = &t->s->steps[index];
+    if (step_may_be_softened(step)) {
         step_not_done(t, index, NOT_DONE_NO_EFFECT, "found no bytes to corrupt");
         return;
     }
-    const char *text = journal_text(
-        t->journal, "step %zu found no bytes to corrupt: %s has no %llu durable bytes %s%s",
-        index + 1, m->spec->name, (unsigned long long)rot->bytes,
-        rot->offset != DISK_ANYWHERE ? "at that offset in " : "in ",
+    const char *why = journal_text(
+        t->journal, "found no bytes to corrupt: %s has no %llu durable bytes %s%s", m->spec->name,
+        (unsigned long long)rot->bytes, rot->offset != DISK_ANYWHERE ? "at that offset in " : "in ",
         rot->file != NULL ? rot->file : "its log");
+    if (step->drawn) {
+        step_refuse(t, index, journal_text(t->journal, "the step %s", why));
+        return;
+    }
+    const char *text = journal_text(t->journal, "step %zu %s", index + 1, why);
     rule_broken(t->journal, RULE_STEP,
                 (struct breach){.at = spec->at, .text = text, .name = "disk"});
 }

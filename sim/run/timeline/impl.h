@@ -134,9 +134,11 @@ void step_limit_stop(struct timeline *t, size_t index);
 void step_conclude(struct timeline *t, size_t index);
 
 /* not_done.c */
-/* Lists a step of the file as not done; `why` follows its title. Does nothing for a step that the
- * run has added. */
+/* Lists a step of the file, or a literal one, as not done; `why` follows its title. Does nothing
+ * for a step that the run has added by itself. */
 void step_not_done(struct timeline *t, size_t index, enum not_done_kind kind, const char *why);
+/* Tells whoever has asked for a literal step why it was not carried out. */
+void step_refuse(struct timeline *t, size_t index, const char *why);
 /* To be called when a member has crashed at the place that a step has named. */
 void steps_note_trapped(struct timeline *t, const struct member *m);
 

@@ -52,6 +52,11 @@ static void begin_fault(struct step_state *st, size_t index, const struct disk_f
                          st->index + 1, t->s->instances[index].name);
         rule_broken(t->journal, RULE_STEP,
                     (struct breach){.at = spec->at, .text = text, .name = "disk"});
+    } else if (t->s->steps[st->index].is_literal) {
+        step_refuse(t, st->index,
+                    journal_text(t->journal,
+                                 "the step found no durable bytes to corrupt on the disk of %s",
+                                 t->s->instances[index].name));
     }
 }
 

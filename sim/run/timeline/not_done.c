@@ -5,15 +5,24 @@ void step_not_done(struct timeline *t, size_t index, enum not_done_kind kind, co
 {
     const struct step *step = &t->s->steps[index];
     struct buf title = {.mem = t->mem};
-    if (index >= t->journal->given->step_count) {
+    /* Whoever has asked for a step learns at once that it was skipped. */
+    const bool is_known = step->is_literal && t->steps[index].record->fired_ns == NEVER_NS;
+    if (is_known || (index >= t->journal->given->step_count && !step->is_literal)) {
         return;
     }
     /* A recorded file may skip its steps. */
     kind = kind == NOT_DONE_SKIPPED && step->drawn ? NOT_DONE_LIMITED : kind;
-    journal_not_done(
-        t->journal, kind, step->at.line,
-        journal_text(t->journal, "\"%s\" %s", scenario_step_title(t->s, index, &title), why));
+    journal_not_done(t->journal, kind, step->is_literal && !step->is_asked ? 0 : step->at.line,
+                     journal_text(t->journal, "%s\"%s\" %s",
+                                  step->is_literal ? "the requested step " : "",
+                                  scenario_step_title(t->s, index, &title), why));
     buf_fini(&title);
+}
+
+void step_refuse(struct timeline *t, size_t index, const char *why)
+{
+    t->steps[index].refusal = why;
+    journal_add_row(t->journal, ROW_PLAIN, "step", journal_text(t->journal, "refused: %s", why));
 }
 
 void steps_note_trapped(struct timeline *t, const struct member *m)
@@ -31,7 +40,7 @@ static void list_misses(struct timeline *t, size_t index)
     const char *why =
         action_names_instances(&t->s->steps[index].action) ? "hit no instance" : "hit no member";
     for (size_t i = 0; i < t->steps[index].record->misses; i++) {
-        if (index < t->journal->given->step_count) {
+        if (index < t->journal->given->step_count || t->s->steps[index].is_literal) {
             step_not_done(t, index, NOT_DONE_NO_MEMBER, why);
         } else {
             journal_not_done(t->journal, NOT_DONE_NO_MEMBER, 0,

@@ -54,7 +54,7 @@ static uint64_t spared(const struct timeline *t, size_t index, size_t other, enu
     if (step->is_asked || t->s->steps[other].is_asked) {
         return hosts;
     }
-    return step->drawn ? 0 : hosts & ~t->steps[index].in_force[kind];
+    return step_may_be_softened(step) ? 0 : hosts & ~t->steps[index].in_force[kind];
 }
 
 uint64_t overlaps_shared(const struct timeline *t, size_t index, size_t other, enum host_kind kind)

@@ -451,10 +451,10 @@ void step_skip(struct timeline *t, size_t index)
         t->journal, ROW_STORY, "step",
         journal_text(t->journal, "skipped: %s", scenario_step_title(t->s, index, &title)))
         ->event = ROW_SAYS_HARMLESS;
-    step_not_done(t, index, NOT_DONE_SKIPPED,
-                  "was skipped, because it cannot be carried out in this run");
     st->record->phase = STEP_FINISHED;
     st->record->fired_ns = NEVER_NS;
+    step_not_done(t, index, NOT_DONE_SKIPPED,
+                  "was skipped, because it cannot be carried out in this run");
     step_pass_over(t, index);
 }
 

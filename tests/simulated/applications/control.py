@@ -85,6 +85,48 @@ class Steps(Case):
         self.assertNotIn("crash: ", (self.dir / "r.yaml").read_text().partition("members:")[2])
 
 
+class AsWritten(Case):
+    def play(self, text):
+        """Returns the output of a run whose verdict does not matter."""
+        (self.dir / "t.sh").write_text(ASK + "set -e\n" + text)
+        return self.start(["sh", "-c", "quorate run controlled --verbose -- sh t.sh; true"], 0)
+
+    def test_a_step_destroys_data_beyond_the_disk_budget(self):
+        starts = "; ".join(f"ask 200 '' 'start: {{member: {name}, dir: empty}}'" for name in ("n1", "n2", "n3"))
+        for steps in starts, "ask 200 '' 'disk: {member: [n1, n2, n3], wipe: true}'; ask 200 '' 'start: all'":
+            said = self.play(f"""quoratectl put a kept; ask 200 '' 'crash: all'; {steps}; sleep 6
+                value=$(quoratectl get a --print-value-only); echo "a is ${{value:-gone}}." """)
+            self.assertIn("a is gone.", said)
+
+    def test_a_power_failure_loses_the_data_that_a_requested_fault_has_not_synced(self):
+        said = self.play("""quoratectl get a; ask 200 '' 'crash: n2'; ask 200 '' 'disk: {member: n1, lie: true}'
+            until quoratectl put a 1; do sleep 1; done; ask 200 '' 'power-off: n1'""")
+        self.assertRegex(said, r"(?s)power-off n1.*n1 +beyond the disk budget")
+        self.assertNotIn("data loss skipped", said)
+
+    def test_a_step_that_cannot_be_carried_out_is_refused_with_the_reason(self):
+        script(self, """quoratectl get a
+            ask 409 'finds n2 running' 'start: {member: n2, dir: empty}'
+            ask 409 'n1 has no 1 durable bytes at that offset' 'disk: {member: n1, rot: {file: wal, offset: 1GiB}}'
+            ask 409 'n4.id} is not known' 'ctl: "member remove ${n4.id}"'
+            ask 200 '' 'crash: [n2, n3]'
+            ask 200 '' 'start: {member: n2, address: 10.0.1.2}'
+            ask 400 'another machine' 'start: {member: n3, address: 10.0.1.2}'
+            ask 400 'dir: foreign' 'start: {member: n3, dir: foreign}'
+            ask 200 '' 'start: n3'""")
+
+    def test_a_step_without_an_effect_is_a_caveat(self):
+        said = script(self, "quoratectl put a 1; ask 200 '' 'link: n1 -> n2, port: 2381'; ask 200 '' undo-all")
+        self.assertRegex(" ".join(said.split()), "the requested step .* had no effect: 2381")
+
+    def test_the_flags_of_a_step_get_the_urls_of_the_scenario(self):
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: {n1: {client: '10.1.2.3:4001'}}\ncontrol: true\n"
+                                         "until: 1m")
+        script(self, """ask 200 '' 'crash: n1'
+            ask 200 '' 'start: {member: n1, flags: {listen-client-urls: "${n1.client}"}}'
+            sleep 5; quoratectl put a 1""", scenario="t.yaml")
+
+
 IS = """is() { ask 200 '' "when: $1, within: 10ms"; }
 slow() { ! ETCDCTL_ENDPOINTS=$(echo "$ETCDCTL_ENDPOINTS" | cut -d, -f"$1") quoratectl --command-timeout=300ms get a; }
 """

@@ -87,6 +87,9 @@ struct step {
      * more. */
     bool drawn;
     bool is_asked; /* an application has sent it during this run; it also counts as drawn */
+    /* An application or a person has asked for it during this run. It is carried out as written, or
+     * refused. */
+    bool is_literal;
     enum relay_part relay_part;
     const struct tree *source; /* the step in the file; NULL: it was drawn during this run */
     /* name by which other steps and expectations refer to the step; NULL: none */
@@ -101,6 +104,12 @@ struct step {
     int round; /* round of `repeat` to which the step belongs, from 1; 0: outside of `repeat` */
     struct position repeats;
 };
+
+/* True if the run may soften the step, so that the cluster can recover from it. */
+static inline bool step_may_be_softened(const struct step *step)
+{
+    return step->drawn && !step->is_literal;
+}
 
 /* True if the step expects its command to fail. */
 bool step_expects_failure(const struct step *step);

@@ -94,6 +94,7 @@ struct step_state {
         fault; /* index in journal.faults of the first fault that the step began; SIZE_MAX: none */
     size_t fault_count;
     uint64_t in_force[HOST_KINDS]; /* the hosts that have its fault now; see overlaps.c */
+    const char *refusal;           /* why a literal step was not carried out; NULL: it was */
     bool is_repair;                /* `undo-all` has added it */
     bool is_withdrawn;             /* by `undo-all`, before it had finished */
 };

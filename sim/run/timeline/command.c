@@ -16,13 +16,13 @@
 void ctl_hosts_make(struct timeline *t)
 {
     int made = 0;
-    t->client_host = machine_new(t->platform, CLIENT_HOST, "10.255.0.1");
+    t->client_host = client_machine_new(t, CLIENT_HOST, "10.255.0.1");
     for (size_t i = 0; i < t->s->step_count; i++) {
         const char *name = t->s->steps[i].action.ctl.host;
         if (name != NULL && machine_find(t->platform, name) == NULL) {
             made++;
-            machine_new(t->platform, name,
-                        journal_text(t->journal, "10.255.%d.%d", 1 + made / 250, 1 + made % 250));
+            client_machine_new(
+                t, name, journal_text(t->journal, "10.255.%d.%d", 1 + made / 250, 1 + made % 250));
         }
     }
 }

@@ -354,4 +354,7 @@ void situations_note_change(struct timeline *t, const struct oracle_config *befo
 void situations_note_config(struct timeline *t, const struct member *m);
 void situations_note_down(struct timeline *t, const struct member *m);
 
+/* client_machines.c: adds a machine at this address, or at another one if that is taken. */
+struct machine *client_machine_new(struct timeline *t, const char *name, const char *address);
+
 #endif

@@ -17,7 +17,7 @@ static struct load_client *client_new_in(struct timeline *t, size_t group, size_
     *client =
         (struct load_client){.timeline = t, .load = true, .group = group, .number = number + 1};
     client->name = journal_text(t->journal, "%s.%zu", t->s->loads[group].name, number + 1);
-    struct machine *host = machine_new(t->platform, client->name, address);
+    struct machine *host = client_machine_new(t, client->name, address);
     client->node = task_new(host, client->name);
     /* The machine of a client is never busy. Otherwise a client with recorded requests would send
      * them at other times than the client that has drawn them, because it has other turns. */

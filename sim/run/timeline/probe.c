@@ -17,10 +17,8 @@ static void probe_make(struct timeline *t, const char *kind, enum service servic
     *probe = (struct load_client){.timeline = t, .kind = kind, .service = service};
     probe->interval_ns = interval_ns;
     probe->name = journal_text(t->journal, "probe-%s", kind);
-    /* The addresses of clients must differ from those of members. Members have addresses below
-     * 10.0, unless the scenario sets others. */
     const char *address = journal_text(t->journal, "10.255.0.%d", (int)t->probe_count + 2);
-    probe->node = task_new(machine_new(t->platform, probe->name, address), probe->name);
+    probe->node = task_new(client_machine_new(t, probe->name, address), probe->name);
     t->probe_count++;
 }
 

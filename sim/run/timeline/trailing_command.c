@@ -99,7 +99,7 @@ void application_host_make(struct timeline *t)
     if (t->s->control && t->journal->options.apps.beside != NULL &&
         t->s->instance_count < SCENARIO_INSTANCES_MAX) {
         t->command_host = t->client_host;
-        t->client_host = machine_new(t->platform, "steps", "10.255.0.2");
+        t->client_host = client_machine_new(t, "steps", "10.255.0.2");
     }
 }
 

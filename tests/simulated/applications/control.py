@@ -73,6 +73,10 @@ class Steps(Case):
             ask 200 '' 'heal:'; quoratectl get a""")
         self.quorate("run", self.scenario("w: {exit: 0}", more="until: 9s\ncontrol: true"), "--app", "w=sh t.sh")
 
+    def test_a_scenario_may_have_probes_too(self):
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: 1\ncontrol: true\nuntil: 9s\nprobe: {put: 100ms}")
+        script(self, "quoratectl put a 1; sleep 1", scenario="t.yaml")
+
     def test_a_step_may_name_a_site(self):
         (self.dir / "t.yaml").write_text("version: 1\nscenario: t\nmembers: [n1, n2, n3]\ncontrol: true\nuntil: 9s\n"
                                          "sites: {east: [n1], west: [n2, n3]}")

@@ -78,6 +78,17 @@ static const struct member_spec *member_at_host(const struct scenario *s, const 
     return NULL;
 }
 
+/* True if a member has the address, or an earlier step moves one there. */
+static bool is_host_taken(const struct parser *p, const char *host)
+{
+    bool taken = member_at_host(p->s, host) != NULL;
+    for (size_t i = 0; i < p->step; i++) {
+        const char *address = p->s->steps[i].action.address;
+        taken |= address != NULL && strcmp(address, host) == 0;
+    }
+    return taken;
+}
+
 const char *scenario_url_host(const char *host, struct mem *mem)
 {
     struct buf text = {.mem = mem};
@@ -440,9 +451,19 @@ static void place_by_url(struct parser *p, struct member_spec *m, const struct c
                        "with `tls`, peer URLs begin with https://; ${%s.peer} is the usual one",
                        m->name);
     }
-    m->startable = member_at_host(p->s, url.host) == NULL && !host_is_ipv6(url.host);
+    m->startable = !is_host_taken(p, url.host) && !host_is_ipv6(url.host);
     m->host = mem_strdup(p->mem, url.host, strlen(url.host));
     m->peer_port = url.port;
+}
+
+/* Gives an added member without a host its default one, or the next that is free. */
+static void place_at_free_host(struct parser *p, struct member_spec *m)
+{
+    char host[32];
+    for (int n = (int)(m - p->s->members) + 1; m->host == NULL; n++) {
+        fmt(host, sizeof(host), "10.0.%d.%d", n / 256, n % 256);
+        m->host = is_host_taken(p, host) ? NULL : mem_strdup(p->mem, host, strlen(host));
+    }
 }
 
 void member_announce(struct parser *p, const struct tree *t, const struct ctl_action *ctl,
@@ -463,6 +484,7 @@ void member_announce(struct parser *p, const struct tree *t, const struct ctl_ac
     /* The URL is read before member_place gives the member its default host. Otherwise the search
      * for another member with the same address would find the member itself. */
     place_by_url(p, m, ctl);
+    place_at_free_host(p, m);
     site_place(p, m);
     member_place(p, m);
 }

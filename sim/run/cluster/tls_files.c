@@ -2,6 +2,7 @@
 #include "base/url.h"
 #include "certificates/certificates.h"
 #include "impl.h"
+#include "scenario/service_addresses.h"
 #include "tls_state.h"
 
 #define BOTH ((1U << AUTHORITIES) - 1)

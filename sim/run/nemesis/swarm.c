@@ -37,6 +37,11 @@ static bool is_taken(const struct scenario *s, const char *name, const char *hos
             return true;
         }
     }
+    for (size_t i = 0; i < s->step_count; i++) {
+        if (s->steps[i].action.address != NULL && strcmp(s->steps[i].action.address, host) == 0) {
+            return true;
+        }
+    }
     return false;
 }
 

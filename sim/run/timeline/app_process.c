@@ -6,6 +6,7 @@
 #include "base/url.h"
 #include "impl.h"
 #include "journal/exit_output.h"
+#include "scenario/service_addresses.h"
 #include "timeline/instances.h"
 
 #define SHOWN_BYTES    400

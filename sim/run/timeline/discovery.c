@@ -4,16 +4,17 @@
 #include "impl.h"
 
 #include "base/assert.h"
+#include "scenario/service_addresses.h"
 
-#define ADDRESS "10.253.0.1"
-#define CLIENTS "http://" ADDRESS ":2379"
-#define PEERS   "http://" ADDRESS ":2380"
+#define CLIENTS "http://" DISCOVERY_ADDRESS ":2379"
+#define PEERS   "http://" DISCOVERY_ADDRESS ":2380"
 #define TOKEN   "/_etcd/registry/token"
 
 void discovery_service_make(struct timeline *t)
 {
     if (t->s->discovery > 0) {
-        t->service = task_new(machine_new(t->platform, "discovery", ADDRESS), "discovery");
+        t->service =
+            task_new(machine_new(t->platform, "discovery", DISCOVERY_ADDRESS), "discovery");
         t->cluster.discovery = CLIENTS "/v2/keys" TOKEN;
     }
 }

@@ -4,27 +4,17 @@
 #include "impl.h"
 
 #include "base/assert.h"
+#include "scenario/service_addresses.h"
 
-#define ADDRESS "10.253.0.2"
-#define CLIENTS "http://" ADDRESS ":2379"
-#define PEERS   "http://" ADDRESS ":2380"
-
-static bool is_needed(const struct timeline *t)
-{
-    const struct nemesis_spec *changes = &t->s->nemesis[NEMESIS_MEMBERSHIP];
-    bool needed =
-        changes->mean_ns != 0 && (changes->variants & (UINT32_C(1) << DRAW_FOREIGN_START)) != 0;
-    for (size_t i = 0; i < t->s->step_count; i++) {
-        needed = needed || t->s->steps[i].action.dir == DIR_FOREIGN;
-    }
-    return needed;
-}
+#define CLIENTS "http://" FOREIGN_CLUSTER_ADDRESS ":2379"
+#define PEERS   "http://" FOREIGN_CLUSTER_ADDRESS ":2380"
 
 void foreign_make(struct timeline *t)
 {
-    if (is_needed(t)) {
+    if (scenario_has_foreign_cluster(t->s)) {
         /* No member can have this name, because names in scenarios have no dots. */
-        t->stranger = task_new(machine_new(t->platform, "other.cluster", ADDRESS), "other.cluster");
+        t->stranger = task_new(machine_new(t->platform, "other.cluster", FOREIGN_CLUSTER_ADDRESS),
+                               "other.cluster");
     }
 }
 

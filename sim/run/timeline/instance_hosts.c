@@ -2,6 +2,7 @@
  */
 #include "impl.h"
 #include "journal/rule_results.h"
+#include "scenario/service_addresses.h"
 #include "timeline/instances.h"
 
 const char *instance_address(struct timeline *t, size_t index)

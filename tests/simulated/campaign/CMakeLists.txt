@@ -3,6 +3,6 @@
 set(run ${CMAKE_CURRENT_SOURCE_DIR}/run ${QUORATE} ${CMAKE_BINARY_DIR}/campaign)
 quorate_test(share integration COMMAND ${run} share)
 quorate_test(whole slow CORES 2 COMMAND ${run})
-foreach(name examples language)
+foreach(name examples language key_pairs)
     quorate_test(${name} integration COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${QUORATE})
 endforeach()

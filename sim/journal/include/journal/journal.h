@@ -255,8 +255,6 @@ static inline bool has_other_clients(const struct journal *journal)
            journal->s->app_count > scenario_tool_count(journal->s) || journal->has_writing_proxy;
 }
 
-#define INSTANCE_ADDRESS_PREFIX "10.254.255." /* the index of the instance, plus 1, follows */
-
 /* In the simulator the testbed's own clients have no TLS, so applications get it at a further port.
  */
 #define APPLICATION_TLS_PORT 61378

@@ -165,7 +165,7 @@ void link_warnings_begin(struct timeline *t, size_t index, const struct link_lis
 {
     const struct step *step = &t->s->steps[index];
     const struct action *a = &step->action;
-    if (step->drawn && !step->is_asked && !action_has_roles_as_ends(a)) {
+    if (step_may_be_softened(step) && !action_has_roles_as_ends(a)) {
         return; /* the seed has picked these links */
     }
     if (a->link.clients && links->pairs.count > 0 &&

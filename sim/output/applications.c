@@ -51,12 +51,18 @@ static void describe_calls(const struct figures *figures, size_t group, struct b
                  {FIGURE_UNSERVED, false, "; longest wait while the cluster could serve: ", ""}};
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         const struct figure *f = figures_find(figures, parts[i].kind, group);
-        if (f != NULL &&
-            (f->value > 0 || (f->bounds.upper > 0 && f->bounds.upper != FIGURE_UNBOUNDED) ||
-             parts[i].is_shown_if_zero)) {
+        if (f == NULL) {
+            continue;
+        }
+        const bool is_in_flight = f->bounds.unseen == UNSEEN_IN_FLIGHT;
+        const bool is_range = f->bounds.upper > f->value && f->bounds.upper != FIGURE_UNBOUNDED;
+        if (f->value > 0 || (is_range && !is_in_flight) || parts[i].is_shown_if_zero) {
             buf_add_str(text, parts[i].before);
-            figure_write_bounds(f, text);
+            figure_write_summary(f, text);
             buf_add_str(text, parts[i].after);
+        }
+        if (f->kind == FIGURE_CALLS_SERVED && is_in_flight) {
+            buf_printf(text, " (%lld more in flight)", (long long)(f->bounds.upper - f->value));
         }
     }
 }

@@ -67,10 +67,13 @@ static void print_group(const struct figures *figures, size_t group, struct buf 
             continue;
         }
         buf_add_str(out, parts[i].before);
-        if (f->kind == FIGURE_REQUESTS) {
-            figure_write(f->kind, f->bounds.upper, out); /* the bounds of the share are of all */
+        if (f->kind != FIGURE_REQUESTS) {
+            figure_write_summary(f, out);
+        } else if (f->bounds.unseen == UNSEEN_IN_FLIGHT) {
+            buf_printf(out, "%lld (%lld more in flight)", (long long)f->value,
+                       (long long)(f->bounds.upper - f->value));
         } else {
-            figure_write_bounds(f, out);
+            figure_write(f->kind, f->bounds.upper, out); /* the bounds of the share are of all */
         }
     }
 }

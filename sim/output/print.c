@@ -211,7 +211,7 @@ static void print_failed_requests(struct printing *t)
         if (f->kind == FIGURE_SERVED) {
             buf_printf(&text, "%s%s ", groups++ > 0 ? ", " : "",
                        scenario_group_name(journal->s, f->group));
-            figure_write_bounds(f, &text);
+            figure_write_summary(f, &text);
         }
     }
     print_list(t, "served", groups > 1 ? buf_cstr(&text) : "");

@@ -87,6 +87,7 @@ static struct bounds longest_unserved(const struct measuring *m, struct instance
 struct call_counts {
     int64_t sent;
     int64_t open;
+    int64_t waited_ns; /* by the oldest open call */
     int64_t results[APP_FAILED + 1];
     int64_t in_faults;
     int64_t losses[APP_WATCH_CLOSED + 1];
@@ -102,7 +103,11 @@ static void count_calls(const struct measuring *m, const struct app_requests *re
         if (app_request_is_call(r) && r->sent_ns >= m->from_ns && r->sent_ns < m->to_ns) {
             const bool has_ended = r->end_ns <= journal_observed_ns(m->journal);
             counts->sent++;
-            counts->open += !has_ended && !app_request_waits(r);
+            if (!has_ended && !app_request_waits(r)) {
+                counts->open++;
+                counts->waited_ns =
+                    MAX(counts->waited_ns, journal_observed_ns(m->journal) - r->sent_ns);
+            }
             counts->results[has_ended ? r->result : APP_PENDING]++;
             counts->in_faults += has_met_fault(m->journal, r);
         }
@@ -118,7 +123,7 @@ static void count_calls(const struct measuring *m, const struct app_requests *re
 static struct bounds bounds_of(const struct call_counts *c, enum figure_kind kind)
 {
     const int64_t *results = c->results;
-    struct bounds b = {.unseen = UNSEEN_RESPONSE};
+    struct bounds b = {.unseen = unseen_after(c->waited_ns, UNSEEN_RESPONSE)};
     int64_t more = c->open;
     switch (kind) {
     case FIGURE_CALLS_SERVED: b.lower = results[APP_SERVED]; break;

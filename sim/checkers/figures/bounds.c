@@ -1,7 +1,15 @@
 /* What the bounds of figures mean for limits and for the outcome. */
+#include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
 #include "impl.h"
+
+#define IN_FLIGHT_NS (250 * MS_NS)
+
+unsigned unseen_after(int64_t waited_ns, enum unseen unseen)
+{
+    return waited_ns <= IN_FLIGHT_NS ? UNSEEN_IN_FLIGHT : unseen;
+}
 
 enum limit_result figure_against(const struct figure *figure, const struct figure_expect *limit)
 {
@@ -29,6 +37,7 @@ void figure_explain_bounds(const struct figure *figure, struct buf *out)
         {UNSEEN_EVENT, "a watcher has not yet received the events of some puts"},
         {UNSEEN_RENEWAL, "the TTL of a lease ran out, and no renewal showed whether it exists"},
         {UNSEEN_RETRY, "the last attempt of an instance failed, and it was not served again"},
+        {UNSEEN_IN_FLIGHT, "some requests or events were still in flight"},
         {UNSEEN_BACKOFF, "after a failed attempt, an instance may have waited in its back-off"},
         {UNSEEN_CALLS, "an instance could not connect, so calls may have failed unsent"},
         {UNSEEN_TRAFFIC, "a connection could not be read"},
@@ -45,7 +54,8 @@ void figure_explain_bounds(const struct figure *figure, struct buf *out)
 /* Failed requests count like an outage that would cost the same share. */
 static int64_t unserved_share_ns(const struct journal *journal, const struct figure *served)
 {
-    const bool counts = served->bounds.unseen != 0 && !journal->s->grades_applications &&
+    const bool counts = served->bounds.unseen == UNSEEN_RESPONSE &&
+                        !journal->s->grades_applications &&
                         figure_fits_group(journal->s, FIGURE_LATENCY_MAX, served->group) &&
                         !requests_are_random(journal);
     const int64_t timeline_ns = journal->end_ns - journal->zero_ns;

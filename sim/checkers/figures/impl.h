@@ -40,8 +40,8 @@ void times_sort(struct times *times, struct mem *mem);
 /* Durations of which figures are percentiles. Both lists are sorted. */
 struct durations {
     struct times ended;
-    struct times open; /* how long each has lasted so far */
-    unsigned unseen;   /* what the open ones wait for */
+    struct times open;  /* how long each has lasted so far */
+    enum unseen unseen; /* what the open ones wait for */
 };
 
 /* percentiles.c: adds the figure unless no duration counts for its value. An open one does if it is
@@ -154,7 +154,10 @@ struct bounds app_unserved(const struct measuring *period, const struct app_requ
 /* True if the instance may have had calls within the interval that it had no connection for. */
 bool app_may_have_unsent_calls(const struct measuring *m, const struct app_requests *requests);
 
-/* bounds.c: returns the longest time for which a client may have been unserved by the less
+/* bounds.c */
+/* Returns UNSEEN_IN_FLIGHT if the longest open wait is so short, and otherwise `unseen`. */
+unsigned unseen_after(int64_t waited_ns, enum unseen unseen);
+/* Returns the longest time for which a client may have been unserved by the less
  * favourable bounds, in a run whose outcome is otherwise good. */
 int64_t worst_case_unserved_ns(const struct journal *journal, const struct figures *figures);
 

@@ -41,8 +41,9 @@ void figure_add_percentile(struct measuring *m, enum figure_kind kind, size_t gr
         return;
     }
     const size_t rank = figures_rank(d->ended.count + d->open.count, percent);
+    const int64_t waited_ns = d->open.count > 0 ? d->open.items[d->open.count - 1] : 0;
     const struct bounds bounds = {percentile_of(d, 0, percent),
                                   rank < d->ended.count ? d->ended.items[rank] : FIGURE_UNBOUNDED,
-                                  d->unseen};
+                                  unseen_after(waited_ns, d->unseen)};
     figure_add_bounded(m, kind, group, percentile_of(d, young, percent), bounds);
 }

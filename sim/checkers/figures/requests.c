@@ -102,22 +102,27 @@ void measure_requests(struct measuring *m, size_t group)
     int64_t counted = 0;
     int64_t served = 0;
     int64_t open = 0;
+    int64_t waited_ns = 0;
     ARRAY_EACH (op, journal->ops) {
         if (is_sent_by(m, op, group)) {
             sent++;
             counted += request_counts(m, op, group, patience_ns);
             served += request_is_served(journal, op);
-            open += !request_ended(journal, op);
+            if (!request_ended(journal, op)) {
+                open++;
+                waited_ns = MAX(waited_ns, journal_observed_ns(journal) - op->call_ns);
+            }
         }
     }
     if (counted == 0) {
         return;
     }
-    figure_add_bounded(m, FIGURE_REQUESTS, group, counted,
-                       (struct bounds){counted, sent, UNSEEN_RESPONSE});
-    figure_add_bounded(m, FIGURE_SERVED, group, served * SHARE_WHOLE / counted,
-                       (struct bounds){served * SHARE_WHOLE / sent,
-                                       (served + open) * SHARE_WHOLE / sent, UNSEEN_RESPONSE});
+    const unsigned unseen =
+        waited_ns > patience_ns ? UNSEEN_RESPONSE : unseen_after(waited_ns, UNSEEN_RESPONSE);
+    figure_add_bounded(m, FIGURE_REQUESTS, group, counted, (struct bounds){counted, sent, unseen});
+    figure_add_bounded(
+        m, FIGURE_SERVED, group, served * SHARE_WHOLE / counted,
+        (struct bounds){served * SHARE_WHOLE / sent, (served + open) * SHARE_WHOLE / sent, unseen});
     measure_latency(m, group, patience_ns);
 }
 

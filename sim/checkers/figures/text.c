@@ -57,6 +57,15 @@ void figure_write_bounds(const struct figure *figure, struct buf *out)
     }
 }
 
+void figure_write_summary(const struct figure *figure, struct buf *out)
+{
+    if (figure->bounds.unseen == UNSEEN_IN_FLIGHT) {
+        figure_write(figure->kind, figure->value, out);
+    } else {
+        figure_write_bounds(figure, out);
+    }
+}
+
 void figure_write_key(enum figure_kind kind, struct buf *out)
 {
     static const char *const suffixes[] = {

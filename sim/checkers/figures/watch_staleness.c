@@ -166,7 +166,8 @@ void measure_watch_staleness(struct measuring *m, size_t group)
     struct news_list puts = find_puts(m);
     struct buf name = {.mem = journal->mem};
     int64_t stale_ns = 0;
-    struct bounds most_missed = {.unseen = UNSEEN_EVENT};
+    int64_t waited_ns = 0; /* for the oldest put that a client still lacks */
+    struct bounds most_missed = {0};
     for (size_t number = 1; number <= journal->s->loads[group].clients; number++) {
         buf_clear(&name);
         buf_printf(&name, "%s.%zu", journal->s->loads[group].name, number);
@@ -181,6 +182,10 @@ void measure_watch_staleness(struct measuring *m, size_t group)
             stale_ns = late_ns > stale_ns ? late_ns : stale_ns;
             missed += skipped;
             awaited += !skipped && at_ns == INT64_MAX;
+            if (at_ns == INT64_MAX) {
+                waited_ns =
+                    MAX(waited_ns, journal_observed_ns(journal) - puts.items[i].received_ns);
+            }
         }
         most_missed.lower = MAX(most_missed.lower, missed);
         most_missed.upper = MAX(most_missed.upper, missed + awaited);
@@ -188,6 +193,7 @@ void measure_watch_staleness(struct measuring *m, size_t group)
         mem_free(journal->mem, r.events.items);
     }
     if (puts.count > 0) {
+        most_missed.unseen = unseen_after(waited_ns, UNSEEN_EVENT);
         figure_add(m, FIGURE_WATCH_STALENESS, group, stale_ns);
         figure_add_bounded(m, FIGURE_MISSED_EVENTS, group, most_missed.lower, most_missed);
     }

@@ -87,12 +87,14 @@ enum unseen {
     UNSEEN_EVENT = 1 << 1,    /* that a watcher still lacks */
     UNSEEN_RENEWAL = 1 << 2,  /* of a lease whose TTL has run out */
     UNSEEN_RETRY = 1 << 3,    /* after the last failed attempt of an instance */
+    /* Instead of the others, if all that is missing was begun just now, as in any run with load. */
+    UNSEEN_IN_FLIGHT = 1 << 4,
     /* The ones above may still be seen if the run goes on. */
-    UNSEEN_SO_FAR = (1 << 4) - 1,
-    UNSEEN_BACKOFF = 1 << 4, /* whether an instance has waited between two attempts */
-    UNSEEN_CALLS = 1 << 5,   /* that an instance could not send */
-    UNSEEN_TRAFFIC = 1 << 6, /* on a connection that could not be read */
-    UNSEEN_BUCKET = 1 << 7   /* values beyond the last bucket of a histogram */
+    UNSEEN_SO_FAR = (1 << 6) - 1,
+    UNSEEN_BACKOFF = 1 << 6, /* whether an instance has waited between two attempts */
+    UNSEEN_CALLS = 1 << 7,   /* that an instance could not send */
+    UNSEEN_TRAFFIC = 1 << 8, /* on a connection that could not be read */
+    UNSEEN_BUCKET = 1 << 9   /* values beyond the last bucket of a histogram */
 };
 
 struct bounds {
@@ -176,6 +178,8 @@ void figures_explain_calls(const struct journal *journal, const struct figure *f
 void figure_write(enum figure_kind kind, int64_t value, struct buf *out);
 /* Appends the bounds, once if they read the same: "98.50% to 100%", "1.20s or more", "3". */
 void figure_write_bounds(const struct figure *figure, struct buf *out);
+/* The same for a summary of the run, but only the value for UNSEEN_IN_FLIGHT. */
+void figure_write_summary(const struct figure *figure, struct buf *out);
 /* Appends the name of a figure for programs, with its unit: "latency_p99_ns", "served_ppm". */
 void figure_write_key(enum figure_kind kind, struct buf *out);
 /* Writes one object: the figures of the cluster, and "groups" with an object for each group. Beside

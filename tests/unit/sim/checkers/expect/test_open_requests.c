@@ -46,6 +46,15 @@ static void test_watcher_that_stays_behind_may_miss_events(void **state)
     BROKEN(RULE_EXPECT_BOUNDS);
 }
 
+static void test_requests_in_flight_are_counted_instead_of_shown_as_a_range(void **state)
+{
+    (void)state;
+    assert_ends(THREE "load: {name: app, clients: 4}\nuntil: 300ms\n", VERDICT_PASS,
+                "app: 100% served of ");
+    assert_ends(THREE "load: {name: app, clients: 4}\nuntil: 300ms\n", VERDICT_PASS,
+                " more in flight), median ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -53,6 +62,7 @@ int main(void)
         cmocka_unit_test(test_requests_in_flight_leave_an_ordinary_run_decided),
         cmocka_unit_test(test_must_covers_the_last_requests_of_the_timeline),
         cmocka_unit_test(test_watcher_that_stays_behind_may_miss_events),
+        cmocka_unit_test(test_requests_in_flight_are_counted_instead_of_shown_as_a_range),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

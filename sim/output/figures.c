@@ -12,7 +12,7 @@ static void print_cluster(const struct figures *figures, int64_t longest_leaderl
     buf_printf(out, "%-*s", TITLE_COLUMNS, "figures");
     if (outage != NULL) {
         buf_add_str(out, "longest write outage ");
-        figure_write(outage->kind, outage->value, out);
+        figure_write_summary(outage, out);
     }
     if (elections == NULL) {
         buf_add_str(out, outage != NULL ? "\n" : "no write outage was measured\n");

@@ -37,6 +37,7 @@ void figure_explain_bounds(const struct figure *figure, struct buf *out)
         {UNSEEN_EVENT, "a watcher has not yet received the events of some puts"},
         {UNSEEN_RENEWAL, "the TTL of a lease ran out, and no renewal showed whether it exists"},
         {UNSEEN_RETRY, "the last attempt of an instance failed, and it was not served again"},
+        {UNSEEN_END, "an outage was still going on when the timeline ended"},
         {UNSEEN_IN_FLIGHT, "some requests or events were still in flight"},
         {UNSEEN_BACKOFF, "after a failed attempt, an instance may have waited in its back-off"},
         {UNSEEN_CALLS, "an instance could not connect, so calls may have failed unsent"},

@@ -97,7 +97,11 @@ static inline int64_t outage_ns(const struct outage *outage)
 
 /* Returns the times of the longest outage within the interval. Frees the list. */
 struct outage longest_outage(const struct measuring *m, struct attempt_list *attempts);
-/* requests.c: the same for writes, without the times in which the database was out of space. */
+/* Returns since when the attempts have waited if an outage goes on at this time; INT64_MAX: none
+ * does. Attempts that have begun later do not count. */
+int64_t outage_since_ns(const struct attempt_list *attempts, int64_t time_ns);
+/* requests.c: like longest_outage for writes, without the times in which the database was out of
+ * space. */
 struct outage longest_write_outage(const struct measuring *m, size_t group);
 
 /* waiting.c */

@@ -34,6 +34,23 @@ static void keep_longer(const struct measuring *m, int64_t from_ns, int64_t to_n
     }
 }
 
+int64_t outage_since_ns(const struct attempt_list *attempts, int64_t time_ns)
+{
+    int64_t ack_ns = NEVER_NS;
+    ARRAY_EACH (a, *attempts) {
+        ack_ns = a->served && a->to_ns <= time_ns ? MAX(ack_ns, a->to_ns) : ack_ns;
+    }
+    int64_t since_ns = INT64_MAX;
+    bool goes_on = false;
+    ARRAY_EACH (a, *attempts) {
+        if (a->from_ns < time_ns && (a->served ? a->to_ns > time_ns : a->to_ns >= ack_ns)) {
+            since_ns = MIN(since_ns, MAX(a->from_ns, ack_ns));
+            goes_on |= a->to_ns + (a->repeats ? REPETITION_NS : 0) >= time_ns;
+        }
+    }
+    return goes_on ? since_ns : INT64_MAX;
+}
+
 /* Looks at the time before each served attempt's response, and at that after the last one. */
 struct outage longest_outage(const struct measuring *m, struct attempt_list *attempts)
 {

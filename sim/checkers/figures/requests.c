@@ -132,7 +132,8 @@ struct attempts {
     size_t group;
     /* by group of `load`: true if its linearizable reads count, beside its writes */
     bool *reads;
-    bool random; /* see requests_are_random */
+    bool has_grace; /* true if the requests count that were sent while the run went on */
+    bool random;    /* see requests_are_random */
 };
 
 /* True if a working cluster has refused a command for what it asked, such as an unknown lease. */
@@ -164,16 +165,19 @@ bool request_shows_cluster(const struct journal *journal, const struct op *op)
 static bool is_attempt(const struct attempts *a, const struct op *op)
 {
     bool read = op->service == SERVICE_LINEARIZABLE && op->load && a->reads[op->group];
-    return (op->service == SERVICE_WRITES || read) && !op->settling &&
-           op->call_ns < a->journal->end_ns &&
+    bool is_in_time = op->call_ns < a->journal->end_ns
+                          ? !op->settling
+                          : a->has_grace && op->call_ns < journal_observed_ns(a->journal);
+    return (op->service == SERVICE_WRITES || read) && is_in_time &&
            (a->group == GROUP_CLUSTER || request_group(a->journal, op) == a->group) &&
            request_shows_cluster(a->journal, op) && !is_mistaken(a->journal, op) &&
            !(a->random && request_was_invalid(op));
 }
 
-static struct outage longest_of_requests(const struct measuring *m, const struct attempts *a)
+/* The caller frees the items. */
+static struct attempt_list list_attempts(const struct attempts *a)
 {
-    const struct journal *journal = m->journal;
+    const struct journal *journal = a->journal;
     struct attempt_list list = {0};
     ARRAY_EACH (op, journal->ops) {
         if (is_attempt(a, op)) {
@@ -184,7 +188,42 @@ static struct outage longest_of_requests(const struct measuring *m, const struct
                                  .repeats = op->key != NULL};
         }
     }
+    return list;
+}
+
+static struct outage longest_of_requests(const struct measuring *m, const struct attempts *a)
+{
+    struct attempt_list list = list_attempts(a);
     return longest_outage(m, &list);
+}
+
+/* If an outage goes on at the end of the timeline, raises the upper bound to its whole length. */
+static void add_last_outage(const struct measuring *m, const struct attempts *a, struct bounds *b)
+{
+    const struct journal *journal = m->journal;
+    struct attempt_list list = list_attempts(a);
+    const int64_t since_ns = outage_since_ns(&list, journal->end_ns);
+    int64_t to_ns = INT64_MAX;
+    ARRAY_EACH (attempt, list) {
+        if (attempt->served && attempt->to_ns > journal->end_ns) {
+            to_ns = MIN(to_ns, attempt->to_ns);
+        }
+    }
+    const int64_t observed_ns = journal_observed_ns(journal);
+    if (since_ns == INT64_MAX) {
+        mem_free(journal->mem, list.items);
+        return;
+    }
+    b->unseen |= unseen_after(MIN(to_ns, observed_ns) - since_ns, UNSEEN_END);
+    if (to_ns == INT64_MAX && outage_since_ns(&list, observed_ns) != INT64_MAX) {
+        b->upper = FIGURE_UNBOUNDED;
+        mem_free(journal->mem, list.items);
+        return;
+    }
+    const struct measuring longer = {
+        .journal = journal, .from_ns = m->from_ns, .to_ns = MIN(to_ns, observed_ns)};
+    const struct outage whole = longest_outage(&longer, &list);
+    b->upper = MAX(b->upper, outage_ns(&whole));
 }
 
 /* Returns when the group was first refused for lack of space in this period; its end if never. */
@@ -219,19 +258,31 @@ static int64_t longest_without_space_ns(const struct measuring *m, size_t group)
     return longest_ns;
 }
 
+/* Selects the writes of the group. The caller frees `reads`. */
+static struct attempts writes_of(const struct journal *journal, size_t group)
+{
+    return (struct attempts){.journal = journal,
+                             .group = group,
+                             .reads =
+                                 mem_zalloc(journal->mem, journal->s->load_count + 1, sizeof(bool)),
+                             .random = requests_are_random(journal)};
+}
+
+static void add_reads_of_writers(struct attempts *a)
+{
+    ARRAY_EACH (op, a->journal->ops) {
+        if (op->load && op->service == SERVICE_WRITES) {
+            a->reads[op->group] = true;
+        }
+    }
+}
+
 struct outage longest_write_outage(const struct measuring *m, size_t group)
 {
     const struct journal *journal = m->journal;
-    struct attempts a = {journal, group,
-                         mem_zalloc(journal->mem, journal->s->load_count + 1, sizeof(bool)),
-                         requests_are_random(journal)};
+    struct attempts a = writes_of(journal, group);
     const struct outage of_writes = longest_of_requests(m, &a);
-    for (size_t i = 0; i < journal->ops.count; i++) {
-        const struct op *op = &journal->ops.items[i];
-        if (op->load && op->service == SERVICE_WRITES) {
-            a.reads[op->group] = true;
-        }
-    }
+    add_reads_of_writers(&a);
     const struct outage of_both = longest_of_requests(m, &a);
     mem_free(journal->mem, a.reads);
     struct outage longest = outage_ns(&of_writes) > outage_ns(&of_both) ? of_writes : of_both;
@@ -245,7 +296,18 @@ void measure_write_outage(struct measuring *m, size_t group)
     const struct outage outage = longest_write_outage(m, group);
     int64_t without_space_ns = longest_without_space_ns(m, group);
     int64_t longest_ns = MAX(outage_ns(&outage), without_space_ns);
-    if (longest_ns > 0) {
-        figure_add(m, FIGURE_WRITE_OUTAGE, group, longest_ns);
+    if (longest_ns == 0) {
+        return;
     }
+    struct bounds bounds = {longest_ns, longest_ns, 0};
+    if (m->to_ns == m->journal->end_ns) {
+        struct attempts a = writes_of(m->journal, group);
+        a.has_grace = true;
+        add_last_outage(m, &a, &bounds);
+        add_reads_of_writers(&a);
+        add_last_outage(m, &a, &bounds);
+        mem_free(m->journal->mem, a.reads);
+    }
+    bounds.unseen = (bounds.unseen & UNSEEN_END) != 0 ? UNSEEN_END : bounds.unseen;
+    figure_add_bounded(m, FIGURE_WRITE_OUTAGE, group, longest_ns, bounds);
 }

@@ -166,6 +166,7 @@ void measure_watch_staleness(struct measuring *m, size_t group)
     struct news_list puts = find_puts(m);
     struct buf name = {.mem = journal->mem};
     int64_t stale_ns = 0;
+    int64_t most_stale_ns = 0;
     int64_t waited_ns = 0; /* for the oldest put that a client still lacks */
     struct bounds most_missed = {0};
     for (size_t number = 1; number <= journal->s->loads[group].clients; number++) {
@@ -182,6 +183,9 @@ void measure_watch_staleness(struct measuring *m, size_t group)
             stale_ns = late_ns > stale_ns ? late_ns : stale_ns;
             missed += skipped;
             awaited += !skipped && at_ns == INT64_MAX;
+            most_stale_ns =
+                MAX(most_stale_ns,
+                    at_ns == INT64_MAX ? FIGURE_UNBOUNDED : at_ns - puts.items[i].received_ns);
             if (at_ns == INT64_MAX) {
                 waited_ns =
                     MAX(waited_ns, journal_observed_ns(journal) - puts.items[i].received_ns);
@@ -194,7 +198,12 @@ void measure_watch_staleness(struct measuring *m, size_t group)
     }
     if (puts.count > 0) {
         most_missed.unseen = unseen_after(waited_ns, UNSEEN_EVENT);
-        figure_add(m, FIGURE_WATCH_STALENESS, group, stale_ns);
+        figure_add_bounded(
+            m, FIGURE_WATCH_STALENESS, group, stale_ns,
+            (struct bounds){stale_ns, most_stale_ns,
+                            most_stale_ns == FIGURE_UNBOUNDED
+                                ? most_missed.unseen
+                                : unseen_after(most_stale_ns - stale_ns, UNSEEN_END)});
         figure_add_bounded(m, FIGURE_MISSED_EVENTS, group, most_missed.lower, most_missed);
     }
     mem_free(journal->mem, puts.items);

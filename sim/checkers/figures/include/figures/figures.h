@@ -25,6 +25,7 @@
  *              A client that waits for a read cannot try its next write. So for groups that write,
  *              a time in which neither their writes nor their linearizable reads were acknowledged
  *              is an outage, too. So is a period of figures/no_space.h, from the first refusal on.
+ *              At the end of the timeline, the upper bound includes the rest of an outage.
  * elections    How often a member became leader, also by a transfer.
  * time-without-leader
  *              The time in which no leader ran, unpaused, with links in both directions to a quorum
@@ -43,7 +44,7 @@
  * watch-staleness
  *              For a group with `hold: watch`: the longest time from the answer to a put on the
  *              keys of any group until a client had that put or a later write of its key, by an
- *              event or by reading all keys again; at most until the end of the timeline.
+ *              event or by reading all keys again; only the upper bound goes beyond the timeline.
  * missed-events
  *              The puts that the watch of the group's worst client has skipped: it is past their
  *              revision without their event, and has not read all keys again instead.
@@ -87,8 +88,9 @@ enum unseen {
     UNSEEN_EVENT = 1 << 1,    /* that a watcher still lacks */
     UNSEEN_RENEWAL = 1 << 2,  /* of a lease whose TTL has run out */
     UNSEEN_RETRY = 1 << 3,    /* after the last failed attempt of an instance */
+    UNSEEN_END = 1 << 4,      /* of an outage that outlasts the timeline */
     /* Instead of the others, if all that is missing was begun just now, as in any run with load. */
-    UNSEEN_IN_FLIGHT = 1 << 4,
+    UNSEEN_IN_FLIGHT = 1 << 5,
     /* The ones above may still be seen if the run goes on. */
     UNSEEN_SO_FAR = (1 << 6) - 1,
     UNSEEN_BACKOFF = 1 << 6, /* whether an instance has waited between two attempts */

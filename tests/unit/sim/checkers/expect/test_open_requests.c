@@ -37,12 +37,15 @@ static void test_must_covers_the_last_requests_of_the_timeline(void **state)
 static void test_watcher_that_stays_behind_may_miss_events(void **state)
 {
     (void)state;
-#define WATCHED(member)                                                   \
+#define WATCHED(member, limit)                                            \
     THREE "load: [{name: app, rate: 1/s, mix: {put: 1}, endpoints: n1}, " \
           "{name: cache, hold: watch, endpoints: " member "}]\n"          \
-          "timeline: [{at: 1s, pause: n3}]\nuntil: 4s\nexpect: [{at: end, missed-events: 0}]\n"
-    assert_ends(WATCHED("n2"), VERDICT_PASS, "missed events 0\n");
-    assert_ends(WATCHED("n3"), VERDICT_UNDECIDED, "a watcher has not yet received the events");
+          "timeline: [{at: 1s, pause: n3}]\nuntil: 4s\nexpect: [{at: end, " limit "}]\n"
+    assert_ends(WATCHED("n2", "missed-events: 0, watch-staleness: '< 5s'"), VERDICT_PASS,
+                "missed events 0\n");
+    assert_ends(WATCHED("n3", "missed-events: 0"), VERDICT_UNDECIDED,
+                "a watcher has not yet received the events");
+    assert_ends(WATCHED("n3", "watch-staleness: '< 5s'"), VERDICT_UNDECIDED, "or more");
     BROKEN(RULE_EXPECT_BOUNDS);
 }
 
@@ -55,6 +58,18 @@ static void test_requests_in_flight_are_counted_instead_of_shown_as_a_range(void
                 " more in flight), median ");
 }
 
+static void test_outage_that_outlasts_the_timeline_meets_no_limit(void **state)
+{
+    (void)state;
+#define LAST_OUTAGE(fault)                                  \
+    LOAD "timeline: [{at: 2s, " fault "}]\nuntil: 2500ms\n" \
+         "expect: [{at: end, longest-write-outage: '<= 10s'}]\n"
+    assert_ends(LAST_OUTAGE("crash: all, for: 20s"), VERDICT_UNDECIDED,
+                "an outage was still going on");
+    assert_ends(LAST_OUTAGE("crash: n1"), VERDICT_PASS, "verdict: pass");
+    assert_ends(LAST_OUTAGE("crash: n3"), VERDICT_PASS, "verdict: pass");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -63,6 +78,7 @@ int main(void)
         cmocka_unit_test(test_must_covers_the_last_requests_of_the_timeline),
         cmocka_unit_test(test_watcher_that_stays_behind_may_miss_events),
         cmocka_unit_test(test_requests_in_flight_are_counted_instead_of_shown_as_a_range),
+        cmocka_unit_test(test_outage_that_outlasts_the_timeline_meets_no_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,7 +42,8 @@ void figure_explain_bounds(const struct figure *figure, struct buf *out)
         {UNSEEN_BACKOFF, "after a failed attempt, an instance may have waited in its back-off"},
         {UNSEEN_CALLS, "an instance could not connect, so calls may have failed unsent"},
         {UNSEEN_TRAFFIC, "a connection could not be read"},
-        {UNSEEN_BUCKET, "the percentile lies beyond the last bucket of the histogram"}};
+        {UNSEEN_BUCKET, "the percentile lies beyond the last bucket of the histogram"},
+        {UNSEEN_TERM, "the term has grown by more than the elections that polling has shown"}};
     const char *joint = "";
     for (size_t i = 0; i < COUNT(reasons); i++) {
         if ((figure->bounds.unseen & reasons[i].unseen) != 0) {

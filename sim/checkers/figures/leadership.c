@@ -2,6 +2,11 @@
  * processes and links. */
 #include "impl.h"
 
+#include "base/each.h"
+#include "base/macros.h"
+
+#define HIDDEN_MAX 1000000 /* at one change of the term, for which a driver may report anything */
+
 struct reported {
     bool leads;
     term_t term;
@@ -82,6 +87,31 @@ static int64_t count_elections(const struct measuring *m)
     return count;
 }
 
+/* Returns how many elections polling may have missed: each term between two leaders that it has
+ * shown may have had one, and a leader may have won again. */
+static int64_t count_hidden_elections(const struct measuring *m)
+{
+    bool led[SCENARIO_MEMBERS_MAX] = {0};
+    term_t term = 0;    /* the latest of a leader */
+    term_t counted = 0; /* 1 from a counted election until a poll shows its term */
+    int64_t count = 0;
+    ARRAY_EACH (r, m->journal->roles) {
+        const bool leads = !r->down && r->role == OBS_LEADER;
+        const bool is_new = leads && !led[r->member];
+        led[r->member] = leads;
+        counted = is_new ? 1 : counted;
+        if (!leads || r->term <= term) {
+            continue;
+        }
+        if (term != 0 && r->time_ns >= m->from_ns && r->time_ns < m->to_ns) {
+            count += (int64_t)MIN(r->term - term - counted, HIDDEN_MAX);
+        }
+        term = r->term;
+        counted = 0;
+    }
+    return count;
+}
+
 void measure_leadership(struct measuring *m)
 {
     if (!journal_can(m->journal, SEES_ROLES)) {
@@ -95,7 +125,10 @@ void measure_leadership(struct measuring *m)
             without_ns += figure_overlap_ns(m, reigns.items[i].time_ns, to_ns);
         }
     }
-    figure_add(m, FIGURE_ELECTIONS, GROUP_CLUSTER, count_elections(m));
+    const int64_t seen = count_elections(m);
+    const int64_t hidden = journal_can(m->journal, SEES_ELECTIONS) ? 0 : count_hidden_elections(m);
+    figure_add_bounded(m, FIGURE_ELECTIONS, GROUP_CLUSTER, seen,
+                       (struct bounds){seen, seen + hidden, UNSEEN_TERM});
     figure_add(m, FIGURE_WITHOUT_LEADER, GROUP_CLUSTER, without_ns);
     mem_free(m->journal->mem, reigns.items);
 }

@@ -96,7 +96,8 @@ enum unseen {
     UNSEEN_BACKOFF = 1 << 6, /* whether an instance has waited between two attempts */
     UNSEEN_CALLS = 1 << 7,   /* that an instance could not send */
     UNSEEN_TRAFFIC = 1 << 8, /* on a connection that could not be read */
-    UNSEEN_BUCKET = 1 << 9   /* values beyond the last bucket of a histogram */
+    UNSEEN_BUCKET = 1 << 9,  /* values beyond the last bucket of a histogram */
+    UNSEEN_TERM = 1 << 10    /* who has led a term that began and ended between two polls */
 };
 
 struct bounds {

@@ -167,6 +167,31 @@ static void test_limit_is_decided_only_if_all_values_within_the_bounds_agree(voi
     }
 }
 
+static int64_t most_elections(void)
+{
+    struct figures figures = figures_of_run(journal);
+    const int64_t upper = figures_find(&figures, FIGURE_ELECTIONS, GROUP_CLUSTER)->bounds.upper;
+    figures_fini(&figures);
+    return upper;
+}
+
+static void test_terms_between_two_polls_may_hide_elections(void **state)
+{
+    (void)state;
+    static const struct target real = {.etcd = true};
+    journal->options.target = &real;
+    role(-1, 0, OBS_LEADER, 2);
+    role(1000, 0, OBS_FOLLOWER, 2);
+    role(1000, 1, OBS_LEADER, 2); /* the next poll shows its term */
+    role(1100, 1, OBS_LEADER, 3);
+    assert_int_equal(most_elections(), 1);
+    role(2000, 1, OBS_LEADER, 4);
+    assert_int_equal(most_elections(), 2);
+    role(3000, 2, OBS_LEADER, 6);
+    assert_int_equal(most_elections(), 4);
+    assert_int_equal(whole(FIGURE_ELECTIONS, GROUP_CLUSTER), 2);
+}
+
 static void test_pause_between_writes_is_no_outage(void **state)
 {
     (void)state;
@@ -277,6 +302,7 @@ int main(void)
         TEST(test_waiting_request_counts_only_if_it_is_slower_than_all_served_ones),
         TEST(test_open_requests_widen_the_bounds_until_they_are_seen_to_end),
         TEST(test_limit_is_decided_only_if_all_values_within_the_bounds_agree),
+        TEST(test_terms_between_two_polls_may_hide_elections),
         TEST(test_pause_between_writes_is_no_outage),
         TEST(test_outage_lasts_from_the_first_attempt_to_the_next_acknowledgement),
         TEST(test_writer_that_waits_for_a_read_has_an_outage),

@@ -305,14 +305,16 @@ static enum engine_end run_with_pauses(struct run *run, int64_t until_ns, uint64
 
 /* Lets the clients go on under the faults that the timeline has left, while an expectation depends
  * on how their requests end. Each look at the expectations reads all requests, so the steps grow.
- */
+ * No step acts any more, so this stops before a fault would last longer than the scenario says. */
 static void await_open_requests(struct run *run)
 {
     struct journal *journal = run->journal;
+    const int64_t most_ns =
+        MIN(steps_next_repair_ns(run->timeline) - journal->end_ns, GRACE_MAX_NS);
     int64_t grace_ns = 0;
-    while (grace_ns < GRACE_MAX_NS && run->platform->trouble == NULL &&
+    while (grace_ns < most_ns && run->platform->trouble == NULL &&
            !run->timeline->app_checks->has_ended_run && checkers_await_requests(run->checkers)) {
-        grace_ns = MIN(grace_ns + grace_ns / 2 + 10 * MS_NS, GRACE_MAX_NS);
+        grace_ns = MIN(grace_ns + grace_ns / 2 + 10 * MS_NS, most_ns);
         journal->phase = RUN_SETTLING;
         journal->stopping = false;
         run_loop(run, journal->end_ns + grace_ns);

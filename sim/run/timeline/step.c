@@ -107,6 +107,21 @@ bool steps_are_due(const struct timeline *t)
     return false;
 }
 
+int64_t steps_next_repair_ns(const struct timeline *t)
+{
+    int64_t next_ns = INT64_MAX;
+    for (size_t i = 0; i < t->s->step_count; i++) {
+        const struct step_state *st = &t->steps[i];
+        if (engine_is_set(&st->undo)) {
+            next_ns = MIN(next_ns, st->undo.at_ns);
+        }
+        if (engine_is_set(&st->restart.next) && !st->restart.joining) {
+            next_ns = MIN(next_ns, st->restart.next.at_ns);
+        }
+    }
+    return next_ns;
+}
+
 static bool application_has_crashed(const struct timeline *t)
 {
     return rule_has_failed(t->journal, RULE_INSTANCE_EXIT);

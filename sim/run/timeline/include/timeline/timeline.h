@@ -287,6 +287,10 @@ void steps_withdraw(struct timeline *t, size_t first);
 /* Cancels each `lose-response` that still waits for its write. */
 void lost_responses_withdraw(struct timeline *t);
 
+/* step.c */
+/* Returns when the next fault is due to end, or a restart to go on; INT64_MAX: none is. */
+int64_t steps_next_repair_ns(const struct timeline *t);
+
 /* not_done.c */
 /* To be called at the end of the timeline. */
 void steps_list_not_done(struct timeline *t);

@@ -70,6 +70,16 @@ static void test_outage_that_outlasts_the_timeline_meets_no_limit(void **state)
     assert_ends(LAST_OUTAGE("crash: n3"), VERDICT_PASS, "verdict: pass");
 }
 
+static void test_no_request_fails_because_a_fault_was_prolonged(void **state)
+{
+    (void)state;
+#define SHORT_PAUSE(expectation)                                                               \
+    THREE "probe: {put: 100ms}\ntimeline: [{at: 2500ms, pause: all, for: 700ms}]\nuntil: 3s\n" \
+          "expect: [{during: 1s .. end, " expectation "}]\n"
+    assert_ends(SHORT_PAUSE("writes: must"), VERDICT_PASS, "verdict: pass");
+    assert_ends(SHORT_PAUSE("served: 100%"), VERDICT_UNDECIDED, "neither a response nor a timeout");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -79,6 +89,7 @@ int main(void)
         cmocka_unit_test(test_watcher_that_stays_behind_may_miss_events),
         cmocka_unit_test(test_requests_in_flight_are_counted_instead_of_shown_as_a_range),
         cmocka_unit_test(test_outage_that_outlasts_the_timeline_meets_no_limit),
+        cmocka_unit_test(test_no_request_fails_because_a_fault_was_prolonged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -114,6 +114,7 @@ struct peer {
         term_t term;     /* 0: there is none */
         term_t own_term; /* the durable term when it was read */
         bool is_transfer;
+        bool may_be_discarded; /* its response, with the queue of an earlier stream */
         bool has_rival; /* a response to another leader may replace a rejection of this request */
         int rounds;     /* of other messages to the member since, each well after the one before */
         int64_t round_ns;

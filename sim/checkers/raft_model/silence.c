@@ -68,15 +68,19 @@ void silence_read(struct raft_process *p, int64_t now_ns, const struct etcd_mess
         drop_other_appends(p, m->from);
         peer->rival_until_ns = now_ns + p->start.election_ns / 2;
     }
-    if (peer->streams == 0 || peer->may_discard || m->to != p->id || m->cluster != p->cluster) {
+    if (peer->streams == 0 || m->to != p->id || m->cluster != p->cluster) {
         return;
     }
     for (size_t kind = 0; kind < REQUEST_KINDS; kind++) {
-        if (m->type == types[kind].request && m->term > peer->requests[kind].term) {
+        const struct open_request *earlier = &peer->requests[kind];
+        const bool replaces =
+            m->term > earlier->term || (earlier->may_be_discarded && !peer->may_discard);
+        if (m->type == types[kind].request && replaces) {
             peer->requests[kind] =
                 (struct open_request){.term = m->term,
                                       .own_term = p->state.term,
                                       .is_transfer = m->context != 0,
+                                      .may_be_discarded = peer->may_discard,
                                       .has_rival = has_recent_rival(p, now_ns, m->from)};
         }
     }
@@ -121,7 +125,10 @@ static void count_round(struct raft_process *p, int64_t now_ns, member_id_t from
     if (++request->rounds < ROUNDS) {
         return;
     }
-    if (!may_ignore(p, kind, request)) {
+    const bool is_missing = !may_ignore(p, kind, request);
+    if (is_missing && request->may_be_discarded) {
+        process_undecided(p, RULE_MESSAGE_ANSWERED);
+    } else if (is_missing) {
         process_violated(p, RULE_MESSAGE_ANSWERED,
                          "has received %s from %s in term %llu, and keeps sending it other "
                          "messages, but no response (etcdraft.tla, ReceiveDirect)",

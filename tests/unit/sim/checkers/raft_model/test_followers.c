@@ -219,12 +219,14 @@ static void test_a_response_may_be_discarded_with_the_queue_of_an_earlier_stream
     ignore_candidate(m);
     respond_to_heartbeats(m, 30);
     expect_none(m);
+    assert_int_equal(m->tally.rules[RULE_MESSAGE_ANSWERED].lacks, NEEDS_COMPARABLE);
 }
 
 static void test_a_new_stream_that_has_carried_a_message_loses_no_response(void **state)
 {
     struct member *m = *state;
     replace_stream(m);
+    ignore_candidate(m);
     SENDS(m, 3, PRE_VOTE, 3, .index = 4, .log_term = 2);
     ignore_candidate(m);
     respond_to_heartbeats(m, 11);

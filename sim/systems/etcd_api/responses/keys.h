@@ -128,6 +128,7 @@ bool pendings_hide_keys(const struct verifier *a, struct model_range range, int6
 struct lost_key {
     const struct exchange *remover; /* deletes the key, or grants its lease again */
     const struct exchange *creator; /* puts it again after that */
+    bool is_certain; /* a grant has succeeded, so the earlier lease and its keys were gone */
 };
 
 /* lost_keys.c; it empties the scratch memory. */

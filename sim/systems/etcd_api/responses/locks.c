@@ -285,7 +285,7 @@ static bool has_outwaited(struct verifier *a, const struct victory *won,
  * zeros if it has not. */
 static struct lost_key key_lost_by(struct verifier *a, const struct victory *won)
 {
-    const struct lost_key none = {NULL, NULL};
+    const struct lost_key none = {0};
     const struct lost_key lost =
         won->by->call->method == METHOD_LOCK ? lost_key_of(a, won->by, won->key->name) : none;
     if (lost.remover == NULL) {
@@ -304,9 +304,8 @@ static bool may_jump_queue(struct verifier *a, const struct victory *won, struct
                                                            .x = won->by, .key = won->key->name,
                                                            .time_ns = lost.creator->call->sent_ns});
     }
-    return lost.remover != NULL && lost.remover->call->method == METHOD_LEASE_GRANT &&
-           may_win_without_key(a, won->by, won->key->name,
-                               verifier_floor(a, won->by->call->sent_order));
+    return lost.is_certain && may_win_without_key(a, won->by, won->key->name,
+                                                  verifier_floor(a, won->by->call->sent_order));
 }
 
 /* Reports a victory although the key `rival` was older, or its call `witness` held the lock. */
@@ -318,14 +317,19 @@ static void fail_victory(struct verifier *a, const struct victory *won,
     if (may_jump_queue(a, won, lost)) {
         return;
     }
-    const char *remark =
-        lost.remover != NULL ? "; the winner's key was deleted while it waited" : "";
+    const char *remark = "";
+    if (won->ended) {
+        remark = ", after which the winner's key was gone";
+    } else if (lost.is_certain) {
+        remark = "; the winner's key was deleted while it waited";
+    } else if (lost.remover != NULL) {
+        remark = "; the winner's key may have been deleted while it waited";
+    }
     const char *winner = verifier_key(a, won->key->name); /* the page begins with its key */
     verifier_fail(a, won->ended ? RULE_LOCK_WITHOUT_KEY : RULE_TWO_HOLDERS, won->by, witness,
                   is_older ? "%s has won, although the older key %s existed at revision %lld%s"
                            : "%s has won, although %s held the lock at revision %lld%s",
-                  winner, verifier_key(a, rival->name), (long long)won->revision,
-                  won->ended ? ", after which the winner's key was gone" : remark);
+                  winner, verifier_key(a, rival->name), (long long)won->revision, remark);
 }
 
 /* Returns false if the rival may be gone, and so concerns no later victory either. */

@@ -18,7 +18,7 @@ static bool writes_key(struct verifier *a, const struct exchange *x, unsigned ki
     return false;
 }
 
-/* True if the call deletes the key, or shows that the end of its lease has deleted it. */
+/* True if the call deletes the key, or grants its lease, whose end has deleted it. */
 static bool removes_key(struct verifier *a, const struct exchange *x, const struct exchange *lock,
                         struct slice key, int64_t lease)
 {
@@ -54,7 +54,7 @@ static const struct exchange *creator_after(struct verifier *a, const struct exc
 
 struct lost_key lost_key_of(struct verifier *a, const struct exchange *lock, struct slice key)
 {
-    struct lost_key lost = {NULL, NULL};
+    struct lost_key lost = {0};
     struct unpacked u;
     verifier_unpack(a, lock, &u);
     const int64_t lease = u.op->request_put->lease;
@@ -62,7 +62,9 @@ struct lost_key lost_key_of(struct verifier *a, const struct exchange *lock, str
         const struct exchange *x = &a->exchanges[i];
         if (x != lock && acts_between(x, lock->call->sent_order, lock->call->end_order) &&
             removes_key(a, x, lock, key, lease)) {
-            lost = (struct lost_key){x, creator_after(a, x, lock, key)};
+            lost.remover = x;
+            lost.creator = creator_after(a, x, lock, key);
+            lost.is_certain |= x->call->method == METHOD_LEASE_GRANT && x->outcome == OUTCOME_OK;
         }
     }
     return lost;

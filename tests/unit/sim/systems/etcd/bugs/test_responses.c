@@ -437,11 +437,15 @@ KNOWN(newer_key_excuses_no_victory_over_an_earlier_holder, "lock-won-with-newer-
     wins_lock(second, 5, LOCK_2);
 }
 
-/* No second call puts the key, so only etcd 3.4 lets this one win. */
+/* No second call puts the key, so only etcd 3.4 lets this one win. A grant without a response does
+ * not show that the lease had ended. */
 KNOWN(lock_without_its_key_after_a_new_grant, "lock-without-lease", "3.4.23", "lock/two holders")
 {
     second_client_waits();
-    if (!wrong) {
+    if (wrong) {
+        ask(METHOD_LEASE_GRANT, "'ID':2,'TTL':60");
+        report(METHOD_LEASE_GRANT, CLIENT_ABANDONED, slice_str(""), 0);
+    } else {
         ok(METHOD_LEASE_REVOKE, "'ID':2", 4, "");
         ok(METHOD_LEASE_GRANT, "'ID':2,'TTL':60", 4, "'ID':2,'TTL':60");
     }

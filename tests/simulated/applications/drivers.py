@@ -251,6 +251,7 @@ class Exits(Case):
         self.assertIn("exits by itself", self.end(panic + dump, disk_fails=True, code=0))
         self.end(panic + dump)
         self.end(panic + dump.replace("6", "11"), disk_fails=True)
+        self.end(panic.replace("\n", "\nlog.c:9: sync: Assertion `ok' failed.\n", 1) + dump, disk_fails=True)
 
     def test_a_panic_that_the_server_has_survived_does_not_name_its_exit(self):
         self.assertIn("fingerprint: node/exit/no-quorum\n", self.end("no quorum\n", first=RUST % "bad request"))

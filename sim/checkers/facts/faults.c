@@ -179,13 +179,15 @@ void faults_doubt_client_links(struct journal *journal)
         if (a->kind != ACTION_LINK || !action_names_clients(a)) {
             continue;
         }
+        struct buf name = {.mem = journal->mem};
+        scenario_step_name(journal->s, i, &name);
         ARRAY_EACH (fault, journal->faults) {
-            if (fault->client_links != 0 && (fault->effects & DELAYS_MESSAGES) != 0 &&
-                may_have_begun(journal, i, fault)) {
+            if (fault->client_links != 0 && strcmp(fault->label, buf_cstr(&name)) == 0) {
                 oracle_track_doubt(&journal->oracle.predicted, fault->from_ns,
                                    MIN(end_of(fault), journal->end_ns));
             }
         }
+        buf_fini(&name);
     }
 }
 

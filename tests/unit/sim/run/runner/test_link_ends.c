@@ -55,8 +55,10 @@ static void test_the_oracle_knows_the_links_of_clients(void **state)
     assert_ends(PROBED("for: 9s, link: members -> clients, loss: 100%"), VERDICT_PASS,
                 "must 55%  cannot 0%  may 45%");
     assert_ends(PROBED("partition: n3 <-> other-machines"), VERDICT_PASS, "must 100%");
-    /* Without a probe, each voter is read before the faults end. */
-    assert_passes(THREE "timeline: [{link: clients -> n2, port: 2379}, {ctl: put a 1}]\n");
+    /* The second fault begins at the same time, and spares the probe. */
+    assert_ends(PROBED("for: 9s, link: members -> clients, loss: 100%}, "
+                       "{at: 1s, link: n1 <-> n1, clients: true, delay: 1ms") "load: {rate: 1/s}\n",
+                VERDICT_PASS, "must 55%  cannot 0%  may 45%");
 }
 
 static void test_a_selector_that_does_what_it_reads_gets_no_warning(void **state)

@@ -1,5 +1,6 @@
 #include "phases/examination.h"
 
+#include "base/each.h"
 #include "journal/not_done.h"
 #include "journal/past_roles.h"
 #include "journal/rule_results.h"
@@ -10,6 +11,8 @@
 #define FAILOVER_KEY "failover" /* of the quorums without the leader */
 #define LOOK_NS      (20 * MS_NS)
 #define UNUSED_KEY   "quorate-examination"
+/* A handshake and a request fit easily into their timeout with this delay in each direction. */
+#define SHORT_DELAY_NS (200 * MS_NS)
 
 static size_t count_of(uint64_t set)
 {
@@ -63,13 +66,25 @@ static const char *key_to_read(const struct journal *journal)
     return UNUSED_KEY;
 }
 
-/* False if a fault that is still in force could keep a request or its response away. */
-static bool is_reachable(const struct timeline *t, size_t member)
+/* True if a fault that is still in force could keep a request or its response away. */
+static bool has_bad_link(const struct timeline *t, size_t member)
 {
     const struct machine *host = t->members[member].host;
-    return t->journal->members[member].reached &&
-           machine_link_is(t->client_host, host, LINK_IS_PLAIN) &&
-           machine_link_is(host, t->client_host, LINK_IS_PLAIN);
+    if (machine_link_is(t->client_host, host, LINK_IS_PLAIN) &&
+        machine_link_is(host, t->client_host, LINK_IS_PLAIN)) {
+        return false;
+    }
+    int64_t delay_ns = 0;
+    ARRAY_EACH (fault, t->journal->faults) {
+        if (fault->to_ns != NEVER_NS || (fault->client_links & bit(member)) == 0) {
+            continue;
+        }
+        if (fault->effects != DELAYS_MESSAGES || fault->lag_ns > SHORT_DELAY_NS - delay_ns) {
+            return true;
+        }
+        delay_ns += fault->lag_ns;
+    }
+    return false;
 }
 
 void phase_read_each_voter(const struct phase_host *host)
@@ -92,7 +107,8 @@ void phase_read_each_voter(const struct phase_host *host)
     }
     int64_t until_ns = journal_now(journal) + final_request_limit_ns(t);
     for (size_t i = 0; i < t->member_count; i++) {
-        if ((voters & bit(i)) != 0 && is_reachable(t, i)) {
+        if ((voters & bit(i)) != 0 && journal->members[i].reached &&
+            rule_needs(journal, RULE_EXAMINED_READ, NEED_SOUND_LINKS, !has_bad_link(t, i))) {
             requests[i] = final_request_new(t, journal_text(journal, "first-read.%zu", i + 1));
             requests[i]->kind = FINAL_READ;
             requests[i]->key = key_to_read(journal);

@@ -129,6 +129,16 @@ static void test_a_voter_has_to_serve_a_read_before_the_next_write(void **state)
     play_changed(RESTARTS "audit: none\n", 1999 * MS_NS, hang_until_write, "");
 }
 
+static void test_only_a_bad_link_of_the_clients_leaves_the_first_read_unchecked(void **state)
+{
+    (void)state;
+#define LASTING(fault) HEAD FAST "until: 2s\ntimeline: [{at: 0s, link: " fault "}]\n"
+    play_changed(LASTING("clients <-> members, delay: 10ms"), 1999 * MS_NS, hang_until_write,
+                 "audit/first-read");
+    play_plain(LASTING("clients -> n2, port: 2379"), "");
+    UNCHECKED(RULE_EXAMINED_READ, NEEDS_SOUND_LINKS);
+}
+
 static int64_t hang_ns;
 
 static void resume_all(struct engine_event *event)
@@ -232,6 +242,7 @@ int main(void)
         cmocka_unit_test(test_only_calls_on_a_connection_to_an_earlier_process_may_fail),
         cmocka_unit_test(test_an_election_that_needs_a_refused_joiner_is_reported_as_unchecked),
         cmocka_unit_test(test_a_voter_has_to_serve_a_read_before_the_next_write),
+        cmocka_unit_test(test_only_a_bad_link_of_the_clients_leaves_the_first_read_unchecked),
         cmocka_unit_test(test_the_limit_after_the_timeline_follows_from_the_election_timeout),
         cmocka_unit_test(test_the_write_of_the_settle_phase_has_to_be_prompt),
         cmocka_unit_test(test_a_bare_quorum_has_to_serve_at_the_end),

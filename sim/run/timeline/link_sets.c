@@ -37,9 +37,7 @@ static bool is_in(const struct finding *f, size_t machine, enum machine_use use,
 static bool is_site_client(const struct finding *f, size_t machine, const struct who_list *list)
 {
     const struct machine_role *role = &f->roles[machine];
-    bool could_have_site = role->use == USE_LOAD ||
-                           (role->use == USE_INSTANCE && role->number < f->t->s->instance_count);
-    bool is_first = f->reading == READ_FIRST_SITE && role->site == NO_SITE && could_have_site;
+    bool is_first = f->reading == READ_FIRST_SITE && role->site == NO_SITE && role_is_client(role);
     ARRAY_EACH (who, *list) {
         if (who->kind == WHO_SITE && who->member == (is_first ? 0 : role->site)) {
             return true;

@@ -6,6 +6,7 @@
 #include "base/each.h"
 #include "impl.h"
 #include "links.h"
+#include "timeline/instances.h"
 
 /* How the links of a fault in force differ from those of one reading. */
 struct link_surprise {
@@ -33,7 +34,11 @@ static const char *advice_for(const struct action *a, enum link_reading reading)
         return "`clients: true` hits only `load` and applications; remove it, and write `clients` "
                "as one end, as in `clients <-> n1`";
     case READ_FIRST_SITE:
-        return "a site has only the clients that are placed in it; give them a site";
+        return a->kind == ACTION_LINK || a->partition == PARTITION_ONE_WAY
+                   ? "a site has only the clients that are placed in it; give them a `site` or "
+                     "`host`, or write `other-machines` for all but the other end"
+                   : "a site has only the clients that are placed in it; give them a `site` or "
+                     "`host`, or write groups and add `clients` to one";
     default: break;
     }
     switch (a->partition) {
@@ -59,7 +64,9 @@ static bool may_be_read_as(const struct action *a, enum link_reading reading)
     case READ_MINORITY: return action_has_end(a, WHO_MINORITY);
     case READ_ABSENT: return is_partition && a->partition == PARTITION_GROUPS;
     case READ_CLIENTS_KEY: return a->link.clients;
-    case READ_FIRST_SITE: return action_has_end(a, WHO_SITE);
+    case READ_FIRST_SITE:
+        return action_has_end(a, WHO_SITE) && !action_names_clients(a) &&
+               a->link.fault.messages == 0;
     default: return false;
     }
 }
@@ -98,7 +105,8 @@ static struct link_list difference(const struct timeline *t, const struct link_l
 struct busy_machines {
     const struct machine_role *roles;
     uint64_t members;
-    const struct machine *commands; /* NULL: no command starts */
+    const struct machine *commands;    /* NULL: no command starts */
+    const struct machine *application; /* of the command after `--`; NULL: there is none */
 };
 
 static bool is_busy(const struct busy_machines *busy, const struct machine *machine)
@@ -106,7 +114,7 @@ static bool is_busy(const struct busy_machines *busy, const struct machine *mach
     const struct machine_role *role = &busy->roles[machine->index];
     switch (role->use) {
     case USE_MEMBER: return (busy->members & bit(role->number)) != 0;
-    case USE_COMMANDS: return machine == busy->commands;
+    case USE_COMMANDS: return machine == busy->commands || machine == busy->application;
     default: return role->use != USE_SERVICE;
     }
 }
@@ -135,7 +143,8 @@ void link_warnings_look(struct timeline *t, uint64_t members, const struct machi
         return;
     }
     struct machine_role *roles = machine_roles(t);
-    const struct busy_machines busy = {roles, members, commands};
+    const struct busy_machines busy = {
+        roles, members, commands, t->application != NULL ? t->application->task->machine : NULL};
     struct buf what = {.mem = t->mem};
     for (size_t i = 0; i < t->link_surprises.count;) {
         const struct link_surprise *s = &t->link_surprises.items[i++];

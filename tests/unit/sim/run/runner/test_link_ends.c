@@ -93,6 +93,22 @@ static void test_a_selector_that_surprises_gets_a_warning_with_the_links(void **
     assert_warns(OF_SITES("{name: app, rate: 1/s, site: east}"), NULL);
 }
 
+static void test_the_first_site_gets_a_warning_for_each_client_without_a_site(void **state)
+{
+    (void)state;
+#define PLACED(steps) STEPS(steps) "sites: {east: [n1], west: [n2, n3]}\n"
+#define PUTS          "probe: {put: 500ms}\n"
+#define GET(keys)     "{link: east <-> west, delay: 1ms}, {at: 1s, ctl: get a, " keys "}"
+    assert_warns(PLACED("{link: east <-> west, delay: 1ms}") PUTS, "spares n2, n3 <-> probe: ");
+    assert_warns(PLACED("{partition: {isolate: east}}") PUTS, "and hits n1 <-> probe: ");
+    assert_warns(PLACED(GET("via: n3")), "spares n3 <-> clients: a site");
+    assert_warns(PLACED(GET("via: n3, host: east")), NULL);
+    assert_warns(PLACED(GET("via: n1")), NULL);
+    assert_warns(PLACED("{link: west <-> other-machines, delay: 1ms}") PUTS, NULL);
+    assert_warns(PLACED("{partition: [[east], [west, clients]]}") PUTS, NULL);
+    assert_warns(PLACED("{link: east <-> west, messages: append, delay: 1ms}") PUTS, NULL);
+}
+
 static void test_a_member_keeps_a_name_that_is_also_a_word_for_machines(void **state)
 {
     (void)state;
@@ -110,6 +126,7 @@ int main(void)
         cmocka_unit_test(test_the_oracle_knows_the_links_of_clients),
         cmocka_unit_test(test_a_selector_that_does_what_it_reads_gets_no_warning),
         cmocka_unit_test(test_a_selector_that_surprises_gets_a_warning_with_the_links),
+        cmocka_unit_test(test_the_first_site_gets_a_warning_for_each_client_without_a_site),
         cmocka_unit_test(test_a_member_keeps_a_name_that_is_also_a_word_for_machines),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -497,11 +497,14 @@ static void add_counted(struct buf *out, size_t count, const char *one, const ch
 static void print_omissions(struct printing *t)
 {
     const struct journal *journal = t->journal;
+    size_t skipped = 0;
+    ARRAY_EACH (entry, journal->not_done) {
+        skipped += entry->kind != NOT_DONE_OTHER_LINKS;
+    }
     buf_clear(&t->scratch);
     add_counted(&t->scratch, count_unchecked(journal), "rule", "rules");
     add_counted(&t->scratch, count_caveats(journal), "warning", "warnings");
-    add_counted(&t->scratch, journal->not_done.count, "skipped step or setting",
-                "skipped steps or settings");
+    add_counted(&t->scratch, skipped, "skipped step or setting", "skipped steps or settings");
     if (t->scratch.len > 0) {
         buf_add_str(&t->scratch, "; --verbose lists them");
         print_list(t, "unchecked", buf_cstr(&t->scratch));

@@ -11,19 +11,26 @@
  * failed attempts by which they know that recovery is late. */
 #define RELAY_OVERTIME_NS (3 * (SEC_NS + OP_TIMEOUT_NS))
 
+static void add_host(struct timeline *t, const char *name, int *made)
+{
+    if (name != NULL && machine_find(t->platform, name) == NULL) {
+        ++*made;
+        client_machine_new(
+            t, name, journal_text(t->journal, "10.255.%d.%d", 1 + *made / 250, 1 + *made % 250));
+    }
+}
+
 /* Adds the machine on which quoratectl commands run by default, and one for each other machine that
- * steps name with `host`. */
+ * steps name with `host`. A test may ask for a command in any site, even during a fault of it. */
 void ctl_hosts_make(struct timeline *t)
 {
     int made = 0;
     t->client_host = client_machine_new(t, CLIENT_HOST, "10.255.0.1");
     for (size_t i = 0; i < t->s->step_count; i++) {
-        const char *name = t->s->steps[i].action.ctl.host;
-        if (name != NULL && machine_find(t->platform, name) == NULL) {
-            made++;
-            client_machine_new(
-                t, name, journal_text(t->journal, "10.255.%d.%d", 1 + made / 250, 1 + made % 250));
-        }
+        add_host(t, t->s->steps[i].action.ctl.host, &made);
+    }
+    for (size_t i = 0; i < t->s->site_count && t->s->control; i++) {
+        add_host(t, t->s->sites[i].name, &made);
     }
 }
 

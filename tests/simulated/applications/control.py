@@ -82,6 +82,17 @@ class Steps(Case):
                                          "sites: {east: [n1], west: [n2, n3]}")
         script(self, "quoratectl get a; ask 200 '(n2, n3)' 'crash: west'", scenario="t.yaml")
 
+    def test_a_command_in_a_site_has_the_distances_and_the_faults_of_that_site(self):
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: [n1, n2, n3]\ncontrol: true\nuntil: 9s\n"
+                                         "sites: {east: [n1, n2], west: [n3]}\nround-trip: 100ms")
+        said = script(self, """quoratectl get a; get='ctl: get a --consistency s --command-timeout=50ms'
+            ask 409 failed "$get, via: n1, host: west"
+            ask 200 '' 'partition: {isolate: west}'
+            ask 200 '' "$get, via: n3, host: west"
+            ask 200 '' "$get, via: n1, host: east"
+            ask 200 '' 'partition: east <-> west'""", scenario="t.yaml")
+        self.assertIn("spares n3 <-> app: a site", " ".join(said.split()))
+
     def test_a_recorded_scenario_leaves_the_steps_to_the_application(self):
         said = script(self, "ask 200 '' 'crash: n1'; until quoratectl put a 1; do sleep 1; done", "-o", "r.yaml",
                       command="record")

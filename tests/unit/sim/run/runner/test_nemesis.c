@@ -345,7 +345,8 @@ static void test_links_of_clients_hang_while_those_of_members_work(void **state)
     play(&f,
          HEAD "members: [n1, n2, n3]\nload: {clients: 2, rate: 20/s open}\n"
               "timeline: [{at: 2s, link: all <-> all, clients: true, hang: true, for: 18s}]\n"
-              "expect: [{during: 0s .. 20s, writes: must}, {at: end, served: {load-1: <= 20%}}]\n",
+              "expect: [{during: 0s .. 20s, writes: must},\n"
+              "         {during: 3s .. 14s, served: {load-1: 0%}}]\n",
          1);
     teardown(&f);
     play(&f,

@@ -47,6 +47,8 @@ class Cache:
     def receive(self, watch: http.client.HTTPResponse) -> None:
         message = json.loads(watch.readline())
         if "result" not in message or message["result"].get("canceled"):
+            if "compact_revision" in message.get("result", {}):
+                self.revision = 0  # the missing events are gone, so all keys have to be read again
             raise ConnectionError("the watch has ended")
         for event in message["result"].get("events", []):
             self.values[event["kv"]["key"]] = event["kv"]["value"]
@@ -56,6 +58,9 @@ class Cache:
         self.writes += 1
         key = f"cache/{os.environ['QUORATE_INSTANCE']}/{self.writes % KEYS}"
         written = json.load(post(endpoint, "kv/put", key=encode(key), value=encode(str(self.writes))))
+        if int(written["header"]["revision"]) <= self.revision:
+            self.revision = 0
+            raise ConnectionError("the cluster was restored from a backup")
         while self.revision < int(written["header"]["revision"]):
             self.receive(watch)
         wrong = len(read(endpoint, self.revision)[0].items() - self.values.items())

@@ -120,15 +120,18 @@ class ModuleNames(Case):
         (self.dir / "kv/kv.go").write_text(
             'package kv\nimport ("sort"; "time")\nfunc Serve() { for { step() } }\n'
             '//go:noinline\nfunc step() { sort.Strings([]string{"b", "a"}); time.Sleep(1e7) }\n')
-        file = self.scenario("w: ", members="[]",
-                             more="until: 1s\nnemesis: {failpoints: {chance: 100%, kinds: pause, for: 1ms..2ms, hits: w}}")
-        for module in "mystore", "database", "example.com/metrics-pb":
+
+        def run(package, code):
+            faults = f"failpoints: {{chance: 100%, kinds: pause, for: 1ms..2ms, hits: w, in: [{package}.]}}"
+            file = self.scenario("w: ", members="[]", more=f"until: 1s\nnemesis: {{{faults}}}")
+            return self.quorate("run", file, "--app", "w=./worker", code=code)
+
+        for module in "mystore", "database/store", "example.com/prometheus-store":
             (self.dir / "go.mod").write_text(f"module {module}\ngo 1.18\n")
             (self.dir / "main.go").write_text(f'package main\nimport "{module}/kv"\nfunc main() {{ kv.Serve() }}\n')
             self.start(["env", "-u", "TMPDIR", "go", "build", "-ldflags=-w", "-o", "worker"], 0)
-            said = self.quorate("run", file, "--app", "w=./worker")
-            self.assertRegex(said, r"in\s+kv\.step", module)
-            self.assertNotRegex(said, r"in\s+sort\.", module)
+            self.assertNotIn("found no function", run("kv", 0), module)
+        self.assertIn("found no function", run("sort", 6))
 
 
 class LargeProgram(Case):

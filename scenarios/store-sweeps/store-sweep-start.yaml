@@ -21,9 +21,10 @@ timeline:
      crash: &point {member: n3, op: any, file: data/, distinct: true, nth: "${point}", within: 10s}}
   - {if: how == power-off, after: ready, as: point, for: 100ms, power-off: *point}
   - {if: how == election, after: ready, as: point, for: 3s, pause: *point}
-  # n1 goes down at once, because it would repair whatever the fault has left. The relay's first quorum is n2 and n3.
+  # The relay has to crash n1 at once, because n1 would repair whatever the fault has left. With n2 paused, it has no
+  # quorum to check before that. Its first quorum is n2 and n3.
   - {after: point, start: n2}
-  - {crash: n1}
+  - {pause: n2}
   - {relay: n3}
 reaches:
   - {at: point}

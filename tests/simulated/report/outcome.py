@@ -167,11 +167,12 @@ class BuiltIn(Case):
         outcome = self.outcome(self.scenario(*LOSES_THREE))
         self.assertEqual((outcome["grade"], outcome["lost_writes"], outcome["at_least"]), ("bad", 3, False))
 
-    def restore(self, before, after):
-        """Returns the outcome of a restore from the backup between these commands."""
+    def restore(self, before, after, *faults):
+        """Returns the outcome of a restore from the backup between these commands, which follow the faults."""
         steps = [f"ctl: '{command}', expect: ok" for command in (*before, "snapshot save b.db", *after)]
         steps[len(before)] += ", host: vault"
-        return self.outcome(self.scenario(*steps, "stop: n1", RESTORE, "start: {member: n1, dir: vault, data: n1.etcd}",
+        return self.outcome(self.scenario(*faults, *steps, "stop: n1", RESTORE,
+                                          "start: {member: n1, dir: vault, data: n1.etcd}",
                                           "after: 3s, ctl: user list", members=1, rest="flags: {bcrypt-cost: 4}"))
 
     def test_a_restore_loses_the_users_and_leases_after_its_backup(self):
@@ -184,6 +185,10 @@ class BuiltIn(Case):
     def test_changes_that_were_not_compared_are_not_called_kept(self):
         outcome = self.restore(("user add ann:pw", "role add reader"), ("user grant-role ann reader",))
         self.assertIsNone(outcome["lost_changes"])
+        self.assertNotIn("nothing was lost", outcome["summary"])
+
+    def test_a_lease_is_not_called_kept_if_a_clock_jump_prevents_its_comparison(self):
+        outcome = self.restore((), ("lease grant 600",), "clock: {member: n1, forward: 1s}")
         self.assertNotIn("nothing was lost", outcome["summary"])
 
     def test_every_output_says_that_a_cluster_is_dead(self):

@@ -147,15 +147,20 @@ static struct changes collect(struct journal *journal)
     return all;
 }
 
+/* True if the change grants a lease whose TTL reaches beyond the audit. */
+static bool grants_lasting_lease(const struct journal *journal, const struct change *c)
+{
+    return c->ttl_s > (journal->audit.state->read_ns - c->call->sent_ns) / SEC_NS + 1;
+}
+
 /* True if the cluster itself may have undone the change. */
 static bool may_be_undone(const struct facts *facts, const struct change *c)
 {
     if (c->kind == STATE_ALARM) {
         return c->part == NULL; /* a member raises it again while its cause lasts */
     }
-    int64_t age_s = (facts->journal->audit.state->read_ns - c->call->sent_ns) / SEC_NS;
     return c->call->method == METHOD_LEASE_GRANT &&
-           (c->ttl_s <= age_s + 1 || facts_had(facts, SHIFTS_CLOCK, NOT_YET_NS));
+           (!grants_lasting_lease(facts->journal, c) || facts_had(facts, SHIFTS_CLOCK, NOT_YET_NS));
 }
 
 /* Within a cluster epoch, the model of the API checks these kinds. */
@@ -164,8 +169,7 @@ static bool is_of_model(enum state_kind kind)
     return kind == STATE_USER || kind == STATE_ROLE || kind == STATE_SETTING;
 }
 
-/* True if the call changes users, roles or authentication in a way that `check` does not look for.
- */
+/* True if the call changes users, roles or authentication in a way that `check` cannot see. */
 static bool is_not_compared(const struct journal *journal, enum call_method method)
 {
     switch (method) {
@@ -180,8 +184,7 @@ static bool is_not_compared(const struct journal *journal, enum call_method meth
     }
 }
 
-/* True if the call was acknowledged by another cluster epoch than the one that the audit has read.
- */
+/* True if a cluster epoch other than the audited one has acknowledged the call. */
 static bool precedes_recovery(const struct journal *journal, const struct call *call)
 {
     return journal->epochs.count > 1 && call->end == CALL_END_OK &&
@@ -241,7 +244,8 @@ void check_final_losses(const struct facts *facts)
         }
         if (is_acknowledged && others_ended < c->call->sent_order && !may_be_undone(facts, c)) {
             check(journal, c);
-        } else if (journal->epochs.count > 1 && is_of_model(c->kind)) {
+        } else if (journal->epochs.count > 1 &&
+                   (is_of_model(c->kind) || grants_lasting_lease(journal, c))) {
             is_complete = false;
         }
         others_ended = 0;

@@ -1,9 +1,9 @@
 /* What the clients may have done whose calls are not in journal.calls. */
-#include "base/each.h"
-#include "journal/journal.h"
+#include "journal/other_clients.h"
 
-/* True if some requests of these clients are not in the lists of the instances. */
-static bool has_unread_requests(const struct journal *journal)
+#include "base/each.h"
+
+bool others_have_unread_requests(const struct journal *journal)
 {
     bool is_unread = journal->options.console != NULL || journal->has_writing_proxy ||
                      !journal_can(journal, HAS_VIRTUAL_TIME) ||
@@ -11,7 +11,7 @@ static bool has_unread_requests(const struct journal *journal)
     for (size_t i = 0; i < journal->instance_count; i++) {
         is_unread |= journal->instances[i].requests.has_unread_connection;
     }
-    return is_unread;
+    return is_unread && has_other_clients(journal);
 }
 
 bool others_may_have_sent(const struct journal *journal, enum call_method method)
@@ -26,7 +26,7 @@ bool others_may_have_sent(const struct journal *journal, enum call_method method
             }
         }
     }
-    return has_unread_requests(journal);
+    return others_have_unread_requests(journal);
 }
 
 bool others_may_have_written(const struct journal *journal, int64_t from_ns, int64_t to_ns)
@@ -42,5 +42,5 @@ bool others_may_have_written(const struct journal *journal, int64_t from_ns, int
             }
         }
     }
-    return has_unread_requests(journal);
+    return others_have_unread_requests(journal);
 }

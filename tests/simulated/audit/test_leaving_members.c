@@ -2,6 +2,7 @@
 #define _DEFAULT_SOURCE
 #include "on_etcd.h"
 
+#include "systems/system.h"
 #include "target/target.h"
 
 #define THREE \
@@ -35,6 +36,12 @@ static void test_a_panic_at_the_status_fails_the_run_unless_only_quorate_has_ask
     assert_string_equal(run_summary(f.run).fingerprint, "");
     assert_int_equal(f.run->journal->exits.items[0].code, 2);
     EXEMPTED(EXEMPTION_OWN_POLL);
+
+    /* A Status of the application could be among requests that were not read. */
+    struct journal *journal = f.run->journal;
+    assert_true(journal->system->crashed_at_poll(journal, 0));
+    journal->instances[0].requests.has_unread_connection = true;
+    assert_false(journal->system->crashed_at_poll(journal, 0));
     teardown(&f);
 
     setup(&f,

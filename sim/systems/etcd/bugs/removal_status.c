@@ -4,6 +4,7 @@
 #include "evidence.h"
 #include "journal/app_requests.h"
 #include "journal/call_parts.h"
+#include "journal/other_clients.h"
 
 static bool may_be_removed(const struct journal *journal, member_id_t id)
 {
@@ -49,11 +50,17 @@ static bool has_client_asked(const struct journal *journal, const struct member_
     return false;
 }
 
+/* True if the panic was in a Status request, and no client was seen to have one open. */
+static bool may_be_poll(const struct journal *journal, const struct member_view *m)
+{
+    return mentions(m->last_lines, "maintenanceServer).Status(") && !has_client_asked(journal, m);
+}
+
 bool etcd_crashed_at_poll(const struct journal *journal, size_t member)
 {
     const struct member_view *m = &journal->members[member];
-    return has_panicked_as_removed(journal, m) &&
-           mentions(m->last_lines, "maintenanceServer).Status(") && !has_client_asked(journal, m);
+    return has_panicked_as_removed(journal, m) && may_be_poll(journal, m) &&
+           !others_have_unread_requests(journal);
 }
 
 struct bug_match match_removal_status(const struct bug *bug, struct journal *journal,
@@ -63,6 +70,9 @@ struct bug_match match_removal_status(const struct bug *bug, struct journal *jou
     if (m == NULL || !has_panicked_as_removed(journal, m)) {
         return NO_MATCH;
     }
+    const char *doubt = may_be_poll(journal, m) ? "; not all clients' requests can be read, so "
+                                                  "the request may have been Quorate's own poll"
+                                                : "";
     return etcd_match(journal, bug, m->index, s->failure->time_ns,
-                      journal_text(journal, "on %s, %s", m->spec->name, bug->evidence));
+                      journal_text(journal, "on %s, %s%s", m->spec->name, bug->evidence, doubt));
 }

@@ -18,6 +18,7 @@ struct watching {
     struct buf events; /* the result (load/load.h) */
     int64_t give_up_ns;
     bool complete;
+    struct slice error; /* empty: a member has created the watch, and none has canceled it */
 };
 
 static void watch_from(struct watching *w, int64_t revision)
@@ -38,7 +39,11 @@ static void ask_or_end(struct activity *a)
     }
     client_watcher_free(w->watcher);
     a->actor->watched = w->through > a->actor->watched ? w->through : a->actor->watched;
-    activity_report(a, LOAD_OK, w->through, buf_slice(&w->events));
+    if (w->error.len > 0) {
+        activity_report(a, load_outcome_of(w->error), 0, w->error);
+    } else {
+        activity_report(a, LOAD_OK, w->through, buf_slice(&w->events));
+    }
     buf_fini(&w->events);
     activity_end(a);
 }
@@ -55,6 +60,13 @@ static void add_events(struct watching *w, const Etcdserverpb__WatchResponse *re
         buf_add_slice(&w->events, value.len > 0 ? value : slice_str("-"));
         w->through = kv->mod_revision;
     }
+}
+
+static void began(struct client_watch *watch)
+{
+    const struct activity *a = watch->data;
+    struct watching *w = a->state;
+    w->error = slice_str("");
 }
 
 static void received(struct client_watch *watch, const Etcdserverpb__WatchResponse *response)
@@ -82,10 +94,10 @@ static void ended(struct client_watch *watch, struct slice text,
 {
     struct activity *a = watch->data;
     struct watching *w = a->state;
-    (void)text;
     if (last != NULL && last->compact_revision > 0) {
         watch_from(w, last->compact_revision);
-    } else {
+    } else if (!w->complete) {
+        w->error = pb_slice(activity_copy(a, text));
         w->complete = true;
         activity_sleep(a, 0, ask_or_end);
     }
@@ -94,11 +106,13 @@ static void ended(struct client_watch *watch, struct slice text,
 void plain_watch(struct activity *a)
 {
     struct watching *w = a->state = activity_alloc(a, sizeof(*w));
-    *w = (struct watching){.watcher = client_watcher_new(a->client, false),
-                           .watch = {.received = received, .ended = ended, .data = a},
-                           .request = MESSAGE(a, watch_create_request),
-                           .events.mem = a->actor->env->mem,
-                           .give_up_ns = env_now_ns(a->actor->env) + WATCH_NS + GIVE_UP_NS};
+    *w = (struct watching){
+        .watcher = client_watcher_new(a->client, false),
+        .watch = {.received = received, .ended = ended, .began = began, .data = a},
+        .error = slice_str("no member has created the watch"),
+        .request = MESSAGE(a, watch_create_request),
+        .events.mem = a->actor->env->mem,
+        .give_up_ns = env_now_ns(a->actor->env) + WATCH_NS + GIVE_UP_NS};
     w->request->key = activity_text(a, "%s", a->key);
     w->request->range_end = prefix_end(a, w->request->key);
     watch_from(w, a->actor->watched + 1);

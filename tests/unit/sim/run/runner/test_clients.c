@@ -141,6 +141,14 @@ static void test_time_before_a_watch_and_repeated_events_are_no_delay(void **sta
                   "until: 6s\nexpect: [{at: end, watch-delay-max: \"< 200ms\"}]\n");
 }
 
+static void test_a_watch_succeeds_only_if_a_member_has_created_it(void **state)
+{
+    (void)state;
+#define ONE_WATCH CLUSTER "load: {endpoints: [n3], requests: [{at: 1s, watch: 1}]}\nuntil: 14s\n"
+    assert_passes(ONE_WATCH "expect: [{at: end, ops-ok: 1}]\n");
+    assert_passes(ONE_WATCH "timeline: [{at: 0s, crash: n3}]\nexpect: [{at: end, ops-ok: 0}]\n");
+}
+
 /* Its member is paused, and the other two go on. */
 static void test_stream_of_renewals_stays_with_a_member_that_does_not_answer(void **state)
 {
@@ -243,6 +251,7 @@ int main(void)
         cmocka_unit_test(test_what_was_never_held_counts_as_without_holder),
         cmocka_unit_test(test_watch_delay_lasts_from_the_answer_to_the_event),
         cmocka_unit_test(test_time_before_a_watch_and_repeated_events_are_no_delay),
+        cmocka_unit_test(test_a_watch_succeeds_only_if_a_member_has_created_it),
         cmocka_unit_test(test_stream_of_renewals_stays_with_a_member_that_does_not_answer),
         cmocka_unit_test(test_stream_of_renewals_is_one_call_until_its_member_ends),
         cmocka_unit_test(test_renewals_by_writes_need_the_disks_of_a_quorum),

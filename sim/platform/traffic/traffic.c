@@ -26,7 +26,8 @@ void traffic_free(struct traffic *t)
 {
     frames_free(t);
     if (t->kind == TRAFFIC_HTTP1 && t->ends_by_close && t->exchange.bodies[1].len > 0) {
-        observed_json(t, &t->exchange, true, false, buf_slice(&t->exchange.bodies[1]));
+        const bool is_error = strcmp(t->exchange.status, "200") != 0;
+        observed_json(t, &t->exchange, true, is_error, buf_slice(&t->exchange.bodies[1]));
     }
     /* A client whose certificate is rejected may not get as far as the body of its request. */
     if (t->kind == TRAFFIC_HTTP1 && t->awaits_body && t->listens && !t->exchange.observed.is_open) {
@@ -67,12 +68,16 @@ static void read_head(struct traffic *t, bool answer)
     }
 }
 
-/* A response to HTTP/1.0 has no chunks, so the body of a stream ends with its connection. */
+/* A response to HTTP/1.0 has no chunks, so the body of a stream, of an error or of a long page ends
+ * with its connection. */
 static bool lasts_until_close(const struct traffic *t)
 {
     const struct http_reader *r = &t->http[1];
-    return r->state == HTTP_AT_END && t->exchange.call.types[1] != NULL &&
-           strcmp(t->exchange.status, "200") == 0 &&
+    const char *status = t->exchange.status;
+    bool is_message = t->exchange.call.types[1] != NULL && strcmp(status, "200") == 0;
+    bool may_have_body = slice_starts_with(buf_slice(&r->head), "HTTP/1.0") &&
+                         strcmp(status, "204") != 0 && strcmp(status, "304") != 0;
+    return r->state == HTTP_AT_END && (is_message || may_have_body) &&
            http_reader_field(r, "content-length").len == 0;
 }
 

@@ -94,6 +94,19 @@ static void test_a_service_that_is_refused_for_ever_gets_no_long_wait(void **sta
     assert_says("it has not been served since");
 }
 
+/* Such an error has no length, and ends with its connection. */
+static void test_an_error_in_response_to_http_1_0_is_read(void **state)
+{
+    (void)state;
+    write_scenario("", LOGIN ", " CRASH, "");
+    write_file("w.sh", "sleep 1; while " GET " --user=root:pw; do sleep 1; done\n"
+                       "while sleep 1; do curl -s0 $ETCDCTL_ENDPOINTS/v3/auth/authenticate "
+                       "-d '{\"name\": \"root\", \"password\": \"no\"}'; done");
+    assert_int_equal(run("run t.yaml --on sim:etcd --flag bcrypt-cost=4 --app w='bash w.sh'"), 6);
+    assert_says(NOT_SERVED);
+    assert_null(strstr(output, "could not be read"));
+}
+
 static void test_a_status_does_not_make_up_for_a_failed_read(void **state)
 {
     (void)state;
@@ -258,6 +271,7 @@ int main(void)
         cmocka_unit_test(test_a_service_that_falls_silent_is_undecided),
         cmocka_unit_test(test_each_instance_has_to_recover),
         cmocka_unit_test(test_a_service_that_is_refused_for_ever_gets_no_long_wait),
+        cmocka_unit_test(test_an_error_in_response_to_http_1_0_is_read),
         cmocka_unit_test(test_a_status_does_not_make_up_for_a_failed_read),
         cmocka_unit_test(test_a_slow_poller_gets_further_time),
         cmocka_unit_test(test_an_exit_in_the_further_time_is_no_failure_and_no_recovery),

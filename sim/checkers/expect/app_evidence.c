@@ -237,7 +237,7 @@ void check_application_evidence(struct journal *journal)
     if (!attempts_may_fail(journal, SIZE_MAX)) {
         check_service(journal, command, (struct position){0});
     }
-    if (s->app_count == 0 && command.views->has_succeeded) {
+    if (journal->member_count > 0 && command.views->has_succeeded) {
         check_suite(journal, command.views);
     }
 }

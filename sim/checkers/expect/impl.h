@@ -24,7 +24,7 @@ void add_evidence(struct journal *journal, const char *what, bool is_seen, size_
 void fail_unserved(struct journal *journal, const char *kind, struct position at, const char *what,
                    const char *error);
 
-/* unserved_suite.c: for a command after `--` that has exited with 0, in a run without `apps`. */
+/* unserved_suite.c: for a command after `--` that has exited with 0. */
 void check_suite(struct journal *journal, const struct instance_view *suite);
 
 /* unserved_loads.c */

@@ -20,9 +20,21 @@ static bool has_connected(const struct journal *journal, const struct instance_v
     return suite->connected || journal_first_fault_ns(journal) != INT64_MAX;
 }
 
+/* True if the command is a client of an application, which real processes do not show, or if it has
+ * only asked for the steps that an application meets. */
+static bool tests_application(const struct journal *journal, const struct instance_view *suite)
+{
+    return journal->s->app_count > 0 &&
+           (suite->reached_instance || !journal_can(journal, HAS_VIRTUAL_TIME) ||
+            (suite->asked_steps > 0 && !has_connected(journal, suite)));
+}
+
 void check_suite(struct journal *journal, const struct instance_view *suite)
 {
     const struct app_requests *requests = &suite->requests;
+    if (tests_application(journal, suite)) {
+        return;
+    }
     if (!has_connected(journal, suite)) {
         fail_unmet(journal, "the application never connected to a member",
                    "has it skipped its tests? It has to use ETCDCTL_ENDPOINTS, and the simulator "

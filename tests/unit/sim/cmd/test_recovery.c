@@ -232,6 +232,32 @@ static void test_a_suite_that_skips_its_tests_is_undecided(void **state)
     assert_says("user name is empty");
 }
 
+#define ASKS "curl -s $QUORATE_CONTROL -d \"restart: n3\""
+
+static void test_an_application_does_not_make_up_for_a_suite_that_skips_its_tests(void **state)
+{
+    (void)state;
+    write_scenario("", "", "control: true\n");
+    assert_int_equal(run("run t.yaml --app w='" POLLS "' -- echo 1 skipped"), 6);
+    assert_says("the application never connected to a member");
+    assert_int_equal(run("run t.yaml --app w='" POLLS "' -- sh -c '" ASKS
+                         "; sleep 9; curl -s ${ETCDCTL_ENDPOINTS%%,*}/v4/kv/range'"),
+                     6);
+    assert_says("no request of the application succeeded");
+}
+
+static void test_a_command_that_tests_an_application_needs_no_member(void **state)
+{
+    (void)state;
+    write_scenario("", "", "control: true\n");
+    assert_int_equal(run("run t.yaml --app w='" POLLS "' -- sh -c '" ASKS "'"), 0);
+    assert_says("caveat the application never connected to a member");
+    assert_int_equal(run("run t.yaml --app w='exec /usr/bin/python3 -m http.server 80' -- "
+                         "sh -c 'sleep 2; curl -sI $QUORATE_HOSTS_W'"),
+                     0);
+    assert_int_equal(run("run controlled -- sh -c '" ASKS "'"), 6);
+}
+
 #define GROUPS(second)                        \
     HEAD "until: 9s\ntimeline: [" LOGIN "]\n" \
          "load: [{name: admin, rate: 2/s, user: \"root:pw\"}, {name: other, " second "}]\n"
@@ -285,6 +311,8 @@ int main(void)
         cmocka_unit_test(test_a_cluster_that_does_not_recover_cannot_serve_the_service),
         cmocka_unit_test(test_the_rule_is_unchecked_if_the_calls_cannot_be_read),
         cmocka_unit_test(test_a_suite_that_skips_its_tests_is_undecided),
+        cmocka_unit_test(test_an_application_does_not_make_up_for_a_suite_that_skips_its_tests),
+        cmocka_unit_test(test_a_command_that_tests_an_application_needs_no_member),
         cmocka_unit_test(test_each_group_of_a_load_has_to_be_served),
         cmocka_unit_test(test_a_load_that_logs_in_can_be_recorded),
     };

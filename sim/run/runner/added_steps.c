@@ -15,19 +15,23 @@ struct added_steps {
     ARRAY(struct scenario *) parsed; /* for each added step: the owner of its memory */
 };
 
-/* Appends the member with what its URLs consist of, because the flags of a step may contain them.
- */
+/* Appends the member with the parts of its URLs, because the flags of a step may contain them. */
 static void add_member(const struct member_spec *m, size_t index, struct buf *file)
 {
     /* One that cannot start may share its address with another, which a file must not say. */
-    const char *host = m->startable ? scenario_url_host(m->host, file->mem) : NULL;
-    if (host == NULL) {
-        buf_printf(file, "  %s: {peer: \"[100::%zx]:2380\"}\n", m->name, index + 1);
+    if (!m->startable) {
+        buf_printf(file, "  %s: {peer: \"0.0.0.%zu:2380\"}\n", m->name, index + 1);
         return;
     }
-    buf_printf(file, "  %s: {peer: \"%s:%d\", client: \"%s:%d\"%s%s}\n", m->name, host,
-               (int)m->peer_port, host, (int)m->client_port, m->dns_name != NULL ? ", name: " : "",
-               m->dns_name != NULL ? m->dns_name : "");
+    const char *host = scenario_url_host(m->host, file->mem);
+    buf_printf(file, "  %s: {peer: \"%s:%d\"", m->name, host, (int)m->peer_port);
+    if (m->client_port != m->peer_port) { /* `member add` may take the default port of clients */
+        buf_printf(file, ", client: \"%s:%d\"", host, (int)m->client_port);
+    }
+    if (m->dns_name != NULL) {
+        buf_printf(file, ", name: \"%s\"", m->dns_name);
+    }
+    buf_add_str(file, "}\n");
 }
 
 static void begin_file(const struct scenario *s, struct buf *file)
@@ -89,10 +93,24 @@ static bool takes_used_address(const struct run *run, const struct action *a)
     bool is_used = owner != NULL && owner != run->timeline->members[member].host;
     for (size_t i = 0; i < run->s->step_count; i++) {
         const struct action *other = &run->s->steps[i].action;
-        is_used |= other->address != NULL && other->who.items[0].member != member &&
+        const struct step_record *record = &run->journal->steps[i];
+        const bool was_skipped = record->phase == STEP_FINISHED && record->fired_ns == NEVER_NS;
+        is_used |= other->address != NULL && !was_skipped && other->who.items[0].member != member &&
                    strcmp(other->address, a->address) == 0;
     }
     return is_used;
+}
+
+/* Returns the member whose disk the step copies; NULL: none. */
+static const struct member_spec *copied_member(const struct scenario *s, const struct action *a)
+{
+    if (a->kind == ACTION_SAVE_DIR) {
+        return &s->members[a->who.items[0].member];
+    }
+    if (a->disk.clone) {
+        return &s->members[a->disk.clone_of];
+    }
+    return a->dir == DIR_MEMBER ? &s->members[a->dir_of] : NULL;
 }
 
 /* Returns why the last step of the file cannot be added to the run; NULL: it can. */
@@ -119,6 +137,11 @@ static const char *why_unfit(struct run *run, const struct scenario *s, bool is_
     }
     if (step->action.dir == DIR_FOREIGN && run->timeline->stranger == NULL) {
         return "`dir: foreign` works only if a step in the scenario's file has it too";
+    }
+    const struct member_spec *copied = copied_member(run->s, &step->action);
+    if (copied != NULL && !copied->startable) {
+        return journal_text(run->journal, "%s has no disk, because no machine has its peer URL",
+                            copied->name);
     }
     if (takes_used_address(run, &step->action)) {
         return journal_text(run->journal, "%s is the address of another machine",

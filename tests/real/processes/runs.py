@@ -138,6 +138,9 @@ class Commands(Case):
     def test_a_member_with_an_ipv6_address_is_added_but_not_started(self):
         add = f'ctl: "member add n2 --learner --peer-urls http://[::1]:2380 {PATIENT}", expect: ok'
         self.quorate("run", self.scenario(add), "--on", "quorated")
+        typed = f"ctl put a 1 {PATIENT}\n"
+        said = self.quorate("run", self.scenario(add), "--on", "quorated", "--interactive", typed=typed)
+        self.assertIn("\nOK\n", said)
         file = self.scenario(add, "start: n2", "when: joined(n2), within: 1m")
         self.quorate("run", file)
         self.assertIn("use --on sim", self.quorate("run", file, "--on", "quorated", code=2))

@@ -124,11 +124,26 @@ class AsWritten(Case):
             ask 409 'finds n2 running' 'start: {member: n2, dir: empty}'
             ask 409 'n1 has no 1 durable bytes at that offset' 'disk: {member: n1, rot: {file: wal, offset: 1GiB}}'
             ask 409 'n4.id} is not known' 'ctl: "member remove ${n4.id}"'
+            ask 409 'finds n3 running' 'start: {member: n3, address: 10.0.1.2}'
             ask 200 '' 'crash: [n2, n3]'
             ask 200 '' 'start: {member: n2, address: 10.0.1.2}'
             ask 400 'another machine' 'start: {member: n3, address: 10.0.1.2}'
             ask 400 'dir: foreign' 'start: {member: n3, dir: foreign}'
             ask 200 '' 'start: n3'""")
+
+    def adding(self, url):
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: 2\ncontrol: true\nuntil: 9s\n"
+                                         f"timeline: [{{at: 0s, ctl: 'member add n3 --learner --peer-urls={url}'}}]")
+        return "t.yaml"
+
+    def test_an_added_member_may_have_the_port_of_clients_in_its_peer_url(self):
+        script(self, "quoratectl get a; ask 200 OK 'ctl: put a 1'", scenario=self.adding("http://10.0.0.9:2379"))
+
+    def test_the_disk_of_a_member_without_a_machine_is_not_copied(self):
+        script(self, """quoratectl get a; ask 200 OK 'ctl: put a 1'
+            for step in 'start: {member: n2, dir: n3}' 'disk: {member: n2, clone: n3}' 'save-dir: n3, as: old'; do
+                ask 400 'n3 has no disk' "$step"
+            done""", scenario=self.adding("http://10.0.0.1:2380"))
 
     def test_a_step_without_an_effect_is_a_caveat(self):
         said = script(self, "quoratectl put a 1; ask 200 '' 'link: n1 -> n2, port: 2381'; ask 200 '' undo-all")

@@ -2,6 +2,7 @@
 #include "impl.h"
 
 #include "base/assert.h"
+#include "base/macros.h"
 
 static uint64_t voters(const struct timeline *t)
 {
@@ -502,6 +503,15 @@ static const struct play plays[] = {
 };
 _Static_assert(sizeof(plays) / sizeof(plays[0]) == ACTION_KINDS, "each kind of action needs a row");
 
+/* True if the action's delay holds no message of a member beyond its end. Selected and reordered
+ * messages keep their delay, and so do datagrams, which other stores may send. */
+static bool releases_delayed(const struct timeline *t, const struct action *a)
+{
+    const struct net_fault *f = &a->link.fault;
+    return a->kind == ACTION_LINK && t->s->version >= 2 && journal_can(t->journal, HAS_ETCD_API) &&
+           f->messages == 0 && f->reorder_ppm == 0 && f->bytes_per_second == 0;
+}
+
 void action_end(struct timeline *t, size_t index)
 {
     const struct play *play = &plays[t->s->steps[index].action.kind];
@@ -509,6 +519,9 @@ void action_end(struct timeline *t, size_t index)
     for (size_t i = 0; i < st->fault_count; i++) {
         struct fault *fault = &t->journal->faults.items[st->fault + i];
         fault->to_ns = fault->to_ns == NEVER_NS ? journal_now(t->journal) : fault->to_ns;
+        if (releases_delayed(t, &t->s->steps[index].action)) {
+            fault->lag_ns = MIN(fault->lag_ns, fault->to_ns - fault->from_ns);
+        }
     }
     instance_step_end(t, index);
     if (play->end != NULL) {

@@ -72,6 +72,30 @@ static void test_a_delay_outlasts_its_end_only_in_version_1(void **state)
     assert_in_range(slowest_request_ns(2), 800 * MS_NS, 1100 * MS_NS);
 }
 
+static int64_t tolerated_lag_ns(int version, const char *more)
+{
+    struct fixture f;
+    char text[256];
+    fmt(text, sizeof(text),
+        "version: %d\nscenario: t\nmembers: 3\nuntil: 3s\n"
+        "timeline: [{at: 1s, link: n1 -> n2, delay: 5s, for: 1s%s}]\n",
+        version, more);
+    setup(&f, text, false);
+    go(&f);
+    assert_int_equal(run_summary(f.run).verdict, VERDICT_PASS);
+    const int64_t lag_ns = f.run->journal->faults.items[0].lag_ns;
+    teardown(&f);
+    return lag_ns;
+}
+
+static void test_checkers_tolerate_a_delay_only_for_as_long_as_it_can_hold_a_message(void **state)
+{
+    (void)state;
+    assert_int_equal(tolerated_lag_ns(2, ""), SEC_NS);
+    assert_int_equal(tolerated_lag_ns(2, ", messages: append"), 5 * SEC_NS);
+    assert_int_equal(tolerated_lag_ns(1, ""), 5 * SEC_NS);
+}
+
 static void test_waiting_client_leaves_the_prediction_alone(void **state)
 {
     struct fixture f;
@@ -103,6 +127,7 @@ int main(void)
         cmocka_unit_test(test_version_2_has_backoff_unless_the_file_turns_it_off),
         cmocka_unit_test(test_version_1_has_a_caveat_only_where_linux_would_stay_silent),
         cmocka_unit_test(test_a_delay_outlasts_its_end_only_in_version_1),
+        cmocka_unit_test(test_checkers_tolerate_a_delay_only_for_as_long_as_it_can_hold_a_message),
         cmocka_unit_test(test_waiting_client_leaves_the_prediction_alone),
         cmocka_unit_test(test_written_run_keeps_its_version_and_setting),
     };

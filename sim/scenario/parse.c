@@ -410,7 +410,6 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     } else if (scenario_is_consensus_swarm(p->s)) {
         nemesis_allow_all(p, tree_get(root, "swarm")->at);
     }
-    service_addresses_check(p);
     if (tree_get(root, "until") == NULL && (p->s->step_count == 0 || p->s->control)) {
         diagnostic_add(p->m, top, "`until` is missing: the time at which the timeline ends");
     }

@@ -196,9 +196,6 @@ bool instances_place(struct parser *p, const struct tree *name, size_t site);
 /* Reports what a step cannot do to the instances that it names. */
 void instances_check_step(struct parser *p, const struct step *step);
 
-/* service_addresses.c: to be called when the members, applications, steps and nemesis are read */
-void service_addresses_check(struct parser *p);
-
 /* delays.c: sets known_delay_ns, when all steps were read */
 void known_delay_find(struct scenario *s);
 

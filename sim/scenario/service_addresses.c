@@ -1,8 +1,9 @@
-/* Keeps members from the addresses of the other machines that their scenario needs. */
+/* Which machines a scenario needs beside its members. */
 #include "scenario/service_addresses.h"
 
+#include <string.h>
+
 #include "base/fmt.h"
-#include "parser.h"
 
 static bool has_instance_at(const struct scenario *s, const char *address)
 {
@@ -27,8 +28,7 @@ bool scenario_has_foreign_cluster(const struct scenario *s)
     return needed;
 }
 
-/* Returns what the scenario has at this address; NULL: nothing. */
-static const char *service_at(const struct scenario *s, const char *address)
+const char *scenario_service_at(const struct scenario *s, const char *address)
 {
     if (strcmp(address, DISCOVERY_ADDRESS) == 0 && s->discovery != 0) {
         return "the discovery service";
@@ -37,23 +37,4 @@ static const char *service_at(const struct scenario *s, const char *address)
         return "the cluster from which a `foreign` directory comes";
     }
     return has_instance_at(s, address) ? "an instance of an application" : NULL;
-}
-
-static void check(struct parser *p, const char *address, struct position at)
-{
-    const char *service = address != NULL ? service_at(p->s, address) : NULL;
-    if (service != NULL) {
-        diagnostic_add(p->m, at, "%s is the address of %s; choose another one", address, service);
-    }
-}
-
-void service_addresses_check(struct parser *p)
-{
-    for (size_t i = 0; i < p->s->member_count; i++) {
-        const struct member_spec *m = &p->s->members[i];
-        check(p, m->startable ? m->host : NULL, m->at);
-    }
-    for (size_t i = 0; i < p->s->step_count; i++) {
-        check(p, p->s->steps[i].action.address, p->s->steps[i].action.at);
-    }
 }

@@ -4,6 +4,7 @@
 
 #include "base/each.h"
 #include "database/database.h"
+#include "scenario/service_addresses.h"
 #define BIT(n)     (UINT32_C(1) << (n))
 
 #define DISK_KINDS (BIT(DISK_FAULT_SLOW) | BIT(DISK_FAULT_STALL) | BIT(DISK_FAULT_FAIL))
@@ -459,6 +460,29 @@ static void check_tls(struct checking *c)
     }
 }
 
+static void check_address(struct checking *c, const char *address, struct position at)
+{
+    const char *service = address != NULL ? scenario_service_at(c->s, address) : NULL;
+    if (service != NULL) {
+        refuse(c, at, "%s is the address of %s; choose another one", address, service);
+    }
+}
+
+/* Simulated machines cannot share an address. Real processes get ports on loopback instead. */
+static void check_addresses(struct checking *c)
+{
+    if (!target_can(c->target, HAS_VIRTUAL_TIME)) {
+        return;
+    }
+    for (size_t i = 0; i < c->s->member_count; i++) {
+        const struct member_spec *m = &c->s->members[i];
+        check_address(c, m->startable ? m->host : NULL, m->at);
+    }
+    for (size_t i = 0; i < c->s->step_count; i++) {
+        check_address(c, c->s->steps[i].action.address, c->s->steps[i].action.at);
+    }
+}
+
 static void check_snapshot_writes(struct checking *c)
 {
     for (size_t i = 0; i < c->s->step_count; i++) {
@@ -492,6 +516,7 @@ struct refusals target_refusals(const struct target *target, const struct scenar
     check_serving_applications(&c);
     check_configuration(&c);
     check_tls(&c);
+    check_addresses(&c);
     for (size_t i = 0; i < s->step_count; i++) {
         check_predicate(&c, s->steps[i].trigger.when);
     }

@@ -3,6 +3,7 @@
  * reported. */
 #include "run.h"
 
+#include "scenario/service_addresses.h"
 #include "server/flags.h"
 
 static bool is_letter(char c)
@@ -83,8 +84,21 @@ static size_t try_flags(struct run *run, struct member *m, const struct action *
     return refused;
 }
 
+/* True if the simulator cannot make the scenario's machines; target_refusals says why. */
+static bool has_shared_address(const struct scenario *s)
+{
+    bool is_shared = false;
+    for (size_t i = 0; i < s->member_count; i++) {
+        is_shared |= s->members[i].startable && scenario_service_at(s, s->members[i].host) != NULL;
+    }
+    return is_shared;
+}
+
 static size_t check_flags(const struct scenario *s, bool all, struct buf *mistakes)
 {
+    if (has_shared_address(s)) {
+        return 0;
+    }
     struct run_options options = run_options_default(1);
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct scenario plain = *s;

@@ -145,6 +145,14 @@ class Commands(Case):
         self.quorate("run", file)
         self.assertIn("use --on sim", self.quorate("run", file, "--on", "quorated", code=2))
 
+    def test_only_the_simulator_keeps_a_member_from_the_address_of_an_instance(self):
+        with open(os.path.join(self.dir, "t.yaml"), "w") as file:
+            file.write("version: 2\nscenario: t\nmembers: {n1: {peer: '10.254.255.1:2380'}}\napps: {w: {}}\n"
+                       f"timeline: [{{at: 0s, ctl: put a 1 {PATIENT}}}]\n")
+        words = "run", "t.yaml", "--app", "w=exec sleep 600"
+        self.quorate(*words, "--on", "quorated")
+        self.assertIn("is the address of an instance", self.quorate(*words, code=2))
+
     def test_a_campaign_lists_what_it_cannot_run(self):
         self.scenario(f"ctl: put a 1 {PATIENT}")
         self.scenario("cpu: {member: n1, slow: 1ms}", name="slow")

@@ -10,5 +10,7 @@
 
 /* True if a step may start a member with the directory of another cluster. */
 bool scenario_has_foreign_cluster(const struct scenario *s);
+/* Returns the words for what the scenario has at this address; NULL: nothing. */
+const char *scenario_service_at(const struct scenario *s, const char *address);
 
 #endif

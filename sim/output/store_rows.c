@@ -132,12 +132,12 @@ static void save_holds(struct saving *s)
     for (size_t i = 0; i < s->journal->holds.count; i++) {
         const struct load_spec *load = &s->journal->s->loads[all[i].group];
         int64_t to_ns = NEVER_NS;
-        if (!all[i].held) {
+        if (!all[i].held || all[i].time_ns > s->journal->end_ns) {
             continue;
         }
         for (size_t k = i + 1; k < s->journal->holds.count && to_ns == NEVER_NS; k++) {
             bool same = all[k].group == all[i].group && all[k].number == all[i].number;
-            to_ns = same ? all[k].time_ns : to_ns;
+            to_ns = same && all[k].time_ns <= s->journal->end_ns ? all[k].time_ns : to_ns;
         }
         buf_clear(&s->text);
         buf_printf(&s->text, "%s.%zu", load->name, all[i].number);

@@ -67,7 +67,9 @@ uint64_t app_instances_behind(const struct measuring *m, const struct figure *fi
     return set;
 }
 
-static struct bounds longest_unserved(const struct measuring *m, struct instances all)
+/* With `has_rest`, the upper bound includes the rest of a wait that outlasts the timeline. */
+static struct bounds longest_unserved(const struct measuring *m, struct instances all,
+                                      bool has_rest)
 {
     struct intervals periods = serving_periods(m);
     struct bounds longest = {0};
@@ -79,8 +81,18 @@ static struct bounds longest_unserved(const struct measuring *m, struct instance
             longest.unseen |= one.unseen;
         }
     }
+    for (size_t i = 0; i < all.count && has_rest && periods.count > 0; i++) {
+        app_add_last_unserved(&periods.items[periods.count - 1], &all.items[i].requests, &longest);
+    }
     mem_free(m->journal->mem, periods.items);
     return longest;
+}
+
+int64_t app_most_unserved_ns(const struct journal *journal, size_t group)
+{
+    const struct measuring whole = {
+        .journal = journal, .from_ns = journal->zero_ns, .to_ns = journal->end_ns};
+    return longest_unserved(&whole, instances_of(journal, group), false).upper;
 }
 
 /* What the instances of an application have done within an interval. */
@@ -165,7 +177,7 @@ void measure_app_calls(struct measuring *m, size_t group)
             figure_add_bounded(m, kind, group, bounds.lower, bounds);
         }
     }
-    const struct bounds unserved = longest_unserved(m, all);
+    const struct bounds unserved = longest_unserved(m, all, true);
     figure_add_bounded(m, FIGURE_UNSERVED, group, unserved.lower, unserved);
 }
 

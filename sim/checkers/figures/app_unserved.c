@@ -184,6 +184,27 @@ static void add_pauses(struct widening *w, enum request_set set)
     }
 }
 
+static struct widening waits_of(const struct measuring *m, const struct app_requests *requests,
+                                enum request_set set)
+{
+    struct widening w = {.m = m, .requests = requests};
+    add_pauses(&w, set);
+    for (size_t i = 0; i < requests->backoffs.count && set != KEY_REQUESTS; i++) {
+        const struct app_backoff *backoff = &requests->backoffs.items[i];
+        add_wait(&w, backoff->from_ns, backoff->to_ns, UNSEEN_BACKOFF);
+    }
+    return w;
+}
+
+static void add_seen_attempts(struct widening *w, enum request_set set)
+{
+    const struct attempt_list seen = seen_attempts(w->m, w->requests, set);
+    ARRAY_EACH (attempt, seen) {
+        *ARRAY_PUSH(w->m->journal->mem, w->attempts) = *attempt;
+    }
+    mem_free(w->m->journal->mem, seen.items);
+}
+
 struct bounds app_unserved(const struct measuring *period, const struct app_requests *requests)
 {
     struct bounds longest = {0};
@@ -193,25 +214,59 @@ struct bounds app_unserved(const struct measuring *period, const struct app_requ
     for (enum request_set set = 0; set < REQUEST_SETS; set++) {
         struct attempt_list seen = seen_attempts(period, requests, set);
         const struct outage least = longest_outage(period, &seen);
-        struct widening w = {.m = period, .requests = requests};
-        add_pauses(&w, set);
-        for (size_t i = 0; i < requests->backoffs.count && set != KEY_REQUESTS; i++) {
-            const struct app_backoff *backoff = &requests->backoffs.items[i];
-            add_wait(&w, backoff->from_ns, backoff->to_ns, UNSEEN_BACKOFF);
-        }
+        struct widening w = waits_of(period, requests, set);
         longest.lower = MAX(longest.lower, outage_ns(&least));
         if (w.attempts.count == 0) {
             continue;
         }
-        seen = seen_attempts(period, requests, set);
-        ARRAY_EACH (attempt, seen) {
-            *ARRAY_PUSH(period->journal->mem, w.attempts) = *attempt;
-        }
-        mem_free(period->journal->mem, seen.items);
+        add_seen_attempts(&w, set);
         const struct outage most = longest_outage(period, &w.attempts);
         longest.upper = MAX(longest.upper, outage_ns(&most));
         longest.unseen |= outage_ns(&most) > outage_ns(&least) ? w.unseen : 0;
     }
     longest.upper = MAX(longest.upper, longest.lower);
     return longest;
+}
+
+/* An attempt to connect that still waits when the timeline ends is recorded up to then. Nothing
+ * shows its end, so it lasts until the instance is served or exits. */
+static void add_open_dials(struct widening *w, enum request_set set)
+{
+    const int64_t end_ns = w->m->journal->end_ns;
+    int64_t exit_ns = INT64_MAX;
+    ARRAY_EACH (exit, w->requests->exits) {
+        exit_ns = exit->time_ns >= end_ns ? MIN(exit_ns, exit->time_ns) : exit_ns;
+    }
+    ARRAY_EACH (r, w->requests->list) {
+        if (r->method == APP_CONNECT && r->result == APP_PENDING && r->end_ns == end_ns &&
+            (set == ALL_REQUESTS || r->is_for_request)) {
+            add_wait(w, r->sent_ns, exit_ns, UNSEEN_END);
+        }
+    }
+}
+
+void app_add_last_unserved(const struct measuring *period, const struct app_requests *requests,
+                           struct bounds *b)
+{
+    const struct journal *journal = period->journal;
+    const int64_t observed_ns = journal_observed_ns(journal);
+    /* Attempts are clipped to this, so those that are open end after `observed_ns`. */
+    const struct measuring longer = {
+        .journal = journal, .from_ns = period->from_ns, .to_ns = observed_ns + 1};
+    if (period->to_ns != journal->end_ns) {
+        return;
+    }
+    if (requests->has_unread_connection) {
+        b->upper = FIGURE_UNBOUNDED;
+        return;
+    }
+    for (enum request_set set = 0; set < REQUEST_SETS; set++) {
+        struct widening w = waits_of(&longer, requests, set);
+        add_open_dials(&w, set);
+        add_seen_attempts(&w, set);
+        for (size_t i = 0; i < w.attempts.count; i++) {
+            w.attempts.items[i].served &= w.attempts.items[i].to_ns <= observed_ns;
+        }
+        add_last_outage(period, &w.attempts, b);
+    }
 }

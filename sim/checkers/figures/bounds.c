@@ -11,6 +11,19 @@ unsigned unseen_after(int64_t waited_ns, enum unseen unseen)
     return waited_ns <= IN_FLIGHT_NS ? UNSEEN_IN_FLIGHT : unseen;
 }
 
+void add_rest_of_period(const struct measuring *m, int64_t counted_ns, int64_t over_ns,
+                        struct bounds *b)
+{
+    const struct journal *journal = m->journal;
+    const int64_t upper = over_ns <= journal_observed_ns(journal)
+                              ? counted_ns + (over_ns - journal->end_ns)
+                              : FIGURE_UNBOUNDED;
+    if (m->to_ns == journal->end_ns && upper > b->upper) {
+        b->upper = upper;
+        b->unseen = (b->unseen & ~(unsigned)UNSEEN_IN_FLIGHT) | UNSEEN_END;
+    }
+}
+
 enum limit_result figure_against(const struct figure *figure, const struct figure_expect *limit)
 {
     const struct compare *c = &limit->compare;
@@ -43,7 +56,8 @@ void figure_explain_bounds(const struct figure *figure, struct buf *out)
         {UNSEEN_CALLS, "an instance could not connect, so calls may have failed unsent"},
         {UNSEEN_TRAFFIC, "a connection could not be read"},
         {UNSEEN_BUCKET, "the percentile lies beyond the last bucket of the histogram"},
-        {UNSEEN_TERM, "the term has grown by more than the elections that polling has shown"}};
+        {UNSEEN_TERM, "the term has grown by more than the elections that polling has shown"},
+        {UNSEEN_POLL, "a role changed at some time between two polls"}};
     const char *joint = "";
     for (size_t i = 0; i < COUNT(reasons); i++) {
         if ((figure->bounds.unseen & reasons[i].unseen) != 0) {
@@ -69,7 +83,11 @@ int64_t worst_case_unserved_ns(const struct journal *journal, const struct figur
     int64_t worst_ns = 0;
     ARRAY_EACH (f, figures->list) {
         if (f->kind == FIGURE_UNSERVED) {
-            worst_ns = MAX(worst_ns, f->bounds.upper);
+            /* The outcome rates the timeline; only a limit makes a run wait for what follows. */
+            const int64_t most_ns = (f->bounds.unseen & (UNSEEN_END | UNSEEN_IN_FLIGHT)) != 0
+                                        ? app_most_unserved_ns(journal, f->group)
+                                        : f->bounds.upper;
+            worst_ns = MAX(worst_ns, most_ns);
         } else if (f->kind == FIGURE_SERVED) {
             const int64_t share_ns = unserved_share_ns(journal, f);
             worst_ns = MAX(worst_ns, share_ns);

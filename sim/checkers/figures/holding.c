@@ -1,10 +1,15 @@
 /* The figures of clients that hold a lease, a lock or a leadership. */
 #include "impl.h"
 
+#include "base/each.h"
+#include "base/macros.h"
+
 struct gaps {
     int64_t sum_ns;
     int64_t longest_ns;
-    bool held; /* at some time of the interval */
+    bool is_open;    /* nobody holds it at the end of the timeline */
+    int64_t open_ns; /* how much of that last gap lies within the interval */
+    bool held;       /* at some time of the interval */
 };
 
 /* True if the client of the change can hold what this client of the group wants to hold. */
@@ -62,15 +67,30 @@ static struct gaps gaps_of(const struct measuring *m, size_t group, size_t numbe
     }
     if (holders == 0) {
         add_gap(m, &gaps, changed_ns, journal->end_ns);
+        gaps.is_open = true;
+        gaps.open_ns = figure_overlap_ns(m, changed_ns, journal->end_ns);
     }
     gaps.held = gaps.held || (holders > 0 && changed_ns < m->to_ns);
     return gaps;
 }
 
+/* Returns when it was first held after the timeline; INT64_MAX: never. */
+static int64_t held_again_ns(const struct journal *journal, size_t group, size_t number)
+{
+    ARRAY_EACH (c, journal->holds) {
+        if (c->time_ns > journal->end_ns && c->held && competes(journal->s, c, group, number)) {
+            return c->time_ns;
+        }
+    }
+    return INT64_MAX;
+}
+
 void measure_holding(struct measuring *m, size_t group)
 {
     const struct journal *journal = m->journal;
-    struct gaps worst = {0};
+    struct bounds sum = {0};
+    struct bounds longest = {0};
+    bool held = false;
     int64_t losses = 0;
     if (group >= journal->s->load_count ||
         !figure_fits_group(journal->s, FIGURE_HOLD_LOSSES, group)) {
@@ -83,13 +103,18 @@ void measure_holding(struct measuring *m, size_t group)
     }
     for (size_t number = 1; number <= journal->s->loads[group].clients; number++) {
         struct gaps gaps = gaps_of(m, group, number);
-        worst.sum_ns = gaps.sum_ns > worst.sum_ns ? gaps.sum_ns : worst.sum_ns;
-        worst.longest_ns = gaps.longest_ns > worst.longest_ns ? gaps.longest_ns : worst.longest_ns;
-        worst.held = worst.held || gaps.held;
+        sum.lower = MAX(sum.lower, gaps.sum_ns);
+        longest.lower = MAX(longest.lower, gaps.longest_ns);
+        held = held || gaps.held;
+        if (gaps.is_open) {
+            const int64_t over_ns = held_again_ns(journal, group, number);
+            add_rest_of_period(m, gaps.sum_ns, over_ns, &sum);
+            add_rest_of_period(m, gaps.open_ns, over_ns, &longest);
+        }
     }
-    if (worst.held) {
+    if (held) {
         figure_add(m, FIGURE_HOLD_LOSSES, group, losses);
     }
-    figure_add(m, FIGURE_WITHOUT_HOLDER, group, worst.sum_ns);
-    figure_add(m, FIGURE_HOLDER_GAP, group, worst.longest_ns);
+    figure_add_bounded(m, FIGURE_WITHOUT_HOLDER, group, sum.lower, sum);
+    figure_add_bounded(m, FIGURE_HOLDER_GAP, group, longest.lower, longest);
 }

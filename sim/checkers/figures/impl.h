@@ -3,6 +3,7 @@
 #define FIGURES_IMPL_H
 
 #include "facts/periods.h"
+#include "figures/no_space.h"
 #include "figures/outcome.h"
 #include "journal/journal.h"
 
@@ -97,12 +98,15 @@ static inline int64_t outage_ns(const struct outage *outage)
 
 /* Returns the times of the longest outage within the interval. Frees the list. */
 struct outage longest_outage(const struct measuring *m, struct attempt_list *attempts);
-/* Returns since when the attempts have waited if an outage goes on at this time; INT64_MAX: none
- * does. Attempts that have begun later do not count. */
-int64_t outage_since_ns(const struct attempt_list *attempts, int64_t time_ns);
+/* If an outage goes on at the end of the timeline, raises the upper bound to its whole length. The
+ * attempts reach until journal_observed_ns. Frees the list. */
+void add_last_outage(const struct measuring *m, struct attempt_list *attempts, struct bounds *b);
 /* requests.c: like longest_outage for writes, without the times in which the database was out of
  * space. */
 struct outage longest_write_outage(const struct measuring *m, size_t group);
+
+/* no_space.c: like no_space_of, as if the timeline had ended at this time. */
+struct no_space no_space_until(const struct journal *journal, int64_t until_ns);
 
 /* waiting.c */
 /* True if clients send random requests, some of which are invalid on purpose or make those of other
@@ -155,18 +159,28 @@ struct intervals {
 struct intervals serving_periods(const struct measuring *m);
 /* Returns the longest time within a serving period in which one instance was not served. */
 struct bounds app_unserved(const struct measuring *period, const struct app_requests *requests);
+/* Like add_last_outage for one instance, if the serving period reaches the end of the timeline. */
+void app_add_last_unserved(const struct measuring *period, const struct app_requests *requests,
+                           struct bounds *b);
 /* True if the instance may have had calls within the interval that it had no connection for. */
 bool app_may_have_unsent_calls(const struct measuring *m, const struct app_requests *requests);
 
 /* bounds.c */
 /* Returns UNSEEN_IN_FLIGHT if the longest open wait is so short, and otherwise `unseen`. */
 unsigned unseen_after(int64_t waited_ns, enum unseen unseen);
+/* For a period that goes on at the end of the timeline and is over at `over_ns` (INT64_MAX: never).
+ * `counted_ns` is what the figure has with the part of it within the interval. Raises the upper
+ * bound to that plus the rest, if the interval reaches the end. */
+void add_rest_of_period(const struct measuring *m, int64_t counted_ns, int64_t over_ns,
+                        struct bounds *b);
 /* Returns the longest time for which a client may have been unserved by the less
  * favourable bounds, in a run whose outcome is otherwise good. */
 int64_t worst_case_unserved_ns(const struct journal *journal, const struct figures *figures);
 
 /* app_calls.c: the group has to be an application or GROUP_COMMAND. */
 void measure_app_calls(struct measuring *m, size_t group);
+/* Returns the upper bound of its longest-unserved, without what follows the timeline. */
+int64_t app_most_unserved_ns(const struct journal *journal, size_t group);
 /* Returns how many of its calls were rejected for their credentials. */
 int64_t app_denied_calls(const struct journal *journal, size_t group);
 /* True if its calls failed or were denied again and again, for longer than this, while a leader had

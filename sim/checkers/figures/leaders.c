@@ -1,6 +1,8 @@
 /* The figures of applications: how many of their instances led, and when none did. */
 #include "impl.h"
 
+#include "base/each.h"
+
 /* Real processes write into pipes of their own, so lines within this time may be read in another
  * order than they were printed. */
 #define REAL_ORDER_NS (20 * MS_NS)
@@ -70,6 +72,18 @@ static bool was_hindered(const struct measuring *m, const struct lead *first)
     return hindered;
 }
 
+/* Returns when an instance first led after the timeline; INT64_MAX: never. */
+static int64_t led_again_ns(const struct journal *journal, const struct app_spec *app)
+{
+    ARRAY_EACH (e, journal->instance_events) {
+        if (e->instance - app->first < app->count && e->time_ns >= journal->end_ns &&
+            e->state == INSTANCE_LEADING) {
+            return e->time_ns;
+        }
+    }
+    return INT64_MAX;
+}
+
 void measure_leaders(struct measuring *m, size_t group)
 {
     const struct journal *journal = m->journal;
@@ -99,12 +113,21 @@ void measure_leaders(struct measuring *m, size_t group)
             longest_ns = length_ns > longest_ns ? length_ns : longest_ns;
         }
     }
+    struct bounds without = {without_ns, without_ns, 0};
+    struct bounds longest = {longest_ns, longest_ns, 0};
+    const struct lead *at_end = &leads.items[leads.count - 1];
+    if (at_end->set == 0) {
+        const int64_t over_ns = led_again_ns(journal, app);
+        add_rest_of_period(m, without_ns, over_ns, &without);
+        add_rest_of_period(m, figure_overlap_ns(m, at_end->from_ns, at_end->to_ns), over_ns,
+                           &longest);
+    }
     mem_free(journal->mem, leads.items);
     figure_add(m, FIGURE_MOST_LEADERS, group, most);
     figure_add(m, FIGURE_SEVERAL_LEADERS, group, several_ns);
     figure_add(m, FIGURE_LEADER_CHANGES, group, changes);
-    figure_add(m, FIGURE_WITHOUT_HOLDER, group, without_ns);
-    figure_add(m, FIGURE_HOLDER_GAP, group, longest_ns);
+    figure_add_bounded(m, FIGURE_WITHOUT_HOLDER, group, without_ns, without);
+    figure_add_bounded(m, FIGURE_HOLDER_GAP, group, longest_ns, longest);
 }
 
 static void write_lead(const struct journal *journal, const struct lead *lead, struct buf *out)

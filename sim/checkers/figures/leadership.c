@@ -2,10 +2,16 @@
  * processes and links. */
 #include "impl.h"
 
+#include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
 
 #define HIDDEN_MAX 1000000 /* at one change of the term, for which a driver may report anything */
+
+/* The pauses between two polls of a member, as in platform/polling and the adapter of stores. */
+#define POLL_NS                  (40 * MS_NS)
+#define STORE_POLL_NS            (250 * MS_NS)
+#define LEADERLESS_STORE_POLL_NS (100 * MS_NS)
 
 struct reported {
     bool leads;
@@ -112,23 +118,82 @@ static int64_t count_hidden_elections(const struct measuring *m)
     return count;
 }
 
+/* Returns how long before a poll the member was last asked. `last` is what it had reported. */
+static int64_t poll_pause_ns(const struct journal *journal, const struct role_change *last)
+{
+    if (journal->options.target->driver == NULL) {
+        return POLL_NS;
+    }
+    return last->leader != 0 ? STORE_POLL_NS : LEADERLESS_STORE_POLL_NS;
+}
+
+/* A change that a poll shows has happened since the poll before. So a time without a leader may
+ * have ended that much earlier, or may lie before the loss or change of a leader or its term. The
+ * times of faults and exits are known, and widen nothing. */
+static void add_times_between_polls(const struct measuring *m, const struct reigns *reigns,
+                                    struct bounds *b)
+{
+    const struct journal *journal = m->journal;
+    struct role_change lasts[SCENARIO_MEMBERS_MAX] = {0};
+    int64_t counted_ns = NEVER_NS; /* until when the bounds are widened already */
+    size_t i = 0;                  /* the reign just before the change */
+    ARRAY_EACH (r, journal->roles) {
+        const struct role_change last = lasts[r->member];
+        lasts[r->member] = *r;
+        while (i + 1 < reigns->count && reigns->items[i + 1].time_ns < r->time_ns) {
+            i++;
+        }
+        const struct reign *before = &reigns->items[i];
+        const bool ends_reign = i + 1 < reigns->count && before[1].time_ns == r->time_ns;
+        const bool has_won_again = r->member == before->leader && r->term > last.term;
+        if (r->down || r->time_ns > journal_observed_ns(journal) ||
+            !(ends_reign || has_won_again)) {
+            continue;
+        }
+        const int64_t polled_ns = r->time_ns - poll_pause_ns(journal, &last);
+        const int64_t known_ns = MAX(before->time_ns, counted_ns);
+        const int64_t unseen_ns = figure_overlap_ns(m, MAX(polled_ns, known_ns), r->time_ns);
+        if (before->leader == SIZE_MAX) {
+            b->lower -= unseen_ns;
+        } else {
+            b->upper += unseen_ns;
+        }
+        b->unseen |= unseen_ns > 0 ? UNSEEN_POLL : 0;
+        counted_ns = r->time_ns;
+    }
+}
+
+static void measure_time_without_leader(struct measuring *m)
+{
+    const struct journal *journal = m->journal;
+    const struct reigns reigns = reigns_of(journal);
+    int64_t without_ns = 0;
+    int64_t last_to_ns = NEVER_NS; /* the end of the last such time that began in the timeline */
+    for (size_t i = 0; i < reigns.count && reigns.items[i].time_ns <= journal->end_ns; i++) {
+        if (reigns.items[i].leader == SIZE_MAX) {
+            last_to_ns = i + 1 < reigns.count ? reigns.items[i + 1].time_ns : INT64_MAX;
+            without_ns += figure_overlap_ns(m, reigns.items[i].time_ns, last_to_ns);
+        }
+    }
+    struct bounds bounds = {without_ns, without_ns, 0};
+    if (!journal_can(journal, SEES_ELECTIONS)) {
+        add_times_between_polls(m, &reigns, &bounds);
+    }
+    if (last_to_ns > journal->end_ns) {
+        add_rest_of_period(m, bounds.upper, last_to_ns, &bounds);
+    }
+    figure_add_bounded(m, FIGURE_WITHOUT_LEADER, GROUP_CLUSTER, without_ns, bounds);
+    mem_free(journal->mem, reigns.items);
+}
+
 void measure_leadership(struct measuring *m)
 {
     if (!journal_can(m->journal, SEES_ROLES)) {
         return;
     }
-    struct reigns reigns = reigns_of(m->journal);
-    int64_t without_ns = 0;
-    for (size_t i = 0; i < reigns.count; i++) {
-        int64_t to_ns = i + 1 < reigns.count ? reigns.items[i + 1].time_ns : INT64_MAX;
-        if (reigns.items[i].leader == SIZE_MAX) {
-            without_ns += figure_overlap_ns(m, reigns.items[i].time_ns, to_ns);
-        }
-    }
     const int64_t seen = count_elections(m);
     const int64_t hidden = journal_can(m->journal, SEES_ELECTIONS) ? 0 : count_hidden_elections(m);
     figure_add_bounded(m, FIGURE_ELECTIONS, GROUP_CLUSTER, seen,
                        (struct bounds){seen, seen + hidden, UNSEEN_TERM});
-    figure_add(m, FIGURE_WITHOUT_LEADER, GROUP_CLUSTER, without_ns);
-    mem_free(m->journal->mem, reigns.items);
+    measure_time_without_leader(m);
 }

@@ -36,14 +36,14 @@ static struct signs signs_of(const struct call *call, struct mem *mem)
     return signs;
 }
 
-struct no_space no_space_of(const struct journal *journal)
+struct no_space no_space_until(const struct journal *journal, int64_t until_ns)
 {
     struct no_space periods = {0};
     struct no_space_period *open = NULL;
     int64_t served_ns = journal->zero_ns;
     for (size_t i = 0; i < journal->calls.calls.count; i++) {
         const struct call *call = &journal->calls.calls.items[i];
-        if (call->end_ns > journal->end_ns) {
+        if (call->end_ns > until_ns) {
             continue;
         }
         if (call_has_error(call, ERR_ETCD_NO_SPACE, journal->mem)) {
@@ -51,7 +51,7 @@ struct no_space no_space_of(const struct journal *journal)
                 open = ARRAY_PUSH(journal->mem, periods);
                 open->from_ns = call->sent_ns > served_ns ? call->sent_ns : served_ns;
             }
-            open->to_ns = journal->end_ns;
+            open->to_ns = until_ns;
         } else if (open != NULL && call->end_ns >= open->from_ns) {
             const struct signs signs = signs_of(call, journal->mem);
             if (signs.disarmed || (signs.stored && call->end_ns < open->to_ns)) {
@@ -64,6 +64,11 @@ struct no_space no_space_of(const struct journal *journal)
         }
     }
     return periods;
+}
+
+struct no_space no_space_of(const struct journal *journal)
+{
+    return no_space_until(journal, journal->end_ns);
 }
 
 bool no_space_remains(const struct journal *journal)

@@ -34,7 +34,9 @@ static void keep_longer(const struct measuring *m, int64_t from_ns, int64_t to_n
     }
 }
 
-int64_t outage_since_ns(const struct attempt_list *attempts, int64_t time_ns)
+/* Returns since when the attempts have waited if an outage goes on at this time; INT64_MAX: none
+ * does. Attempts that have begun later do not count. */
+static int64_t outage_since_ns(const struct attempt_list *attempts, int64_t time_ns)
 {
     int64_t ack_ns = NEVER_NS;
     ARRAY_EACH (a, *attempts) {
@@ -85,4 +87,34 @@ struct outage longest_outage(const struct measuring *m, struct attempt_list *att
     mem_free(mem, acks.items);
     mem_free(mem, attempts->items);
     return longest;
+}
+
+void add_last_outage(const struct measuring *m, struct attempt_list *attempts, struct bounds *b)
+{
+    const struct journal *journal = m->journal;
+    const int64_t since_ns = outage_since_ns(attempts, journal->end_ns);
+    if (since_ns == INT64_MAX) {
+        mem_free(journal->mem, attempts->items);
+        return;
+    }
+    int64_t served_ns = INT64_MAX;
+    ARRAY_EACH (attempt, *attempts) {
+        if (attempt->served && attempt->to_ns > journal->end_ns) {
+            served_ns = MIN(served_ns, attempt->to_ns);
+        }
+    }
+    const int64_t observed_ns = journal_observed_ns(journal);
+    const bool goes_on =
+        served_ns == INT64_MAX && outage_since_ns(attempts, observed_ns) != INT64_MAX;
+    const struct measuring longer = {
+        .journal = journal, .from_ns = m->from_ns, .to_ns = MIN(served_ns, observed_ns)};
+    const struct outage whole = longest_outage(&longer, attempts);
+    const int64_t upper = goes_on ? FIGURE_UNBOUNDED : outage_ns(&whole);
+    if (goes_on || upper > b->upper) {
+        b->upper = upper;
+        b->unseen |= unseen_after(longer.to_ns - since_ns, UNSEEN_END);
+    }
+    if ((b->unseen & UNSEEN_END) != 0) {
+        b->unseen &= ~(unsigned)UNSEEN_IN_FLIGHT;
+    }
 }

@@ -197,35 +197,6 @@ static struct outage longest_of_requests(const struct measuring *m, const struct
     return longest_outage(m, &list);
 }
 
-/* If an outage goes on at the end of the timeline, raises the upper bound to its whole length. */
-static void add_last_outage(const struct measuring *m, const struct attempts *a, struct bounds *b)
-{
-    const struct journal *journal = m->journal;
-    struct attempt_list list = list_attempts(a);
-    const int64_t since_ns = outage_since_ns(&list, journal->end_ns);
-    int64_t to_ns = INT64_MAX;
-    ARRAY_EACH (attempt, list) {
-        if (attempt->served && attempt->to_ns > journal->end_ns) {
-            to_ns = MIN(to_ns, attempt->to_ns);
-        }
-    }
-    const int64_t observed_ns = journal_observed_ns(journal);
-    if (since_ns == INT64_MAX) {
-        mem_free(journal->mem, list.items);
-        return;
-    }
-    b->unseen |= unseen_after(MIN(to_ns, observed_ns) - since_ns, UNSEEN_END);
-    if (to_ns == INT64_MAX && outage_since_ns(&list, observed_ns) != INT64_MAX) {
-        b->upper = FIGURE_UNBOUNDED;
-        mem_free(journal->mem, list.items);
-        return;
-    }
-    const struct measuring longer = {
-        .journal = journal, .from_ns = m->from_ns, .to_ns = MIN(to_ns, observed_ns)};
-    const struct outage whole = longest_outage(&longer, &list);
-    b->upper = MAX(b->upper, outage_ns(&whole));
-}
-
 /* Returns when the group was first refused for lack of space in this period; its end if never. */
 static int64_t first_refusal_ns(const struct journal *journal, size_t group,
                                 const struct no_space_period *period)
@@ -243,19 +214,26 @@ static int64_t first_refusal_ns(const struct journal *journal, size_t group,
 }
 
 /* Deletions and transactions that only read are acknowledged while puts are refused. */
-static int64_t longest_without_space_ns(const struct measuring *m, size_t group)
+static struct bounds longest_without_space(const struct measuring *m, size_t group)
 {
-    const struct no_space periods = no_space_of(m->journal);
-    int64_t longest_ns = 0;
-    for (size_t i = 0; i < periods.count; i++) {
-        const struct no_space_period *p = &periods.items[i];
-        int64_t from_ns =
-            group == GROUP_CLUSTER ? p->from_ns : first_refusal_ns(m->journal, group, p);
-        int64_t ns = figure_overlap_ns(m, from_ns, p->to_ns);
-        longest_ns = ns > longest_ns ? ns : longest_ns;
+    const struct journal *journal = m->journal;
+    const struct no_space periods = no_space_of(journal);
+    struct bounds longest = {0};
+    int64_t ns = 0;
+    ARRAY_EACH (p, periods) {
+        int64_t from_ns = group == GROUP_CLUSTER ? p->from_ns : first_refusal_ns(journal, group, p);
+        ns = figure_overlap_ns(m, from_ns, p->to_ns);
+        longest.lower = longest.upper = MAX(longest.lower, ns);
     }
-    mem_free(m->journal->mem, periods.items);
-    return longest_ns;
+    if (ns > 0 && periods.items[periods.count - 1].to_ns == journal->end_ns) {
+        const int64_t observed_ns = journal_observed_ns(journal);
+        const struct no_space later = no_space_until(journal, observed_ns);
+        const int64_t to_ns = later.items[MIN(periods.count, later.count) - 1].to_ns;
+        add_rest_of_period(m, ns, to_ns < observed_ns ? to_ns : INT64_MAX, &longest);
+        mem_free(journal->mem, later.items);
+    }
+    mem_free(journal->mem, periods.items);
+    return longest;
 }
 
 /* Selects the writes of the group. The caller frees `reads`. */
@@ -294,20 +272,22 @@ struct outage longest_write_outage(const struct measuring *m, size_t group)
 void measure_write_outage(struct measuring *m, size_t group)
 {
     const struct outage outage = longest_write_outage(m, group);
-    int64_t without_space_ns = longest_without_space_ns(m, group);
-    int64_t longest_ns = MAX(outage_ns(&outage), without_space_ns);
+    struct bounds bounds = longest_without_space(m, group);
+    const int64_t longest_ns = MAX(outage_ns(&outage), bounds.lower);
     if (longest_ns == 0) {
         return;
     }
-    struct bounds bounds = {longest_ns, longest_ns, 0};
+    bounds.lower = longest_ns;
+    bounds.upper = MAX(bounds.upper, longest_ns);
     if (m->to_ns == m->journal->end_ns) {
         struct attempts a = writes_of(m->journal, group);
         a.has_grace = true;
-        add_last_outage(m, &a, &bounds);
+        struct attempt_list list = list_attempts(&a);
+        add_last_outage(m, &list, &bounds);
         add_reads_of_writers(&a);
-        add_last_outage(m, &a, &bounds);
+        list = list_attempts(&a);
+        add_last_outage(m, &list, &bounds);
         mem_free(m->journal->mem, a.reads);
     }
-    bounds.unseen = (bounds.unseen & UNSEEN_END) != 0 ? UNSEEN_END : bounds.unseen;
     figure_add_bounded(m, FIGURE_WRITE_OUTAGE, group, longest_ns, bounds);
 }

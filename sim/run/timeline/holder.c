@@ -47,11 +47,16 @@ void holder_changed(struct timeline *t, const struct load_client *client, bool h
                     struct slice why)
 {
     const char *what = scenario_holds[t->s->loads[client->group].hold];
+    const struct hold_change change = {journal_now(t->journal), client->group, client->number,
+                                       held};
+    /* This may end a time without a holder that has outlasted the timeline. */
+    if (t->journal->phase == RUN_SETTLING && held && change.time_ns > t->journal->end_ns) {
+        *PUSH(t, t->journal->holds) = change;
+    }
     if (t->journal->phase != RUN_TIMELINE) {
         return;
     }
-    *PUSH(t, t->journal->holds) =
-        (struct hold_change){journal_now(t->journal), client->group, client->number, held};
+    *PUSH(t, t->journal->holds) = change;
     journal_add_row(
         t->journal, ROW_PLAIN, client->name,
         held ? journal_text(t->journal, "holds the %s", what)

@@ -110,13 +110,28 @@ static bool read_signs(struct instance *instance, const char *line)
     return true;
 }
 
+/* Records a leader after the timeline if its application had none at the end. Views stay as the
+ * timeline has left them. */
+static void note_late_leader(struct instance *instance)
+{
+    struct timeline *t = timeline_of(instance);
+    const struct app_spec *app = instance->app;
+    for (size_t i = app->first; i < app->first + app->count; i++) {
+        if (t->instances[i].process.view->state == INSTANCE_LEADING) {
+            return;
+        }
+    }
+    *PUSH(t->journal, t->journal->instance_events) = (struct instance_event){
+        journal_now(t->journal), (size_t)(instance - t->instances), INSTANCE_LEADING, NULL};
+}
+
 static bool read_line(struct app_process *process, const char *line)
 {
     struct instance *instance = container_of(process, struct instance, process);
     bool changes = process->timeline->journal->phase == RUN_TIMELINE && read_signs(instance, line);
-    if (process->timeline->journal->phase == RUN_SETTLING &&
-        takeovers_are_pending(process->timeline) && says(instance, SIGN_LEADS, line) &&
+    if (process->timeline->journal->phase == RUN_SETTLING && says(instance, SIGN_LEADS, line) &&
         !says(instance, SIGN_YIELDS, line)) {
+        note_late_leader(instance);
         takeovers_note_leader(instance);
     }
     app_checks_read(instance, line);

@@ -105,7 +105,7 @@ class Bounds(Case):
         line = "while :; do quoratectl --command-timeout=5m get a; sleep 1; done"
         self.limited(line, "longest-unserved: '<= 37s'", "at: 1s, crash: n1", until=40, code=7)
         calls, _ = self.limited(line, "calls-served: '>= 1'", "at: 1s, crash: n1", until=40)
-        self.assertGreater(calls["bounds"]["longest_unserved_ns"]["upper"], 37e9)
+        self.assertIsNone(calls["bounds"]["longest_unserved_ns"]["upper"])
         self.assertEqual(calls["bounds"]["calls_failed"], {"lower": 0, "upper": None})
 
     def test_the_back_off_before_a_connection_leaves_a_limit_undecided(self):
@@ -128,6 +128,11 @@ class Bounds(Case):
         self.limited(line, "longest-unserved: '<= 5s'", *LOGIN, code=6)
         _, outcome = self.limited(line, "calls-failed: 0", *LOGIN)
         self.assertEqual((outcome["grade"], set(outcome["harms"])), ("unknown", {"maybe_unserved_ns"}))
+
+    def test_a_wait_that_outlasts_the_timeline_meets_no_limit(self):
+        line = "sleep 2; quoratectl --command-timeout=5m put a 1; sleep 99"
+        self.limited(line, "longest-unserved: '<= 5s'", "at: 1s, pause: n1, for: 30s", until=6, code=6)
+        self.limited(line, "longest-unserved: '<= 5s'", "at: 1s, disk: {member: all, slow: 400ms}", until=2.2)
 
     def test_a_call_that_is_open_at_the_end_is_waited_for(self):
         self.limited("sleep 2.9; quoratectl put a 1; sleep 99", "calls-failed: 0, calls-served: 1",

@@ -189,6 +189,13 @@ class Steps(Case):
                                  more=f"until: 5s\nexpect: [{{{interval}, longest-without-holder: <= 1s}}]")
             self.quorate("run", file, "--app", "w=sleep 3; echo leading; sleep 99", code=code)
 
+    def test_a_time_without_a_leader_that_outlasts_the_timeline_counts_in_full(self):
+        file = self.scenario("w: {leads: ^leading, yields: ^following}",
+                             more="until: 3s\nexpect: [{at: end, longest-without-holder: <= 4s}]")
+        for pause, code in (3, 0), (9, 6):
+            self.quorate("run", file, "--app", f"w=echo leading; sleep 2; echo following; sleep {pause}; echo leading; sleep 999",
+                         code=code)
+
     def test_a_fault_that_hits_no_instance_is_a_caveat(self):
         file = self.scenario(f"w: {{{SIGNS}}}", "at: 1s, crash: w.leader")
         self.assertIn('"crash w.leader" hit no instance', self.quorate("run", file, "--app", "w=echo up; sleep 99", code=6))

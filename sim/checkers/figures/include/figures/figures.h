@@ -5,7 +5,9 @@
  *
  * Each has a lower and an upper bound, which whatever was not observed widens; see enum unseen.
  * Only the bounds decide whether a limit is met. A request of the timeline has a result if it has
- * ended by journal_observed_ns; otherwise it is *open*.
+ * ended by journal_observed_ns; otherwise it is *open*. If an interval reaches the end of the
+ * timeline, the upper bound of an outage, or of a time without a leader, a holder or service,
+ * includes the rest of it.
  *
  * requests     Requests that a group has sent within the interval. The value leaves out an open
  *              one, unless it has waited longer than every served request of the group in the
@@ -25,7 +27,6 @@
  *              A client that waits for a read cannot try its next write. So for groups that write,
  *              a time in which neither their writes nor their linearizable reads were acknowledged
  *              is an outage, too. So is a period of figures/no_space.h, from the first refusal on.
- *              At the end of the timeline, the upper bound includes the rest of an outage.
  * elections    How often a member became leader, also by a transfer.
  * time-without-leader
  *              The time in which no leader ran, unpaused, with links in both directions to a quorum
@@ -97,7 +98,8 @@ enum unseen {
     UNSEEN_CALLS = 1 << 7,   /* that an instance could not send */
     UNSEEN_TRAFFIC = 1 << 8, /* on a connection that could not be read */
     UNSEEN_BUCKET = 1 << 9,  /* values beyond the last bucket of a histogram */
-    UNSEEN_TERM = 1 << 10    /* who has led a term that began and ended between two polls */
+    UNSEEN_TERM = 1 << 10,   /* who has led a term that began and ended between two polls */
+    UNSEEN_POLL = 1 << 11    /* when a role changed between two polls */
 };
 
 struct bounds {

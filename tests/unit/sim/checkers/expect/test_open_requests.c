@@ -80,6 +80,44 @@ static void test_no_request_fails_because_a_fault_was_prolonged(void **state)
     assert_ends(SHORT_PAUSE("served: 100%"), VERDICT_UNDECIDED, "neither a response nor a timeout");
 }
 
+static void test_time_without_leader_that_outlasts_the_timeline_meets_no_limit(void **state)
+{
+    (void)state;
+#define LEADERLESS(fault, when)                              \
+    THREE "timeline: [{at: 2s, " fault "}]\nuntil: 2500ms\n" \
+          "expect: [{" when ", time-without-leader: '<= 10s'}]\n"
+    assert_ends(LEADERLESS("crash: [n1, n2], for: 20s", "at: end"), VERDICT_UNDECIDED,
+                "an outage was still going on");
+    assert_ends(LEADERLESS("crash: [n1, n2], for: 20s", "during: 1s .. 2400ms"), VERDICT_PASS,
+                "verdict: pass");
+    assert_ends(LEADERLESS("crash: n1", "at: end"), VERDICT_PASS, "verdict: pass");
+}
+
+static void test_time_without_holder_that_outlasts_the_timeline_meets_no_limit(void **state)
+{
+    (void)state;
+#define UNHELD(fault, until, name)                                                            \
+    THREE "load: {hold: lease, ttl: 3s}\ntimeline: [{at: 1s, " fault "}]\nuntil: " until "\n" \
+          "expect: [{at: end, " name ": '<= 15s'}]\n"
+    assert_ends(UNHELD("pause: all, for: 30s", "6s", "time-without-holder"), VERDICT_UNDECIDED,
+                "an outage was still going on");
+    assert_ends(UNHELD("pause: all, for: 30s", "6s", "longest-without-holder"), VERDICT_UNDECIDED,
+                "an outage was still going on");
+    assert_ends(UNHELD("crash: all, for: 4900ms", "6s", "longest-without-holder"), VERDICT_PASS,
+                "verdict: pass");
+}
+
+static void test_lack_of_space_that_outlasts_the_timeline_meets_no_limit(void **state)
+{
+    (void)state;
+#define FULL(more)                                                                          \
+    THREE "load: {mix: {put: 1, delete: 1}, rate: 10/s}\ntimeline: [{at: 1s, calls: "       \
+          "{Alarm: {action: ACTIVATE, memberID: 1, alarm: NOSPACE}}}" more "]\nuntil: 3s\n" \
+          "settle: none\nexpect: [{at: end, longest-write-outage: '<= 5s'}]\n"
+    assert_ends(FULL(""), VERDICT_UNDECIDED, "an outage was still going on");
+    assert_ends(FULL(", {at: 2s, ctl: alarm disarm}"), VERDICT_PASS, "verdict: pass");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -90,6 +128,9 @@ int main(void)
         cmocka_unit_test(test_requests_in_flight_are_counted_instead_of_shown_as_a_range),
         cmocka_unit_test(test_outage_that_outlasts_the_timeline_meets_no_limit),
         cmocka_unit_test(test_no_request_fails_because_a_fault_was_prolonged),
+        cmocka_unit_test(test_time_without_leader_that_outlasts_the_timeline_meets_no_limit),
+        cmocka_unit_test(test_time_without_holder_that_outlasts_the_timeline_meets_no_limit),
+        cmocka_unit_test(test_lack_of_space_that_outlasts_the_timeline_meets_no_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -192,6 +192,34 @@ static void test_terms_between_two_polls_may_hide_elections(void **state)
     assert_int_equal(whole(FIGURE_ELECTIONS, GROUP_CLUSTER), 2);
 }
 
+static void assert_without_leader(int64_t lower, int64_t upper)
+{
+    struct figures figures = figures_of_run(journal);
+    const struct figure *f = figures_find(&figures, FIGURE_WITHOUT_LEADER, GROUP_CLUSTER);
+    assert_int_equal(f->bounds.lower, lower * MS_NS);
+    assert_int_equal(f->bounds.upper, upper * MS_NS);
+    figures_fini(&figures);
+}
+
+static void test_only_changes_that_polls_show_widen_the_time_without_leader(void **state)
+{
+    (void)state;
+    static const struct target real = {.etcd = true};
+    journal->options.target = &real;
+    world(-9000, ALL, ALL);
+    role(-8000, 0, OBS_LEADER, 2);
+    world(1000, 6, ALL); /* the leader is paused */
+    world(1500, ALL, ALL);
+    assert_without_leader(500, 500);
+    role(2000, 0, OBS_FOLLOWER, 2);
+    role(3000, 1, OBS_LEADER, 3);
+    assert_without_leader(1500 - 40, 1500 + 40);
+    role(4000, 1, OBS_LEADER, 4);
+    assert_without_leader(1500 - 40, 1500 + 80);
+    journal->options.target = NULL;
+    assert_without_leader(1500, 1500);
+}
+
 static void test_pause_between_writes_is_no_outage(void **state)
 {
     (void)state;
@@ -303,6 +331,7 @@ int main(void)
         TEST(test_open_requests_widen_the_bounds_until_they_are_seen_to_end),
         TEST(test_limit_is_decided_only_if_all_values_within_the_bounds_agree),
         TEST(test_terms_between_two_polls_may_hide_elections),
+        TEST(test_only_changes_that_polls_show_widen_the_time_without_leader),
         TEST(test_pause_between_writes_is_no_outage),
         TEST(test_outage_lasts_from_the_first_attempt_to_the_next_acknowledgement),
         TEST(test_writer_that_waits_for_a_read_has_an_outage),

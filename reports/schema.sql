@@ -143,6 +143,15 @@ CREATE TABLE IF NOT EXISTS figure ( -- what clients and an operator would have m
     value        INTEGER NOT NULL  -- in that unit
 );
 
+CREATE TABLE IF NOT EXISTS bound ( -- the bounds of a figure, if they differ because something was not observed; earlier releases stored none
+    run          INTEGER NOT NULL, -- run.run
+    clients      TEXT NOT NULL,    -- figure.clients
+    name         TEXT NOT NULL,    -- figure.name
+    lower        INTEGER NOT NULL, -- in the unit of figure.value
+    upper        INTEGER,          -- NULL if there is none
+    in_flight    INTEGER NOT NULL  -- 1 if all that was open had only just begun, as in any run with load
+);
+
 CREATE TABLE IF NOT EXISTS library ( -- the libraries that the members and clients of a run called
     run          INTEGER NOT NULL, -- run.run
     versions     TEXT NOT NULL     -- JSON object: the version of each; architecture: x86-64 or arm64, missing in files of earlier releases

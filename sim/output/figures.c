@@ -161,6 +161,14 @@ void run_save_figures(const struct scenario *s, const struct figures *figures,
         RESULTDB_ROW(store, RESULTDB_FIGURE, resultdb_int(number),
                      resultdb_text(scenario_group_name(s, f->group)),
                      resultdb_slice(buf_slice(&key)), resultdb_int(f->value));
+        const struct bounds *b = &f->bounds;
+        if (b->lower != b->upper) {
+            RESULTDB_ROW(store, RESULTDB_BOUND, resultdb_int(number),
+                         resultdb_text(scenario_group_name(s, f->group)),
+                         resultdb_slice(buf_slice(&key)), resultdb_int(b->lower),
+                         b->upper != FIGURE_UNBOUNDED ? resultdb_int(b->upper) : resultdb_null(),
+                         resultdb_int(b->unseen == UNSEEN_IN_FLIGHT));
+        }
     }
     buf_fini(&key);
 }

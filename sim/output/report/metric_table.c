@@ -11,7 +11,7 @@ static const char *column(sqlite3_stmt *query, int index)
 }
 
 /* A figure that this version does not know is shown as it is stored. */
-static void write_value(const char *name, int64_t value, struct buf *out)
+static void write_value(const char *name, struct bounds bounds, int64_t value, struct buf *out)
 {
     struct buf key = {.mem = out->mem};
     for (enum figure_kind kind = 0; kind < FIGURE_KIND_COUNT; kind++) {
@@ -19,7 +19,8 @@ static void write_value(const char *name, int64_t value, struct buf *out)
         figure_write_key(kind, &key);
         if (strcmp(buf_cstr(&key), name) == 0) {
             buf_printf(out, "%s <strong>", figure_types[kind].name);
-            figure_write(kind, value, out);
+            figure_write_bounds(&(struct figure){.kind = kind, .value = value, .bounds = bounds},
+                                out);
             return;
         }
     }
@@ -33,11 +34,15 @@ void figure_list_write(struct report_file *file, struct report *r)
     const char *group = NULL;
     sqlite3_stmt *query = NULL;
     buf_init(out, r->mem);
-    /* Files of earlier releases have no such table. */
-    bool good = sqlite3_prepare_v2(file->db,
-                                   "SELECT clients, name, value FROM figure WHERE run = ? "
-                                   "ORDER BY rowid",
-                                   -1, &query, NULL) == SQLITE_OK &&
+    /* Files of earlier releases lack the table of bounds, or both. */
+    static const char with_bounds[] =
+        "SELECT f.clients, f.name, value, coalesce(lower, value), iif(lower IS NULL, value, upper) "
+        "FROM figure f LEFT JOIN bound b ON b.run = f.run AND b.clients = f.clients AND "
+        "b.name = f.name AND NOT in_flight WHERE f.run = ? ORDER BY f.rowid";
+    static const char without_bounds[] =
+        "SELECT clients, name, value, value, value FROM figure WHERE run = ? ORDER BY rowid";
+    bool good = (sqlite3_prepare_v2(file->db, with_bounds, -1, &query, NULL) == SQLITE_OK ||
+                 sqlite3_prepare_v2(file->db, without_bounds, -1, &query, NULL) == SQLITE_OK) &&
                 sqlite3_bind_int64(query, 1, r->number) == SQLITE_OK;
     while (good && sqlite3_step(query) == SQLITE_ROW) {
         if (group == NULL || strcmp(group, column(query, 0)) != 0) {
@@ -47,7 +52,11 @@ void figure_list_write(struct report_file *file, struct report *r)
             buf_add_str(out, "</dt><dd>");
         }
         buf_add_str(out, "<span class=\"value\">");
-        write_value(column(query, 1), sqlite3_column_int64(query, 2), out);
+        const struct bounds bounds = {.lower = sqlite3_column_int64(query, 3),
+                                      .upper = sqlite3_column_type(query, 4) != SQLITE_NULL
+                                                   ? sqlite3_column_int64(query, 4)
+                                                   : FIGURE_UNBOUNDED};
+        write_value(column(query, 1), bounds, sqlite3_column_int64(query, 2), out);
         buf_add_str(out, "</strong></span> ");
     }
     buf_add_str(out, group != NULL ? "</dd>\n</dl>\n" : "");

@@ -24,8 +24,9 @@ static const char find_open_runs[] =
 static bool is_of_summary(enum resultdb_table table)
 {
     return table == RESULTDB_RUN || table == RESULTDB_FAILURE || table == RESULTDB_BUG ||
-           table == RESULTDB_FIGURE || table == RESULTDB_OUTCOME || table == RESULTDB_RULE ||
-           table == RESULTDB_EXEMPTION || table == RESULTDB_METRIC || table == RESULTDB_LIBRARY;
+           table == RESULTDB_FIGURE || table == RESULTDB_BOUND || table == RESULTDB_OUTCOME ||
+           table == RESULTDB_RULE || table == RESULTDB_EXEMPTION || table == RESULTDB_METRIC ||
+           table == RESULTDB_LIBRARY;
 }
 
 static int ask_number(struct resultdb *store, const char *sql, uint64_t *number)

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/each.h"
 #include "base/sort.h"
 #include "figures/all_serve.h"
 
@@ -58,6 +59,51 @@ void side_write_distortions(const struct side *side, const char *title, struct b
     }
 }
 
+void side_write_bounds(const struct side *side, const char *title, struct buf *out)
+{
+    ARRAY_EACH (series, side->series) {
+        if (series->uncertain_runs == 0 || series->kind == FIGURE_REQUESTS ||
+            series->kind == FIGURE_LATENCY_MAX) {
+            continue;
+        }
+        buf_printf(out, "%s%llu run%s: %s%s%s may be worse (seed %llu: ", title,
+                   (unsigned long long)series->uncertain_runs,
+                   series->uncertain_runs == 1 ? "" : "s", series->group,
+                   *series->group != '\0' ? ": " : "", figure_types[series->kind].name,
+                   (unsigned long long)series->uncertain_seed);
+        figure_write_bounds(&series->uncertain, out);
+        buf_add_str(out, ")\n");
+    }
+}
+
+static int64_t worse_bound(const struct figure *f)
+{
+    return figure_types[f->kind].worse < 0 ? f->bounds.lower : f->bounds.upper;
+}
+
+static bool is_worse(enum figure_kind kind, int64_t a, int64_t b)
+{
+    return figure_types[kind].worse < 0 ? a < b : a > b;
+}
+
+static void add_bounds(struct series *series, const struct figure *f, uint64_t seed)
+{
+    const int64_t bound = worse_bound(f);
+    if (series->samples.count == 0 || is_worse(f->kind, bound, series->worst_bound)) {
+        series->worst_bound = bound;
+    }
+    if (bound == f->value ||
+        (f->bounds.unseen & ~(unsigned)(UNSEEN_IN_FLIGHT | UNSEEN_POLL)) == 0) {
+        return;
+    }
+    const int64_t so_far = worse_bound(&series->uncertain);
+    if (series->uncertain_runs++ == 0 || is_worse(f->kind, bound, so_far) ||
+        (bound == so_far && seed < series->uncertain_seed)) {
+        series->uncertain = *f;
+        series->uncertain_seed = seed;
+    }
+}
+
 void comparison_add_run(struct comparison *c, const struct campaign_run *run)
 {
     struct side *side = c->sides.items;
@@ -85,6 +131,7 @@ void comparison_add_run(struct comparison *c, const struct campaign_run *run)
             series = ARRAY_PUSH(c->mem, side->series);
             *series = (struct series){.kind = f->kind, .group = group};
         }
+        add_bounds(series, f, run->seed);
         *ARRAY_PUSH(c->mem, series->samples) = (struct sample){f->value, run->seed};
     }
 }

@@ -19,6 +19,13 @@ static void json_series(const struct series *series, struct json *j)
     json_key_i64(j, "p99", series_percentile(series, 99).value);
     json_key_i64(j, "worst", series_percentile(series, 100).value);
     json_key_u64(j, "worst_seed", series_percentile(series, 100).seed);
+    json_key_u64(j, "uncertain_runs", series->uncertain_runs);
+    if (series->worst_bound != FIGURE_UNBOUNDED) {
+        json_key_i64(j, "worst_bound", series->worst_bound);
+    } else {
+        json_key(j, "worst_bound");
+        json_null(j);
+    }
     json_object_end(j);
     buf_fini(&key);
 }
@@ -196,6 +203,7 @@ void comparison_script(const struct comparison *c, const char *name, struct buf 
         struct buf title = {.mem = c->mem};
         buf_printf(&title, "warning for %s: ", side->label);
         side_write_distortions(side, buf_cstr(&title), &rest);
+        side_write_bounds(side, buf_cstr(&title), &rest);
         for (size_t k = 0; k < side->not_done.list.count; k++) {
             buf_printf(&rest, "warning for %s: %s\n", side->label,
                        side->not_done.list.items[k].text);

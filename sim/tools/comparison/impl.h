@@ -18,6 +18,12 @@ struct series {
     enum figure_kind kind;
     const char *group;            /* "" for the cluster */
     ARRAY(struct sample) samples; /* after comparison_finish: from the best to the worst */
+    int64_t worst_bound; /* the least favourable one of all runs; may be FIGURE_UNBOUNDED */
+    /* The runs that may be worse than their values, by more than requests in flight or the pause
+     * between two polls; and that with the least favourable bound among them. */
+    uint64_t uncertain_runs;
+    struct figure uncertain;
+    uint64_t uncertain_seed;
 };
 
 struct side {
@@ -68,6 +74,8 @@ struct comparison {
 const struct series *side_series(const struct side *side, const struct subject *subject);
 /* Appends "TITLE3 runs: TEXT" for each kind of caveat that distorts the side's metrics. */
 void side_write_distortions(const struct side *side, const char *title, struct buf *out);
+/* Appends such a line for each figure that has uncertain runs. */
+void side_write_bounds(const struct side *side, const char *title, struct buf *out);
 const char *side_platform(const struct side *side);
 /* Percentile 100 is the worst run; of several equally bad ones that with the lowest seed. */
 struct sample series_percentile(const struct series *series, size_t percent);

@@ -52,6 +52,9 @@ static void write_warnings(const struct side *side, struct buf *out)
     side_write_distortions(side, "", &text);
     write_box("Distorted metrics", side, &text, out);
     buf_clear(&text);
+    side_write_bounds(side, "", &text);
+    write_box("Not fully observed", side, &text, out);
+    buf_clear(&text);
     not_done_sums_write(&side->not_done, "", &text);
     write_box("Not done as written", side, &text, out);
     buf_fini(&text);

@@ -157,6 +157,7 @@ static void write_all_verdicts(const struct comparison *c, int columns, struct b
         write_verdicts(&c->sides.items[i], out);
         buf_add_str(out, "\n");
         side_write_distortions(&c->sides.items[i], "    caveat  ", out);
+        side_write_bounds(&c->sides.items[i], "    caveat  ", out);
         not_done_sums_write(&c->sides.items[i].not_done, "    caveat  ", out);
     }
 }

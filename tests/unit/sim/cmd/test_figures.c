@@ -107,6 +107,28 @@ static void test_json_and_results_files_have_the_same_figures(void **state)
     assert_int_equal(ask("old.db", p99), ask("whole.db", p99));
 }
 
+static void test_comparisons_and_results_files_have_the_bounds(void **state)
+{
+    (void)state;
+    write_file("t.yaml", HEAD "load: {name: app, rate: 20/s open}\nsettle: none\n"
+                              "timeline: [{at: 1s, pause: all, for: 4s}, {at: 9s, crash: all}]\n");
+    assert_int_equal(quorate("compare t.yaml --seeds 1..2 --jobs 1"), 0);
+    assert_says("caveat  2 runs: app: served may be worse (seed ");
+    assert_int_equal(quorate("compare t.yaml --seeds 1..2 --jobs 1 --json"), 0);
+    assert_says("\"uncertain_runs\":2,\"worst_bound\":null");
+    assert_int_equal(quorate("compare t.yaml --seeds 1..2 --jobs 1 --during 0s..7s"), 0);
+    assert_null(strstr(output, "may be worse"));
+
+    assert_int_equal(quorate("campaign t.yaml --seeds 1..1 --jobs 1 --db bounds.db"), 0);
+    assert_int_equal(shell("gunzip -c %s/first-version.db.gz > older.db", DATA), 0);
+    assert_int_equal(quorate("merge -o older.db bounds.db"), 0);
+    assert_in_range(ask("older.db", "SELECT lower FROM bound WHERE name = 'served_ppm'"), 500000,
+                    800000);
+    assert_int_equal(
+        ask("older.db", "SELECT upper IS NULL FROM bound WHERE name = 'time_without_leader_ns'"),
+        1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -116,6 +138,7 @@ int main(void)
         cmocka_unit_test(test_mistakes_show_the_right_form),
         cmocka_unit_test(test_most_frequent_cause_of_failed_requests_is_told),
         cmocka_unit_test(test_json_and_results_files_have_the_same_figures),
+        cmocka_unit_test(test_comparisons_and_results_files_have_the_bounds),
     };
     return cmocka_run_group_tests(tests, enter_folder, leave_folder);
 }

@@ -1,4 +1,5 @@
 /* Turns the events of an application's connections into its requests and losses. */
+#include "app_leases.h"
 #include "app_watches.h"
 #include "base/each.h"
 #include "base/macros.h"
@@ -23,13 +24,6 @@ struct open_call {
     ARRAY(size_t) requests;
     size_t next;
     ARRAY(struct open_watch) watches;
-};
-
-struct held_lease {
-    int64_t id;
-    int64_t expires_ns; /* by the last response about it; 0: it is revoked or lost */
-    size_t request;     /* of that response */
-    bool is_kept_alive;
 };
 
 const char *app_request_name(const struct app_request *request)
@@ -174,54 +168,11 @@ static size_t end_request(struct app_decoder *d, struct open_call *call, enum ap
 
 /* Leases ----------------------------------------------------------------------------------------*/
 
-static void lose_lease(struct app_decoder *d, struct held_lease *lease, const char *why)
-{
-    int64_t time_ns = MIN(lease->expires_ns, journal_now(d->journal));
-    if (lease->expires_ns != 0) {
-        add_loss(d, (struct app_loss){APP_LEASE_LOST, time_ns, lease->id, why, lease->request});
-    }
-    lease->expires_ns = 0;
-}
-
-/* A lease outlives its TTL while the cluster has no leader, so it only counts as lost once it is
- * clear that no renewal follows. */
-static void release_lease(struct app_decoder *d, struct held_lease *lease)
-{
-    if (lease->is_kept_alive && lease->expires_ns < journal_now(d->journal)) {
-        lose_lease(d, lease, "its TTL ran out without a renewal");
-    }
-    lease->expires_ns = 0;
-}
-
-static void hold_lease(struct app_decoder *d, int64_t id, int64_t ttl_s, size_t request)
-{
-    struct held_lease *lease = map_get(&d->leases_by_id, (uint64_t)id);
-    if (lease == NULL) {
-        lease = mem_zalloc(d->journal->mem, 1, sizeof(*lease));
-        *PUSH(d->journal, d->view->requests.leases) = lease;
-        map_put(&d->leases_by_id, (uint64_t)id, lease);
-    }
-    bool is_renewal = d->view->requests.list.items[request].method == METHOD_LEASE_KEEP_ALIVE;
-    int64_t expires_ns = journal_now(d->journal) + MIN(MAX(ttl_s, 0), INT32_MAX) * SEC_NS;
-    *lease = (struct held_lease){id, expires_ns, request, is_renewal};
-}
-
-int64_t app_overdue_leases(const struct app_requests *requests, int64_t from_ns, int64_t to_ns)
-{
-    int64_t count = 0;
-    for (size_t i = 0; i < requests->leases.count; i++) {
-        const struct held_lease *lease = requests->leases.items[i];
-        count += lease->is_kept_alive && lease->expires_ns != 0 && lease->expires_ns >= from_ns &&
-                 lease->expires_ns < to_ns;
-    }
-    return count;
-}
-
 static void read_grant(struct app_decoder *d, size_t request, struct slice bytes)
 {
     Etcdserverpb__LeaseGrantResponse *grant = unpack(d, client_lease_grant.response, bytes);
     if (grant != NULL && request != SIZE_MAX) {
-        hold_lease(d, grant->id, grant->ttl, request);
+        app_lease_hold(d, grant->id, grant->ttl, request);
         d->view->requests.longest_ttl_s = MAX(d->view->requests.longest_ttl_s, grant->ttl);
     }
     pb_free(d->journal->mem, (void *)grant);
@@ -230,22 +181,14 @@ static void read_grant(struct app_decoder *d, size_t request, struct slice bytes
 static void read_renewal(struct app_decoder *d, struct open_call *call,
                          const Etcdserverpb__LeaseKeepAliveResponse *renewal)
 {
-    static const char missing[] = "the lease does not exist";
-    struct held_lease *lease = map_get(&d->leases_by_id, (uint64_t)renewal->id);
     if (renewal->ttl <= 0) {
-        end_request(d, call, APP_REJECTED, missing);
-        if (lease != NULL) {
-            lose_lease(d, lease,
-                       lease->expires_ns < journal_now(d->journal)
-                           ? "a later renewal did not find it"
-                           : "a renewal did not find it");
-        }
+        end_request(d, call, APP_REJECTED, "the lease does not exist");
+        app_lease_note_missing(d, renewal->id);
         return;
     }
     size_t request = end_request(d, call, APP_SERVED, NULL);
-    bool was_revoked = lease != NULL && lease->expires_ns == 0;
-    if (request != SIZE_MAX && !was_revoked) {
-        hold_lease(d, renewal->id, renewal->ttl, request);
+    if (request != SIZE_MAX && !app_lease_has_ended(d, renewal->id)) {
+        app_lease_hold(d, renewal->id, renewal->ttl, request);
     }
 }
 
@@ -333,16 +276,10 @@ static void take_request(struct app_decoder *d, struct open_call *call, struct s
     }
     if (request != NULL && method == METHOD_LEASE_KEEP_ALIVE) {
         const Etcdserverpb__LeaseKeepAliveRequest *renewal = request;
-        struct held_lease *lease = map_get(&d->leases_by_id, (uint64_t)renewal->id);
-        if (lease != NULL) {
-            lease->is_kept_alive = true;
-        }
+        app_lease_keep_alive(d, renewal->id);
     } else if (request != NULL && method == METHOD_LEASE_REVOKE) {
         const Etcdserverpb__LeaseRevokeRequest *revocation = request;
-        struct held_lease *lease = map_get(&d->leases_by_id, (uint64_t)revocation->id);
-        if (lease != NULL) {
-            release_lease(d, lease);
-        }
+        app_lease_revoke(d, revocation->id);
     } else if (may_write_as_leader) {
         struct write_search search = {{find_write}, false};
         message_visit(request, &search.visitor);
@@ -594,12 +531,7 @@ void app_decoder_end(struct app_decoder *d)
 {
     app_decoder_end_backoff(d, false);
     *PUSH(d->journal, d->view->requests.exits) = (struct app_exit){journal_now(d->journal), false};
-    for (size_t i = 0; i < d->view->requests.leases.count; i++) {
-        release_lease(d, d->view->requests.leases.items[i]);
-        mem_free(d->journal->mem,
-                 map_remove(&d->leases_by_id, (uint64_t)d->view->requests.leases.items[i]->id));
-    }
-    d->view->requests.leases.count = 0;
+    app_leases_end(d);
 }
 
 void app_decoder_note_dial(struct app_decoder *d, struct slice address, struct app_request dial)

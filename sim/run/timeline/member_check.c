@@ -9,6 +9,10 @@
 #define KEY      "each-voter"
 #define RETRY_NS (200 * MS_NS)
 #define LOOK_NS  (20 * MS_NS)
+#define POLLS_NS (500 * MS_NS) /* after which `status` has shown a new leader */
+#define STUCK_NS                                                                    \
+    SEC_NS /* a demand that is open for so long under one leader may need a new one \
+            */
 /* The time limit for etcd and quorated, as in the final consistency check. */
 #define LIMIT_ELECTIONS 40
 
@@ -38,6 +42,10 @@ struct member_check {
     int64_t since_ns; /* when the time limit of the next demand began */
     int64_t sent_ns;  /* of the last request */
     int64_t written_ns;
+    term_t term;           /* of the leader at the last look; 0: there was none */
+    int64_t led_ns;        /* since when the next demand has been open under that leader */
+    bool outlasted_leader; /* the next demand was open for STUCK_NS under an earlier leader */
+    bool is_repeated;      /* its request was served late, and is sent again after POLLS_NS */
     size_t failures;
     bool was_passed_on; /* another member has served the last read */
     const char *error;  /* of the last request; NULL: it has not failed */
@@ -176,10 +184,27 @@ static void look_after(struct member_check *c, int64_t wait_ns)
     engine_set(c->timeline->engine, &c->look, journal_now(c->timeline->journal) + wait_ns);
 }
 
+static void follow_leader(struct member_check *c)
+{
+    const struct journal *journal = c->timeline->journal;
+    const size_t leader = journal_leader(journal);
+    const term_t term = leader != SIZE_MAX ? journal->members[leader].term : 0;
+    if (term != c->term) {
+        c->outlasted_leader |= c->term != 0 && journal_now(journal) - c->led_ns >= STUCK_NS;
+        c->term = term;
+        c->led_ns = journal_now(journal);
+    }
+}
+
+/* A new leader may have cured the member, but correct systems also elect one after a fault. So a
+ * demand that only the next leader has seen met is reported as unchecked. */
 static void go_to_next(struct member_check *c)
 {
+    struct journal *journal = c->timeline->journal;
+    (void)rule_needs(journal, rule_of(journal), NEED_PROMPT_MEMBER, !c->outlasted_leader);
+    c->outlasted_leader = c->is_repeated = false;
     c->next++;
-    c->since_ns = journal_now(c->timeline->journal);
+    c->since_ns = c->led_ns = journal_now(journal);
     c->was_passed_on = false;
     c->error = NULL;
 }
@@ -191,6 +216,7 @@ static void on_response(struct task *task, void *data)
     if (t->journal->phase != c->phase) {
         return;
     }
+    follow_leader(c);
     const struct member_demand *d = &c->demands[c->next];
     c->was_passed_on = task->exit_code == 0 && d->kind == DEMAND_READ &&
                        driver_followers_serve(t->platform->driver_record) &&
@@ -201,8 +227,17 @@ static void on_response(struct task *task, void *data)
         look_after(c, RETRY_NS);
         return;
     }
+    if (t->platform->driver_record != NULL && !c->is_repeated && c->term != 0 &&
+        journal_now(t->journal) - c->led_ns >= STUCK_NS) {
+        c->is_repeated = true;
+        c->since_ns += POLLS_NS;
+        look_after(c, POLLS_NS);
+        return;
+    }
     c->written_ns = d->kind == DEMAND_WRITE ? journal_now(t->journal) : c->written_ns;
-    rule_held(t->journal, rule_of(t->journal));
+    if (!c->outlasted_leader) {
+        rule_held(t->journal, rule_of(t->journal));
+    }
     go_to_next(c);
     look_after(c, 0);
 }
@@ -274,6 +309,7 @@ static void on_look(struct engine_event *event)
     if (journal->phase != c->phase) {
         return;
     }
+    follow_leader(c);
     while (c->next < c->count &&
            (is_exempt(c, c->demands[c->next].member) || is_met(c, &c->demands[c->next]))) {
         go_to_next(c);

@@ -18,6 +18,8 @@ These defects begin when n3 restarts, and end with the next leader:
     refuses     it refuses its clients
     closed      it never opens its port
 
+With the variable ELECTS, n3 makes n2 the leader after it has had such a defect for so many seconds.
+
 The variable HAS lists what the store has: `status` (the default), `indexes` in it, and `follower-reads`.
 """
 import _thread
@@ -83,9 +85,12 @@ def handle(request):
     if op == "exchange":
         merge(request)
         return {"data": data}
+    if stuck and time.time() > STARTED + float(os.environ.get("ELECTS", "inf")):
+        keep("elected", [time.time(), "n2"])
     alive = exchange()
-    leads = len(alive) > 1 and alive[0] == os.environ["QUORATE_HOST"]
-    if PEERS[0] not in alive:
+    leader = PEERS[1] if "elected" in data and PEERS[1] in alive else alive[0]
+    leads = len(alive) > 1 and leader == os.environ["QUORATE_HOST"]
+    if leader != PEERS[0]:
         stuck = None
     if op == "status":
         return status("leader" if leads else "follower" if len(alive) > 1 else "candidate")

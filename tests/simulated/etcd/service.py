@@ -163,13 +163,23 @@ class StoreMembers(Case):
 
     RESTART = "{at: 100ms, crash: n3, for: 50ms}"
 
-    def run_store(self, defect, has, steps, code):
+    def run_store(self, defect, has, steps, code, elects="inf"):
         return self.run_scenario(f"timeline: [{self.RESTART}, {steps}]", f"sim:store={DRIVER}", code,
-                                 ("--env", f"DEFECT={defect}", "--env", f"HAS={has}"))
+                                 ("--env", f"DEFECT={defect}", "--env", f"HAS={has}", "--env", f"ELECTS={elects}"))
 
     def test_a_member_has_to_catch_up_before_a_relay(self):
         self.run_store("none", "status,indexes", "{at: 1s, relay: n3}", 0)
         self.assertIn("n3 did not catch up", self.run_store("lags", "status,indexes", "{at: 1s, relay: n3}", 3))
+
+    def test_an_election_after_the_recovery_time_excuses_no_member(self):
+        steps = "{at: 1s, ctl: put a 1}, {at: 10s}"
+        self.assertIn("n3 did not catch up within 2s", self.run_store("lags", "status,indexes", steps, 3, elects=9))
+
+    def test_a_recovery_under_the_next_leader_is_reported_as_unchecked(self):
+        steps, unchecked = "{at: 500ms, ctl: put a 1}, {at: 3s}", "a fault or an election affected a member"
+        self.assertNotIn(unchecked, self.run_store("none", "status,indexes", steps, 0))
+        self.assertIn(unchecked, self.run_store("lags", "status,indexes", steps, 0, elects=2.5))
+        self.assertIn(unchecked, self.run_store("refuses", "status,follower-reads", "{at: 500ms}", 0, elects=3))
 
     def test_a_member_has_to_respond_to_status_at_the_end(self):
         self.assertIn("n3 did not respond to `status`", self.run_store("mute", "status", "{at: 1500ms}", 3))

@@ -1,5 +1,7 @@
 /* Checks the leaders, quorums and recovery of a store. Nothing here assumes etcd's timeouts, or
  * that an isolated leader steps down. */
+#include "service.h"
+
 #include "base/assert.h"
 #include "base/each.h"
 #include "facts/facts.h"
@@ -56,7 +58,7 @@ void check_store_leaders(const struct facts *facts)
     }
 }
 
-static bool has_written(const struct journal *journal, const struct call *call)
+bool store_has_written(const struct journal *journal, const struct call *call)
 {
     if (call->end != CALL_END_OK || call->method != METHOD_TXN) {
         return call->end == CALL_END_OK && call->method == METHOD_PUT;
@@ -125,7 +127,7 @@ void check_store_quorum(const struct facts *facts)
         return;
     }
     ARRAY_EACH (call, journal->calls.calls) {
-        if (call->end_ns > journal->end_ns || !has_written(journal, call)) {
+        if (call->end_ns > journal->end_ns || !store_has_written(journal, call)) {
             continue;
         }
         size_t member = journal_find_endpoint(journal, call->route->endpoint);
@@ -157,8 +159,7 @@ void check_store_quorum(const struct facts *facts)
     }
 }
 
-/* True if `status` has shown one of these members as a leader at this time. */
-static bool has_leader(const struct journal *journal, uint64_t set, int64_t time_ns)
+bool store_has_leader(const struct journal *journal, uint64_t set, int64_t time_ns)
 {
     uint64_t leaders = 0;
     ARRAY_EACH (change, journal->roles) {
@@ -180,12 +181,12 @@ void check_store_status(const struct facts *facts)
         return;
     }
     ARRAY_EACH (call, journal->calls.calls) {
-        if (call->end_ns > journal->end_ns || !has_written(journal, call)) {
+        if (call->end_ns > journal->end_ns || !store_has_written(journal, call)) {
             continue;
         }
         uint64_t set =
             reachable(journal, journal_find_endpoint(journal, call->route->endpoint), call);
-        count = has_leader(journal, set, call->end_ns) ? 0 : count + 1;
+        count = store_has_leader(journal, set, call->end_ns) ? 0 : count + 1;
         since_ns = count == 1 ? call->end_ns : since_ns;
         if (count >= LEADERLESS_WRITES && call->end_ns - since_ns >= LEADERLESS_NS) {
             const char *details =
@@ -342,4 +343,5 @@ void check_store_recovery(const struct facts *facts)
     if (!rule_has_failed(journal, RULE_STORE_RECOVERS)) {
         check_healthy_quorums(facts, true);
     }
+    store_check_catch_ups(facts);
 }

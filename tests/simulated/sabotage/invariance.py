@@ -1,0 +1,108 @@
+"""Irrelevant changes keep the verdict, and metrics contain a client's own counts: invariance.py QUORATE BREAK_ETCD [TEST]."""
+import copy
+import itertools
+import json
+import pathlib
+import re
+import shutil
+import sys
+import tempfile
+import unittest
+
+import tables
+from runner import Runner, etcd_help
+
+QUORATE, BREAK_ETCD = (pathlib.Path(sys.argv.pop(1)).absolute() for _ in range(2))
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.runner = Runner(QUORATE, BREAK_ETCD, self.enterContext(tempfile.TemporaryDirectory()))
+
+    def assert_same_verdict(self, run, changed, verdict):
+        before, after = self.runner.result(run), self.runner.result(changed)
+        self.assertEqual(before.verdict, verdict, before)
+        self.assertEqual((after.verdict, after.report.get("rule")), (verdict, before.report["rule"]), after)
+        self.assertEqual(*({row["rule"] for row in result.report["not_judged"]} for result in (before, after)))
+
+
+def run_of(subject, sabotage, is_twin=False, setting="plain"):
+    return tables.Case(subject, sabotage, setting).run(is_twin)
+
+
+def service_runs():
+    return (run_of("json-service", "silent", is_twin=True), "pass"), (run_of("json-service", "tcp"), "undecided")
+
+
+def runs_of_each_verdict():
+    return (*service_runs(), (run_of("etcd-member", "hangs", is_twin=True), "pass"),
+            (run_of("etcd-member", "hangs"), "stalled"), (run_of("etcd-member", "crashes"), "aborted"))
+
+
+def default_flags():
+    """Returns each flag of etcd whose default is a number, a duration or a boolean, with that default."""
+    defaults = dict(re.findall(r"(?m)^  --([a-z0-9-]+) '?(\d+[a-z]{0,2}|true|false)'?$", etcd_help()))
+    # Quorate refuses TLS flags, and turns pre-vote on unless a scenario sets it.
+    return {flag: value for flag, value in defaults.items() if not re.search("cert|tls|san-verification|proxy|pre-vote", flag)}
+
+
+class Flags(Case):
+    def test_flags_with_their_default_values_keep_the_verdict_and_the_unchecked_rules(self):
+        self.assertIn("backend-batch-limit", default_flags())
+        for run, verdict in runs_of_each_verdict():
+            changed = copy.deepcopy(run)
+            changed.scenario["flags"] = default_flags()
+            self.assert_same_verdict(run, changed, verdict)
+
+
+class Tls(Case):
+    def test_tls_keeps_the_verdict_and_the_unchecked_rules(self):
+        for run, verdict in runs_of_each_verdict():
+            changed = copy.deepcopy(run)
+            changed.scenario["tls"] = True
+            self.assert_same_verdict(run, changed, verdict)
+
+
+class Asked(Case):
+    def test_a_step_that_is_asked_for_has_the_verdict_of_the_scripted_one(self):
+        for run, verdict in service_runs():
+            run.scenario["control"] = True
+            run.command = ["sh", "-c", "etcdctl put b 1; sleep 3"]
+            asked = copy.deepcopy(run)
+            step = asked.scenario["timeline"].pop()
+            self.assertEqual(step.pop("at"), "3s")
+            asked.command[-1] += f"; curl -sf $QUORATE_CONTROL -d '{json.dumps(step)}'"
+            self.assert_same_verdict(run, asked, verdict)
+
+
+class Counts(Case):
+    def assert_contains(self, own, *bounds):
+        """The sum of these metrics has to contain the client's own value."""
+        self.assertLessEqual(sum(bound["lower"] for bound in bounds), own)
+        if all(bound["upper"] is not None for bound in bounds):
+            self.assertGreaterEqual(sum(bound["upper"] for bound in bounds), own)
+
+    def test_the_bounds_of_metrics_contain_what_the_client_has_counted(self):
+        faults = {"crash": "n1"}, {"pause": "n1"}, {"partition": {"isolate": "n1"}, "keep": "clients"}
+        for fault, protocol, setting in itertools.product(faults, ("json", "grpc"), ("plain", "tls-1.3")):
+            with self.subTest(fault=fault, protocol=protocol, setting=setting):
+                run = tables.base(setting, ["n1", "n2", "n3"], [{"at": "1s", **fault, "for": "5s"}], leader="n2",
+                                  apps={"service": {"endpoints": "n1", "env": {"APP_READS": "7"}}}, until="20s")
+                client = " ".join(tables.client_words("poll", protocol, "none", setting, is_twin=True))
+                run.words += ["--app", f"service={client}", "--files", "files"]
+                shutil.rmtree(self.runner.directory / "files", ignore_errors=True)
+                bounds = self.runner.result(run).report["figures"]["groups"]["service"]["bounds"]
+                reads = json.loads((self.runner.directory / "files/service.1/reads.json").read_text())
+                failed = [read for read in reads if not read["served"]]
+                self.assertGreater(len(failed), 1)
+                self.assert_contains(len(reads) - len(failed), bounds["calls_served"])
+                self.assert_contains(len(failed), bounds["calls_failed"], bounds["calls_rejected"])
+                # The margin is the time in which etcdctl starts and exits.
+                self.assertGreaterEqual(bounds["longest_unserved_ns"]["upper"] / 1e9,
+                                        failed[-1]["ended"] - failed[0]["began"] - 0.1)
+                served_again = reads[reads.index(failed[-1]) + 1]
+                self.assertLessEqual(bounds["longest_unserved_ns"]["lower"] / 1e9, served_again["ended"] - failed[0]["began"])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -8,6 +8,7 @@ enum difference {
     DEFRAGMENT,
     NARROW_LINK,
     REPLACED_DIRECTORY,
+    FULL_DISK,
     DIFFERENCES
 };
 
@@ -16,7 +17,10 @@ static const char *const words[DIFFERENCES] = {
     [QUOTA] = "after the alarm NOSPACE etcd needs `defrag`, not only a compaction",
     [DEFRAGMENT] = "a member of etcd serves nothing during `defrag`",
     [NARROW_LINK] = "etcd needs longer to catch up over a narrow link",
-    [REPLACED_DIRECTORY] = "etcd does not notice a copied, old or lost data directory"};
+    [REPLACED_DIRECTORY] = "etcd does not notice a copied, old or lost data directory",
+    [FULL_DISK] =
+        "a member of etcd exits on a full disk, whereas quorated raises the alarm NOSPACE "
+        "for the whole cluster"};
 
 static unsigned of_flags(const struct flag_list *flags)
 {
@@ -28,15 +32,18 @@ static unsigned of_flags(const struct flag_list *flags)
     return 0;
 }
 
+static unsigned of_disk(const struct disk_fault_spec *faults)
+{
+    bool is_slow = faults[DISK_FAULT_STALL].present || faults[DISK_FAULT_SLOW].present ||
+                   faults[DISK_FAULT_RATE].present;
+    return (is_slow ? 1U << SLOW_DISK : 0) |
+           (faults[DISK_FAULT_FULL].present ? 1U << FULL_DISK : 0);
+}
+
 static unsigned of_action(const struct action *a)
 {
-    const struct disk_fault_spec *disk = a->disk.faults;
     switch (a->kind) {
-    case ACTION_DISK:
-        return disk[DISK_FAULT_STALL].present || disk[DISK_FAULT_SLOW].present ||
-                       disk[DISK_FAULT_RATE].present
-                   ? 1U << SLOW_DISK
-                   : 0;
+    case ACTION_DISK: return of_disk(a->disk.faults);
     case ACTION_CTL:
         return a->ctl.text != NULL && slice_starts_with(slice_str(a->ctl.text), "defrag")
                    ? 1U << DEFRAGMENT

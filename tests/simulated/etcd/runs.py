@@ -194,6 +194,10 @@ class Commands(Case):
         self.assertIn("on simulated etcd 3", said)
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", "r.db", "etcd-refused-transaction-applied/2", code=1))
 
+    def test_the_built_in_server_says_that_etcd_exits_on_a_full_disk(self):
+        file = self.scenario("disk: {member: n3, full: 200KiB}, for: 1s", members=THREE, head="until: 2s")
+        self.assertRegex(self.quorate("run", file), r"etcd differs: a member of etcd exits on a full disk")
+
     def test_the_built_in_server_says_where_etcd_differs(self):
         file = self.scenario("disk: {member: n3, stall: true}, for: 4s", members=THREE,
                              head="leader: n1\nuntil: 5s\nload: {name: app, rate: 10/s open, endpoints: [n3]}")

@@ -121,7 +121,7 @@ static int64_t count_hidden_elections(const struct measuring *m)
 /* Returns how long before a poll the member was last asked. `last` is what it had reported. */
 static int64_t poll_pause_ns(const struct journal *journal, const struct role_change *last)
 {
-    if (journal->options.target->driver == NULL) {
+    if (journal->system->has_grpc_clients) {
         return POLL_NS;
     }
     return last->leader != 0 ? STORE_POLL_NS : LEADERLESS_STORE_POLL_NS;

@@ -504,11 +504,11 @@ static const struct play plays[] = {
 _Static_assert(sizeof(plays) / sizeof(plays[0]) == ACTION_KINDS, "each kind of action needs a row");
 
 /* True if the action's delay holds no message of a member beyond its end. Selected and reordered
- * messages keep their delay, and so do datagrams, which other stores may send. */
+ * messages keep their delay, and so do datagrams, which a store behind a driver may send. */
 static bool releases_delayed(const struct timeline *t, const struct action *a)
 {
     const struct net_fault *f = &a->link.fault;
-    return a->kind == ACTION_LINK && t->s->version >= 2 && journal_can(t->journal, HAS_ETCD_API) &&
+    return a->kind == ACTION_LINK && t->s->version >= 2 && t->journal->system->has_grpc_clients &&
            f->messages == 0 && f->reorder_ppm == 0 && f->bytes_per_second == 0;
 }
 

@@ -110,10 +110,11 @@ static void test_a_leader_without_a_quorum_is_excused_only_by_the_delays_of_that
            "election/check-quorum", "n1 leads");
     expect(CUT_OFF("{at: 0s, clock: {member: n1, offset: 1m}}"), bit(0), "election/check-quorum",
            "n1 leads");
-    expect(CUT_OFF("{at: 0s, link: n2 -> n1, delay: 800ms, for: 4500ms}"), bit(0), "",
-           "not checked: election/check-quorum");
+    expect(CUT_OFF("{at: 0s, link: n2 -> n1, delay: 800ms, for: 4500ms}"), bit(0),
+           "flag/ignored/heartbeat-interval", "not checked: election/check-quorum");
     UNCHECKED(RULE_CHECK_QUORUM, NEEDS_SOUND_LINKS);
-    expect(CUT_OFF("{at: 3s, cpu: {member: n1, slow: 1s}}"), bit(0), "", "not checked");
+    expect(CUT_OFF("{at: 3s, cpu: {member: n1, slow: 1s}}"), bit(0),
+           "flag/ignored/heartbeat-interval", "not checked");
     UNCHECKED(RULE_CHECK_QUORUM, NEEDS_ORDINARY);
     /* The faults of other members and of their links do not matter. */
     expect(CUT_OFF("{at: 0s, link: n2 -> n3, delay: 50ms, loss: 1%}"), bit(0),

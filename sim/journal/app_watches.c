@@ -2,7 +2,10 @@
  *
  * A program does not always learn that it has lost a watch: a member that loses its power sends
  * nothing, and a thread that has died reads nothing. So the platform reports the end of each
- * connection, and a watch is lost from the moment at which its connection ended at either side. */
+ * connection, and a watch is lost from the moment at which its connection ended at either side.
+ *
+ * A library that gives up a connection may cancel its streams first. So a watch that the program
+ * has closed stays among the open ones for a moment, in case its connection ends, too. */
 #include "app_watches.h"
 
 #include "base/each.h"
@@ -11,21 +14,43 @@
 
 /* A program that closes a watch so soon after a response has got what it was waiting for. */
 #define REACTION_NS SEC_NS
+/* The time that a library may need to cancel the streams of a connection and to close it. */
+#define CLOSING_NS (100 * MS_NS)
 
 static struct app_watch *open_watch_at(const struct app_decoder *d, size_t place)
 {
     return &d->view->requests.watches.items[d->open_watches.items[place]];
 }
 
+static bool is_closed(const struct app_watch *watch)
+{
+    return watch->to_ns != INT64_MAX;
+}
+
 /* Returns SIZE_MAX if the watch has ended. */
 static size_t place_of(const struct app_decoder *d, size_t request)
 {
     for (size_t i = 0; i < d->open_watches.count; i++) {
-        if (open_watch_at(d, i)->request == request) {
+        if (open_watch_at(d, i)->request == request && !is_closed(open_watch_at(d, i))) {
             return i;
         }
     }
     return SIZE_MAX;
+}
+
+static void forget_at(struct app_decoder *d, size_t place)
+{
+    d->open_watches.items[place] = d->open_watches.items[--d->open_watches.count];
+}
+
+/* Forgets the watches that the program has closed before this time. */
+static void forget_closed(struct app_decoder *d, int64_t before_ns)
+{
+    for (size_t i = d->open_watches.count; i-- > 0;) {
+        if (open_watch_at(d, i)->to_ns < before_ns) {
+            forget_at(d, i);
+        }
+    }
 }
 
 static void end_at(struct app_decoder *d, size_t place, int64_t time_ns, const char *why_lost)
@@ -33,12 +58,15 @@ static void end_at(struct app_decoder *d, size_t place, int64_t time_ns, const c
     struct app_watch *watch = open_watch_at(d, place);
     watch->to_ns = time_ns;
     watch->why_lost = why_lost;
-    d->open_watches.items[place] = d->open_watches.items[--d->open_watches.count];
+    if (why_lost != NULL) {
+        forget_at(d, place);
+    }
 }
 
 void app_watch_begin(struct app_decoder *d, size_t request, const void *connection)
 {
     struct app_requests *all = &d->view->requests;
+    forget_closed(d, journal_now(d->journal) - CLOSING_NS);
     *PUSH(d->journal, d->open_watches) = all->watches.count;
     *PUSH(d->journal, all->watches) =
         (struct app_watch){.request = request, .connection = connection, .to_ns = INT64_MAX};
@@ -69,6 +97,7 @@ void app_decoder_note_fault(struct app_decoder *d, bool ends_process)
 {
     const char *why = ends_process ? "a step stopped its process" : "a step paused it";
     int64_t now_ns = journal_now(d->journal);
+    forget_closed(d, INT64_MAX);
     app_cut_add(
         d, (struct app_cut){.time_ns = now_ns, .why = why, .had_watch = d->open_watches.count > 0});
     while (ends_process && d->open_watches.count > 0) {
@@ -83,6 +112,16 @@ static bool has_just_heard(const struct app_decoder *d, const struct app_watch *
     return MAX(created_ns, watch->event_ns) + REACTION_NS > journal_now(d->journal);
 }
 
+/* Forgets the closed watches of a connection, whose address a later one may get. */
+static void forget_connection(struct app_decoder *d, const void *connection)
+{
+    for (size_t i = d->open_watches.count; i-- > 0;) {
+        if (open_watch_at(d, i)->connection == connection && is_closed(open_watch_at(d, i))) {
+            forget_at(d, i);
+        }
+    }
+}
+
 void app_decoder_note_connection_end(struct app_decoder *d, const struct app_connection_end *end)
 {
     const struct member_view *m = NULL;
@@ -93,12 +132,14 @@ void app_decoder_note_connection_end(struct app_decoder *d, const struct app_con
     const bool is_broken = end->broken_ns != 0;
     const bool was_silenced = end->is_impaired || (m != NULL && (m->paused || m->leader == 0));
     if (!is_broken && !was_silenced) {
+        forget_connection(d, end->connection);
         return;
     }
     struct app_cut cut = {.time_ns = is_broken ? end->broken_ns : journal_now(d->journal),
                           .member = m != NULL ? m->spec->name : NULL,
                           .why = is_broken ? "the member or the network ended the connection"
                                            : "the program closed the connection during a fault"};
+    forget_closed(d, is_broken ? cut.time_ns : cut.time_ns - CLOSING_NS);
     for (size_t i = d->open_watches.count; i-- > 0;) {
         const struct app_watch *watch = open_watch_at(d, i);
         if (watch->connection == end->connection && (is_broken || !has_just_heard(d, watch))) {
@@ -106,6 +147,7 @@ void app_decoder_note_connection_end(struct app_decoder *d, const struct app_con
             cut.had_watch = true;
         }
     }
+    forget_connection(d, end->connection);
     if (end->may_be_grpc) {
         d->view->requests.grpc_cut_ns = MAX(d->view->requests.grpc_cut_ns, cut.time_ns);
     }

@@ -107,6 +107,22 @@ static void test_an_error_in_response_to_http_1_0_is_read(void **state)
     assert_null(strstr(output, "could not be read"));
 }
 
+/* gRPC's C library also does this by itself when a connection has timed out. */
+static void test_a_watch_that_is_canceled_on_a_dead_connection_is_lost(void **state)
+{
+    (void)state;
+    write_scenario("", "{at: 2s, power-off: n1, for: 5s}", "");
+    write_file("w.py", "import etcd3, time\n"
+                       "client = etcd3.client('10.0.0.1')\n"
+                       "watch = client.add_watch_callback('a', print)\n"
+                       "time.sleep(3)\n"
+                       "client.cancel_watch(watch)\n"
+                       "time.sleep(0.01)\n"
+                       "client.close()\n"
+                       "time.sleep(9999)\n");
+    assert_undecided("/usr/bin/python3 w.py", "it has had no watch since");
+}
+
 static void test_a_status_does_not_make_up_for_a_failed_read(void **state)
 {
     (void)state;
@@ -298,6 +314,7 @@ int main(void)
         cmocka_unit_test(test_each_instance_has_to_recover),
         cmocka_unit_test(test_a_service_that_is_refused_for_ever_gets_no_long_wait),
         cmocka_unit_test(test_an_error_in_response_to_http_1_0_is_read),
+        cmocka_unit_test(test_a_watch_that_is_canceled_on_a_dead_connection_is_lost),
         cmocka_unit_test(test_a_status_does_not_make_up_for_a_failed_read),
         cmocka_unit_test(test_a_slow_poller_gets_further_time),
         cmocka_unit_test(test_an_exit_in_the_further_time_is_no_failure_and_no_recovery),

@@ -107,12 +107,21 @@ bool steps_are_due(const struct timeline *t)
     return false;
 }
 
+/* True for a network fault that a `heal` step has ended before its `for`. */
+static bool is_healed(const struct timeline *t, size_t index)
+{
+    const struct step_state *st = &t->steps[index];
+    const enum action_kind kind = t->s->steps[index].action.kind;
+    return (kind == ACTION_PARTITION || kind == ACTION_LINK) && st->fault_count > 0 &&
+           t->journal->faults.items[st->fault].to_ns != NEVER_NS;
+}
+
 int64_t steps_next_repair_ns(const struct timeline *t)
 {
     int64_t next_ns = INT64_MAX;
     for (size_t i = 0; i < t->s->step_count; i++) {
         const struct step_state *st = &t->steps[i];
-        if (engine_is_set(&st->undo)) {
+        if (engine_is_set(&st->undo) && !is_healed(t, i)) {
             next_ns = MIN(next_ns, st->undo.at_ns);
         }
         if (engine_is_set(&st->restart.next) && !st->restart.joining) {

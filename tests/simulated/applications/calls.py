@@ -108,6 +108,11 @@ class Bounds(Case):
         self.assertIsNone(calls["bounds"]["longest_unserved_ns"]["upper"])
         self.assertEqual(calls["bounds"]["calls_failed"], {"lower": 0, "upper": None})
 
+    def test_a_fault_that_was_healed_early_does_not_end_the_wait_for_the_next_attempt(self):
+        line = f"while sleep 1; do {GET} || sleep 30; done"
+        self.limited(line, "longest-unserved: '<= 5s'", "at: 2500ms, partition: {isolate: n1}, keep: clients, for: 20s",
+                     "at: 6s, heal: ")
+
     def test_the_back_off_before_a_connection_leaves_a_limit_undecided(self):
         line = "sleep 1; quoratectl --command-timeout=5m get a; sleep 99"
         calls, _ = self.limited(line, "calls-served: 1", "at: 0s, crash: n1, for: 8s")

@@ -456,7 +456,7 @@ class Host(Case):
         self.assertIn('{"health":"true" eth0 1', self.command("--twice", "--", "java", "HostNeeds"))
 
     def test_large_files_keep_their_bytes_and_do_not_fill_the_memory(self):
-        fill = ("quoratectl get a; cd; fill() { dd if=/dev/zero of=$1 bs=1M count=$2; }; seq 9999 >a; fill b 200; rm b; "
+        fill = ("etcdctl get a; cd; fill() { dd if=/dev/zero of=$1 bs=1M count=$2; }; seq 9999 >a; fill b 200; rm b; "
                 "seq 9999 >b; fill c 1100; seq 9999 | cmp - a && cmp a b")
         self.command("--", "quoratectl", "get", "a")
         with subprocess.Popen([QUORATE, "run", "t.yaml", "--", "sh", "-c", fill], cwd=self.dir) as run:

@@ -111,7 +111,7 @@ class Walk(Case):
         known = "--known=lost-publish-delays-clients"  # a restarted member of etcd 3.5.16 meets it with this seed
         for platform in SIM, ETCD:
             self.assertNotIn("nemesis", self.recording(file, platform, "--seed=2"))
-            lanes = [re.findall(r"^  n\d +[Lfcx]{20,}$", self.quorate("run", name, platform, "--seed=2", known), re.M)
+            lanes = [re.findall(r"^  n\d +[Lfcux]{20,}$", self.quorate("run", name, platform, "--seed=2", known), re.M)
                      for name in (file, "recorded.yaml")]
             # A recording need not repeat the timing of etcd's threads, on which the later elections depend.
             if platform == SIM:

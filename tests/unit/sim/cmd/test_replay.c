@@ -46,7 +46,7 @@ static void test_page_of_a_failure_shows_its_causes_and_next_commands(void **sta
     assert_says("step     put color red (step 3, line 7)  < #");
     assert_says("ctl-3  end      exited 1  < #");
     assert_says("\n  state at 8.");
-    assert_says("  node01 infra2\n    infra2                    0  never started ");
+    assert_says("  node01 infra2\n    infra2                    ?  never started ");
     assert_says("\nfingerprint: step/ctl/@");
     assert_says("\nsaved:   quorate-failures/false-hope-1.db   (run ");
     assert_says("again:   quorate run hope.yaml --seed 1\n");

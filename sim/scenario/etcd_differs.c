@@ -18,9 +18,7 @@ static const char *const words[DIFFERENCES] = {
     [DEFRAGMENT] = "a member of etcd serves nothing during `defrag`",
     [NARROW_LINK] = "etcd needs longer to catch up over a narrow link",
     [REPLACED_DIRECTORY] = "etcd does not notice a copied, old or lost data directory",
-    [FULL_DISK] =
-        "a member of etcd exits on a full disk, whereas quorated raises the alarm NOSPACE "
-        "for the whole cluster"};
+    [FULL_DISK] = "a member of etcd exits on a full disk, and the others still accept puts"};
 
 static unsigned of_flags(const struct flag_list *flags)
 {

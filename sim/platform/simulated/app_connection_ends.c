@@ -10,10 +10,12 @@ static void report_end(struct simulated *sim, struct native_connection *c, bool 
         return;
     }
     int64_t broken_ns = c->is_lost ? sim->platform.engine->now_ns : native_connection_broken_ns(c);
+    /* Only the end of an established connection makes an idle gRPC client connect again. */
+    const bool was_grpc = own->may_be_grpc && !own->awaits_settings;
     const struct task_connection_end end = {.connection = own->traffic,
                                             .broken_ns = broken_ns,
                                             .is_impaired = native_connection_is_impaired(c),
-                                            .may_be_grpc = own->may_be_grpc};
+                                            .may_be_grpc = was_grpc};
     if (is_closing || end.broken_ns != 0) {
         const struct task_report report = {
             .kind = REPORT_CONNECTION_END, .text = slice_str(c->remote_address), .end = &end};

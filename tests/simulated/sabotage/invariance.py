@@ -13,6 +13,12 @@ import tables
 from runner import Runner, etcd_help
 
 QUORATE, BREAK_ETCD = (pathlib.Path(sys.argv.pop(1)).absolute() for _ in range(2))
+# Single cases of a rule lack these by the timing of etcd's threads, which another seed or command line shifts.
+PRECONDITIONS_OF_CASES = {"comparable", "fresh-view"}
+
+
+def unchecked_rules(result):
+    return {row["rule"] for row in result.report["not_judged"] if set(row["lacks"]) - PRECONDITIONS_OF_CASES}
 
 
 class Case(unittest.TestCase):
@@ -23,7 +29,7 @@ class Case(unittest.TestCase):
         before, after = self.runner.result(run), self.runner.result(changed)
         self.assertEqual(before.verdict, verdict, before)
         self.assertEqual((after.verdict, after.report.get("rule")), (verdict, before.report["rule"]), after)
-        self.assertEqual(*({row["rule"] for row in result.report["not_judged"]} for result in (before, after)))
+        self.assertEqual(unchecked_rules(before), unchecked_rules(after))
 
 
 def run_of(subject, sabotage, is_twin=False, setting="plain"):

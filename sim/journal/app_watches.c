@@ -112,13 +112,13 @@ static bool has_just_heard(const struct app_decoder *d, const struct app_watch *
     return MAX(created_ns, watch->event_ns) + REACTION_NS > journal_now(d->journal);
 }
 
-/* Forgets the closed watches of a connection, whose address a later one may get. */
+/* Detaches the watches from a connection that has ended, because a later one may get its address.
+ */
 static void forget_connection(struct app_decoder *d, const void *connection)
 {
-    for (size_t i = d->open_watches.count; i-- > 0;) {
-        if (open_watch_at(d, i)->connection == connection && is_closed(open_watch_at(d, i))) {
-            forget_at(d, i);
-        }
+    for (size_t i = 0; i < d->open_watches.count; i++) {
+        struct app_watch *watch = open_watch_at(d, i);
+        watch->connection = watch->connection == connection ? NULL : watch->connection;
     }
 }
 
@@ -139,10 +139,11 @@ void app_decoder_note_connection_end(struct app_decoder *d, const struct app_con
                           .member = m != NULL ? m->spec->name : NULL,
                           .why = is_broken ? "the member or the network ended the connection"
                                            : "the program closed the connection during a fault"};
-    forget_closed(d, is_broken ? cut.time_ns : cut.time_ns - CLOSING_NS);
+    const int64_t open_at_ns = is_broken ? cut.time_ns : cut.time_ns - CLOSING_NS;
     for (size_t i = d->open_watches.count; i-- > 0;) {
         const struct app_watch *watch = open_watch_at(d, i);
-        if (watch->connection == end->connection && (is_broken || !has_just_heard(d, watch))) {
+        if (watch->connection == end->connection && watch->to_ns >= open_at_ns &&
+            (is_broken || !has_just_heard(d, watch))) {
             end_at(d, i, cut.time_ns, cut.why);
             cut.had_watch = true;
         }

@@ -20,8 +20,8 @@ static bool has_connected(const struct journal *journal, const struct instance_v
     return suite->connected || journal_first_fault_ns(journal) != INT64_MAX;
 }
 
-/* True if the command is a client of an application, which real processes do not show, or if it has
- * only asked for the steps that an application meets. */
+/* True if the command has contacted an instance, or has only asked for faults. On real processes,
+ * where connections are not seen, that is assumed. */
 static bool tests_application(const struct journal *journal, const struct instance_view *suite)
 {
     return journal->s->app_count > 0 &&

@@ -10,9 +10,8 @@
 #define RETRY_NS (200 * MS_NS)
 #define LOOK_NS  (20 * MS_NS)
 #define POLLS_NS (500 * MS_NS) /* after which `status` has shown a new leader */
-#define STUCK_NS                                                                    \
-    SEC_NS /* a demand that is open for so long under one leader may need a new one \
-            */
+/* A demand that is open for so long under one leader may need a new one. */
+#define STUCK_NS SEC_NS
 /* The time limit for etcd and quorated, as in the final consistency check. */
 #define LIMIT_ELECTIONS 40
 

@@ -25,8 +25,8 @@ def sample(cases, seed):
 def errors_of(sabotaged, twin):
     if sabotaged.verdict == "pass":
         yield "the sabotaged run passes"
-    elif sabotaged.verdict == "invalid":
-        yield "the sabotaged run is rejected"
+    elif sabotaged.verdict in ("invalid", "nondeterministic", "stopped"):
+        yield "the sabotaged run was not checked"
     elif sabotaged.grade == "good":
         yield "the sabotaged run is rated good"
     if twin.verdict != "pass":

@@ -154,6 +154,10 @@ enum flag_source {
 struct task_start {
     const struct env_program *program; /* a client; NULL: the server under test */
     bool external; /* instead the program args[0] of this machine, which is searched in PATH */
+    /* In the simulator, the directory of the real machine that an external program has as its `/`,
+     * and the working directory in it (NULL: `/`). NULL: the program sees the user's files. */
+    const char *root;
+    const char *directory;
     const struct target *server; /* which unmodified server; NULL: the first */
     /* Instead a tool of such a server, by its path. It works on the files of the machine. */
     const char *tool;

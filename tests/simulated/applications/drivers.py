@@ -269,5 +269,48 @@ class Exits(Case):
         self.end(error + FRAMES, "kill -SEGV $$", disk_fails=True)
 
 
+# Each request has a socket of its own. The client also checks that its server's port is taken.
+DATAGRAMS = """#!/usr/bin/python3 -IS
+import errno, json, os, socket, sys
+def udp():
+    return socket.socket(type=socket.SOCK_DGRAM)
+if sys.argv[1] == "describe":
+    print('{"protocol": 1, "name": "toy", "operations": ["put", "get"], "recovery_seconds": 1}')
+elif sys.argv[1] == "serve":
+    server, values = udp(), {}
+    server.bind(("", 7000))
+    while True:
+        text, sender = server.recvfrom(9999)
+        request = json.loads(text)
+        if request["op"] == "put":
+            values[request["key"]] = request["value"]
+        server.sendto(json.dumps({"result": "ok", "value": values.get(request["key"])}).encode(), sender)
+else:
+    for line in sys.stdin:
+        with udp() as own, udp() as other:
+            own.settimeout(1)
+            try:
+                own.connect((os.environ["TO"] or sys.argv[2], 7000))
+                own.send(line.encode())
+                response = own.recv(9999).decode()
+            except ConnectionRefusedError:
+                print('{"result": "failed"}', flush=True)
+                continue
+            try:
+                other.bind(("", 7000))
+                sys.exit("the port of the server was free")
+            except OSError as error:
+                assert error.errno == errno.EADDRINUSE
+            print(response, flush=True)
+"""
+
+
+class Datagrams(Case):
+    def test_concurrent_clients_reach_a_server_by_udp(self):
+        for members, to in ("[n1]", "TO="), ("[n1]", "TO=127.0.0.1"), ("[n1, n2]", "TO=10.0.0.1"):
+            write(self, DATAGRAMS, f"members: {members}\nload: {{clients: 3, rate: 30/s}}\nuntil: 500ms")
+            self.assertIn("verdict: pass", run_toy(self, "--env", to))
+
+
 if __name__ == "__main__":
     unittest.main()

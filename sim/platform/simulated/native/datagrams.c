@@ -1,4 +1,6 @@
 /* Carries UDP between the stub, the network and the name server. */
+#include <errno.h>
+
 #include "impl.h"
 
 /* A question for the name server, until its answer is due. */
@@ -43,10 +45,33 @@ static void receive(void *owner, const struct net_datagram *datagram)
     node_disk_done(arrival.native->node, NULL, post, &arrival);
 }
 
+/* Nodes that share their sockets claim each port. An application gets the datagrams for all other
+ * ports, also while a tool such as etcdctl runs on its host. */
+static int priority_of(const struct native *native)
+{
+    if (native->program->options.shares_sockets) {
+        return 0;
+    }
+    return native_is_application(native) ? 2 : 1;
+}
+
 void datagrams_start(struct native *native)
 {
-    net_receiver_add(net_of(native), machine_of(native),
-                     &(struct net_receiver){node_number(native->node), receive, native});
+    const struct net_receiver receiver = {node_number(native->node), receive, native,
+                                          priority_of(native)};
+    net_receiver_add(net_of(native), machine_of(native), &receiver);
+}
+
+void datagrams_change_port(struct native *native, const struct stub_message *message)
+{
+    const uint32_t node = node_number(native->node);
+    uint16_t port = (uint16_t)message->args[0];
+    if (message->kind == STUB_UDP_RELEASE) {
+        net_port_release(net_of(native), machine_of(native), node, port);
+        return;
+    }
+    port = net_port_claim(net_of(native), machine_of(native), node, port);
+    native_answer(native, message->thread, port != 0 ? port : -EADDRINUSE, 0);
 }
 
 void datagrams_drop(struct native *native)

@@ -173,6 +173,8 @@ void sockets_drop(struct native *native);
 /* datagrams.c */
 void datagrams_start(struct native *native);
 void datagrams_send(struct native *native, const struct stub_message *message);
+/* Receives STUB_UDP_CLAIM and STUB_UDP_RELEASE. */
+void datagrams_change_port(struct native *native, const struct stub_message *message);
 void datagrams_drop(struct native *native);
 
 /* addresses.c. The program sees only IPv4 addresses, while hosts also have names. */

@@ -164,6 +164,8 @@ void sockets_receive(struct native *native, const struct stub_message *message)
     struct connection *connection = map_get(&native->sockets, (uint64_t)args[0]);
     if (message->kind == STUB_DATAGRAM) {
         datagrams_send(native, message);
+    } else if (message->kind == STUB_UDP_CLAIM || message->kind == STUB_UDP_RELEASE) {
+        datagrams_change_port(native, message);
     } else if (message->kind == STUB_SECRET) {
         contents_take_secret(native, message);
     } else if (message->kind == STUB_UNACKNOWLEDGED) {

@@ -5,6 +5,8 @@
 
 #define PENDING_BYTES_MAX \
     (4 << 20) /* for one machine, whose receiver may be paused; more are lost */
+#define FIRST_EPHEMERAL 32768
+#define EPHEMERAL_PORTS 28000
 
 struct flight {
     struct list in_net;
@@ -40,10 +42,45 @@ static void flight_free(struct flight *flight)
     mem_free(net->mem, flight);
 }
 
+/* Returns the index of a node among the receivers; their number if it is none. */
+static size_t receiver_index(const struct machine *machine, uint32_t node)
+{
+    size_t i = 0;
+    while (i < machine->receivers.count && machine->receivers.items[i].node != node) {
+        i++;
+    }
+    return i;
+}
+
+/* Returns the node that has claimed the port; 0: none has. */
+static uint32_t claimant_of(const struct machine *machine, uint16_t port)
+{
+    for (size_t i = 0; i < machine->claims.count; i++) {
+        if (machine->claims.items[i].port == port) {
+            return machine->claims.items[i].node;
+        }
+    }
+    return 0;
+}
+
+/* Returns the node that gets the datagrams for a port; 0: none does. */
+static uint32_t node_for(const struct machine *machine, uint16_t port)
+{
+    struct net_receiver best = {0};
+    for (size_t i = 0; i < machine->receivers.count; i++) {
+        if (machine->receivers.items[i].priority > best.priority) {
+            best = machine->receivers.items[i];
+        }
+    }
+    uint32_t claimant = claimant_of(machine, port);
+    return claimant != 0 ? claimant : best.node;
+}
+
 static void deliver(struct engine_event *event)
 {
     struct flight *flight = container_of(event, struct flight, event);
-    const struct net_receiver receiver = goal_of(flight->link)->receiver;
+    const struct machine *goal = goal_of(flight->link);
+    const struct net_receiver receiver = goal->receivers.items[receiver_index(goal, event->node)];
     const struct net_datagram *datagram = &flight->datagram;
     struct engine *engine = flight->link->net->engine;
     list_remove(&flight->in_net); /* the receiver may end */
@@ -60,9 +97,9 @@ static void arrive(struct engine_event *event)
     struct flight *flight = container_of(event, struct flight, event);
     const struct link *link = flight->link;
     const struct net_datagram *sent = &flight->datagram;
-    if (link_is_open(link) && goal_of(link)->receiver.node != 0) {
-        *event = (struct engine_event){
-            .run = deliver, .node = goal_of(link)->receiver.node, .kind = ENGINE_DATA};
+    const uint32_t node = node_for(goal_of(link), sent->to_port);
+    if (link_is_open(link) && node != 0) {
+        *event = (struct engine_event){.run = deliver, .node = node, .kind = ENGINE_DATA};
         engine_set(link->net->engine, event, link->net->engine->now_ns);
         return;
     }
@@ -116,21 +153,53 @@ void net_send_datagram(struct net *net, uint32_t from, uint32_t to,
 
 void net_receiver_add(struct net *net, uint32_t machine, const struct net_receiver *receiver)
 {
-    if (net->machines[machine].receiver.node == 0) {
-        net->machines[machine].receiver = *receiver;
-    }
+    *ARRAY_PUSH(net->mem, net->machines[machine].receivers) = *receiver;
 }
 
 void net_receiver_remove(struct net *net, uint32_t machine, uint32_t node)
 {
-    if (net->machines[machine].receiver.node != node) {
+    struct machine *own = &net->machines[machine];
+    size_t at = receiver_index(own, node);
+    if (at == own->receivers.count) {
         return;
     }
-    net->machines[machine].receiver.node = 0;
+    memmove(own->receivers.items + at, own->receivers.items + at + 1,
+            (--own->receivers.count - at) * sizeof(own->receivers.items[0]));
+    for (size_t i = own->claims.count; i-- > 0;) {
+        if (own->claims.items[i].node == node) {
+            own->claims.items[i] = own->claims.items[--own->claims.count];
+        }
+    }
     list_each_safe (it, &net->datagrams) {
         struct flight *flight = container_of(it, struct flight, in_net);
         if (flight->event.node == node) {
             flight_free(flight);
+        }
+    }
+}
+
+uint16_t net_port_claim(struct net *net, uint32_t machine, uint32_t node, uint16_t port)
+{
+    struct machine *own = &net->machines[machine];
+    for (int tries = 0; port == 0 && tries < EPHEMERAL_PORTS; tries++) {
+        uint16_t next = (uint16_t)(FIRST_EPHEMERAL + own->ports_chosen++ % EPHEMERAL_PORTS);
+        port = claimant_of(own, next) == 0 ? next : 0;
+    }
+    uint32_t claimant = claimant_of(own, port);
+    if (port == 0 || (claimant != 0 && claimant != node)) {
+        return 0;
+    }
+    *ARRAY_PUSH(net->mem, own->claims) = (struct port_claim){port, node};
+    return port;
+}
+
+void net_port_release(struct net *net, uint32_t machine, uint32_t node, uint16_t port)
+{
+    struct machine *own = &net->machines[machine];
+    for (size_t i = 0; i < own->claims.count; i++) {
+        if (own->claims.items[i].port == port && own->claims.items[i].node == node) {
+            own->claims.items[i] = own->claims.items[--own->claims.count];
+            return;
         }
     }
 }
@@ -151,5 +220,9 @@ void datagrams_free(struct net *net)
 {
     list_each_safe (it, &net->datagrams) {
         flight_free(container_of(it, struct flight, in_net));
+    }
+    for (size_t i = 1; i <= net->machine_count; i++) {
+        mem_free(net->mem, net->machines[i].receivers.items);
+        mem_free(net->mem, net->machines[i].claims.items);
     }
 }

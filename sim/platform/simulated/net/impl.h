@@ -8,6 +8,7 @@
 #ifndef NET_IMPL_H
 #define NET_IMPL_H
 
+#include "base/array.h"
 #include "net/net.h"
 
 #define NET_NAME_MAX      256
@@ -290,10 +291,17 @@ struct name {
     char *text;
 };
 
+struct port_claim {
+    uint16_t port;
+    uint32_t node;
+};
+
 struct machine {
     bool up;
     struct list listeners;
-    struct net_receiver receiver;
+    ARRAY(struct net_receiver) receivers;
+    ARRAY(struct port_claim) claims;
+    uint32_t ports_chosen; /* number of ephemeral ports for datagrams so far */
     size_t datagram_bytes; /* on their way to it */
     struct waiting_port {
         uint16_t port;

@@ -78,6 +78,9 @@ bool port_is_taken(const struct socket *socket, struct endpoint local)
 void port_choose(struct socket *socket)
 {
     static uint32_t used;
+    if (socket->local.port == 0) {
+        socket->local.port = socket->claimed_port;
+    }
     while (socket->local.port == 0) { /* there are more ports than sockets */
         uint16_t port = (uint16_t)(FIRST_PORT + used++ % PORTS);
         const struct socket *other = sockets;

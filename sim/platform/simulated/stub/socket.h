@@ -101,6 +101,7 @@ struct socket {
     struct endpoint remote;
     struct endpoint bound; /* what the program has asked for */
     int64_t id;            /* by which the supervisor knows it; 0: it does not */
+    uint16_t claimed_port; /* by STUB_UDP_CLAIM; 0: none */
     bool was_refused;      /* a datagram of it */
     bool owes_result;      /* of a connect that did not wait */
     size_t unsent;         /* bytes written for which no STUB_CREDIT has come */

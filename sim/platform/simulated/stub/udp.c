@@ -1,4 +1,5 @@
-/* UDP. The supervisor carries datagrams between hosts, and knows no sockets or ports. */
+/* UDP. The supervisor carries datagrams between hosts, and knows no sockets. A store's server and
+ * the clients of its driver have a stub each on one host, so they claim their ports from it. */
 #include <poll.h>
 
 #include "base/hash.h"
@@ -80,6 +81,60 @@ void udp_receive(const struct stub_message *message)
     }
 }
 
+static void release_port(uint16_t port)
+{
+    if (port != 0) {
+        mail_post(STUB_UDP_RELEASE, 0)->args[0] = port;
+    }
+}
+
+static long finish_claim(const long *args, const struct stub_message *answer)
+{
+    if (answer->args[0] < 0) {
+        return answer->args[0];
+    }
+    current->found = (uint64_t)answer->args[0];
+    long result = call_again(args);
+    release_port((uint16_t)current->found); /* if another thread has closed or bound the socket */
+    return result;
+}
+
+/* Reserves on the host the port that the socket is about to get; with 0, an ephemeral one. Returns
+ * 0, or CALL_BLOCKS, and then the system call begins again when the supervisor has answered. */
+static long claim_port(struct socket *socket, uint16_t port)
+{
+    if (!SHARED->start.shares_sockets || socket->local.port != 0) {
+        return 0;
+    }
+    if (current->found == 0) {
+        struct stub_message *request = mail_post(STUB_UDP_CLAIM, 0);
+        request->args[0] = port;
+        return mail_await(request, finish_claim);
+    }
+    release_port(socket->claimed_port);
+    socket->claimed_port = (uint16_t)current->found;
+    current->found = 0;
+    return 0;
+}
+
+static void udp_close(struct socket *socket)
+{
+    release_port(socket->claimed_port);
+    socket->claimed_port = 0;
+}
+
+static long udp_bind(struct socket *socket, const struct address *address)
+{
+    struct endpoint local;
+    long error = endpoint_parse(address, &local);
+    error = error != 0 ? error : claim_port(socket, local.port);
+    error = error != 0 ? error : port_bind(socket, address);
+    if (socket->local.port == 0) {
+        udp_close(socket);
+    }
+    return error;
+}
+
 static uint32_t source_of(const struct socket *socket, const struct transfer *transfer, uint32_t to)
 {
     uint32_t source = INADDR_ANY;
@@ -101,10 +156,14 @@ static void send_to(struct socket *socket, struct endpoint from, struct endpoint
                     const struct iovec *parts, size_t len)
 {
     bool is_query = is_same(to, (struct endpoint){STUB_NAME_SERVER, STUB_NAME_PORT});
-    if (is_query || !address_is_own(to.address)) {
-        parts_gather(post(from, to, len)->payload, parts, len);
-    } else if (!deliver(from, to, parts, len)) {
+    bool is_local = !is_query && address_is_own(to.address);
+    if (is_local && deliver(from, to, parts, len)) {
+        return;
+    }
+    if (is_local && !SHARED->start.shares_sockets) {
         note_refusal(socket);
+    } else {
+        parts_gather(post(from, to, len)->payload, parts, len);
     }
 }
 
@@ -132,6 +191,9 @@ static long udp_send(struct socket *socket, struct transfer *transfer)
     }
     if (socket->error != 0 || socket->is_shut) {
         return socket->error != 0 ? socket_take_error(socket) : -EPIPE;
+    }
+    if (claim_port(socket, 0) != 0) {
+        return CALL_BLOCKS;
     }
     port_choose(socket);
     const struct endpoint from = {source_of(socket, transfer, to.address), socket->local.port};
@@ -162,9 +224,13 @@ static long udp_connect(struct socket *socket, const struct address *address)
     if (address->family == AF_UNSPEC) {
         socket->state = SOCKET_NEW;
         socket->local = socket->bound;
+        if (socket->local.port == 0) {
+            udp_close(socket);
+        }
         return 0;
     }
     long error = endpoint_parse_remote(address, &remote);
+    error = error != 0 ? error : claim_port(socket, 0);
     if (error == 0) {
         socket->state = SOCKET_OPEN;
         socket->remote = remote;
@@ -191,9 +257,10 @@ static uint32_t udp_ready(struct socket *socket)
 
 const struct socket_ops udp_ops = {.family = AF_INET,
                                    .protocol = IPPROTO_UDP,
-                                   .bind = port_bind,
+                                   .bind = udp_bind,
                                    .connect = udp_connect,
                                    .shut = udp_shut,
                                    .send = udp_send,
                                    .receive = udp_take,
-                                   .ready = udp_ready};
+                                   .ready = udp_ready,
+                                   .close = udp_close};

@@ -86,7 +86,7 @@ struct native_options {
     bool is_etcd;  /* faults of links with `messages` apply to the Raft messages that it receives */
     bool is_query; /* the program only prints its version or help, so it needs no preemption points
                     */
-    bool shares_sockets; /* nodes on one host can connect to each other's Unix stream sockets */
+    bool shares_sockets; /* nodes on one host reach each other's UDP and Unix stream sockets */
     bool real_cpuid;     /* true: acts as on a machine that cannot trap reads of the CPU */
     /* Called once for each start of an application that never sleeps, when its calls begin to take
      * longer (stub/busy.c). It is called outside of turns, and may be NULL. */

@@ -231,12 +231,19 @@ struct net_receiver {
     uint32_t node;
     void (*receive)(void *owner, const struct net_datagram *datagram);
     void *owner;
+    /* A datagram for a port that no node has claimed goes to the oldest receiver of the highest
+     * priority, but never to one with priority 0. */
+    int priority;
 };
 
-/* Lets one node get all datagrams for a machine, unless another one does. */
 void net_receiver_add(struct net *net, uint32_t machine, const struct net_receiver *receiver);
+/* Also releases the ports of the node. */
 void net_receiver_remove(struct net *net, uint32_t machine, uint32_t node);
-/* A machine without a receiver answers with a refusal. Datagrams for machine 0 are lost. */
+/* Lets a receiver get the datagrams for a port; with 0, for a free ephemeral one. Returns the port,
+ * or 0 if another node has it. Each claim needs a release of its own. */
+uint16_t net_port_claim(struct net *net, uint32_t machine, uint32_t node, uint16_t port);
+void net_port_release(struct net *net, uint32_t machine, uint32_t node, uint16_t port);
+/* A datagram without a receiver is answered with a refusal. Datagrams for machine 0 are lost. */
 void net_send_datagram(struct net *net, uint32_t from, uint32_t to,
                        const struct net_datagram *datagram);
 

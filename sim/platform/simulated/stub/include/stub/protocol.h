@@ -75,6 +75,10 @@ enum stub_kind {
     STUB_CHILD_FAILED,
     /* The lengths of a label, a client's random and a secret of TLS, which are the payload. */
     STUB_SECRET,
+    /* With shares_sockets, for each UDP socket: its port, or 0 for an ephemeral one. A claim is
+     * answered with the port or an error. */
+    STUB_UDP_CLAIM,
+    STUB_UDP_RELEASE,
     /* From the supervisor. */
     STUB_ANSWER,    /* for `thread`: the result, and whatever else the request defines */
     STUB_TYPED,     /* with has_open_input: the payload is further standard input */
@@ -186,7 +190,7 @@ struct stub_start {
     uint64_t variable_value;
     bool allows_ptrace;  /* to the children of the supervisor */
     bool has_open_input; /* standard input is a pipe that never ends */
-    bool shares_sockets; /* its Unix sockets reach those of the other nodes on its host */
+    bool shares_sockets; /* its UDP and Unix sockets reach those of other nodes on its host */
     int32_t supervisor;  /* its process ID */
     int64_t clock_ns;
     uint32_t arg_count;

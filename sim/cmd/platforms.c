@@ -94,7 +94,7 @@ static bool runs_go_tool(const char *command)
     return false;
 }
 
-/* In the simulator, Go's tool finds no module cache, and cannot start the binary that it builds. */
+/* In the simulator, Go's tool finds neither its module cache nor its build cache. */
 static void warn_about_go(const struct app_commands *apps, struct mem *mem)
 {
     struct buf commands = {.mem = mem};

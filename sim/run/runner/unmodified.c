@@ -203,16 +203,12 @@ void unmodified_check(struct run *run)
         rule_broken(journal, RULE_MACHINE_WORKS, (struct breach){.text = text});
         return;
     }
-    const char *advice =
-        strstr(platform->trouble, "a compiled program on the simulated disk") != NULL
-            ? "build the binary before the run, as with `go test -c`, or run it"
-            : "run it";
     const char *text =
         platform->is_application_trouble
             ? journal_text(journal,
                            "%s\nthis is a limit of the simulator and says nothing about the "
-                           "application; %s on real processes, with --on etcd or --on quorated",
-                           platform->trouble, advice)
+                           "application; run it on real processes, with --on etcd or --on quorated",
+                           platform->trouble)
             : journal_text(journal,
                            "%s\nthis is a limit of the simulator and says nothing about "
                            "%s; real processes do not have it",

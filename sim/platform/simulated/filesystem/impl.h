@@ -4,7 +4,7 @@
  *   paths.c       what a path refers to         names.c    open, create, remove, rename
  *   inputs.c      read-only files               status.c   stat, statfs, listings
  *   window.c      mappings                      user_*.c   the real files of applications
- *   attributes.c  modes, times and notices
+ *   attributes.c  modes, times and notices      code_files.c  binaries on the disk
  */
 #ifndef FILESYSTEM_IMPL_H
 #define FILESYSTEM_IMPL_H
@@ -197,6 +197,11 @@ int input_find(struct filesystem *fs, const char *path, struct object *object);
 int64_t input_read(struct open_file *file, int64_t offset, uint8_t *into, size_t len);
 /* Calls `each` for the names in a directory, in byte order. */
 void input_list(struct open_file *dir, void (*each)(struct open_file *dir, const char *name));
+
+/* code_files.c */
+/* Sets *real to the path of a real file with the same content; to NULL if that is no ELF file.
+ * Returns 0 or an error. */
+int code_file_find(struct filesystem *fs, const struct disk_status *file, const char **real);
 
 /* window.c */
 /* Turns the stores to all mapped files into writes. Returns the sum of their sizes. */

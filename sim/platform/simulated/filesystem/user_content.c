@@ -122,8 +122,17 @@ int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name
 {
     struct object object;
     char *path;
-    int err = path_resolve(fs, open_file_numbered(fs, dir), slice_str(name), false, 0, &path);
-    err = err != 0 ? err : path_find(fs, path, &object);
+    const struct open_file *from = open_file_numbered(fs, dir);
+    int err = path_resolve(fs, from, slice_str(name), false, 0, &path);
+    if (err == 0 && from != NULL && name[0] == '\0') {
+        object = object_of_file(from); /* which may have no name */
+    } else if (err == 0) {
+        err = path_find(fs, path, &object);
+    }
+    *program = (struct filesystem_program){0};
+    if (err == 0 && object.source == SOURCE_DISK) {
+        fmt(program->disk_path, sizeof(program->disk_path), "%s", path);
+    }
     mem_free(fs->mem, path);
     if (err != 0) {
         return err;
@@ -133,10 +142,10 @@ int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name
         (file == NULL && object.source != SOURCE_DISK)) {
         return -EACCES;
     }
-    *program = (struct filesystem_program){0};
     if (file == NULL) {
+        err = code_file_find(fs, &object.on_disk, &program->real);
         (void)disk_read_start(&object.on_disk, program->start, sizeof(program->start) - 1);
-        return 0;
+        return err;
     }
     user_file_use(fs->options.user_files, file);
     program->real = file->real;

@@ -169,12 +169,32 @@ static int open_window(int process, int descriptor)
     return fd;
 }
 
+/* Appends the answer to STUB_WINDOW_OPEN. Returns 0 or an error. */
+static int describe_window(struct call *call)
+{
+    const struct open_file *file = call->file;
+    struct stub_cpu_reads cpu_reads = {0};
+    const char *real = NULL;
+    int err = 0;
+    if (call->message->args[STUB_WINDOW_IS_CODE] != 0 && file->handle != NULL) {
+        const struct disk_status status = disk_handle_status(file->handle);
+        err = code_file_find(call->fs, &status, &real);
+    }
+    if (real != NULL) {
+        cpu_reads.count = symbols_find_cpu_reads(real, cpu_reads.offsets, STUB_CPU_READS_MAX);
+    }
+    buf_add(&call->payload, &cpu_reads, sizeof(cpu_reads));
+    buf_add(&call->payload, file->path, strlen(file->path) + 1);
+    return err;
+}
+
 int64_t call_window(struct call *call)
 {
     struct open_file *file = call->file;
     int64_t action = call->message->args[1];
-    if (action == STUB_WINDOW_OPEN) {
-        buf_add(&call->payload, file->path, strlen(file->path) + 1);
+    int err = action == STUB_WINDOW_OPEN ? describe_window(call) : 0;
+    if (err != 0) {
+        return err;
     }
     if (action == STUB_WINDOW_OPEN && file->fd < 0 && file->handle != NULL) {
         int fd = open_window((int)call->message->args[2], (int)call->message->args[3]);

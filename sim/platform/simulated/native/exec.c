@@ -43,10 +43,10 @@ static int find(struct native *native, int64_t dir, const char *path, int script
     }
     char *interpreter = read_interpreter(found.start);
     if (interpreter == NULL && found.real == NULL) {
-        return strncmp(found.start, "\177ELF", 4) == 0 ? -EXDEV : -ENOEXEC;
+        return -ENOEXEC;
     }
     if (interpreter == NULL) {
-        exec->program = program_file(native->program, found.real);
+        exec->program = program_file(native->program, found.real, found.disk_path);
         exec->name = found.name;
         if (scripts > 0) {
             add_word(exec, path);
@@ -108,7 +108,9 @@ int exec_find_first(struct native *native, struct exec *exec)
 void exec_describe(const struct exec *exec, struct stub_program *program)
 {
     *program = *exec->program;
-    fmt(program->name, sizeof(program->name), "%s", exec->name);
+    if (exec->name != NULL) {
+        fmt(program->name, sizeof(program->name), "%s", exec->name);
+    }
 }
 
 void exec_answer(struct native *native, const struct stub_message *request)
@@ -121,7 +123,9 @@ void exec_answer(struct native *native, const struct stub_message *request)
                                                   : -ENOSYS;
     turn_leave(turn);
     if (err != 0) {
-        native_answer(native, request->thread, err, 0);
+        if (!native_files_post_trouble(native)) {
+            native_answer(native, request->thread, err, 0);
+        }
     } else {
         struct stub_message *answer = native_answer(native, request->thread, exec.word_count,
                                                     sizeof(struct stub_program) + exec.words.len);

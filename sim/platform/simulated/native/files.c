@@ -7,15 +7,22 @@ struct files {
     const struct filesystem_answer *answer;
 };
 
-static void post_answer(void *data)
+bool native_files_post_trouble(struct native *native)
 {
-    struct native *native = data;
-    const struct filesystem_answer *answer = native->files->answer;
     const char *trouble = filesystem_trouble(native->files->fs);
     if (trouble != NULL) {
         size_t size = strlen(trouble) + 1;
         native->program->machine_failed = true;
         memcpy(native_post(native, STUB_FILE_TROUBLE, size)->payload, trouble, size);
+    }
+    return trouble != NULL;
+}
+
+static void post_answer(void *data)
+{
+    struct native *native = data;
+    const struct filesystem_answer *answer = native->files->answer;
+    if (native_files_post_trouble(native)) {
         return;
     }
     struct stub_message *message =

@@ -124,8 +124,15 @@ void refusals_add(const struct native_program *program, enum stub_refusal_kind k
 void refusals_collect(struct native *native);
 
 /* program.c */
-/* Returns the description of an ELF file; NULL if the stub cannot load it. */
-const struct stub_program *program_file(struct native_program *program, const char *path);
+/* Returns the description of an ELF file; NULL if the stub cannot load it. `disk_path` is empty,
+ * unless the file is the copy of one on a simulated disk. It becomes the `name`. */
+const struct stub_program *program_file(struct native_program *program, const char *path,
+                                        const char *disk_path);
+/* Returns the path by which the user knows such a file. */
+const char *program_title(const struct stub_program *file);
+/* Returns the file of a process; one with an empty path if there is none. */
+const struct stub_program *program_running(const struct native_program *program,
+                                           const struct stub_running *running);
 void program_note_input(struct native_program *program, struct slice path);
 void program_add_call_name(int64_t number, struct buf *out);
 /* Appends why the stub has ended without an exit of the program, or has not returned. */
@@ -135,7 +142,7 @@ void program_explain(const struct native_program *program, const struct child *c
 /* exec.c */
 struct exec {
     const struct stub_program *program;
-    const char *name;
+    const char *name; /* NULL: that of `program` */
     /* For a script: the arguments that replace the first one. Each ends in NUL. */
     struct buf words;
     uint32_t word_count;
@@ -207,6 +214,8 @@ void native_files_start(struct native *native);
 struct filesystem *native_filesystem(const struct native *native);
 /* Receives a message of a kind from STUB_FILES on, which is valid until the function returns. */
 void native_files_receive(struct native *native, const struct stub_message *message);
+/* Has the stub end and returns true if the real machine has refused something to its files. */
+bool native_files_post_trouble(struct native *native);
 /* Tells an application's stub, before its turn, for which mapped pages a full disk has no blocks.
  */
 void native_files_post_holes(struct native *native);

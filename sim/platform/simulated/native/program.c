@@ -124,11 +124,13 @@ static void find_go_functions(struct stub_program *file, const struct native_opt
     }
 }
 
-const struct stub_program *program_file(struct native_program *program, const char *path)
+const struct stub_program *program_file(struct native_program *program, const char *path,
+                                        const char *disk_path)
 {
     for (size_t i = 0; i < program->files.count; i++) {
-        if (strcmp(program->files.items[i]->path, path) == 0) {
-            return program->files.items[i];
+        const struct stub_program *known = program->files.items[i];
+        if (strcmp(known->path, path) == 0 && strcmp(known->name, disk_path) == 0) {
+            return known;
         }
     }
     if (check_file(path) != NULL) {
@@ -136,6 +138,7 @@ const struct stub_program *program_file(struct native_program *program, const ch
     }
     struct stub_program *file = mem_zalloc(program->mem, 1, sizeof(*file));
     fmt(file->path, sizeof(file->path), "%s", path);
+    fmt(file->name, sizeof(file->name), "%s", disk_path);
     file->number = (uint32_t)program->files.count;
     find_go_functions(file, &program->options);
     if (program->user_files != NULL || isa.patches_counter) {
@@ -144,6 +147,11 @@ const struct stub_program *program_file(struct native_program *program, const ch
     }
     *ARRAY_PUSH(program->mem, program->files) = file;
     return file;
+}
+
+const char *program_title(const struct stub_program *file)
+{
+    return file->name[0] != '\0' ? file->name : file->path;
 }
 
 /* An emulated machine computes far more slowly, and counts the time in which its host is busy. */
@@ -174,7 +182,7 @@ struct native_program *native_program_open(struct mem *mem, const char *path,
     }
     struct native_program *program = program_new(mem, options);
     program_note_input(program, slice_str(path));
-    if (program_file(program, path) == NULL) {
+    if (program_file(program, path, "") == NULL) {
         fmt(why, why_size, "it has changed while it was read");
         native_program_free(program);
         return NULL;
@@ -242,19 +250,20 @@ bool native_machine_failed(const struct native_program *program)
     return program->machine_failed;
 }
 
-static const char *running_path(const struct native_program *program,
-                                const struct stub_shared *shared)
+const struct stub_program *program_running(const struct native_program *program,
+                                           const struct stub_running *running)
 {
-    uint32_t number = shared->running.program;
-    return number < program->files.count ? program->files.items[number]->path : "";
+    static const struct stub_program unknown;
+    return running->program < program->files.count ? program->files.items[running->program]
+                                                   : &unknown;
 }
 
 static void explain_place(const struct native_program *program, const struct stub_shared *shared,
                           struct buf *out)
 {
     const struct stub_running *running = &shared->running;
-    const char *path = running_path(program, shared);
-    const struct symbols *symbols = symbols_of(path);
+    const struct stub_program *file = program_running(program, running);
+    const struct symbols *symbols = symbols_of(file->path);
     const char *name =
         symbols != NULL ? symbols_name(symbols, shared->place - running->base) : NULL;
     if (name != NULL) {
@@ -263,7 +272,7 @@ static void explain_place(const struct native_program *program, const struct stu
         buf_printf(out, ", at the address 0x%llx", (unsigned long long)shared->place);
     }
     if (program->user_files != NULL) {
-        buf_printf(out, " of %s", path);
+        buf_printf(out, " of %s", program_title(file));
     }
 }
 
@@ -304,7 +313,7 @@ void program_explain(const struct native_program *program, const struct child *c
         buf_printf(out,
                    "cannot put preemption points into %s, because Quorate does not recognise its "
                    "functions for channels; " REPORT_GO_VERSION,
-                   running_path(program, shared));
+                   program_title(program_running(program, &shared->running)));
     } else if (shared->state == STUB_MISSING) {
         explain_missing(shared, out);
         explain_place(program, shared, out);

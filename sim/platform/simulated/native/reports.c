@@ -63,18 +63,21 @@ static void add_callers(const char *program, const struct stub_crash *crash, str
 static void describe_crash(const struct native_program *program, const struct stub_crash *crash,
                            struct buf *out)
 {
-    uint32_t number = crash->running.program;
-    const char *own = number < program->files.count ? program->files.items[number]->path : "";
+    const struct stub_program *running = program_running(program, &crash->running);
+    const char *own = running->path;
     struct buf file = {.mem = out->mem};
     uint64_t base = 0;
     buf_add_slice(&file, file_at(crash, &base));
     const char *path = buf_cstr(&file);
-    if (strcmp(path, own) == 0 || function_at(own, crash->place - crash->running.base) != NULL) {
+    const char *title = path;
+    if (strcmp(path, own) == 0 || slice_starts_with(slice_str(path), "/memfd:" CODE_FILE_NAME) ||
+        function_at(own, crash->place - crash->running.base) != NULL) {
         path = own;
+        title = program_title(running);
         base = crash->running.base;
     }
     const char *function = function_at(path, crash->place - base);
-    const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+    const char *name = strrchr(title, '/') != NULL ? strrchr(title, '/') + 1 : title;
     buf_printf(out, "%s\n", !crash->is_fault ? "" : function != NULL ? function : name);
     if (*name == '\0') {
         buf_printf(out, "at the address 0x%llx", (unsigned long long)crash->place);

@@ -87,11 +87,9 @@ static long replace_program(const long *args, const struct stub_message *answer)
 {
     struct stub_start *start = &SHARED->start;
     struct process *process = current->process;
+    args += current->registers[REG_NUMBER] == SYS_execveat;
     const char *const *words = (const char *const *)args[1];
     long added = answer->args[0];
-    if (added == -EXDEV) {
-        call_missing("of a compiled program on the simulated disk");
-    }
     if (added < 0) {
         return added;
     }
@@ -124,8 +122,13 @@ static long replace_program(const long *args, const struct stub_message *answer)
 
 long exec_call(long number, const long *args)
 {
-    if (number != SYS_execve || !SHARED->start.is_application) {
+    if ((number != SYS_execve && number != SYS_execveat) || !SHARED->start.is_application) {
         return CALL_UNKNOWN;
     }
-    return path_ask(STUB_EXEC, path_of(args[0]), NULL, ARGS(0), replace_program);
+    if (number == SYS_execveat && (int)args[4] != 0 && (int)args[4] != AT_EMPTY_PATH) {
+        call_missing_value("with the flags 0x%x", (int)args[4]);
+    }
+    const struct path path =
+        number == SYS_execve ? path_of(args[0]) : path_at(args[0], args[1], args[4]);
+    return path_ask(STUB_EXEC, path, NULL, ARGS(0), replace_program);
 }

@@ -80,8 +80,9 @@ static long map_real(long fd, uint64_t at, const long *args)
 static long window_filled(const long *args, const struct stub_message *answer)
 {
     struct window *window = current->held->data;
+    const struct stub_cpu_reads *cpu_reads = (const void *)answer->payload;
     text_format(window->path, sizeof(window->path), "%s",
-                answer->len > 0 ? (const char *)answer->payload : "");
+                answer->len > 0 ? (const char *)(cpu_reads + 1) : "");
     uint64_t at = (uint64_t)answer->args[STUB_ECHO];
     long result = answer->args[0] < 0 ? answer->args[0] : map_real(window->real_fd, at, args);
     if (result < 0) {
@@ -89,6 +90,8 @@ static long window_filled(const long *args, const struct stub_message *answer)
     } else if ((args[2] & PROT_WRITE) != 0) {
         file_allow_stores(at, (uint64_t)args[1]);
         holes_protect(true);
+    } else {
+        code_trap_cpu_reads(cpu_reads, at, (uint64_t)args[1], (uint64_t)args[5]);
     }
     return result;
 }
@@ -134,6 +137,7 @@ static long map_answered(const long *args, const struct stub_message *answer)
 long file_map(struct file *file, uint64_t at, uint64_t len, int prot, int flags, int64_t offset)
 {
     bool is_shared = (flags & MAP_SHARED) != 0;
+    bool is_code = !is_shared && prot == (PROT_READ | PROT_EXEC);
     bool stores = is_shared && (prot & PROT_WRITE) != 0;
     if (!file_allows(file, false) || (stores && !file_allows(file, true))) {
         return -EACCES;
@@ -143,7 +147,7 @@ long file_map(struct file *file, uint64_t at, uint64_t len, int prot, int flags,
     }
     if (!SHARED->start.is_application || file->inode % 2 == 0 || file->type != S_IFREG) {
         struct stub_message *request = file_post(STUB_FILE_MAP, file_number(file), 0);
-        request->args[1] = !is_shared && prot == (PROT_READ | PROT_EXEC);
+        request->args[1] = is_code;
         request->args[STUB_ECHO] = (int64_t)at;
         return mail_await(request, map_answered);
     }
@@ -157,6 +161,7 @@ long file_map(struct file *file, uint64_t at, uint64_t len, int prot, int flags,
                                  .prot = prot,
                                  .is_read_only = is_shared && !file_allows(file, true)});
     struct stub_message *request = post_window(window, STUB_WINDOW_OPEN);
+    request->args[STUB_WINDOW_IS_CODE] = is_code;
     request->args[STUB_ECHO] = (int64_t)at;
     return mail_await(request, window_filled);
 }

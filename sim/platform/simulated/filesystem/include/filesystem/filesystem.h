@@ -67,11 +67,16 @@ const struct filesystem_answer *filesystem_call(struct filesystem *fs,
                                                 const struct stub_message *message);
 /* Sets *holes to the payload of STUB_FILE_HOLES, and returns true if that has changed. */
 bool filesystem_renew_holes(struct filesystem *fs, struct slice *holes);
+/* How the name of the copy of a binary on the disk begins in the real /proc/PID/maps, after
+ * "/memfd:". */
+#define CODE_FILE_NAME "quorate-code"
 /* A file that an application can run. The texts live as long as its user_files. */
 struct filesystem_program {
-    const char *real; /* NULL: the file is on the disk */
-    const char *name; /* the path that the application sees, without links */
-    char start[256];  /* its first bytes, as many as Linux reads, and a NUL */
+    /* For an ELF file on the disk, this is a copy in memory. NULL: it is another file there. */
+    const char *real;
+    const char *name; /* the path that the application sees, without links; NULL: see below */
+    char disk_path[STUB_PATH_MAX]; /* likewise for a file on the disk; else empty */
+    char start[256];               /* its first bytes, as many as Linux reads, and a NUL */
 };
 /* Finds the file at a path, which starts from the open directory with this number as in
  * stub/files.h. Returns 0 or a negative errno. */

@@ -24,6 +24,8 @@
 #define STUB_SIZE_LIMIT 4
 /* The index of enum stub_transfer_flags in a read. */
 #define STUB_READ_FLAGS 4
+/* The index of whether a window is opened to map instructions. */
+#define STUB_WINDOW_IS_CODE 4
 /* Times for STUB_FILE_CHANGE. */
 #define STUB_TIME_KEPT INT64_MIN
 #define STUB_TIME_NOW  INT64_MAX
@@ -45,7 +47,7 @@ enum stub_file_kind {
      * file's number if a STUB_FILE_CLOSE has to end the mapping. */
     STUB_FILE_MAP,
     /* enum stub_window, and to open it the real process and descriptor of a file in memory. It has
-     * an answer only if a thread waits: the path of the file. */
+     * an answer only if a thread waits: a struct stub_cpu_reads, and the path of the file. */
     STUB_FILE_WINDOW,
     STUB_FILE_LIST,        /* length: the records of getdents64 */
     STUB_FILE_STAT,        /* path: struct stat */

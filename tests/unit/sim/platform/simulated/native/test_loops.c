@@ -78,12 +78,13 @@ static void test_loop_that_only_counts_is_stuck(void **state)
                         "or a clock, in count_until_flag");
 }
 
-static void assert_points_vary_the_order(const char *path)
+static void assert_points_vary_the_order(struct setup setup, const char *command)
 {
     struct outcome outcomes[8];
     size_t orders = 0;
     for (size_t i = 0; i < 8; i++) {
-        outcomes[i] = run_alone((struct setup){.seed = i, .path = path}, "go");
+        setup.seed = i;
+        outcomes[i] = run_alone(setup, command);
         assert_int_equal(outcomes[i].exit_code, 0);
         size_t k = 0;
         while (strcmp(outcomes[k].output, outcomes[i].output) != 0) {
@@ -92,19 +93,27 @@ static void assert_points_vary_the_order(const char *path)
         orders += k == i;
     }
     assert_in_range(orders, 6, 8);
-    assert_int_equal(run_alone((struct setup){.path = path}, "go").hash, outcomes[0].hash);
+    setup.seed = 0;
+    assert_int_equal(run_alone(setup, command).hash, outcomes[0].hash);
 }
 
 static void test_points_end_loops_and_vary_the_order_of_threads(void **state)
 {
     (void)state;
-    assert_points_vary_the_order(GO_GUEST);
+    assert_points_vary_the_order((struct setup){.path = GO_GUEST}, "go");
+}
+
+static void test_points_work_in_a_binary_on_the_simulated_disk(void **state)
+{
+    (void)state;
+    assert_points_vary_the_order((struct setup){.is_application = true},
+                                 "cd; cp " GO_GUEST " x; ./x go");
 }
 
 static void test_points_work_in_a_binary_of_200_megabytes(void **state)
 {
     (void)state;
-    assert_points_vary_the_order(LARGE_GO_GUEST);
+    assert_points_vary_the_order((struct setup){.path = LARGE_GO_GUEST}, "go");
 }
 
 int main(void)
@@ -119,6 +128,7 @@ int main(void)
         cmocka_unit_test(test_cycle_that_nothing_ends_is_stuck),
         cmocka_unit_test(test_loop_that_only_counts_is_stuck),
         cmocka_unit_test(test_points_end_loops_and_vary_the_order_of_threads),
+        cmocka_unit_test(test_points_work_in_a_binary_on_the_simulated_disk),
         cmocka_unit_test(test_points_work_in_a_binary_of_200_megabytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -67,7 +67,6 @@ static void test_missing_flags_and_options_are_named(void **state)
     assert_given_up(ONLY "socket_option", "recvmsg (with the option 29 of SOL_SOCKET)");
     assert_given_up(ONLY "urgent", "sendto (with MSG_OOB)");
     assert_given_up(ONLY "seal", "fcntl (for seals)");
-    assert_given_up("cd; cp /bin/true .; ./true", "execve (of a compiled program");
 }
 
 /* Starts a server, and returns a client that has run for 0.9 s before their links are cut. */
@@ -228,15 +227,35 @@ static void test_script_on_the_simulated_disk_runs(void **state)
                        "126\n./s\n");
 }
 
+static void test_binary_on_the_simulated_disk_runs_as_it_is_now(void **state)
+{
+    (void)state;
+    assert_line_prints(
+        "cd; cat /bin/echo >x; chmod +x x; ./x one; cat /bin/readlink >x; ./x /proc/self/exe; "
+        "chmod -x x; ./x 2>&-; echo $?",
+        "one\n/data/x\n126\n");
+}
+
+static void assert_draws_from_the_seed(const char *line)
+{
+    const struct outcome first = run_alone(application, line);
+    assert_int_equal(first.output[0], '2');
+    assert_line_prints(line, first.output);
+    assert_string_not_equal(
+        run_alone((struct setup){.seed = 2, .is_application = true}, line).output, first.output);
+}
+
 static void test_random_instructions_draw_from_the_seed(void **state)
 {
-    const struct outcome first = run_alone(application, ONLY "random");
     (void)state;
-    assert_int_equal(first.output[0], '2');
-    assert_line_prints(ONLY "random", first.output);
-    assert_string_not_equal(
-        run_alone((struct setup){.seed = 2, .is_application = true}, ONLY "random").output,
-        first.output);
+    assert_draws_from_the_seed(ONLY "random");
+}
+
+static void test_random_instructions_on_the_simulated_disk_draw_from_the_seed(void **state)
+{
+    (void)state;
+    assert_draws_from_the_seed("cd; cp " CALLS " calls; SIMULATED=1 ./calls random");
+    assert_draws_from_the_seed("cd; cp " GUEST_LIBRARY " x.so; LD_PRELOAD=./x.so /bin/true");
 }
 
 static void test_instructions_show_the_simulated_core(void **state)
@@ -319,7 +338,9 @@ int main(void)
         cmocka_unit_test(test_faults_of_the_disk_hit_sync_and_fallocate),
         cmocka_unit_test(test_a_wait_keeps_its_file_and_costs_no_cpu_time),
         cmocka_unit_test(test_script_on_the_simulated_disk_runs),
+        cmocka_unit_test(test_binary_on_the_simulated_disk_runs_as_it_is_now),
         cmocka_unit_test(test_random_instructions_draw_from_the_seed),
+        cmocka_unit_test(test_random_instructions_on_the_simulated_disk_draw_from_the_seed),
         cmocka_unit_test(test_instructions_show_the_simulated_core),
         cmocka_unit_test(test_newer_calls_and_sys_work),
         cmocka_unit_test(test_clone3_starts_a_process),

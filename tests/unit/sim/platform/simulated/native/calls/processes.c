@@ -209,3 +209,16 @@ CASE(proc)
     puts(strrchr(bytes, '/'));
     SHOW(access("/proc/self/fd/51", F_OK));
 }
+
+CASE(binary_in_memory_runs)
+{
+    char *const words[] = {(char[]){"sh"}, (char[]){"-c"}, (char[]){"exit 3"}, NULL};
+    int from = MUST(open("/bin/sh", O_RDONLY));
+    int fd = MUST(memfd_create("sh", MFD_CLOEXEC));
+    SHOW(fexecve(fd, words, environ));
+    for (long len; (len = DO(read(from, bytes, sizeof(bytes)))) > 0;) {
+        DO(write(fd, bytes, (size_t)len));
+    }
+    IN_CHILD(DO(fexecve(fd, words, environ)));
+    SHOW(status_of(child, 0));
+}

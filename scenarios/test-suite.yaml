@@ -5,6 +5,7 @@ about: |
   meets them. Members crash, are paused and are cut off, often the leader or the one that got the request. The command
   has to exit with code 0. Run it as a campaign, in the simulator.
 members: 3
+localhost: true       # in the simulator, localhost:2379 leads to n1
 known-stalls: warn    # a known stall of etcd does not fail the run
 nemesis:
   crash: {mean-every: 8s, for: 100ms..4s, kinds: [once], aim: [application]}

@@ -5,5 +5,6 @@ about: |
   `crash: leader` to QUORATE_CONTROL, and has to exit with code 0. The timeline ends when it does.
 members: [n1, n2, n3]
 control: true
+localhost: true       # in the simulator, localhost:2379 leads to n1
 known-stalls: warn    # a known stall of etcd does not fail the run
 until: 1h

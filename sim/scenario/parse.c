@@ -241,6 +241,12 @@ static void read_control(struct parser *p, void *into, const struct tree *t)
     value_bool(p, t, "`control`", &p->s->control);
 }
 
+static void read_localhost(struct parser *p, void *into, const struct tree *t)
+{
+    (void)into;
+    value_bool(p, t, "`localhost`", &p->s->localhost);
+}
+
 static void read_outcome(struct parser *p, void *into, const struct tree *t)
 {
     static const char *const subjects[] = {"all", "applications"};
@@ -283,6 +289,8 @@ static const struct key_rule root_keys[] = {
      "Time at which the timeline ends; default: after the last step"},
     {"control", read_control, "bool",
      "Lets applications ask for steps at QUORATE_CONTROL; default: false"},
+    {"localhost", read_localhost, "bool",
+     "Lets simulated applications reach their first endpoint at localhost:2379; default: false"},
     {"outcome", read_outcome, "=all | =applications",
      "Whose calls the outcome rates; with applications, `load` is only background; default: all"},
     {"known-stalls", read_known_stalls, "=fail | =warn",

@@ -130,6 +130,9 @@ static bool sim_start(struct task *task, const struct task_start *start)
         if (has_started && start->keeps_input_open) {
             native_keep_input_open(simulated_node(task));
         }
+        if (has_started && start->localhost != NULL) {
+            native_forward_localhost(simulated_node(task), start->localhost);
+        }
         return has_started;
     }
     if (simulated_of(task)->target != NULL) {

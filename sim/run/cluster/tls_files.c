@@ -46,6 +46,9 @@ static struct hosts hosts_of(const struct member *m)
     struct hosts hosts = {0};
     *PUSH(m->cluster, hosts) = m->spec->host;
     *PUSH(m->cluster, hosts) = "127.0.0.1";
+    if (s->localhost) {
+        *PUSH(m->cluster, hosts) = "localhost";
+    }
     if (m->spec->dns_name != NULL) {
         *PUSH(m->cluster, hosts) = m->spec->dns_name;
     }

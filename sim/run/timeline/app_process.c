@@ -305,6 +305,12 @@ const char *app_endpoints(struct timeline *t, const struct who_list *endpoints)
     return buf_cstr(&secure);
 }
 
+static const char *first_url(struct timeline *t, const char *urls)
+{
+    struct slice rest = slice_str(urls);
+    return journal_shared(t->journal, slice_cut(&rest, ','));
+}
+
 bool app_process_start(struct app_process *process, const char *const *args,
                        const struct who_list *endpoints, const struct env_var *vars,
                        size_t var_count)
@@ -339,6 +345,7 @@ bool app_process_start(struct app_process *process, const char *const *args,
         .var_count = all.count,
         .input = process->input,
         .keeps_input_open = process->keeps_input_open,
+        .localhost = t->s->localhost ? first_url(t, urls) : NULL,
         .observer = process->observer,
         .listener = is_decoded(process) ? app_decoder_begin(&process->decoder) : NULL,
         .printed = on_line,

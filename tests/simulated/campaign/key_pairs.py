@@ -50,6 +50,7 @@ SAMPLES = {
                  "[{at: 0s, stop: n2}, {start: {member: n2, address: 10.0.0.4}}]"],
     "until": ["1ms", "3s"],
     "control": ["true"],
+    "localhost": ["true | apps: {w: {}}"],
     "outcome": ["applications | apps: {w: {}}"],
     "known-stalls": ["warn"],
     "settle": ["none", "1ms"],

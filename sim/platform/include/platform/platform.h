@@ -168,6 +168,9 @@ struct task_start {
     enum flag_source flag_source;
     struct slice input;
     bool keeps_input_open; /* in the simulator, an external program reads no end after `input` */
+    /* In the simulator, the URL to which an external program's connections to localhost:2379 lead,
+     * unless it listens there. NULL: none. */
+    const char *localhost;
     /* Makes a server a member: receives its events, and its errors are logged to stderr. In the
      * simulator, that of an external program receives the gRPC calls on its connections. */
     struct observer *observer;

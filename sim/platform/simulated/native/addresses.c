@@ -7,6 +7,7 @@
 
 #define MADE_UP_FIRST 0xc6120001
 #define LOOPBACK      0x7f000001
+#define ETCD_PORT     2379
 /* The simulated network has no loopback address, so a host gets one more name for it. */
 #define LOOPBACK_NAME "localhost of %s"
 
@@ -65,5 +66,34 @@ void address_name(struct native *native, uint32_t number, char name[ENV_ADDRESS_
             int rc = host_address_add(host, name);
             ASSERT(rc == 0);
         }
+    }
+}
+
+void native_forward_localhost(struct node *node, const char *url)
+{
+    struct native *native = node_attached(node);
+    if (url_parse(slice_str(url), &native->localhost) != 0) {
+        native->localhost.port = 0;
+    }
+}
+
+void address_forward(struct native *native, int64_t *args)
+{
+    const struct host *own = node_host(native->node);
+    if (native->localhost.port == 0 || args[1] != LOOPBACK || args[2] != ETCD_PORT) {
+        return;
+    }
+    const char *address = net_dns_address(world_net(host_world(own)), native->localhost.host);
+    args[1] = address_number(native, address != NULL ? address : native->localhost.host);
+    args[2] = native->localhost.port;
+    args[4] = address_number(native, host_address(own));
+}
+
+/* Forwarding does not resume when the listener closes, because that would hide the outage of the
+ * program's own server. */
+void address_note_listener(struct native *native, uint32_t number, uint16_t port)
+{
+    if (port == ETCD_PORT && (number == LOOPBACK || number == 0)) {
+        native->localhost.port = 0;
     }
 }

@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "base/url.h"
 #include "filesystem/filesystem.h"
 #include "native/native.h"
 #include "stub/protocol.h"
@@ -61,6 +62,7 @@ struct native {
     native_reader *reader;  /* see native_open_pipes; NULL: none */
     void *reader_data;
     bool keeps_input_open;
+    struct url localhost;      /* see native_forward_localhost; port 0: none */
     uint64_t variable_address; /* see native_set_variable; 0: none */
     uint64_t variable_value;
     struct files *files;
@@ -190,6 +192,10 @@ uint32_t address_number(struct native *native, const char *name);
 /* Writes the name or address that a number of the program stands for. */
 void address_name(struct native *native, uint32_t number, char name[ENV_ADDRESS_MAX]);
 void address_text(uint32_t number, char *text, size_t size);
+/* Changes the `args` of STUB_CONNECT if native_forward_localhost applies to them. */
+void address_forward(struct native *native, int64_t *args);
+/* To be called when the program begins to listen. */
+void address_note_listener(struct native *native, uint32_t number, uint16_t port);
 
 /* name_server.c. Queries and answers are messages of DNS without the length that TCP adds. */
 /* Returns how long the answer takes. */

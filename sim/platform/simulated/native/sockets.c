@@ -3,6 +3,7 @@
 
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/macros.h"
 #include "base/turn.h"
 #include "socket.h"
 
@@ -75,6 +76,7 @@ static int open_listener(struct native *native, int64_t id, uint32_t address, ui
         return rc == ERR_ADDR_IN_USE ? -EADDRINUSE : -EADDRNOTAVAIL;
     }
     map_put(&native->listeners, (uint64_t)id, listener);
+    address_note_listener(native, address, port);
     return 0;
 }
 
@@ -106,7 +108,9 @@ static void close_listener(struct listener *listener)
 
 static void connect_to(struct native *native, const struct stub_message *message)
 {
-    const int64_t *args = message->args;
+    int64_t args[COUNT(message->args)];
+    memcpy(args, message->args, sizeof(args));
+    address_forward(native, args);
     struct connection *connection = connection_new(native);
     if (message->len == sizeof(connection->tapped.process)) {
         memcpy(&connection->tapped.process, message->payload, message->len);

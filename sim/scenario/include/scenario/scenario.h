@@ -195,7 +195,8 @@ struct scenario {
     bool until_given;
     /* length of the timeline; without it the run ends when every step has finished */
     int64_t until_ns;
-    bool control; /* applications may ask for steps */
+    bool control;   /* applications may ask for steps */
+    bool localhost; /* they reach their first endpoint at localhost:2379 */
     struct position control_at;
     bool grades_applications;   /* `outcome: applications` */
     bool warns_of_known_stalls; /* `known-stalls: warn` */

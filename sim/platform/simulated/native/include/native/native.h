@@ -146,6 +146,11 @@ void native_set_variable(struct node *node, uint64_t address, uint64_t value);
 /* To be called right after native_start. Standard input does not end after start->input. */
 void native_keep_input_open(struct node *node);
 
+/* To be called right after native_start. Connections to 127.0.0.1:2379 lead to the host and port of
+ * this URL, until the program listens there itself. For the tap and the network they are like
+ * connections to that URL. */
+void native_forward_localhost(struct node *node, const char *url);
+
 /* To be called right after native_start. Standard input then stays open, and `reader` gets the
  * bytes of stdout in the node's turns. The node's output has only stderr. */
 typedef void native_reader(void *data, struct slice bytes);

@@ -439,7 +439,7 @@ static long control_device(long fd, uint32_t request, int *arg)
     case SIOCSPGRP: return file->type == S_IFSOCK ? set_owner(file, *arg) : -ENOTTY;
     case FIOCLEX: return control(fd, F_SETFD, FD_CLOEXEC);
     case FIONCLEX: return control(fd, F_SETFD, 0);
-    /* There is no terminal or device, and the file system has no requests of its own. */
+    /* The file system has no requests of its own. */
     default:
         if (file_number(file) != 0 && (_IOC_TYPE(request) == 'f' || _IOC_TYPE(request) == 'X')) {
             return call_refuse(-ENOTTY, "with the request 0x%x of a file system", request);

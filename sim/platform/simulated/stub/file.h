@@ -87,6 +87,13 @@ long proc_open(uint64_t found, int flags);
 /* Carries out a call of file_data_call on an open file of /proc. */
 long proc_call(struct file *file, long number, const long *args);
 
+/* terminal_files.c */
+/* Returns the device number of the terminal for which a path stands; 0: it is none. */
+uint32_t terminals_find(const struct path *path);
+long terminals_open(uint32_t device, int flags);
+/* Writes the path of an open terminal, and returns its length. */
+size_t terminals_name(uint32_t device, char *out, size_t size);
+
 /* locks.c: the locks of fcntl, and flock. */
 long lock_range(struct file *file, int command, struct flock *lock);
 long lock_whole(struct file *file, int operation);

@@ -99,11 +99,9 @@ static long open_at(long fd, long text, int flags, long mode, uint64_t resolve)
     if (error != 0) {
         return error;
     }
-    if (strcmp(path.text, "/dev/ptmx") == 0) {
-        call_missing("of a pseudoterminal");
-    }
-    if (strcmp(path.text, "/dev/tty") == 0) {
-        return -ENXIO;
+    const uint32_t terminal = terminals_find(&path);
+    if (terminal != 0) {
+        return terminals_open(terminal, flags);
     }
     if (path.in_proc != 0) {
         return proc_open(path.in_proc, flags);

@@ -9,13 +9,14 @@
 #include "thread.h"
 
 /* Describes a file that the supervisor does not know. */
-static long give_status(long to, uint64_t inode, uint32_t mode, bool is_on_disk)
+static long give_status(long to, uint64_t inode, uint32_t mode, bool is_on_disk, uint32_t device)
 {
     struct stat status;
     memset(&status, 0, sizeof(status));
     status.st_dev = is_on_disk ? STUB_DEVICE_DISK : 0;
     status.st_ino = is_on_disk ? inode >> 1 : inode;
     status.st_nlink = 1;
+    status.st_rdev = device;
     status.st_mode = mode;
     status.st_uid = status.st_gid = USER;
     status.st_blksize = PAGE;
@@ -23,14 +24,27 @@ static long give_status(long to, uint64_t inode, uint32_t mode, bool is_on_disk)
     return 0;
 }
 
+/* Programs check this directory before they open a terminal. It cannot be listed. */
+static bool is_terminal_dir(const struct path *path)
+{
+    return strcmp(path->text, "/dev/pts") == 0 || strcmp(path->text, "/dev/pts/") == 0;
+}
+
 static long get_status(struct path path, long to)
 {
     const struct file *file = path.file;
+    const uint32_t terminal = terminals_find(&path);
+    if (terminal != 0) {
+        return give_status(to, terminal, S_IFCHR | 0620, false, terminal);
+    }
     if (path.in_proc != 0) {
-        return give_status(to, 2 * path.in_proc, proc_mode(path.in_proc), false);
+        return give_status(to, 2 * path.in_proc, proc_mode(path.in_proc), false, 0);
+    }
+    if (is_terminal_dir(&path)) {
+        return give_status(to, 1, S_IFDIR | 0755, false, 0);
     }
     if (file != NULL && path.dir == 0) {
-        return give_status(to, file_inode(file), file->type | 0600, file->inode % 2 != 0);
+        return give_status(to, file_inode(file), file->type | 0600, file->inode % 2 != 0, 0);
     }
     return path_ask(STUB_FILE_STAT, file != NULL ? path_of_file(path.file) : path, NULL, ARGS(to),
                     file_give_answer);
@@ -38,7 +52,8 @@ static long get_status(struct path path, long to)
 
 static bool is_in_stub_only(const struct path *path)
 {
-    return path->in_proc != 0 || (path->file != NULL && path->dir == 0);
+    return path->in_proc != 0 || (path->file != NULL && path->dir == 0) ||
+           terminals_find(path) != 0 || is_terminal_dir(path);
 }
 
 /* Returns f_type for a file that the supervisor does not know. */
@@ -46,6 +61,9 @@ static long file_system_of(const struct path *path)
 {
     if (path->in_proc != 0 || is_proc_file(path->file)) {
         return PROC_SUPER_MAGIC;
+    }
+    if (terminals_find(path) != 0 || is_terminal_dir(path)) {
+        return DEVPTS_SUPER_MAGIC;
     }
     if (path->file->type == S_IFSOCK) {
         return SOCKFS_MAGIC;
@@ -98,7 +116,9 @@ static long read_link(struct path path, const long *args)
 {
     char text[32];
     if (path.in_proc == 0) {
-        return path_ask(STUB_FILE_READ_LINK, path, NULL, ARGS(0), give_link);
+        return is_in_stub_only(&path) && path.file == NULL
+                   ? -EINVAL
+                   : path_ask(STUB_FILE_READ_LINK, path, NULL, ARGS(0), give_link);
     }
     if (strcmp(path.text, "/proc/self") == 0 || strcmp(path.text, "self") == 0) {
         return give_target(args, text,
@@ -113,6 +133,9 @@ static long read_link(struct path path, const long *args)
     }
     if (!is_in_stub_only(&path)) {
         return mail_await(file_post(STUB_FILE_WORKING_DIR, path.dir, 0), give_link);
+    }
+    if (terminals_find(&path) != 0) {
+        return give_target(args, text, terminals_name(terminals_find(&path), text, sizeof(text)));
     }
     const char *kind = path.file->type == S_IFSOCK ? "socket"
                        : path.file->type != 0      ? "pipe"

@@ -59,12 +59,15 @@ static size_t write_stat(char *out, const struct process *process)
     const char state[] = {state_of(process)[0], '\0'};
     const struct thread *first = thread_find(process->id);
     long nice = first != NULL ? first->priority.nice : 0;
-    return WRITE("%d (%s) %s %d %d %d 0 -1 0 0 0 0 0 %d 0 %d 0 %d %d %d 0 %d 268435456 8192 "
+    long terminal;
+    long foreground;
+    terminals_describe(process, &terminal, &foreground);
+    return WRITE("%d (%s) %s %d %d %d %d %d 0 0 0 0 0 %d 0 %d 0 %d %d %d 0 %d 268435456 8192 "
                  "18446744073709551615 0 0 %d 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n",
                  (long)process->id, name_of(process), state, parent_of(process),
-                 (long)process->group, (long)process->session, process->cpu_ns / TICK_NS,
-                 process->children_cpu_ns / TICK_NS, 20 + nice, nice, count_threads(process),
-                 process->start_ns / TICK_NS, STACK_END - PAGE);
+                 (long)process->group, (long)process->session, terminal, foreground,
+                 process->cpu_ns / TICK_NS, process->children_cpu_ns / TICK_NS, 20 + nice, nice,
+                 count_threads(process), process->start_ns / TICK_NS, STACK_END - PAGE);
 }
 
 /* Writes a line with a set of signals in 16 digits, and returns its length. */

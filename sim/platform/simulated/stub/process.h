@@ -102,6 +102,7 @@ struct process {
     bool printed_traceback; /* of Python; also if a child has, and has then failed */
     bool was_told_to_stop;  /* by the signal of the supervisor */
     bool stop_is_deferred;  /* that signal is still to come */
+    uint32_t hung_up_group; /* of a session leader: the foreground group at a hangup; else 0 */
     int64_t start_ns;
     int64_t cpu_ns;
     int64_t children_cpu_ns;
@@ -115,8 +116,9 @@ struct process {
     /* A child gets copies of the rest. */
     struct process_heritage {
         struct action actions[SIGNALS + 1];
-        struct file *working_dir; /* NULL: the first one */
-        uint64_t proc_dir;        /* replaces it if it is in /proc (see proc_find); else 0 */
+        struct file *working_dir;  /* NULL: the first one */
+        uint64_t proc_dir;         /* replaces it if it is in /proc (see proc_find); else 0 */
+        uint32_t detached_session; /* whose controlling terminal it has given up; 0: none */
         int umask;
         bool keeps_capabilities;
         bool has_no_huge_pages;
@@ -206,6 +208,13 @@ void descriptors_close(struct process *process, bool all);
 
 /* Sends SIGIO for the files with O_ASYNC that have got input. */
 void descriptors_signal(void);
+
+/* terminal_jobs.c */
+/* Sends the signals that terminals have caused since the last call. */
+void terminals_signal(void);
+void terminals_note_exit(struct process *process);
+/* Sets the device and the foreground group of its controlling terminal, as /proc shows them. */
+void terminals_describe(const struct process *process, long *device, long *foreground);
 
 /* locks.c: ends the locks that a process, or the open file itself, has on the file. */
 void locks_drop(const void *owner, struct file *file);

@@ -214,6 +214,7 @@ void process_end(struct process *process, int code)
     end_program_if_over(process, code);
     process->state = PROCESS_ENDED;
     threads_end_others(process, NULL);
+    terminals_note_exit(process);
     descriptors_close(process, true);
     if (process->has_dialed && SHARED->ended_client_count < STUB_PROCESSES_MAX) {
         SHARED->ended_clients[SHARED->ended_client_count++] = process->id;

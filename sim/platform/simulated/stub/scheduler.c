@@ -88,6 +88,7 @@ static uint32_t wake_threads(int64_t *next_ns)
     uint32_t ready = 0;
     int64_t monitor_delay_ns = MONITOR_IDLE_NS;
     *next_ns = alarms_fire();
+    terminals_signal();
     if (files_changed) {
         descriptors_signal();
     }

@@ -204,7 +204,7 @@ static int run(const struct command *command, int count, char **words)
 {
     struct blaming b = {.seeds = 20, .jobs = cmd_processors(SHRINK_JOBS_MAX)};
     int code = EXIT_INVALID;
-    int named = app_options_parse(command, &b, &b.subject.platforms.apps, count, words);
+    int named = app_options_parse(command, &b, &b.subject.platforms.given.apps, count, words);
     if (named < 0) {
         return EXIT_INVALID;
     }

@@ -100,7 +100,7 @@ static int choose_platform(struct asking *a, const char *program)
     struct mem *mem = a->survey.mem;
     struct target *target = mem_alloc(mem, sizeof(*target));
     struct buf why = {.mem = mem};
-    const char *on = a->platforms.on;
+    const char *on = a->platforms.given.on;
     if (on != NULL && program != NULL && (strchr(on, '=') != NULL || strcmp(on, "sim") == 0)) {
         cmd_say(stderr, "quorate: --on %s and %s are two servers; name one\n", on, program);
         return ERR_USAGE;
@@ -109,7 +109,7 @@ static int choose_platform(struct asking *a, const char *program)
         a->survey.target = target;
         return 0;
     }
-    a->platforms.on = platform_name(on != NULL ? on : "etcd", program, mem);
+    a->platforms.given.on = platform_name(on != NULL ? on : "etcd", program, mem);
     if (platforms_open(&a->platforms, 1, mem) != 0) {
         return ERR_USAGE;
     }
@@ -213,7 +213,7 @@ static const struct target *move_undecided(struct asking *a, const char *program
     struct mem *mem = a->survey.mem;
     struct target *real = NULL;
     struct buf why = {.mem = mem};
-    for (size_t i = 0; i < bug_count() && a->platforms.on == NULL; i++) {
+    for (size_t i = 0; i < bug_count() && a->platforms.given.on == NULL; i++) {
         struct finding *f = &a->survey.findings[i];
         if (f->shown.command != NULL || f->passes > 0 ||
             f->undecided_by != rule_at(RULE_SIMULATOR_ABLE)) {
@@ -293,7 +293,7 @@ static const struct option options[] = {
      .value = "PLATFORM",
      .choices = "sim:etcd sim:etcd= etcd etcd=",
      .ignored_with = "--markdown",
-     .at = offsetof(struct asking, platforms.on),
+     .at = offsetof(struct asking, platforms.given.on),
      .text = "use only this platform: sim:etcd, or etcd for real processes"},
     {.name = "--jobs",
      .value = "N",

@@ -219,9 +219,10 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
     cmd_show(stderr, &mistakes);
     uint32_t used = 0;
     for (size_t i = 0; campaign_scenario(c, i) != NULL; i++) {
-        used |= app_options_used(&running->platforms.apps, campaign_scenario(c, i));
+        used |= app_options_used(&running->platforms.given.apps, campaign_scenario(c, i));
     }
-    app_options_warn(&running->platforms.apps, err == 0 && !lacks_failpoints ? used : UINT32_MAX);
+    app_options_warn(&running->platforms.given.apps,
+                     err == 0 && !lacks_failpoints ? used : UINT32_MAX);
     if (running->lists) {
         return err == 0 && !lacks_failpoints ? list_runs(c, &out) : EXIT_INVALID;
     }
@@ -265,18 +266,18 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
 static int choose_platform(const struct command *command, struct running *r, struct mem *mem)
 {
     struct platforms baseline = r->platforms;
-    baseline.on = r->baseline_name;
-    if (baseline.on != NULL && platforms_open(&baseline, 1, mem) != 0) {
+    baseline.given.on = r->baseline_name;
+    if (baseline.given.on != NULL && platforms_open(&baseline, 1, mem) != 0) {
         return ERR_USAGE;
     }
     r->line.options.baseline = baseline.targets[0];
-    r->line.options.baseline_files = baseline.apps.checksum;
+    r->line.options.baseline_files = baseline.given.apps.checksum;
     if (platforms_open(&r->platforms, 1, mem) != 0) {
         return ERR_NOT_FOUND;
     }
     r->line.options.target = r->platforms.targets[0];
-    r->line.options.apps = r->platforms.apps;
-    r->line.options.has_baseline = baseline.on != NULL;
+    r->line.options.apps = r->platforms.given.apps;
+    r->line.options.has_baseline = baseline.given.on != NULL;
     r->line.options.repeats_open_failures = true;
     r->line.options.is_resumable = true;
     if (r->lists && r->json) {
@@ -321,7 +322,7 @@ static int run(const struct command *command, int count, char **words)
     int code = EXIT_INVALID;
     running.known = (struct known_option){.list.mem = mem, .options.mem = mem};
     buf_init(&running.unreached, mem);
-    int paths = app_options_parse(command, &running, &running.platforms.apps, count, words);
+    int paths = app_options_parse(command, &running, &running.platforms.given.apps, count, words);
     int err = paths >= 0 ? choose_platform(command, &running, mem) : ERR_USAGE;
     if (err == 0) {
         running.line.options.known = buf_slice(&running.known.list);

@@ -70,9 +70,9 @@ static int take_size(void *into, const char *value)
 /* Each of these options is about the simulation. */
 static bool asks_for_what_ifs(const struct checking *c)
 {
-    return c->only != NULL || c->platforms.on != NULL || c->platforms.programs != NULL ||
-           c->platforms.flags != NULL || c->inputs.sites != NULL || c->line.seeds_given ||
-           c->profile.played_bytes > 0;
+    return c->only != NULL || c->platforms.given.on != NULL ||
+           c->platforms.given.programs != NULL || c->platforms.given.flags != NULL ||
+           c->inputs.sites != NULL || c->line.seeds_given || c->profile.played_bytes > 0;
 }
 
 /* Returns the user's settings, followed by --flag like a last file. */
@@ -100,17 +100,17 @@ static struct settings simulated_settings(struct checking *c)
 static int open_target(struct checking *c)
 {
     struct buf warnings = {.mem = c->mem};
-    bool is_named = c->platforms.on != NULL;
+    bool is_named = c->platforms.given.on != NULL;
     if (!is_named) {
-        c->platforms.on = "sim:etcd";
-        if (run_find_target(c->platforms.on, &c->target, &warnings) != 0) {
+        c->platforms.given.on = "sim:etcd";
+        if (run_find_target(c->platforms.given.on, &c->target, &warnings) != 0) {
             profile_warn(&c->profile, buf_slice(&warnings));
             return ERR_NOT_FOUND;
         }
     }
-    if (strcmp(c->platforms.on, "sim:etcd") != 0 &&
-        !slice_starts_with(slice_str(c->platforms.on), "sim:etcd=")) {
-        return option_refuse("--on", "sim:etcd or sim:etcd=PATH", c->platforms.on);
+    if (strcmp(c->platforms.given.on, "sim:etcd") != 0 &&
+        !slice_starts_with(slice_str(c->platforms.given.on), "sim:etcd=")) {
+        return option_refuse("--on", "sim:etcd or sim:etcd=PATH", c->platforms.given.on);
     }
     if (platforms_open(&c->platforms, 1, c->mem) != 0) {
         return ERR_USAGE;
@@ -380,17 +380,17 @@ static const struct option options[] = {
     {.name = "--on",
      .value = "PLATFORM",
      .choices = "sim:etcd sim:etcd=",
-     .at = AT(platforms.on),
+     .at = AT(platforms.given.on),
      .text = "sim:etcd=PATH names your etcd binary; default: the one in PATH"},
     {.name = "--program",
      .value = "new=PATH",
      .choices = "new=",
-     .at = AT(platforms.programs),
+     .at = AT(platforms.given.programs),
      .text = "also simulate an upgrade to this etcd"},
     {.name = "--flag",
      .value = "NAME=VALUE",
      .list = true,
-     .at = AT(platforms.flags),
+     .at = AT(platforms.given.flags),
      .text = "a flag for all simulated members, which overrides the files"},
     {.name = "--only",
      .value = "QUESTION",

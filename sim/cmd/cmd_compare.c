@@ -87,7 +87,7 @@ static bool prepare(struct comparing *c, size_t platform, int count, char **path
     bool good = true;
     options.target = c->platforms.targets[platform];
     options.seed_last = last_seed_on(c, platform);
-    options.apps = c->platforms.apps;
+    options.apps = c->platforms.given.apps;
     options.sink = &c->meter.sink;
     options.only_summaries = options.db == NULL;
     c->campaigns[platform] = campaign_new(c->mem, &options);
@@ -122,16 +122,17 @@ static void add_sides(struct comparing *c, int count, char **paths)
                        (unsigned long long)last_seed_on(c, k));
         }
     }
-    c->comparison = comparison_new(c->mem, buf_cstr(&title), c->during != NULL, &c->platforms.apps);
+    c->comparison =
+        comparison_new(c->mem, buf_cstr(&title), c->during != NULL, &c->platforms.given.apps);
     uint32_t used = 0;
     for (size_t i = 0; campaign_scenario(c->campaigns[0], i) != NULL; i++) {
         for (size_t k = 0; k < c->platforms.count; k++) {
             comparison_add_side(c->comparison, campaign_scenario(c->campaigns[k], i),
                                 c->platforms.targets[k]);
         }
-        used |= app_options_used(&c->platforms.apps, campaign_scenario(c->campaigns[0], i));
+        used |= app_options_used(&c->platforms.given.apps, campaign_scenario(c->campaigns[0], i));
     }
-    app_options_warn(&c->platforms.apps, used);
+    app_options_warn(&c->platforms.given.apps, used);
 }
 
 /* Runs the campaigns, until a signal or an error ends one. Returns the worst verdict. */
@@ -208,7 +209,7 @@ static void add_notes(const struct comparing *c, int count, char **paths, struct
             buf_add_str(out, " ");
         }
         buf_add_str(out, "--on sim:etcd");
-        app_commands_add_options(&c->platforms.apps, NULL, out);
+        app_commands_add_options(&c->platforms.given.apps, NULL, out);
         buf_add_str(out, "\n");
     }
 }
@@ -255,7 +256,7 @@ static int run(const struct command *command, int count, char **words)
     struct mem_pool *pool = mem_pool_new(UINT64_C(4) << 30, -1);
     struct comparing c = {.line = campaign_line_default(), .mem = mem_pool_mem(pool)};
     int code = EXIT_INVALID;
-    int paths = app_options_parse(command, &c, &c.platforms.apps, count, words);
+    int paths = app_options_parse(command, &c, &c.platforms.given.apps, count, words);
     if (paths >= 0 && platforms_open(&c.platforms, PLATFORMS_MAX, c.mem) == 0) {
         code = go(&c, paths, words);
     }

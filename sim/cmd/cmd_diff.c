@@ -106,7 +106,7 @@ static int side_read(struct side *side, const char *db, const char *id,
         side->lines = NULL;
         side->count = 0;
     }
-    err = saved_run_choose_platform(&side->kept, &(struct platforms){.apps = *apps}, mem);
+    err = saved_run_choose_platform(&side->kept, &(struct platforms){.given.apps = *apps}, mem);
     if (err != 0) {
         return err;
     }

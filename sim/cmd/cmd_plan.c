@@ -211,7 +211,7 @@ static const struct option options[] = {
     {.name = "--on",
      .value = "PLATFORM",
      .choices = "sim:etcd sim:etcd=",
-     .at = offsetof(struct planning, platforms.on),
+     .at = offsetof(struct planning, platforms.given.on),
      .text = "sim:etcd or sim:etcd=PATH runs the steps on that etcd instead of quorated"},
     {.name = "--etcd",
      .at = offsetof(struct planning, etcd),

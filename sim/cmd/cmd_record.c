@@ -91,7 +91,7 @@ static void tell(const struct recording *r, const struct result *o, bool same)
         if (same && *o->fingerprint != '\0' && r->out != NULL) {
             text_shell_path(&out, r->out);
             target_add_options(r->subject.platforms.targets[0], &out);
-            app_commands_add_options(&r->subject.platforms.apps, r->subject.s, &out);
+            app_commands_add_options(&r->subject.platforms.given.apps, r->subject.s, &out);
             cmd_say(stderr, "quorate shrink %s    # minimizes it\n", buf_cstr(&out));
         }
         return;
@@ -139,7 +139,7 @@ static int run(const struct command *command, int count, char **words)
 {
     struct recording r = {0};
     int code = EXIT_INVALID;
-    int named = app_options_parse(command, &r, &r.subject.platforms.apps, count, words);
+    int named = app_options_parse(command, &r, &r.subject.platforms.given.apps, count, words);
     if (named < 0) {
         return EXIT_INVALID;
     }

@@ -265,7 +265,7 @@ static bool was_accepted(const struct replay *r, const struct responses_finding 
 static enum verdict check_again(const struct replay *r, enum verdict stored, struct buf *out)
 {
     struct slice text = resultdb_read_artifact(r->db, &r->kept.run, "journal", r->mem);
-    const char *version = *r->kept.run.programs == '\0' ? r->kept.run.server : NULL;
+    const char *version = r->kept.run.inputs.programs == NULL ? r->kept.run.server : NULL;
     struct responses_findings now;
     enum verdict verdict = VERDICT_PASS;
     if (answers_check_stored(text, version, &etcd_known_bugs, r->mem, &now) != 0) {
@@ -444,8 +444,9 @@ static int replay(struct replay *r)
                                  .timed = r->from_given,
                                  .from_ns = r->from_ns};
     buf_init(&scratch, r->mem);
-    if (r->platforms.on != NULL && (*r->kept.run.platform == '\0' || saved_run_is_real(&r->kept) ||
-                                    !slice_starts_with(slice_str(r->platforms.on), "sim:"))) {
+    if (r->platforms.given.on != NULL &&
+        (r->kept.run.inputs.on == NULL || saved_run_is_real(&r->kept) ||
+         !slice_starts_with(slice_str(r->platforms.given.on), "sim:"))) {
         cmd_say(stderr,
                 "quorate: --on can only set the binary for a run on sim:etcd or sim:quorated; use "
                 "`quorate run` to try the scenario on another platform\n");
@@ -517,7 +518,7 @@ static int run(const struct command *command, int count, char **words)
 {
     struct replay r = {.until_ns = INT64_MAX};
     int code = EXIT_INVALID;
-    int named = app_options_parse(command, &r, &r.platforms.apps, count, words);
+    int named = app_options_parse(command, &r, &r.platforms.given.apps, count, words);
     if (named < 0) {
         return EXIT_INVALID;
     }
@@ -560,14 +561,14 @@ static const struct option options[] = {
     {.name = "--on",
      .value = "sim:etcd=PATH",
      .choices = "sim:etcd= sim:quorated=",
-     .at = offsetof(struct replay, platforms.on),
+     .at = offsetof(struct replay, platforms.given.on),
      .text = "current path of the server binary, for a run on sim:etcd or sim:quorated"},
     {.name = "--program",
      .value = "NAME=PATH",
      .list = true,
-     .at = offsetof(struct replay, platforms.programs),
+     .at = offsetof(struct replay, platforms.given.programs),
      .text = "current path of an additional server binary that the run used"},
-    APP_OPTIONS(struct replay, platforms.apps),
+    APP_OPTIONS(struct replay, platforms.given.apps),
     {.name = "--verbose",
      .at = offsetof(struct replay, verbose),
      .text = "print all the evidence for a failure on a terminal too, as in a pipe"},

@@ -110,7 +110,7 @@ static struct run_options options_of(struct running *c)
     o.known = buf_slice(&c->known.list);
     o.known_options = buf_cstr(&c->known.options);
     o.writes_reports = !c->part.asked;
-    o.apps = c->platforms.apps;
+    o.apps = c->platforms.given.apps;
     o.console = c->interactive ? &console : NULL;
     c->meter.real = !target_can(c->target, HAS_VIRTUAL_TIME);
     return o;
@@ -160,8 +160,8 @@ static void keep_failure(struct running *c, struct run **run, struct buf *told)
         cmd_say(stderr, "quorate: " FAILURES ": %s\n", strerror(errno));
         return;
     }
-    if (run_has_processes(c->s,
-                          &(struct run_options){.target = c->target, .apps = c->platforms.apps})) {
+    if (run_has_processes(
+            c->s, &(struct run_options){.target = c->target, .apps = c->platforms.given.apps})) {
         struct buf why = {.mem = c->mem};
         if (run_store(*run, BUILD_ID, buf_cstr(&path), &why) != 0) {
             cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
@@ -290,19 +290,15 @@ static int run_scenario(struct running *c)
     }
     if (c->twice) {
         struct buf twice;
-        struct buf flags = {.mem = c->mem};
+        const struct run_inputs inputs =
+            run_inputs_of(c->target, &c->platforms.given.apps, c->s, c->mem);
         buf_init(&twice, c->mem);
-        target_add_flags(c->target, &flags);
         if (c->meter.shown) {
             progress_write("repeating the run in another process");
         }
-        err = twice_compare(
-            &(struct twice_run){c->path, c->s->case_name, c->seed, c->until_ns, c->events_limit,
-                                c->target != NULL ? c->target->name : NULL,
-                                flags.len > 0 ? buf_cstr(&flags) : NULL, c->platforms.programs,
-                                &c->platforms.apps, c->platforms.env, c->platforms.tls,
-                                sum.fingerprint},
-            sum.trace_hash, sum.events, &twice);
+        err = twice_compare(&(struct twice_run){c->path, c->s->case_name, c->seed, c->until_ns,
+                                                c->events_limit, inputs, sum.fingerprint},
+                            sum.trace_hash, sum.events, &twice);
         run_meter_end(&c->meter);
         if (err == ERR_CORRUPT) {
             run_differs(run, buf_cstr(&twice));
@@ -433,12 +429,12 @@ static int run_cases(struct running *c, struct scenario *first)
         if (chosen && !platforms_accept(&c->platforms, s, c->mem)) {
             return EXIT_INVALID;
         }
-        used |= app_options_used(&c->platforms.apps, s);
+        used |= app_options_used(&c->platforms.given.apps, s);
         count++;
     }
-    app_options_warn(&c->platforms.apps, c->part.asked ? UINT32_MAX : used);
-    c->folds = count > CASES_TOLD && c->platforms.on == NULL && c->only == NULL && !c->story &&
-               !c->trace && !c->json;
+    app_options_warn(&c->platforms.given.apps, c->part.asked ? UINT32_MAX : used);
+    c->folds = count > CASES_TOLD && c->platforms.given.on == NULL && c->only == NULL &&
+               !c->story && !c->trace && !c->json;
     c->several = count > 1 && c->only == NULL && !c->json && !c->trace;
     for (struct scenario *s = first; s != NULL; s = s->next) {
         if (c->only != NULL && !input_run_is_case(s, c->only)) {
@@ -495,7 +491,7 @@ static int run(const struct command *command, int count, char **words)
     c.pool = mem_pool_new(UINT64_C(1) << 32, -1);
     c.mem = mem_pool_mem(c.pool);
     c.known = (struct known_option){.list.mem = c.mem, .options.mem = c.mem};
-    if (app_options_parse(command, &c, &c.platforms.apps, count, words) < 0) {
+    if (app_options_parse(command, &c, &c.platforms.given.apps, count, words) < 0) {
         mem_pool_free(c.pool);
         return EXIT_INVALID;
     }
@@ -514,7 +510,7 @@ static int run(const struct command *command, int count, char **words)
         goto out;
     }
     if (scenario_parse(buf_slice(&text), c.path, &cases, &mistakes, &wrong) == 0 &&
-        c.platforms.on == NULL) {
+        c.platforms.given.on == NULL) {
         wrong = run_check_warm_up(cases, &mistakes);
     }
     if (cases == NULL || wrong > 0) {

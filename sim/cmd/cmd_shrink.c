@@ -244,7 +244,7 @@ static int run(const struct command *command, int count, char **words)
 {
     struct shrinker s = {.seeds = 4, .jobs = cmd_processors(SHRINK_JOBS_MAX)};
     int code = EXIT_INVALID;
-    int named = app_options_parse(command, &s, &s.subject.platforms.apps, count, words);
+    int named = app_options_parse(command, &s, &s.subject.platforms.given.apps, count, words);
     if (named < 0) {
         return EXIT_INVALID;
     }

@@ -205,7 +205,7 @@ static int play(struct sweep *w)
     campaign_meter_begin(&w->meter, w->mem, NULL);
     options->sink = &w->meter.sink;
     options->target = w->subject.platforms.targets[0];
-    options->apps = w->subject.platforms.apps;
+    options->apps = w->subject.platforms.given.apps;
     options->is_sweep = true;
     options->seed_first = options->seed_last = w->subject.seed;
     struct campaign *c = campaign_new(w->mem, options);
@@ -260,7 +260,7 @@ static int run(const struct command *command, int count, char **words)
                       .down_ns = 100 * MS_NS,
                       .mem = mem,
                       .recording = {.mem = mem}};
-    int named = app_options_parse(command, &w, &w.subject.platforms.apps, count, words);
+    int named = app_options_parse(command, &w, &w.subject.platforms.given.apps, count, words);
     bool opened = named >= 0 && input_run_open(&w.subject, named > 0 ? words[0] : NULL, mem) == 0;
     int code = opened ? sweep(&w) : EXIT_INVALID;
     input_run_close(&w.subject);

@@ -114,8 +114,8 @@ int input_run_open(struct input_run *subject, const char *word, struct mem *mem)
         saved_run_tell_libraries(&subject->kept);
     }
     if (err == 0) {
-        app_options_warn(&subject->platforms.apps,
-                         app_options_used(&subject->platforms.apps, subject->s));
+        app_options_warn(&subject->platforms.given.apps,
+                         app_options_used(&subject->platforms.given.apps, subject->s));
     }
     return err == 0 && !platforms_accept(&subject->platforms, subject->s, mem) ? ERR_USAGE : err;
 }
@@ -125,7 +125,7 @@ struct run_options input_run_options(const struct input_run *subject)
     struct run_options options = subject->db != NULL ? saved_run_options(&subject->kept)
                                                      : run_options_default(subject->seed);
     options.target = subject->platforms.targets[0];
-    options.apps = subject->platforms.apps;
+    options.apps = subject->platforms.given.apps;
     return options;
 }
 

@@ -134,25 +134,18 @@ static void add_logs(struct issue *it)
     }
 }
 
-static void add_option(struct buf *out, const char *name, const char *value)
-{
-    if (*value != '\0') {
-        buf_printf(out, " %s ", name);
-        text_shell_word(out, value);
-    }
-}
-
 /* The paths of this machine mean nothing to the reader. */
 static void add_recipe(struct issue *it)
 {
     const struct resultdb_run *run = &it->kept.run;
     struct buf command = {.mem = it->mem};
     resultdb_run_command("scenario.yaml", run->scenario, run->seed, &command);
-    const char *kind = mem_strdup(it->mem, run->platform, strcspn(run->platform, "="));
-    add_option(&command, "--on", strcmp(kind, "sim:store") == 0 ? "sim:store=./driver" : kind);
-    add_option(&command, "--flag", run->flags);
-    add_option(&command, "--env", run->env);
-    buf_add_str(&command, run->had_tls ? " --tls" : "");
+    struct run_inputs inputs = run->inputs;
+    struct buf programs = {.mem = it->mem};
+    if (inputs.on != NULL) {
+        const char *kind = mem_strdup(it->mem, inputs.on, strcspn(inputs.on, "="));
+        inputs.on = strcmp(kind, "sim:store") == 0 ? "sim:store=./driver" : kind;
+    }
     buf_printf(&it->out, "\n### Versions\n\n* %s, %s\n",
                *run->server != '\0' ? run->server : "Quorate's own server",
                saved_run_is_real(&it->kept) ? "on real processes" : "unmodified, in the simulator");
@@ -162,9 +155,11 @@ static void add_recipe(struct issue *it)
         struct slice version = slice_cut(&line, '=');
         buf_printf(&it->out, "* %.*s as the binary `%.*s`\n", (int)version.len,
                    (const char *)version.ptr, (int)name.len, (const char *)name.ptr);
-        buf_printf(&command, " --program %.*s=PATH", (int)name.len, (const char *)name.ptr);
+        buf_printf(&programs, "%s%.*s=PATH", programs.len > 0 ? "," : "", (int)name.len,
+                   (const char *)name.ptr);
     }
-    buf_add_str(&command, run->apps);
+    inputs.programs = programs.len > 0 ? buf_cstr(&programs) : NULL;
+    run_inputs_write(&inputs, &command);
     buf_printf(&it->out, "* Quorate, build %s%s%s\n\n### How to reproduce it\n\n`scenario.yaml`:\n",
                run->build, *run->architecture != '\0' ? ", on " : "", run->architecture);
     add_block(&it->out, "yaml", run->text);

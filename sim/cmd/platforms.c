@@ -11,30 +11,13 @@ static const char *copy(struct mem *mem, struct slice text)
     return mem_strdup(mem, text.len > 0 ? (const char *)text.ptr : "", text.len);
 }
 
-/* Cuts off the first flag. A comma that no name of a flag follows belongs to its value. */
-static struct slice cut_flag(struct slice *rest)
-{
-    const char *text = (const char *)rest->ptr;
-    size_t len = strcspn(text, ",");
-    while (text[len] == ',') {
-        const char *next = text + len + 1;
-        size_t name = strspn(next, "abcdefghijklmnopqrstuvwxyz0123456789-");
-        if (name > 0 && strchr("=,", next[name]) != NULL) {
-            break;
-        }
-        len += 1 + strcspn(next, ",");
-    }
-    *rest = slice_str(text + len + (text[len] == ','));
-    return slice_of(text, len);
-}
-
 static int read_flags(struct target *target, const char *given, struct buf *why)
 {
     struct slice rest = slice_str(given != NULL ? given : "");
     target->flags.items = mem_resize(why->mem, target->flags.items,
                                      (target->flags.count + rest.len + 1) * sizeof(struct flag));
     while (rest.len > 0) {
-        struct slice value = cut_flag(&rest);
+        struct slice value = run_inputs_cut_flag(&rest);
         const char *name = copy(why->mem, slice_cut(&value, '='));
         struct flag *flag = &target->flags.items[target->flags.count++];
         char digits[SERVER_FLAG_DIGITS];
@@ -51,23 +34,11 @@ static int read_flags(struct target *target, const char *given, struct buf *why)
     return 0;
 }
 
-/* Cuts off the first NAME=PATH. A comma that no name follows belongs to the path. */
-static struct slice cut_program(struct slice *rest)
-{
-    const char *text = (const char *)rest->ptr;
-    size_t len = strcspn(text, ",");
-    while (text[len] == ',' && text[len + 1 + strcspn(text + len + 1, "=/,")] != '=') {
-        len += 1 + strcspn(text + len + 1, ",");
-    }
-    *rest = slice_str(text + len + (text[len] == ','));
-    return slice_of(text, len);
-}
-
 static int read_programs(struct target *target, const char *given, struct buf *why)
 {
     int err = 0;
     for (struct slice rest = slice_str(given != NULL ? given : ""); rest.len > 0 && err == 0;) {
-        err = target_add_program(target, cut_program(&rest), run_find_target, why);
+        err = target_add_program(target, run_inputs_cut_program(&rest), run_find_target, why);
     }
     return err;
 }
@@ -122,17 +93,17 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
         etcd_config_read(&config, platforms->config_file, true) != 0) {
         return ERR_USAGE;
     }
-    for (struct slice rest = slice_str(platforms->on != NULL ? platforms->on : "sim");
+    for (struct slice rest = slice_str(platforms->given.on != NULL ? platforms->given.on : "sim");
          rest.len > 0;) {
         const char *name = copy(mem, slice_cut(&rest, ','));
         struct target *target = strcmp(name, "sim") != 0 ? mem_alloc(mem, sizeof(*target)) : NULL;
-        bool has_etcd_options = platforms->flags != NULL || platforms->config_file != NULL;
+        bool has_etcd_options = platforms->given.flags != NULL || platforms->config_file != NULL;
         if (target_names_store(name) && has_etcd_options) {
             cmd_say(stderr, "quorate: --flag and --config-file are for etcd and "
                             "quorated; pass settings to a driver with --env\n");
             return ERR_USAGE;
         }
-        if (platforms->tls && (target == NULL || target_names_store(name))) {
+        if (platforms->given.tls && (target == NULL || target_names_store(name))) {
             cmd_say(stderr, "quorate: --tls: %s; use --on sim:etcd, --on etcd or --on quorated\n",
                     target == NULL ? "the platform sim has no TLS"
                                    : "only its driver can configure TLS for a store");
@@ -145,47 +116,48 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
         }
         if (target != NULL &&
             (run_find_target(name, target, &why) != 0 ||
-             read_programs(target, platforms->programs, &why) != 0 ||
-             target_set_variables(target, platforms->env, &why) != 0 ||
+             read_programs(target, platforms->given.programs, &why) != 0 ||
+             target_set_variables(target, platforms->given.env, &why) != 0 ||
              (platforms->config_file != NULL && take_config(&config, target, &why) != 0) ||
-             read_flags(target, platforms->flags, &why) != 0)) {
+             read_flags(target, platforms->given.flags, &why) != 0)) {
             cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
             return ERR_USAGE;
         }
         if (target != NULL) {
-            target->tls = platforms->tls;
+            target->tls = platforms->given.tls;
         }
         platforms->targets[platforms->count++] = target;
         unmodified = unmodified || target != NULL;
     }
-    if ((platforms->flags != NULL || platforms->config_file != NULL) && !unmodified) {
+    if ((platforms->given.flags != NULL || platforms->config_file != NULL) && !unmodified) {
         cmd_say(stderr,
                 "quorate: %s needs a platform such as sim:etcd or etcd; sim takes "
                 "`flags` of the scenario\n",
-                platforms->flags != NULL ? "--flag" : "--config-file");
+                platforms->given.flags != NULL ? "--flag" : "--config-file");
         return ERR_USAGE;
     }
-    if (platforms->env != NULL && !unmodified) {
+    if (platforms->given.env != NULL && !unmodified) {
         cmd_say(stderr, "quorate: --env needs a platform such as sim:etcd or etcd\n");
         return ERR_USAGE;
     }
-    if (platforms->programs != NULL && !unmodified) {
+    if (platforms->given.programs != NULL && !unmodified) {
         cmd_say(stderr, "quorate: --program needs a platform such as sim:etcd, sim:quorated or "
                         "etcd; sim has only its built-in server\n");
         return ERR_USAGE;
     }
     if (target_can(platforms->targets[0], HAS_VIRTUAL_TIME)) {
-        warn_about_go(&platforms->apps, mem);
+        warn_about_go(&platforms->given.apps, mem);
     }
-    platforms->apps.checksum = app_checksum(&platforms->apps, platforms->targets[0], mem);
+    platforms->given.apps.checksum =
+        app_checksum(&platforms->given.apps, platforms->targets[0], mem);
     return 0;
 }
 
 bool platforms_accept(const struct platforms *platforms, const struct scenario *s, struct mem *mem)
 {
     struct buf missing = {.mem = mem};
-    if (app_commands_missing(&platforms->apps, s, &missing) > 0 ||
-        target_app_refusals(&platforms->apps, s, &missing) > 0) {
+    if (app_commands_missing(&platforms->given.apps, s, &missing) > 0 ||
+        target_app_refusals(&platforms->given.apps, s, &missing) > 0) {
         buf_add_str(&missing, "nothing was run\n");
         cmd_show(stderr, &missing);
         return false;

@@ -85,10 +85,12 @@ static int explain_difference(const struct replay *r, const struct run *run, con
         return verdict_exit(verdict);
     }
     struct buf apps = {.mem = r->mem};
+    struct buf then = {.mem = r->mem};
     app_commands_add_options(&r->kept.apps, r->kept.s, &apps);
-    if (strcmp(buf_cstr(&apps), r->kept.run.apps) != 0) {
+    app_commands_add_options(&r->kept.run.inputs.apps, r->kept.s, &then);
+    if (strcmp(buf_cstr(&apps), buf_cstr(&then)) != 0) {
         cmd_say(stdout, "recorded with other binaries:%s\n",
-                *r->kept.run.apps != '\0' ? r->kept.run.apps : " none");
+                then.len > 0 ? buf_cstr(&then) : " none");
         return verdict_exit(verdict);
     }
     if (r->debug != NULL && r->kept.same_build) {

@@ -14,23 +14,6 @@
 #define SEEDS_FACTOR 5
 #define SEEDS_MOST   100000
 
-/* Appends the options that chose the programs of the run. No other option can follow them. */
-static void add_program_options(const struct resultdb_run *run, struct buf *out)
-{
-    const char *const options[][2] = {{"--on", run->platform},
-                                      {"--program", run->programs},
-                                      {"--flag", run->flags},
-                                      {"--env", run->env}};
-    for (size_t i = 0; i < COUNT(options); i++) {
-        if (*options[i][1] != '\0') {
-            buf_printf(out, " %s ", options[i][0]);
-            text_shell_word(out, options[i][1]);
-        }
-    }
-    buf_add_str(out, run->had_tls ? " --tls" : "");
-    buf_add_str(out, run->apps);
-}
-
 int saved_run_open(const char *path, const char *id, struct mem *mem, struct saved_run *kept)
 {
     struct buf why;
@@ -49,7 +32,7 @@ int saved_run_open(const char *path, const char *id, struct mem *mem, struct sav
     if (kept->run.text.len == 0) {
         buf_clear(&why);
         resultdb_run_command(kept->run.path, kept->run.scenario, kept->run.seed, &why);
-        add_program_options(&kept->run, &why);
+        run_inputs_write(&kept->run.inputs, &why);
         cmd_say(stderr, "quorate: %s: only its summary was kept; run it again: %s\n", kept->run.id,
                 buf_cstr(&why));
         if (saved_run_is_foreign(kept)) {
@@ -75,13 +58,13 @@ int saved_run_open(const char *path, const char *id, struct mem *mem, struct sav
 
 bool saved_run_is_real(const struct saved_run *kept)
 {
-    return *kept->run.platform != '\0' && !target_names_simulator(kept->run.platform);
+    return kept->run.inputs.on != NULL && !target_names_simulator(kept->run.inputs.on);
 }
 
 const char *saved_run_architecture(const struct saved_run *kept)
 {
     const struct resultdb_run *run = &kept->run;
-    if (*run->platform == '\0' && *run->apps == '\0' && !run->had_command &&
+    if (run->inputs.on == NULL && run->inputs.apps.count == 0 && run->inputs.apps.beside == NULL &&
         (kept->s == NULL || kept->s->app_count == 0)) {
         return NULL;
     }
@@ -109,7 +92,7 @@ static void explain_foreign(const struct saved_run *kept, struct mem *mem)
     buf_add_str(&db, "--db ");
     text_shell_path(&db, kept->db);
     buf_printf(&db, " %lld", (long long)run->number);
-    add_program_options(run, &programs);
+    run_inputs_write(&run->inputs, &programs);
     cmd_say(stderr,
             "quorate: %s was recorded on %s, and cannot be repeated on %s.\n"
             "The programs for %s are other binaries, so the same seed gives another run.\n"
@@ -152,62 +135,85 @@ static void add_changed_files(const struct saved_run *kept, struct mem *mem, str
     }
 }
 
+/* Returns false after a message if the user has not named each program that the run needs. A
+ * results file never chooses an application, or a program that runs outside of the simulator. */
+static bool has_programs(const struct saved_run *kept, const struct run_inputs *given,
+                         struct mem *mem)
+{
+    const struct run_inputs *stored = &kept->run.inputs;
+    struct buf text = {.mem = mem};
+    if (given->on == NULL && saved_run_is_real(kept) && strchr(stored->on, '=') != NULL) {
+        cmd_say(stderr, "quorate: the run was on %s; specify the binary: --on %s\n",
+                kept->run.server, stored->on);
+        return false;
+    }
+    if (app_commands_missing(&given->apps, kept->s, &text) > 0 ||
+        (stored->apps.beside != NULL && given->apps.beside == NULL)) {
+        buf_clear(&text);
+        app_commands_add_options(&stored->apps, NULL, &text);
+        cmd_say(stderr,
+                "quorate: application commands in a results file are not run automatically. If you "
+                "trust them, add these options:\n"
+                "%s\n",
+                text.len > 0 ? buf_cstr(&text) : " --app NAME=COMMAND");
+        return false;
+    }
+    return true;
+}
+
+/* Gives the server the stored options that the user has not replaced. Returns false after a
+ * message. */
+static bool inherit_options(const struct run_inputs *stored, struct platforms *platforms)
+{
+    struct run_inputs *given = &platforms->given;
+    given->on = given->on != NULL ? given->on : stored->on;
+    if (given->on == NULL || strcmp(given->on, "sim") == 0) {
+        return true;
+    }
+    if (given->flags == NULL && platforms->config_file == NULL) {
+        given->flags = stored->flags;
+    }
+    if (given->programs == NULL && target_names_simulator(given->on)) {
+        given->programs = stored->programs;
+    }
+    if (given->env == NULL && stored->env != NULL) {
+        /* A variable such as LD_PRELOAD can start a program. */
+        if (!target_names_simulator(given->on)) {
+            cmd_say(stderr,
+                    "quorate: environment variables in a results file are not passed to real "
+                    "processes automatically. If you trust them, pass them with --env:\n"
+                    "%s\n",
+                    stored->env);
+            return false;
+        }
+        given->env = stored->env;
+    }
+    given->tls |= stored->tls;
+    return true;
+}
+
 int saved_run_choose_platform(struct saved_run *kept, struct platforms *platforms, struct mem *mem)
 {
     struct resultdb_run *run = &kept->run;
+    const struct run_inputs *stored = &run->inputs;
     struct buf changed = {.mem = mem};
     if (saved_run_is_foreign(kept)) {
         explain_foreign(kept, mem);
         return ERR_USAGE;
     }
-    /* A results file never chooses a program that is to run outside of the simulator. */
-    if (platforms->on == NULL && saved_run_is_real(kept) && strchr(run->platform, '=') != NULL) {
-        cmd_say(stderr, "quorate: the run was on %s; specify the binary: --on %s\n", run->server,
-                run->platform);
+    const bool own = platforms->given.on == NULL && stored->on != NULL;
+    if (!has_programs(kept, &platforms->given, mem) || !inherit_options(stored, platforms)) {
         return ERR_USAGE;
     }
-    if (app_commands_missing(&platforms->apps, kept->s, &changed) > 0 ||
-        (run->had_command && platforms->apps.beside == NULL)) {
-        cmd_say(stderr,
-                "quorate: application commands in a results file are not run automatically. If you "
-                "trust them, add these options:\n"
-                "%s\n",
-                *run->apps != '\0' ? run->apps : " --app NAME=COMMAND");
-        return ERR_USAGE;
-    }
-    kept->apps = platforms->apps;
-    bool own = platforms->on == NULL && *run->platform != '\0';
-    platforms->on = own ? run->platform : platforms->on;
-    bool built_in = platforms->on == NULL || strcmp(platforms->on, "sim") == 0;
-    if (platforms->flags == NULL && platforms->config_file == NULL && *run->flags != '\0' &&
-        !built_in) {
-        platforms->flags = run->flags;
-    }
-    if (platforms->programs == NULL && *run->programs != '\0' && !built_in &&
-        target_names_simulator(platforms->on)) {
-        platforms->programs = run->programs;
-    }
-    if (platforms->env == NULL && *run->env != '\0' && !built_in) {
-        /* A variable such as LD_PRELOAD can start a program. */
-        if (!target_names_simulator(platforms->on)) {
-            cmd_say(stderr,
-                    "quorate: environment variables in a results file are not passed to real "
-                    "processes automatically. If you trust them, pass them with --env:\n"
-                    "%s\n",
-                    run->env);
-            return ERR_USAGE;
-        }
-        platforms->env = run->env;
-    }
-    platforms->tls |= run->had_tls && !built_in;
+    kept->apps = platforms->given.apps;
     int err = platforms_open(platforms, 1, mem);
-    if (err != 0 && platforms->programs == run->programs) {
+    if (err != 0 && stored->programs != NULL && platforms->given.programs == stored->programs) {
         cmd_say(stderr, "the run had --program %s; pass that option with the current paths\n",
-                run->programs);
+                stored->programs);
     }
     if (err != 0 && own && !saved_run_is_real(kept)) {
         cmd_say(stderr, "the run was on simulated %s; specify that binary: --on %.*s=PATH\n",
-                run->server, (int)strcspn(run->platform, "="), run->platform);
+                run->server, (int)strcspn(stored->on, "="), stored->on);
     }
     kept->target = err == 0 ? platforms->targets[0] : NULL;
     if (kept->target != NULL && kept->target->simulated) {

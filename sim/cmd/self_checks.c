@@ -171,12 +171,13 @@ static enum check_status run_and_repeat(struct attempt *a)
         return CHECK_FAILED;
     }
     struct buf comparison = {.mem = why->mem};
-    int err = twice_compare(&(struct twice_run){.path = a->path,
-                                                .seed = a->options.seed,
-                                                .until_ns = INT64_MAX,
-                                                .on = target != NULL ? target->name : NULL,
-                                                .apps = &a->options.apps},
-                            end.trace_hash, end.events, &comparison);
+    int err =
+        twice_compare(&(struct twice_run){.path = a->path,
+                                          .seed = a->options.seed,
+                                          .until_ns = INT64_MAX,
+                                          .inputs = {.on = target != NULL ? target->name : NULL,
+                                                     .apps = a->options.apps}},
+                      end.trace_hash, end.events, &comparison);
     if (err != 0) {
         buf_add_slice(why, buf_slice(&comparison));
         return err == ERR_CORRUPT ? CHECK_DIFFERS : CHECK_FAILED;

@@ -7,7 +7,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/fmt.h"
+#include "base/macros.h"
 #include "cmd.h"
 
 #define SHIFT_BYTES 1234567
@@ -62,22 +64,37 @@ __attribute__((format(printf, 2, 3))) static char *word_of(struct mem *mem, cons
     return (char *)text.ptr;
 }
 
-/* Writes the last words: the scenario and its programs. */
-static void add_programs(const struct twice_run *a, struct mem *mem, char **argv)
+/* Returns the command line of a process that repeats the run. */
+static char **arguments_of(const struct twice_run *a, bool other, uint64_t events, bool trace,
+                           struct mem *mem)
 {
-    const struct app_commands *apps = a->apps;
-    for (const struct app_command *c = apps->named; c < apps->named + apps->count; c++) {
-        *argv++ =
-            word_of(mem, "--app=%.*s=%s", (int)c->name.len, (const char *)c->name.ptr, c->line);
+    ARRAY(char *) words = {0};
+    char *const first[] = {word_of(mem, "quorate"), word_of(mem, "run"),
+                           word_of(mem, "%s%s", a->path[0] == '-' ? "./" : "", a->path),
+                           word_of(mem, "--seed=%llu", (unsigned long long)a->seed),
+                           word_of(mem, "--answer=%llu,%d,%d", (unsigned long long)events,
+                                   other ? SHIFT_BYTES : 0, other ? FILL : -1)};
+    for (size_t i = 0; i < COUNT(first); i++) {
+        *ARRAY_PUSH(mem, words) = first[i];
     }
-    if (apps->wait_ns != 0) {
-        *argv++ = word_of(mem, "--wait=%lldns", (long long)apps->wait_ns);
+    if (a->until_ns != INT64_MAX) {
+        *ARRAY_PUSH(mem, words) = word_of(mem, "--until=%lldns", (long long)a->until_ns);
     }
-    *argv++ = word_of(mem, "%s%s", a->path[0] == '-' ? "./" : "", a->path);
-    *argv++ = apps->beside != NULL ? word_of(mem, "--") : NULL;
-    for (size_t i = 0; apps->beside != NULL && apps->beside[i] != NULL; i++) {
-        *argv++ = word_of(mem, "%s", apps->beside[i]);
+    if (a->events_limit != 0) {
+        *ARRAY_PUSH(mem, words) =
+            word_of(mem, "--max-events=%llu", (unsigned long long)a->events_limit);
     }
+    if (a->only != NULL) {
+        *ARRAY_PUSH(mem, words) = word_of(mem, "--case=%s", a->only);
+    }
+    if (trace) {
+        *ARRAY_PUSH(mem, words) = word_of(mem, "--trace");
+    }
+    for (char **word = run_inputs_arguments(&a->inputs, mem); *word != NULL; word++) {
+        *ARRAY_PUSH(mem, words) = *word;
+    }
+    *ARRAY_PUSH(mem, words) = NULL;
+    return words.items;
 }
 
 /* Starts this program again with these options, and returns its output. With `other`, the process
@@ -85,63 +102,9 @@ static void add_programs(const struct twice_run *a, struct mem *mem, char **argv
  * process without `other`. */
 static FILE *spawn(const struct twice_run *a, bool other, uint64_t events, bool trace, pid_t *pid)
 {
-    char seed[32];
-    char until[48];
-    char answer[64];
     int ends[2];
-    char limit[48];
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
-    size_t beside = 0;
-    while (a->apps->beside != NULL && a->apps->beside[beside] != NULL) {
-        beside++;
-    }
-    char **argv = mem_zalloc(mem_pool_mem(pool), 64 + beside, sizeof(argv[0]));
-    char only[128];
-    int n = 0;
-    fmt(seed, sizeof(seed), "--seed=%llu", (unsigned long long)a->seed);
-    fmt(until, sizeof(until), "--until=%lldns", (long long)a->until_ns);
-    fmt(answer, sizeof(answer), "--answer=%llu,%d,%d", (unsigned long long)events,
-        other ? SHIFT_BYTES : 0, other ? FILL : -1);
-    char *const words[] = {"quorate", "run", seed, answer};
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        argv[n++] = words[i];
-    }
-    if (a->until_ns != INT64_MAX) {
-        argv[n++] = until;
-    }
-    fmt(limit, sizeof(limit), "--max-events=%llu", (unsigned long long)a->events_limit);
-    if (a->events_limit != 0) {
-        argv[n++] = limit;
-    }
-    (void)snprintf(only, sizeof(only), "--case=%s", a->only != NULL ? a->only : "");
-    if (a->only != NULL) {
-        argv[n++] = only;
-    }
-    char *on = strdup(a->on != NULL ? a->on : "sim");
-    char *flags = a->on != NULL && a->flags != NULL ? strdup(a->flags) : NULL;
-    argv[n++] = "--on";
-    argv[n++] = on;
-    if (flags != NULL) {
-        argv[n++] = "--flag";
-        argv[n++] = flags;
-    }
-    if (a->on != NULL && a->env != NULL) {
-        argv[n++] = "--env";
-        argv[n++] = mem_strdup(mem_pool_mem(pool), a->env, strlen(a->env));
-    }
-    if (a->tls) {
-        argv[n++] = "--tls";
-    }
-    char *programs = a->on != NULL && a->programs != NULL ? strdup(a->programs) : NULL;
-    if (programs != NULL) {
-        argv[n++] = "--program";
-        argv[n++] = programs;
-    }
-    char trace_word[] = "--trace";
-    if (trace) {
-        argv[n++] = trace_word;
-    }
-    add_programs(a, mem_pool_mem(pool), argv + n);
+    char **argv = arguments_of(a, other, events, trace, mem_pool_mem(pool));
     FILE *out = NULL;
     (void)fflush(NULL);
     if (pipe(ends) == 0) {
@@ -156,9 +119,6 @@ static FILE *spawn(const struct twice_run *a, bool other, uint64_t events, bool 
         close(ends[1]);
         out = *pid > 0 ? fdopen(ends[0], "r") : NULL;
     }
-    free(programs);
-    free(flags);
-    free(on);
     mem_pool_free(pool);
     return out;
 }

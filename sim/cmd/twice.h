@@ -10,7 +10,7 @@
 
 #include "base/err.h"
 #include "base/slice.h"
-#include "scenario/app.h"
+#include "scenario/inputs.h"
 
 /* Options of a process that twice.c starts. They are passed by the internal option `--answer`. */
 struct twice_part {
@@ -34,12 +34,7 @@ struct twice_run {
     uint64_t seed;
     int64_t until_ns;
     uint64_t events_limit; /* maximum number of events; 0: the default */
-    const char *on;        /* the values of --on, --flag and --program; NULL: none */
-    const char *flags;
-    const char *programs;
-    const struct app_commands *apps;
-    const char *env; /* the value of --env; NULL: none */
-    bool tls;
+    struct run_inputs inputs;
     const char *fingerprint; /* of the first run; may be NULL */
 };
 

@@ -166,30 +166,6 @@ void json_goals(const struct journal *journal, struct json *j)
     json_array_end(j);
 }
 
-void json_app_commands(const struct scenario *s, const struct app_commands *apps, struct json *j)
-{
-    if (s->app_count > 0) {
-        json_key_object(j, "apps");
-        for (size_t i = 0; i < s->app_count; i++) {
-            const char *line = app_commands_find(apps, s->apps[i].name);
-            if (s->apps[i].tool == APP_NO_TOOL) {
-                json_key_cstr(j, s->apps[i].name, line != NULL ? line : "");
-            }
-        }
-        json_object_end(j);
-    }
-    if (apps->beside != NULL && apps->wait_ns != 0) {
-        json_key_i64(j, "wait_ns", apps->wait_ns);
-    }
-    if (apps->beside != NULL) {
-        json_key_array(j, "command");
-        for (const char *const *word = apps->beside; *word != NULL; word++) {
-            json_cstr(j, *word);
-        }
-        json_array_end(j);
-    }
-}
-
 /* Stores each series of slots that are equal in the marks of `mask`, unless they have none. */
 static void save_marks(const struct journal *journal, size_t instance, const char *source,
                        unsigned mask, struct resultdb *store, int64_t number)

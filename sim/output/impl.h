@@ -30,7 +30,6 @@ void print_instance_state(const struct journal *journal, const struct instance_v
                           struct buf *out);
 void json_goals(const struct journal *journal, struct json *j);
 /* Adds keys to an open object. */
-void json_app_commands(const struct scenario *s, const struct app_commands *apps, struct json *j);
 void save_instances(const struct journal *journal, struct resultdb *store, int64_t number);
 
 /* store_calls.c */

@@ -1,5 +1,6 @@
 /* Writes a journal into the tables of a results file. */
 #include "impl.h"
+#include "resultdb/inputs.h"
 
 #include "figures/no_space.h"
 #include "resultdb/rules.h"
@@ -392,7 +393,7 @@ void run_tested_build(const struct target *target, const struct app_commands *ap
 static void write_knobs(const struct scenario *sc, const struct run_summary *sum, const char *build,
                         struct buf *out)
 {
-    struct buf flags = {.mem = out->mem};
+    const struct run_inputs inputs = run_inputs_of(sum->target, &sum->apps, sc, out->mem);
     struct json j;
     json_init(&j, out);
     json_object(&j);
@@ -406,21 +407,12 @@ static void write_knobs(const struct scenario *sc, const struct run_summary *sum
     if (sum->until_ns > 0 && sum->until_ns != INT64_MAX) {
         json_key_i64(&j, "until_ns", sum->until_ns);
     }
+    resultdb_write_inputs(&inputs, &j);
     if (sum->target != NULL) {
-        target_add_flags(sum->target, &flags);
-        json_key_cstr(&j, "platform", sum->target->name);
         json_key_cstr(&j, "server", sum->target->version);
-        json_key_cstr(&j, "flags", buf_cstr(&flags));
         json_key_cstr(&j, "checksums", sum->target->checksums);
         json_programs(sum->target, &j);
     }
-    if (sum->target != NULL && sum->target->env != NULL) {
-        json_key_cstr(&j, "env", sum->target->env);
-    }
-    if (sum->target != NULL && sum->target->tls) {
-        json_key_bool(&j, "tls", true);
-    }
-    json_app_commands(sc, &sum->apps, &j);
     if (sum->target != NULL || sum->apps.checksum != 0) {
         struct buf tested = {.mem = out->mem};
         run_tested_build(sum->target, &sum->apps, build, &tested);

@@ -1,5 +1,4 @@
 /* The programs that the command line gives to the applications of scenarios. */
-#include "base/duration.h"
 #include "base/text.h"
 #include "scenario/scenario.h"
 
@@ -26,29 +25,6 @@ size_t app_commands_missing(const struct app_commands *commands, const struct sc
         }
     }
     return count;
-}
-
-void app_commands_add_options(const struct app_commands *commands, const struct scenario *s,
-                              struct buf *out)
-{
-    for (size_t i = 0; i < (s != NULL ? s->app_count : commands->count); i++) {
-        struct slice name = s != NULL ? slice_str(s->apps[i].name) : commands->named[i].name;
-        const char *line =
-            s != NULL ? app_commands_find(commands, s->apps[i].name) : commands->named[i].line;
-        if (line != NULL) {
-            buf_printf(out, " --app %.*s=", (int)name.len, (const char *)name.ptr);
-            text_shell_word(out, line);
-        }
-    }
-    if (commands->beside != NULL && commands->wait_ns != 0) {
-        char time[40];
-        duration_format(time, sizeof(time), commands->wait_ns);
-        buf_printf(out, " --wait %s", time);
-    }
-    for (const char *const *word = commands->beside; word != NULL && *word != NULL; word++) {
-        buf_add_str(out, word == commands->beside ? " -- " : " ");
-        text_shell_word(out, *word);
-    }
 }
 
 bool app_line_needs_shell(const char *line)

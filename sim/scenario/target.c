@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/text.h"
 #include "scenario/driver.h"
 
 const char *const driver_op_names[DRIVER_OPS] = {"put",    "get",     "cas",      "status", "add",
@@ -55,36 +54,6 @@ bool target_can(const struct target *target, enum ability ability)
 enum tls_scope target_tls_scope(const struct target *target, const struct scenario *s)
 {
     return target != NULL && target->tls ? TLS_ALL : s->tls;
-}
-
-void target_add_options(const struct target *target, struct buf *out)
-{
-    if (target == NULL) {
-        return;
-    }
-    buf_add_str(out, " --on ");
-    text_shell_word(out, target->name);
-    for (size_t i = 0; i < target->program_count; i++) {
-        buf_printf(out, " --program %s=", target->programs[i].label);
-        text_shell_word(out, strchr(target->programs[i].name, '=') + 1);
-    }
-    for (size_t i = 0; i < target->flags.count; i++) {
-        buf_printf(out, " --flag %s=", target->flags.items[i].name);
-        text_shell_word(out, target->flags.items[i].value);
-    }
-    if (target->env != NULL) {
-        buf_add_str(out, " --env ");
-        text_shell_word(out, target->env);
-    }
-    buf_add_str(out, target->tls ? " --tls" : "");
-}
-
-void target_add_flags(const struct target *target, struct buf *out)
-{
-    for (size_t i = 0; target != NULL && i < target->flags.count; i++) {
-        const struct flag *flag = &target->flags.items[i];
-        buf_printf(out, "%s%s=%s", i > 0 ? "," : "", flag->name, flag->value);
-    }
 }
 
 void target_add_id(const struct target *target, struct buf *out)

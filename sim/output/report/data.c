@@ -160,53 +160,32 @@ static bool read_summary(struct reading *g)
 static void read_command(struct reading *g)
 {
     struct summary *s = &g->r->sum;
+    const struct run_inputs inputs = resultdb_read_inputs(g->file->db, g->r->number, g->r->mem);
     struct buf out = {.mem = g->r->mem};
     resultdb_run_command(s->path, s->scenario, (uint64_t)s->seed, &out);
-    begin(g,
-          "SELECT knobs ->> 'platform', knobs ->> 'flags', knobs ->> 'until_ns', "
-          "knobs ->> 'server', knobs ->> 'not_done', json_remove(knobs, '$.not_done', '$.reach'), "
-          "knobs ->> 'env', knobs ->> 'tls' FROM run WHERE run = ? AND json_valid(knobs)");
+    begin(g, "SELECT knobs ->> 'until_ns', knobs ->> 'server', knobs ->> 'not_done', "
+             "json_remove(knobs, '$.not_done', '$.reach') FROM run "
+             "WHERE run = ? AND json_valid(knobs)");
     s->server = "";
     s->not_done = "";
     while (next(g)) {
-        s->not_done = text(g, 4);
-        s->knobs = text(g, 5);
-        if (*text(g, 0) != '\0') {
-            s->real = !slice_starts_with(slice_str(text(g, 0)), "sim:");
-            s->server = text(g, 3);
-            s->unmodified = true;
-            buf_add_str(&out, " --on ");
-            text_shell_word(&out, text(g, 0));
-        }
-        for (struct slice flags = slice_str(text(g, 1)); flags.len > 0;) {
-            struct slice flag = slice_cut(&flags, ',');
-            buf_add_str(&out, " --flag ");
-            text_shell_word(&out, mem_strdup(out.mem, (const char *)flag.ptr, flag.len));
-        }
-        if (*text(g, 6) != '\0') {
-            buf_add_str(&out, " --env ");
-            text_shell_word(&out, text(g, 6));
-        }
-        buf_add_str(&out, number(g, 7) != 0 ? " --tls" : "");
-        if (number(g, 2) > 0) {
+        s->server = inputs.on != NULL ? text(g, 1) : "";
+        s->not_done = text(g, 2);
+        s->knobs = text(g, 3);
+        if (number(g, 0) > 0) {
             char until[40];
-            duration_format(until, sizeof(until), number(g, 2));
+            duration_format(until, sizeof(until), number(g, 0));
             buf_printf(&out, " --until %s", until);
         }
     }
-    begin(g, "SELECT (p.value ->> 'name') || '=' || (p.value ->> 'path') FROM run, "
-             "json_each(iif(json_valid(knobs), knobs, '{}'), '$.programs') p "
-             "WHERE run = ? AND p.type = 'object'");
-    while (next(g)) {
-        buf_add_str(&out, " --program ");
-        text_shell_word(&out, text(g, 0));
-    }
+    s->unmodified = inputs.on != NULL;
+    s->real = s->unmodified && !slice_starts_with(slice_str(inputs.on), "sim:");
     s->clock = s->real ? "real time" : "simulated time";
     if (strcmp(s->fingerprint, "engine/events") == 0) {
         buf_printf(&out, " --max-events %lld", (long long)s->events);
     }
     buf_add_str(&out, strcmp(s->verdict, "nondeterministic") == 0 ? " --twice" : "");
-    resultdb_add_apps(g->file->db, g->r->number, &out);
+    run_inputs_write(&inputs, &out);
     s->command = buf_cstr(&out);
 }
 

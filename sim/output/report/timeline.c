@@ -176,7 +176,8 @@ static void write_replay_command(struct writing *w, const char *path)
     text_shell_word(&text, w->r->sum.id);
     json_key_cstr(&w->j, "replay", buf_cstr(&text));
     buf_clear(&text);
-    resultdb_add_apps(w->db, w->r->number, &text);
+    const struct run_inputs inputs = resultdb_read_inputs(w->db, w->r->number, w->r->mem);
+    app_commands_add_options(&inputs.apps, NULL, &text);
     json_key_cstr(&w->j, "replay_end", buf_cstr(&text));
 }
 

@@ -80,16 +80,10 @@ static void read_run(sqlite3_stmt *query, struct mem *mem, struct resultdb_run *
                                                                     : INT64_MAX;
     run->events = (uint64_t)sqlite3_column_int64(query, 10);
     run->ran = (uint64_t)sqlite3_column_int64(query, 11);
-    run->platform = column_copy(query, 12, mem);
-    run->flags = column_copy(query, 13, mem);
-    run->server = column_copy(query, 14, mem);
-    run->checksums = column_copy(query, 15, mem);
-    run->programs = column_copy(query, 16, mem);
-    run->program_files = column_copy(query, 17, mem);
-    run->had_command = sqlite3_column_type(query, 18) != SQLITE_NULL;
-    run->env = column_copy(query, 19, mem);
-    run->fingerprint = column_copy(query, 20, mem);
-    run->had_tls = sqlite3_column_int(query, 21) != 0;
+    run->server = column_copy(query, 12, mem);
+    run->checksums = column_copy(query, 13, mem);
+    run->program_files = column_copy(query, 14, mem);
+    run->fingerprint = column_copy(query, 15, mem);
 }
 
 /* Executes a query with one parameter. Sets *number to the first run. Returns ERR_NOT_FOUND if
@@ -139,13 +133,11 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct resultd
     /* clang-format off */
     static const char sql[] =
         "SELECT run, id, scenario, seed, build, path, text, verdict, trace_hash, " KNOB("until_ns")
-        ", (SELECT count(*) FROM event WHERE event.run = run.run), events, " KNOB("platform")
-        ", " KNOB("flags") ", " KNOB("server") ", " KNOB("checksums")
-        ", " PROGRAMS(FIELD("name") " || '=' || " FIELD("path"), "','")
+        ", (SELECT count(*) FROM event WHERE event.run = run.run), events"
+        ", " KNOB("server") ", " KNOB("checksums")
         ", " PROGRAMS(FIELD("name") " || '=' || " FIELD("server") " || '=' || " FIELD("checksums"),
                       "char(10)")
-        ", " KNOB("command") ", " KNOB("env") ", fingerprint, " KNOB("tls")
-        " FROM run WHERE run = ?1";
+        ", fingerprint FROM run WHERE run = ?1";
     /* clang-format on */
     const char *wanted = id != NULL ? id : "";
     sqlite3_stmt *query = NULL;
@@ -167,9 +159,7 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct resultd
         read_run(query, mem, run);
         run->changed_libraries = resultdb_libraries_changed(db, number, mem);
         run->architecture = resultdb_architecture(db, number, mem);
-        struct buf apps = {.mem = mem};
-        resultdb_add_apps(db, number, &apps);
-        run->apps = buf_cstr(&apps);
+        run->inputs = resultdb_read_inputs(db, number, mem);
     }
     sqlite3_finalize(query);
     return err;

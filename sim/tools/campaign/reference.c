@@ -10,6 +10,7 @@
 #include "impl.h"
 #include "output/output.h"
 #include "scenario/edges.h"
+#include "scenario/inputs.h"
 
 #define GROWTH_IN    16 /* one of so many runs is added, */
 #define GROWTH_LIMIT 8  /* until the baseline has so many times the runs of the campaign */
@@ -48,27 +49,11 @@ void reference_name_failure(const struct campaign *c, struct kind *k, size_t par
 uint64_t reference_hash_setup(const struct campaign *c, const struct target *target,
                               uint64_t files_checksum)
 {
-    const struct app_commands *apps = &c->options.apps;
     struct buf text = {.mem = c->mem};
-    buf_printf(&text, "%s %s %llu %lld %llx\n", c->options.build, arch_name(),
-               (unsigned long long)c->options.events_limit, (long long)apps->wait_ns,
-               (unsigned long long)files_checksum);
-    if (target != NULL) {
-        run_tested_build(target, &(struct app_commands){0}, c->options.build, &text);
-        buf_printf(&text, "\n%s\n%s\n", target->title, target->env != NULL ? target->env : "");
-        buf_add_str(&text, target->tls ? "--tls\n" : "");
-        ARRAY_EACH (flag, target->flags) {
-            buf_printf(&text, "%s=%s\n", flag->name, flag->value);
-        }
-    }
-    for (size_t i = 0; i < apps->count; i++) {
-        buf_add_slice(&text, apps->named[i].name);
-        buf_printf(&text, "=%s\n", apps->named[i].line);
-    }
-    for (const char *const *word = apps->beside; word != NULL && *word != NULL; word++) {
-        buf_printf(&text, "%s\n", *word);
-    }
-    uint64_t hash = hash_slice(buf_slice(&text), 0);
+    buf_printf(&text, "%s %s %llu %llx\n", c->options.build, arch_name(),
+               (unsigned long long)c->options.events_limit, (unsigned long long)files_checksum);
+    run_tested_build(target, &(struct app_commands){0}, c->options.build, &text);
+    uint64_t hash = run_inputs_hash(target, &c->options.apps, hash_slice(buf_slice(&text), 0));
     buf_fini(&text);
     return hash;
 }

@@ -5,6 +5,7 @@
 #include "campaign/baseline.h"
 #include "impl.h"
 #include "resultdb/shard.h"
+#include "scenario/inputs.h"
 #include "shard_findings.h"
 
 void shard_identify(struct campaign *c)
@@ -14,24 +15,8 @@ void shard_identify(struct campaign *c)
     for (size_t i = 0; i < c->parts.count; i++) {
         hash = hash64(c->parts.items[i].s->text.ptr, c->parts.items[i].s->text.len, hash);
     }
-    const struct target *target = c->options.target;
-    if (target != NULL) {
-        /* The path in the platform's name may differ between the machines of a campaign. */
-        hash = hash64(target->version, strlen(target->version),
-                      hash + !target_can(target, HAS_VIRTUAL_TIME));
-        for (size_t i = 0; i < target->program_count; i++) {
-            const struct target *program = &target->programs[i];
-            hash = hash64(program->label, strlen(program->label), hash);
-            hash = hash64(program->version, strlen(program->version), hash);
-        }
-        for (size_t i = 0; i < target->flags.count; i++) {
-            const struct flag *flag = &target->flags.items[i];
-            hash = hash64(flag->name, strlen(flag->name), hash);
-            hash = hash64(flag->value, strlen(flag->value), hash);
-        }
-        hash = target->env != NULL ? hash64(target->env, strlen(target->env), hash) : hash;
-        hash = target->tls ? hash64("tls", 3, hash) : hash;
-    }
+    /* The commands of applications have paths, which may differ between the machines. */
+    hash = run_inputs_hash(c->options.target, NULL, hash);
     fmt(c->identity, sizeof(c->identity), "%016llx", (unsigned long long)hash);
 }
 

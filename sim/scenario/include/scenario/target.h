@@ -58,8 +58,6 @@ enum tls_scope target_tls_scope(const struct target *target, const struct scenar
  * NULL: nothing.
  */
 void target_add_options(const struct target *target, struct buf *out);
-/* Appends its flags as one value of --flag; NULL: nothing. */
-void target_add_flags(const struct target *target, struct buf *out);
 /* Appends what tells runs on this target from others in their IDs, such as "+etcd-3.4.23" or
  * "+sim-etcd-3.4.23+3.5.30"; NULL: nothing. */
 void target_add_id(const struct target *target, struct buf *out);

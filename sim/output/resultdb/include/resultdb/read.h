@@ -6,6 +6,7 @@
 #ifndef RESULTDB_READ_H
 #define RESULTDB_READ_H
 
+#include "resultdb/inputs.h"
 #include "resultdb/resultdb.h"
 
 struct resultdb_run {
@@ -22,17 +23,10 @@ struct resultdb_run {
     const char *verdict;
     const char *fingerprint;
     const char *trace_hash;
-    /* On an unmodified server: the values of --on and --flag, and its version. Else "". */
-    const char *platform;
-    const char *flags;
-    const char *server;
-    const char *env;           /* the values of --env, joined by commas */
-    bool had_tls;              /* by --tls */
+    struct run_inputs inputs;
+    const char *server;        /* the version of an unmodified server; else "" */
     const char *checksums;     /* of that server's files; may be "" */
-    const char *programs;      /* the values of --program, joined by commas */
-    const char *program_files; /* a line NAME=VERSION=CHECKSUMS for each of them */
-    const char *apps;          /* the text of resultdb_add_apps */
-    bool had_command;          /* true if a command after `--` ran beside it */
+    const char *program_files; /* a line NAME=VERSION=CHECKSUMS for each --program */
     /* time of the timeline at which an option ended the run; INT64_MAX: none did */
     int64_t until_ns;
     uint64_t events; /* number of the run's rows in table `event` */
@@ -63,9 +57,6 @@ int resultdb_read_lines(const char *path, const struct resultdb_run *run, struct
 struct slice resultdb_read_artifact(const char *path, const struct resultdb_run *run,
                                     const char *name, struct mem *mem);
 
-/* Appends the options that named the user's programs for a run, for a shell. They may end with `--
- * COMMAND`, so no other option can follow. */
-void resultdb_add_apps(struct sqlite3 *db, int64_t run, struct buf *out);
 /* Appends the shell command that runs the scenario file of a stored run again. */
 void resultdb_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out);
 

@@ -1,0 +1,135 @@
+#include "resultdb/inputs.h"
+
+#include "base/array.h"
+#include "base/fmt.h"
+#include "impl.h"
+
+#define NAME_BYTES 256
+
+/* Selects from the members of a key, or from its only value. */
+#define EACH(columns, key)                                                                      \
+    "SELECT " columns " FROM run, json_each(iif(json_valid(knobs), knobs, '{}'), '$." key "') " \
+    "WHERE run = ?"
+
+struct stored {
+    sqlite3 *db;
+    int64_t run;
+    struct mem *mem;
+};
+
+static void write_apps(const struct app_commands *apps, struct json *j)
+{
+    if (apps->count > 0) {
+        json_key_object(j, "apps");
+        for (const struct app_command *c = apps->named; c < apps->named + apps->count; c++) {
+            char name[NAME_BYTES];
+            fmt(name, sizeof(name), "%.*s", (int)c->name.len, (const char *)c->name.ptr);
+            json_key_cstr(j, name, c->line);
+        }
+        json_object_end(j);
+    }
+    if (apps->wait_ns != 0) {
+        json_key_i64(j, "wait_ns", apps->wait_ns);
+    }
+    if (apps->beside != NULL) {
+        json_key_array(j, "command");
+        for (const char *const *word = apps->beside; *word != NULL; word++) {
+            json_cstr(j, *word);
+        }
+        json_array_end(j);
+    }
+}
+
+void resultdb_write_inputs(const struct run_inputs *inputs, struct json *j)
+{
+    if (inputs->on != NULL) {
+        json_key_cstr(j, "platform", inputs->on);
+        json_key_cstr(j, "flags", inputs->flags != NULL ? inputs->flags : "");
+    }
+    if (inputs->env != NULL) {
+        json_key_cstr(j, "env", inputs->env);
+    }
+    if (inputs->tls) {
+        json_key_bool(j, "tls", true);
+    }
+    write_apps(&inputs->apps, j);
+}
+
+/* Returns NULL after an error, which SQLite's step and finalize both accept. */
+static sqlite3_stmt *select_from(const struct stored *from, const char *sql)
+{
+    sqlite3_stmt *query = NULL;
+    if (sqlite3_prepare_v2(from->db, sql, -1, &query, NULL) != SQLITE_OK ||
+        sqlite3_bind_int64(query, 1, from->run) != SQLITE_OK) {
+        sqlite3_finalize(query);
+        return NULL;
+    }
+    return query;
+}
+
+static const char *column(const struct stored *from, sqlite3_stmt *query, int at)
+{
+    const char *text = (const char *)sqlite3_column_text(query, at);
+    return text != NULL ? mem_strdup(from->mem, text, strlen(text)) : "";
+}
+
+/* Returns NULL instead of an empty text. */
+static const char *read_text(const struct stored *from, const char *sql)
+{
+    sqlite3_stmt *query = select_from(from, sql);
+    const char *text = sqlite3_step(query) == SQLITE_ROW ? column(from, query, 0) : "";
+    sqlite3_finalize(query);
+    return *text != '\0' ? text : NULL;
+}
+
+static int64_t read_number(const struct stored *from, const char *sql)
+{
+    sqlite3_stmt *query = select_from(from, sql);
+    int64_t number = sqlite3_step(query) == SQLITE_ROW ? sqlite3_column_int64(query, 0) : 0;
+    sqlite3_finalize(query);
+    return number & INT64_MAX;
+}
+
+static void read_named(const struct stored *from, struct app_commands *apps)
+{
+    sqlite3_stmt *query = select_from(from, EACH("key, value", "apps"));
+    while (apps->count < APP_COMMANDS_MAX && sqlite3_step(query) == SQLITE_ROW) {
+        struct app_command *command = &apps->named[apps->count++];
+        command->name = slice_str(column(from, query, 0));
+        command->line = column(from, query, 1);
+    }
+    sqlite3_finalize(query);
+}
+
+static const char *const *read_command(const struct stored *from)
+{
+    ARRAY(const char *) words = {0};
+    sqlite3_stmt *query = select_from(from, EACH("value", "command"));
+    while (sqlite3_step(query) == SQLITE_ROW) {
+        const char *word = column(from, query, 0);
+        *ARRAY_PUSH(from->mem, words) = word;
+    }
+    sqlite3_finalize(query);
+    if (words.count > 0) {
+        *ARRAY_PUSH(from->mem, words) = NULL;
+    }
+    return words.items;
+}
+
+struct run_inputs resultdb_read_inputs(sqlite3 *db, int64_t run, struct mem *mem)
+{
+    static const char programs[] =
+        EACH("group_concat((value ->> 'name') || '=' || (value ->> 'path'), ',')",
+             "programs") " AND type = 'object'";
+    const struct stored from = {db, run, mem};
+    struct run_inputs inputs = {0};
+    inputs.on = read_text(&from, EACH("value", "platform"));
+    inputs.programs = read_text(&from, programs);
+    inputs.flags = read_text(&from, EACH("value", "flags"));
+    inputs.env = read_text(&from, EACH("value", "env"));
+    inputs.tls = read_number(&from, EACH("value", "tls")) != 0;
+    read_named(&from, &inputs.apps);
+    inputs.apps.wait_ns = read_number(&from, EACH("value", "wait_ns"));
+    inputs.apps.beside = read_command(&from);
+    return inputs;
+}

@@ -5,12 +5,15 @@
 #include "app_checksum.h"
 
 #include <fcntl.h>
+#include <fts.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/each.h"
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/map.h"
@@ -19,6 +22,8 @@
 #define FILES_MAX    200
 #define SCRIPT_BYTES (256 << 10)
 #define PATH_BYTES   1024
+#define CHUNK_BYTES  (64 << 10)
+#define CHUNKS_MAX   16384 /* of one file of an image; of the rest, only the size counts */
 
 struct files {
     struct mem *mem;
@@ -140,9 +145,15 @@ uint64_t app_checksum(const struct app_commands *apps, const struct target *targ
     uint64_t hash = 0;
     map_init(&all.tried, mem);
     for (size_t i = 0; i < apps->count; i++) {
-        add_words(&all, slice_str(apps->named[i].line), here, true);
+        if (app_commands_image(apps, apps->named[i].name) == NULL) {
+            add_words(&all, slice_str(apps->named[i].line), here, true);
+        }
     }
-    for (size_t i = 0; apps->beside != NULL && apps->beside[i] != NULL; i++) {
+    for (size_t i = 0; i < apps->image_count; i++) {
+        hash = hash64_mix(hash, apps->images[i].checksum);
+    }
+    const bool is_on_host = apps->beside != NULL && app_commands_image(apps, slice_str("")) == NULL;
+    for (size_t i = 0; is_on_host && apps->beside[i] != NULL; i++) {
         if (report_file_path(apps->beside, i) == NULL) {
             add_words(&all, slice_str(apps->beside[i]), here, true);
         }
@@ -157,5 +168,78 @@ uint64_t app_checksum(const struct app_commands *apps, const struct target *targ
     }
     mem_free(mem, all.list.items);
     map_fini(&all.tried);
+    return hash;
+}
+
+static uint64_t hash_text(const char *text, uint64_t hash)
+{
+    return hash64(text, strlen(text) + 1, hash);
+}
+
+static uint64_t hash_content(const char *path, uint64_t hash)
+{
+    uint8_t chunk[CHUNK_BYTES];
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0) {
+        return hash;
+    }
+    ssize_t got = 0;
+    for (size_t i = 0; i < CHUNKS_MAX && (got = read(fd, chunk, sizeof(chunk))) > 0; i++) {
+        hash = hash64(chunk, (size_t)got, hash);
+    }
+    close(fd);
+    return hash;
+}
+
+/* Returns 0 for devices, which only root can unpack, and which the simulator does not show. */
+static uint64_t hash_entry(const FTSENT *entry, uint64_t parent)
+{
+    const uint64_t name = hash_text(entry->fts_name, parent);
+    char target[PATH_MAX];
+    switch (entry->fts_info) {
+    case FTS_D: return name;
+    case FTS_F: {
+        const bool is_executable = (entry->fts_statp->st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0;
+        const uint64_t size = (uint64_t)entry->fts_statp->st_size;
+        return hash_content(entry->fts_accpath, hash64_mix(name + is_executable, size));
+    }
+    case FTS_SL:
+    case FTS_SLNONE: {
+        const ssize_t len = readlink(entry->fts_accpath, target, sizeof(target));
+        return hash64(target, len > 0 ? (size_t)len : 0, name);
+    }
+    default: return 0;
+    }
+}
+
+/* The hashes of the entries are added, so that their order does not matter. */
+static uint64_t hash_tree(const char *root)
+{
+    char *const roots[] = {(char *)(uintptr_t)root, NULL};
+    FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR | FTS_XDEV, NULL);
+    uint64_t sum = 0;
+    if (tree == NULL) {
+        return 0;
+    }
+    for (FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
+        if (entry->fts_level > FTS_ROOTLEVEL) {
+            const uint64_t hash = hash_entry(entry, (uint64_t)entry->fts_parent->fts_number);
+            entry->fts_number = (long)hash;
+            sum += hash;
+        }
+    }
+    fts_close(tree);
+    return sum;
+}
+
+uint64_t app_image_checksum(const struct app_image *image)
+{
+    uint64_t hash = hash_text(image->directory, hash_tree(image->root));
+    for (size_t i = 0; image->args != NULL && image->args[i] != NULL; i++) {
+        hash = hash_text(image->args[i], hash);
+    }
+    ARRAY_EACH (variable, image->env) {
+        hash = hash_text(variable->value, hash_text(variable->name, hash + 1));
+    }
     return hash;
 }

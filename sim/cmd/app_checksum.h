@@ -7,5 +7,9 @@
  * the target is one. Returns 0 if there is neither. */
 uint64_t app_checksum(const struct app_commands *apps, const struct target *target,
                       struct mem *mem);
+/* Returns a checksum of the image's command, variables and working directory, and of the names,
+ * contents and links in its root. It does not depend on where, when or by whom that was unpacked.
+ */
+uint64_t app_image_checksum(const struct app_image *image);
 
 #endif

@@ -11,6 +11,9 @@
 #include "campaign/campaign.h"
 #include "cmd.h"
 
+#define OPTION_BITS ((size_t)2 * APP_COMMANDS_MAX) /* first those of --app, then those of --image \
+                                                    */
+
 static bool is_executable(const char *path)
 {
     struct stat about;
@@ -57,56 +60,80 @@ int app_options_take(void *into, const char *value)
         cmd_say(stderr, "quorate: --app is given more than %d times\n", APP_COMMANDS_MAX);
         return ERR_USAGE;
     }
-    struct slice program = text_word(&rest);
-    if (!app_line_needs_shell(command.line) && !is_program(program)) {
-        cmd_say(stderr, "quorate: --app %.*s: \"%.*s\" is %s\n", (int)len, value, (int)program.len,
-                (const char *)program.ptr,
-                slice_find(program, '/') >= 0
-                    ? "not an executable file"
-                    : "not in PATH; prefix it with ./ if it is in this directory");
-        return ERR_USAGE;
-    }
     apps->named[apps->count++] = command;
     return 0;
 }
 
-/* `--` also ends the options, as in `run -- FILE`. `named`: an operand has come before it. */
-static bool begins_command(const struct command *command, bool named, const char *word)
+/* Returns false after a message. app_images_open checks the programs of images. */
+static bool has_program(const struct app_commands *apps, const struct app_command *command)
 {
-    if (!named) {
-        return command->operands_min == 0 && campaign_yaml_ending(word) == 0 &&
-               is_program(slice_str(word));
+    struct slice rest = slice_str(command->line);
+    struct slice program = text_word(&rest);
+    if (app_commands_image(apps, command->name) != NULL || app_line_needs_shell(command->line) ||
+        is_program(program)) {
+        return true;
     }
-    return command->operands_max == 1 ||
-           (campaign_yaml_ending(word) == 0 && is_program(slice_str(word)));
+    cmd_say(stderr, "quorate: --app %.*s: \"%.*s\" is %s\n", (int)command->name.len,
+            (const char *)command->name.ptr, (int)program.len, (const char *)program.ptr,
+            slice_find(program, '/') >= 0
+                ? "not an executable file"
+                : "not in PATH; prefix it with ./ if it is in this directory");
+    return false;
+}
+
+/* `--` also ends the options, as in `run -- FILE`. `named`: an operand has come before it. */
+static bool begins_command(const struct command *command, bool named, bool has_image,
+                           const char *word)
+{
+    const bool may_run =
+        campaign_yaml_ending(word) == 0 && (has_image || is_program(slice_str(word)));
+    return named ? command->operands_max == 1 || may_run : command->operands_min == 0 && may_run;
 }
 
 int app_options_parse(const struct command *command, void *into, struct app_commands *apps,
                       int count, char **words)
 {
     bool named = false;
+    bool has_image = false;
     int i = 0;
     for (; i < count && strcmp(words[i], "--") != 0; i++) {
         const struct option *o = command->options;
         named = named || words[i][0] != '-';
+        has_image = has_image || slice_starts_with(slice_str(words[i]), "--image");
         while (o->name != NULL && strcmp(o->name, words[i]) != 0) {
             o++;
         }
         i += o->value != NULL;
     }
-    if (i + 1 < count && begins_command(command, named, words[i + 1])) {
+    if (i + 1 < count && begins_command(command, named, has_image, words[i + 1])) {
         apps->beside = (const char *const *)&words[i + 1];
         count = i;
     }
-    return command_parse(command, into, count, words);
+    const int operands = command_parse(command, into, count, words);
+    for (size_t k = 0; k < apps->count && operands >= 0; k++) {
+        if (!has_program(apps, &apps->named[k])) {
+            return ERR_USAGE;
+        }
+    }
+    return operands;
+}
+
+/* Returns the name in the option with this bit; empty: there is none. */
+static struct slice name_at(const struct app_commands *apps, size_t bit)
+{
+    if (bit < APP_COMMANDS_MAX) {
+        return bit < apps->count ? apps->named[bit].name : slice_str("");
+    }
+    bit -= APP_COMMANDS_MAX;
+    return bit < apps->image_count ? apps->images[bit].name : slice_str("");
 }
 
 uint32_t app_options_used(const struct app_commands *apps, const struct scenario *s)
 {
     uint32_t used = 0;
-    for (size_t i = 0; i < apps->count; i++) {
+    for (size_t i = 0; i < OPTION_BITS; i++) {
         for (size_t k = 0; k < s->app_count; k++) {
-            used |= slice_eq_str(apps->named[i].name, s->apps[k].name) ? UINT32_C(1) << i : 0;
+            used |= slice_eq_str(name_at(apps, i), s->apps[k].name) ? UINT32_C(1) << i : 0;
         }
     }
     return used;
@@ -114,10 +141,12 @@ uint32_t app_options_used(const struct app_commands *apps, const struct scenario
 
 void app_options_warn(const struct app_commands *apps, uint32_t used)
 {
-    for (size_t i = 0; i < apps->count; i++) {
-        if ((used & UINT32_C(1) << i) == 0) {
-            cmd_warn("--app %.*s is ignored: none of the scenarios has this name under `apps`",
-                     (int)apps->named[i].name.len, (const char *)apps->named[i].name.ptr);
+    for (size_t i = 0; i < OPTION_BITS; i++) {
+        const struct slice name = name_at(apps, i);
+        if (name.len > 0 && (used & UINT32_C(1) << i) == 0) {
+            cmd_warn("%s %.*s is ignored: none of the scenarios has this name under `apps`",
+                     i < APP_COMMANDS_MAX ? "--app" : "--image", (int)name.len,
+                     (const char *)name.ptr);
         }
     }
 }

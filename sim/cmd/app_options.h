@@ -1,7 +1,8 @@
-/* The options --app and `-- COMMAND`. Nothing else may choose a program of the user. */
+/* The options --app, --image and `-- COMMAND`. Nothing else may choose a program of the user. */
 #ifndef CMD_APP_OPTIONS_H
 #define CMD_APP_OPTIONS_H
 
+#include "app_images.h"
 #include "command.h"
 #include "scenario/scenario.h"
 
@@ -9,7 +10,7 @@
 int app_options_parse(const struct command *command, void *into, struct app_commands *apps,
                       int count, char **words) MUST_CHECK;
 int app_options_take(void *into, const char *value);
-/* Returns the set of the --app options that the scenario needs; bit i is apps->named[i]. */
+/* Returns the set of the options --app and --image that the scenario needs, as bits. */
 uint32_t app_options_used(const struct app_commands *apps, const struct scenario *s);
 /* Warns of those that are not in the set. */
 void app_options_warn(const struct app_commands *apps, uint32_t used);
@@ -22,6 +23,14 @@ void app_options_warn(const struct app_commands *apps, uint32_t used);
      .take = app_options_take,                                                                     \
      .at = offsetof(type, field),                                                                  \
      .text = "shell command that runs an application listed under `apps`"},                        \
+        {.name = "--image",                                                                        \
+         .value = "[NAME=]DIR",                                                                    \
+         .repeats = true,                                                                          \
+         .take = app_images_take,                                                                  \
+         .at = offsetof(type, field),                                                              \
+         .text = "run the application NAME, or else the command after `--`, in this root "         \
+                 "directory or OCI bundle. "                                                       \
+                 "A bundle also supplies the default command (not on real processes)"},            \
     {                                                                                              \
         .name = "--wait", .value = "TIME", .time = true, .at = offsetof(type, field.wait_ns),      \
         .text = "how long a command after `--` may keep running after the timeline (default: 10m)" \

@@ -270,6 +270,7 @@ static int choose_platform(const struct command *command, struct running *r, str
     if (baseline.given.on != NULL && platforms_open(&baseline, 1, mem) != 0) {
         return ERR_USAGE;
     }
+    r->platforms.given.apps = baseline.given.apps; /* so that the images are read only once */
     r->line.options.baseline = baseline.targets[0];
     r->line.options.baseline_files = baseline.given.apps.checksum;
     if (platforms_open(&r->platforms, 1, mem) != 0) {

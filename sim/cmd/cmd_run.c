@@ -459,6 +459,7 @@ static int run_cases(struct running *c, struct scenario *first)
 
 static int open_platforms(struct running *c)
 {
+    c->platforms.is_quiet = c->part.asked;
     int err = platforms_open(&c->platforms, c->interactive ? 1 : PLATFORMS_MAX, c->mem);
     for (size_t i = 0; i < c->platforms.count && err == 0; i++) {
         bool real = !target_can(c->platforms.targets[i], HAS_VIRTUAL_TIME);
@@ -601,7 +602,7 @@ const struct command command_run = {
             "Given several comma-separated platforms, run compares their results and metrics.\n\n"
             "--app supplies the command for an application under `apps`. A command after `--`\n"
             "runs once alongside the timeline, and must exit with code 0. Both get the\n"
-            "endpoints in ETCDCTL_ENDPOINTS.\n\n"
+            "endpoints in ETCDCTL_ENDPOINTS. --image runs either in an unpacked image.\n\n"
             "--tls, and a scenario with `tls: true`, need --on sim:etcd, etcd or quorated.\n"
             "Applications then get ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY.",
     .options = options,
@@ -611,5 +612,6 @@ const struct command command_run = {
                 "quorate run two-member-stall --on sim:etcd --seed 7\n"
                 "quorate run two-member-stall --on sim,quorated,etcd\n"
                 "quorate run one-leader.yaml --app worker='python3 worker.py'\n"
+                "quorate run service --on sim:etcd --tls --image service=bundle\n"
                 "quorate run test-suite --on sim:etcd -- pytest",
     .run = run};

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "cmd.h"
 
-#define OPTIONS_MAX 32
+#define OPTIONS_MAX 48
 
 const struct exit_code exits_of_verdicts[] = {
     {EXIT_PASS, "pass or stopped: every check passed"},

@@ -56,7 +56,7 @@ struct command {
     /* Explanation in paragraphs, in lines of at most 80 columns. The manual page wraps the lines
      * anew, except those that begin with spaces. */
     const char *text;
-    /* the options of the command, at most 32, then one without a name; NULL: the command has
+    /* the options of the command, at most 48, then one without a name; NULL: the command has
      * none */
     const struct option *options;
     /* the exit codes of the command, at most 32, then one without a name; NULL: none are listed */

@@ -110,7 +110,8 @@ int input_run_open(struct input_run *subject, const char *word, struct mem *mem)
                   ? saved_run_choose_platform(&subject->kept, &subject->platforms, mem)
                   : platforms_open(&subject->platforms, 1, mem);
     }
-    if (err == 0 && subject->db != NULL && subject->kept.target != NULL && !subject->stored) {
+    if (err == 0 && subject->db != NULL && !subject->stored &&
+        (subject->kept.target != NULL || subject->kept.has_other_files)) {
         saved_run_tell_libraries(&subject->kept);
     }
     if (err == 0) {

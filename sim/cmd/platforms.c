@@ -82,6 +82,28 @@ static void warn_about_go(const struct app_commands *apps, struct mem *mem)
     }
 }
 
+static int open_apps(struct platforms *platforms, struct mem *mem)
+{
+    struct app_commands *apps = &platforms->given.apps;
+    for (size_t i = 0; i < platforms->count && apps->image_count > 0; i++) {
+        if (!target_can(platforms->targets[i], HAS_VIRTUAL_TIME)) {
+            cmd_say(stderr,
+                    "quorate: --image needs the simulator, and --on %s runs real processes; "
+                    "use --on sim:%s\n",
+                    platforms->targets[i]->name, platforms->targets[i]->name);
+            return ERR_USAGE;
+        }
+    }
+    if (app_images_open(apps, !platforms->is_quiet, mem) != 0) {
+        return ERR_USAGE;
+    }
+    if (target_can(platforms->targets[0], HAS_VIRTUAL_TIME)) {
+        warn_about_go(apps, mem);
+    }
+    apps->checksum = app_checksum(apps, platforms->targets[0], mem);
+    return 0;
+}
+
 int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
 {
     struct buf why = {.mem = mem};
@@ -145,12 +167,7 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
                         "etcd; sim has only its built-in server\n");
         return ERR_USAGE;
     }
-    if (target_can(platforms->targets[0], HAS_VIRTUAL_TIME)) {
-        warn_about_go(&platforms->given.apps, mem);
-    }
-    platforms->given.apps.checksum =
-        app_checksum(&platforms->given.apps, platforms->targets[0], mem);
-    return 0;
+    return open_apps(platforms, mem);
 }
 
 bool platforms_accept(const struct platforms *platforms, const struct scenario *s, struct mem *mem)

@@ -10,8 +10,9 @@
 #define PLATFORMS_MAX 8
 
 struct platforms {
-    struct run_inputs given;                     /* `on` may name several platforms */
-    const char *config_file;                     /* NULL: none */
+    struct run_inputs given; /* `on` may name several platforms */
+    bool is_quiet;           /* another process has already warned about these options */
+    const char *config_file; /* NULL: none */
     const struct target *targets[PLATFORMS_MAX]; /* NULL stands for the built-in server */
     size_t count;
 };

@@ -64,8 +64,8 @@ bool saved_run_is_real(const struct saved_run *kept)
 const char *saved_run_architecture(const struct saved_run *kept)
 {
     const struct resultdb_run *run = &kept->run;
-    if (run->inputs.on == NULL && run->inputs.apps.count == 0 && run->inputs.apps.beside == NULL &&
-        (kept->s == NULL || kept->s->app_count == 0)) {
+    if (run->inputs.on == NULL && !app_commands_has_single(&run->inputs.apps) &&
+        run->inputs.apps.count == 0 && (kept->s == NULL || kept->s->app_count == 0)) {
         return NULL;
     }
     /* Releases that did not store it could simulate binaries only on x86-64. */
@@ -135,6 +135,24 @@ static void add_changed_files(const struct saved_run *kept, struct mem *mem, str
     }
 }
 
+/* Returns true if there is one. */
+static bool add_changed_images(const struct saved_run *kept, struct buf *out)
+{
+    const struct app_commands *stored = &kept->run.inputs.apps;
+    const size_t before = out->len;
+    for (const struct app_image *then = stored->images; then < stored->images + stored->image_count;
+         then++) {
+        const struct app_image *now = app_commands_image(&kept->apps, then->name);
+        if (now == NULL || now->checksum != then->checksum) {
+            buf_printf(out, "%s  the image %s: %s", out->len > 0 ? "\n" : "",
+                       now != NULL ? now->path : then->path,
+                       now != NULL ? "its files, command or variables have changed"
+                                   : "used then, but not now");
+        }
+    }
+    return out->len > before;
+}
+
 /* Returns false after a message if the user has not named each program that the run needs. A
  * results file never chooses an application, or a program that runs outside of the simulator. */
 static bool has_programs(const struct saved_run *kept, const struct run_inputs *given,
@@ -148,7 +166,7 @@ static bool has_programs(const struct saved_run *kept, const struct run_inputs *
         return false;
     }
     if (app_commands_missing(&given->apps, kept->s, &text) > 0 ||
-        (stored->apps.beside != NULL && given->apps.beside == NULL)) {
+        (app_commands_has_single(&stored->apps) && !app_commands_has_single(&given->apps))) {
         buf_clear(&text);
         app_commands_add_options(&stored->apps, NULL, &text);
         cmd_say(stderr,
@@ -205,22 +223,23 @@ int saved_run_choose_platform(struct saved_run *kept, struct platforms *platform
     if (!has_programs(kept, &platforms->given, mem) || !inherit_options(stored, platforms)) {
         return ERR_USAGE;
     }
-    kept->apps = platforms->given.apps;
     int err = platforms_open(platforms, 1, mem);
+    kept->apps = platforms->given.apps;
     if (err != 0 && stored->programs != NULL && platforms->given.programs == stored->programs) {
         cmd_say(stderr, "the run had --program %s; pass that option with the current paths\n",
                 stored->programs);
     }
-    if (err != 0 && own && !saved_run_is_real(kept)) {
+    if (err != 0 && platforms->count == 0 && own && !saved_run_is_real(kept)) {
         cmd_say(stderr, "the run was on simulated %s; specify that binary: --on %.*s=PATH\n",
                 run->server, (int)strcspn(stored->on, "="), stored->on);
     }
     kept->target = err == 0 ? platforms->targets[0] : NULL;
+    buf_add_str(&changed, run->changed_libraries != NULL ? run->changed_libraries : "");
     if (kept->target != NULL && kept->target->simulated) {
-        buf_add_str(&changed, run->changed_libraries != NULL ? run->changed_libraries : "");
         add_changed_files(kept, mem, &changed);
-        run->changed_libraries = changed.len > 0 ? buf_cstr(&changed) : NULL;
     }
+    kept->has_other_files = err == 0 && add_changed_images(kept, &changed);
+    run->changed_libraries = changed.len > 0 ? buf_cstr(&changed) : NULL;
     return err;
 }
 

@@ -16,8 +16,8 @@ struct saved_run {
     const char *files;           /* the run_checksums of the run; "": none */
     struct slice known;          /* the list that `run --known` has applied */
     bool same_build;
-    bool has_other_files;        /* set by saved_run_compare_files */
-    const char *changed_folders; /* likewise: a line for each; NULL: none */
+    bool has_other_files;        /* an image differs, or a file in saved_run_compare_files */
+    const char *changed_folders; /* set by that too: a line for each; NULL: none */
 };
 
 /* Finds a run and parses its scenario. Returns 0, or a negative error after a message on stderr.

@@ -88,7 +88,7 @@ void saved_run_compare_files(struct saved_run *kept, const struct run *run, bool
         add_differing(then, buf_slice(&now), true, "used then, but not now", &count, &changed);
         add_differing(buf_slice(&now), then, true, "used now, but not then", &count, &changed);
     }
-    kept->has_other_files = count > 0;
+    kept->has_other_files |= count > 0;
     kept->changed_folders = changed_folders(then, buf_slice(&now), mem);
     kept->run.changed_libraries = changed.len > 0 ? buf_cstr(&changed) : NULL;
 }

@@ -12,17 +12,38 @@ const char *app_commands_find(const struct app_commands *commands, const char *n
     return NULL;
 }
 
+const struct app_image *app_commands_image(const struct app_commands *commands, struct slice name)
+{
+    for (size_t i = 0; i < commands->image_count; i++) {
+        if (slice_eq(commands->images[i].name, name)) {
+            return &commands->images[i];
+        }
+    }
+    return NULL;
+}
+
+bool app_commands_has_single(const struct app_commands *commands)
+{
+    return commands->beside != NULL || app_commands_image(commands, slice_str("")) != NULL;
+}
+
 size_t app_commands_missing(const struct app_commands *commands, const struct scenario *s,
                             struct buf *out)
 {
     size_t count = 0;
     for (size_t k = 0; k < s->app_count; k++) {
         const struct app_spec *app = &s->apps[k];
-        if (app->tool == APP_NO_TOOL && app_commands_find(commands, app->name) == NULL) {
-            buf_printf(out, "%s:%d:%d: application \"%s\" needs its command: --app %s=COMMAND\n",
-                       s->path, app->at.line, app->at.column, app->name, app->name);
-            count++;
+        if (app->tool != APP_NO_TOOL || app_commands_find(commands, app->name) != NULL ||
+            app_commands_image(commands, slice_str(app->name)) != NULL) {
+            continue;
         }
+        buf_printf(out, "%s:%d:%d: application \"%s\" needs its command: --app %s=COMMAND", s->path,
+                   app->at.line, app->at.column, app->name, app->name);
+        if (commands->image_count > 0) {
+            buf_printf(out, " or --image %s=DIR", app->name);
+        }
+        buf_add_u8(out, '\n');
+        count++;
     }
     return count;
 }

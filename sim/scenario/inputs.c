@@ -90,6 +90,9 @@ static struct words words_of(const struct run_inputs *inputs, struct mem *mem)
     if (inputs->tls) {
         add_word(&words, "--tls");
     }
+    for (size_t i = 0; i < apps->image_count; i++) {
+        add_option(&words, "--image", apps->images[i].name, apps->images[i].path);
+    }
     for (size_t i = 0; i < apps->count; i++) {
         add_option(&words, "--app", apps->named[i].name, apps->named[i].line);
     }
@@ -129,13 +132,21 @@ static void take_target(struct run_inputs *inputs, const struct target *target, 
 static void keep_used(struct app_commands *kept, const struct app_commands *all,
                       const struct scenario *s)
 {
-    kept->count = 0;
+    const struct app_image *single = app_commands_image(all, slice_str(""));
+    kept->count = kept->image_count = 0;
     for (size_t i = 0; i < s->app_count; i++) {
         const char *name = s->apps[i].name;
         const char *line = app_commands_find(all, name);
         if (line != NULL) {
             kept->named[kept->count++] = (struct app_command){slice_str(name), line};
         }
+        const struct app_image *image = app_commands_image(all, slice_str(name));
+        if (image != NULL) {
+            kept->images[kept->image_count++] = *image;
+        }
+    }
+    if (single != NULL) {
+        kept->images[kept->image_count++] = *single;
     }
 }
 
@@ -153,7 +164,11 @@ struct run_inputs run_inputs_of(const struct target *target, const struct app_co
     if (s != NULL) {
         keep_used(&inputs.apps, apps, s);
     }
-    inputs.apps.wait_ns = apps->beside != NULL ? apps->wait_ns : 0;
+    const struct app_image *single = app_commands_image(apps, slice_str(""));
+    if (single != NULL && apps->beside == single->args) {
+        inputs.apps.beside = NULL; /* the user has not given it */
+    }
+    inputs.apps.wait_ns = app_commands_has_single(apps) ? apps->wait_ns : 0;
     return inputs;
 }
 

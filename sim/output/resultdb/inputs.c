@@ -17,6 +17,21 @@ struct stored {
     struct mem *mem;
 };
 
+static void write_images(const struct app_commands *apps, struct json *j)
+{
+    json_key_array(j, "images");
+    for (size_t i = 0; i < apps->image_count; i++) {
+        char checksum[17];
+        fmt(checksum, sizeof(checksum), "%016llx", (unsigned long long)apps->images[i].checksum);
+        json_object(j);
+        json_key_str(j, "name", apps->images[i].name);
+        json_key_cstr(j, "path", apps->images[i].path);
+        json_key_cstr(j, "checksum", checksum);
+        json_object_end(j);
+    }
+    json_array_end(j);
+}
+
 static void write_apps(const struct app_commands *apps, struct json *j)
 {
     if (apps->count > 0) {
@@ -27,6 +42,9 @@ static void write_apps(const struct app_commands *apps, struct json *j)
             json_key_cstr(j, name, c->line);
         }
         json_object_end(j);
+    }
+    if (apps->image_count > 0) {
+        write_images(apps, j);
     }
     if (apps->wait_ns != 0) {
         json_key_i64(j, "wait_ns", apps->wait_ns);
@@ -101,6 +119,22 @@ static void read_named(const struct stored *from, struct app_commands *apps)
     sqlite3_finalize(query);
 }
 
+static void read_images(const struct stored *from, struct app_commands *apps)
+{
+    static const char sql[] = EACH("value ->> 'name', value ->> 'path', value ->> 'checksum'",
+                                   "images") " AND type = 'object'";
+    sqlite3_stmt *query = select_from(from, sql);
+    while (apps->image_count < APP_COMMANDS_MAX && sqlite3_step(query) == SQLITE_ROW) {
+        struct app_image *image = &apps->images[apps->image_count++];
+        image->name = slice_str(column(from, query, 0));
+        image->path = column(from, query, 1);
+        if (slice_hex_to_u64(slice_str(column(from, query, 2)), &image->checksum) != 0) {
+            image->checksum = 0;
+        }
+    }
+    sqlite3_finalize(query);
+}
+
 static const char *const *read_command(const struct stored *from)
 {
     ARRAY(const char *) words = {0};
@@ -129,6 +163,7 @@ struct run_inputs resultdb_read_inputs(sqlite3 *db, int64_t run, struct mem *mem
     inputs.env = read_text(&from, EACH("value", "env"));
     inputs.tls = read_number(&from, EACH("value", "tls")) != 0;
     read_named(&from, &inputs.apps);
+    read_images(&from, &inputs.apps);
     inputs.apps.wait_ns = read_number(&from, EACH("value", "wait_ns"));
     inputs.apps.beside = read_command(&from);
     return inputs;

@@ -118,7 +118,9 @@ size_t target_app_refusals(const struct app_commands *commands, const struct sce
             }
             size_t app = who->kind == WHO_INSTANCE ? s->instances[who->member].app : who->member;
             const char *line = app_commands_find(commands, s->apps[app].name);
-            const char *path = line != NULL ? go_program_of(line, out->mem) : NULL;
+            const bool has_image =
+                app_commands_image(commands, slice_str(s->apps[app].name)) != NULL;
+            const char *path = line != NULL && !has_image ? go_program_of(line, out->mem) : NULL;
             struct buf why = {.mem = out->mem};
             if (path != NULL && !program_has(path, path, a, &why)) {
                 buf_printf(out, "%s:%d:%d: %s\n", s->path, a->at.line, a->at.column,

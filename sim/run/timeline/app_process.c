@@ -311,6 +311,16 @@ static const char *first_url(struct timeline *t, const char *urls)
     return journal_shared(t->journal, slice_cut(&rest, ','));
 }
 
+static bool is_set(const struct env_var *vars, size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(vars[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool app_process_start(struct app_process *process, const char *const *args,
                        const struct who_list *endpoints, const struct env_var *vars,
                        size_t var_count)
@@ -338,8 +348,17 @@ bool app_process_start(struct app_process *process, const char *const *args,
     for (size_t i = 0; i < var_count; i++) {
         *PUSH(t, all) = vars[i];
     }
+    const struct app_image *image = process->image;
+    for (size_t i = 0, own = all.count; image != NULL && i < image->env.count; i++) {
+        const struct flag *variable = &image->env.items[i];
+        if (!is_set(all.items, own, variable->name)) {
+            *PUSH(t, all) = (struct env_var){variable->name, variable->value};
+        }
+    }
     struct task_start start = {
         .external = true,
+        .root = image != NULL ? image->root : NULL,
+        .directory = image != NULL ? image->directory : NULL,
         .args = args,
         .vars = all.items,
         .var_count = all.count,

@@ -237,9 +237,15 @@ static bool shell_waits(const char *line)
     return app_line_needs_shell(line) && !loops && strchr(line, '|') == NULL;
 }
 
-static const char *const *arguments_of(struct timeline *t, const char *line)
+/* Without a line, the image has the command. */
+static const char *const *arguments_of(struct timeline *t, const char *line,
+                                       const struct app_image *image)
 {
     struct arguments args = {0};
+    if (line == NULL) {
+        ASSERT(image != NULL && image->args != NULL);
+        return image->args;
+    }
     if (app_line_needs_shell(line)) {
         *PUSH(t, args) = "/bin/sh";
         *PUSH(t, args) = "-c";
@@ -259,16 +265,19 @@ void instance_start(struct instance *instance)
     struct timeline *t = timeline_of(instance);
     const struct app_spec *app = instance->app;
     const char *line = app_commands_find(&t->journal->options.apps, app->name);
+    const struct app_image *image =
+        app->tool == APP_NO_TOOL
+            ? app_commands_image(&t->journal->options.apps, slice_str(app->name))
+            : NULL;
     const struct who_list *endpoints = &instance->spec->endpoints;
     ARRAY(struct env_var) vars = {0};
-    ASSERT(line != NULL || app->tool != APP_NO_TOOL);
     overlaps_note_start(t, HOST_INSTANCE, (size_t)(instance - t->instances));
     instance->starts_again = instance_runs(instance) && instance->doomed;
     if (instance_runs(instance)) {
         return;
     }
-    const char *const *args =
-        app->tool != APP_NO_TOOL ? tools_of(instance)->arguments(instance) : arguments_of(t, line);
+    const char *const *args = app->tool != APP_NO_TOOL ? tools_of(instance)->arguments(instance)
+                                                       : arguments_of(t, line, image);
     if (args == NULL) {
         return;
     }
@@ -287,7 +296,8 @@ void instance_start(struct instance *instance)
     engine_cancel(t->engine, &instance->due);
     machine_power(instance->machine, true);
     instance->doomed = false;
-    instance->process.shell_waits = app->tool == APP_NO_TOOL && shell_waits(line);
+    instance->process.image = image;
+    instance->process.shell_waits = app->tool == APP_NO_TOOL && line != NULL && shell_waits(line);
     bool has_endpoints = endpoints->count > 0 || app->tool != APP_NO_TOOL;
     instance->ready = app_process_start(&instance->process, args, has_endpoints ? endpoints : NULL,
                                         vars.items, vars.count) &&

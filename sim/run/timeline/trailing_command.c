@@ -116,6 +116,7 @@ void application_begin(struct timeline *t)
     command->first.mem = command->last.mem = t->mem;
     struct machine *host = t->command_host != NULL ? t->command_host : t->client_host;
     app_process_init(process, t, t->journal->instance_count++, host, COMMAND_NAME);
+    process->image = app_commands_image(&t->journal->options.apps, slice_str(""));
     process->read = keep_line;
     process->ended = on_ended;
     t->application = process;

@@ -127,9 +127,27 @@ struct app_command {
     const char *line; /* a command line for a shell */
 };
 
+/* The root directory of a program, and what an OCI bundle says about its start. */
+struct app_image {
+    struct slice name; /* of the application; empty: the command after `--` */
+    const char *path;  /* as the user gave it */
+    uint64_t checksum; /* of all its files, and of the fields below */
+    /* Results files do not store these. */
+    const char *root;
+    const char *directory;   /* the working directory, within the root */
+    const char *const *args; /* they end with NULL; NULL: it has no command */
+    struct flag_list env;
+};
+
 struct app_commands {
     struct app_command named[APP_COMMANDS_MAX]; /* --app NAME=COMMAND */
     size_t count;
+    struct app_image images[APP_COMMANDS_MAX]; /* --image */
+    size_t image_count;
+    const char *host_files; /* the values of --host-file, joined by commas; NULL: none */
+    /* The names of the caller's variables that mention etcd, each followed by a blank; may be NULL.
+     */
+    const char *etcd_variables;
     const char *const *beside; /* the words after `--`, which end with NULL; NULL: none */
     int64_t wait_ns;           /* how long that may go on after the timeline; 0: APP_WAIT_NS */
     uint64_t checksum; /* of the files that these commands and a store's driver name; 0: none */
@@ -145,6 +163,11 @@ size_t app_mentions(const struct scenario *s, size_t app, const struct who_list 
 bool app_serves_load(const struct scenario *s, size_t app);
 /* Returns the command line of the application with this name; NULL: none was given. */
 const char *app_commands_find(const struct app_commands *commands, const char *name);
+/* Returns the image of the application with this name, or with an empty name that of the command
+ * after `--`; NULL: it has none. */
+const struct app_image *app_commands_image(const struct app_commands *commands, struct slice name);
+/* True if a single command runs beside the timeline: that after `--`, or that of its image. */
+bool app_commands_has_single(const struct app_commands *commands);
 /* Appends `PATH:LINE:COLUMN: text` for each application without a command. Returns their number. */
 size_t app_commands_missing(const struct app_commands *commands, const struct scenario *s,
                             struct buf *out);

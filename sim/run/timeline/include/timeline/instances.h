@@ -77,6 +77,7 @@ struct app_process {
     bool is_undecoded;          /* so that a benchmark can measure what the decoder costs */
     struct slice input;         /* of the next process */
     bool keeps_input_open;
+    const struct app_image *image; /* NULL: the process sees the user's files */
     const char *endpoint; /* the only one of the next process; NULL: it has the usual ones */
     void (*slowed)(struct app_process *process); /* it never sleeps; may be NULL */
     void (*ended)(struct app_process *process);

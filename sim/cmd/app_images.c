@@ -1,0 +1,212 @@
+#define _GNU_SOURCE /* for O_PATH */
+#include "app_images.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/openat2.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "app_checksum.h"
+#include "base/each.h"
+#include "base/fmt.h"
+#include "base/text.h"
+#include "cmd.h"
+#include "command.h"
+#include "oci_bundle.h"
+
+#define SHELL        "/bin/sh"
+#define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+#define HOW_TO_UNPACK                                                               \
+    "Quorate does not pull or unpack images. Make a directory with one of these:\n" \
+    "  umoci unpack --rootless --image LAYOUT:TAG DIR\n"                            \
+    "  mkdir DIR && docker export $(docker create IMAGE) | tar -x -C DIR"
+
+int app_images_take(void *into, const char *value)
+{
+    struct app_commands *apps = into;
+    const size_t len = strcspn(value, "=/");
+    const bool is_named = value[len] == '=';
+    const struct app_image image = {.name = slice_of(value, is_named ? len : 0),
+                                    .path = is_named ? value + len + 1 : value};
+    if (is_named && (len == 0 || *image.path == '\0')) {
+        return option_refuse("--image", "NAME=DIR, or DIR for the command after `--`", value);
+    }
+    if (app_commands_image(apps, image.name) != NULL) {
+        cmd_say(stderr, "quorate: --image is given twice for %.*s%s\n", (int)image.name.len, value,
+                is_named ? "" : "the command after `--`; an application takes NAME=DIR");
+        return ERR_USAGE;
+    }
+    if (apps->image_count == APP_COMMANDS_MAX) {
+        cmd_say(stderr, "quorate: --image is given more than %d times\n", APP_COMMANDS_MAX);
+        return ERR_USAGE;
+    }
+    apps->images[apps->image_count++] = image;
+    return 0;
+}
+
+__attribute__((format(printf, 3, 4))) static int refuse(const struct app_image *image,
+                                                        struct mem *mem, const char *format, ...)
+{
+    struct buf text = {.mem = mem};
+    va_list args;
+    va_start(args, format);
+    buf_vprintf(&text, format, args);
+    va_end(args);
+    cmd_say(stderr, "quorate: --image %.*s%s%s: %s\n", (int)image->name.len,
+            (const char *)image->name.ptr, image->name.len > 0 ? "=" : "", image->path,
+            buf_cstr(&text));
+    return ERR_USAGE;
+}
+
+static bool has_entry(const char *dir, const char *name)
+{
+    char path[PATH_MAX];
+    fmt(path, sizeof(path), "%s/%s", dir, name);
+    return access(path, F_OK) == 0;
+}
+
+static int check_unpacked(const struct app_image *image, struct mem *mem)
+{
+    const char *slash = strrchr(image->path, '/');
+    struct stat status;
+    if (stat(image->path, &status) != 0) {
+        return refuse(image, mem, "%s\n" HOW_TO_UNPACK, strerror(errno));
+    }
+    if (strcmp(slash != NULL ? slash + 1 : image->path, OCI_CONFIG) == 0) {
+        return refuse(image, mem, "name the directory of this file");
+    }
+    if (!S_ISDIR(status.st_mode)) {
+        return refuse(image, mem, "not a directory\n" HOW_TO_UNPACK);
+    }
+    if (access(image->path, R_OK | X_OK) != 0) {
+        return refuse(image, mem, "%s; unpack it as this user", strerror(errno));
+    }
+    if (has_entry(image->path, "oci-layout") ||
+        (has_entry(image->path, "manifest.json") && has_entry(image->path, "repositories"))) {
+        return refuse(image, mem, "its layers are still packed\n" HOW_TO_UNPACK);
+    }
+    return 0;
+}
+
+static int check_root(const struct app_image *image, struct mem *mem)
+{
+    char real[PATH_MAX];
+    int fd = open(image->root, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) {
+        return refuse(image, mem, "cannot open its root %s: %s", image->root, strerror(errno));
+    }
+    close(fd);
+    if (realpath(image->root, real) != NULL && strcmp(real, "/") == 0) {
+        return refuse(image, mem, "that is the root of this machine; leave out --image to use it");
+    }
+    return 0;
+}
+
+/* Links are resolved within the root. False if the kernel cannot tell; the run then will. */
+static bool lacks_file(const struct app_image *image, struct slice dir, const char *name)
+{
+    const struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_IN_ROOT};
+    const bool is_absolute = dir.len > 0 ? dir.ptr[0] == '/' : *name == '/';
+    char path[PATH_MAX];
+    fmt(path, sizeof(path), "%s/%.*s/%s", is_absolute ? "" : image->directory, (int)dir.len,
+        (const char *)dir.ptr, name);
+    int root = open(image->root, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    int fd = root >= 0 ? (int)syscall(SYS_openat2, root, path, &how, sizeof(how)) : -1;
+    const bool lacks = fd < 0 && (errno == ENOENT || errno == ENOTDIR);
+    if (fd >= 0) {
+        close(fd);
+    }
+    if (root >= 0) {
+        close(root);
+    }
+    return lacks;
+}
+
+static int check_program(const struct app_image *image, const char *name, struct mem *mem)
+{
+    const char *search_path = DEFAULT_PATH;
+    if (strchr(name, '/') != NULL) {
+        return lacks_file(image, slice_str(""), name)
+                   ? refuse(image, mem, "the image has no %s%s%s", name, *name != '/' ? " in " : "",
+                            *name != '/' ? image->directory : "")
+                   : 0;
+    }
+    ARRAY_EACH (variable, image->env) {
+        search_path = strcmp(variable->name, "PATH") == 0 ? variable->value : search_path;
+    }
+    for (struct slice rest = slice_str(search_path); rest.len > 0;) {
+        if (!lacks_file(image, slice_cut(&rest, ':'), name)) {
+            return 0;
+        }
+    }
+    return refuse(image, mem, "\"%s\" is not in the image's PATH, %s", name, search_path);
+}
+
+static int check_line(const struct app_image *image, const char *line, struct mem *mem)
+{
+    if (!app_line_needs_shell(line)) {
+        struct slice rest = slice_str(line);
+        struct slice word = text_word(&rest);
+        return check_program(image, mem_strdup(mem, (const char *)word.ptr, word.len), mem);
+    }
+    if (lacks_file(image, slice_str(""), SHELL)) {
+        return refuse(image, mem,
+                      "the command of --app needs " SHELL ", which the image lacks\n"
+                      "Write only words between blanks, without quotes or variables, or put the "
+                      "arguments\ninto process.args of a bundle's " OCI_CONFIG ".");
+    }
+    return 0;
+}
+
+static int check_command(struct app_commands *apps, const struct app_image *image, struct mem *mem)
+{
+    const char *name = mem_strdup(mem, (const char *)image->name.ptr, image->name.len);
+    const char *line = app_commands_find(apps, name);
+    if (line != NULL) {
+        return check_line(image, line, mem);
+    }
+    if (*name == '\0') {
+        apps->beside = apps->beside != NULL ? apps->beside : image->args;
+        return apps->beside != NULL
+                   ? check_program(image, apps->beside[0], mem)
+                   : refuse(image, mem,
+                            "it names no command; add `-- COMMAND`, or for an application\n"
+                            "write --image NAME=DIR --app NAME=COMMAND");
+    }
+    return image->args != NULL
+               ? check_program(image, image->args[0], mem)
+               : refuse(image, mem, "it names no command; add --app %s=COMMAND", name);
+}
+
+static int open_image(struct app_commands *apps, struct app_image *image, struct mem *mem,
+                      struct buf *warnings)
+{
+    image->root = image->path;
+    image->directory = "/";
+    if (check_unpacked(image, mem) != 0 ||
+        (oci_bundle_is_at(image->path, mem) && oci_bundle_read(image, mem, warnings) != 0) ||
+        check_root(image, mem) != 0 || check_command(apps, image, mem) != 0) {
+        return ERR_USAGE;
+    }
+    image->checksum = app_image_checksum(image);
+    return 0;
+}
+
+int app_images_open(struct app_commands *apps, bool warns, struct mem *mem)
+{
+    struct buf warnings = {.mem = mem};
+    for (struct app_image *image = apps->images; image < apps->images + apps->image_count;
+         image++) {
+        if (image->root == NULL && open_image(apps, image, mem, &warnings) != 0) {
+            return ERR_USAGE;
+        }
+    }
+    if (warns) {
+        cmd_warn_lines(&warnings);
+    }
+    return 0;
+}

@@ -1,0 +1,13 @@
+/* The option --image, which gives a program of the user a root directory of its own. */
+#ifndef CMD_APP_IMAGES_H
+#define CMD_APP_IMAGES_H
+
+#include "scenario/scenario.h"
+
+int app_images_take(void *into, const char *value);
+/* Reads the images that are not open yet, and checks that each has the program of its command. A
+ * bundle without a name supplies a missing command after `--`. Returns 0, or an error after a
+ * message on stderr. */
+int app_images_open(struct app_commands *apps, bool warns, struct mem *mem) MUST_CHECK;
+
+#endif

@@ -4,6 +4,7 @@
 
 #include "app_images.h"
 #include "command.h"
+#include "host_inputs.h"
 #include "scenario/scenario.h"
 
 /* Like command_parse, and takes a command after `--` into `apps`. */
@@ -31,6 +32,13 @@ void app_options_warn(const struct app_commands *apps, uint32_t used);
          .text = "run the application NAME, or else the command after `--`, in this root "         \
                  "directory or OCI bundle. "                                                       \
                  "A bundle also supplies the default command (not on real processes)"},            \
+        {.name = "--host-file",                                                                    \
+         .value = "PATH",                                                                          \
+         .repeats = true,                                                                          \
+         .take = host_inputs_take_file,                                                            \
+         .at = offsetof(type, field),                                                              \
+         .text = "let applications see this file or directory of /etc, /var, /tmp, /run or "       \
+                 "/data, which the simulator hides"},                                              \
     {                                                                                              \
         .name = "--wait", .value = "TIME", .time = true, .at = offsetof(type, field.wait_ns),      \
         .text = "how long a command after `--` may keep running after the timeline (default: 10m)" \

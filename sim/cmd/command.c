@@ -89,8 +89,7 @@ static int take(const struct option *o, void *into, const char *value)
     return 0;
 }
 
-/* Returns both lists as one. Like the words of the command line, it is never freed. */
-static const char *join(const char *first, const char *second)
+const char *option_join(const char *first, const char *second)
 {
     static struct mem_pool *pool;
     struct buf list;
@@ -125,7 +124,7 @@ static int parse_option(const struct command *command, void *into, int *i, int c
     const char *before = given[o - command->options];
     if (before != NULL && value != NULL && !o->repeats && strcmp(before, value) != 0) {
         if (o->list) {
-            value = join(before, value);
+            value = option_join(before, value);
         } else {
             cmd_warn("%s is given twice: \"%s\" is used, \"%s\" is ignored", o->name, value,
                      before);

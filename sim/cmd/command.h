@@ -128,5 +128,7 @@ void program_manual(const struct command *const *commands, size_t count, FILE *t
  * else "words", and then the candidates for the rest. */
 void program_complete(const struct command *const *commands, size_t command_count, int count,
                       char **words);
+/* Returns both lists as one. Like the words of the command line, it is never freed. */
+const char *option_join(const char *first, const char *second);
 
 #endif

@@ -94,12 +94,16 @@ static int open_apps(struct platforms *platforms, struct mem *mem)
             return ERR_USAGE;
         }
     }
+    if (apps->host_files != NULL && apps->image_count > 0 && !platforms->is_quiet) {
+        cmd_warn("a program in an image does not see --host-file; copy the file into its root");
+    }
     if (app_images_open(apps, !platforms->is_quiet, mem) != 0) {
         return ERR_USAGE;
     }
     if (target_can(platforms->targets[0], HAS_VIRTUAL_TIME)) {
         warn_about_go(apps, mem);
     }
+    apps->etcd_variables = host_inputs_etcd_variables(mem);
     apps->checksum = app_checksum(apps, platforms->targets[0], mem);
     return 0;
 }

@@ -166,7 +166,8 @@ static bool has_programs(const struct saved_run *kept, const struct run_inputs *
         return false;
     }
     if (app_commands_missing(&given->apps, kept->s, &text) > 0 ||
-        (app_commands_has_single(&stored->apps) && !app_commands_has_single(&given->apps))) {
+        (app_commands_has_single(&stored->apps) && !app_commands_has_single(&given->apps)) ||
+        (stored->apps.host_files != NULL && given->apps.host_files == NULL)) {
         buf_clear(&text);
         app_commands_add_options(&stored->apps, NULL, &text);
         cmd_say(stderr,

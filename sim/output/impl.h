@@ -139,6 +139,12 @@ void json_silent_members(const struct journal *journal, struct json *j);
 void json_refusals(const struct journal *journal, struct json *j);
 void print_platform_notes(const struct journal *journal, bool concise, struct buf *out);
 
+/* hidden_inputs.c */
+void print_hidden_inputs(const struct journal *journal, bool concise, struct buf *out);
+void json_hidden_inputs(const struct journal *journal, struct json *j);
+/* Appends the same as lines of output_campaign_notes. */
+void add_hidden_input_notes(const struct journal *journal, struct buf *out);
+
 /* failure_origin.c: writes the key "origin". */
 void json_origin(const struct journal *journal, const struct failure *f, struct json *j);
 

@@ -264,6 +264,7 @@ void output_campaign_notes(const struct journal *journal, struct slice known, st
         add_refused(buf_slice(&refusals->absent_calls), out);
         add_refused(buf_slice(&refusals->features), out);
     }
+    add_hidden_input_notes(journal, out);
 }
 
 void print_platform_notes(const struct journal *journal, bool concise, struct buf *out)
@@ -276,6 +277,7 @@ void print_platform_notes(const struct journal *journal, bool concise, struct bu
     print_tls_note(journal, out);
     print_slowed_note(journal, out);
     print_refusals(journal, concise, out);
+    print_hidden_inputs(journal, concise, out);
     print_voters_note(journal, out);
     print_silent_members(journal, out);
     if (differences == 0 || !journal_can(journal, HAS_VIRTUAL_TIME)) {

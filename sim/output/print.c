@@ -746,6 +746,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_shares(&sum, &j);
     json_caveats(journal, &j);
     json_refusals(journal, &j);
+    json_hidden_inputs(journal, &j);
     json_silent_members(journal, &j);
     not_done_json(journal, &j);
     if (sum.reach != REACH_UNNAMED) {

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "fault/hidden_files.h"
 
 /* One word of a command line. In NAME=VALUE, a shell gets each half in its own quotes. */
 struct argument {
@@ -89,6 +90,10 @@ static struct words words_of(const struct run_inputs *inputs, struct mem *mem)
     add_option(&words, "--env", unnamed, inputs->env);
     if (inputs->tls) {
         add_word(&words, "--tls");
+    }
+    for (struct slice rest = slice_str(apps->host_files != NULL ? apps->host_files : "");
+         rest.len > 0;) {
+        add_option(&words, "--host-file", unnamed, copy(mem, hidden_files_cut_path(&rest)));
     }
     for (size_t i = 0; i < apps->image_count; i++) {
         add_option(&words, "--image", apps->images[i].name, apps->images[i].path);

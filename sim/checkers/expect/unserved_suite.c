@@ -15,7 +15,7 @@ static bool is_explained_by_fault(const struct journal *journal, const struct ap
 static bool has_connected(const struct journal *journal, const struct instance_view *suite)
 {
     if (journal_can(journal, HAS_VIRTUAL_TIME)) {
-        return suite->traffic_ns != 0 || suite->requests.list.count > 0;
+        return instance_tried_member(suite);
     }
     return suite->connected || journal_first_fault_ns(journal) != INT64_MAX;
 }

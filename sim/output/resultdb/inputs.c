@@ -43,6 +43,9 @@ static void write_apps(const struct app_commands *apps, struct json *j)
         }
         json_object_end(j);
     }
+    if (apps->host_files != NULL) {
+        json_key_cstr(j, "host_files", apps->host_files);
+    }
     if (apps->image_count > 0) {
         write_images(apps, j);
     }
@@ -162,6 +165,7 @@ struct run_inputs resultdb_read_inputs(sqlite3 *db, int64_t run, struct mem *mem
     inputs.flags = read_text(&from, EACH("value", "flags"));
     inputs.env = read_text(&from, EACH("value", "env"));
     inputs.tls = read_number(&from, EACH("value", "tls")) != 0;
+    inputs.apps.host_files = read_text(&from, EACH("value", "host_files"));
     read_named(&from, &inputs.apps);
     read_images(&from, &inputs.apps);
     inputs.apps.wait_ns = read_number(&from, EACH("value", "wait_ns"));

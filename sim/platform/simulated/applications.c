@@ -89,6 +89,7 @@ bool applications_start(struct simulated_task *t, struct node_start *node)
     const struct native_options options = {.tap = app_requests_tap(sim),
                                            .failpoints = sim->failpoints,
                                            .recorded_files = sim->recorded_files,
+                                           .host_files = sim->host_files,
                                            .refusals = &sim->platform.refusals,
                                            .slowed = on_slowed,
                                            .reported = on_reported,

@@ -32,6 +32,7 @@ struct simulated {
     struct adapter *adapter;
     struct native_program *applications; /* NULL: none was started */
     const char *recorded_files;          /* of struct simulated_options */
+    const char *host_files;              /* likewise */
     ARRAY(struct env_var) client_files;  /* paths and texts; a later one replaces an earlier one */
     bool detached;                       /* the run is over: ends of processes are not reported */
 };

@@ -514,6 +514,7 @@ struct platform *simulated_new(struct mem *mem, const struct simulated_options *
     struct platform *platform = simulated_with(mem, &world);
     net_observe(net_of(platform), options->tcp_observer);
     ((struct simulated *)platform)->recorded_files = options->recorded_files;
+    ((struct simulated *)platform)->host_files = options->host_files;
     if (options->target != NULL) {
         unmodified_open((struct simulated *)platform, options->target);
     }

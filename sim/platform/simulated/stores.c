@@ -81,6 +81,7 @@ void stores_open(struct simulated *sim)
     struct platform *platform = &sim->platform;
     const struct native_options native = {.failpoints = sim->failpoints,
                                           .recorded_files = sim->recorded_files,
+                                          .host_files = sim->host_files,
                                           .refusals = &platform->refusals,
                                           .shares_sockets = true,
                                           .crashed = on_crashed,

@@ -145,7 +145,8 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
                                                 .tcp_backoff = run->s->tcp_backoff,
                                                 .releases_delayed = run->s->version >= 2,
                                                 .tcp_observer = &run->tcp_observer,
-                                                .recorded_files = options->recorded_files};
+                                                .recorded_files = options->recorded_files,
+                                                .host_files = options->apps.host_files};
     run->platform = journal_can(run->journal, HAS_VIRTUAL_TIME) ? simulated_new(mem, &simulated)
                                                                 : real_platform(run);
     run->engine = run->platform->engine;

@@ -55,6 +55,12 @@ struct instance_view {
     const char *output;
 };
 
+/* True if it has exchanged bytes with a simulated member, or a fault has prevented that. */
+static inline bool instance_tried_member(const struct instance_view *view)
+{
+    return view->traffic_ns != 0 || view->requests.list.count > 0;
+}
+
 #define COMMAND_OUTPUT_MAX ((size_t)1 << 20) /* bytes; the middle of more is left out */
 
 /* So many lines of each instance are kept. Later ones are still checked. */

@@ -222,6 +222,7 @@ static struct filesystem_answer *settle(struct call *call, int64_t result)
         return NULL;
     }
     note_tree_error(call, result);
+    hidden_files_note_call(call, result);
     buf_fini(&fs->payload);
     fs->payload = call->payload;
     fs->answer = (struct filesystem_answer){.kind = call->message->kind,

@@ -255,4 +255,12 @@ int64_t call_space(struct call *call);
 int64_t call_access(struct call *call);
 int64_t call_read_link(struct call *call);
 
+/* True if an application is not shown what the real machine has at this path. */
+bool is_hidden_path(const struct filesystem *fs, const char *path);
+
+/* hidden_files.c */
+/* Notes that the program has not found this absolute path. */
+void hidden_files_note(struct filesystem *fs, const char *path);
+void hidden_files_note_call(const struct call *call, int64_t result);
+
 #endif

@@ -133,6 +133,9 @@ int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name
     if (err == 0 && object.source == SOURCE_DISK) {
         fmt(program->disk_path, sizeof(program->disk_path), "%s", path);
     }
+    if (err == -ENOENT) {
+        hidden_files_note(fs, path);
+    }
     mem_free(fs->mem, path);
     if (err != 0) {
         return err;

@@ -258,6 +258,11 @@ static bool is_shown(const struct filesystem *fs, const char *path)
     return false;
 }
 
+bool is_hidden_path(const struct filesystem *fs, const char *path)
+{
+    return is_within_any(path, hidden, COUNT(hidden)) && !is_shown(fs, path);
+}
+
 bool is_user_path(struct filesystem *fs, const char *path)
 {
     char top[NAME_MAX + 2];

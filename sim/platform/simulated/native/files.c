@@ -84,6 +84,7 @@ void native_files_start(struct native *native)
     struct host *host = node_host(native->node);
     struct engine *engine = disk_engine(host_disk(host));
     uint32_t node = node_number(native->node);
+    struct kernel_refusals *refusals = native->program->options.refusals;
     const struct filesystem_options options = {
         .mem = native->env->mem,
         .disk = host_disk(host),
@@ -91,6 +92,7 @@ void native_files_start(struct native *native)
         .random =
             engine_rng(engine, "urandom", (uint64_t)node << 32 | node_incarnation(native->node)),
         .user_files = native->program->user_files,
+        .hidden_files = refusals != NULL ? &refusals->hidden_files : NULL,
         .answered = answered,
         .given = given_file,
         .wall_ns = wall_ns,

@@ -25,6 +25,7 @@ struct simulated_options {
     /* The platform_checksums of the run that is repeated; NULL: none. Applications then do not see
      * files that were added to the directories which they list. */
     const char *recorded_files;
+    const char *host_files; /* as in struct app_commands */
 };
 
 /* `mem` is a pool, which the caller frees after platform_free. */

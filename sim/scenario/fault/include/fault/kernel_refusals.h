@@ -2,13 +2,14 @@
 #ifndef FAULT_KERNEL_REFUSALS_H
 #define FAULT_KERNEL_REFUSALS_H
 
-#include "base/slice.h"
+#include "fault/hidden_files.h"
 
-/* Each is a list of names for people, separated by commas. */
+/* Each text is a list of names for people, separated by commas. */
 struct kernel_refusals {
     struct buf absent_calls; /* optional system calls, which have failed with ENOSYS */
     struct buf features;
     struct buf probes; /* features that common libraries ask for, and then do without */
+    struct hidden_files hidden_files;
 };
 
 #endif

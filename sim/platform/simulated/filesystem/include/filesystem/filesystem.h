@@ -21,6 +21,7 @@
 #define FILESYSTEM_FILESYSTEM_H
 
 #include "disk/disk.h"
+#include "fault/hidden_files.h"
 #include "filesystem/user_files.h"
 #include "stub/files.h"
 
@@ -42,8 +43,9 @@ struct filesystem_options {
     struct mem *mem;   /* has to be freed as a whole, after disk_process_end */
     struct disk *disk; /* filesystem_new mounts it */
     uint32_t node;
-    struct rng random;             /* for /dev/urandom */
-    struct user_files *user_files; /* NULL: the program is no application */
+    struct rng random;                 /* for /dev/urandom */
+    struct user_files *user_files;     /* NULL: the program is no application */
+    struct hidden_files *hidden_files; /* receives those that it looks for; may be NULL */
     /* Receives the answers that filesystem_call does not return. It may end the process. */
     void (*answered)(void *data, const struct filesystem_answer *answer);
     /* Returns the text of a further file below /etc, which stays valid; NULL: there is none. May be

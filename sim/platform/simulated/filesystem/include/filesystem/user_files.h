@@ -32,6 +32,8 @@ struct user_files *user_files_new(void);
 void user_files_free(struct user_files *files);
 /* Shows the absolute paths that occur in the text, with the directories that hold them. */
 void user_files_show(struct user_files *files, const char *text);
+/* Shows exactly the paths of --host-file. */
+void user_files_provide(struct user_files *files, const char *paths);
 /* Returns the value of PATH for applications. */
 const char *user_files_search_path(const struct user_files *files);
 /* Appends a line CHECKSUM NAME for each file that applications have opened or run. Lines whose name

@@ -82,6 +82,7 @@ struct native_options {
     /* For applications: the checksums of the run that is repeated, see user_files_repeat; or NULL.
      */
     const char *recorded_files;
+    const char *host_files;           /* for applications: see user_files_provide; or NULL */
     struct kernel_refusals *refusals; /* may be NULL */
     bool is_etcd;  /* faults of links with `messages` apply to the Raft messages that it receives */
     bool is_query; /* the program only prints its version or help, so it needs no preemption points

@@ -1,0 +1,233 @@
+/* Names what the simulator has kept from the programs of a failed run: files of this machine, and
+ * the caller's variables. */
+#include "base/each.h"
+#include "base/macros.h"
+#include "base/text.h"
+#include "fault/kernel_refusals.h"
+#include "impl.h"
+
+#define CONCISE_FILES 3
+#define RANKED_MAX    20
+
+struct ranking {
+    const struct hidden_file *files[RANKED_MAX];
+    size_t count;
+};
+
+/* True for the files that libc, shells and the runtimes of languages try, and do without. */
+static bool is_usual(const struct hidden_file *file)
+{
+    static const char *const beginnings[] = {
+        "/etc/ld.so.",     "/etc/ld-musl-",        "/etc/localtime",
+        "/etc/timezone",   "/etc/locale.",         "/etc/gai.conf",
+        "/etc/host.conf",  "/etc/hostname",        "/etc/selinux",
+        "/etc/machine-id", "/var/lib/dbus",        "/run/systemd",
+        "/etc/os-release", "/etc/lsb-release",     "/etc/debian_version",
+        "/etc/mime.types", "/etc/python",          "/etc/perl",
+        "/etc/inputrc",    "/etc/terminfo",        "/etc/bash.bashrc",
+        "/etc/profile",    "/data/.bash",          "/data/.profile",
+        "/data/.inputrc",  "/data/.python_history"};
+    for (size_t i = 0; i < COUNT(beginnings); i++) {
+        if (slice_starts_with(slice_str(file->seen), beginnings[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_text(const char *text, const char *part)
+{
+    return text != NULL && strstr(text, part) != NULL;
+}
+
+static bool is_in_output(const struct journal *journal, const char *path)
+{
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        if (has_text(journal->instances[i].tail, path) ||
+            has_text(journal->instances[i].output, path)) {
+            return true;
+        }
+    }
+    return has_text(journal_worst_failure(journal)->text, path);
+}
+
+/* The files that a program names in its output come first, and then the others that are not usual.
+ * Within both groups, later lookups come first. */
+static struct ranking ranking_of(const struct journal *journal)
+{
+    struct ranking ranking = {.count = 0};
+    if (journal->platform.refusals == NULL || journal_worst_failure(journal) == NULL) {
+        return ranking;
+    }
+    const struct hidden_files *all = &journal->platform.refusals->hidden_files;
+    for (int group = 0; group < 2; group++) {
+        for (size_t i = all->list.count; i > 0 && ranking.count < RANKED_MAX; i--) {
+            const struct hidden_file *file = &all->list.items[i - 1];
+            const bool is_named = is_in_output(journal, file->seen);
+            if (group == 0 ? is_named : !is_named && !is_usual(file)) {
+                ranking.files[ranking.count++] = file;
+            }
+        }
+    }
+    return ranking;
+}
+
+static void add_remedy(const struct hidden_file *file, struct buf *out)
+{
+    struct buf text = {.mem = out->mem};
+    if (file->home_len == 0) {
+        buf_add_str(&text, "add --host-file ");
+        text_shell_word(&text, file->real);
+    } else {
+        char *home = mem_strdup(out->mem, file->real, file->home_len);
+        buf_add_str(&text, "start the command with env HOME=");
+        text_shell_word(&text, home);
+        mem_free(out->mem, home);
+    }
+    text_printable(out, buf_slice(&text));
+    buf_fini(&text);
+}
+
+static void add_file(const struct hidden_file *file, struct buf *out)
+{
+    add_remedy(file, out);
+    if (file->home_len > 0) {
+        buf_add_str(out, ", for ");
+        text_printable(out, slice_str(file->real));
+    }
+    buf_add_u8(out, '\n');
+}
+
+/* True if the scenario, a command or --tls gives the programs this variable. */
+static bool is_given(const struct journal *journal, const char *assignment)
+{
+    const struct app_commands *apps = &journal->options.apps;
+    const struct slice name = slice_of(assignment, strlen(assignment) - 1);
+    bool given = (journal->s->tls == TLS_ALL || journal_has_tls_port(journal)) &&
+                 has_text("ETCDCTL_CACERT= ETCDCTL_CERT= ETCDCTL_KEY=", assignment);
+    for (size_t i = 0; i < apps->count; i++) {
+        given |= has_text(apps->named[i].line, assignment);
+    }
+    for (size_t i = 0; apps->beside != NULL && apps->beside[i] != NULL; i++) {
+        given |= has_text(apps->beside[i], assignment);
+    }
+    for (size_t i = 0; i < journal->s->app_count; i++) {
+        ARRAY_EACH (variable, journal->s->apps[i].env) {
+            given |= slice_eq_str(name, variable->name);
+        }
+    }
+    return given;
+}
+
+static bool has_unconnected_program(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        const struct instance_view *view = &journal->instances[i];
+        if (view->ever_started && !instance_tried_member(view)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Appends names, with ", " between them. */
+static void add_dropped_variables(const struct journal *journal, struct buf *out)
+{
+    const char *names = journal->options.apps.etcd_variables;
+    if (names == NULL || !journal_can(journal, HAS_VIRTUAL_TIME) ||
+        journal_worst_failure(journal) == NULL || !has_unconnected_program(journal)) {
+        return;
+    }
+    struct buf assignment = {.mem = journal->mem};
+    const char *separator = "";
+    for (struct slice rest = slice_str(names); rest.len > 0;) {
+        const struct slice name = slice_cut(&rest, ' ');
+        buf_clear(&assignment);
+        buf_printf(&assignment, "%.*s=", (int)name.len, (const char *)name.ptr);
+        if (!is_given(journal, buf_cstr(&assignment))) {
+            buf_printf(out, "%s%.*s", separator, (int)name.len, (const char *)name.ptr);
+            separator = ", ";
+        }
+    }
+    buf_fini(&assignment);
+}
+
+/* Leaves the empty `out` as it is if no variable was dropped. */
+static void write_variables_note(const struct journal *journal, struct buf *out)
+{
+    struct buf names = {.mem = journal->mem};
+    add_dropped_variables(journal, &names);
+    if (names.len > 0) {
+        buf_printf(out,
+                   "the program did not get these variables of yours: %s. To set one, start the "
+                   "command with env NAME=VALUE",
+                   buf_cstr(&names));
+    }
+    buf_fini(&names);
+}
+
+void print_hidden_inputs(const struct journal *journal, bool concise, struct buf *out)
+{
+    const struct ranking ranking = ranking_of(journal);
+    const size_t shown = concise ? MIN(ranking.count, CONCISE_FILES) : ranking.count;
+    struct buf text = {.mem = journal->mem};
+    if (ranking.count > 0) {
+        print_titled("hidden",
+                     "the program looked for files of this machine that the simulator hides:", out);
+    }
+    for (size_t i = 0; i < shown; i++) {
+        buf_printf(out, "%*s", TITLE_COLUMNS + 2, "");
+        add_file(ranking.files[i], out);
+    }
+    if (shown < ranking.count) {
+        buf_printf(out, "%*sand %zu more; --verbose lists them\n", TITLE_COLUMNS + 2, "",
+                   ranking.count - shown);
+    }
+    write_variables_note(journal, &text);
+    if (text.len > 0) {
+        print_titled("hidden", buf_cstr(&text), out);
+    }
+    buf_fini(&text);
+}
+
+void add_hidden_input_notes(const struct journal *journal, struct buf *out)
+{
+    const struct ranking ranking = ranking_of(journal);
+    struct buf text = {.mem = journal->mem};
+    for (size_t i = 0; i < MIN(ranking.count, CONCISE_FILES); i++) {
+        buf_add_str(out, "failed after a lookup of a hidden file: ");
+        add_file(ranking.files[i], out);
+    }
+    write_variables_note(journal, &text);
+    if (text.len > 0) {
+        buf_printf(out, "%s\n", buf_cstr(&text));
+    }
+    buf_fini(&text);
+}
+
+void json_hidden_inputs(const struct journal *journal, struct json *j)
+{
+    const struct ranking ranking = ranking_of(journal);
+    struct buf text = {.mem = journal->mem};
+    if (ranking.count > 0) {
+        json_key_array(j, "hidden_files");
+        for (size_t i = 0; i < ranking.count; i++) {
+            add_remedy(ranking.files[i], &text);
+            json_object(j);
+            json_key_cstr(j, "path", ranking.files[i]->real);
+            json_key_str(j, "remedy", buf_slice(&text));
+            json_object_end(j);
+            buf_clear(&text);
+        }
+        json_array_end(j);
+    }
+    add_dropped_variables(journal, &text);
+    if (text.len > 0) {
+        json_key_array(j, "dropped_variables");
+        for (struct slice rest = buf_slice(&text); rest.len > 0;) {
+            json_str(j, text_trim(slice_cut(&rest, ',')));
+        }
+        json_array_end(j);
+    }
+    buf_fini(&text);
+}

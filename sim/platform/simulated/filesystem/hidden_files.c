@@ -1,0 +1,109 @@
+/* Notes the files that an application has looked for in vain although the real machine has them,
+ * and shows those that the user asks for. No answer to a call depends on the notes. */
+#include <fcntl.h>
+#include <limits.h>
+#include <unistd.h>
+
+#include "base/fmt.h"
+#include "impl.h"
+
+#define NOTED_MAX 64 /* a further file replaces the one that was looked for longest ago */
+
+static size_t index_of(const struct hidden_files *noted, const char *seen)
+{
+    size_t at = 0;
+    while (at < noted->list.count && strcmp(noted->list.items[at].seen, seen) != 0) {
+        at++;
+    }
+    return at;
+}
+
+static struct hidden_file take_out(struct hidden_files *noted, size_t at)
+{
+    struct hidden_file *items = noted->list.items;
+    const struct hidden_file file = items[at];
+    memmove(&items[at], &items[at + 1], (--noted->list.count - at) * sizeof(file));
+    return file;
+}
+
+static void forget(struct hidden_files *noted, size_t at)
+{
+    const struct hidden_file file = take_out(noted, at);
+    mem_free(noted->mem, file.seen);
+    mem_free(noted->mem, file.real);
+}
+
+/* Returns the type in st_mode; 0 if applications could not be shown the file. */
+static uint32_t real_type(const char *path)
+{
+    struct stat status;
+    return stat(path, &status) == 0 && (S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)) &&
+                   access(path, R_OK) == 0
+               ? status.st_mode & S_IFMT
+               : 0;
+}
+
+void hidden_files_note(struct filesystem *fs, const char *path)
+{
+    struct hidden_files *noted = fs->options.hidden_files;
+    char real[PATH_MAX];
+    if (noted == NULL || !is_application(fs) || !is_hidden_path(fs, path)) {
+        return;
+    }
+    const size_t at = index_of(noted, path);
+    if (at < noted->list.count) {
+        const struct hidden_file file = take_out(noted, at);
+        *ARRAY_PUSH(noted->mem, noted->list) = file;
+        return;
+    }
+    const char *home = fs->options.user_files->home;
+    size_t home_len = 0;
+    fmt(real, sizeof(real), "%s", path);
+    if (real_type(real) == 0) {
+        if (!path_is_within(path, USER_HOME)) {
+            return;
+        }
+        fmt(real, sizeof(real), "%s%s", home, path + strlen(USER_HOME));
+        home_len = strlen(home);
+        if (real_type(real) != S_IFREG) {
+            return;
+        }
+    }
+    if (noted->list.count == NOTED_MAX) {
+        forget(noted, 0);
+    }
+    struct hidden_file *file = ARRAY_PUSH(noted->mem, noted->list);
+    file->seen = mem_strdup(noted->mem, path, strlen(path));
+    file->real = mem_strdup(noted->mem, real, strlen(real));
+    file->home_len = home_len;
+}
+
+void hidden_files_note_call(const struct call *call, int64_t result)
+{
+    struct hidden_files *noted = call->fs->options.hidden_files;
+    if (noted == NULL || call->path == NULL) {
+        return;
+    }
+    if (result >= 0) { /* the program has made a file of its own */
+        const size_t at = index_of(noted, call->path_to != NULL ? call->path_to : call->path);
+        if (at < noted->list.count) {
+            forget(noted, at);
+        }
+    } else if (result == -ENOENT) {
+        char path[PATH_MAX];
+        fmt(path, sizeof(path), "%s", call->path);
+        if (call->message->kind == STUB_FILE_OPEN && (call->message->args[1] & O_CREAT) != 0) {
+            *strrchr(path, '/') = '\0'; /* its directory is missing */
+        }
+        hidden_files_note(call->fs, path);
+    }
+}
+
+void user_files_provide(struct user_files *files, const char *paths)
+{
+    for (struct slice rest = slice_str(paths); rest.len > 0;) {
+        const struct slice path = hidden_files_cut_path(&rest);
+        const char *own = mem_strdup(files->mem, (const char *)path.ptr, path.len);
+        *ARRAY_PUSH(files->mem, files->shown) = own;
+    }
+}

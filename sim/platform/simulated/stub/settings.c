@@ -5,9 +5,10 @@
 #include "parts.h"
 #include "thread.h"
 
-#define TICK_NS        (10 * MS_NS)
-#define NICE_MAX       19
-#define TIMER_SLACK_NS 50000
+#define TICK_NS         (10 * MS_NS)
+#define NICE_MAX        19
+#define LAST_CAPABILITY 40
+#define TIMER_SLACK_NS  50000
 
 static bool is_meant(const struct thread *thread, uint32_t which, uint32_t who)
 {
@@ -74,6 +75,18 @@ static long set_flag(bool *flag, long argument, bool value)
     return 0;
 }
 
+/* No process has an ambient capability. libcap counts the capabilities until this fails. */
+static long control_ambient(long action, long capability)
+{
+    if (action == PR_CAP_AMBIENT_CLEAR_ALL) {
+        return 0;
+    }
+    if ((uint64_t)capability > LAST_CAPABILITY) {
+        return -EINVAL;
+    }
+    return action == PR_CAP_AMBIENT_RAISE ? -EPERM : 0;
+}
+
 static long control(int option, long value)
 {
     struct process *own = current->process;
@@ -112,8 +125,7 @@ static long control(int option, long value)
     case PR_SET_TIMING: return value == PR_TIMING_STATISTICAL ? 0 : -EINVAL;
     case PR_MCE_KILL_GET: return PR_MCE_KILL_DEFAULT;
     case PR_SET_SPECULATION_CTRL: return -ENXIO;
-    case PR_CAP_AMBIENT: return value == PR_CAP_AMBIENT_RAISE ? -EPERM : 0;
-    case PR_CAPBSET_READ: return (uint64_t)value <= 40 ? 1 : -EINVAL;
+    case PR_CAPBSET_READ: return (uint64_t)value <= LAST_CAPABILITY ? 1 : -EINVAL;
     case PR_CAPBSET_DROP:
     case PR_SET_SECUREBITS:
     case PR_SET_IO_FLUSHER:
@@ -146,7 +158,9 @@ long settings_call(long number, const long *args)
     case SYS_setpriority: return exchange_priority(args, number == SYS_setpriority);
     case SYS_getrusage: return get_usage((int)args[0], (void *)args[1]);
     case SYS_times: return get_times((void *)args[0]);
-    case SYS_prctl: return control((int)args[0], args[1]);
+    case SYS_prctl:
+        return (int)args[0] == PR_CAP_AMBIENT ? control_ambient(args[1], args[2])
+                                              : control((int)args[0], args[1]);
     default: return CALL_UNKNOWN;
     }
 }

@@ -117,6 +117,8 @@ CASE(options_of_a_process)
         SHOW(prctl(pairs[i][1], 0L, 0L, 0L, 0L));
     }
     SHOW(prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0L, 0L, 0L));
+    SHOW(prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET, 1L, 0L, 0L));
+    SHOW(prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET, 64L, 0L, 0L));
 }
 
 CASE(rare_mappings)

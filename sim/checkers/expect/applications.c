@@ -80,7 +80,8 @@ static void check_use(struct journal *journal, const char *name, const struct to
     if (all->connected || journal->member_count == 0) {
         rule_held(journal, RULE_APPLICATION_TESTED);
     } else {
-        note_partly_tested(journal, journal_text(journal, "%s never connected to a member", name));
+        note_partly_tested(journal, journal_text(journal, "%s never connected to a member%s", name,
+                                                 localhost_hint(journal)));
     }
 }
 

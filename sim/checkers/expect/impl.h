@@ -26,6 +26,8 @@ void fail_unserved(struct journal *journal, const char *kind, struct position at
 
 /* unserved_suite.c: for a command after `--` that has exited with 0. */
 void check_suite(struct journal *journal, const struct instance_view *suite);
+/* Returns a clause for a program that has never connected, if `localhost` has no effect; or "". */
+const char *localhost_hint(const struct journal *journal);
 
 /* unserved_loads.c */
 void check_load_groups(struct journal *journal);

@@ -29,6 +29,13 @@ static bool tests_application(const struct journal *journal, const struct instan
             (suite->asked_steps > 0 && !has_connected(journal, suite)));
 }
 
+const char *localhost_hint(const struct journal *journal)
+{
+    return journal->s->localhost && !journal_can(journal, HAS_VIRTUAL_TIME)
+               ? "; on real processes, localhost:2379 does not lead to the cluster"
+               : "";
+}
+
 void check_suite(struct journal *journal, const struct instance_view *suite)
 {
     const struct app_requests *requests = &suite->requests;
@@ -36,9 +43,13 @@ void check_suite(struct journal *journal, const struct instance_view *suite)
         return;
     }
     if (!has_connected(journal, suite)) {
-        fail_unmet(journal, "the application never connected to a member",
-                   "has it skipped its tests? It has to use ETCDCTL_ENDPOINTS, and the simulator "
-                   "gives it other variables only with `-- env NAME=VALUE COMMAND`");
+        fail_unmet(
+            journal, "the application never connected to a member",
+            journal_text(
+                journal,
+                "has it skipped its tests? It has to use ETCDCTL_ENDPOINTS, and the simulator "
+                "gives it other variables only with `-- env NAME=VALUE COMMAND`%s",
+                localhost_hint(journal)));
         return;
     }
     bool is_served = requests->got_page;

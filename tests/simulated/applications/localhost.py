@@ -32,6 +32,11 @@ class Localhost(Case):
         (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: 1\nuntil: 1s\n")
         self.assertIn("Failed to connect", self.quorate("run", "t.yaml", "--", "sh", "-c", LOCAL, code=7))
 
+    def test_real_processes_say_that_the_key_has_no_effect(self):
+        (self.dir / "t.yaml").write_text("version: 2\nscenario: t\nmembers: 1\nlocalhost: true\nuntil: 100ms\n")
+        said = self.quorate("run", "t.yaml", "--on", "quorated", "--", "true", code=6)
+        self.assertIn("localhost:2379 does not lead to the cluster", " ".join(said.split()))
+
     def test_a_suite_connects_in_the_shipped_scenarios(self):
         retry = f"until {LOCAL}; do sleep 1; done"
         for scenario in "controlled", "test-suite":

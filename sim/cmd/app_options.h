@@ -45,12 +45,13 @@ void app_options_warn(const struct app_commands *apps, uint32_t used);
     }
 
 /* `field` is a const char *. */
-#define FILES_OPTION(type, field)                                                               \
-    {                                                                                           \
-        .name = "--files", .value = "DIR", .at = offsetof(type, field),                         \
-        .text = "at the end, copy the QUORATE_DIR of each instance to DIR/INSTANCE, the data\n" \
-                "directory of each simulated member to DIR/MEMBER, and the calls of\n"          \
-                "QUORATE_HISTORY to DIR/history.json"                                           \
+#define FILES_OPTION(type, field)                                                                  \
+    {                                                                                              \
+        .name = "--files", .value = "DIR", .at = offsetof(type, field),                            \
+        .text = "at the end, copy the QUORATE_DIR of each instance to DIR/INSTANCE, what it has\n" \
+                "written elsewhere in the simulator to DIR/INSTANCE.cwd and .root, the data\n"     \
+                "directory of each simulated member to DIR/MEMBER, and the calls of\n"             \
+                "QUORATE_HISTORY to DIR/history.json"                                              \
     }
 
 #endif

@@ -1,6 +1,7 @@
 #include "simulated/inspection.h"
 
 #include "disk/contents.h"
+#include "filesystem/user_files.h"
 #include "impl.h"
 #include "native/processes.h"
 
@@ -9,6 +10,11 @@ int simulated_read_tree(const struct machine *machine, const char *directory, fi
 {
     return disk_read_tree(host_disk(simulated_host(machine)), directory, machine->platform->mem,
                           visit, data);
+}
+
+const char *simulated_working_directory(void)
+{
+    return USER_FOLDER;
 }
 
 void simulated_allow_debugger(void)

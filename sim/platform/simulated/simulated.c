@@ -127,6 +127,9 @@ static bool sim_start(struct task *task, const struct task_start *start)
     ((struct simulated_task *)task)->listener = start->listener;
     if (start->external) {
         bool has_started = applications_start((struct simulated_task *)task, &node);
+        if (has_started && start->root != NULL) {
+            native_set_root(simulated_node(task), start->root, start->directory);
+        }
         if (has_started && start->keeps_input_open) {
             native_keep_input_open(simulated_node(task));
         }

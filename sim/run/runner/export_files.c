@@ -95,6 +95,52 @@ static int export_member(struct run *run, const struct member *m, const char *ro
     return err != 0 ? err : simulated_read_tree(m->host, m->data, write_piece, c);
 }
 
+struct written_copying {
+    const char *working_directory;
+    const char *instance_folder;
+    struct copying *copying;
+};
+
+/* Returns what follows a directory in a path that has no slash in front; NULL: it lies elsewhere.
+ */
+static const char *path_below(const char *path, const char *directory)
+{
+    size_t len = strlen(directory + 1);
+    return strncmp(path, directory + 1, len) == 0 && path[len] == '/' ? path + len + 1 : NULL;
+}
+
+static int write_written_piece(void *data, const char *name, uint64_t offset, struct slice bytes)
+{
+    const struct written_copying *written = data;
+    struct copying *c = written->copying;
+    if (path_below(name, TASK_OWN_DIR) != NULL) {
+        return 0;
+    }
+    const char *local = path_below(name, written->working_directory);
+    struct buf path = {.mem = c->path.mem};
+    buf_printf(&path, "%s.%s/%s", written->instance_folder, local != NULL ? "cwd" : "root",
+               local != NULL ? local : name);
+    int err = write_piece(c, buf_cstr(&path), offset, bytes);
+    buf_fini(&path);
+    return err;
+}
+
+/* QUORATE_DIR goes to NAME, the user's working directory to NAME.cwd, and the rest to NAME.root. */
+static int export_instance(struct run *run, size_t index, const char *root, struct copying *c)
+{
+    struct journal *journal = run->journal;
+    struct machine *machine = instance_task(run->timeline, index)->machine;
+    struct written_copying written = {simulated_working_directory(), journal->instances[index].name,
+                                      c};
+    c->folder = journal_text(journal, "%s/%s", root, written.instance_folder);
+    int err = machine_read_own_files(machine, write_piece, c);
+    if (err != 0 || !journal_can(journal, HAS_VIRTUAL_TIME)) {
+        return err;
+    }
+    c->folder = root;
+    return simulated_read_tree(machine, "/", write_written_piece, &written);
+}
+
 static int export_all(struct run *run, const char *root, struct copying *c)
 {
     struct journal *journal = run->journal;
@@ -104,12 +150,13 @@ static int export_all(struct run *run, const char *root, struct copying *c)
     int err = calls.len > 0 ? write_piece(c, "history.json", 0, buf_slice(&calls)) : 0;
     buf_fini(&calls);
     for (size_t i = 0; i < journal->instance_count && err == 0; i++) {
-        c->folder = journal_text(journal, "%s/%s", root, journal->instances[i].name);
-        err = machine_read_own_files(instance_task(run->timeline, i)->machine, write_piece, c);
+        err = export_instance(run, i, root, c);
     }
     bool expects_files = journal->instance_count > 0 || members == 0;
     if (err == 0 && expects_files && c->path.len == 0 && journal->options.warn != NULL) {
-        journal->options.warn("--files: no application has a file in its QUORATE_DIR");
+        journal->options.warn(journal_can(journal, HAS_VIRTUAL_TIME)
+                                  ? "--files: no application has written a file"
+                                  : "--files: no application has a file in its QUORATE_DIR");
     }
     for (size_t i = 0; i < members && err == 0; i++) {
         const struct member *m = &run->timeline->members[i];

@@ -117,8 +117,6 @@ void app_causes_read(struct app_process *process, struct slice line)
     if (type.len > 0) {
         causes->exception = shared_words(process, type);
     }
-    causes->met_read_only |= text_find(line, "ead-only file system") >= 0;
-    causes->lacks_coverage_file |= text_find(line, "Couldn't use data file") >= 0;
     read_dead_thread(process, line);
 }
 
@@ -127,8 +125,6 @@ void app_causes_reset(struct app_process *process)
     process->causes.tests.count = 0;
     process->causes.exception = NULL;
     process->causes.in_thread_traceback = false;
-    process->causes.met_read_only = false;
-    process->causes.lacks_coverage_file = false;
 }
 
 struct failure_cause app_causes_name(struct app_process *process, bool names_exception)

@@ -144,15 +144,6 @@ void app_process_fail(struct app_process *process, enum rule_name rule, const ch
     if (cause.len > 0) {
         buf_printf(&text, "\n%s", app_shown(t, cause));
     }
-    if (process->causes.met_read_only && journal_can(t->journal, HAS_VIRTUAL_TIME)) {
-        buf_add_str(&text, "\nit met a read-only file system: in the simulator, write to /data "
-                           "instead of the working directory; --files DIR copies that out");
-    }
-    if (process->causes.lacks_coverage_file && journal_can(t->journal, HAS_VIRTUAL_TIME)) {
-        buf_add_str(&text,
-                    "\nPython's coverage cannot write its data file: in the simulator, begin "
-                    "the command with COVERAGE_FILE=/data/.coverage");
-    }
     buf_printf(&text, "%s%s", *advice != '\0' ? "\n" : "", advice);
     const char *lines = panics ? with_own_go_frame(process, tail) : with_own_frame(process, tail);
     struct failure *failure =

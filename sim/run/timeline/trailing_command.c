@@ -106,11 +106,7 @@ void application_host_make(struct timeline *t)
 void application_begin(struct timeline *t)
 {
     const char *const *args = t->journal->options.apps.beside;
-    /* Python's coverage keeps its data in the working directory, which the simulator cannot write.
-     */
-    const struct env_var vars[] = {{"QUORATE_DIR", TASK_OWN_DIR},
-                                   {"COVERAGE_FILE", TASK_OWN_DIR "/.coverage"}};
-    const bool is_simulated = journal_can(t->journal, HAS_VIRTUAL_TIME);
+    const struct env_var own_dir = {"QUORATE_DIR", TASK_OWN_DIR};
     struct command_process *command = mem_zalloc(t->mem, 1, sizeof(*command));
     struct app_process *process = &command->process;
     command->first.mem = command->last.mem = t->mem;
@@ -120,10 +116,10 @@ void application_begin(struct timeline *t)
     process->read = keep_line;
     process->ended = on_ended;
     t->application = process;
-    if (is_simulated) {
+    if (journal_can(t->journal, HAS_VIRTUAL_TIME)) {
         args = report_files_redirect(args, TASK_OWN_DIR, t->mem);
     }
-    if (app_process_start(process, args, NULL, vars, is_simulated ? 2 : 1)) {
+    if (app_process_start(process, args, NULL, &own_dir, 1)) {
         process->view->state = INSTANCE_READY;
         app_process_note(process, NULL);
         journal_add_row(t->journal, ROW_PLAIN, COMMAND_NAME,

@@ -86,7 +86,7 @@ class Ends(Case):
 for call in (lambda: os.open("/tmp", os.O_TMPFILE | os.O_RDWR), lambda: os.setxattr("/tmp", "user.a", b""),
              lambda: os.truncate(os.open("/tmp/f", os.O_CREAT | os.O_RDWR), 1 << 40),
              lambda: socket.socket().setsockopt(socket.IPPROTO_TCP, 36, 1), lambda: socket.socket(socket.AF_INET6),
-             lambda: open("/proc/self/smaps"), lambda: open("/sys/block/sda"), lambda: open("here", "w"),
+             lambda: open("/proc/self/smaps"), lambda: open("/sys/block/sda"), lambda: open("/sys/new", "w"),
              lambda: mmap.mmap(-1, 40 << 40, mmap.MAP_PRIVATE, 0),
              lambda: open("/proc/9999/stat"), lambda: open("/dev/shm/absent")):
     try:

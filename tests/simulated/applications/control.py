@@ -237,16 +237,16 @@ class Coverage(Case):
         self.assertEqual(xml.parse(self.dir / "coverage.xml").find(".//class").get("line-rate"), "1")
         self.assertIn("test_a.py", (self.dir / "out/pages/index.html").read_text())
 
-    def test_coverage_in_an_application_says_where_to_keep_its_data(self):
+    def test_a_suite_writes_beside_its_files_and_only_files_brings_that_out(self):
         (self.dir / "test_a.py").write_text("import os\ndef test_a():\n    assert os.system('quoratectl put a 1') == 0\n")
-        file = self.scenario("w: {}", more="until: 20s")
-        advice = "COVERAGE_FILE=/data/.coverage"
-        self.assertIn(advice, self.quorate("run", file, "--app", "w=pytest --cov=. && sleep 99", code=7))
-        self.quorate("run", file, "--app", f"w={advice} pytest --cov=. && sleep 99")
-
-    def test_a_failed_write_to_the_working_directory_says_where_to_write(self):
-        self.assertIn("write to /data", script(self, "quoratectl put a 1; echo >report", code=7))
-        self.assertNotIn("write to /data", script(self, "quoratectl put a 1; false", code=7))
+        (self.dir / "pytest.ini").write_text("[pytest]\nfilterwarnings = error\naddopts = --junitxml=junit.xml\n")
+        before = sorted(self.dir.iterdir())
+        script(self, "echo 1 >app.pid; echo 2 >/etc/app; echo 3 >~/own; rm reach.sh; pytest", "--files", "out")
+        self.assertEqual(sorted(self.dir.iterdir()), sorted([*before, self.dir / "out"]))
+        self.assertEqual(len(xml.parse(self.dir / "out/app.cwd/junit.xml").findall(".//testcase")), 1)
+        self.assertEqual([(self.dir / "out" / name).read_text() for name in ("app.cwd/app.pid", "app.root/etc/app", "app/own")],
+                         ["1\n", "2\n", "3\n"])
+        self.assertFalse((self.dir / "out/app.cwd/reach.sh").exists() or (self.dir / "out/app.root/data").exists())
 
 
 class OwnConnection(Case):

@@ -17,7 +17,7 @@ struct tree_reader {
 static int read_file(struct tree_reader *r, const struct inode *file)
 {
     uint32_t mode = file->attributes.mode;
-    if (S_ISLNK(mode) || S_ISFIFO(mode) || S_ISSOCK(mode)) {
+    if (S_ISLNK(mode) || S_ISFIFO(mode) || S_ISSOCK(mode) || file->origin != NULL) {
         return 0;
     }
     uint64_t end = inode_data_end(file);

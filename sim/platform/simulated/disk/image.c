@@ -7,6 +7,9 @@
 
 struct image_node {
     char *name;
+    bool hides_original;
+    bool is_removed; /* only the name is left, which hides its original */
+    char *origin;
     bool is_directory;
     struct disk_attributes attributes;
     uint64_t size;
@@ -27,6 +30,13 @@ static struct image_node *save_node(struct mem *mem, const char *name, const str
 {
     struct image_node *node = mem_zalloc(mem, 1, sizeof(*node));
     node->name = mem_strdup(mem, name, strlen(name));
+    if (inode == NULL) {
+        node->is_removed = true;
+        return node;
+    }
+    if (inode->origin != NULL) {
+        node->origin = mem_strdup(mem, inode->origin, strlen(inode->origin));
+    }
     node->is_directory = inode->is_directory;
     node->attributes = inode->attributes;
     if (!inode->is_directory) {
@@ -44,9 +54,10 @@ static struct image_node *save_node(struct mem *mem, const char *name, const str
     }
     node->below = mem_alloc(mem, (inode->entry_count + 1) * sizeof(struct image_node *));
     for (size_t i = 0; i < inode->entry_count; i++) {
-        if (inode->entries[i]->now != NULL) {
-            node->below[node->count++] =
-                save_node(mem, inode->entries[i]->name, inode->entries[i]->now);
+        const struct entry *entry = inode->entries[i];
+        if (entry->now != NULL || entry->hides_original) {
+            node->below[node->count] = save_node(mem, entry->name, entry->now);
+            node->below[node->count++]->hides_original = entry->hides_original;
         }
     }
     return node;
@@ -68,6 +79,7 @@ static void free_node(struct mem *mem, struct image_node *node)
     mem_free(mem, node->below);
     mem_free(mem, node->bytes);
     mem_free(mem, node->extents);
+    mem_free(mem, node->origin);
     mem_free(mem, node->name);
     mem_free(mem, node);
 }
@@ -84,7 +96,12 @@ static void load_node(struct disk *disk, struct inode *dir, const struct image_n
 {
     for (size_t i = 0; i < node->count; i++) {
         const struct image_node *from = node->below[i];
+        names_entry(dir, from->name, true)->hides_original = from->hides_original;
+        if (from->is_removed) {
+            continue;
+        }
         struct inode *inode = inode_new(disk, from->is_directory);
+        inode_set_origin(inode, from->origin);
         inode->attributes = from->attributes;
         names_add_durable(dir, from->name, inode);
         for (size_t k = 0; k < from->extent_count; k++) {

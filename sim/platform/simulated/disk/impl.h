@@ -20,6 +20,7 @@
  *   page_cache.c  syncs of ranges, and direct I/O
  *   blocks.c      which blocks of a file take space
  *   recovery.c    what is left after a power failure
+ *   origins.c     copies of files from a read-only tree below the disk
  */
 #ifndef DISK_IMPL_H
 #define DISK_IMPL_H
@@ -102,6 +103,7 @@ struct entry {
     uint32_t false_sync; /* how many of the pending changes a false sync claimed to have written */
     uint32_t lost;       /* how many of them a failed sync has dropped for good */
     uint32_t superseded; /* how many of the lost ones precede a later change */
+    bool hides_original; /* see disk_take_over; the entry stays without any file */
 };
 
 struct inode {
@@ -111,6 +113,7 @@ struct inode {
     uint32_t refs;
     uint32_t links; /* entries under which readers find it */
     struct disk_attributes attributes;
+    char *origin; /* see disk_take_over; NULL: none */
     bool is_directory;
     uint32_t locked_by; /* number of the node that holds the lock of this file; 0: not locked */
     /* The serials of its latest changes, up to which a sync has to commit the journal. */
@@ -477,7 +480,11 @@ bool names_empty(const struct inode *dir);
 /* Removes all entries of the directory with everything below them. */
 void names_clear(struct inode *dir);
 
-/* kernel.c: locks and mirrors */
+/* origins.c */
+void inode_set_origin(struct inode *inode, const char *origin);
+
+/* kernel.c: status, locks and mirrors */
+struct disk_status inode_status(struct inode *inode);
 bool inode_is_locked(const struct inode *file);
 /* Gives the file's mirrors its size and the bytes of a write. */
 void mirrors_write(struct inode *file, uint64_t offset, struct slice bytes);

@@ -9,7 +9,7 @@
 
 #define COPY_STEP_BYTES 65536
 
-static struct disk_status status_of(struct inode *inode)
+struct disk_status inode_status(struct inode *inode)
 {
     return (struct disk_status){.number = inode->number,
                                 .size = inode->size,
@@ -17,6 +17,7 @@ static struct disk_status status_of(struct inode *inode)
                                 .is_directory = inode->is_directory,
                                 .links = inode->links,
                                 .attributes = &inode->attributes,
+                                .origin = inode == inode->disk->root ? "" : inode->origin,
                                 .inode = inode};
 }
 
@@ -24,18 +25,9 @@ bool disk_status(const struct disk *disk, const char *path, struct disk_status *
 {
     struct inode *inode = names_find(disk, path);
     if (inode != NULL) {
-        *status = status_of(inode);
+        *status = inode_status(inode);
     }
     return inode != NULL;
-}
-
-void disk_add_directory(struct disk *disk, const char *path)
-{
-    char name[NAME_BYTES_MAX + 1];
-    struct inode *dir;
-    if (names_parent(disk, path, &dir, name) == 0 && names_entry(dir, name, false) == NULL) {
-        names_add_durable(dir, name, inode_new(disk, true));
-    }
 }
 
 struct disk_status disk_create(struct disk *disk, struct slice content)
@@ -43,7 +35,7 @@ struct disk_status disk_create(struct disk *disk, struct slice content)
     struct inode *file = inode_new(disk, false);
     platter_put(file, 0, content.ptr, content.len);
     inode_set_size(file, content.len);
-    return status_of(file);
+    return inode_status(file);
 }
 
 void disk_link(const struct disk_status *file, const char *path)
@@ -105,7 +97,7 @@ struct disk_handle *disk_handle_new(const struct disk_status *file, uint32_t nod
 
 struct disk_status disk_handle_status(const struct disk_handle *handle)
 {
-    return status_of(handle->inode);
+    return inode_status(handle->inode);
 }
 
 void disk_handle_rename(struct disk_handle *handle, const char *path)

@@ -80,6 +80,7 @@ void inode_release(struct inode *inode)
     }
     names_clear(inode);
     inode_clear(inode);
+    inode_set_origin(inode, NULL);
     list_remove(&inode->link);
     mem_free(inode->disk->mem, inode);
 }
@@ -129,7 +130,8 @@ struct entry *names_entry(struct inode *dir, const char *name, bool create)
  * it is pending. */
 static void entry_tidy(struct inode *dir, struct entry *entry)
 {
-    if (entry->now != NULL || entry->durable != NULL || entry->pending > 0) {
+    if (entry->now != NULL || entry->durable != NULL || entry->pending > 0 ||
+        entry->hides_original) {
         return;
     }
     bool found;

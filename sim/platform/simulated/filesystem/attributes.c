@@ -14,8 +14,14 @@ uint32_t object_permissions(const struct object *object)
     if (object->source == SOURCE_DISK) {
         return object->type == S_IFDIR ? 0700 : 0600;
     }
-    if (object->user_file != NULL && !object->user_file->is_executable) {
-        return 0444;
+    if (object->type == S_IFLNK) {
+        return ACCESSPERMS;
+    }
+    if (object->user_file != NULL) {
+        return object->user_file->permissions;
+    }
+    if (object->can_be_copied) {
+        return object->type == S_IFDIR ? 0755 : 0644;
     }
     return object->type == S_IFCHR ? 0666 : 0555;
 }
@@ -25,9 +31,14 @@ bool object_allows(const struct object *object, uint32_t wanted)
     return (wanted & ~(object_permissions(object) >> 6)) == 0;
 }
 
+bool object_can_change(const struct object *object)
+{
+    return object->source == SOURCE_DISK || object->can_be_copied;
+}
+
 uint64_t object_key(const struct object *object)
 {
-    return (object->inode << 1 & INT64_MAX) | (object->source == SOURCE_DISK);
+    return (object->inode << 1 & INT64_MAX) | (object->source == SOURCE_DISK && !object->is_copy);
 }
 
 static int64_t now_ns(const struct filesystem *fs)
@@ -131,6 +142,12 @@ int64_t call_change(struct call *call)
     const int64_t *args = call->message->args;
     struct object object;
     int err = call_find(call, &object);
+    if (err == 0 && object.can_be_copied) {
+        if (args[1] < 0 && args[2] == STUB_TIME_KEPT && args[3] == STUB_TIME_KEPT) {
+            return 0; /* a chown to the only owner */
+        }
+        err = copy_up(call->fs, call->path, COPY_WHOLE, &object);
+    }
     if (err != 0 || object.source != SOURCE_DISK) {
         return err != 0                   ? err
                : object.type != S_IFCHR   ? -EROFS

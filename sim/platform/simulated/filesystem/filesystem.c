@@ -52,16 +52,41 @@ static const struct {
 #undef KIND
 };
 
+/* What lies below the disk at this path still shows in the directory. A link of a root directory
+ * stays. */
 static void add_directory(struct filesystem *fs, const char *path, uint32_t mode)
 {
     struct disk_status status;
-    disk_add_directory(fs->disk, path);
+    struct object object;
+    if (has_root(fs) && strcmp(path, USER_HOME) != 0 && path_find(fs, path, &object) == 0 &&
+        object.type == S_IFLNK) {
+        return;
+    }
+    (void)disk_take_over(fs->disk, path, true, path, &status);
     if (disk_status(fs->disk, path, &status) && status.is_directory &&
         status.attributes->mode == 0) {
-        const struct object object = object_on_disk(status);
+        object = object_on_disk(status);
         object_begin(fs, &object, S_IFDIR | mode);
         status.attributes->is_in_memory = stub_device_of(path) != STUB_DEVICE_DISK;
     }
+}
+
+int filesystem_enter(struct filesystem *fs, const char *directory)
+{
+    int err = 0;
+    for (struct slice rest = slice_str(directory); rest.len > 0 && err == 0;) {
+        struct object object = {.type = S_IFDIR};
+        char *path;
+        err = path_resolve(fs, NULL, slice_cut(&rest, '/'), false, 0, &path, NULL);
+        err = err != 0 ? err : path_find(fs, path, &object);
+        if (err == -ENOENT && (err = path_prepare_parent(fs, path)) == 0) {
+            add_directory(fs, path, 0755);
+        }
+        err = err == 0 && object.type != S_IFDIR ? -ENOTDIR : err;
+        mem_free(fs->mem, fs->first_dir);
+        fs->first_dir = path;
+    }
+    return err;
 }
 
 struct filesystem *filesystem_new(const struct filesystem_options *options)
@@ -70,7 +95,8 @@ struct filesystem *filesystem_new(const struct filesystem_options *options)
     fs->options = *options;
     fs->mem = options->mem;
     fs->disk = options->disk;
-    fs->first_dir = options->user_files != NULL ? USER_FOLDER : "/";
+    const char *first_dir = is_application(fs) && !has_root(fs) ? USER_FOLDER : "/";
+    fs->first_dir = mem_strdup(fs->mem, first_dir, strlen(first_dir));
     list_init(&fs->calls);
     buf_init(&fs->payload, fs->mem);
     buf_init(&fs->synced, fs->mem);
@@ -171,7 +197,7 @@ void open_file_release(struct open_file *file)
 
 /* The size of the machine's memory is also the limit for the temporary file, so that a program that
  * writes without end does not fill the real disk. */
-static void limit_memory(struct filesystem *fs)
+void filesystem_limit_memory(struct filesystem *fs)
 {
     struct sysinfo machine;
     uint64_t bytes = is_application(fs) ? disk_write_back(fs->disk, DIRTY_BYTES_MAX) : 0;
@@ -197,10 +223,10 @@ int64_t call_refuse(const struct call *call, int error, enum stub_refusal_kind k
     return error;
 }
 
-/* Notes the errors that come from the simulator's small and read-only tree of files. */
+/* Notes the errors that come from the simulator's small tree of files. */
 static void note_tree_error(const struct call *call, int64_t result)
 {
-    if (result == -EROFS) { /* Python tries to write its compiled modules */
+    if (result == -EROFS) {
         (void)call_refuse(call, 0, STUB_REFUSED_PROBE, "writing outside of the simulated disk");
     }
     if (result == -ENOENT && call->path != NULL && stub_device_of(call->path) == STUB_DEVICE_DISK &&
@@ -231,16 +257,18 @@ static struct filesystem_answer *settle(struct call *call, int64_t result)
                                             .echo = call->message->args[STUB_ECHO],
                                             .inode = object_key(&call->object),
                                             .type = call->object.type,
+                                            .is_on_disk = call->object.source == SOURCE_DISK,
                                             .payload = buf_slice(&fs->payload)};
     if (call->moves) {
         call->file->is_moving = false;
     }
     open_file_release(call->file);
     fs->naming = fs->naming != call ? fs->naming : NULL;
-    limit_memory(fs);
+    filesystem_limit_memory(fs);
     list_remove(&call->link);
     mem_free(fs->mem, call->path);
     mem_free(fs->mem, call->path_to);
+    mem_free(fs->mem, call->spelled);
     mem_free(fs->mem, call->message);
     mem_free(fs->mem, call);
     return &fs->answer;
@@ -366,11 +394,12 @@ static int64_t begin(struct call *call)
     if (kinds[kind].paths > 0) {
         uint64_t resolve = message->kind == STUB_FILE_OPEN ? (uint64_t)message->args[3] : 0;
         err = path_resolve(fs, call->file, take_path(call, &rest),
-                           message->args[STUB_KEEPS_LINK] != 0, resolve, &call->path);
+                           message->args[STUB_KEEPS_LINK] != 0, resolve, &call->path,
+                           message->kind == STUB_FILE_OPEN ? &call->spelled : NULL);
     }
     if (kinds[kind].paths > 1 && err == 0) {
         err = path_resolve(fs, open_file_numbered(fs, message->args[1]), take_path(call, &rest),
-                           true, 0, &call->path_to);
+                           true, 0, &call->path_to, NULL);
     }
     return err != 0 ? err : run(call);
 }
@@ -399,6 +428,7 @@ const struct filesystem_answer *filesystem_call(struct filesystem *fs,
     list_push_back(&fs->calls, &call->link);
     if (file != NULL) {
         file->references++;
+        open_file_follow_copy(file);
     }
     const struct filesystem_answer *answer = settle(call, begin(call));
     return message->thread != 0 ? answer : NULL;

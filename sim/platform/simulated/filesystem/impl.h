@@ -2,9 +2,10 @@
  *
  *   filesystem.c  calls and open files          data.c     reads, writes, syncs, sizes and locks
  *   paths.c       what a path refers to         names.c    open, create, remove, rename
- *   inputs.c      read-only files               status.c   stat, statfs, listings
+ *   inputs.c      supplied files                status.c   stat, statfs, listings
  *   window.c      mappings                      user_*.c   the real files of applications
  *   attributes.c  modes, times and notices      code_files.c  binaries on the disk
+ *   lower.c       the tree below the disk       copies.c   copy on write
  */
 #ifndef FILESYSTEM_IMPL_H
 #define FILESYSTEM_IMPL_H
@@ -38,12 +39,14 @@ enum source {
 /* A path of user_files.h. */
 struct user_file {
     const char *seen;
-    const char *real; /* without links; NULL: there is no such file */
+    /* NULL: there is no such file. Outside of a root directory, these four describe the file at
+     * which a link ends. */
+    const char *real;
     const char *name; /* the path by which an application reaches `real` */
     uint32_t type;
     uint64_t size;
-    bool is_link;
-    bool is_executable;
+    uint32_t permissions;
+    const char *target; /* of a link; NULL: it is none */
     bool is_used;
     uint64_t listing; /* the hash of the names that an application has got for this directory */
 };
@@ -51,7 +54,10 @@ struct user_file {
 struct user_files {
     struct mem_pool *pool;
     struct mem *mem;
-    const char *folder; /* the real working folder; "" for the root */
+    const char *root;        /* the real root directory; NULL: these are the user's own files */
+    unsigned root_number;    /* from 1 */
+    struct user_files *next; /* the root directories form a list behind the user's own files */
+    const char *folder;      /* the real working folder; "" for the root */
     const char *home;
     const char *search_path;      /* for applications */
     ARRAY(const char *) searched; /* the real directories behind USER_PROGRAMS */
@@ -70,7 +76,9 @@ struct object {
     uint32_t type; /* as in st_mode */
     uint64_t inode;
     uint64_t size;
-    const char *text;            /* the content; for SOURCE_REAL the real path */
+    const char *text;            /* the content or target; for SOURCE_REAL the real path */
+    bool can_be_copied;          /* it lies below the disk, and the program may change it */
+    bool is_copy;                /* it is on the disk, and has the inode of its original */
     struct user_file *user_file; /* NULL: it is none */
     struct disk_status on_disk;  /* zero in an open_file, which outlives it */
 };
@@ -99,6 +107,7 @@ struct call {
     struct open_file *file; /* that of args[0]; NULL: the working directory */
     char *path;             /* absolute, without ".", ".." and repeated slashes */
     char *path_to;
+    char *spelled;        /* see path_resolve */
     struct buf payload;   /* of the answer */
     struct object object; /* that the answer describes, or that the call removes or replaces */
     bool wants_directory; /* a path that it removes or renames ends in a slash */
@@ -113,7 +122,7 @@ struct filesystem {
     struct filesystem_options options;
     struct mem *mem;
     struct disk *disk;
-    const char *first_dir; /* the working directory of a process that has not changed it */
+    char *first_dir; /* the working directory of a process that has not changed it */
     ARRAY(struct open_file *) files; /* the file with number n is at n - 1; NULL: closed */
     ARRAY(char *) real_paths;        /* of the real files that were seen, to number them */
     struct list calls;
@@ -134,6 +143,11 @@ static inline bool is_application(const struct filesystem *fs)
     return fs->options.user_files != NULL;
 }
 
+static inline bool has_root(const struct filesystem *fs)
+{
+    return is_application(fs) && fs->options.user_files->root != NULL;
+}
+
 /* filesystem.c */
 /* Returns a request to the disk for the call's path, or else for its file. */
 struct disk_req *file_call_request(struct call *call, enum disk_op op);
@@ -150,32 +164,64 @@ void open_file_release(struct open_file *file);
 struct open_file *open_file_numbered(const struct filesystem *fs, int64_t number);
 /* Notes that a real system call has failed, with errno. Returns -EIO. */
 int filesystem_refused(struct filesystem *fs, const char *what);
+/* To be called when files have grown. Causes trouble if they are too large for this machine. */
+void filesystem_limit_memory(struct filesystem *fs);
 
 /* paths.c */
 /* Sets *path to the absolute form of `name`, which starts from `dir` or the working directory. It
- * leads through no link on the disk, and ends in one only with `keeps_link`. `resolve` has the
- * flags of openat2. */
+ * leads through no link, and ends in one only with `keeps_link`. `resolve` has the flags of
+ * openat2. *spelled, unless that is NULL, becomes the same path with the links of the user's files
+ * in it. */
 int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slice name,
-                 bool keeps_link, uint64_t resolve, char **path);
+                 bool keeps_link, uint64_t resolve, char **path, char **spelled);
 /* Return an open file as it is now, and a file on the disk. */
 struct object object_of_file(const struct open_file *file);
 struct object object_on_disk(struct disk_status status);
 /* Finds the file of a call with a path. An open file may have lost its name. */
 int call_find(struct call *call, struct object *object);
+/* Appends the target of a symbolic link. */
+void link_read(struct filesystem *fs, const struct object *link, struct buf *out);
 /* Finds the directory on the disk that holds a path. */
 int path_find_parent(const struct filesystem *fs, const char *path, struct object *parent);
 /* True if `path` is `dir`, or lies below it. */
 bool path_is_within(const char *path, const char *dir);
 int path_find(struct filesystem *fs, const char *path, struct object *object);
-/* Returns 0 if a file with this path could be created. */
-int path_check_parent(struct filesystem *fs, const char *path);
+/* Returns 0 if a file with this path could be created. Its directory is then on the disk. */
+int path_prepare_parent(struct filesystem *fs, const char *path);
 /* Updates the paths of the open files after a rename. */
 void paths_move(struct filesystem *fs, const char *from, const char *to, bool exchanges);
+
+/* lower.c */
+/* True for the file systems of the kernel, which hide the disk and cannot be changed. */
+bool is_kernel_path(const struct filesystem *fs, const char *path);
+int lower_find(struct filesystem *fs, const char *origin, struct object *object);
+/* Sets `origin` to the place at which a path has to be looked for below the disk, or to "" if it is
+ * the file of *status. */
+int path_locate(const struct filesystem *fs, const char *path, struct disk_status *status,
+                char origin[DEEP_PATH_MAX]);
+/* True if a directory on the disk also lists the entries of its original. */
+bool is_merged(const struct filesystem *fs, const struct object *dir);
+/* Appends the entries of a directory that are not on the disk, each with a NUL. Returns the real
+ * directory that has them, or NULL. */
+struct user_file *lower_list(struct filesystem *fs, const char *path, struct buf *names);
+
+/* copies.c */
+enum copy_depth {
+    COPY_NAME, /* is enough to remove a file; until then, its content stays below the disk */
+    COPY_WHOLE
+};
+/* Brings the file at the path, which *object describes, onto the disk and updates *object. */
+int copy_up(struct filesystem *fs, const char *path, enum copy_depth depth, struct object *object);
+int copy_parents(struct filesystem *fs, const char *path);
+/* Lets a file that was opened below the disk refer to its copy, if it has one by now. */
+void open_file_follow_copy(struct open_file *file);
 
 /* attributes.c */
 uint32_t object_permissions(const struct object *object);
 /* True if the owner has all of these: R_OK, W_OK and X_OK. */
 bool object_allows(const struct object *object, uint32_t wanted);
+/* True if the file is on the disk, or can be copied there. */
+bool object_can_change(const struct object *object);
 /* Returns the inode as STUB_INODE has it. */
 uint64_t object_key(const struct object *object);
 /* Gives a new file on the disk its type, mode and times. */
@@ -194,6 +240,8 @@ void note_unlinked(struct filesystem *fs, const struct object *object);
 /* True if the path lies in a read-only directory that is not on the disk. */
 bool is_input(const char *path);
 int input_find(struct filesystem *fs, const char *path, struct object *object);
+/* Sets *fd to a descriptor for input_read, or to -1 if that needs none. */
+int open_real(struct filesystem *fs, const struct object *object, int *fd);
 int64_t input_read(struct open_file *file, int64_t offset, uint8_t *into, size_t len);
 /* Calls `each` for the names in a directory, in byte order. */
 void input_list(struct open_file *dir, void (*each)(struct open_file *dir, const char *name));
@@ -211,8 +259,21 @@ uint64_t windows_collect(struct filesystem *fs);
 /* True if the path belongs to those of user_files.h, whether or not there is such a file. */
 bool is_user_path(struct filesystem *fs, const char *path);
 int user_path_find(struct filesystem *fs, const char *path, struct object *object);
+/* Returns NULL if there is no such file. */
+struct user_file *user_file_at(struct user_files *files, const char *seen);
+/* Returns a regular file under the path by which an application has asked for it. The checksums
+ * have that name, which does not depend on the versions that links lead to. */
+struct user_file *user_file_spelled(struct user_files *files, struct user_file *file,
+                                    const char *spelled);
+/* Sets the type, size and permissions. */
+void user_file_describe(struct user_file *file, const struct stat *status);
+struct user_files *user_files_empty(struct mem *mem);
 /* Appends the name of the file for people, which is the same in every folder. */
-void user_file_title(const struct user_file *file, struct buf *out);
+void user_file_title(const struct user_files *files, const struct user_file *file, struct buf *out);
+
+/* user_root.c */
+/* Looks at a file of a root directory for the first time. */
+void root_examine(struct user_files *files, struct user_file *file);
 
 /* user_content.c */
 /* Finds PYTHON_HOOK, which each folder of Python's packages seems to have. */
@@ -223,7 +284,8 @@ void user_file_use(struct user_files *files, struct user_file *file);
 /* Returns false if the listing of a directory has to leave out this entry. Otherwise notes it. */
 bool user_files_list(struct user_files *files, const char *dir, const char *name);
 /* Changes bytes that were read from the file, if they depend on when it was installed. */
-void user_file_adapt(const struct user_file *file, int64_t offset, uint8_t *bytes, size_t len);
+void user_file_adapt(const struct user_files *files, const struct user_file *file, int64_t offset,
+                     uint8_t *bytes, size_t len);
 
 /* The calls of stub/files.h. */
 int64_t call_open(struct call *call);

@@ -1,6 +1,7 @@
-/* The read-only files that are not on the disk: libraries of the real machine, fixed texts and
+/* The files that the simulator supplies: libraries of the real machine, fixed texts and
  * devices. */
 #include <dirent.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -151,12 +152,22 @@ int input_find(struct filesystem *fs, const char *path, struct object *object)
     return is_real(path) ? find_real(fs, path, object) : -ENOENT;
 }
 
+int open_real(struct filesystem *fs, const struct object *object, int *fd)
+{
+    *fd = object->source == SOURCE_REAL ? open(object->text, O_RDONLY | O_CLOEXEC) : -1;
+    if (object->source == SOURCE_REAL && *fd < 0) {
+        return errno == EACCES ? -EACCES : filesystem_refused(fs, "open a file");
+    }
+    return 0;
+}
+
 int64_t input_read(struct open_file *file, int64_t offset, uint8_t *into, size_t len)
 {
     if (file->object.source == SOURCE_REAL) {
         ssize_t got = pread(file->fd, into, len, offset);
         if (got > 0 && file->object.user_file != NULL) {
-            user_file_adapt(file->object.user_file, offset, into, (size_t)got);
+            user_file_adapt(file->fs->options.user_files, file->object.user_file, offset, into,
+                            (size_t)got);
         }
         return got >= 0 ? got : filesystem_refused(file->fs, "read a file");
     }
@@ -191,7 +202,7 @@ static void list_real(struct open_file *dir, void (*each)(struct open_file *dir,
 {
     struct dirent **entries = NULL;
     int count = scandir(dir->object.text, &entries, is_listed, by_name);
-    if (count < 0) {
+    if (count < 0 && errno != EACCES) {
         (void)filesystem_refused(dir->fs, "list a directory");
     }
     for (int i = 0; i < count; i++) {

@@ -44,10 +44,15 @@ static int64_t open_on_disk(struct call *call, int flags)
     return call_submit(call, req, opened);
 }
 
+static bool opens_for_writing(int flags)
+{
+    return (flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC) != 0;
+}
+
 /* Returns the error with which these flags cannot open an existing file; 0 if they can. */
 static int open_error(const struct object *object, int flags)
 {
-    bool writes = (flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC) != 0;
+    bool writes = opens_for_writing(flags);
     if ((flags & O_CREAT) != 0 && (flags & O_EXCL) != 0) {
         return -EEXIST;
     }
@@ -63,12 +68,39 @@ static int open_error(const struct object *object, int flags)
     if (object->type == S_IFLNK || object->type == S_IFSOCK) {
         return object->type == S_IFLNK ? -ELOOP : -ENXIO;
     }
-    if (writes && object->source != SOURCE_DISK && object->type == S_IFREG) {
+    if (writes && object->type == S_IFREG && !object_can_change(object)) {
         return -EROFS;
     }
     return object_allows(object, (writes ? W_OK : 0) | ((flags & O_ACCMODE) != O_WRONLY ? R_OK : 0))
                ? 0
                : -EACCES;
+}
+
+/* True if links have led to a path that only the stub may know. An image often has a log file that
+ * is a link to /dev/stdout. */
+static bool leads_to_stub(const struct call *call)
+{
+    return is_application(call->fs) && is_kernel_path(call->fs, call->path) &&
+           strlen(call->path) < STUB_PATH_MAX && call->message->args[3] == 0 &&
+           strcmp(call->path, (const char *)call->message->payload) != 0;
+}
+
+static int64_t open_without_handle(struct call *call, int flags)
+{
+    struct user_files *files = call->fs->options.user_files;
+    int fd;
+    int err = open_real(call->fs, &call->object, &fd);
+    if (err != 0) {
+        return err;
+    }
+    if (call->object.user_file != NULL && call->object.type == S_IFREG) {
+        call->object.user_file = user_file_spelled(files, call->object.user_file, call->spelled);
+        user_file_use(files, call->object.user_file);
+    }
+    struct open_file *file = open_file_add(call->fs, call->path, flags, &call->object);
+    file->fd = fd;
+    note_open_file_event(file, IN_OPEN);
+    return file->number;
 }
 
 int64_t call_open(struct call *call)
@@ -79,11 +111,18 @@ int64_t call_open(struct call *call)
         return call_refuse(call, -EOPNOTSUPP, STUB_REFUSED_FEATURE, "open (with O_TMPFILE)");
     }
     int err = call_find(call, &object);
+    if (err == -ENOENT && leads_to_stub(call)) {
+        buf_add(&call->payload, call->path, strlen(call->path) + 1);
+        return STUB_OPEN_INSTEAD;
+    }
     if (err == -ENOENT && (flags & O_CREAT) != 0) {
-        err = path_check_parent(call->fs, call->path);
+        err = path_prepare_parent(call->fs, call->path);
         return err != 0 ? err : open_on_disk(call, flags);
     }
     err = err != 0 ? err : open_error(&object, flags);
+    if (err == 0 && object.type == S_IFREG && opens_for_writing(flags)) {
+        err = copy_up(call->fs, call->path, COPY_WHOLE, &object);
+    }
     if (err != 0) {
         return err;
     }
@@ -95,25 +134,17 @@ int64_t call_open(struct call *call)
         return object.on_disk.links > 0 ? open_on_disk(call, flags)
                                         : open_at_once(call, call->path, flags)->number;
     }
-    int fd = object.source == SOURCE_REAL ? open(object.text, O_RDONLY | O_CLOEXEC) : -1;
-    if (object.source == SOURCE_REAL && fd < 0) {
-        return errno == EACCES ? -EACCES : filesystem_refused(call->fs, "open a file");
-    }
-    struct open_file *file = open_file_add(call->fs, call->path, flags, &object);
-    file->fd = fd;
-    note_open_file_event(file, IN_OPEN);
-    if (object.user_file != NULL && object.type == S_IFREG) {
-        user_file_use(call->fs->options.user_files, object.user_file);
-    }
-    return file->number;
+    return open_without_handle(call, flags);
 }
 
 int64_t call_cut(struct call *call)
 {
     int err = call_find(call, &call->object);
     err = err != 0 ? err : open_error(&call->object, O_WRONLY);
-    if (err != 0 || call->object.type != S_IFREG) {
-        return err != 0 ? err : -EINVAL;
+    err = err == 0 && call->object.type != S_IFREG ? -EINVAL : err;
+    err = err != 0 ? err : copy_up(call->fs, call->path, COPY_WHOLE, &call->object);
+    if (err != 0) {
+        return err;
     }
     struct open_file *dir = call->file;
     call->file = open_at_once(call, call->path, O_WRONLY);
@@ -127,7 +158,7 @@ int64_t call_cut(struct call *call)
 static int check_free(struct filesystem *fs, const char *path)
 {
     struct object object;
-    return path_find(fs, path, &object) == 0 ? -EEXIST : path_check_parent(fs, path);
+    return path_find(fs, path, &object) == 0 ? -EEXIST : path_prepare_parent(fs, path);
 }
 
 static int64_t made_dir(struct call *call, struct disk_req *req)
@@ -186,11 +217,12 @@ int64_t call_link(struct call *call)
     struct object object;
     int err = call_find(call, &object);
     err = err != 0 ? err : check_free(call->fs, call->path_to);
-    if (err != 0 || object.source != SOURCE_DISK || crosses_mounts(call)) {
+    if (err != 0 || !object_can_change(&object) || crosses_mounts(call)) {
         return err != 0 ? err : -EXDEV;
     }
-    if (object.type == S_IFDIR || object.on_disk.links == 0) {
-        return object.type == S_IFDIR ? -EPERM : -ENOENT;
+    err = object.type == S_IFDIR ? -EPERM : copy_up(call->fs, call->path, COPY_WHOLE, &object);
+    if (err != 0 || object.on_disk.links == 0) {
+        return err != 0 ? err : -ENOENT;
     }
     disk_link(&object.on_disk, call->path_to);
     note_file_event(call->fs, NULL, &object, IN_ATTRIB);
@@ -207,10 +239,22 @@ static int find_removable(struct call *call, struct object *object)
     if (err == 0 && call->wants_directory && object->type != S_IFDIR) {
         return -ENOTDIR;
     }
-    return err != 0                        ? err
-           : object->source != SOURCE_DISK ? -EROFS
-           : path[1] == '\0'               ? -EBUSY
-                                           : path_check_parent(fs, path);
+    return err != 0                     ? err
+           : !object_can_change(object) ? -EROFS
+           : path[1] == '\0'            ? -EBUSY
+                                        : path_prepare_parent(fs, path);
+}
+
+/* Prepares a file for losing its last name. The disk sees only its own entries of a directory. */
+static int prepare_removal(struct filesystem *fs, const char *path, struct object *object)
+{
+    struct buf names = {.mem = fs->mem};
+    if (object->type == S_IFDIR) {
+        (void)lower_list(fs, path, &names);
+    }
+    bool is_empty = names.len == 0;
+    buf_fini(&names);
+    return is_empty ? copy_up(fs, path, COPY_NAME, object) : -ENOTEMPTY;
 }
 
 static int64_t removed(struct call *call, struct disk_req *req)
@@ -228,6 +272,7 @@ int64_t call_remove(struct call *call)
     if (err == 0 && is_directory != (call->object.type == S_IFDIR)) {
         err = is_directory ? -ENOTDIR : -EISDIR;
     }
+    err = err != 0 ? err : prepare_removal(call->fs, call->path, &call->object);
     return err != 0 ? err : call_submit(call, file_call_request(call, DISK_REMOVE), removed);
 }
 
@@ -254,14 +299,19 @@ static int64_t renamed(struct call *call, struct disk_req *req)
 }
 
 /* Carries out RENAME_EXCHANGE. */
-static int64_t exchange(struct call *call, const struct object *from)
+static int64_t exchange(struct call *call, struct object *from)
 {
     int err = path_find(call->fs, call->path_to, &call->object);
-    if (err != 0 || from->inode == call->object.inode) {
+    if (err != 0 || object_key(from) == object_key(&call->object)) {
         return err;
     }
     if (path_is_within(call->path_to, call->path) || path_is_within(call->path, call->path_to)) {
         return -EINVAL;
+    }
+    err = copy_up(call->fs, call->path, COPY_WHOLE, from);
+    err = err != 0 ? err : copy_up(call->fs, call->path_to, COPY_WHOLE, &call->object);
+    if (err != 0) {
+        return err;
     }
     struct disk_req *req = file_call_request(call, DISK_RENAME);
     req->flags = DISK_EXCHANGE;
@@ -277,7 +327,7 @@ int64_t call_rename(struct call *call)
         return -EINVAL;
     }
     int err = crosses_mounts(call) ? -EXDEV : find_removable(call, &from);
-    err = err != 0 ? err : path_check_parent(call->fs, call->path_to);
+    err = err != 0 ? err : path_prepare_parent(call->fs, call->path_to);
     if (err != 0) {
         return err;
     }
@@ -288,7 +338,7 @@ int64_t call_rename(struct call *call)
         if (flags != 0) {
             return -EEXIST;
         }
-        if (from.inode == to.inode) {
+        if (object_key(&from) == object_key(&to)) {
             return 0;
         }
         call->object = to;
@@ -299,7 +349,9 @@ int64_t call_rename(struct call *call)
     if (path_is_within(call->path_to, call->path)) {
         return -EINVAL;
     }
-    return call_submit(call, file_call_request(call, DISK_RENAME), renamed);
+    err = call->object.type != 0 ? prepare_removal(call->fs, call->path_to, &call->object) : 0;
+    err = err != 0 ? err : copy_up(call->fs, call->path, COPY_WHOLE, &from);
+    return err != 0 ? err : call_submit(call, file_call_request(call, DISK_RENAME), renamed);
 }
 
 int64_t call_change_dir(struct call *call)

@@ -9,8 +9,11 @@
 
 struct walk {
     struct filesystem *fs;
-    struct buf path; /* so far; empty for the root */
+    struct buf path;    /* so far; empty for the root */
+    struct buf spelled; /* see path_resolve */
+    bool ends_in_link;  /* `spelled` does */
     int links;
+    int user_links;   /* those of the user's files whose targets are being followed */
     uint64_t resolve; /* the flags of openat2 */
     /* The length of the path of the first directory, if those flags confine the walk to that. */
     size_t root_len;
@@ -20,11 +23,13 @@ struct walk {
 struct object object_on_disk(struct disk_status status)
 {
     uint32_t type = status.attributes->mode & S_IFMT;
+    bool is_copy = status.attributes->original_inode != 0;
     return (struct object){.source = SOURCE_DISK,
                            .type = type != 0             ? type
                                    : status.is_directory ? S_IFDIR
                                                          : S_IFREG,
-                           .inode = status.number,
+                           .inode = is_copy ? status.attributes->original_inode : status.number,
+                           .is_copy = is_copy,
                            .size = status.size,
                            .on_disk = status};
 }
@@ -35,10 +40,11 @@ struct object object_of_file(const struct open_file *file)
     if (file->handle != NULL) {
         return object_on_disk(disk_handle_status(file->handle));
     }
-    bool is_there = file->object.source == SOURCE_DISK &&
-                    disk_status(file->fs->disk, file->path, &status) &&
-                    status.number == file->object.inode;
-    return is_there ? object_on_disk(status) : file->object;
+    if (file->object.source != SOURCE_DISK || !disk_status(file->fs->disk, file->path, &status)) {
+        return file->object;
+    }
+    const struct object named = object_on_disk(status);
+    return object_key(&named) == object_key(&file->object) ? named : file->object;
 }
 
 int call_find(struct call *call, struct object *object)
@@ -48,6 +54,18 @@ int call_find(struct call *call, struct object *object)
     }
     *object = object_of_file(call->file);
     return 0;
+}
+
+void link_read(struct filesystem *fs, const struct object *link, struct buf *out)
+{
+    if (link->user_file != NULL && has_root(fs)) {
+        user_file_use(fs->options.user_files, link->user_file);
+    }
+    if (link->source != SOURCE_DISK) {
+        buf_add_str(out, link->text);
+    } else if (link->on_disk.inode != NULL) {
+        out->len += disk_read_start(&link->on_disk, buf_reserve(out, STUB_PATH_MAX), STUB_PATH_MAX);
+    }
 }
 
 static int add_component(struct buf *path, struct slice name)
@@ -62,66 +80,83 @@ static int add_component(struct buf *path, struct slice name)
     return name.len > NAME_MAX || path->len >= DEEP_PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
-/* Prepares for a "." or "..", which needs a directory. If that is a link of the user, ".." leads
- * to the parent of its target. */
-static int require_directory(struct walk *walk, bool leaves)
+static int walk_add(struct walk *walk, struct slice name)
+{
+    if (walk->user_links == 0) {
+        if (walk->ends_in_link && slice_eq_str(name, "..")) {
+            buf_clear(&walk->spelled);
+            buf_add_slice(&walk->spelled, buf_slice(&walk->path));
+        }
+        (void)add_component(&walk->spelled, name);
+        walk->ends_in_link = false;
+    }
+    return add_component(&walk->path, name);
+}
+
+/* Prepares for a "." or "..", which needs a directory. */
+static int require_directory(struct walk *walk)
 {
     struct object object = {.type = S_IFDIR};
     int err = walk->path.len > 0 ? path_find(walk->fs, buf_cstr(&walk->path), &object) : 0;
-    if (err == 0 && leaves && object.user_file != NULL && object.user_file->is_link) {
-        buf_clear(&walk->path);
-        buf_add_str(&walk->path, object.user_file->name);
-    }
     return err != 0 ? err : object.type != S_IFDIR ? -ENOTDIR : 0;
 }
 
-/* Applies the flags of openat2 to a component that is not on the disk. The real machine resolves
- * the links there, so it is their final target that has to lie within the root. */
-static int check_host_file(struct walk *walk)
+static int walk_along(struct walk *walk, struct slice name, bool keeps_link);
+
+/* Replaces the last component by its target. `ending` is added to that. */
+// NOLINTNEXTLINE(misc-no-recursion): at most LINKS_MAX deep
+static int follow(struct walk *walk, const struct object *link, const char *ending)
 {
-    struct object object;
-    if (walk->resolve == 0 || path_find(walk->fs, buf_cstr(&walk->path), &object) != 0) {
-        return 0;
-    }
-    bool is_link = object.user_file != NULL && object.user_file->is_link;
-    if (is_link && (walk->resolve & RESOLVE_NO_SYMLINKS) != 0) {
+    struct filesystem *fs = walk->fs;
+    if ((walk->resolve & RESOLVE_NO_SYMLINKS) != 0 || ++walk->links > LINKS_MAX) {
         return -ELOOP;
     }
-    const char *target = is_link ? object.user_file->name : buf_cstr(&walk->path);
-    bool escapes = strncmp(target, buf_cstr(&walk->path), walk->root_len) != 0 ||
-                   (target[walk->root_len] != '/' && target[walk->root_len] != '\0');
-    return escapes || ((walk->resolve & RESOLVE_NO_XDEV) != 0 && walk->is_on_disk) ? -EXDEV : 0;
+    struct buf target = {.mem = fs->mem};
+    link_read(fs, link, &target);
+    buf_add_str(&target, ending);
+    walk->user_links += link->user_file != NULL;
+    (void)walk_add(walk, slice_str(".."));
+    int err = walk_along(walk, buf_slice(&target), false);
+    walk->user_links -= link->user_file != NULL;
+    walk->ends_in_link |= link->user_file != NULL;
+    buf_fini(&target);
+    return err;
 }
 
-static int walk_along(struct walk *walk, struct slice name, bool keeps_link);
+/* True for the user's working folder under another of its paths. */
+static bool is_working_folder(const struct filesystem *fs, const struct object *object)
+{
+    const struct user_file *file = object->user_file;
+    return file != NULL && !has_root(fs) && strcmp(file->name, USER_FOLDER) == 0 &&
+           strcmp(file->seen, USER_FOLDER) != 0;
+}
 
 /* Looks at the component that was just added. `is_inner`: a slash follows it. */
 // NOLINTNEXTLINE(misc-no-recursion): at most LINKS_MAX deep
 static int pass(struct walk *walk, bool is_inner, bool is_searched)
 {
+    struct filesystem *fs = walk->fs;
+    const char *path = buf_cstr(&walk->path);
     struct disk_status status;
-    if (!disk_status(walk->fs->disk, buf_cstr(&walk->path), &status)) {
-        return check_host_file(walk);
+    struct object object;
+    /* The real machine resolves the links among the libraries of a member. */
+    if ((!is_application(fs) && !disk_status(fs->disk, path, &status)) ||
+        path_find(fs, path, &object) != 0) {
+        return 0;
     }
-    if ((walk->resolve & RESOLVE_NO_XDEV) != 0 && !walk->is_on_disk) {
+    if ((walk->resolve & RESOLVE_NO_XDEV) != 0 && is_kernel_path(fs, path) == walk->is_on_disk) {
         return -EXDEV;
     }
-    const struct object object = object_on_disk(status);
-    if (object.type != S_IFLNK) {
-        return is_inner && object.type != S_IFDIR             ? -ENOTDIR
-               : is_searched && !object_allows(&object, X_OK) ? -EACCES
-                                                              : 0;
+    if (object.type == S_IFLNK) {
+        return follow(walk, &object, is_searched ? "/." : is_inner ? "/" : "");
     }
-    if ((walk->resolve & RESOLVE_NO_SYMLINKS) != 0) {
-        return -ELOOP;
+    if (walk->resolve == 0 && is_working_folder(fs, &object)) { /* each file has one copy */
+        buf_clear(&walk->path);
+        buf_add_str(&walk->path, USER_FOLDER);
     }
-    struct buf target = {.mem = walk->fs->mem};
-    target.len = disk_read_start(&status, buf_reserve(&target, STUB_PATH_MAX), STUB_PATH_MAX);
-    buf_add_str(&target, is_searched ? "/." : is_inner ? "/" : "");
-    (void)add_component(&walk->path, slice_str(".."));
-    int err = ++walk->links > LINKS_MAX ? -ELOOP : walk_along(walk, buf_slice(&target), false);
-    buf_fini(&target);
-    return err;
+    return is_inner && object.type != S_IFDIR             ? -ENOTDIR
+           : is_searched && !object_allows(&object, X_OK) ? -EACCES
+                                                          : 0;
 }
 
 // NOLINTNEXTLINE(misc-no-recursion): at most LINKS_MAX deep
@@ -131,6 +166,7 @@ static int walk_along(struct walk *walk, struct slice name, bool keeps_link)
     if (slice_starts_with(name, "/")) {
         err = (walk->resolve & RESOLVE_BENEATH) != 0 ? -EXDEV : 0;
         walk->path.len = walk->root_len;
+        walk->spelled.len = walk->user_links == 0 ? 0 : walk->spelled.len;
     }
     while (err == 0 && name.len > 0) {
         size_t before = name.len;
@@ -141,10 +177,10 @@ static int walk_along(struct walk *walk, struct slice name, bool keeps_link)
             continue;
         }
         if (slice_eq_str(part, "..") || slice_eq_str(part, ".")) {
-            err = require_directory(walk, part.len == 2);
+            err = require_directory(walk);
         }
-        err = err != 0 ? err : add_component(&walk->path, part);
-        if (err == 0 && part.len > 0 && (is_inner || !keeps_link)) {
+        err = err != 0 ? err : walk_add(walk, part);
+        if (err == 0 && part.len > 0 && walk->path.len > 0 && (is_inner || !keeps_link)) {
             err = pass(walk, is_inner, name.len > 0);
         }
     }
@@ -167,23 +203,33 @@ static int check_start(const struct open_file *dir, struct slice name)
     return object_allows(&object, X_OK) ? 0 : -EACCES;
 }
 
-int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slice name,
-                 bool keeps_link, uint64_t resolve, char **path)
+static char *take_text(struct buf *path)
 {
-    struct disk_status status;
-    struct walk walk = {.fs = fs, .path = {.mem = fs->mem}, .resolve = resolve};
+    if (path->len == 0) {
+        buf_add_str(path, "/");
+    }
+    char *text = mem_strdup(path->mem, (const char *)path->ptr, path->len);
+    buf_fini(path);
+    return text;
+}
+
+int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slice name,
+                 bool keeps_link, uint64_t resolve, char **path, char **spelled)
+{
+    struct walk walk = {.fs = fs, .path.mem = fs->mem, .spelled.mem = fs->mem, .resolve = resolve};
     const char *start = dir != NULL ? dir->path : fs->first_dir;
     buf_add_str(&walk.path, start[1] != '\0' ? start : "");
+    buf_add_slice(&walk.spelled, buf_slice(&walk.path));
     walk.root_len = (resolve & (RESOLVE_BENEATH | RESOLVE_IN_ROOT)) != 0 ? walk.path.len : 0;
-    walk.is_on_disk = (resolve & RESOLVE_NO_XDEV) != 0 &&
-                      (slice_starts_with(name, "/") || disk_status(fs->disk, start, &status));
+    walk.is_on_disk = slice_starts_with(name, "/") || !is_kernel_path(fs, start);
     int err = dir != NULL && name.len > 0 && name.ptr[0] != '/' ? check_start(dir, name) : 0;
     err = err != 0 ? err : walk_along(&walk, name, keeps_link);
-    if (walk.path.len == 0) {
-        buf_add_str(&walk.path, "/");
+    *path = take_text(&walk.path);
+    if (spelled != NULL) {
+        *spelled = take_text(&walk.spelled);
+    } else {
+        buf_fini(&walk.spelled);
     }
-    *path = mem_strdup(fs->mem, (const char *)walk.path.ptr, walk.path.len);
-    buf_fini(&walk.path);
     return err;
 }
 
@@ -209,32 +255,32 @@ int path_find_parent(const struct filesystem *fs, const char *path, struct objec
     }
 }
 
-static bool is_fixed(const struct filesystem *fs, const char *path)
-{
-    return is_input(path) && !(is_application(fs) && path_is_within(path, STUB_SHARED_MEMORY));
-}
-
 int path_find(struct filesystem *fs, const char *path, struct object *object)
 {
+    char origin[DEEP_PATH_MAX];
     struct disk_status status;
-    if (is_user_path(fs, path)) {
-        return user_path_find(fs, path, object);
+    if (is_kernel_path(fs, path)) {
+        return lower_find(fs, path, object);
     }
-    if (is_fixed(fs, path)) {
-        return input_find(fs, path, object);
-    }
-    if (!disk_status(fs->disk, path, &status)) {
-        return path_find_parent(fs, path, object) == -ENOTDIR ? -ENOTDIR : -ENOENT;
+    int err = path_locate(fs, path, &status, origin);
+    if (err != 0 || origin[0] != '\0') {
+        return err != 0 ? err : lower_find(fs, origin, object);
     }
     *object = object_on_disk(status);
     return 0;
 }
 
-int path_check_parent(struct filesystem *fs, const char *path)
+int path_prepare_parent(struct filesystem *fs, const char *path)
 {
     struct object parent;
-    int err =
-        is_user_path(fs, path) || is_fixed(fs, path) ? -EROFS : path_find_parent(fs, path, &parent);
+    if (is_kernel_path(fs, path)) {
+        return -EROFS;
+    }
+    int err = path_find_parent(fs, path, &parent);
+    if (err == -ENOENT) {
+        err = !is_application(fs) && is_input(path) ? -EROFS : copy_parents(fs, path);
+        err = err != 0 ? err : path_find_parent(fs, path, &parent);
+    }
     return err == 0 && !object_allows(&parent, W_OK | X_OK) ? -EACCES : err;
 }
 
@@ -254,6 +300,9 @@ static bool move(struct mem *mem, char **path, const char *from, const char *to)
 
 void paths_move(struct filesystem *fs, const char *from, const char *to, bool exchanges)
 {
+    if (!move(fs->mem, &fs->first_dir, from, to) && exchanges) {
+        (void)move(fs->mem, &fs->first_dir, to, from);
+    }
     for (size_t i = 0; i < fs->files.count; i++) {
         struct open_file *file = fs->files.items[i];
         bool has_moved = file != NULL && (move(fs->mem, &file->path, from, to) ||

@@ -14,9 +14,11 @@
 /* stat looks for stores to a mapped file up to this size. Larger ones get their time later. */
 #define COLLECTED_BYTES_MAX (UINT64_C(4) << 20)
 
-static bool is_link(const struct object *object)
+/* The disk and the files that the simulator supplies both count their inodes from 1. */
+static uint64_t inode_shown(const struct object *object)
 {
-    return object->user_file != NULL && object->user_file->is_link;
+    bool is_supplied = (object->can_be_copied || object->is_copy) && object->inode <= UINT32_MAX;
+    return is_supplied ? object->inode | UINT64_C(1) << 48 : object->inode;
 }
 
 static struct timespec time_of(int64_t ns)
@@ -32,7 +34,7 @@ static const char *path_of(const struct call *call)
 
 static enum stub_device device_of(const struct call *call, const struct object *object)
 {
-    if (object->source != SOURCE_DISK) {
+    if (!object_can_change(object)) {
         return STUB_DEVICE_HOST;
     }
     return is_application(call->fs) ? stub_device_of(path_of(call)) : STUB_DEVICE_DISK;
@@ -50,23 +52,21 @@ static int64_t describe(struct call *call, struct disk_req *req)
     if (object.on_disk.inode != NULL && object.size <= COLLECTED_BYTES_MAX) {
         disk_collect(&object.on_disk, 0, object.size);
     }
-    if (call->message->args[STUB_KEEPS_LINK] != 0 && is_link(&object)) {
-        object.type = S_IFLNK;
-        object.size = strlen(object.user_file->name);
-    }
     memset(&status, 0, sizeof(status));
     status.st_dev = device_of(call, &object);
-    status.st_ino = object.inode;
+    status.st_ino = inode_shown(&object);
     status.st_nlink = 1;
     status.st_mode = object.type | object_permissions(&object);
-    status.st_uid = status.st_gid = object.source == SOURCE_DISK ? OWNER : 0;
+    status.st_uid = status.st_gid = object_can_change(&object) ? OWNER : 0;
     status.st_size = object.type == S_IFDIR ? BLOCK_BYTES : (off_t)object.size;
     status.st_blksize = BLOCK_BYTES;
     status.st_blocks = (status.st_size + DISK_SECTOR - 1) / DISK_SECTOR;
     status.st_atime = status.st_mtime = status.st_ctime = FILE_SECONDS;
     if (object.source == SOURCE_DISK) {
         const struct disk_attributes *own = object.on_disk.attributes;
-        if (object.type == S_IFDIR) {
+        if (is_merged(call->fs, &object)) {
+            status.st_nlink = 1; /* tells find that the subdirectories are not counted */
+        } else if (object.type == S_IFDIR) {
             status.st_nlink = own != NULL ? 2 + disk_count_subdirectories(&object.on_disk) : 0;
         } else {
             status.st_nlink = object.on_disk.links;
@@ -135,7 +135,7 @@ int64_t call_space(struct call *call)
     if (path_is_within(path_of(call), "/sys")) {
         return describe_memory(call, SYSFS_MAGIC, 0);
     }
-    if (object.source != SOURCE_DISK) {
+    if (!object_can_change(&object)) {
         return describe_space(call, NULL);
     }
     call->path[1] = '\0'; /* the root, which exists even if an open file has lost its name */
@@ -150,22 +150,17 @@ int64_t call_access(struct call *call)
     if (err != 0 || object_allows(&call->object, wanted)) {
         return err;
     }
-    return (wanted & W_OK) != 0 && call->object.source != SOURCE_DISK ? -EROFS : -EACCES;
+    return (wanted & W_OK) != 0 && !object_can_change(&call->object) ? -EROFS : -EACCES;
 }
 
 int64_t call_read_link(struct call *call)
 {
     struct object object;
     int err = call_find(call, &object);
-    if (err == 0 && object.type == S_IFLNK && object.on_disk.inode != NULL) {
-        call->payload.len = disk_read_start(
-            &object.on_disk, buf_reserve(&call->payload, STUB_PATH_MAX), STUB_PATH_MAX);
-        return (int64_t)call->payload.len;
-    }
-    if (err != 0 || !is_link(&object)) {
+    if (err != 0 || object.type != S_IFLNK) {
         return err != 0 ? err : -EINVAL;
     }
-    buf_add_str(&call->payload, object.user_file->name);
+    link_read(call->fs, &object, &call->payload);
     return (int64_t)call->payload.len;
 }
 
@@ -180,15 +175,14 @@ static void add_record(struct open_file *dir, const char *name)
         char *slash = strrchr(path, '/');
         slash[slash == path] = '\0';
     }
-    if (path_find(dir->fs, path, &object) == 0 &&
-        user_files_list(dir->fs->options.user_files, dir->path, name)) {
+    if (path_find(dir->fs, path, &object) == 0) {
         size_t len = (offsetof(struct dirent64, d_name) + strlen(name) + 8) & ~(size_t)7;
         struct dirent64 record;
         memset(&record, 0, sizeof(record));
-        record.d_ino = object.inode;
+        record.d_ino = inode_shown(&object);
         record.d_off = (off64_t)(dir->listing.len + len);
         record.d_reclen = (unsigned short)len;
-        record.d_type = (unsigned char)IFTODT(is_link(&object) ? S_IFLNK : object.type);
+        record.d_type = (unsigned char)IFTODT(object.type);
         fmt(record.d_name, sizeof(record.d_name), "%s", name);
         buf_add(&dir->listing, &record, len);
     }
@@ -214,6 +208,14 @@ static int64_t give_records(struct call *call)
     return (int64_t)call->payload.len;
 }
 
+/* The parents of the working folder list it and each other only under their real names. */
+static bool is_folder_name(const struct open_file *dir, const char *name)
+{
+    char path[DEEP_PATH_MAX];
+    fmt(path, sizeof(path), "%s/%s", dir->path, name);
+    return dir->object.is_copy && !has_root(dir->fs) && path_is_within(USER_FOLDER, path);
+}
+
 /* `req` is NULL for a directory that is not on the disk. */
 static int64_t listed(struct call *call, struct disk_req *req)
 {
@@ -221,15 +223,20 @@ static int64_t listed(struct call *call, struct disk_req *req)
     buf_clear(&dir->listing);
     add_record(dir, ".");
     add_record(dir, "..");
-    if (req == NULL) {
-        input_list(dir, add_record);
+    struct buf names = {.mem = dir->fs->mem};
+    struct user_file *real = lower_list(dir->fs, dir->path, &names);
+    for (struct slice rest = buf_slice(&names); rest.len > 0;) {
+        add_record(dir, (const char *)slice_cut(&rest, '\0').ptr);
     }
-    if (dir->object.user_file != NULL) {
-        dir->object.user_file->listing = hash64(dir->listing.ptr, dir->listing.len, 0);
-        user_file_use(dir->fs->options.user_files, dir->object.user_file);
+    buf_fini(&names);
+    if (real != NULL) {
+        real->listing = hash64(dir->listing.ptr, dir->listing.len, 0);
+        user_file_use(dir->fs->options.user_files, real);
     }
     for (size_t i = 0; req != NULL && i < req->count; i++) {
-        add_record(dir, req->names[i]);
+        if (!is_folder_name(dir, req->names[i])) {
+            add_record(dir, req->names[i]);
+        }
     }
     return give_records(call);
 }

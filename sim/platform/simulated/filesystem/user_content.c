@@ -35,7 +35,8 @@ static const char *module_folder(const struct user_file *file)
                : NULL;
 }
 
-void user_file_adapt(const struct user_file *file, int64_t offset, uint8_t *bytes, size_t len)
+void user_file_adapt(const struct user_files *files, const struct user_file *file, int64_t offset,
+                     uint8_t *bytes, size_t len)
 {
     const char *folder = module_folder(file);
     char source[PATH_MAX];
@@ -47,8 +48,9 @@ void user_file_adapt(const struct user_file *file, int64_t offset, uint8_t *byte
     const char *name = folder + strlen(MODULE_FOLDER);
     fmt(source, sizeof(source), "%.*s/%.*s.py", (int)(folder - file->real), file->real,
         (int)strcspn(name, "."), name);
-    bool is_current =
-        stat(source, &status) == 0 && load_u32(bytes + MODULE_TIME_AT) == (uint32_t)status.st_mtime;
+    int err = files->root != NULL ? lstat(source, &status) : stat(source, &status);
+    bool is_current = err == 0 && S_ISREG(status.st_mode) &&
+                      load_u32(bytes + MODULE_TIME_AT) == (uint32_t)status.st_mtime;
     store_u32(bytes + MODULE_TIME_AT, is_current ? FILE_SECONDS : 0);
 }
 
@@ -74,7 +76,8 @@ int python_hook_find(const char *path, struct object *object)
                               .type = S_IFREG,
                               .inode = hash64(hook, strlen(hook), 0) >> 16,
                               .size = strlen(hook),
-                              .text = hook};
+                              .text = hook,
+                              .can_be_copied = true};
     return 0;
 }
 
@@ -99,15 +102,26 @@ static uint64_t checksum_of(const struct user_file *file)
     return checksum;
 }
 
-void user_files_checksums(const struct user_files *files, struct buf *out)
+static void add_used(const struct user_files *files, struct buf *out)
 {
     for (size_t i = 0; i < files->used.count; i++) {
         const struct user_file *file = files->used.items[i];
-        bool is_folder = file->type == S_IFDIR;
-        buf_printf(out, "%016llx ",
-                   (unsigned long long)(is_folder ? file->listing : checksum_of(file)));
-        user_file_title(file, out);
-        buf_add_str(out, is_folder ? "/\n" : "\n");
+        uint64_t checksum = file->listing;
+        if (file->type == S_IFLNK) {
+            checksum = hash64(file->target, strlen(file->target), S_IFLNK);
+        } else if (file->type == S_IFREG) {
+            checksum = checksum_of(file) + (files->root != NULL ? file->permissions : 0);
+        }
+        buf_printf(out, "%016llx ", (unsigned long long)checksum);
+        user_file_title(files, file, out);
+        buf_add_str(out, file->type == S_IFDIR ? "/\n" : "\n");
+    }
+}
+
+void user_files_checksums(const struct user_files *files, struct buf *out)
+{
+    for (const struct user_files *one = files; one != NULL; one = one->next) {
+        add_used(one, out);
     }
     if (files->listed_text.len > 0) {
         buf_add_slice(out, buf_slice(&files->listed_text));
@@ -117,13 +131,14 @@ void user_files_checksums(const struct user_files *files, struct buf *out)
                (unsigned long long)hash64(files->search_path, strlen(files->search_path), 0));
 }
 
-int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name,
-                            struct filesystem_program *program)
+static int find_program(struct filesystem *fs, int64_t dir, const char *name, bool is_noted,
+                        struct filesystem_program *program)
 {
     struct object object;
     char *path;
+    char *spelled;
     const struct open_file *from = open_file_numbered(fs, dir);
-    int err = path_resolve(fs, from, slice_str(name), false, 0, &path);
+    int err = path_resolve(fs, from, slice_str(name), false, 0, &path, &spelled);
     if (err == 0 && from != NULL && name[0] == '\0') {
         object = object_of_file(from); /* which may have no name */
     } else if (err == 0) {
@@ -136,7 +151,14 @@ int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name
     if (err == -ENOENT) {
         hidden_files_note(fs, path);
     }
+    if (err == 0 && object.user_file != NULL) {
+        bool has_moved = name[0] != '\0' && strcmp(object.user_file->seen, path) != 0;
+        object.user_file = user_file_spelled(fs->options.user_files, object.user_file, spelled);
+        program->name =
+            has_moved ? mem_strdup(fs->mem, path, strlen(path)) : object.user_file->name;
+    }
     mem_free(fs->mem, path);
+    mem_free(fs->mem, spelled);
     if (err != 0) {
         return err;
     }
@@ -150,13 +172,27 @@ int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name
         (void)disk_read_start(&object.on_disk, program->start, sizeof(program->start) - 1);
         return err;
     }
-    user_file_use(fs->options.user_files, file);
+    if (is_noted) {
+        user_file_use(fs->options.user_files, file);
+    }
     program->real = file->real;
-    program->name = file->name;
     int fd = open(file->real, O_RDONLY | O_CLOEXEC);
     if (fd >= 0) {
         err = read(fd, program->start, sizeof(program->start) - 1) < 0 ? -EIO : 0;
         (void)close(fd);
     }
     return err;
+}
+
+int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name,
+                            struct filesystem_program *program)
+{
+    return find_program(fs, dir, name, true, program);
+}
+
+/* The loader of the real machine changes only with its C library, which is among the checksums. */
+int filesystem_find_loader(struct filesystem *fs, int64_t dir, const char *name,
+                           struct filesystem_program *program)
+{
+    return find_program(fs, dir, name, has_root(fs), program);
 }

@@ -72,13 +72,17 @@ void user_files_show(struct user_files *files, const char *text)
 {
     static const char separators[] = " \t\n\"'=:;,|&<>()";
     char path[PATH_MAX];
-    while (*(text += strspn(text, separators)) != '\0') {
+    char real[PATH_MAX];
+    while (files->root == NULL && *(text += strspn(text, separators)) != '\0') {
         size_t len = strcspn(text, separators);
         fmt(path, sizeof(path), "%.*s", (int)len, text);
         for (size_t end = strlen(path); end > 1 && path[end - 1] == '/'; end--) {
             path[end - 1] = '\0';
         }
         show(files, path);
+        if (is_within_any(path, hidden, COUNT(hidden)) && realpath(path, real) != NULL) {
+            show(files, real); /* for example /run/NAME for /var/run/NAME */
+        }
         text += len;
     }
 }
@@ -144,19 +148,25 @@ static void search(const struct user_files *files, const char *name, char real[P
     real[0] = '\0';
 }
 
+struct user_files *user_files_empty(struct mem *mem)
+{
+    struct user_files *files = mem_zalloc(mem, 1, sizeof(*files));
+    files->mem = mem;
+    map_init(&files->known, mem);
+    map_init(&files->listed, mem);
+    map_init(&files->listed_then, mem);
+    buf_init(&files->listed_text, mem);
+    return files;
+}
+
 struct user_files *user_files_new(void)
 {
     char folder[PATH_MAX];
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct user_files *files = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*files));
+    struct user_files *files = user_files_empty(mem_pool_mem(pool));
     const char *search_path = getenv("PATH");
     const char *home = getenv("HOME");
     files->pool = pool;
-    files->mem = mem_pool_mem(pool);
-    map_init(&files->known, files->mem);
-    map_init(&files->listed, files->mem);
-    map_init(&files->listed_then, files->mem);
-    buf_init(&files->listed_text, files->mem);
     bool has_folder = getcwd(folder, sizeof(folder)) != NULL;
     files->folder = copy(files, !has_folder ? NO_DIRECTORY : folder[1] != '\0' ? folder : "");
     files->home = copy(files, home != NULL ? home : NO_DIRECTORY);
@@ -206,6 +216,35 @@ static bool is_leftover(const char *seen)
            strstr(seen, "-packages/") == NULL;
 }
 
+/* The user's umask does not show. */
+void user_file_describe(struct user_file *file, const struct stat *status)
+{
+    bool is_executable = (status->st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0;
+    file->type = status->st_mode & S_IFMT;
+    file->size = S_ISREG(status->st_mode) ? (uint64_t)status->st_size : 0;
+    file->permissions = is_executable || S_ISDIR(status->st_mode) ? 0755 : 0644;
+}
+
+/* A relative link within the working folder keeps its text, so it can be moved with its target. Any
+ * other link leads straight to the file at which the real one ends. */
+static const char *target_of(struct user_files *files, const struct user_file *link,
+                             const char *path)
+{
+    char text[PATH_MAX] = "";
+    if (!path_is_within(link->seen, USER_FOLDER) || !path_is_within(link->name, USER_FOLDER) ||
+        readlink(path, text, sizeof(text) - 1) <= 0 || text[0] == '/') {
+        return link->name;
+    }
+    int depth = -1;
+    for (const char *at = link->seen + strlen(USER_FOLDER); *at != '\0'; at++) {
+        depth += *at == '/';
+    }
+    for (struct slice rest = slice_str(text); rest.len > 0;) {
+        depth -= slice_eq_str(slice_cut(&rest, '/'), "..");
+    }
+    return depth >= 0 ? copy(files, text) : link->name;
+}
+
 static void examine(struct user_files *files, struct user_file *file)
 {
     char path[PATH_MAX];
@@ -220,15 +259,17 @@ static void examine(struct user_files *files, struct user_file *file)
     }
     bool is_program = path_is_within(file->seen, USER_PROGRAMS) && S_ISREG(status.st_mode);
     file->real = copy(files, real);
-    file->name = strcmp(path, real) == 0 && !is_program ? file->seen : seen_name(files, real);
-    file->type = status.st_mode & S_IFMT;
-    file->size = S_ISREG(status.st_mode) ? (uint64_t)status.st_size : 0;
-    file->is_link = S_ISLNK(link.st_mode) || is_program;
-    file->is_executable = (status.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0;
+    bool is_folder = strcmp(real, files->folder) == 0 && strcmp(file->seen, USER_PROGRAMS) != 0;
+    bool keeps_name = strcmp(path, real) == 0 && !is_program && !is_folder;
+    file->name = keeps_name ? file->seen : seen_name(files, real);
+    user_file_describe(file, &status);
+    if (S_ISLNK(link.st_mode) || is_program) {
+        file->target = target_of(files, file, path);
+    }
 }
 
-/* Returns NULL if there is no such file. */
-static struct user_file *user_file_at(struct user_files *files, const char *seen)
+// NOLINTNEXTLINE(misc-no-recursion): root_examine asks for the parent
+struct user_file *user_file_at(struct user_files *files, const char *seen)
 {
     uint64_t key = hash64(seen, strlen(seen), 0);
     struct user_file *file;
@@ -238,20 +279,25 @@ static struct user_file *user_file_at(struct user_files *files, const char *seen
     if (file == NULL) {
         file = mem_zalloc(files->mem, 1, sizeof(*file));
         file->seen = copy(files, seen);
-        examine(files, file);
         map_put(&files->known, key, file);
+        (files->root != NULL ? root_examine : examine)(files, file);
     }
     return file->real != NULL ? file : NULL;
 }
 
-static bool is_shown(const struct filesystem *fs, const char *path)
+struct user_file *user_file_spelled(struct user_files *files, struct user_file *file,
+                                    const char *spelled)
 {
-    const struct user_files *files = fs->options.user_files;
-    struct disk_status status;
+    struct user_file *named =
+        files->root == NULL && strlen(spelled) < PATH_MAX ? user_file_at(files, spelled) : NULL;
+    return named != NULL && strcmp(named->real, file->real) == 0 ? named : file;
+}
+
+static bool is_shown(const struct user_files *files, const char *path)
+{
     for (size_t i = 0; i < files->shown.count; i++) {
         const char *shown = files->shown.items[i];
-        if (path_is_within(path, shown) ||
-            (path_is_within(shown, path) && !disk_status(fs->disk, path, &status))) {
+        if (path_is_within(path, shown) || path_is_within(shown, path)) {
             return true;
         }
     }
@@ -260,23 +306,28 @@ static bool is_shown(const struct filesystem *fs, const char *path)
 
 bool is_hidden_path(const struct filesystem *fs, const char *path)
 {
-    return is_within_any(path, hidden, COUNT(hidden)) && !is_shown(fs, path);
+    return !has_root(fs) && is_within_any(path, hidden, COUNT(hidden)) &&
+           !is_shown(fs->options.user_files, path);
 }
 
 bool is_user_path(struct filesystem *fs, const char *path)
 {
     char top[NAME_MAX + 2];
     struct object fixed;
-    struct disk_status status;
-    if (fs->options.user_files == NULL || path[1] == '\0' || strlen(path) >= PATH_MAX) {
+    if (fs->options.user_files == NULL || strlen(path) >= PATH_MAX) {
         return false;
     }
-    if (is_within_any(path, hidden, COUNT(hidden))) {
-        return is_shown(fs, path) && input_find(fs, path, &fixed) != 0;
+    if (has_root(fs)) {
+        return true;
     }
-    fmt(top, sizeof(top), "%.*s", (int)(1 + strcspn(path + 1, "/")), path);
-    return !disk_status(fs->disk, top, &status) &&
-           user_file_at(fs->options.user_files, top) != NULL;
+    if (is_within_any(path, hidden, COUNT(hidden))) {
+        return is_shown(fs->options.user_files, path) && input_find(fs, path, &fixed) != 0;
+    }
+    size_t len = 1 + strcspn(path + 1, "/");
+    len = len < sizeof(top) ? len : sizeof(top) - 1;
+    memcpy(top, path, len);
+    top[len] = '\0';
+    return user_file_at(fs->options.user_files, top) != NULL;
 }
 
 int user_path_find(struct filesystem *fs, const char *path, struct object *object)
@@ -285,18 +336,36 @@ int user_path_find(struct filesystem *fs, const char *path, struct object *objec
     if (file == NULL) {
         return python_hook_find(path, object);
     }
+    if (file->target != NULL) {
+        *object = (struct object){.source = SOURCE_TEXT,
+                                  .type = S_IFLNK,
+                                  .inode = hash64(file->seen, strlen(file->seen), 0) >> 16,
+                                  .size = strlen(file->target),
+                                  .text = file->target,
+                                  .can_be_copied = true,
+                                  .user_file = file};
+        return 0;
+    }
     *object = (struct object){.source = SOURCE_REAL,
                               .type = file->type,
                               .inode = hash64(file->name, strlen(file->name), 0) >> 16,
                               .size = file->size,
                               .text = file->real,
+                              .can_be_copied = true,
                               .user_file = file};
     return 0;
 }
 
-void user_file_title(const struct user_file *file, struct buf *out)
+void user_file_title(const struct user_files *files, const struct user_file *file, struct buf *out)
 {
     static const char *const relative[] = {".", "..", "../..", "../../.."};
+    if (files->root != NULL) {
+        buf_printf(out, "%s in the root", file->seen);
+        if (files->root_number > 1) {
+            buf_printf(out, " number %u", files->root_number);
+        }
+        return;
+    }
     for (size_t i = 0; i < COUNT(levels); i++) {
         if (path_is_within(file->seen, levels[i])) {
             buf_printf(out, "%s%s", relative[i], file->seen + strlen(levels[i]));

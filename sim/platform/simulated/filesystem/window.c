@@ -238,7 +238,9 @@ int64_t call_map(struct call *call)
     if ((file->object.source == SOURCE_REAL && file->object.type == S_IFREG) ||
         file->object.source == SOURCE_ZERO) {
         buf_add(&call->payload, file->object.text, strlen(file->object.text) + 1);
-        buf_add(&call->payload, file->path, strlen(file->path) + 1);
+        const struct user_file *own = file->object.user_file;
+        const char *name = own != NULL ? own->seen : file->path;
+        buf_add(&call->payload, name, strlen(name) + 1);
         call->object = file->object;
         return 0;
     }

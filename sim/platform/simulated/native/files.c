@@ -33,7 +33,7 @@ static void post_answer(void *data)
         native->rested_ns = 0;
     }
     message->args[STUB_INODE] = (int64_t)answer->inode;
-    message->args[STUB_TYPE] = answer->type;
+    message->args[STUB_TYPE] = answer->type | (answer->is_on_disk ? STUB_IS_ON_DISK : 0);
     message->args[STUB_ASKED] = answer->kind;
     message->args[STUB_ECHO] = answer->echo;
     if (answer->payload.len > 0) {
@@ -91,8 +91,8 @@ void native_files_start(struct native *native)
         .node = node,
         .random =
             engine_rng(engine, "urandom", (uint64_t)node << 32 | node_incarnation(native->node)),
-        .user_files = native->program->user_files,
         .hidden_files = refusals != NULL ? &refusals->hidden_files : NULL,
+        .user_files = native->user_files,
         .answered = answered,
         .given = given_file,
         .wall_ns = wall_ns,
@@ -100,7 +100,9 @@ void native_files_start(struct native *native)
         .refused = refused,
         .data = native};
     native->files = mem_zalloc(native->env->mem, 1, sizeof(*native->files));
+    struct turn *turn = turn_enter(NULL);
     native->files->fs = filesystem_new(&options);
+    turn_leave(turn);
 }
 
 struct filesystem *native_filesystem(const struct native *native)

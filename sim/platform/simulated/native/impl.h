@@ -65,6 +65,8 @@ struct native {
     struct url localhost;      /* see native_forward_localhost; port 0: none */
     uint64_t variable_address; /* see native_set_variable; 0: none */
     uint64_t variable_value;
+    struct user_files *user_files; /* those of the program, or of its root directory */
+    const char *directory;         /* the first working directory in a root; NULL: it has none */
     struct files *files;
     struct node_traps *traps; /* NULL: the run has no failpoints */
     size_t refusal_count;     /* of the stub's refusals that have been noted */
@@ -144,7 +146,9 @@ void program_explain(const struct native_program *program, const struct child *c
 /* exec.c */
 struct exec {
     const struct stub_program *program;
-    const char *name; /* NULL: that of `program` */
+    const char *name;   /* NULL: that of `program` */
+    const char *linker; /* the real path of the dynamic linker; NULL: it was not looked for */
+    char missing[320]; /* names the interpreter or dynamic linker that cannot be run, or is empty */
     /* For a script: the arguments that replace the first one. Each ends in NUL. */
     struct buf words;
     uint32_t word_count;

@@ -60,7 +60,7 @@ static void set_text(struct native *native, const struct exec *exec, struct stub
 {
     const struct env *env = native->env;
     struct buf text = {.mem = env->mem};
-    const struct user_files *user_files = native->program->user_files;
+    const struct user_files *user_files = native->user_files;
     buf_add_slice(&text, buf_slice(&exec->words));
     start->arg_count = exec->word_count;
     for (size_t i = exec->word_count > 0; i < env->arg_count; i++, start->arg_count++) {
@@ -70,6 +70,8 @@ static void set_text(struct native *native, const struct exec *exec, struct stub
     if (user_files != NULL) {
         start->var_count += add_default(env, "PATH", user_files_search_path(user_files), &text);
         start->var_count += add_default(env, "HOME", USER_HOME, &text);
+    }
+    if (user_files != NULL && native->directory == NULL) {
         start->var_count += add_default(env, "PYTHONUSERBASE", USER_PYTHON, &text);
     }
     if (text.len > sizeof(start->text)) {
@@ -114,6 +116,16 @@ void native_set_variable(struct node *node, uint64_t address, uint64_t value)
     native->variable_value = value;
 }
 
+void native_set_root(struct node *node, const char *root, const char *directory)
+{
+    struct native *native = node_attached(node);
+    struct turn *turn = turn_enter(NULL);
+    native->user_files = user_files_of_root(native->program->user_files, root);
+    turn_leave(turn);
+    directory = directory != NULL ? directory : "/";
+    native->directory = mem_strdup(native->env->mem, directory, strlen(directory));
+}
+
 void native_keep_input_open(struct node *node)
 {
     ((struct native *)node_attached(node))->keeps_input_open = true;
@@ -143,9 +155,13 @@ static bool find_program(struct native *native, struct exec *exec)
     }
     struct buf text = {.mem = native->env->mem};
     struct turn *turn = turn_enter(NULL);
-    int err = exec_find_first(native, exec);
+    const char *directory = native->directory;
+    int err = directory != NULL ? filesystem_enter(native_filesystem(native), directory) : 0;
     if (err != 0) {
-        buf_printf(&text, "cannot run %s: %s\n", native->env->args[0], strerror(-err));
+        buf_printf(&text, "cannot enter the working directory %s: %s\n", directory, strerror(-err));
+    } else if ((err = exec_find_first(native, exec)) != 0) {
+        buf_printf(&text, "cannot run %s: %s%s%s\n", native->env->args[0], exec->missing,
+                   exec->missing[0] != '\0' ? ": " : "", strerror(-err));
     }
     turn_leave(turn);
     if (err != 0) {
@@ -201,6 +217,7 @@ int native_start(struct node *node, struct native_program *program, const struct
     native->env = env;
     native->node = node;
     native->program = program;
+    native->user_files = program->user_files;
     buf_init(&native->inbox, env->mem);
     buf_init(&native->line[ENV_STDOUT], env->mem);
     buf_init(&native->line[ENV_STDERR], env->mem);

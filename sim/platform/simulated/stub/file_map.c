@@ -145,7 +145,7 @@ long file_map(struct file *file, uint64_t at, uint64_t len, int prot, int flags,
     if (stores && !SHARED->start.is_application) {
         call_missing("a shared mapping of a file that can be written");
     }
-    if (!SHARED->start.is_application || file->inode % 2 == 0 || file->type != S_IFREG) {
+    if (!SHARED->start.is_application || !file->is_on_disk || file->type != S_IFREG) {
         struct stub_message *request = file_post(STUB_FILE_MAP, file_number(file), 0);
         request->args[1] = is_code;
         request->args[STUB_ECHO] = (int64_t)at;

@@ -53,9 +53,14 @@ long file_make_socket(const char *text)
                                           ARGS(S_IFSOCK | masked(ACCESSPERMS)), found_inode);
 }
 
+static long open_at(long fd, long text, int flags, long mode, uint64_t resolve);
+
 static long opened(const long *args, const struct stub_message *answer)
 {
     long number = answer->args[0];
+    if (number == STUB_OPEN_INSTEAD) {
+        return open_at(AT_FDCWD, (long)answer->payload, (int)answer->args[STUB_ECHO], 0, 0);
+    }
     if (number <= 0) {
         return number < 0 ? number : found_inode(args, answer);
     }
@@ -63,6 +68,7 @@ static long opened(const long *args, const struct stub_message *answer)
     if (fd >= 0) {
         file_of(fd)->inode = (uint64_t)answer->args[STUB_INODE];
         file_of(fd)->type = (uint32_t)answer->args[STUB_TYPE];
+        file_of(fd)->is_on_disk = (answer->args[STUB_TYPE] & STUB_IS_ON_DISK) != 0;
         file_of(fd)->flags |= (file_of(fd)->flags & O_PATH) == 0 ? LARGE_FILE : 0;
         file_of(fd)->is_memory = answer->args[STUB_ASKED] == STUB_FILE_MAKE_MEMORY;
     }

@@ -187,7 +187,8 @@ uint64_t loader_load(uint64_t *entry, uint64_t *stack)
     space->running.base = program.base;
     SHARED->running = space->running;
     if (program.linker[0] != '\0') {
-        load(program.linker, program.linker, LINKER_AT, &linker);
+        const char *found = SHARED->start.program.linker;
+        load(found[0] != '\0' ? found : program.linker, program.linker, LINKER_AT, &linker);
     }
     uint32_t points = SHARED->start.program.is_go ? adapt_go(&program) : 0;
     if (points < SHARED->start.program.points_needed) {

@@ -96,7 +96,7 @@ static struct line line_of(const struct region *real)
             line.region.offset = real->offset;
             line.region.path = names[i].text;
             line.inode = names[i].inode;
-            line.device = STUB_DEVICE_HOST;
+            line.device = STUB_DEVICE_DISK;
             break;
         }
     }

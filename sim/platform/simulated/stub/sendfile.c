@@ -117,7 +117,7 @@ static long check_files(const struct copy *copy, uint32_t flags)
     if ((copy->to->flags & O_APPEND) != 0) {
         return -EBADF;
     }
-    if (copy->from->inode % 2 == 0 || file_number(copy->to) == 0) { /* it is not on the disk */
+    if (!copy->from->is_on_disk || file_number(copy->to) == 0) {
         return -EXDEV;
     }
     bool overlaps = copy->from->inode == copy->to->inode && from != NULL && to != NULL &&

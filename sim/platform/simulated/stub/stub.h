@@ -147,6 +147,7 @@ struct file {
     int signal;         /* of F_SETSIG */
     uint8_t write_hint; /* of F_SET_RW_HINT */
     bool is_memory;     /* memfd_create has made it */
+    bool is_on_disk;    /* when it was opened */
     uint64_t changes_signaled;
     void *data; /* for the owner of `ops` */
 };

@@ -1,7 +1,7 @@
 /* The options with which the command after `--` asks its test runner for a report file.
  *
- * A simulated program cannot write to the real machine. So these options get a path on its own
- * disk, and the run copies each file to the path that the user has named. */
+ * The run copies each report to the path that the user has named. The program writes it to another
+ * path, so that a replay does not find the report of the first run or its directory. */
 #ifndef SCENARIO_REPORT_FILES_H
 #define SCENARIO_REPORT_FILES_H
 

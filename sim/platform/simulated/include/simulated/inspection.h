@@ -8,6 +8,8 @@
 /* Like machine_read_own_files, for any directory. It sees unsynced writes too. */
 int simulated_read_tree(const struct machine *machine, const char *directory, file_visitor *visit,
                         void *data);
+/* Returns the path at which applications see the user's working directory. */
+const char *simulated_working_directory(void);
 
 /* Appends what unmodified programs may learn of the real CPU: a line for its model, and one for the
  * cores that this process may use. */

@@ -42,8 +42,6 @@ struct app_causes {
     ARRAY(const char *) tests; /* the names of those that have failed, sorted */
     const char *exception;     /* the type of the last one; NULL: none */
     bool in_thread_traceback;
-    bool met_read_only;       /* it has printed the text of EROFS */
-    bool lacks_coverage_file; /* it has printed that coverage.py cannot open its data file */
 };
 
 struct app_process {

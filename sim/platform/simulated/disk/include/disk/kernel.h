@@ -14,6 +14,7 @@ struct disk_attributes {
     /* It lies in memory, as on tmpfs: it takes no space and meets no fault of the disk, and a power
      * failure empties such a directory. New files inherit this from their directory. */
     bool is_in_memory;
+    uint64_t original_inode; /* of the file that this one is a copy of; 0: it is none */
 };
 
 /* The pointers are valid until the next event of the engine. */
@@ -24,13 +25,12 @@ struct disk_status {
     bool is_directory;
     uint32_t links; /* number of its names */
     struct disk_attributes *attributes;
+    const char *origin; /* see disk_take_over; "" for the root directory; NULL: it has none */
     struct inode *inode;
 };
 
 /* Returns false if there is no file or directory with this path. */
 bool disk_status(const struct disk *disk, const char *path, struct disk_status *status);
-/* Adds a durable directory, unless its name is taken or its parent is missing. */
-void disk_add_directory(struct disk *disk, const char *path);
 /* Returns a new file with this durable content. The caller has to open it or give it a name. */
 struct disk_status disk_create(struct disk *disk, struct slice content);
 /* Gives a file a further name, which has to be free in an existing directory. */
@@ -70,6 +70,23 @@ void disk_handle_write_out(const struct disk_handle *handle, uint64_t offset, ui
 void disk_handle_evict(const struct disk_handle *handle, uint64_t offset, uint64_t len);
 /* Frees the handle, which must have no outstanding request. */
 void disk_handle_close(struct disk_handle *handle);
+
+/* A read-only tree below the disk ---------------------------------------------------------------*/
+
+/* Finds the longest start of an absolute path that is on the disk, and returns the rest. Returns
+ * NULL if the next name was removed, so that it hides the tree below. */
+const char *disk_find_nearest(const struct disk *disk, const char *path,
+                              struct disk_status *status);
+/* Adds an empty and durable file or directory that stands for the one at `origin` of that tree.
+ * From now on its name hides the original, also after a removal; a name that already does so gets
+ * no origin. Returns false if the name is taken or its parent is missing. */
+bool disk_take_over(struct disk *disk, const char *path, bool is_directory, const char *origin,
+                    struct disk_status *status);
+/* These give a file with an origin its content, which is durable. At the end it loses the origin.
+ */
+bool disk_has_room(const struct disk_status *file, uint64_t len);
+void disk_append_original(const struct disk_status *file, struct slice bytes);
+void disk_end_copy(struct disk_status *file);
 
 /* Locks of whole files --------------------------------------------------------------------------*/
 

@@ -2,8 +2,8 @@
  * disk.
  *
  * The disk is the root directory, and the first working directory. It holds the only copy of each
- * file, so its latencies, faults and power failures apply. Some directories are read-only and not
- * on the disk:
+ * file, so its latencies, faults and power failures apply. Some directories lie below the disk,
+ * and a member can only read them:
  *
  *   /lib, /lib64, /usr/lib, /usr/lib64  those of the real machine, for the dynamic linker
  *   /etc                                fixed texts, such as hosts, resolv.conf and passwd
@@ -11,9 +11,12 @@
  *   /sys                                the two processors
  *   /proc, the rest of /usr             empty; the stub has the files of /proc
  *
- * An application also reads those of user_files.h, and starts in the user's working folder. Nothing
- * else of the real machine can be seen, and nothing is written to it. Owners are constants,
- * inodes are numbered by the run, and the seed decides the order of names in a directory.
+ * An application also has those of user_files.h, and starts in the user's working folder. Or it has
+ * a root directory in their place, and of the list above only /dev, /proc, /sys and the files of
+ * /etc about its network. When it changes any file outside of the first three, it gets a copy on
+ * the disk. Nothing else of the real machine can be seen, and nothing is written to it. Owners are
+ * constants, inodes are numbered by the run, and the seed decides the order of names in a
+ * directory.
  *
  * Only applications have /dev/shm, and shared mappings that can be written. Their locks are in the
  * stub. The module knows the disk and the engine, not nodes. It makes real system calls. */
@@ -35,6 +38,7 @@ struct filesystem_answer {
     int64_t echo;   /* args[STUB_ECHO] of the call */
     uint64_t inode; /* see STUB_INODE */
     uint32_t type;
+    bool is_on_disk;
     struct slice payload;
     const char *synced; /* the path of the file that the call has synced or failed to; or NULL */
 };
@@ -60,6 +64,9 @@ struct filesystem_options {
 };
 
 struct filesystem *filesystem_new(const struct filesystem_options *options);
+/* Makes this the first working directory in a root directory, and creates it if it is missing.
+ * Returns 0 or a negative errno. */
+int filesystem_enter(struct filesystem *fs, const char *directory);
 /* Closes the real files and cancels the events, when the process has ended. */
 void filesystem_drop(struct filesystem *fs);
 
@@ -72,7 +79,7 @@ bool filesystem_renew_holes(struct filesystem *fs, struct slice *holes);
 /* How the name of the copy of a binary on the disk begins in the real /proc/PID/maps, after
  * "/memfd:". */
 #define CODE_FILE_NAME "quorate-code"
-/* A file that an application can run. The texts live as long as its user_files. */
+/* A file that an application can run. The texts live as long as the file system. */
 struct filesystem_program {
     /* For an ELF file on the disk, this is a copy in memory. NULL: it is another file there. */
     const char *real;
@@ -84,6 +91,9 @@ struct filesystem_program {
  * stub/files.h. Returns 0 or a negative errno. */
 int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name,
                             struct filesystem_program *program);
+/* The same for the dynamic linker that a program names. */
+int filesystem_find_loader(struct filesystem *fs, int64_t dir, const char *name,
+                           struct filesystem_program *program);
 /* Returns what the real machine lacks or has refused, so that the process cannot go on; or NULL. */
 const char *filesystem_trouble(const struct filesystem *fs);
 

@@ -3,7 +3,7 @@
  *   /up/up/up/here  the working folder, wherever it is. Its parents are the three above it
  *   /path/NAME      a link to the program that the user's PATH finds for NAME
  *   /python-user    ~/.local, where `pip install --user` puts packages
- *   /usr, /opt, …   each directory of the root that the simulated disk does not have, except
+ *   /usr, /opt, …   each other directory of the real root, except
  *                   /data, /dev, /etc, /proc, /run, /sys, /tmp and /var
  *
  * Within /data, /etc, /run, /tmp and /var, only what a command line or a link names is seen. So the
@@ -30,6 +30,9 @@ struct user_files;
 /* Takes the working folder, HOME and PATH from this process. */
 struct user_files *user_files_new(void);
 void user_files_free(struct user_files *files);
+/* Returns the files of applications that see nothing but this real directory, as their `/`. They
+ * belong to `files`, and are among its checksums. */
+struct user_files *user_files_of_root(struct user_files *files, const char *root);
 /* Shows the absolute paths that occur in the text, with the directories that hold them. */
 void user_files_show(struct user_files *files, const char *text);
 /* Shows exactly the paths of --host-file. */

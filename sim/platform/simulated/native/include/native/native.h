@@ -144,6 +144,10 @@ int native_start(struct node *node, struct native_program *program,
  * at this address of the ELF file. */
 void native_set_variable(struct node *node, uint64_t address, uint64_t value);
 
+/* To be called right after native_start. The application sees this directory of the real machine as
+ * `/`, and none of the user's other files. It begins in `directory` (NULL: `/`). */
+void native_set_root(struct node *node, const char *root, const char *directory);
+
 /* To be called right after native_start. Standard input does not end after start->input. */
 void native_keep_input_open(struct node *node);
 

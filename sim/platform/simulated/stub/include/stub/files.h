@@ -16,10 +16,13 @@
     4 /* in a request: a link at the end of its first path stands for itself \
        */
 /* Further indexes in an answer: the kind of its request, and the file that it has opened, made or
- * found. That inode is unique among all files, and odd for those on the disk. */
-#define STUB_ASKED 4
-#define STUB_INODE 3
-#define STUB_TYPE  2
+ * found. That inode is unique among all files, and odd for those that were created on the disk. */
+#define STUB_ASKED      4
+#define STUB_INODE      3
+#define STUB_TYPE       2
+#define STUB_IS_ON_DISK (INT64_C(1) << 32) /* is added to the type */
+/* The result of an open whose links lead to the path in the payload, which the stub has to open. */
+#define STUB_OPEN_INSTEAD (-EREMOTE)
 /* The index of RLIMIT_FSIZE in a write or an allocation. */
 #define STUB_SIZE_LIMIT 4
 /* The index of enum stub_transfer_flags in a read. */
@@ -77,7 +80,7 @@ enum stub_file_kind {
 /* The values of st_dev. Pipes, sockets and /proc have 0. */
 enum stub_device {
     STUB_DEVICE_DISK = 1,
-    STUB_DEVICE_HOST, /* the read-only files */
+    STUB_DEVICE_HOST, /* the files that cannot be changed */
     STUB_DEVICE_SHARED_MEMORY,
     STUB_DEVICE_RUNTIME,
     STUB_DEVICE_MEMFD

@@ -126,9 +126,10 @@ struct stub_cpu_reads {
 
 /* An ELF file to load. */
 struct stub_program {
-    char path[STUB_PATH_MAX]; /* on the real machine */
-    char name[STUB_PATH_MAX]; /* the path that an application sees */
-    uint32_t number;          /* by which the supervisor knows it */
+    char path[STUB_PATH_MAX];   /* on the real machine */
+    char name[STUB_PATH_MAX];   /* the path that an application sees */
+    char linker[STUB_PATH_MAX]; /* its dynamic linker on the real machine; empty: as it names it */
+    uint32_t number;            /* by which the supervisor knows it */
     /* Entries of Go functions at which a thread can lose its turn, as addresses of the ELF file. */
     uint64_t points[STUB_POINTS_MAX];
     uint32_t point_count;

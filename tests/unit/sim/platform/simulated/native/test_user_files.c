@@ -42,15 +42,15 @@ static int remove_root(void **state)
     return 0;
 }
 
-static void test_folder_and_its_parents_are_read_but_never_written(void **state)
+static void test_folder_and_its_parents_change_only_in_the_simulator(void **state)
 {
     (void)state;
     enter("read/inner");
     really("echo here >a; echo above >../b; ln -s ../b link");
-    assert_line_prints("exec 2>/dev/null; cat a ../b link; test -L link && echo link; "
-                       "for f in a new ../new /usr/new; do echo x >$f && echo written; done; "
-                       "rm -f a || mv a c || mkdir d || chmod 0 a || echo refused",
-                       "here\nabove\nabove\nlink\nrefused\n");
+    assert_line_prints("cat a ../b link; test -L link && echo link; "
+                       "for f in a new ../new /usr/new; do echo x >$f; done; "
+                       "rm ../b && mv a c && mkdir d && chmod 0 c && echo * ../*",
+                       "here\nabove\nabove\nlink\nc d link new ../inner ../new\n");
     really("test \"$(cat a) $(ls . .. | xargs)\" = 'here .: a link ..: b inner'");
 }
 
@@ -186,7 +186,7 @@ static void test_checksums_name_the_files_that_were_used(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_folder_and_its_parents_are_read_but_never_written),
+        cmocka_unit_test(test_folder_and_its_parents_change_only_in_the_simulator),
         cmocka_unit_test(test_home_and_tmp_are_on_the_simulated_disk),
         cmocka_unit_test(test_file_in_tmp_is_seen_only_if_the_command_names_its_folder),
         cmocka_unit_test(test_scripts_name_their_interpreters),

@@ -30,7 +30,7 @@ void case_add(const char *name, void (*run)(void), bool is_compared);
     static void case_##name(void)
 /* Each case has a process and an empty working directory of its own. */
 #define CASE(name) ADD_CASE(name, true)
-/* Runs only by its name, and only in the simulator. */
+/* Runs only by its name, and only with the variable SIMULATED. */
 #define SIMULATED(name) ADD_CASE(name, false)
 
 void show(const char *text, long result);

@@ -108,9 +108,9 @@ void terminal_hang_up(struct terminal *terminal)
 
 long terminal_check_foreground(struct file *slave, int signal)
 {
-    const struct terminal *terminal = slave->data;
     const struct process *own = current->process;
-    if (terminal_of(own) != terminal || own->group == terminal->foreground) {
+    const struct terminal *terminal = terminal_of(own);
+    if (terminal == NULL || terminal != slave->data || own->group == terminal->foreground) {
         return 0;
     }
     if ((current->blocked & SIGNAL_BIT(signal)) != 0 || signal_is_ignored(own, signal)) {

@@ -242,7 +242,7 @@ class Coverage(Case):
         (self.dir / "pytest.ini").write_text("[pytest]\nfilterwarnings = error\naddopts = --junitxml=junit.xml\n")
         before = sorted(self.dir.iterdir())
         script(self, "echo 1 >app.pid; echo 2 >/etc/app; echo 3 >~/own; rm reach.sh; pytest", "--files", "out")
-        self.assertEqual(sorted(self.dir.iterdir()), sorted([*before, self.dir / "out"]))
+        self.assertEqual(sorted(self.dir.iterdir()), sorted([*before, self.dir / "out", self.dir / "t.sh"]))
         self.assertEqual(len(xml.parse(self.dir / "out/app.cwd/junit.xml").findall(".//testcase")), 1)
         self.assertEqual([(self.dir / "out" / name).read_text() for name in ("app.cwd/app.pid", "app.root/etc/app", "app/own")],
                          ["1\n", "2\n", "3\n"])

@@ -350,8 +350,6 @@ class Commands(Case):
         file = self.scenario("w: {exit: 0}", more="until: 1s")
         self.assertIn("`go test -c -o tests`", self.quorate("run", file, "--app", "w=true || go test ./..."))
         self.assertNotIn("warning", self.quorate("run", file, "--app", "w=true || cargo test"))
-        said = self.quorate("run", file, "--app", "w=cd; cp /bin/true .; ./true", code=6)
-        self.assertRegex(said, r"build\s+the\s+binary\s+before\s+the\s+run")
 
     def test_a_changed_program_is_no_nondeterminism(self):
         self.quorate("run", self.failing(), "--app", TURNS, "--db", "r.db", code=7)

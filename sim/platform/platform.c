@@ -312,9 +312,9 @@ void task_trap_sync(struct task *task, const char *file, uint64_t n)
 }
 
 const char *platform_give_file(struct platform *platform, struct machine *machine, const char *name,
-                               const char *text)
+                               struct slice bytes, bool is_update)
 {
-    return platform->driver->give_file(platform, machine, name, text);
+    return platform->driver->give_file(platform, machine, name, bytes, is_update);
 }
 
 void platform_real_url(struct platform *platform, const char *url, struct buf *out)

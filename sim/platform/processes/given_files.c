@@ -2,6 +2,7 @@
  * the machines, so no fault of a disk affects them. */
 #include <errno.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "impl.h"
 
@@ -16,16 +17,19 @@ static int write_bytes(const char *path, struct slice bytes)
 }
 
 const char *given_file_write(struct platform *platform, struct machine *machine, const char *name,
-                             const char *text)
+                             struct slice bytes, bool is_update)
 {
     struct processes *p = (struct processes *)platform;
     struct buf path = {.mem = platform->mem};
     struct buf draft = {.mem = platform->mem};
-    buf_printf(&path, "%s/given-%u-%s", p->workdir.path,
-               machine != NULL ? machine_number(machine) : 0, name);
+    (void)is_update;
+    buf_printf(&path, "%s/given-%u", p->workdir.path,
+               machine != NULL ? machine_number(machine) : 0);
+    int err = mkdir(buf_cstr(&path), 0777) != 0 && errno != EEXIST ? -errno : 0;
+    buf_printf(&path, "/%s", name);
     buf_printf(&draft, "%s.new", buf_cstr(&path));
     if (platform->trouble == NULL) {
-        int err = write_bytes(buf_cstr(&draft), slice_str(text));
+        err = err != 0 ? err : write_bytes(buf_cstr(&draft), bytes);
         err = err == 0 && rename(buf_cstr(&draft), buf_cstr(&path)) != 0 ? -errno : err;
         loop_check(p, err, "write a file in TMPDIR");
     }

@@ -175,7 +175,7 @@ void guest_signal(struct real_task *t, enum task_signal signal);
 
 /* given_files.c */
 const char *given_file_write(struct platform *platform, struct machine *machine, const char *name,
-                             const char *text);
+                             struct slice bytes, bool is_update);
 void given_file_put(struct machine *machine, const char *name, struct slice bytes);
 
 /* starvation.c */

@@ -72,13 +72,15 @@ static int on_asked(struct node *node, struct slice text, size_t *ticket, struct
     return question.status;
 }
 
-void applications_give_files(struct simulated *sim)
+void applications_give_file(struct simulated *sim, const char *name, struct slice bytes,
+                            bool is_update)
 {
+    *ARRAY_PUSH(sim->platform.mem, sim->client_files) =
+        (struct given_file){.name = name, .bytes = bytes};
     for (size_t i = 0; i < sim->platform.tasks.count; i++) {
         const struct simulated_task *t = (const void *)sim->platform.tasks.items[i];
-        for (size_t k = 0; k < sim->client_files.count && t->is_application; k++) {
-            const struct env_var *file = &sim->client_files.items[k];
-            host_give_file(simulated_host(t->task.machine), file->name, file->value);
+        if (t->is_application) {
+            host_give_file(simulated_host(t->task.machine), name, bytes, is_update);
         }
     }
 }
@@ -112,7 +114,10 @@ bool applications_start(struct simulated_task *t, struct node_start *node)
     t->observer = node->observer;
     node->observer = NULL;
     node->log_to_stderr = false;
-    applications_give_files(sim);
+    for (size_t i = 0; i < sim->client_files.count; i++) {
+        const struct given_file *file = &sim->client_files.items[i];
+        host_give_file(simulated_host(t->task.machine), file->name, file->bytes, false);
+    }
     return native_start(t->node, sim->applications, node) == 0;
 }
 

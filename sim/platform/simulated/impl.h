@@ -30,11 +30,11 @@ struct simulated {
     struct native_tap applications_tap;
     struct native_program *store; /* the processes of a driver; NULL: there is none */
     struct adapter *adapter;
-    struct native_program *applications; /* NULL: none was started */
-    const char *recorded_files;          /* of struct simulated_options */
-    const char *host_files;              /* likewise */
-    ARRAY(struct env_var) client_files;  /* paths and texts; a later one replaces an earlier one */
-    bool detached;                       /* the run is over: ends of processes are not reported */
+    struct native_program *applications;   /* NULL: none was started */
+    const char *recorded_files;            /* of struct simulated_options */
+    const char *host_files;                /* likewise */
+    ARRAY(struct given_file) client_files; /* a later one replaces an earlier one */
+    bool detached;                         /* the run is over: ends of processes are not reported */
 };
 
 struct simulated_machine {
@@ -103,7 +103,8 @@ void dials_report_waiting(struct platform *platform);
 /* applications.c */
 bool applications_start(struct simulated_task *t, struct node_start *node);
 /* Gives the hosts of all applications the files of the clients. */
-void applications_give_files(struct simulated *sim);
+void applications_give_file(struct simulated *sim, const char *name, struct slice bytes,
+                            bool is_update);
 /* Passes on the unfinished line of a process that is about to be killed. */
 void applications_end_line(struct simulated_task *t);
 void applications_checksums(const struct platform *platform, struct buf *out);

@@ -180,17 +180,16 @@ static void sim_free(struct platform *platform)
 
 /* Only members and applications have TLS in the simulator. */
 static const char *sim_give_file(struct platform *platform, struct machine *machine,
-                                 const char *name, const char *text)
+                                 const char *name, struct slice bytes, bool is_update)
 {
     struct buf path = {.mem = platform->mem};
-    buf_printf(&path, "/etc/tls/%s", name);
-    const struct env_var file = {buf_cstr(&path), mem_strdup(platform->mem, text, strlen(text))};
+    buf_printf(&path, GIVEN_DIRECTORY "/%s", name);
+    name = buf_cstr(&path) + sizeof(GIVEN_DIRECTORY);
+    bytes = slice_of(mem_strdup(platform->mem, (const char *)bytes.ptr, bytes.len), bytes.len);
     if (machine != NULL) {
-        host_give_file(simulated_host(machine), file.name, file.value);
+        host_give_file(simulated_host(machine), name, bytes, is_update);
     } else {
-        struct simulated *sim = (struct simulated *)platform;
-        *ARRAY_PUSH(platform->mem, sim->client_files) = file;
-        applications_give_files(sim);
+        applications_give_file((struct simulated *)platform, name, bytes, is_update);
     }
     return buf_cstr(&path);
 }

@@ -222,8 +222,9 @@ static void move_flags(struct simulated_task *t, enum flag_source source, struct
     if (source == FLAGS_IN_FILE) {
         struct buf flag = {.mem = mem};
         const char *text = target_flags_as_file(start->args, mem);
-        buf_printf(&flag, "--config-file=%s",
-                   platform_give_file(platform, t->task.machine, "etcd.yaml", text));
+        buf_printf(
+            &flag, "--config-file=%s",
+            platform_give_file(platform, t->task.machine, "etcd.yaml", slice_str(text), false));
         args[1] = buf_cstr(&flag);
     } else {
         const struct flag_list moved = target_flags_as_variables(start->args, mem);

@@ -77,10 +77,11 @@ static void write_files(struct cluster *cluster, const struct member *m, bool is
                   : owner_of(cluster, TLS_CLIENT_NAME, AUTHORITIES);
     struct machine *machine = m != NULL ? m->host : NULL;
     struct buf text = {.mem = cluster->mem};
+    const bool is_update = party->paths.certificate != NULL; /* it is the last of the first files */
     if (party->paths.key == NULL) {
         key_write(&owner, &text);
         party->paths.key =
-            platform_give_file(cluster->platform, machine, "key.pem", buf_cstr(&text));
+            platform_give_file(cluster->platform, machine, "key.pem", buf_slice(&text), false);
         buf_clear(&text);
     }
     if (issues) {
@@ -90,7 +91,7 @@ static void write_files(struct cluster *cluster, const struct member *m, bool is
                                                 hosts.items, hosts.count},
                           &text);
         party->paths.certificate =
-            platform_give_file(cluster->platform, machine, "cert.pem", buf_cstr(&text));
+            platform_give_file(cluster->platform, machine, "cert.pem", buf_slice(&text), is_update);
         mem_free(cluster->mem, hosts.items);
     } else {
         for (enum authority a = 0; a < AUTHORITIES; a++) {
@@ -100,7 +101,7 @@ static void write_files(struct cluster *cluster, const struct member *m, bool is
             }
         }
         party->paths.authorities =
-            platform_give_file(cluster->platform, machine, "ca.pem", buf_cstr(&text));
+            platform_give_file(cluster->platform, machine, "ca.pem", buf_slice(&text), is_update);
     }
     buf_fini(&text);
 }
@@ -171,13 +172,13 @@ const struct tls_files *cluster_tls_proxy_files(struct cluster *cluster)
     add_instances(cluster, APP_GRPC_PROXY, &hosts);
     key_write(&owner, &text);
     tls->proxies.key =
-        platform_give_file(cluster->platform, NULL, "proxy-key.pem", buf_cstr(&text));
+        platform_give_file(cluster->platform, NULL, "proxy-key.pem", buf_slice(&text), false);
     buf_clear(&text);
     certificate_write(
         &(struct certificate){&owner, &signer, ++tls->serial, false, hosts.items, hosts.count},
         &text);
     tls->proxies.certificate =
-        platform_give_file(cluster->platform, NULL, "proxy-cert.pem", buf_cstr(&text));
+        platform_give_file(cluster->platform, NULL, "proxy-cert.pem", buf_slice(&text), false);
     tls->proxies.authorities = tls->clients.paths.authorities;
     mem_free(cluster->mem, hosts.items);
     buf_fini(&text);

@@ -13,6 +13,6 @@ void member_give_token_key(const struct member *m, const char *auth_token)
     struct buf text = {.mem = cluster->mem};
     (is_rsa ? rsa_key_write : key_write)(&owner, &text);
     const char *name = strrchr(is_rsa ? TOKEN_KEY_RSA : TOKEN_KEY_EC, '/') + 1;
-    (void)platform_give_file(cluster->platform, m->host, name, buf_cstr(&text));
+    (void)platform_give_file(cluster->platform, m->host, name, buf_slice(&text), false);
     buf_fini(&text);
 }

@@ -42,7 +42,7 @@ struct platform_ops {
     void (*disk_load)(struct machine *machine, const struct image *image);
     void (*free_image)(struct platform *platform, struct image *image);
     const char *(*give_file)(struct platform *platform, struct machine *machine, const char *name,
-                             const char *text);
+                             struct slice bytes, bool is_update);
 
     /* These may be NULL. Scenarios that need them must then be refused before the run. */
     void (*set_dns)(struct platform *platform, const struct dns_record *record);

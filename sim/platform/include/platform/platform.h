@@ -271,9 +271,10 @@ void platform_real_url(struct platform *platform, const char *url, struct buf *o
  * in the simulator. These are inputs of the run. */
 void platform_checksums(const struct platform *platform, struct buf *out);
 /* Creates or replaces, at once, a small file that programs of the machine can read (NULL: those of
- * all clients), and returns its path. It is not on the machine's disk. The text is copied. */
+ * all clients), and returns its path. It is not on the machine's disk. The bytes are copied.
+ * With `is_update` programs see that the file is new, by its mtime, its inode and inotify. */
 const char *platform_give_file(struct platform *platform, struct machine *machine, const char *name,
-                               const char *text);
+                               struct slice bytes, bool is_update);
 void platform_set_dns(struct platform *platform, const struct dns_record *record);
 
 /* Machines --------------------------------------------------------------------------------------*/

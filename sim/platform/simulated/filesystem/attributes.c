@@ -72,7 +72,7 @@ static void stamp(struct filesystem *fs, const struct object *object, bool is_mo
     }
 }
 
-static void tell(struct filesystem *fs, const struct object *watched, uint32_t mask,
+void note_notice(struct filesystem *fs, const struct object *watched, uint32_t mask,
                  const char *name)
 {
     if (fs->has_watches) {
@@ -93,15 +93,18 @@ void note_file_event(struct filesystem *fs, const char *path, const struct objec
     if (event == IN_MODIFY || event == IN_ATTRIB || event == IN_MOVE_SELF) {
         stamp(fs, object, event == IN_MODIFY);
     }
+    if (fs->has_watches && object->source == SOURCE_TEXT && path != NULL && is_given_path(path)) {
+        given_note_event(fs, path, object, mask_for(object, event));
+    }
     if (!fs->has_watches || object->source != SOURCE_DISK) {
         return;
     }
     if (path != NULL && path_find_parent(fs, path, &parent) == 0) {
-        tell(fs, &parent,
-             mask_for(object, event) | (object->on_disk.links == 0 ? IN_EXCL_UNLINK : 0),
-             strrchr(path, '/') + 1);
+        note_notice(fs, &parent,
+                    mask_for(object, event) | (object->on_disk.links == 0 ? IN_EXCL_UNLINK : 0),
+                    strrchr(path, '/') + 1);
     }
-    tell(fs, object, event == IN_MOVE_SELF ? event : mask_for(object, event), "");
+    note_notice(fs, object, event == IN_MOVE_SELF ? event : mask_for(object, event), "");
 }
 
 void note_open_file_event(const struct open_file *file, uint32_t event)
@@ -116,17 +119,17 @@ void note_name_event(struct filesystem *fs, const char *path, const struct objec
     struct object parent;
     if (path_find_parent(fs, path, &parent) == 0) {
         stamp(fs, &parent, true);
-        tell(fs, &parent, mask_for(object, event), strrchr(path, '/') + 1);
+        note_notice(fs, &parent, mask_for(object, event), strrchr(path, '/') + 1);
     }
 }
 
 void note_unlinked(struct filesystem *fs, const struct object *object)
 {
     if (object->type != S_IFDIR) {
-        tell(fs, object, IN_ATTRIB, "");
+        note_notice(fs, object, IN_ATTRIB, "");
     }
     if (object->on_disk.links == 1) {
-        tell(fs, object, IN_DELETE_SELF, "");
+        note_notice(fs, object, IN_DELETE_SELF, "");
     }
 }
 

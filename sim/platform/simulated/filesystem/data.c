@@ -78,6 +78,9 @@ int64_t call_read(struct call *call)
     if (file->handle == NULL) {
         int64_t count = input_read(file, offset, into, (size_t)len);
         call->payload.len = count > 0 ? (size_t)count : 0;
+        if (count > 0) {
+            note_open_file_event(file, IN_ACCESS);
+        }
         return count < 0 ? count : transferred(call, (uint64_t)offset, (uint64_t)count);
     }
     int64_t flags = call->message->args[STUB_READ_FLAGS];

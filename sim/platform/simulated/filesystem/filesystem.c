@@ -101,6 +101,7 @@ struct filesystem *filesystem_new(const struct filesystem_options *options)
     buf_init(&fs->payload, fs->mem);
     buf_init(&fs->synced, fs->mem);
     buf_init(&fs->holes, fs->mem);
+    given_start(fs);
     disk_mount(fs->disk);
     if (options->user_files != NULL) {
         add_directory(fs, USER_HOME, 0700);

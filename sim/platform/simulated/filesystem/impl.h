@@ -6,6 +6,7 @@
  *   window.c      mappings                      user_*.c   the real files of applications
  *   attributes.c  modes, times and notices      code_files.c  binaries on the disk
  *   lower.c       the tree below the disk       copies.c   copy on write
+ *   given.c       certificates
  */
 #ifndef FILESYSTEM_IMPL_H
 #define FILESYSTEM_IMPL_H
@@ -80,6 +81,7 @@ struct object {
     bool can_be_copied;          /* it lies below the disk, and the program may change it */
     bool is_copy;                /* it is on the disk, and has the inode of its original */
     struct user_file *user_file; /* NULL: it is none */
+    int64_t modified_ns;         /* of a file that is not on the disk; 0: FILE_SECONDS */
     struct disk_status on_disk;  /* zero in an open_file, which outlives it */
 };
 
@@ -136,6 +138,7 @@ struct filesystem {
     struct buf holes; /* the array of struct stub_hole that the stub has */
     bool has_watches;
     uint32_t renames;
+    struct given_file given[GIVEN_FILES_MAX]; /* at the last filesystem_note_updates */
 };
 
 static inline bool is_application(const struct filesystem *fs)
@@ -233,6 +236,9 @@ void note_file_event(struct filesystem *fs, const char *path, const struct objec
 void note_open_file_event(const struct open_file *file, uint32_t event);
 void note_name_event(struct filesystem *fs, const char *path, const struct object *object,
                      uint32_t event);
+/* Passes an event to the watches of a file or directory. */
+void note_notice(struct filesystem *fs, const struct object *watched, uint32_t mask,
+                 const char *name);
 /* Tells the stub that a file has lost a name. `object` is as it was before. */
 void note_unlinked(struct filesystem *fs, const struct object *object);
 
@@ -250,6 +256,16 @@ void input_list(struct open_file *dir, void (*each)(struct open_file *dir, const
 /* Sets *real to the path of a real file with the same content; to NULL if that is no ELF file.
  * Returns 0 or an error. */
 int code_file_find(struct filesystem *fs, const struct disk_status *file, const char **real);
+
+/* given.c */
+void given_start(struct filesystem *fs);
+/* True if the path is GIVEN_DIRECTORY or lies below it. */
+bool is_given_path(const char *path);
+int given_find(const struct filesystem *fs, const char *path, struct object *object);
+void given_list(struct open_file *dir, void (*each)(struct open_file *dir, const char *name));
+/* As note_file_event. */
+void given_note_event(struct filesystem *fs, const char *path, const struct object *object,
+                      uint32_t event);
 
 /* window.c */
 /* Turns the stores to all mapped files into writes. Returns the sum of their sizes. */

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/hash.h"
 #include "base/macros.h"
 #include "impl.h"
 
@@ -126,15 +125,8 @@ static int find_real(struct filesystem *fs, const char *path, struct object *obj
 
 int input_find(struct filesystem *fs, const char *path, struct object *object)
 {
-    const char *given =
-        fs->options.given != NULL ? fs->options.given(fs->options.data, path) : NULL;
-    if (given != NULL) { /* a replaced file has another inode */
-        *object = (struct object){.source = SOURCE_TEXT,
-                                  .type = S_IFREG,
-                                  .inode = hash64(given, strlen(given), 0) >> 1,
-                                  .size = strlen(given),
-                                  .text = given};
-        return 0;
+    if (is_given_path(path)) {
+        return given_find(fs, path, object);
     }
     for (size_t i = 0; i < COUNT(fixed); i++) {
         if (strcmp(path, fixed[i].path) == 0) {
@@ -172,7 +164,8 @@ int64_t input_read(struct open_file *file, int64_t offset, uint8_t *into, size_t
         return got >= 0 ? got : filesystem_refused(file->fs, "read a file");
     }
     if (file->object.source == SOURCE_TEXT) {
-        struct slice rest = slice_from(slice_str(file->object.text), (size_t)offset);
+        struct slice rest =
+            slice_from(slice_of(file->object.text, file->object.size), (size_t)offset);
         len = len < rest.len ? len : rest.len;
         if (len > 0) {
             memcpy(into, rest.ptr, len);
@@ -226,4 +219,5 @@ void input_list(struct open_file *dir, void (*each)(struct open_file *dir, const
             each(dir, slash + 1);
         }
     }
+    given_list(dir, each);
 }

@@ -4,8 +4,6 @@
 #include "base/macros.h"
 #include "impl.h"
 
-#define CERTIFICATES "/etc/tls" /* a copy would hide the next renewal */
-
 /* A root directory gets these in any case. */
 static const char *const supplied_names[] = {"dev", "etc", "proc", "sys"};
 
@@ -26,7 +24,8 @@ static bool is_supplied_to_root(const char *origin)
 static int find_supplied(struct filesystem *fs, const char *origin, struct object *object)
 {
     int err = input_find(fs, origin, object);
-    if (err == 0 && is_application(fs) && !path_is_within(origin, CERTIFICATES)) {
+    /* A copy of a certificate would hide the next renewal. */
+    if (err == 0 && is_application(fs) && !is_given_path(origin)) {
         object->can_be_copied = true;
     }
     return err;

@@ -62,6 +62,9 @@ static int64_t describe(struct call *call, struct disk_req *req)
     status.st_blksize = BLOCK_BYTES;
     status.st_blocks = (status.st_size + DISK_SECTOR - 1) / DISK_SECTOR;
     status.st_atime = status.st_mtime = status.st_ctime = FILE_SECONDS;
+    if (object.modified_ns != 0) {
+        status.st_atim = status.st_mtim = status.st_ctim = time_of(object.modified_ns);
+    }
     if (object.source == SOURCE_DISK) {
         const struct disk_attributes *own = object.on_disk.attributes;
         if (is_merged(call->fs, &object)) {

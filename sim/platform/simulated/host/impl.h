@@ -55,7 +55,7 @@ struct host {
     /* difference between the wall clock and the monotonic clock, in nanoseconds */
     int64_t wall_offset_ns;
     struct cpu cpu;
-    struct env_var given[HOST_GIVEN_MAX]; /* paths and texts */
+    struct given_file given[GIVEN_FILES_MAX];
 };
 
 struct node {
@@ -118,6 +118,7 @@ struct process {
     struct observer relay;
     struct observer *observer;
     struct env_timer *wall_timer; /* see node_at_wall_jump; NULL: none */
+    struct env_timer *file_timer; /* see node_at_file_update; NULL: none */
     /* The following fields describe the running turn, and what was requested during it. */
     int64_t now_ns; /* time of the host's clock when the turn began */
     uint64_t calls;
@@ -225,6 +226,8 @@ void cpu_close_turn(struct process *process);
 /* time.c: clocks and timers */
 int64_t host_clock_at(const struct host *host, int64_t engine_ns);
 void process_rearm(struct process *process);
+/* Lets a timer of the process fire at once; NULL: none. Call it outside of turns. */
+void process_fire(struct process *process, struct env_timer *timer);
 void timer_event(struct engine_event *event);
 void sim_timer_set(struct env *env, struct env_timer *timer, int64_t deadline_ns);
 void sim_timer_stop(struct env *env, struct env_timer *timer);

@@ -103,10 +103,8 @@ void host_wall_jump(struct host *host, int64_t by_ns)
     host->wall_offset_ns += by_ns;
     for (size_t i = 0; i < host->world->node_count; i++) {
         struct process *process = host->world->nodes[i]->process;
-        if (process != NULL && process->host == host && process->wall_timer != NULL) {
-            heap_remove(&process->timers, &process->wall_timer->item);
-            heap_push(&process->timers, &process->wall_timer->item, host_now_ns(host));
-            process_rearm(process);
+        if (process != NULL && process->host == host) {
+            process_fire(process, process->wall_timer);
         }
     }
 }
@@ -134,6 +132,15 @@ void process_rearm(struct process *process)
         return;
     }
     engine_set(engine, &process->timer, at_ns);
+}
+
+void process_fire(struct process *process, struct env_timer *timer)
+{
+    if (timer != NULL) {
+        heap_remove(&process->timers, &timer->item);
+        heap_push(&process->timers, &timer->item, host_now_ns(process->host));
+        process_rearm(process);
+    }
 }
 
 void sim_timer_set(struct env *env, struct env_timer *timer, int64_t deadline_ns)

@@ -5,6 +5,7 @@
 struct files {
     struct filesystem *fs;
     const struct filesystem_answer *answer;
+    struct env_timer update_timer;
 };
 
 bool native_files_post_trouble(struct native *native)
@@ -52,12 +53,6 @@ static void answered(void *data, const struct filesystem_answer *answer)
     node_disk_done(native->node, answer->synced, post_answer, native);
 }
 
-static const char *given_file(void *data, const char *path)
-{
-    const struct native *native = data;
-    return host_given_file(node_host(native->node), path);
-}
-
 static int64_t wall_ns(void *data)
 {
     const struct native *native = data;
@@ -79,6 +74,11 @@ static void refused(void *data, enum stub_refusal_kind kind, const char *name)
     refusals_add(native->program, kind, name);
 }
 
+static void on_update(struct env_timer *timer)
+{
+    filesystem_note_updates(timer->data);
+}
+
 void native_files_start(struct native *native)
 {
     struct host *host = node_host(native->node);
@@ -94,7 +94,7 @@ void native_files_start(struct native *native)
         .hidden_files = refusals != NULL ? &refusals->hidden_files : NULL,
         .user_files = native->user_files,
         .answered = answered,
-        .given = given_file,
+        .given = host_given_files(host),
         .wall_ns = wall_ns,
         .noticed = noticed,
         .refused = refused,
@@ -103,6 +103,10 @@ void native_files_start(struct native *native)
     struct turn *turn = turn_enter(NULL);
     native->files->fs = filesystem_new(&options);
     turn_leave(turn);
+    native->files->update_timer = (struct env_timer){.fire = on_update, .data = native->files->fs};
+    if (options.user_files != NULL) { /* members do not watch their files */
+        node_at_file_update(native->node, &native->files->update_timer);
+    }
 }
 
 struct filesystem *native_filesystem(const struct native *native)

@@ -24,6 +24,7 @@
 #define FILESYSTEM_FILESYSTEM_H
 
 #include "disk/disk.h"
+#include "disk/given_file.h"
 #include "fault/hidden_files.h"
 #include "filesystem/user_files.h"
 #include "stub/files.h"
@@ -52,9 +53,7 @@ struct filesystem_options {
     struct hidden_files *hidden_files; /* receives those that it looks for; may be NULL */
     /* Receives the answers that filesystem_call does not return. It may end the process. */
     void (*answered)(void *data, const struct filesystem_answer *answer);
-    /* Returns the text of a further file below /etc, which stays valid; NULL: there is none. May be
-     * NULL. */
-    const char *(*given)(void *data, const char *path);
+    const struct given_file *given; /* GIVEN_FILES_MAX entries, which may change; NULL: none */
     int64_t (*wall_ns)(void *data);
     /* Receives what STUB_FILE_NOTICE tells the stub. */
     void (*noticed)(void *data, uint64_t inode, uint32_t mask, uint32_t cookie, const char *name);
@@ -74,6 +73,8 @@ void filesystem_drop(struct filesystem *fs);
  * if that comes later, or if the call has none. */
 const struct filesystem_answer *filesystem_call(struct filesystem *fs,
                                                 const struct stub_message *message);
+/* Reports the updates of given files since the last call to the watches of inotify. */
+void filesystem_note_updates(struct filesystem *fs);
 /* Sets *holes to the payload of STUB_FILE_HOLES, and returns true if that has changed. */
 bool filesystem_renew_holes(struct filesystem *fs, struct slice *holes);
 /* How the name of the copy of a binary on the disk begins in the real /proc/PID/maps, after

@@ -24,6 +24,7 @@
 #include "base/slice.h"
 #include "base/turn.h"
 #include "disk/disk.h"
+#include "disk/given_file.h"
 #include "engine/engine.h"
 #include "env/env.h"
 #include "net/net.h"
@@ -107,11 +108,11 @@ const char *host_address(const struct host *host);
 uint32_t host_machine(const struct host *host);
 struct disk *host_disk(struct host *host);
 
-/* Adds or replaces a read-only file that unmodified programs see, and that is not on the disk. Both
- * texts have to live as long as the world. host_given_file returns NULL if there is none. */
-#define HOST_GIVEN_MAX 8
-void host_give_file(struct host *host, const char *path, const char *text);
-const char *host_given_file(const struct host *host, const char *path);
+/* Adds or replaces a file that unmodified programs see; for `is_update`, see platform_give_file.
+ * The name and the bytes have to live as long as the world. */
+void host_give_file(struct host *host, const char *name, struct slice bytes, bool is_update);
+/* Returns GIVEN_FILES_MAX entries, which follow later changes. */
+const struct given_file *host_given_files(const struct host *host);
 
 /* Cuts the power of the machine: every process on it ends at once, and the disk model decides which
  * unsynced writes remain. */
@@ -226,6 +227,8 @@ void node_disk_done(struct node *node, const char *synced, void (*call)(void *da
 struct net_end *node_stream_end(const struct env_stream *stream);
 /* Lets a timer of the running process fire whenever the wall clock of its host jumps. */
 void node_at_wall_jump(struct node *node, struct env_timer *timer);
+/* The same for each update of a given file. */
+void node_at_file_update(struct node *node, struct env_timer *timer);
 /* Gives a process that is never busy or paused a turn, at once. Call it outside of turns. */
 void node_call(struct node *node, void (*call)(struct env *env, void *data), void *data);
 /* For a program with state outside of its memory. Attaches `data` to the running process.

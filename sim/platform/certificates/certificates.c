@@ -12,6 +12,7 @@
 #define SCALAR_BYTES    32
 #define POINT_BYTES     (1 + 2 * SCALAR_BYTES)
 #define COMMON_NAME_MAX 64
+#define EXPIRED_TIME    "20010101000000Z"
 
 /* No call of OpenSSL in this file depends on outside input. It fails only without memory. */
 static void must(bool succeeded)
@@ -110,23 +111,30 @@ static ECDSA_SIG *signature_of(const struct key *key, const uint8_t digest[SCALA
     return signature;
 }
 
-/* X509_sign fills in the algorithm. Its random signature is then replaced. */
-static void sign(X509 *cert, const struct key *key)
+/* OpenSSL's functions for signing fill in the algorithm. This then replaces their random signature
+ * of `body`, and frees that. */
+static void replace_signature(const ASN1_BIT_STRING *field, uint8_t *body, int len,
+                              const struct key *key)
 {
-    const ASN1_BIT_STRING *field = NULL;
     uint8_t digest[SCALAR_BYTES];
-    uint8_t *body = NULL;
     uint8_t *encoded = NULL;
-    must(X509_sign(cert, key->pair, EVP_sha256()) > 0);
-    int len = i2d_re_X509_tbs(cert, &body);
     must(len > 0);
     ECDSA_SIG *signature = signature_of(key, SHA256(body, (size_t)len, digest));
     len = i2d_ECDSA_SIG(signature, &encoded);
-    X509_get0_signature(&field, NULL, cert);
     must(len > 0 && ASN1_STRING_set((ASN1_BIT_STRING *)(uintptr_t)field, encoded, len) == 1);
     OPENSSL_free(encoded);
     OPENSSL_free(body);
     ECDSA_SIG_free(signature);
+}
+
+static void sign(X509 *cert, const struct key *key)
+{
+    const ASN1_BIT_STRING *field = NULL;
+    uint8_t *body = NULL;
+    must(X509_sign(cert, key->pair, EVP_sha256()) > 0);
+    const int len = i2d_re_X509_tbs(cert, &body);
+    X509_get0_signature(&field, NULL, cert);
+    replace_signature(field, body, len, key);
 }
 
 static X509_NAME *name_of(const struct key_owner *owner)
@@ -194,7 +202,7 @@ void certificate_write(const struct certificate *c, struct buf *out)
          X509_set_issuer_name(cert, X509_get_subject_name(issuer)) == 1 &&
          ASN1_TIME_set_string_X509(X509_getm_notBefore(cert), "20000101000000Z") == 1 &&
          ASN1_TIME_set_string_X509(X509_getm_notAfter(cert),
-                                   c->expired ? "20010101000000Z" : "20991231000000Z") == 1);
+                                   c->expired ? EXPIRED_TIME : "20991231000000Z") == 1);
     add_extension(cert, cert, NID_subject_key_identifier, "hash");
     if (c->issuer == c->subject) {
         add_extension(cert, cert, NID_basic_constraints, "critical,CA:TRUE");
@@ -221,5 +229,52 @@ void key_write(const struct key_owner *owner, struct buf *out)
     BIO *text = BIO_new(BIO_s_mem());
     must(text != NULL && PEM_write_bio_PrivateKey(text, key.pair, NULL, NULL, 0, NULL, NULL) == 1);
     add_text(text, out);
+    key_fini(&key);
+}
+
+static void add_revoked(X509_CRL *list, const struct revoked_certificate *c, ASN1_TIME *since)
+{
+    X509_REVOKED *entry = X509_REVOKED_new();
+    ASN1_INTEGER *serial = ASN1_INTEGER_new();
+    GENERAL_NAMES *issuers = GENERAL_NAMES_new();
+    GENERAL_NAME *issuer = GENERAL_NAME_new();
+    must(entry != NULL && serial != NULL && issuers != NULL && issuer != NULL);
+    GENERAL_NAME_set0_value(issuer, GEN_DIRNAME, name_of(&c->issuer));
+    must(sk_GENERAL_NAME_push(issuers, issuer) > 0 &&
+         ASN1_INTEGER_set_uint64(serial, c->serial) == 1 &&
+         X509_REVOKED_set_serialNumber(entry, serial) == 1 &&
+         X509_REVOKED_set_revocationDate(entry, since) == 1 &&
+         X509_REVOKED_add1_ext_i2d(entry, NID_certificate_issuer, issuers, 1, 0) == 1 &&
+         X509_CRL_add0_revoked(list, entry) == 1);
+    GENERAL_NAMES_free(issuers);
+    ASN1_INTEGER_free(serial);
+}
+
+void revocation_list_write(const struct key_owner *issuer,
+                           const struct revoked_certificate *revoked, size_t count, struct buf *out)
+{
+    struct key key = key_of(issuer);
+    X509_CRL *list = X509_CRL_new();
+    X509_NAME *name = name_of(issuer);
+    ASN1_TIME *since = ASN1_TIME_new();
+    BIO *bytes = BIO_new(BIO_s_mem());
+    const ASN1_BIT_STRING *field = NULL;
+    uint8_t *body = NULL;
+    must(list != NULL && since != NULL && bytes != NULL &&
+         ASN1_TIME_set_string_X509(since, EXPIRED_TIME) == 1 &&
+         X509_CRL_set_version(list, X509_CRL_VERSION_2) == 1 &&
+         X509_CRL_set_issuer_name(list, name) == 1 && X509_CRL_set1_lastUpdate(list, since) == 1);
+    for (size_t i = 0; i < count; i++) {
+        add_revoked(list, &revoked[i], since);
+    }
+    must(X509_CRL_sign(list, key.pair, EVP_sha256()) > 0);
+    const int len = i2d_re_X509_CRL_tbs(list, &body);
+    X509_CRL_get0_signature(list, &field, NULL);
+    replace_signature(field, body, len, &key);
+    must(i2d_X509_CRL_bio(bytes, list) == 1);
+    add_text(bytes, out);
+    ASN1_TIME_free(since);
+    X509_NAME_free(name);
+    X509_CRL_free(list);
     key_fini(&key);
 }

@@ -26,6 +26,9 @@ static const struct file_key {
     {"peer-client-cert-auth", "peer-transport-security", "client-cert-auth"},
     {"peer-key-file", "peer-transport-security", "key-file"},
     {"peer-trusted-ca-file", "peer-transport-security", "trusted-ca-file"},
+    /* These have no key of their own, but etcd also accepts the names of its Go fields. */
+    {"client-crl-file", "ClientTLSInfo", "CRLFile"},
+    {"peer-crl-file", "PeerTLSInfo", "CRLFile"},
 };
 
 static struct flag *find_flag(const struct flag_list *flags, const char *name)

@@ -85,8 +85,10 @@ void epoch_guess(struct member *m, const char *state, const char *token,
                  const char *initial_cluster);
 void epoch_guess_failed(struct member *m);
 
-/* tls_files.c and tls_links.c; only with TLS */
+/* tls_*.c; only with TLS */
 const struct tls_files *tls_member_files(const struct member *m);
+/* Returns the path; NULL: no certificate expires in this run. */
+const char *tls_revocation_list(const struct member *m);
 /* Returns the value of a flag --listen-…-urls, with a port for polling if it begins with https. */
 const char *tls_listen_urls(const struct member *m, const char *urls, bool of_peers);
 /* Returns the value of --advertise-client-urls, with the URL of applications for the plaintext one.

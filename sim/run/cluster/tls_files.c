@@ -1,6 +1,5 @@
 /* Writes the files for TLS, and names them in the flags of members. */
 #include "base/url.h"
-#include "certificates/certificates.h"
 #include "impl.h"
 #include "scenario/service_addresses.h"
 #include "tls_state.h"
@@ -15,7 +14,7 @@ static struct key_owner owner_of(const struct cluster *cluster, const char *name
     return (struct key_owner){name, engine_rng(cluster->platform->engine, "tls-key", number)};
 }
 
-static struct key_owner authority_of(const struct cluster *cluster, enum authority authority)
+struct key_owner tls_authority(const struct cluster *cluster, enum authority authority)
 {
     return owner_of(cluster,
                     journal_text(cluster->journal, "%s authority", scenario_authorities[authority]),
@@ -85,17 +84,20 @@ static void write_files(struct cluster *cluster, const struct member *m, bool is
         buf_clear(&text);
     }
     if (issues) {
-        const struct key_owner signer = authority_of(cluster, party->signer);
+        const struct key_owner signer = tls_authority(cluster, party->signer);
         const struct hosts hosts = m != NULL ? hosts_of(m) : (struct hosts){0};
         certificate_write(&(struct certificate){&owner, &signer, ++tls->serial, party->expired,
                                                 hosts.items, hosts.count},
                           &text);
+        if (!party->expired) {
+            *PUSH(cluster, party->unexpired) = (struct revoked_certificate){signer, tls->serial};
+        }
         party->paths.certificate =
             platform_give_file(cluster->platform, machine, "cert.pem", buf_slice(&text), is_update);
         mem_free(cluster->mem, hosts.items);
     } else {
         for (enum authority a = 0; a < AUTHORITIES; a++) {
-            const struct key_owner self = authority_of(cluster, a);
+            const struct key_owner self = tls_authority(cluster, a);
             if ((party->listed & 1U << a) != 0) {
                 certificate_write(&(struct certificate){&self, &self, 1, false, NULL, 0}, &text);
             }
@@ -136,6 +138,9 @@ void cluster_tls_change(struct cluster *cluster, struct tls_owners owners,
     if (owners.clients && journal_clients_have_tls(cluster->journal)) {
         change(cluster, NULL, action);
     }
+    if (action->change == TLS_EXPIRE) {
+        tls_expire_held(cluster, owners);
+    }
     cluster->changed = true;
 }
 
@@ -155,6 +160,7 @@ void cluster_tls_init(struct cluster *cluster)
     cluster->tls->fault = SIZE_MAX;
     change_all(cluster, TLS_TRUST, 1U << AUTHORITY_OLD);
     change_all(cluster, TLS_RENEW, 1U << AUTHORITY_OLD);
+    tls_expiry_init(cluster);
     cluster->platform->client_files = cluster->tls->clients.paths;
 }
 
@@ -166,7 +172,7 @@ const struct tls_files *cluster_tls_proxy_files(struct cluster *cluster)
     }
     /* etcd refuses to start a proxy with a common name, which all its clients would act as. */
     const struct key_owner owner = owner_of(cluster, "", AUTHORITIES + 1 + SCENARIO_MEMBERS_MAX);
-    const struct key_owner signer = authority_of(cluster, tls->clients.signer);
+    const struct key_owner signer = tls_authority(cluster, tls->clients.signer);
     struct hosts hosts = {0};
     struct buf text = {.mem = cluster->mem};
     add_instances(cluster, APP_GRPC_PROXY, &hosts);

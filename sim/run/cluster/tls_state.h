@@ -1,7 +1,8 @@
-/* What tls_files.c and tls_links.c share. */
+/* What tls_files.c, tls_expiry.c and tls_links.c share. */
 #ifndef CLUSTER_TLS_STATE_H
 #define CLUSTER_TLS_STATE_H
 
+#include "certificates/certificates.h"
 #include "cluster/tls.h"
 
 /* A member, or the clients. Sets of authorities have bit i for authority i. */
@@ -11,6 +12,8 @@ struct tls_party {
     enum authority signer;
     bool expired;
     unsigned listed;
+    const char *revocation_list;                 /* the path; NULL: it has none */
+    ARRAY(struct revoked_certificate) unexpired; /* all that it has had since its last expiry */
     /* The authorities that its process trusts for certain, and perhaps. etcd reads them once, at a
      * moment of its start that cannot be seen. */
     unsigned trusts;
@@ -24,9 +27,19 @@ struct cluster_tls {
     struct tls_party clients; /* without TLS its paths are NULL */
     struct tls_files proxies; /* NULL until they are needed */
     uint64_t serial;          /* of the newest certificate */
-    bool doubtful;            /* it counts in journal.bad_link_count */
-    size_t fault;             /* index in journal.faults of the one in force; SIZE_MAX: none */
+    ARRAY(struct revoked_certificate) revoked;
+    bool doubtful; /* it counts in journal.bad_link_count */
+    size_t fault;  /* index in journal.faults of the one in force; SIZE_MAX: none */
 };
+
+/* tls_files.c */
+struct key_owner tls_authority(const struct cluster *cluster, enum authority authority);
+
+/* tls_expiry.c */
+/* Gives the members their first revocation lists, if a certificate can expire in this run. */
+void tls_expiry_init(struct cluster *cluster);
+/* Lets members reject all certificates that these owners have had so far. */
+void tls_expire_held(struct cluster *cluster, struct tls_owners owners);
 
 /* tls_links.c */
 /* Notes which processes may connect now. To be called before a file changes. */

@@ -38,7 +38,7 @@ static void begin_file(const struct scenario *s, struct buf *file)
 {
     buf_add_str(file, "version: 1\nscenario: added\n");
     if (s->tls != TLS_NOWHERE) {
-        buf_printf(file, "tls: %s\n", s->tls == TLS_ALL ? "true" : "members");
+        buf_printf(file, "tls: %s\n", s->tls == TLS_ALL || s->has_tls_port ? "true" : "members");
     }
     buf_add_str(file, s->listed_count > 0 ? "members:\n" : "members: []\n");
     for (size_t i = 0; i < s->member_count; i++) {
@@ -209,6 +209,7 @@ size_t added_steps_add(struct run *run, const char *keys, bool is_asked, struct 
         added->file.len = before;
         return SIZE_MAX;
     }
+    scenario_set_tls(s, run->s->tls, run->mem);
     size_t index = nemesis_scenario(run->nemesis)->step_count++;
     struct step *step = &nemesis_scenario(run->nemesis)->steps[index];
     struct action *a = &step->action;

@@ -31,4 +31,16 @@ void key_write(const struct key_owner *owner, struct buf *out);
 /* The same with an RSA key of 1,024 bits, for signed tokens. */
 void rsa_key_write(const struct key_owner *owner, struct buf *out);
 
+/* A certificate in a revocation list. */
+struct revoked_certificate {
+    struct key_owner issuer;
+    uint64_t serial;
+};
+
+/* Appends one list in DER, the only form that all versions of etcd read. Its certificates may have
+ * other issuers than the list (RFC 5280, 5.3.3). */
+void revocation_list_write(const struct key_owner *issuer,
+                           const struct revoked_certificate *revoked, size_t count,
+                           struct buf *out);
+
 #endif

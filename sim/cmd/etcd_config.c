@@ -142,7 +142,7 @@ static void take(struct reading *r, const char *name, const char *value, size_t 
         refuse(r, line, name, "each member would leave the cluster at startup; remove the line");
     } else if (strcmp(name, "auto-compaction-mode") == 0 && !matches("periodic revision", value)) {
         refuse(r, line, name, "etcd accepts only periodic or revision");
-    } else if (group < COUNT(chosen)) {
+    } else if (group < COUNT(chosen) && !matches("client-cert-auth peer-client-cert-auth", name)) {
         buf_printf(&r->left_out[group], "%s%s", r->left_out[group].len > 0 ? ", " : "", name);
     } else if (strcmp(name, "auth-token") == 0 && strstr(value, "-key=") != NULL) {
         buf_printf(&r->warnings, "%s:%zu: %s is left out: members cannot read its key files\n",

@@ -41,7 +41,7 @@ static bool same_text(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-/* Returns the log's copy of the route. The login determines the user. */
+/* Returns the log's copy of the route. */
 static const struct call_route *keep_route(struct call_log *log, struct call_route route)
 {
     uint64_t hash = (uint64_t)route.client->number << 32 | route.login;
@@ -50,7 +50,7 @@ static const struct call_route *keep_route(struct call_log *log, struct call_rou
     }
     struct call_route *kept = map_get(&log->routes, hash);
     if (kept == NULL || kept->client != route.client || kept->login != route.login ||
-        !same_text(kept->endpoint, route.endpoint)) {
+        !same_text(kept->endpoint, route.endpoint) || !same_text(kept->user, route.user)) {
         for (size_t i = 0; i < log->proxies.count; i++) {
             route.proxied = route.proxied || same_text(log->proxies.items[i], route.endpoint);
         }
@@ -108,6 +108,38 @@ static void queued(const struct call_client *client, uint32_t *latest,
     *ARRAY_PUSH(log->mem, log->calls) = call;
 }
 
+/* Clients may leave out the scheme. Returns the number of URLs if none fits. */
+static size_t find_certified(const struct call_log *log, const char *endpoint)
+{
+    size_t i = 0;
+    while (i < log->certified.count && !same_text(log->certified.items[i], endpoint) &&
+           !same_text(log->certified.items[i] + strlen("https://"), endpoint)) {
+        i++;
+    }
+    return i;
+}
+
+void call_log_certify(struct call_log *log, const char *url, bool is_certified)
+{
+    const size_t at = find_certified(log, url);
+    if (at < log->certified.count) {
+        log->certified.items[at] = log->certified.items[--log->certified.count];
+    }
+    if (is_certified) {
+        *ARRAY_PUSH(log->mem, log->certified) = url;
+    }
+}
+
+bool call_log_is_certified(const struct call_log *log, const char *endpoint)
+{
+    return find_certified(log, endpoint) < log->certified.count;
+}
+
+bool call_has_certificate_user(const struct call *call)
+{
+    return call->route->login == CALL_NONE && same_text(call->route->user, CALL_CERTIFICATE_USER);
+}
+
 static void sent(struct call_log *log, struct call *call, const struct client_event *event)
 {
     struct call_route route = {
@@ -116,6 +148,9 @@ static void sent(struct call_log *log, struct call *call, const struct client_ev
         .user = event->user,
         .login = event->user != NULL ? *latest_attempt(log, event->login) : CALL_NONE,
     };
+    if (route.user == NULL && call_log_is_certified(log, route.endpoint)) {
+        route.user = CALL_CERTIFICATE_USER;
+    }
     call->route = keep_route(log, route);
     call->sent_ns = log->now_ns(log->data);
     call->dialled_ns = call->sent_ns - event->connection_age_ns;

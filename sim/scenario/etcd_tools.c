@@ -57,7 +57,7 @@ void tool_read_user(struct parser *p, void *into, const struct tree *t)
     if (colon == NULL || colon == app->user || colon[1] == '\0') {
         diagnostic_add(
             p->m, t->at,
-            "`user` is NAME:PASSWORD; without it, a client with TLS is the user `client`");
+            "`user` is NAME:PASSWORD; without it, `client-cert-auth` makes the user `client`");
     }
 }
 

@@ -45,6 +45,9 @@ static bool matches(const char *pattern, const char *name)
 /* Returns why no scenario can set this flag; NULL: it can. */
 static const char *flag_impossible(const char *name)
 {
+    if (matches("*client-cert-auth", name)) {
+        return NULL;
+    }
     for (size_t i = 0; i < sizeof(impossible) / sizeof(impossible[0]); i++) {
         if (matches(impossible[i].name, name)) {
             return impossible[i].why;

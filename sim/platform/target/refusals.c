@@ -47,6 +47,15 @@ bool need(struct checking *c, struct position at, enum ability ability)
     return false;
 }
 
+static void check_certificate_flag(struct checking *c, const struct flag *flag)
+{
+    const bool is_of_peers = slice_starts_with(slice_str(flag->name), "peer-");
+    if (strstr(flag->name, "client-cert-auth") != NULL && strcmp(flag->value, "true") == 0 &&
+        target_tls_scope(c->target, c->s) < (is_of_peers ? TLS_MEMBERS : TLS_ALL)) {
+        refuse(c, flag->at, "`%s` needs `tls: true` at the top of the file, or --tls", flag->name);
+    }
+}
+
 static void check_flags_of(struct checking *c, const struct target *program,
                            const struct flag_list *flags)
 {
@@ -56,6 +65,7 @@ static void check_flags_of(struct checking *c, const struct target *program,
         if (!target_accepts(program, &flags->items[i], &why)) {
             refuse(c, flags->items[i].at, "%s", buf_cstr(&why));
         }
+        check_certificate_flag(c, &flags->items[i]);
     }
 }
 

@@ -89,6 +89,8 @@ void epoch_guess_failed(struct member *m);
 const struct tls_files *tls_member_files(const struct member *m);
 /* Returns the path; NULL: no certificate expires in this run. */
 const char *tls_revocation_list(const struct member *m);
+/* Tells the log of calls whether the member takes the common name of a client as its user. */
+void tls_note_client_cert_auth(const struct member *m, bool is_on);
 /* Returns the value of a flag --listen-…-urls, with a port for polling if it begins with https. */
 const char *tls_listen_urls(const struct member *m, const char *urls, bool of_peers);
 /* Returns the value of --advertise-client-urls, with the URL of applications for the plaintext one.

@@ -73,7 +73,7 @@ static void write_files(struct cluster *cluster, const struct member *m, bool is
     struct tls_party *party = m != NULL ? &tls->members[m->index] : &tls->clients;
     const struct key_owner owner =
         m != NULL ? owner_of(cluster, m->spec->name, AUTHORITIES + 1 + m->index)
-                  : owner_of(cluster, TLS_CLIENT_NAME, AUTHORITIES);
+                  : owner_of(cluster, CALL_CERTIFICATE_USER, AUTHORITIES);
     struct machine *machine = m != NULL ? m->host : NULL;
     struct buf text = {.mem = cluster->mem};
     const bool is_update = party->paths.certificate != NULL; /* it is the last of the first files */
@@ -226,6 +226,16 @@ void tls_member_started(struct member *m)
 static const char *application_url(const struct member *m)
 {
     return journal_text(m->cluster->journal, "https://%s:%d", m->spec->host, APPLICATION_TLS_PORT);
+}
+
+void tls_note_client_cert_auth(const struct member *m, bool is_on)
+{
+    struct journal *journal = m->cluster->journal;
+    if (journal_clients_have_tls(journal)) {
+        call_log_certify(&journal->calls,
+                         journal_has_tls_port(journal) ? application_url(m) : m->spec->client_url,
+                         is_on);
+    }
 }
 
 const char *tls_advertised_urls(const struct member *m, const char *urls)

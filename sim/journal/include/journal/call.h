@@ -163,11 +163,14 @@ struct call {
     bool failed; /* it has ended with an error, and its client has made no further attempt */
 };
 
+#define CALL_CERTIFICATE_USER "client" /* the common name in the certificate of the clients */
+
 struct call_log {
     ARRAY(struct call) calls;            /* in the order in which they were queued */
     ARRAY(struct call_message) messages; /* by `order` */
     ARRAY(struct call_client *) clients;
-    ARRAY(const char *) proxies; /* the endpoints of gRPC proxies; the caller adds them */
+    ARRAY(const char *) proxies;   /* the endpoints of gRPC proxies; the caller adds them */
+    ARRAY(const char *) certified; /* see call_log_certify */
     /* Called when the call with this index has ended. May be NULL. */
     void (*ended)(void *data, uint32_t index);
 
@@ -191,6 +194,12 @@ void call_log_init(struct call_log *log, struct mem *mem, int64_t (*now_ns)(void
 /* Adds a client, which the log owns, with a copy of the name. */
 struct call_client *call_log_client(struct call_log *log, const char *name,
                                     enum call_source source);
+/* Notes whether a call without a token at this URL is now one of CALL_CERTIFICATE_USER. The log
+ * borrows the text. */
+void call_log_certify(struct call_log *log, const char *url, bool is_certified);
+bool call_log_is_certified(const struct call_log *log, const char *endpoint);
+/* True if the user of the call is that of its certificate, and not that of a token. */
+bool call_has_certificate_user(const struct call *call);
 
 /* Returns a compressed copy of the bytes. */
 const struct call_bytes *call_bytes_keep(struct call_log *log, struct slice bytes);

@@ -1,7 +1,6 @@
 /* Draws the commands with which an administrator disturbs the users of the other instances. Each
  * change is undone by the next command, so these users are permitted most of the time. A user is
  * expected to have a role of the same name, with write permission for LOAD_KEY_PREFIX. */
-#include "cluster/tls.h"
 #include "etcdctl.h"
 
 #define PREFIX_END "load."
@@ -19,7 +18,7 @@ static void draw_subject(struct etcdctl *e)
     const struct scenario *s = timeline_of(e)->s;
     const char *user = s->apps[rng_below(&e->rng, s->app_count)].user;
     bool is_other = user != NULL && !slice_starts_with(slice_str(user), "root:");
-    e->subject = is_other ? user : TLS_CLIENT_NAME;
+    e->subject = is_other ? user : CALL_CERTIFICATE_USER;
 }
 
 static void begin(struct etcdctl *e, enum call_method method, const char *words, size_t names)

@@ -3,7 +3,6 @@
  * server, and its keys as the members see them. */
 #include "base/text.h"
 #include "base/url.h"
-#include "cluster/tls.h"
 #include "etcdctl.h"
 #include "journal/call_parts.h"
 
@@ -80,13 +79,27 @@ static bool is_listed(const struct call_log *log, const char *endpoint)
     return false;
 }
 
-/* Replaces the token in the event by its user. A token counts before a certificate, and a gRPC
- * proxy connects with a certificate of its own. */
-static void set_user(struct recorder *r, struct client_event *event, bool is_secure)
+/* A gRPC proxy connects with a certificate of its own. A gateway passes that of the client on to
+ * any member. */
+static bool is_identified_by_certificate(const struct call_log *log, const char *dialed,
+                                         const char *endpoint)
+{
+    struct url url;
+    if (url_parse(slice_str(dialed), &url) != 0 || !url.secure || is_listed(log, endpoint)) {
+        return false;
+    }
+    return url.port == APPLICATION_TLS_PORT ? call_log_is_certified(log, dialed)
+                                            : log->certified.count > 0;
+}
+
+/* Replaces the token in the event by its user. A token counts before a certificate. */
+static void set_user(struct recorder *r, struct client_event *event, const char *dialed)
 {
     const char *token = event->user;
-    bool shows_certificate = is_secure && !is_listed(&r->timeline->journal->calls, event->endpoint);
-    event->user = token == NULL && shows_certificate ? TLS_CLIENT_NAME : NULL;
+    const bool has_certificate_user =
+        token == NULL &&
+        is_identified_by_certificate(&r->timeline->journal->calls, dialed, event->endpoint);
+    event->user = has_certificate_user ? CALL_CERTIFICATE_USER : NULL;
     event->login = r; /* no call has this address */
     ARRAY_EACH (login, r->logins) {
         if (token != NULL && (*login)->token != NULL && strcmp((*login)->token, token) == 0) {
@@ -183,7 +196,7 @@ static void on_call(struct observer *observer, const struct client_event *seen)
     struct client_event event = *seen;
     event.endpoint = endpoint_of(r->timeline, seen->endpoint);
     if (event.kind == CLIENT_SENT) {
-        set_user(r, &event, slice_starts_with(slice_str(seen->endpoint), "https:"));
+        set_user(r, &event, seen->endpoint);
     }
     if (event.method == &client_authenticate) {
         event.call = login_of(r, seen);

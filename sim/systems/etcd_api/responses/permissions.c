@@ -310,6 +310,9 @@ static bool may_have_lost_token(struct verifier *a, const struct exchange *x, ui
     const struct exchange *login = exchange_at(a, x->call->route->login);
     const struct responses_calm *calm =
         login != NULL ? verifier_calm_at(a, login->call->sent_ns) : NULL;
+    if (call_has_certificate_user(x->call)) {
+        return false;
+    }
     /* Tokens expire, and a member loses them when it restarts or installs a snapshot. */
     if (calm == NULL || a->other_writers || time_of(a, order) > calm->to_ns ||
         time_of(a, order) - login->call->sent_ns >= a->facts->token_ttl_ns) {
@@ -369,8 +372,24 @@ static void count_answer(struct verifier *a, const struct exchange *x)
     }
 }
 
+/* The user of a certificate gets the revision of users and roles that its member has when the call
+ * arrives. Returns true if the member may have applied a change between then and `order`. */
+static bool may_have_changed_meanwhile(struct verifier *a, const struct exchange *x, uint32_t order)
+{
+    ARRAY_EACH (change, a->permissions->sent) {
+        if ((*change)->call->sent_order < order &&
+            !caller_had_applied(a, x, x->call->sent_order, *change)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool verifier_may_be_outdated(struct verifier *a, const struct exchange *x, uint32_t order)
 {
+    if (call_has_certificate_user(x->call)) {
+        return a->facts->etcd && may_have_changed_meanwhile(a, x, order);
+    }
     const struct exchange *login = exchange_at(a, x->call->route->login);
     return a->facts->etcd && login != NULL && may_have_changed_since(a, login, order);
 }

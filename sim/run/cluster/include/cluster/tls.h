@@ -5,8 +5,6 @@
 
 #include "cluster/cluster.h"
 
-#define TLS_CLIENT_NAME "client" /* the common name in the certificate of the clients */
-
 /* Members, and perhaps the clients, which all have the same files. */
 struct tls_owners {
     uint64_t members;

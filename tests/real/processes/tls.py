@@ -4,7 +4,7 @@ import sys
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
-from simulated.tls.runs import QUORATE, Case
+from simulated.tls.runs import CLIENT_USER, QUORATE, RELOADER, WATCHER, Case
 
 PATIENT = "--command-timeout=60s"
 UNANSWERED = "expect: {outcome: unknown}"
@@ -48,6 +48,33 @@ class Clients(Case):
         said = self.quorate("run", file, "--on", f"quorated={careless}", code=1, or_code=6)
         self.assertIn("acknowledged although the cluster had no quorum or no leader", said)
         self.quorate("run", file, "--on", "quorated")
+
+
+class Applications(Case):
+    def test_linux_reports_the_events_that_the_simulator_does(self):
+        file = self.scenario("when: 'printed(w, \"^watching\")', within: 2m, renew-certificate: clients",
+                             "when: 'printed(w, \"^as expected\")', within: 2m", members=1, head="apps: {w: {}}")
+        self.quorate("run", file, "--on", "etcd", "--app", f"w={WATCHER}")
+
+    def test_a_loaded_certificate_of_either_authority_expires(self):
+        def printed(app, word):
+            return f"when: 'printed({app}, \"^{word}\")', within: 2m"
+
+        file = self.scenario("trust: {member: [all, clients], authorities: [old, new]}", "restart: n1",
+                             "renew-certificate: {member: clients, authority: new}", "start: once", printed("once", "served"),
+                             "expire-certificate: clients", "renew-certificate: clients", printed("once", "failed"),
+                             f"ctl: get a {PATIENT}, expect: ok", members=1, head="apps: {once: {running: 0}}")
+        for server in ("etcd", "quorated"):
+            self.quorate("run", file, "--on", server, "--app", f"once={RELOADER} once")
+
+
+class Users(Case):
+    def test_built_in_clients_are_the_user_of_their_certificate(self):
+        file = self.scenario(CLIENT_USER, f"ctl: put a 1 {PATIENT}, expect: ok",
+                             f"ctl: put b 1 {PATIENT}, expect: {{error: permission denied}}", members=1,
+                             head="flags: {client-cert-auth: true, bcrypt-cost: 4}")
+        for server in ("etcd", "quorated"):
+            self.quorate("run", file, "--on", server)
 
 
 unittest.main()

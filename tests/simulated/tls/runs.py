@@ -1,6 +1,7 @@
 """Scenarios with `tls` as a user runs them: runs.py QUORATE [TEST]."""
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -14,6 +15,11 @@ QUESTION = str(ROOT / "scenarios/questions/new-authority.yaml")
 SIMULATED = "--on", "sim:etcd"
 CURL = "curl -s --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY $ETCDCTL_ENDPOINTS"
 CLIENT = sys.executable, str(Path(__file__).with_name("client.py"))
+RELOADER = f"{sys.executable} {Path(__file__).with_name('reloader.py')}"
+WATCHER = f"{sys.executable} {Path(__file__).with_name('watcher.py')}"
+CLIENT_USER = """calls: [{UserAdd: {name: root, password: secret}}, {UserGrantRole: {user: root, role: root}},
+    {UserAdd: {name: client, options: {no_password: true}}}, {RoleAdd: {name: app}}, {UserGrantRole: {user: client, role: app}},
+    {RoleGrantPermission: {name: app, perm: {permType: READWRITE, key: a}}}, {AuthEnable: {}}]"""
 
 
 class Case(unittest.TestCase):
@@ -205,6 +211,74 @@ class Calls(Case):
             if etcdctl put a 1; then exit 1; fi
             [ "$(etcdctl get a --print-value-only)" = 1 ]""")
         self.assertIn("1 served, 1 failed", said)
+
+
+class Updates(Case):
+    def test_a_renewal_looks_like_a_rename_also_to_a_paused_program(self):
+        for pause in "", "{pause: w, for: 1s}, ":
+            file = self.plain(f"tls: true\napps: {{w: {{finally: ^as expected}}}}\nuntil: 4s\n"
+                              f"timeline: [{{at: 2s}}, {pause}{{renew-certificate: clients}}]", 1)
+            self.result(file, "--app", f"w={WATCHER}")
+
+    def test_a_renewed_file_keeps_its_time_and_inode_through_a_power_failure(self):
+        file = self.plain("tls: true\napps: {w: {}}\nuntil: 4s\n"
+                          "timeline: [{at: 500ms, renew-certificate: clients}, {at: 1500ms, power-off: w, for: 1s}]", 1)
+        said = self.quorate("run", file, *SIMULATED, "--story", "--app",
+                            "w=while :; do stat -c 'file %y %i' $ETCDCTL_CERT; sleep 1; done")
+        first, *later = re.findall(r"file (\d{4}-.*)", said)
+        self.assertGreater(len(later), 2, said)
+        self.assertEqual(set(later), {later[0]})
+        self.assertLess(first, later[0])
+
+    def test_only_a_program_that_reloads_survives_a_new_authority(self):
+        file = self.plain("""tls: true
+apps: {w: {finally: ^served}}
+timeline:
+  - {at: 1s, trust: {member: [all, clients], authorities: new}}
+  - {renew-certificate: {member: [all, clients], authority: new}}
+  - {restart: n1}
+until: 4s
+settle: 5s""", 1)
+        self.result(file, "--app", f"w={RELOADER} changed")
+        self.result(file, "--app", f"w={RELOADER} once", code=7)
+
+
+class Expiry(Case):
+    def test_a_certificate_that_was_loaded_once_stays_rejected_after_the_renewal(self):
+        for more, mode, code in ("", "changed", 0), ("", "once", 7), ("configuration: [config-file]", "once", 7):
+            file = self.plain(f"""tls: true\n{more}
+apps: {{w: {{finally: ^served}}}}
+timeline: [{{at: 1s, renew-certificate: clients}}, {{at: 2s, expire-certificate: clients, for: 1s}}]
+until: 4s
+settle: 3s""", 1)
+            run = self.result(file, "--app", f"w={RELOADER} {mode}", code=code)
+            self.assertGreater(run["figures"]["groups"]["w"]["calls_served"], 0)
+
+    def test_a_program_can_ask_for_the_expiry(self):
+        self.quorate("run", "controlled", *SIMULATED, "--tls", "--", "sh", "-ec", """
+            cp $ETCDCTL_CERT /tmp/loaded.pem
+            loaded() { ETCDCTL_CERT=/tmp/loaded.pem etcdctl --command-timeout=1s "$@"; }
+            loaded put a 1
+            curl -sf $QUORATE_CONTROL -d 'expire-certificate: clients'
+            curl -sf $QUORATE_CONTROL -d 'renew-certificate: clients'
+            if loaded put a 2; then exit 1; fi
+            etcdctl put a 3""")
+
+
+class Users(Case):
+    def test_the_common_name_is_the_user_only_with_the_flag(self):
+        (self.dir / "etcd.yml").write_text("client-transport-security: {client-cert-auth: true, cert-file: /nowhere}\n"
+                                           "peer-transport-security: {client-cert-auth: true}\n")
+        for flags, options, code in (("", (), 7), ("client-cert-auth: true, peer-client-cert-auth: true", (), 0),
+                                     ("", ("--config-file", "etcd.yml"), 0)):
+            file = self.plain(f"flags: {{bcrypt-cost: 4, {flags}}}\ntimeline: [{{at: 0s, {CLIENT_USER}}}]", 1)
+            self.quorate("run", file, *SIMULATED, "--tls", *options, "--", "sh", "-ec",
+                         "sleep 1; etcdctl put a 1; etcdctl put b 1 2>&1 | grep 'permission denied'", code=code)
+
+    def test_the_flag_needs_tls(self):
+        for tls, flag in ("false", "peer-client-cert-auth"), ("members", "client-cert-auth"):
+            said = self.quorate("run", self.plain(f"tls: {tls}\nflags: {{{flag}: true}}\nuntil: 1s"), *SIMULATED, code=2)
+            self.assertRegex(said, rf"plain.yaml:6:\d+: `{flag}` needs `tls: true`")
 
 
 class Urls(Case):

@@ -22,6 +22,8 @@ static bool may_connect(const struct tls_party *a, const struct tls_party *b)
     return accepts(a->may_trust, b) && accepts(b->may_trust, a);
 }
 
+/* False in the simulator, where only applications have TLS. The facts about links concern the
+ * built-in clients. */
 static bool has_clients(const struct cluster *cluster)
 {
     return cluster->journal->s->tls == TLS_ALL;
@@ -113,10 +115,12 @@ static void note_fault(struct cluster *cluster)
     struct journal *journal = cluster->journal;
     struct tls_owners refused = {0, tls->clients.refusers.members != 0};
     uint64_t client_links = tls->clients.refusers.members;
+    bool cuts_links = has_clients(cluster);
     for (size_t i = 0; i < cluster->member_count; i++) {
         const struct tls_owners *by = &tls->members[i].refusers;
         refused.members |= by->members != 0 || by->clients ? bit(i) : 0;
         client_links |= by->clients ? bit(i) : 0;
+        cuts_links = cuts_links || by->members != 0;
     }
     if (tls->fault != SIZE_MAX) {
         journal->faults.items[tls->fault].to_ns = journal_now(journal);
@@ -125,9 +129,11 @@ static void note_fault(struct cluster *cluster)
     if (refused.members != 0 || refused.clients) {
         struct fault *fault =
             journal_add_fault(journal, "certificates", "certificate", names_of(cluster, refused));
-        fault->effects = CUTS_LINKS;
-        fault->link_ends[0] = fault->link_ends[1] = UINT64_MAX;
-        fault->client_links = client_links;
+        if (cuts_links) { /* else it only hits applications, which have to recover from it */
+            fault->effects = CUTS_LINKS;
+            fault->link_ends[0] = fault->link_ends[1] = UINT64_MAX;
+            fault->client_links = has_clients(cluster) ? client_links : 0;
+        }
         tls->fault = journal->faults.count - 1;
     }
 }
@@ -136,13 +142,14 @@ static void tell_changes(struct cluster *cluster)
 {
     struct cluster_tls *tls = cluster->tls;
     uint64_t present = present_members(cluster);
+    const bool with_clients = journal_clients_have_tls(cluster->journal);
     bool changed = false;
     for (size_t i = 0; i < cluster->member_count; i++) {
-        const struct tls_owners others = {present & ~bit(i), has_clients(cluster)};
+        const struct tls_owners others = {present & ~bit(i), with_clients};
         changed |= tell(cluster, &tls->members[i], cluster->members[i].spec->name,
                         (present & bit(i)) != 0 ? others : (struct tls_owners){0});
     }
-    if (has_clients(cluster)) {
+    if (with_clients) {
         changed |= tell(cluster, &tls->clients, "clients", (struct tls_owners){present, false});
     }
     if (changed) {

@@ -254,6 +254,12 @@ settle: 3s""", 1)
             run = self.result(file, "--app", f"w={RELOADER} {mode}", code=code)
             self.assertGreater(run["figures"]["groups"]["w"]["calls_served"], 0)
 
+    def test_an_application_has_to_recover_from_an_expiry_without_any_check_of_its_own(self):
+        file = self.plain("tls: true\napps: {w: {}}\nuntil: 2s\nsettle: 3s\n"
+                          "timeline: [{at: 1s, expire-certificate: clients}, {renew-certificate: clients}]", 1)
+        run = self.result(file, "--app", f"w={RELOADER} once", code=6)
+        self.assertEqual(run["rule"], "application/recovered")
+
     def test_a_program_can_ask_for_the_expiry(self):
         self.quorate("run", "controlled", *SIMULATED, "--tls", "--", "sh", "-ec", """
             cp $ETCDCTL_CERT /tmp/loaded.pem

@@ -3,9 +3,9 @@
 
 #define COUNT_MAX UINT64_C(1000000000)
 
-static const enum disk_op failing_ops[] = {DISK_WRITE,    DISK_SYNC,   DISK_READ,
-                                           DISK_SYNC_DIR, DISK_OPEN,   DISK_ALLOCATE,
-                                           DISK_TRUNCATE, DISK_RENAME, DISK_REMOVE};
+static const enum disk_op failing_ops[] = {DISK_WRITE,  DISK_SYNC,     DISK_READ,     DISK_SYNC_DIR,
+                                           DISK_OPEN,   DISK_ALLOCATE, DISK_TRUNCATE, DISK_RENAME,
+                                           DISK_REMOVE, DISK_ANY_OP};
 #define FAILING_OPS (sizeof(failing_ops) / sizeof(failing_ops[0]))
 
 /* Returns the step's fault of this kind. Adds the fault if the step does not have it yet, because
@@ -104,7 +104,8 @@ static const struct key_rule with_file_and_count[] = {
 };
 
 static const struct key_rule fail_keys[] = {
-    {"op", read_op, "operation", "Disk operations that fail"},
+    {"op", read_op, "operation",
+     "Disk operations that fail; any also includes creating a directory"},
     {"count", read_count, "1..1000000000 | =all", "Number of operations that fail; default: 1"},
     {"error", read_error, "=io | =no-space", "Error that the operations return; default: io"},
     {"file", IN(struct disk_fault, file), "text",

@@ -346,6 +346,7 @@ static struct disk_totals sim_disk_totals(const struct machine *machine)
     return (struct disk_totals){.requests = disk_requests(disk_of(machine)),
                                 .failures = counts->failed - counts->refused + counts->reads_bad,
                                 .misreads = counts->reads_bad,
+                                .failed_removals = counts->failed_removals,
                                 .refusals = counts->refused,
                                 .failed_pages = counts->failed_pages,
                                 .failed_pages_lost = counts->failed_pages_lost,

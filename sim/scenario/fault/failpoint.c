@@ -11,8 +11,8 @@
 #define LINE_WORDS     16
 #define PATTERN_PASSES 2
 
-const char *const file_op_names[FILE_OPS] = {"any",      "create", "write",  "sync",  "allocate",
-                                             "truncate", "mkdir",  "remove", "rename"};
+const char *const file_op_names[FILE_OPS] = {"any",      "create", "write",  "sync",   "allocate",
+                                             "truncate", "mkdir",  "remove", "rename", "read"};
 
 void failpoint_title(const struct failpoint *at, struct buf *out)
 {

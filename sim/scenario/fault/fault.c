@@ -27,7 +27,7 @@ const char *disk_op_name(enum disk_op op)
         "open",   "write",    "read",     "sync", "allocate", "truncate", "close", "rename",
         "remove", "make-dir", "sync-dir", "list", "stat",     "space",    "lock",
     };
-    return op < DISK_OP_COUNT ? names[op] : "?";
+    return op < DISK_OP_COUNT ? names[op] : "any";
 }
 
 static const struct {

@@ -332,6 +332,12 @@ timeline: [{at: 0s, crash: {member: n1, op: write, file: "${file}", within: 1s},
         said = self.quorate("run", "raft-sweep-receiver", "--case=crash-2", "--verbose", ETCD)
         self.assertRegex(said, r"n3 +crashes before \w+ of\s+\S*member/snap/(tmp|\w+\.snap)")
 
+    def test_the_sweeps_of_errors_fail_the_call_that_they_have_paused(self):
+        for sweep, case, op in ("file", "snapshot-full-2", "sync"), ("transfer", "sender-read-2", "read"):
+            said = self.quorate("run", f"raft-sweep-{sweep}-errors", f"--case={case}", "--trace", ETCD)
+            paused = re.search(rf"failpoint +a thread is paused before {op} of \S*/(\S+)", said)[1]
+            self.assertEqual(re.findall(r"(?m)^ *[\d.]+ +#\d+ +\w+ +damage +(\w+) (\S+) fails:", said), [(op, paused)])
+
     def test_a_step_overlaps_each_call_and_the_relay_follows(self):
         file = self.scenario(FAST + "leader: n1\ntimeline: [{at: 300ms, ctl: put a 1, via: n1, as: put}]\nuntil: 400ms")
         words = "sweep", file, ETCD, "--member=n1", "--step=put", "-o", "sweep.yaml", "--jobs=1"

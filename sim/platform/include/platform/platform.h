@@ -369,6 +369,7 @@ struct disk_totals {
     uint64_t requests;
     uint64_t failures;          /* requests that failed or read wrong bytes */
     uint64_t misreads;          /* those of them that have read wrong bytes */
+    uint64_t failed_removals;   /* those of them that were to remove a file */
     uint64_t refusals;          /* further requests that failed because the disk was full */
     uint64_t losses;            /* durable changes that are lost or damaged for good */
     uint64_t failed_pages;      /* pages of failed fsyncs that only the page cache has now */

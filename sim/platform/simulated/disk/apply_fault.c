@@ -10,12 +10,17 @@ static struct rng draw_of(const struct fault *fault, uint64_t key)
     return draw_from(key, DRAW_FAULT, fault->what.key);
 }
 
+static bool fails_op(const struct disk_fault *fault, enum disk_op op)
+{
+    return fault->op == DISK_ANY_OP ? op <= DISK_SYNC_DIR && op != DISK_CLOSE : fault->op == op;
+}
+
 static struct fault *failure_of(struct disk *disk, const struct disk_req *req)
 {
     const char *path = disk_request_path(req);
     list_each (it, &disk->faults) {
         struct fault *fault = container_of(it, struct fault, link);
-        if (fault->what.kind == DISK_FAULT_FAIL && fault->what.op == req->op &&
+        if (fault->what.kind == DISK_FAULT_FAIL && fails_op(&fault->what, req->op) &&
             (fault->what.file == NULL || strstr(path, fault->what.file) != NULL)) {
             return fault;
         }

@@ -264,6 +264,7 @@ static int carry_out(struct disk_req *req)
         return status;
     }
     disk->counts.failed++;
+    disk->counts.failed_removals += req->op == DISK_REMOVE;
     if (req->op == DISK_CLOSE) {
         /* closing releases the file handle even if the request returns an error */
         (void)disk_perform(req);

@@ -158,7 +158,7 @@ bool disk_works(const struct disk *disk)
     list_each (it, &disk->faults) {
         const struct disk_fault *f = &container_of(it, struct fault, link)->what;
         if (f->kind == DISK_FAULT_FAIL && f->count == DISK_FOR_EVER && f->file == NULL &&
-            (f->op == DISK_WRITE || f->op == DISK_SYNC)) {
+            (f->op == DISK_WRITE || f->op == DISK_SYNC || f->op == DISK_ANY_OP)) {
             return false;
         }
     }

@@ -400,6 +400,7 @@ int disk_perform(struct disk_req *req)
     case DISK_STAT: return stat_path(req);
     case DISK_SPACE: return space(req);
     case DISK_LOCK: return lock_file(req);
+    case DISK_ANY_OP:
     case DISK_OP_COUNT: break;
     }
     UNREACHABLE();

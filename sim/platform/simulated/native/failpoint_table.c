@@ -21,12 +21,12 @@ void failpoints_use(struct failpoints *all, const char *function)
     }
 }
 
-/* Adds each kind of call on etcd's log, database and snapshots. */
+/* Adds each kind of change of etcd's log, database and snapshots. */
 static void add_files(struct mem *mem, struct failpoint_table *table)
 {
     static const char *const files[] = {"wal", "snap/db", ".snap", "snap/tmp"};
     for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-        for (enum file_op op = FILE_OP_CREATE; op < FILE_OPS; op++) {
+        for (enum file_op op = FILE_OP_CREATE; op <= FILE_OP_RENAME; op++) {
             *ARRAY_PUSH(mem, table->uses) = (struct failpoint_use){
                 .at = {.op = op, .file = files[i]}, .can_hold = true, .is_own = true};
         }

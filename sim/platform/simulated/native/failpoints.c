@@ -209,72 +209,77 @@ static struct failpoint_trap *trap_in_code(struct node_traps *own, uint32_t coun
 
 /* Calls on files --------------------------------------------------------------------------------*/
 
-struct file_change {
+struct file_use {
     enum file_op op;
     const char *path;
     const char *new_path;       /* of a rename; else the same */
     char joined[STUB_PATH_MAX]; /* holds `path`, if the program has given a relative one */
 };
 
-/* Returns false if the message changes no file. */
-static bool read_change(const struct native *native, const struct stub_message *message,
-                        struct file_change *change)
+/* Returns false if the message neither changes nor reads a file. */
+static bool read_use(const struct native *native, const struct stub_message *message,
+                     struct file_use *use)
 {
     const char *text = (const char *)message->payload;
     bool is_named = false;
     switch (message->kind) {
-    case STUB_FILE_WRITE: change->op = FILE_OP_WRITE; break;
-    case STUB_FILE_SYNC: change->op = FILE_OP_SYNC; break;
-    case STUB_FILE_ALLOCATE: change->op = FILE_OP_ALLOCATE; break;
-    case STUB_FILE_TRUNCATE: change->op = FILE_OP_TRUNCATE; break;
-    case STUB_FILE_CUT: change->op = FILE_OP_TRUNCATE, is_named = true; break;
-    case STUB_FILE_OPEN: change->op = FILE_OP_CREATE, is_named = true; break;
-    case STUB_FILE_MAKE_DIR: change->op = FILE_OP_MKDIR, is_named = true; break;
-    case STUB_FILE_REMOVE: change->op = FILE_OP_REMOVE, is_named = true; break;
-    case STUB_FILE_RENAME: change->op = FILE_OP_RENAME, is_named = true; break;
+    case STUB_FILE_WRITE: use->op = FILE_OP_WRITE; break;
+    case STUB_FILE_SYNC: use->op = FILE_OP_SYNC; break;
+    case STUB_FILE_ALLOCATE: use->op = FILE_OP_ALLOCATE; break;
+    case STUB_FILE_TRUNCATE: use->op = FILE_OP_TRUNCATE; break;
+    case STUB_FILE_CUT: use->op = FILE_OP_TRUNCATE, is_named = true; break;
+    case STUB_FILE_READ: use->op = FILE_OP_READ; break;
+    case STUB_FILE_OPEN:
+        use->op = (message->args[1] & O_CREAT) != 0 ? FILE_OP_CREATE : FILE_OP_READ;
+        is_named = true;
+        break;
+    case STUB_FILE_MAKE_DIR: use->op = FILE_OP_MKDIR, is_named = true; break;
+    case STUB_FILE_REMOVE: use->op = FILE_OP_REMOVE, is_named = true; break;
+    case STUB_FILE_RENAME: use->op = FILE_OP_RENAME, is_named = true; break;
     default: return false;
     }
     if (message->thread == 0 || (is_named && (message->len == 0 || text[message->len - 1] != 0))) {
         return false;
     }
-    change->path = is_named ? text : filesystem_path(native_filesystem(native), message->args[0]);
-    change->new_path =
-        is_named && strlen(text) + 1 < message->len ? text + strlen(text) + 1 : change->path;
+    use->path = is_named ? text : filesystem_path(native_filesystem(native), message->args[0]);
+    use->new_path =
+        is_named && strlen(text) + 1 < message->len ? text + strlen(text) + 1 : use->path;
     if (is_named && text[0] != '/' && message->args[0] != 0) {
-        fmt(change->joined, sizeof(change->joined), "%s/%s",
+        fmt(use->joined, sizeof(use->joined), "%s/%s",
             filesystem_path(native_filesystem(native), message->args[0]), text);
-        change->path = change->joined;
+        use->path = use->joined;
     }
-    return change->op != FILE_OP_CREATE || (message->args[1] & O_CREAT) != 0;
+    return true;
 }
 
-static bool means(const struct failpoint *at, const struct file_change *change)
+static bool means(const struct failpoint *at, const struct file_use *use)
 {
-    return at->function == NULL && (at->op == FILE_OP_ANY || at->op == change->op) &&
-           (at->file == NULL || strstr(change->path, at->file) != NULL ||
-            strstr(change->new_path, at->file) != NULL);
+    bool is_op = at->op == FILE_OP_ANY ? use->op != FILE_OP_READ : at->op == use->op;
+    return at->function == NULL && is_op &&
+           (at->file == NULL || strstr(use->path, at->file) != NULL ||
+            strstr(use->new_path, at->file) != NULL);
 }
 
 static bool counts(const struct node_traps *own, struct failpoint_trap *trap,
-                   const struct file_change *change)
+                   const struct file_use *use)
 {
-    return means(&trap->at, change) &&
-           (!trap->at.distinct || file_patterns_add(&trap->patterns, change->op, change->path,
-                                                    own->native->program->mem));
+    return means(&trap->at, use) &&
+           (!trap->at.distinct ||
+            file_patterns_add(&trap->patterns, use->op, use->path, own->native->program->mem));
 }
 
-static struct failpoint_trap *trap_at_file(struct node_traps *own, const struct file_change *change)
+static struct failpoint_trap *trap_at_file(struct node_traps *own, const struct file_use *use)
 {
     struct failpoint_trap *due = NULL;
     for (size_t i = 0; own->readings != NULL && i < own->table->file_uses; i++) {
-        own->readings[i].has_changed |= means(&own->table->uses.items[i].at, change);
+        own->readings[i].has_changed |= means(&own->table->uses.items[i].at, use);
     }
     list_each (it, &own->traps) {
         struct failpoint_trap *trap = container_of(it, struct failpoint_trap, link);
-        if (counts(own, trap, change) && ++trap->passes >= trap->at.nth && due == NULL) {
+        if (counts(own, trap, use) && ++trap->passes >= trap->at.nth && due == NULL) {
             struct mem *mem = own->native->program->mem;
-            trap->found = (struct failpoint){
-                .op = change->op, .file = mem_strdup(mem, change->path, strlen(change->path))};
+            trap->found = (struct failpoint){.op = use->op,
+                                             .file = mem_strdup(mem, use->path, strlen(use->path))};
             due = trap;
         }
     }
@@ -286,13 +291,12 @@ static struct failpoint_trap *trap_at_file(struct node_traps *own, const struct 
 bool failpoints_take(struct native *native, const struct stub_message *message)
 {
     struct node_traps *own = native->traps;
-    struct file_change change;
+    struct file_use use;
     if (message->kind == STUB_HELD) {
         hold_thread(own, trap_in_code(own, (uint32_t)message->args[1]), message);
         return true;
     }
-    struct failpoint_trap *trap =
-        read_change(native, message, &change) ? trap_at_file(own, &change) : NULL;
+    struct failpoint_trap *trap = read_use(native, message, &use) ? trap_at_file(own, &use) : NULL;
     if (trap != NULL) {
         hold_thread(own, trap, message);
     }

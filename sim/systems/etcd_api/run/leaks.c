@@ -130,8 +130,12 @@ void auditing_check_gauges(struct auditing *a)
     check(a, RULE_AUDIT_GAUGES, auditing_required(a), find_gauge);
 }
 
-static bool had_failing_removal(const struct scenario *s, size_t member)
+static bool had_failing_removal(const struct auditing *a, size_t member)
 {
+    const struct scenario *s = a->journal->s;
+    if (machine_disk_totals(a->cluster->members[member].host).failed_removals > 0) {
+        return true;
+    }
     for (const struct step *step = s->steps; step < s->steps + s->step_count; step++) {
         const struct disk_fault_spec *spec = &step->action.disk.faults[DISK_FAULT_FAIL];
         if (step->action.kind != ACTION_DISK || !spec->present || spec->fault.op != DISK_REMOVE) {
@@ -154,7 +158,7 @@ void auditing_check_files(struct auditing *a)
         return;
     }
     EACH_MEMBER (i, a->journal->audit.read & journal_running(a->journal) & ~a->stalled) {
-        if (had_failing_removal(a->journal->s, i) && find_file(a, i).name != NULL) {
+        if (had_failing_removal(a, i) && find_file(a, i).name != NULL) {
             rule_exempted(a->journal, RULE_AUDIT_FILES, EXEMPTION_FAILED_REMOVAL);
         } else {
             members |= bit(i);

@@ -6,9 +6,9 @@
 #include "base/list.h"
 #include "base/slice.h"
 
-/* The calls that change a file or a directory. */
+/* The calls on a file or a directory. */
 enum file_op {
-    FILE_OP_ANY,
+    FILE_OP_ANY, /* any that changes one */
     FILE_OP_CREATE,
     FILE_OP_WRITE,
     FILE_OP_SYNC,
@@ -17,6 +17,7 @@ enum file_op {
     FILE_OP_MKDIR,
     FILE_OP_REMOVE,
     FILE_OP_RENAME,
+    FILE_OP_READ, /* also an open without O_CREAT */
     FILE_OPS
 };
 

@@ -32,7 +32,8 @@ enum disk_op {
     DISK_STAT,
     DISK_SPACE,
     DISK_LOCK,
-    DISK_OP_COUNT
+    DISK_OP_COUNT,
+    DISK_ANY_OP /* in a fault: each of the kinds up to DISK_SYNC_DIR, except DISK_CLOSE */
 };
 
 const char *disk_op_name(enum disk_op op);

@@ -228,9 +228,10 @@ struct disk_counts {
     uint64_t writes_torn;
     uint64_t writes_trashed;
     uint64_t names_dropped;
-    uint64_t failed;       /* number of requests that failed because of a fault or a full disk */
-    uint64_t refused;      /* those of them that a full disk has refused */
-    uint64_t failed_pages; /* pages of failed syncs that only the cache has now */
+    uint64_t failed;  /* number of requests that failed because of a fault or a full disk */
+    uint64_t refused; /* those of them that a full disk has refused */
+    uint64_t failed_removals;
+    uint64_t failed_pages;      /* pages of failed syncs that only the cache has now */
     uint64_t failed_pages_lost; /* those that a power failure has dropped */
     uint64_t false_syncs;
     /* number of writes and changes of names that a power failure dropped after a false sync of

@@ -313,6 +313,19 @@ static void test_fault_fails_a_number_of_requests_of_the_named_file(void **state
     assert_int_equal(disk_counts(f->disk)->failed, 2);
 }
 
+static void test_fault_of_any_operation_fails_whichever_comes_next(void **state)
+{
+    struct fixture *f = *state;
+    struct disk_handle *handle = synced_file(f, "old");
+    (void)begin(f, (struct disk_fault){
+                       .kind = DISK_FAULT_FAIL, .op = DISK_ANY_OP, .err = ERR_IO, .count = 2});
+    assert_int_equal(write_at(f, handle, 0, "x", 1), ERR_IO);
+    assert_int_equal(disk_counts(f->disk)->failed_removals, 0);
+    assert_int_equal(on_path(f, DISK_REMOVE, "log", NULL), ERR_IO);
+    assert_int_equal(disk_counts(f->disk)->failed_removals, 1);
+    assert_int_equal(on_path(f, DISK_REMOVE, "log", NULL), 0);
+}
+
 /* Reads --------------------------------------------------------------------------------------- */
 
 static void test_short_reads_return_all_bytes_in_a_loop(void **state)
@@ -594,6 +607,7 @@ int main(void)
         CASE(test_later_sync_makes_data_of_a_false_sync_durable),
         CASE(test_a_name_whose_sync_failed_is_durable_only_after_it_is_given_again),
         CASE(test_fault_fails_a_number_of_requests_of_the_named_file),
+        CASE(test_fault_of_any_operation_fails_whichever_comes_next),
         CASE(test_short_reads_return_all_bytes_in_a_loop),
         CASE(test_flipped_read_does_not_change_durable_bytes),
         CASE(test_stale_read_returns_bytes_from_before_the_fault),

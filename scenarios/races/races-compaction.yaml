@@ -13,7 +13,7 @@ load:
 nemesis:
   commands: {mean-every: 500ms, kinds: compact}
   crash: {mean-every: 2s, for: 10ms..200ms, kinds: once}
-  failpoints: {for: 2ms..500ms}
+  failpoints: {for: 2ms..500ms, conflicts: 50%}
 reaches:
   - {at: failpoint}
   - printed(all, "finished scheduled compaction")

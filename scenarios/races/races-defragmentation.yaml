@@ -9,7 +9,7 @@ load:
 nemesis:
   crash: {mean-every: 3s, for: 10ms..50ms, kinds: once}   # not in each run, because a restart hides a deadlock
   commands: {mean-every: 400ms, kinds: defragment}
-  failpoints: {for: 2ms..500ms}
+  failpoints: {for: 2ms..500ms, conflicts: 50%}
 reaches:
   - {at: failpoint}
   - printed(n1, "starting defragment")

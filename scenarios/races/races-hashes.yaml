@@ -19,7 +19,7 @@ timeline:
   - {at: 900ms, crash: follower, for: 10ms}
   - {at: 1600ms, crash: follower, for: 10ms}
 nemesis:
-  failpoints: {for: 2ms..500ms}
+  failpoints: {for: 2ms..500ms, conflicts: 50%}
 reaches:
   - {at: failpoint}
   - printed(all, "finished scheduled compaction")

@@ -10,7 +10,7 @@ load:
 nemesis:
   membership: {mean-every: 700ms, kinds: transfer}
   partition: {mean-every: 2s, for: 300ms..1s, kinds: isolate}
-  failpoints: {for: 2ms..1s}
+  failpoints: {for: 2ms..1s, conflicts: 50%}
 reaches:
   - {at: failpoint}
   - election(n1) or election(n2) or election(n3)

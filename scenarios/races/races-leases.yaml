@@ -11,7 +11,7 @@ load:
 nemesis:
   membership: {mean-every: 2s, kinds: transfer}
   crash: {mean-every: 4s, for: 10ms..200ms, kinds: once}
-  failpoints: {}
+  failpoints: {conflicts: 50%}
 reaches:
   - {at: failpoint}
   - election(n1) or election(n2) or election(n3)

@@ -15,7 +15,7 @@ timeline:
 nemesis:
   crash: {mean-every: 4s, for: 10ms..50ms, kinds: once}   # not in each run, because a restart hides a deadlock
   commands: {mean-every: 200ms, for: 2s..3s, kinds: [authentication, users]}
-  failpoints: {}
+  failpoints: {conflicts: 50%}
 reaches:
   - {at: failpoint}
   - printed(all, "enabled authentication")

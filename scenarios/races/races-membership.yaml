@@ -10,7 +10,7 @@ timeline:
   - {at: 3500ms, crash: all, for: 10ms}   # not earlier, because etcd adds no member for 5 s after it
 nemesis:
   membership: {mean-every: 500ms, kinds: [add, add-learner, promote, remove, remove-leader, update, transfer]}
-  failpoints: {}
+  failpoints: {conflicts: 50%}
 reaches:
   - {at: failpoint}
   - {before: 3500ms, when: 'printed(all, "added member|removed member|updated member|leadership transfer starting")'}

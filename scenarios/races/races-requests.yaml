@@ -21,7 +21,7 @@ load:
      mix: {random-range: 4, random-txn: 2, list: 2, put: 1}}
 nemesis:
   crash: {mean-every: 4s, for: 10ms..50ms, kinds: once}   # not in each run, because a restart hides a deadlock
-  failpoints: {for: 2ms..1s, kinds: [pause, crash]}
+  failpoints: {for: 2ms..1s, kinds: [pause, crash], conflicts: 50%}
 reaches:
   - {at: failpoint}
 avoid: known-bugs

@@ -24,7 +24,7 @@ timeline:
 nemesis:
   crash: {mean-every: 6s, for: 10ms..50ms, kinds: once}   # not in each run, because a restart hides a deadlock
   commands: {mean-every: 600ms, kinds: [compact, defragment]}
-  failpoints: {}
+  failpoints: {conflicts: 50%}
 reaches:
   - {at: failpoint}
   - {before: 1900ms, when: 'printed(n3, "applying snapshot")'}

@@ -11,7 +11,7 @@ load:
            random-bulk: 1}}
   - {name: cache, hold: watch, clients: 2}
 nemesis:
-  failpoints: {for: 2ms..500ms, kinds: pause, chance: 10%}
+  failpoints: {for: 2ms..500ms, kinds: pause, chance: 10%, conflicts: 50%}
 reaches:
   - {at: failpoint}
   - printed(n1, "finished scheduled compaction")

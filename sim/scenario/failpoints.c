@@ -137,6 +137,9 @@ static const struct key_rule draw_keys[] = {
      "Duration of each fault; short durations are the most likely; default: 2ms..2s"},
     {"kinds", read_kinds, "kind-of-failpoint | [kind-of-failpoint]",
      "Variants of the fault to choose from; io-error needs `once`; default: all"},
+    {"conflicts", IN(struct failpoint_draws, conflicts_ppm), "percent",
+     "Share of the seeds in which each fault is a short pause with conflicting requests; default: "
+     "0%"},
     {"once", read_once, "span",
      "Injects a single fault, within an operation that runs in this part of the timeline"},
     {"in", IN(struct failpoint_draws, prefixes), "texts",
@@ -162,6 +165,12 @@ void failpoint_draws_read(struct parser *p, void *into, const struct tree *t)
         diagnostic_add(p->m, t->at, "`once` injects its fault only into members");
     }
     draws->kinds = draws->kinds != 0 ? draws->kinds : possible;
+    if (draws->conflicts_ppm != 0 && (draws->once.present || draws->instances != 0 ||
+                                      (draws->kinds & 1U << FAILPOINT_PAUSE) == 0)) {
+        diagnostic_add(p->m, t->at,
+                       "`conflicts` needs the kind pause, and cannot be combined with `once` or "
+                       "with applications in `hits`");
+    }
 }
 
 void failpoints_schema(struct json *j)

@@ -5,7 +5,10 @@
  * passed it. So a rare operation gets most of the faults, without a profile from other runs.
  *
  * The other party of a race is often a common function. So each seed also favours a few of Go's
- * types: their methods keep a part of their chance, for short pauses only. */
+ * types: their methods keep a part of their chance, for short pauses only.
+ *
+ * A run with `conflicts` has only short pauses, one at a time, so that no other pause blocks the
+ * conflicting requests. They are spread evenly over the run and over the functions. */
 #include "timeline/failpoints.h"
 #include "base/duration.h"
 #include "base/hash.h"
@@ -24,6 +27,8 @@
 #define FAVOURED_ONE_IN  8 /* types */
 #define FAVOURED_DIVISOR 3 /* of the chance of a function that runs for the first time */
 #define FAVOURED_MAX_NS  (160 * MS_NS) /* longer than the interval of etcd's periodic work */
+#define REST_NS          (5 * MS_NS) /* after a pause with conflicts, for the goroutine to finish its work \
+                                      */
 
 /* A member or an instance. */
 struct victim {
@@ -48,6 +53,8 @@ struct failpoint_rounds {
     struct engine_event next;
     int64_t began_ns;
     bool has_candidates;
+    bool has_conflicts;
+    int64_t busy_until_ns;            /* with conflicts, no pause begins before this time */
     ARRAY(struct drawn_trap *) traps; /* NULL: a step has taken it */
 };
 
@@ -87,14 +94,35 @@ void failpoint_set_armed(const struct nemesis *nemesis, struct step *step,
         .point = {.kind = POINT_ABSOLUTE, .offset_ns = journal_time(nemesis->journal, armed_ns)}};
 }
 
+static void pause_with_conflicts(struct drawn_trap *drawn)
+{
+    struct failpoint_rounds *r = drawn->rounds;
+    struct nemesis *nemesis = r->nemesis;
+    const struct failpoint *at = &drawn->step.trap.at;
+    const struct who who = drawn->victim.who;
+    struct step *step = failpoint_add_step(nemesis, &r->rng, ACTION_HOLD, who, &drawn->step.step);
+    failpoint_set_armed(nemesis, step, at, r->began_ns);
+    int64_t drawn_ns = draw_length(nemesis, &r->rng, FAVOURED_MAX_NS).high;
+    int64_t needed_ns = conflicts_draw(nemesis, &r->rng, who.member, at->function);
+    step->duration.low = step->duration.high = MAX(drawn_ns, needed_ns);
+    r->busy_until_ns = journal_now(nemesis->journal) + step->duration.high + REST_NS;
+    r->traps.items[drawn->index] = NULL;
+    failpoint_step_adopt(&drawn->step, r->began_ns);
+}
+
 static void on_reached(struct failpoint_trap *trap)
 {
     struct drawn_trap *drawn = container_of(trap, struct drawn_trap, step.trap);
     struct failpoint_rounds *r = drawn->rounds;
     struct nemesis *nemesis = r->nemesis;
     const struct victim *victim = &drawn->victim;
-    if (nemesis->timeline->failpoints_ended || !nemesis_has_room(nemesis)) {
+    if (nemesis->timeline->failpoints_ended || !nemesis_has_room(nemesis) ||
+        journal_now(nemesis->journal) < r->busy_until_ns) {
         task_remove_trap(victim->task, trap);
+        return;
+    }
+    if (r->has_conflicts) {
+        pause_with_conflicts(drawn);
         return;
     }
     uint32_t kinds = nemesis->scenario->failpoints.kinds;
@@ -161,6 +189,26 @@ static void add_trap(struct failpoint_rounds *r, const struct victim *victim,
     task_add_trap(victim->task, &drawn->step.trap);
 }
 
+/* Returns the chance of a trap in this round of a run with conflicts. It is inverse to the number
+ * of rounds in which the failpoint will be passed, if that goes on as so far. Most races lie
+ * between two critical sections, and few in code whose pause blocks all writes. */
+static uint32_t even_chance_ppm(const struct failpoint_rounds *r, const struct failpoint_use *use)
+{
+    static const char *const blocking[] = {"raft",    "wal.",  "bbolt.",  "pplier",
+                                           "batchTx", "nsafe", "TxnWrite"};
+    const struct scenario *s = r->nemesis->scenario;
+    uint64_t weight = use->at.function != NULL ? 4 : 1;
+    for (size_t i = 0; i < COUNT(blocking) && weight > 1; i++) {
+        weight = strstr(use->at.function, blocking[i]) != NULL ? 1 : weight;
+    }
+    weight *= use->at.lock != 0 ? 2 : 1;
+    uint64_t past = (uint64_t)(journal_time(r->nemesis->journal, r->began_ns) / ROUND_NS);
+    uint64_t all = (uint64_t)(s->until_ns / ROUND_NS);
+    uint64_t ppm = weight * s->failpoints.chance_ppm * (past + SPELLS_AT_FIRST) /
+                   ((all + SPELLS_AT_FIRST) * (use->spells + 1));
+    return (uint32_t)MIN(ppm, 1000000);
+}
+
 static void draw_traps(struct failpoint_rounds *r, const struct victim *victim)
 {
     const struct failpoint_draws *draws = &r->nemesis->scenario->failpoints;
@@ -181,6 +229,13 @@ static void draw_traps(struct failpoint_rounds *r, const struct victim *victim)
         r->has_candidates = r->has_candidates || failpoint_is_wanted(draws, use);
         if (driver != NULL && !driver->has_pauses) {
             driver->has_pauses = !is_file && favoured_ppm > 0 && failpoint_is_wanted(draws, use);
+        }
+        if (r->has_conflicts) {
+            if (use->can_hold && rng_chance(&r->rng, even_chance_ppm(r, use)) &&
+                failpoint_is_wanted(draws, use)) {
+                add_trap(r, victim, use, false);
+            }
+            continue;
         }
         uint32_t spells = use->spells > least || is_file ? use->spells : least;
         spells = 1 + (spells < SPELLS_MAX ? spells : SPELLS_MAX);
@@ -247,6 +302,7 @@ void failpoint_rounds_begin(struct nemesis *nemesis)
     struct failpoint_rounds *r = mem_alloc(nemesis->mem, sizeof(*r));
     *r = (struct failpoint_rounds){.nemesis = nemesis,
                                    .rng = engine_rng(nemesis->journal->engine, "failpoints", 0),
+                                   .has_conflicts = conflicts_are_wanted(nemesis),
                                    .next = {.run = on_round, .kind = ENGINE_STEP}};
     r->favour = rng_below(&r->rng, UINT32_MAX);
     on_round(&r->next);

@@ -346,6 +346,14 @@ void failpoint_set_armed(const struct nemesis *nemesis, struct step *step,
                          const struct failpoint *at, int64_t armed_ns);
 bool failpoint_is_wanted(const struct failpoint_draws *draws, const struct failpoint_use *use);
 
+/* conflicts.c */
+/* True if this seed is one of those that get `conflicts`. */
+bool conflicts_are_wanted(const struct nemesis *nemesis);
+/* Adds the steps that conflict with a goroutine of the member, which is paused now in this function
+ * (NULL: at a file operation). Returns how long they need. */
+int64_t conflicts_draw(struct nemesis *nemesis, struct rng *rng, size_t member,
+                       const char *function);
+
 /* single_fault.c: `once` of `failpoints`. These do nothing without it. */
 void single_fault_draw_clients(struct nemesis *nemesis, struct rng *rng);
 void single_fault_begin(struct nemesis *nemesis);
@@ -425,6 +433,8 @@ void command_draw(struct nemesis *nemesis);
 void change_draw(struct nemesis *nemesis);
 /* Asks for a leadership transfer to the learner, and for its promotion. */
 void change_try_on_learner(struct nemesis *nemesis, size_t learner);
+/* Removes a learner now. Returns false if there is none, or if the run removes no members. */
+bool change_remove_learner(struct nemesis *nemesis);
 /* True if three or more voters run and no other member, and no change or recovery is under way. */
 bool nemesis_cluster_is_complete(const struct nemesis *nemesis);
 /* Sets the command of a step. The last word is text or, with PART_ID, the ID of a member. */

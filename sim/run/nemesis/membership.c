@@ -359,6 +359,17 @@ void change_try_on_learner(struct nemesis *nemesis, size_t learner)
     }
 }
 
+bool change_remove_learner(struct nemesis *nemesis)
+{
+    uint32_t variants = nemesis->scenario->nemesis[NEMESIS_MEMBERSHIP].variants;
+    uint64_t learners = members_of(nemesis, false, true) & removable(nemesis);
+    if ((variants & bit(DRAW_REMOVE)) == 0 || learners == 0) {
+        return false;
+    }
+    draw_command(nemesis, "remove", nemesis_pick(nemesis, learners), SIZE_MAX, 0);
+    return true;
+}
+
 void change_draw(struct nemesis *nemesis)
 {
     size_t first = nemesis->scenario->step_count;

@@ -79,6 +79,7 @@ static size_t steps_limit(const struct scenario *s)
     int64_t limit = (int64_t)s->step_count + LEARNERS_MAX * STEPS_PER_CHANGE;
     limit += s->focused ? STEPS_PER_KIND : 0; /* for traits */
     limit += s->failpoints.chance_ppm != 0 ? 4 * STEPS_PER_KIND + s->until_ns / (10 * MS_NS) : 0;
+    limit += s->failpoints.conflicts_ppm != 0 ? s->until_ns / (20 * MS_NS) : 0;
     bool rebuilds = (s->nemesis[NEMESIS_MEMBERSHIP].variants & bit(DRAW_REBUILD)) != 0;
     limit += rebuilds ? s->until_ns / SEC_NS : 0; /* for commands that are repeated */
     limit += s->walk.present ? STEPS_PER_KIND + s->until_ns / (20 * MS_NS) : 0;

@@ -104,6 +104,38 @@ class Failpoints(Case):
         self.assertIn("use --flag election-timeout=", said)
 
 
+class Conflicts(Case):
+    def file(self, more="conflicts: 100%", mix="random-lease: 1"):
+        return self.scenario("at: 0s", head=f"""boot: quick
+load: {{clients: 2, mix: {{{mix}}}, rate: 30/s open, timeout: 1s, session: fresh}}
+nemesis: {{failpoints: {{chance: 100%, in: "v3rpc.(*LeaseServer).Lease", for: 2ms..20ms, {more}}}}}
+avoid: [reused-lease-ids, refused-reads-in-txn, keys-only]
+until: 3s""")
+
+    def test_the_lease_of_a_paused_call_is_revoked_meanwhile_and_some_callers_disconnect(self):
+        self.quorate("run", self.file(), *ON, "--db", "r.db")
+        calls = [(float(sent), float(ended), client, method, lease, result) for sent, client, method, lease, ended, result in
+                 re.findall(r"([\d.]+)  call \d+, (\w+)\S* to n1: (Lease\w+) {.*ID: (\w+).*\n +([\d.]+) +-> (.*)",
+                            self.quorate("replay", "--db", "r.db", "--calls"))]
+        revocations = [call for call in calls if call[2:4] == ("ctl", "LeaseRevoke") and call[5].startswith("revision")]
+        paused = [call for call in calls if call[2] == "load" and call[3] != "LeaseKeepAlive"]
+        self.assertTrue(any(call[4] == other[4] and call[0] < other[0] and other[1] < call[1]
+                            for call in paused for other in revocations), calls)
+        self.assertTrue(any("transport is closing" in call[5] for call in calls), calls)
+
+    def test_the_conflicts_are_recorded_as_steps_and_half_of_the_seeds_have_none(self):
+        for seed, has_conflicts in (1, False), (2, True):
+            said = self.quorate("record", self.file("kinds: pause, conflicts: 50%"), *ON, f"--seed={seed}", "-o", f"{seed}.yaml")
+            self.assertIn("the file reproduces the run", said)
+            with open(os.path.join(self.dir, f"{seed}.yaml")) as recorded:
+                self.assertEqual("{LeaseRevoke: " in recorded.read(), has_conflicts)
+
+    def test_conflicts_without_random_pauses_are_refused(self):
+        for keys in "kinds: crash", "once: 1s..2s":
+            said = self.quorate("run", self.file(f"conflicts: 50%, {keys}"), *ON, code=INVALID)
+            self.assertIn("`conflicts` needs the kind pause", said)
+
+
 class Races(Case):
     def test_the_bugs_of_rare_operations_show_and_are_named_only_with_their_evidence(self):
         names = ["auth-reads-closed-database", "defragment-overwrites-snapshot", "first-boot-interrupted",

@@ -175,8 +175,9 @@ enum failpoint_kind {
 /* `failpoints`: faults that are drawn by what members execute, and not by the time. */
 struct failpoint_draws {
     struct position at;
-    uint32_t chance_ppm; /* at a failpoint that was never passed; 0: none are drawn */
-    uint32_t kinds;      /* a set of enum failpoint_kind */
+    uint32_t chance_ppm;    /* at a failpoint that was never passed; 0: none are drawn */
+    uint32_t kinds;         /* a set of enum failpoint_kind */
+    uint32_t conflicts_ppm; /* share of the seeds whose pauses get conflicting requests */
     struct range duration;
     struct range once;   /* the part of the timeline that gets the only fault; absent: no limit */
     bool is_optional;    /* a run goes on without them if no binary has any */

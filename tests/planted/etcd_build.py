@@ -26,15 +26,22 @@ func plantedBug(name string) bool {{ return strings.Contains(plantedBugs, name) 
 MAIN = {"3.4": ".", "3.5": "server"}
 
 
-def release() -> str:
-    """Returns the release of the installed source, such as "3.4". Raises ValueError if the bugs do not fit it."""
-    files = [file for file in (SOURCE / "version/version.go", SOURCE / "api/version/version.go") if file.is_file()]
-    found = re.search(r'\bVersion += "(\d+\.\d+)', files[0].read_text(encoding="utf-8")) if files else None
+def full_version(source: pathlib.Path) -> str:
+    """Returns the version of a source tree, such as "3.4.23". Raises ValueError if it is not etcd's."""
+    files = [file for file in (source / "version/version.go", source / "api/version/version.go") if file.is_file()]
+    found = re.search(r'\bVersion += "(\d+\.\d+\.\d+)', files[0].read_text(encoding="utf-8")) if files else None
     if found is None:
-        raise ValueError(f"{SOURCE} has no source of etcd; install golang-go and golang-etcd-server-dev")
-    if found[1] not in MAIN:
-        raise ValueError(f"{SOURCE} is etcd {found[1]}, but the bugs fit only {' and '.join(MAIN)}; adapt tests/planted/etcd_bugs.py")
+        advice = "install golang-go and golang-etcd-server-dev" if source == SOURCE else "name the root of etcd's repository"
+        raise ValueError(f"{source} has no source of etcd; {advice}")
     return found[1]
+
+
+def release(source: pathlib.Path = SOURCE) -> str:
+    """Returns the release of a source tree, such as "3.4". Raises ValueError if the bugs do not fit it."""
+    found = full_version(source).rpartition(".")[0]
+    if found not in MAIN:
+        raise ValueError(f"{source} is etcd {found}, but tests/planted fits only {' and '.join(MAIN)}; adapt its lists of files")
+    return found
 
 
 def edited(text: str, edit: etcd_bugs.Edit, name: str) -> str:
@@ -50,11 +57,11 @@ def edited(text: str, edit: etcd_bugs.Edit, name: str) -> str:
     return text[:begin] + (body.replace(edit.words, new) if edit.words else f"{new};{body}") + text[end:]
 
 
-def source_file(ending: str) -> pathlib.Path:
+def source_file(ending: str, source: pathlib.Path = SOURCE) -> pathlib.Path:
     """Returns the file of etcd whose path ends like this. Raises ValueError unless there is exactly one."""
-    files = sorted(SOURCE.glob(f"**/{ending}"))
+    files = sorted(source.glob(f"**/{ending}"))
     if len(files) != 1:
-        raise ValueError(f"{SOURCE} has {len(files)} files {ending}, not one; adapt the list that names it, in tests/planted")
+        raise ValueError(f"{source} has {len(files)} files {ending}, not one; adapt the list that names it, in tests/planted")
     return files[0]
 
 
@@ -69,6 +76,18 @@ def changed_files(version: str) -> dict[pathlib.Path, str]:
     return texts
 
 
+def go_environment(package: pathlib.Path) -> dict[str, str]:
+    """Returns the variables with which Go finds the imports of a package.
+
+    A tree that lies in a GOPATH is built as Debian builds it. Any other is a module, for which the user's settings hold.
+    """
+    root, found, _ = f"{package}/".partition(f"/{SOURCE.relative_to(GOPATH)}/")
+    if not found and (package / "go.mod").is_file():
+        return {"GO111MODULE": "on"}
+    paths = [root, *os.environ.get("GOPATH", "").split(":")] if found and root != str(GOPATH) else []
+    return {"GO111MODULE": "off", "GOPATH": ":".join([*filter(None, paths), str(GOPATH)]), "GOFLAGS": ""}
+
+
 def go_build(package: pathlib.Path, texts: dict[pathlib.Path, str], binary: pathlib.Path) -> None:
     """Builds the package with these texts in place of its files. Raises ValueError if it does not compile."""
     folder = binary.parent
@@ -80,18 +99,18 @@ def go_build(package: pathlib.Path, texts: dict[pathlib.Path, str], binary: path
     overlay = folder / "changed/overlay.json"
     overlay.write_text(json.dumps({"Replace": copies}), encoding="utf-8")
     words = ["go", "build", "-trimpath", "-overlay", str(overlay), "-gcflags=all=-dwarf=false", "-ldflags=-s -w", "-o", str(binary)]
-    environment = {**os.environ, "GO111MODULE": "off", "GOPATH": str(GOPATH), "CGO_ENABLED": "0", "GOFLAGS": "", "GOGC": "400"}
+    environment = {**os.environ, **go_environment(package), "CGO_ENABLED": "0", "GOGC": "400"}
     if subprocess.run(words, cwd=package, env=environment, check=False).returncode != 0:
         raise ValueError(f"{package} does not compile with the files in {folder / 'changed'}; adapt what tests/planted changes")
 
 
-def build(folder: pathlib.Path, texts: dict[pathlib.Path, str] | None = None) -> pathlib.Path:
+def build(folder: pathlib.Path, texts: dict[pathlib.Path, str] | None = None, source: pathlib.Path = SOURCE) -> pathlib.Path:
     """Returns etcd with these texts, by default those with the bugs. The installed etcdctl and etcdutl are linked beside it.
 
     Raises ValueError if it cannot be built.
     """
-    version, folder = release(), folder.resolve()
-    go_build(SOURCE / MAIN[version], texts or changed_files(version), folder / "etcd")
+    version, folder = release(source), folder.resolve()
+    go_build(source / MAIN[version], texts or changed_files(version), folder / "etcd")
     for tool in filter(None, map(shutil.which, ("etcdctl", "etcdutl"))):
         link = folder / pathlib.Path(tool).name
         link.unlink(missing_ok=True)

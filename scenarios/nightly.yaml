@@ -43,6 +43,7 @@ nemesis:
   membership: {mean-every: 3s, aim: [election, change, snapshot, start, command]}
   commands: {mean-every: 3s, for: 100ms..2s, aim: [election, change, snapshot, start, request]}
   recovery: {mean-every: 4s, aim: [change, snapshot, request]}
+configuration: random
 avoid: known-bugs
 audit: full
 until: 20s

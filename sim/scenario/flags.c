@@ -10,7 +10,7 @@
 #define DISCOVERY "the scenario's `discovery: 3` runs a discovery service"
 #define NO_MEMBER "the server would only print a text and exit"
 
-/* Flags that no scenario can set. A `*` stands for any beginning or end of the name. */
+/* Flags that no scenario can set. A `*` stands for any part of the name. */
 static const struct {
     const char *name;
     const char *why;
@@ -26,9 +26,11 @@ static const struct {
     {"*key-file", NO_TLS},
     {"*-ca-file", NO_TLS},
     {"*crl-file", NO_TLS},
-    {"*san-verification", NO_TLS},
-    {"cipher-suites", NO_TLS},
 };
+
+/* Exceptions: these name no file, and only restrict the connections that have TLS. */
+static const char *const tls_policies[] = {"*client-cert-auth", "peer-cert-allowed-hostname",
+                                           "tls-m*-version"};
 
 /* Flags that the run sets itself. A single start may override them, to play a mistake. */
 static const char *const placing[] = {"name", "listen-peer-urls", "listen-client-urls",
@@ -45,8 +47,10 @@ static bool matches(const char *pattern, const char *name)
 /* Returns why no scenario can set this flag; NULL: it can. */
 static const char *flag_impossible(const char *name)
 {
-    if (matches("*client-cert-auth", name)) {
-        return NULL;
+    for (size_t i = 0; i < sizeof(tls_policies) / sizeof(tls_policies[0]); i++) {
+        if (matches(tls_policies[i], name)) {
+            return NULL;
+        }
     }
     for (size_t i = 0; i < sizeof(impossible) / sizeof(impossible[0]); i++) {
         if (matches(impossible[i].name, name)) {

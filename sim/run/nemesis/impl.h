@@ -467,6 +467,12 @@ void configuration_draw(struct nemesis *nemesis);
 /* Gives some runs of the consensus swarm and the drills TLS between members. It comes before the
  * other draws, which leave out what certificates prevent. */
 void configuration_draw_tls(struct nemesis *nemesis);
+/* A campaign gives all scenarios the same few seeds, so each scenario has its own streams. */
+struct rng configuration_stream(const struct nemesis *nemesis, const char *name);
+
+/* settings.c */
+/* Picks flags that etcd's version has, after TLS has been decided. */
+void settings_draw(struct nemesis *nemesis);
 
 /* bootstrap.c */
 /* Gives the members host names in their peer URLs. */

@@ -256,6 +256,7 @@ void call_random_lease(struct activity *a, activity_step *next);
 /* Takes the options out of a request that the run avoids. */
 void avoid_watch_triggers(const struct activity *a, Etcdserverpb__WatchCreateRequest *create);
 void send_watch_create(struct activity *a, Etcdserverpb__WatchCreateRequest *create);
+void send_watch_cancel(struct activity *a, int64_t id);
 void send_watch_progress(struct activity *a);
 /* Asks for progress, and ends the activity with the answer, which tells up to which revision no
  * event may be missing. Without one it waits so long that the checkers can tell a stream that is

@@ -59,12 +59,12 @@ void end_with_progress(struct activity *a)
     env_timer_set(env, &a->timer, env_now_ns(env) + PROGRESS_NS);
 }
 
-static void send_cancel(struct activity *a)
+void send_watch_cancel(struct activity *a, int64_t id)
 {
     Etcdserverpb__WatchRequest *request = MESSAGE(a, watch_request);
     request->request_union_case = ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST;
     request->cancel_request = MESSAGE(a, watch_cancel_request);
-    request->cancel_request->watch_id = rng_range(&a->rng, 0, IDS - 1);
+    request->cancel_request->watch_id = id;
     activity_send(a, &client_watch, request);
 }
 
@@ -102,7 +102,7 @@ void send_random_watch(struct activity *a)
 {
     bool open = a->stream.state != CALL_IDLE && a->stream.method == &client_watch;
     switch (rng_below(&a->rng, open ? 4 : 1)) {
-    case 1: send_cancel(a); break;
+    case 1: send_watch_cancel(a, rng_range(&a->rng, 0, IDS - 1)); break;
     case 2: send_watch_progress(a); break;
     default: send_watch_create(a, draw_watch(a)); break;
     }

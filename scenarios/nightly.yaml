@@ -45,5 +45,6 @@ nemesis:
   recovery: {mean-every: 4s, aim: [change, snapshot, request]}
 configuration: random
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 20s

@@ -16,4 +16,5 @@ reaches:
   - {at: failpoint}
   - printed(all, "message exceeded backend quota|alarm raised")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -22,4 +22,5 @@ reaches:
   - {at: failpoint}
   - printed(n1, "created a role")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -15,4 +15,5 @@ reaches:
   - {at: failpoint}
   - printed(n1, "sending database snapshot to client")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -19,4 +19,5 @@ reaches:
   - {at: failpoint}
   - {after: 1s, when: 'printed(n1, "compact tree index")'}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

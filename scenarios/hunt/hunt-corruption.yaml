@@ -31,4 +31,5 @@ reaches:
   - {at: failpoint}
   - printed(all, "found hash mismatch|hashes must match|failed compaction hash check")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

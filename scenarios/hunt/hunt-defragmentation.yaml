@@ -16,4 +16,5 @@ reaches:
   - {at: failpoint}
   - printed(n1, "starting defragment")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

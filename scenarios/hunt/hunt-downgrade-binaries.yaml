@@ -20,4 +20,5 @@ reaches:
   - printed(all, "ready to downgrade")
   - {after: 6s, when: not running(n3)}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -17,4 +17,5 @@ reaches:
   - {at: failpoint}
   - printed(all, "ready to downgrade")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

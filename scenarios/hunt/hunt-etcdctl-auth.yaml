@@ -34,3 +34,4 @@ nemesis:
   partition: {mean-every: 8s, for: 100ms..3s}
 until: 7s
 avoid: known-bugs
+gc: rare

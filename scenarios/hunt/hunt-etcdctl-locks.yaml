@@ -12,3 +12,4 @@ nemesis:
   pause: {mean-every: 4s, for: 100ms..6s}
   partition: {mean-every: 5s, for: 100ms..6s}
 until: 10s
+gc: rare

@@ -17,3 +17,4 @@ nemesis:
   partition: {mean-every: 8s, for: 100ms..3s}
 until: 6s
 avoid: known-bugs
+gc: rare

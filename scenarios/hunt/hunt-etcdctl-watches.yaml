@@ -14,3 +14,4 @@ nemesis:
   link: {mean-every: 4s, for: 100ms..2s, delay: 100ms, reset: 20%}
 until: 8s
 avoid: known-bugs
+gc: rare

@@ -15,3 +15,4 @@ nemesis:
   partition: {mean-every: 6s, for: 100ms..4s}
 until: 8s
 avoid: known-bugs
+gc: rare

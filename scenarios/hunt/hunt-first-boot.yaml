@@ -15,4 +15,5 @@ nemesis:
 reaches:
   - {at: failpoint, when: not joined(all)}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -17,4 +17,5 @@ nemesis:
 reaches:
   - {at: failpoint, after: 700ms, when: election(n1) and running(n3)}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

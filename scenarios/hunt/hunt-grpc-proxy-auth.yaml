@@ -29,3 +29,4 @@ nemesis:
   pause: {mean-every: 10s, for: 100ms..3s}
 until: 7s
 avoid: known-bugs
+gc: rare

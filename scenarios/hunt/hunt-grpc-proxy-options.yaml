@@ -18,3 +18,4 @@ nemesis:
   partition: {mean-every: 6s, for: 100ms..3s}
 until: 6s
 avoid: known-bugs
+gc: rare

@@ -13,3 +13,4 @@ nemesis:
   crash: {mean-every: 3s, for: 10ms..300ms, hits: proxy, kinds: [once, loop]}
 until: 4s
 avoid: known-bugs
+gc: rare

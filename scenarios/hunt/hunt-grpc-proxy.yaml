@@ -16,3 +16,4 @@ nemesis:
   partition: {mean-every: 6s, for: 100ms..3s}
 until: 7s
 avoid: known-bugs
+gc: rare

@@ -18,4 +18,5 @@ reaches:
   - {at: failpoint}
   - {at: checkpoint}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -22,4 +22,5 @@ reaches:
   - {at: failpoint}
   - {at: revocation}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

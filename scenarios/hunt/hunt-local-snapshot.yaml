@@ -16,4 +16,5 @@ reaches:
   - {at: failpoint}
   - {after: 1s, when: 'printed(n1, "triggering snapshot")'}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

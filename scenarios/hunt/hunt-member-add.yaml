@@ -16,4 +16,5 @@ reaches:
   - {at: failpoint}
   - printed(n2, "receiving database snapshot")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -17,4 +17,5 @@ reaches:
   - {at: failpoint}
   - voters == 3
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -16,4 +16,5 @@ reaches:
   - {at: failpoint}
   - voters == 2
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -22,4 +22,5 @@ reaches:
   - {at: failpoint}
   - printed(n1, "enabled authentication") and voters == 3
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

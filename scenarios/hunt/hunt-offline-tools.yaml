@@ -25,4 +25,5 @@ reaches:
   - {at: failpoint}
   - {at: tool, when: not running(n1)}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -19,4 +19,5 @@ reaches:
   - {before: 9s, when: 'printed(n3, "applied snapshot")'}
   - {after: 9s, when: election(n1) or election(n2) or election(n3)}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -9,3 +9,4 @@ flags: {bcrypt-cost: 4, enable-v2: true}
 load: {mix: {random-edges: 1}}
 avoid: known-bugs
 until: 30s
+gc: rare

@@ -22,4 +22,5 @@ reaches:
   - {if: during == shutdown, at: failpoint, when: 'printed(n1, "received signal")'}
   - {if: during == startup, at: failpoint, when: running(n1) and not joined(n1)}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

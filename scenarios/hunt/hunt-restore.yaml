@@ -21,4 +21,5 @@ nemesis:
 reaches:
   - {at: failpoint, when: running(n1) and not joined(n1)}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -23,4 +23,5 @@ reaches:
   - {at: failpoint}
   - {after: 1480ms, when: 'printed(n3, "receiving database snapshot")'}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -19,4 +19,5 @@ reaches:
   - {at: failpoint}
   - printed(n1, "leadership transfer starting")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -18,4 +18,5 @@ reaches:
   - {at: failpoint}
   - printed(n1, "repairing")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

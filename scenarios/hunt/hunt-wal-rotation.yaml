@@ -19,4 +19,5 @@ reaches:
   - {at: failpoint}
   - {at: rotation}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare

@@ -18,5 +18,6 @@ reaches:
   - {at: failpoint}
   - printed(all, "finished scheduled compaction")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 2500ms

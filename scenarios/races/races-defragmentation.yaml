@@ -14,5 +14,6 @@ reaches:
   - {at: failpoint}
   - printed(n1, "starting defragment")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 3s

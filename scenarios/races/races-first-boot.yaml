@@ -13,5 +13,6 @@ nemesis:
 reaches:
   - {at: failpoint, when: not joined(all)}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 4s

@@ -26,5 +26,6 @@ reaches:
   - {if: check == periodic, when: 'printed(all, "finished peer corruption check")'}
   - {if: check == compacted, when: 'printed(all, "finished compaction hash check")'}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 2500ms

@@ -22,5 +22,6 @@ reaches:
   - voters == 2
   - {after: forced, when: election(n1)}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 12s

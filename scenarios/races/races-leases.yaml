@@ -16,5 +16,6 @@ reaches:
   - {at: failpoint}
   - election(n1) or election(n2) or election(n3)
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 4500ms

@@ -21,5 +21,6 @@ reaches:
   - printed(all, "enabled authentication")
   - printed(n3, "applied snapshot")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 3500ms

@@ -15,5 +15,6 @@ reaches:
   - {at: failpoint}
   - {before: 3500ms, when: 'printed(all, "added member|removed member|updated member|leadership transfer starting")'}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 4s

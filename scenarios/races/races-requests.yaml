@@ -25,5 +25,6 @@ nemesis:
 reaches:
   - {at: failpoint}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 4s

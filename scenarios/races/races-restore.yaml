@@ -12,5 +12,6 @@ reaches:
   - {at: failpoint}
   - printed(all, "setting.*cluster version|starting local member")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 5s

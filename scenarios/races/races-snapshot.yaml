@@ -30,5 +30,6 @@ reaches:
   - {before: 1900ms, when: 'printed(n3, "applying snapshot")'}
   - {after: 1900ms, when: 'printed(n3, "applying snapshot")'}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 4500ms

@@ -21,5 +21,6 @@ reaches:
   - {at: failpoint}
   - printed(n1, "received signal")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 3s

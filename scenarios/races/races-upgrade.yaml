@@ -17,5 +17,6 @@ reaches:
   - {at: failpoint}
   - {after: restarted, when: joined(all)}
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 12s

@@ -16,5 +16,6 @@ reaches:
   - {at: failpoint}
   - printed(n1, "finished scheduled compaction")
 avoid: known-bugs
-audit: full
+audit: one-voter
+gc: rare
 until: 2s

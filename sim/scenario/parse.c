@@ -3,6 +3,8 @@
 
 #include "base/duration.h"
 #include "base/encoding.h"
+#include "base/list.h"
+#include "base/macros.h"
 #include "scenario/name.h"
 
 #define MEMORY_MAX (UINT64_C(1) << 30)
@@ -89,9 +91,18 @@ static void read_discovery(struct parser *p, void *into, const struct tree *t)
 static void read_audit(struct parser *p, void *into, const struct tree *t)
 {
     static const char *const names[] = {
-        [AUDIT_STATE] = "state", [AUDIT_FULL] = "full", [AUDIT_NONE] = "none"};
+        [AUDIT_STATE] = "state", [AUDIT_FULL] = "full", [AUDIT_NONE] = "none", "one-voter"};
+    const int choice = value_choice(p, t, "`audit`", names, COUNT(names));
     (void)into;
-    p->s->audit = (enum audit_level)value_choice(p, t, "`audit`", names, 3);
+    p->s->audits_one_voter = choice > AUDIT_NONE;
+    p->s->audit = p->s->audits_one_voter ? AUDIT_FULL : (enum audit_level)choice;
+}
+
+static void read_gc(struct parser *p, void *into, const struct tree *t)
+{
+    static const char *const names[] = {"normal", "rare"};
+    (void)into;
+    p->s->collects_rarely = value_choice(p, t, "`gc`", names, 2) == 1;
 }
 
 static void read_budget(struct parser *p, void *into, const struct tree *t)
@@ -282,6 +293,9 @@ static const struct key_rule root_keys[] = {
     {"boot", read_boot, "=warm | =quick | =cold",
      "With quick, etcd's warm-up skips the 6s that its strict reconfiguration check needs. With "
      "cold, there is no warm-up and steps must start the members; default: warm"},
+    {"gc", read_gc, "=normal | =rare",
+     "With rare, simulated etcd members collect garbage less often, which saves CPU time; default: "
+     "normal"},
     {"probe", read_probe, "probe",
      "Clients that measure availability by sending a request at a fixed interval"},
     {"timeline", read_later, "[step]", "Steps that inject faults and run commands"},
@@ -298,7 +312,7 @@ static const struct key_rule root_keys[] = {
     {"settle", read_settle, "duration | =none",
      "Time limit of the recovery phase, in which the cluster has to serve and converge; default: "
      "20s"},
-    {"audit", read_audit, "=state | =full | =none",
+    {"audit", read_audit, "=state | =full | =one-voter | =none",
      "Extent of the final consistency check; default: state"},
     {"expect", read_later, "[expectation]",
      "Expectations, checked during an interval or at the end"},

@@ -296,6 +296,7 @@ static void add_settings(const struct scenario *s, struct buf *out)
     }
     buf_add_str(out, s->cold ? "boot: cold\n" : "");
     buf_add_str(out, s->boots_quickly ? "boot: quick\n" : "");
+    buf_add_str(out, s->collects_rarely ? "gc: rare\n" : "");
     buf_add_str(out, s->unbounded ? "budget: none\n" : "");
     add_probe(out, "put", s->probe.put_ns, &probes);
     add_probe(out, "get", s->probe.get_ns, &probes);
@@ -522,7 +523,9 @@ void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct bu
         write_duration(out, s->settle_ns);
         buf_add_u8(out, '\n');
     }
-    if (s->audit != AUDIT_STATE) {
+    if (s->audit == AUDIT_FULL && s->audits_one_voter) {
+        buf_add_str(out, "audit: one-voter\n");
+    } else if (s->audit != AUDIT_STATE) {
         buf_printf(out, "audit: %s\n", s->audit == AUDIT_FULL ? "full" : "none");
     }
     if (s->avoided != 0) {

@@ -56,6 +56,30 @@ static void test_the_full_audit_calls_every_rpc_at_every_member(void **state)
     teardown(&f);
 }
 
+static void test_consecutive_seeds_call_every_rpc_at_another_voter_and_read_all(void **state)
+{
+    uint64_t called = 0;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 3; seed++) {
+        struct fixture f;
+        setup(&f, HEAD "members: 3\naudit: one-voter\ntimeline: [{ctl: put a 1}, {crash: n3}]\n",
+              false);
+        const struct run_options options = run_options_default(seed);
+        run_free(f.run);
+        f.run = run_new(f.s, &options);
+        go(&f);
+        const struct journal *journal = f.run->journal;
+        assert_int_equal(journal->failures.count, 0);
+        assert_int_equal(__builtin_popcountll(journal->audit.exercised), 1);
+        assert_int_equal(members_called(journal, "Defragment"), journal->audit.exercised);
+        assert_int_equal(members_called(journal, "LeaseLeases"), 7);
+        assert_int_equal(journal->audit.stopped, 7);
+        called |= journal->audit.exercised;
+        teardown(&f);
+    }
+    assert_int_equal(called, 7);
+}
+
 static void test_the_state_audit_reads_all_pages_and_writes_nothing(void **state)
 {
     struct fixture f;
@@ -169,6 +193,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_full_audit_calls_every_rpc_at_every_member),
+        cmocka_unit_test(test_consecutive_seeds_call_every_rpc_at_another_voter_and_read_all),
         cmocka_unit_test(test_the_state_audit_reads_all_pages_and_writes_nothing),
         cmocka_unit_test(test_the_audit_can_be_switched_off),
         cmocka_unit_test(test_changes_other_than_keys_are_missed_after_a_power_failure),

@@ -41,6 +41,7 @@ SAMPLES = {
     "dns": ["{n1.test: n1}"],
     "leader": ["n1"],
     "boot": ["quick", "cold", "cold | timeline: [{at: 0s, start: all}]"],
+    "gc": ["rare"],
     "probe": ["{put: 200ms}", "{put: 300ms, get: 300ms, get-serializable: 300ms, metrics: 500ms}"],
     "timeline": ["[{at: 100ms, crash: leader, for: 200ms}, {at: 400ms, partition: {isolate: n1}}]",
                  "[{at: 0s, ctl: put a 1, host: desk}, "
@@ -54,7 +55,7 @@ SAMPLES = {
     "outcome": ["applications | apps: {w: {}}"],
     "known-stalls": ["warn"],
     "settle": ["none", "1ms"],
-    "audit": ["full", "none"],
+    "audit": ["full", "one-voter", "none"],
     "expect": ["[{at: end, voters: 3}]", "[{during: 0s .. 1s, writes: must}] | probe: {put: 200ms}"],
     "reaches": ["['leader == none']"],
     "sweep": ["point | vary: {point: 1..2} | "

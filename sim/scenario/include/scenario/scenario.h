@@ -142,7 +142,8 @@ struct scenario {
     bool leader_given;
     size_t leader; /* index of the member that leads when the timeline begins */
     bool cold;
-    bool boots_quickly; /* the warm-up of unmodified members ends as soon as they serve */
+    bool boots_quickly;   /* the warm-up of unmodified members ends as soon as they serve */
+    bool collects_rarely; /* `gc: rare` */
     struct data_spec data;
     enum tls_scope tls;
     struct position tls_at;
@@ -203,6 +204,7 @@ struct scenario {
     bool settle;
     int64_t settle_ns;
     enum audit_level audit;
+    bool audits_one_voter; /* `audit: one-voter`, which otherwise is AUDIT_FULL */
     struct interval_expect *intervals;
     size_t interval_count;
     struct end_expect *ends;

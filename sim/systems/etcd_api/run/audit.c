@@ -94,6 +94,20 @@ static void heal_all(struct auditing *a)
     auditing_await_members(a);
 }
 
+/* Returns the voters that get every RPC. If that is only one, consecutive seeds take turns. */
+static uint64_t voters_to_call(const struct auditing *a)
+{
+    uint64_t voters = auditing_required(a);
+    if (!a->journal->s->audits_one_voter || voters == 0) {
+        return voters;
+    }
+    const uint64_t skipped = a->journal->options.seed % (uint64_t)__builtin_popcountll(voters);
+    for (uint64_t i = 0; i < skipped; i++) {
+        voters &= voters - 1;
+    }
+    return voters & -voters;
+}
+
 /* Stops at the first stall: it would repeat at each member, and cost the whole deadline each time.
  */
 static void exercise(struct auditing *a)
@@ -103,7 +117,7 @@ static void exercise(struct auditing *a)
     if (a->stalled == 0) {
         (void)auditing_run(a, AUDIT_SLOW_WATCHERS, voters & -voters);
     }
-    EACH_MEMBER (i, a->stalled == 0 ? auditing_required(a) : 0) {
+    EACH_MEMBER (i, a->stalled == 0 ? voters_to_call(a) : 0) {
         a->password = a->password != NULL ? a->password : LOAD_ROOT_PASSWORD;
         a->journal->audit.exercised |= auditing_run(a, AUDIT_RPCS, bit(i));
     }

@@ -237,14 +237,15 @@ static const char *untried_argument(const struct target *target, const struct fl
     buf_printf(&accepted, "\n--%s=%s\n", flag->name, flag->value);
     buf_printf(&missing, "\n!%.*s\n", name_len, name);
     if (leads_outside(flag->name) || strstr(buf_cstr(target->tried), buf_cstr(&accepted)) != NULL ||
-        strstr(buf_cstr(target->tried), buf_cstr(&missing)) != NULL) {
+        strstr(buf_cstr(target->tried), buf_cstr(&missing)) != NULL ||
+        strstr(buf_cstr(facts), buf_cstr(&accepted)) != NULL) {
         return NULL;
     }
     buf_printf(facts, "%s+%.*s\n", buf_cstr(&accepted), name_len, name);
     return buf_cstr(&arg);
 }
 
-/* Returns true if the server lacks one of the flags, so that the others have to be tried again. */
+/* Returns true if flags are left: the server lacks one of them, or they are too many at once. */
 static bool try_together(const struct target *target, const struct flag_list *flags,
                          struct mem *mem)
 {
@@ -263,7 +264,7 @@ static bool try_together(const struct target *target, const struct flag_list *fl
     }
     if (target->ask(target->path, args, &output, NULL) == 0) {
         buf_add_slice(target->tried, buf_slice(&facts));
-        return false;
+        return count == ASK_WORDS_MAX;
     }
     const char *name = strstr(buf_cstr(&output), UNDEFINED);
     if (name != NULL) {

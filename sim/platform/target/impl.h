@@ -2,6 +2,7 @@
 #ifndef TARGET_IMPL_H
 #define TARGET_IMPL_H
 
+#include "target/flag_trials.h"
 #include "target/target.h"
 
 #define ASK_WORDS_MAX 32 /* of a command line for target.ask */
@@ -21,8 +22,6 @@ int ask_server(const struct target *target, const char *first, const char *secon
                struct buf *files, struct mem *mem, const char **text);
 
 /* flags.c */
-/* Tries all flags in one start of etcd. If it accepts them, target_accepts need not start it. */
-void flags_try_together(const struct target *target, const struct flag_list *flags);
 bool etcd_has_flag(const struct target *target, const char *name);
 
 /* refusals.c */

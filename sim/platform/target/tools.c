@@ -87,7 +87,16 @@ const char *target_etcdctl(const struct target *target, struct mem *mem)
     return beside(target, "etcdctl", mem);
 }
 
-/* Returns the help of the tool for a command; NULL: it has appended why there is none. */
+/* Appends the options that a help text names, each after a space. */
+static void add_options(const char *help, struct buf *out)
+{
+    for (const char *at = strstr(help, " --"); at != NULL; at = strstr(at + 1, " --")) {
+        buf_add(out, at, 1 + strcspn(at + 1, " =[\t\n"));
+    }
+}
+
+/* Returns the options of the tool for a command; NULL: it has appended why there are none. The
+ * tool is asked once, and target.tried keeps them in a line that begins with `?`. */
 static const char *help_of(const struct target *target, enum tool_command command, struct buf *why)
 {
     const char *const *words = commands[command];
@@ -101,12 +110,20 @@ static const char *help_of(const struct target *target, enum tool_command comman
                    target->path);
         return NULL;
     }
+    struct buf key = {.mem = why->mem};
+    buf_printf(&key, "\n?%d:", (int)command);
+    const char *known = strstr(buf_cstr(target->tried), buf_cstr(&key));
+    if (known != NULL) {
+        return mem_strdup(why->mem, known + 1, strcspn(known + 1, "\n"));
+    }
     if (target->ask(path, args, &help, NULL) != 0) {
         buf_printf(why, "%s does not run this command: %.*s", path,
                    (int)strcspn(buf_cstr(&help), "\n"), buf_cstr(&help));
         return NULL;
     }
-    return buf_cstr(&help);
+    add_options(buf_cstr(&help), &key);
+    buf_printf(target->tried, "%s\n", buf_cstr(&key));
+    return buf_cstr(&key);
 }
 
 /* True unless the word is an option that the tool lacks. */

@@ -25,7 +25,7 @@ struct target {
     target_ask_fn *ask;
     uint64_t lacks; /* the abilities of its platform that this version does not have, as bits */
     /* What trying flags has shown, in lines: "--NAME=VALUE" is accepted, "+NAME" exists, "!NAME"
-     * does not. */
+     * does not, and one that begins with "?" has the options of a tool's command. */
     struct buf *tried;
     const struct driver *driver; /* of another store; NULL: the server is etcd or quorated */
     bool etcd;

@@ -1,0 +1,11 @@
+/* Whether a server accepts a flag is found out by starting it. */
+#ifndef TARGET_FLAG_TRIALS_H
+#define TARGET_FLAG_TRIALS_H
+
+#include "target/target.h"
+
+/* Tries the flags in as few starts of etcd as possible. If it accepts them, target_accepts need not
+ * start it. */
+void flags_try_together(const struct target *target, const struct flag_list *flags);
+
+#endif

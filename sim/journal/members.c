@@ -100,10 +100,11 @@ const char *member_flag(const struct member_spec *spec, const struct flag_list *
                         const char *name)
 {
     const struct flag_list *const lists[] = {flags, &spec->flags};
+    const char *wanted = flag_short_name(name);
     const char *value = NULL;
     for (size_t k = 0; k < 2; k++) {
         for (size_t i = 0; i < lists[k]->count; i++) {
-            if (strcmp(flag_short_name(lists[k]->items[i].name), flag_short_name(name)) == 0) {
+            if (strcmp(flag_short_name(lists[k]->items[i].name), wanted) == 0) {
                 value = lists[k]->items[i].value;
             }
         }

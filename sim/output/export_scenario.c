@@ -201,7 +201,7 @@ static bool decides_verdict(const struct journal *journal, const struct step *st
     ARRAY_EACH (f, journal->failures) {
         decides |= is_same_place(f->layout.at, step->at);
         for (size_t i = 0; i < DISK_FAULT_COUNT; i++) {
-            decides |= is_same_place(f->layout.at, step->action.disk.faults[i].at);
+            decides |= is_same_place(f->layout.at, disk_action_faults(&step->action.disk)[i].at);
         }
     }
     return decides;

@@ -24,7 +24,7 @@ static unsigned start_effects(const struct action *a)
 
 static unsigned disk_effects(const struct action *a)
 {
-    const struct disk_fault_spec *faults = a->disk.faults;
+    const struct disk_fault_spec *faults = disk_action_faults(&a->disk);
     bool damages = a->disk.wipe || a->disk.clone;
     for (int kind = 0; kind < DISK_FAULT_COUNT; kind++) {
         damages = damages || (faults[kind].present && disk_fault_is_silent(kind));

@@ -1,13 +1,22 @@
 /* Packs a request of `calls`, which has the field names of etcd's .proto files. */
 #include "call_request.h"
 
+#include "base/assert.h"
+#include "base/macros.h"
 #include "base/varint.h"
 
 #define RESULT_MARK  UINT64_C(0xD6E8FEB866590000)
 #define MEMBER_MARK  UINT64_C(0xD6E8FEB866580000)
+#define PADDING_MARK UINT64_C(0xD6E8FEB866570000)
 #define PADDED_MAX   (UINT64_C(4) << 20)
 #define PADDING_MAX  (UINT64_C(32) << 20)
 #define ONLY_NUMBERS "`calls` takes a step's lease or revision, in a field that is a number"
+
+/* Every case of a file keeps its scripts, so a long padding is abbreviated. In a packed request it
+ * is PADDING_MARK and four bytes with its length; in a script, a line with `*` and its length. */
+#define PADDING_SHORT_MAX    256
+#define PADDING_PACKED_BYTES (PACKED_NUMBER_BYTES + 4)
+#define PADDING_LINE         "\n*"
 
 static void pack_message(struct parser *p, const struct tree *t,
                          const ProtobufCMessageDescriptor *type, struct buf *out);
@@ -128,6 +137,12 @@ static void pack_padding(struct parser *p, const struct tree *t, struct buf *out
         return;
     }
     size_t dots = (size_t)bytes - out->len;
+    if (dots > PADDING_SHORT_MAX) {
+        buf_add_varint(out, PADDING_MARK);
+        buf_add_u32(out, (uint32_t)dots);
+        p->abbreviated += dots - PADDING_PACKED_BYTES;
+        return;
+    }
     memset(buf_reserve(out, dots), '.', dots);
     out->len += dots;
 }
@@ -160,6 +175,7 @@ static void pack_field(struct parser *p, const struct tree *t,
                        const ProtobufCFieldDescriptor *field, struct buf *out)
 {
     struct buf inner = {.mem = p->mem};
+    const uint64_t abbreviated_before = p->abbreviated;
     if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
         pack_message(p, t, field->descriptor, &inner);
     } else if (field->type == PROTOBUF_C_TYPE_BYTES && t->kind == TREE_MAP) {
@@ -176,7 +192,7 @@ static void pack_field(struct parser *p, const struct tree *t,
         return;
     }
     buf_add_varint(out, field->id << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED);
-    buf_add_varint(out, inner.len);
+    buf_add_varint(out, inner.len + p->abbreviated - abbreviated_before);
     buf_add_slice(out, buf_slice(&inner));
     buf_fini(&inner);
 }
@@ -216,8 +232,11 @@ void call_request_read(struct parser *p, const struct tree *t,
     static const char digits[] = "0123456789abcdef";
     struct buf packed = {.mem = p->mem};
     struct buf mark = {.mem = p->mem};
+    struct buf padding = {.mem = p->mem};
+    const uint64_t abbreviated_before = p->abbreviated;
     pack_message(p, t, type, &packed);
     buf_add_varint(&mark, MEMBER_MARK);
+    buf_add_varint(&padding, PADDING_MARK);
     for (size_t i = 0; i < packed.len; i++) {
         /* The lowest bits, which are in the first byte, tell the member. */
         size_t member = packed.ptr[i] ^ 0x80U;
@@ -225,11 +244,41 @@ void call_request_read(struct parser *p, const struct tree *t,
             memcmp(packed.ptr + i + 1, mark.ptr + 1, mark.len - 1) == 0) {
             buf_printf(script, "(${%s.id})", p->s->members[member].name);
             i += mark.len - 1;
+        } else if (p->abbreviated > abbreviated_before && packed.len - i >= PADDING_PACKED_BYTES &&
+                   memcmp(packed.ptr + i, padding.ptr, padding.len) == 0) {
+            const uint32_t dots = load_u32(packed.ptr + i + padding.len);
+            buf_printf(script, PADDING_LINE "%u\n", (unsigned)MIN(dots, PADDED_MAX));
+            i += PADDING_PACKED_BYTES - 1;
         } else {
             buf_add_u8(script, (uint8_t)digits[packed.ptr[i] >> 4]);
             buf_add_u8(script, (uint8_t)digits[packed.ptr[i] & 0xF]);
         }
     }
+    buf_fini(&padding);
     buf_fini(&mark);
     buf_fini(&packed);
+}
+
+const char *scenario_expand_script(const char *script, struct mem *mem)
+{
+    struct buf out = {.mem = mem};
+    for (const char *line; (line = strstr(script, PADDING_LINE)) != NULL;) {
+        struct slice rest = slice_str(line + strlen(PADDING_LINE));
+        uint64_t dots = 0;
+        int err = slice_to_u64(slice_cut(&rest, '\n'), &dots);
+        ASSERT(err == 0);
+        buf_add(&out, script, (size_t)(line - script));
+        uint8_t *hex = buf_reserve(&out, 2 * dots);
+        for (size_t i = 0; i < dots; i++) {
+            hex[2 * i] = '2';
+            hex[2 * i + 1] = 'e';
+        }
+        out.len += 2 * dots;
+        script = (const char *)rest.ptr;
+    }
+    if (out.len == 0) {
+        return script;
+    }
+    buf_add_str(&out, script);
+    return buf_cstr(&out);
 }

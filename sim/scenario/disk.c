@@ -8,11 +8,27 @@ static const enum disk_op failing_ops[] = {DISK_WRITE,  DISK_SYNC,     DISK_READ
                                            DISK_REMOVE, DISK_ANY_OP};
 #define FAILING_OPS (sizeof(failing_ops) / sizeof(failing_ops[0]))
 
+const struct disk_fault_spec *disk_action_faults(const struct disk_action *disk)
+{
+    static const struct disk_fault_spec none[DISK_FAULT_COUNT];
+    return disk->specs != NULL ? disk->specs : none;
+}
+
+struct disk_fault_spec *disk_action_edit(struct disk_action *disk, enum disk_fault_kind kind,
+                                         struct mem *mem)
+{
+    if (disk->specs == NULL) {
+        disk->specs = mem_zalloc(mem, DISK_FAULT_COUNT, sizeof(disk->specs[0]));
+    }
+    return &disk->specs[kind];
+}
+
 /* Returns the step's fault of this kind. Adds the fault if the step does not have it yet, because
  * several keys may describe one fault. */
-static struct disk_fault *begin(void *into, const struct tree *t, enum disk_fault_kind kind)
+static struct disk_fault *begin(struct parser *p, void *into, const struct tree *t,
+                                enum disk_fault_kind kind)
 {
-    struct disk_fault_spec *spec = &((struct action *)into)->disk.faults[kind];
+    struct disk_fault_spec *spec = disk_action_edit(&((struct action *)into)->disk, kind, p->mem);
     if (!spec->present) {
         spec->present = true;
         spec->fault = (struct disk_fault){.kind = kind,
@@ -114,7 +130,7 @@ static const struct key_rule fail_keys[] = {
 
 static void read_fail(struct parser *p, void *into, const struct tree *t)
 {
-    struct disk_fault *fault = begin(into, t, DISK_FAULT_FAIL);
+    struct disk_fault *fault = begin(p, into, t, DISK_FAULT_FAIL);
     fault->count = 1;
     if (MAP_READ(p, t, "`fail`", fail_keys, fault) && tree_get(t, "op") == NULL) {
         diagnostic_add(p->m, t->at, "`fail` needs `op`, for instance {op: sync, count: 1}");
@@ -123,13 +139,14 @@ static void read_fail(struct parser *p, void *into, const struct tree *t)
 
 static void read_lie(struct parser *p, void *into, const struct tree *t)
 {
-    read_true_or_map(p, begin(into, t, DISK_FAULT_FALSE_SYNC), t, "`lie`", with_file_and_count, 2);
+    read_true_or_map(p, begin(p, into, t, DISK_FAULT_FALSE_SYNC), t, "`lie`", with_file_and_count,
+                     2);
 }
 
 static void read_short(struct parser *p, void *into, const struct tree *t)
 {
-    read_true_or_map(p, begin(into, t, DISK_FAULT_SHORT), t, "`short-reads`", with_file_and_count,
-                     2);
+    read_true_or_map(p, begin(p, into, t, DISK_FAULT_SHORT), t, "`short-reads`",
+                     with_file_and_count, 2);
 }
 
 static const struct key_rule flip_keys[] = {
@@ -142,19 +159,19 @@ static const struct key_rule flip_keys[] = {
 
 static void read_flip(struct parser *p, void *into, const struct tree *t)
 {
-    struct disk_fault *fault = begin(into, t, DISK_FAULT_FLIP);
+    struct disk_fault *fault = begin(p, into, t, DISK_FAULT_FLIP);
     fault->bytes = 1;
     read_true_or_map(p, fault, t, "`flip`", flip_keys, 3);
 }
 
 static void read_stale(struct parser *p, void *into, const struct tree *t)
 {
-    read_true_or_map(p, begin(into, t, DISK_FAULT_STALE), t, "`stale`", with_file_and_count, 2);
+    read_true_or_map(p, begin(p, into, t, DISK_FAULT_STALE), t, "`stale`", with_file_and_count, 2);
 }
 
 static void read_misdirect(struct parser *p, void *into, const struct tree *t)
 {
-    struct disk_fault *fault = begin(into, t, DISK_FAULT_MISDIRECT);
+    struct disk_fault *fault = begin(p, into, t, DISK_FAULT_MISDIRECT);
     fault->count = 1;
     read_true_or_map(p, fault, t, "`misdirect`", with_file_and_count, 2);
 }
@@ -162,7 +179,7 @@ static void read_misdirect(struct parser *p, void *into, const struct tree *t)
 static void read_full(struct parser *p, void *into, const struct tree *t)
 {
     const char *text;
-    struct disk_fault *fault = begin(into, t, DISK_FAULT_FULL);
+    struct disk_fault *fault = begin(p, into, t, DISK_FAULT_FULL);
     if (value_text(p, t, "`full`", &text)) {
         value_bytes(p, t, 0, t->len, "`full`", &fault->bytes);
     }
@@ -177,7 +194,7 @@ static const struct key_rule slow_keys[] = {
 /* Reads the value of `slow`: "10ms..2s", or a map such as {by: 10ms..2s, factor: 10}. */
 static void read_slow(struct parser *p, void *into, const struct tree *t)
 {
-    struct disk_fault *fault = begin(into, t, DISK_FAULT_SLOW);
+    struct disk_fault *fault = begin(p, into, t, DISK_FAULT_SLOW);
     if (t->kind != TREE_MAP) {
         value_span(p, t, "`slow`", &fault->low_ns, &fault->high_ns);
     } else if (t->count == 0) {
@@ -189,7 +206,7 @@ static void read_slow(struct parser *p, void *into, const struct tree *t)
 
 static void read_rate(struct parser *p, void *into, const struct tree *t)
 {
-    value_rate(p, t, &begin(into, t, DISK_FAULT_RATE)->bytes);
+    value_rate(p, t, &begin(p, into, t, DISK_FAULT_RATE)->bytes);
 }
 
 /* Reads a key whose only value is `true`. `false` is a mistake, because the key can be left out. */
@@ -204,13 +221,13 @@ static bool read_true(struct parser *p, const struct tree *t, const char *what)
 
 static void read_stall(struct parser *p, void *into, const struct tree *t)
 {
-    begin(into, t, DISK_FAULT_STALL);
+    begin(p, into, t, DISK_FAULT_STALL);
     read_true(p, t, "`stall`");
 }
 
 static void read_copy(struct parser *p, void *into, const struct tree *t)
 {
-    begin(into, t, DISK_FAULT_COPY);
+    begin(p, into, t, DISK_FAULT_COPY);
     read_true(p, t, "`copy-on-write`");
 }
 
@@ -224,7 +241,7 @@ static const struct key_rule rot_keys[] = {
 
 static void read_rot(struct parser *p, void *into, const struct tree *t)
 {
-    struct disk_fault *fault = begin(into, t, DISK_FAULT_CORRUPT);
+    struct disk_fault *fault = begin(p, into, t, DISK_FAULT_CORRUPT);
     fault->bytes = 1;
     read_true_or_map(p, fault, t, "`rot`", rot_keys, 3);
     if (fault->offset != DISK_ANYWHERE && fault->file == NULL) {
@@ -234,22 +251,22 @@ static void read_rot(struct parser *p, void *into, const struct tree *t)
 
 static void read_drop(struct parser *p, void *into, const struct tree *t)
 {
-    value_percent(p, t, "`drop`", &begin(into, t, DISK_FAULT_POWER)->drop_ppm);
+    value_percent(p, t, "`drop`", &begin(p, into, t, DISK_FAULT_POWER)->drop_ppm);
 }
 
 static void read_tear(struct parser *p, void *into, const struct tree *t)
 {
-    value_percent(p, t, "`tear`", &begin(into, t, DISK_FAULT_POWER)->tear_ppm);
+    value_percent(p, t, "`tear`", &begin(p, into, t, DISK_FAULT_POWER)->tear_ppm);
 }
 
 static void read_trash(struct parser *p, void *into, const struct tree *t)
 {
-    value_percent(p, t, "`trash`", &begin(into, t, DISK_FAULT_POWER)->trash_ppm);
+    value_percent(p, t, "`trash`", &begin(p, into, t, DISK_FAULT_POWER)->trash_ppm);
 }
 
 static void read_names(struct parser *p, void *into, const struct tree *t)
 {
-    value_percent(p, t, "`names`", &begin(into, t, DISK_FAULT_POWER)->name_drop_ppm);
+    value_percent(p, t, "`names`", &begin(p, into, t, DISK_FAULT_POWER)->name_drop_ppm);
 }
 
 static void read_wipe(struct parser *p, void *into, const struct tree *t)
@@ -280,7 +297,7 @@ static void read_clone(struct parser *p, void *into, const struct tree *t)
 bool disk_action_lasts(const struct disk_action *disk)
 {
     for (size_t i = 0; i < DISK_FAULT_COUNT; i++) {
-        if (disk->faults[i].present) {
+        if (disk_action_faults(disk)[i].present) {
             return true;
         }
     }
@@ -319,7 +336,7 @@ static const struct key_rule disk_keys[] = {
 
 static void check(struct parser *p, const struct action *a, const struct tree *t, size_t before)
 {
-    const struct disk_fault_spec *power = &a->disk.faults[DISK_FAULT_POWER];
+    const struct disk_fault_spec *power = &disk_action_faults(&a->disk)[DISK_FAULT_POWER];
     const struct disk_fault *shares = &power->fault;
     bool replaced = a->disk.wipe || a->disk.clone;
     if (tree_get(t, "member") == NULL) {

@@ -41,7 +41,7 @@ static unsigned of_disk(const struct disk_fault_spec *faults)
 static unsigned of_action(const struct action *a)
 {
     switch (a->kind) {
-    case ACTION_DISK: return of_disk(a->disk.faults);
+    case ACTION_DISK: return of_disk(disk_action_faults(&a->disk));
     case ACTION_CTL:
         return a->ctl.text != NULL && slice_starts_with(slice_str(a->ctl.text), "defrag")
                    ? 1U << DEFRAGMENT

@@ -110,13 +110,23 @@ static const struct tree *fill_scalar(struct expansion *e, const struct tree *t)
     return out;
 }
 
+static bool has_placeholder(const struct tree *t)
+{
+    bool found = t->kind == TREE_SCALAR && strstr(t->text, "${") != NULL;
+    for (size_t i = 0; i < t->count && !found; i++) {
+        found =
+            has_placeholder(t->items[i]) || (t->kind == TREE_MAP && has_placeholder(t->keys[i]));
+    }
+    return found;
+}
+
 const struct tree *expand(struct expansion *e, const struct tree *t)
 {
-    if (t->kind == TREE_NULL) {
+    if (!has_placeholder(t)) {
         return t;
     }
     if (t->kind == TREE_SCALAR) {
-        return strstr(t->text, "${") != NULL ? fill_scalar(e, t) : t;
+        return fill_scalar(e, t);
     }
     struct tree *out = mem_zalloc(e->p->mem, 1, sizeof(*out));
     *out = *t;

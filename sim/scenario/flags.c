@@ -72,7 +72,8 @@ static bool is_placing(const char *name)
 const char *flag_short_name(const char *name)
 {
     static const char prefix[] = "experimental-";
-    return name + (slice_starts_with(slice_str(name), prefix) ? sizeof(prefix) - 1 : 0);
+    const size_t len = sizeof(prefix) - 1;
+    return name[0] == prefix[0] && strncmp(name, prefix, len) == 0 ? name + len : name;
 }
 
 /* Returns the name as in the server's table. Reports a mistake and returns NULL if it has none. */

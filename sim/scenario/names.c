@@ -173,8 +173,8 @@ static void add_disk(const struct scenario *s, const struct action *a, struct bu
         buf_printf(buf, ", clone of %s", s->members[a->disk.clone_of].name);
     }
     for (size_t i = 0; i < DISK_FAULT_COUNT; i++) {
-        if (a->disk.faults[i].present) {
-            disk_fault_title(&a->disk.faults[i].fault, buf);
+        if (disk_action_faults(&a->disk)[i].present) {
+            disk_fault_title(&disk_action_faults(&a->disk)[i].fault, buf);
         }
     }
 }

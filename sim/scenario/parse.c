@@ -457,28 +457,52 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     }
 }
 
-/* Reads one case of the file and sets *cases to the number of cases. Returns NULL if the file is
- * not valid YAML. */
-static struct scenario *parse_case(struct slice text, const char *path, struct diagnostics *m,
-                                   struct conditions *conditions, size_t which, size_t *cases)
+struct parsed_case {
+    struct scenario s;
+    struct parsed_file *file;
+};
+
+/* Returns the file with one user. Its `root` is NULL if it is not valid YAML. */
+static struct parsed_file *read_file(struct slice text, struct diagnostics *m)
 {
     struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);
-    struct scenario *s = mem_zalloc(mem, 1, sizeof(*s));
+    struct parsed_file *file = mem_zalloc(mem, 1, sizeof(*file));
+    file->pool = pool;
+    file->users = 1;
+    file->text = slice_of(mem_strdup(mem, (const char *)text.ptr, text.len), text.len);
+    file->root = tree_read(text, m, mem);
+    return file;
+}
+
+static void release_file(struct parsed_file *file)
+{
+    if (--file->users == 0) {
+        mem_pool_free(file->pool);
+    }
+}
+
+/* Reads one case of the file and sets *cases to the number of cases. */
+static struct scenario *parse_case(struct parsed_file *file, const char *path,
+                                   struct diagnostics *m, struct conditions *conditions,
+                                   size_t which, size_t *cases)
+{
+    struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
+    struct mem *mem = mem_pool_mem(pool);
+    struct parsed_case *parsed = mem_zalloc(mem, 1, sizeof(*parsed));
+    struct scenario *s = &parsed->s;
+    const struct tree *root = file->root;
     struct expansion e;
+    parsed->file = file;
+    file->users++;
     s->pool = pool;
     s->path = mem_strdup(mem, path, strlen(path));
     s->about = "";
     s->settle = true;
     s->settle_ns = SCENARIO_SETTLE_NS;
     s->members = mem_zalloc(mem, SCENARIO_MEMBERS_MAX, sizeof(s->members[0]));
-    s->text = slice_of(mem_strdup(mem, (const char *)text.ptr, text.len), text.len);
-    struct parser p = {.s = s, .m = m, .conditions = conditions, .mem = mem};
-    const struct tree *root = tree_read(text, m, mem);
-    if (root == NULL) {
-        mem_pool_free(pool);
-        return NULL;
-    }
+    s->text = file->text;
+    struct parser p = {.s = s, .m = m, .conditions = conditions, .mem = mem, .file = file};
     if (root->kind != TREE_MAP) {
         e = (struct expansion){.p = &p};
         read_root(&p, &e, root);
@@ -531,12 +555,13 @@ int scenario_parse(struct slice text, const char *path, struct scenario **out, s
         }
         text = buf_slice(&decoded);
     }
-    for (size_t i = 0; i < cases; i++) {
-        *last = parse_case(text, path, m, &conditions, i, &cases);
-        if (*last == NULL) {
-            break;
+    if (cases > 0) {
+        struct parsed_file *file = read_file(text, m);
+        for (size_t i = 0; file->root != NULL && i < cases; i++) {
+            *last = parse_case(file, path, m, &conditions, i, &cases);
+            last = &(*last)->next;
         }
-        last = &(*last)->next;
+        release_file(file);
     }
     note_unused(*out, &conditions);
     *count = m->count;
@@ -554,6 +579,7 @@ void scenario_free(struct scenario *s)
 {
     while (s != NULL) {
         struct scenario *next = s->next;
+        release_file(container_of(s, struct parsed_case, s)->file);
         mem_pool_free(s->pool);
         s = next;
     }

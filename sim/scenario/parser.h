@@ -21,6 +21,19 @@ struct conditions {
     ARRAY(struct condition) list;
 };
 
+/* What the cases of a file have in common. It is freed with the last of them. */
+struct parsed_file {
+    struct mem_pool *pool;
+    size_t users;
+    struct slice text;
+    const struct tree *root;
+    struct shared_relay {
+        struct slice text;
+        const struct tree *steps;
+    } relays[16];
+    size_t relay_count;
+};
+
 struct parser {
     struct scenario *s;
     struct diagnostics *m;
@@ -28,10 +41,12 @@ struct parser {
     struct mem *mem;
     /* index of the step that is being read; members added by earlier steps are known */
     size_t step;
-    bool disk;        /* true while the keys of `disk` are being read */
-    int round;        /* round of `repeat` to which labels refer; 0: the last one */
-    uint64_t padding; /* sum of `bytes` in all `calls` so far */
-    bool no_members;  /* true with `members: []` */
+    bool disk;                /* true while the keys of `disk` are being read */
+    int round;                /* round of `repeat` to which labels refer; 0: the last one */
+    struct parsed_file *file; /* NULL: the text is only a step */
+    uint64_t padding;         /* sum of `bytes` in all `calls` so far */
+    uint64_t abbreviated;     /* bytes that the abbreviation of those paddings has saved */
+    bool no_members;          /* true with `members: []` */
 };
 
 /* The type of a field chooses the function that reads its value. */

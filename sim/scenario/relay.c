@@ -116,6 +116,29 @@ static void place(struct tree *t, struct position at)
     }
 }
 
+/* Most cases of a sweep have equal relays, and share their trees. */
+static const struct tree *read_steps(struct parser *p, struct slice text, struct position at)
+{
+    for (size_t i = 0; p->file != NULL && i < p->file->relay_count; i++) {
+        const struct shared_relay *old = &p->file->relays[i];
+        if (slice_eq(old->text, text) && old->steps->at.line == at.line &&
+            old->steps->at.column == at.column) {
+            return old->steps;
+        }
+    }
+    const bool is_shared = p->file != NULL && p->file->relay_count < COUNT(p->file->relays);
+    struct mem *mem = is_shared ? mem_pool_mem(p->file->pool) : p->mem;
+    struct tree *steps = tree_read(text, p->m, mem);
+    if (steps != NULL) {
+        place(steps, at);
+    }
+    if (steps != NULL && is_shared) {
+        p->file->relays[p->file->relay_count++] = (struct shared_relay){
+            slice_of(mem_strdup(mem, (const char *)text.ptr, text.len), text.len), steps};
+    }
+    return steps;
+}
+
 const struct tree *relay_steps(struct parser *p, const struct tree *step, size_t number)
 {
     const struct tree *t = tree_get(step, "relay");
@@ -136,9 +159,5 @@ const struct tree *relay_steps(struct parser *p, const struct tree *step, size_t
         return NULL;
     }
     add_steps(p, who.member, number, &text);
-    struct tree *steps = tree_read(buf_slice(&text), p->m, p->mem);
-    if (steps != NULL) {
-        place(steps, t->at);
-    }
-    return steps;
+    return read_steps(p, buf_slice(&text), t->at);
 }

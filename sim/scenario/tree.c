@@ -299,7 +299,7 @@ const struct tree *tree_get(const struct tree *map, const char *key)
         return NULL;
     }
     for (size_t i = 0; i < map->count; i++) {
-        if (strcmp(map->keys[i]->text, key) == 0) {
+        if (map->keys[i]->text[0] == key[0] && strcmp(map->keys[i]->text, key) == 0) {
             return map->items[i];
         }
     }

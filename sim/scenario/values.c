@@ -63,7 +63,7 @@ bool map_read(struct parser *p, const struct tree *t, const char *what,
         const struct tree *key = t->keys[i];
         const struct key_rule *rule = NULL;
         for (size_t j = 0; j < count && rule == NULL; j++) {
-            if (strcmp(rules[j].name, key->text) == 0) {
+            if (rules[j].name[0] == key->text[0] && strcmp(rules[j].name, key->text) == 0) {
                 rule = &rules[j];
             }
         }

@@ -220,8 +220,8 @@ static void add_disk(const struct writer *w, const struct action *a)
     buf_add_str(w->out, "disk: {member: ");
     write_whos(w->s, &a->who, w->out);
     for (size_t i = 0; i < DISK_FAULT_COUNT; i++) {
-        if (a->disk.faults[i].present) {
-            add_disk_fault(w, &a->disk.faults[i].fault);
+        if (disk_action_faults(&a->disk)[i].present) {
+            add_disk_fault(w, &disk_action_faults(&a->disk)[i].fault);
         }
     }
     buf_add_str(w->out, a->disk.wipe ? ", wipe: true}" : "}");

@@ -168,7 +168,7 @@ bool target_sees(const struct target *target, const struct scenario *s, const st
 static void check_disk(struct checking *c, const struct disk_action *disk)
 {
     for (enum disk_fault_kind kind = 0; kind < DISK_FAULT_COUNT; kind++) {
-        const struct disk_fault_spec *spec = &disk->faults[kind];
+        const struct disk_fault_spec *spec = &disk_action_faults(disk)[kind];
         if (!spec->present || target_can(c->target, CAN_FAULT_DISKS)) {
             continue;
         }

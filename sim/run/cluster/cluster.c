@@ -130,7 +130,9 @@ void cluster_survey(struct cluster *cluster, const struct machine *client)
         if (m->host == NULL) {
             continue;
         }
-        bool well = machine_disk_is(m->host, DISK_IS_WELL);
+        /* Without a process, only a fault makes a disk worse, and that comes with a `client`. */
+        const bool stays_well = client == NULL && !m->view->running && m->view->disk_is_well;
+        const bool well = stays_well || machine_disk_is(m->host, DISK_IS_WELL);
         m->view->disk_is_well = well;
         m->view->disk_is_sound = well || machine_disk_is(m->host, DISK_IS_SOUND);
         m->view->disk_is_working = well || machine_disk_is(m->host, DISK_IS_WORKING);

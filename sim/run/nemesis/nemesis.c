@@ -277,16 +277,17 @@ static void attack_disk(struct nemesis *nemesis, const struct attack *attack)
     step->duration = spec->duration;
     size_t member = nemesis_target(nemesis, set);
     nemesis_name(nemesis, &step->action.who, member);
-    step->action.disk.faults[kind] = (struct disk_fault_spec){
+    struct disk_fault_spec *drawn = disk_action_edit(&step->action.disk, kind, nemesis->mem);
+    *drawn = (struct disk_fault_spec){
         .present = true, .at = spec->at, .fault = draw_disk_fault(&nemesis->rng, kind)};
     if (kind == DISK_FAULT_FAIL && nemesis_has_rounds(nemesis)) {
-        widen_disk_error(nemesis, &step->action.disk.faults[kind].fault);
+        widen_disk_error(nemesis, &drawn->fault);
         /* An error has to wait for its operation. */
         step->duration.low = MAX(step->duration.low, 3 * nemesis->rounds.unit_ns);
         step->duration.high = MAX(step->duration.high, step->duration.low);
     }
     if (kind == DISK_FAULT_FAIL && !journal_can(nemesis->journal, CAN_FAULT_DISKS)) {
-        step->action.disk.faults[kind].fault.op = DISK_SYNC;
+        drawn->fault.op = DISK_SYNC;
     }
     nemesis_after(nemesis, index, SIZE_MAX, 0);
     if (nemesis->app == NULL) {

@@ -116,7 +116,7 @@ static void draw_power_shares(struct nemesis *nemesis, uint64_t set)
     fault.name_drop_ppm = (uint32_t)ONE_OF(rng, 0, 500000, 1000000);
     struct step *step = nemesis_step(nemesis, NEMESIS_POWER_OFF, ACTION_DISK, &index);
     step->duration = (struct range){.present = true, .low = MS_NS, .high = MS_NS};
-    step->action.disk.faults[DISK_FAULT_POWER] =
+    *disk_action_edit(&step->action.disk, DISK_FAULT_POWER, nemesis->mem) =
         (struct disk_fault_spec){.present = true, .at = step->at, .fault = fault};
     nemesis_name_all(nemesis, &step->action.who, set);
     nemesis_after(nemesis, index, SIZE_MAX, 0);

@@ -143,7 +143,7 @@ static void fail_disk(struct single_fault *f, size_t member, const struct failpo
         }
     }
     step->duration.low = step->duration.high = duration_ns;
-    step->action.disk.faults[fault.kind] =
+    *disk_action_edit(&step->action.disk, fault.kind, f->nemesis->mem) =
         (struct disk_fault_spec){.present = true, .at = step->at, .fault = fault};
     nemesis_after(f->nemesis, index, SIZE_MAX, 0);
 }

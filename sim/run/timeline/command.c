@@ -289,7 +289,8 @@ void ctl_do(struct timeline *t, size_t index)
     for (size_t i = 0; i < WORDS_MAX; i++) {
         words[i] = "";
     }
-    const char *input = ctl->script != NULL ? ctl->script : ctl->input != NULL ? ctl->input : "";
+    const char *input = ctl->input != NULL ? ctl->input : "";
+    input = ctl->script != NULL ? scenario_expand_script(ctl->script, t->mem) : input;
     input = members_fill(t, input);
     if (!fill_words(t, index, words) || !knows_ids_of_calls(t, index) ||
         !results_fill(t, index, words, count) || !results_fill(t, index, &input, 1)) {

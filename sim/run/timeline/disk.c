@@ -49,8 +49,8 @@ static bool is_charged(const struct disk_action *disk)
 {
     bool charged = disk->wipe || disk->clone;
     for (size_t kind = 0; kind < DISK_FAULT_COUNT; kind++) {
-        charged = charged ||
-                  (disk->faults[kind].present && disk_fault_is_silent((enum disk_fault_kind)kind));
+        charged = charged || (disk_action_faults(disk)[kind].present &&
+                              disk_fault_is_silent((enum disk_fault_kind)kind));
     }
     return charged;
 }
@@ -249,8 +249,8 @@ void action_disk_begin(struct timeline *t, size_t index)
             member_copy_member(m, &t->members[disk->clone_of]);
         }
         for (size_t kind = 0; kind < DISK_FAULT_COUNT; kind++) {
-            if (disk->faults[kind].present) {
-                begin_one(t, index, m, &disk->faults[kind]);
+            if (disk_action_faults(disk)[kind].present) {
+                begin_one(t, index, m, &disk_action_faults(disk)[kind]);
             }
         }
         if (m->booting) {

@@ -73,8 +73,8 @@ void instance_disks_begin(struct step_state *st, uint64_t set)
             machine_disk_load(instance->machine, NULL);
         }
         for (size_t kind = 0; kind < DISK_FAULT_COUNT; kind++) {
-            if (disk->faults[kind].present) {
-                begin_fault(st, index, &disk->faults[kind]);
+            if (disk_action_faults(disk)[kind].present) {
+                begin_fault(st, index, &disk_action_faults(disk)[kind]);
             }
         }
     }

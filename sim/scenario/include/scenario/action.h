@@ -89,12 +89,17 @@ struct disk_fault_spec {
 };
 
 struct disk_action {
-    /* the faults that the step begins; the index is enum disk_fault_kind */
-    struct disk_fault_spec faults[DISK_FAULT_COUNT];
+    struct disk_fault_spec *specs; /* see disk_action_faults; NULL: none is present */
     bool wipe;
     bool clone;
     size_t clone_of;
 };
+
+/* Returns the faults that the step begins; the index is enum disk_fault_kind. */
+const struct disk_fault_spec *disk_action_faults(const struct disk_action *disk);
+/* Returns one of them, to be filled in. Few steps have any, so the first call allocates them. */
+struct disk_fault_spec *disk_action_edit(struct disk_action *disk, enum disk_fault_kind kind,
+                                         struct mem *mem);
 
 struct clock_action {
     /* The offset of the wall clock and the drift of both clocks last until the fault ends. */

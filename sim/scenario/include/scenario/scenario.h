@@ -263,6 +263,9 @@ void scenario_step_calls(struct scenario *s, size_t step, const char *yaml, stru
 /* Puts the number in place of `times: snapshot-writes`. The parts that change are copied. */
 void scenario_set_snapshot_writes(struct ctl_action *ctl, uint64_t writes, struct mem *mem);
 
+/* Returns the input of load/script.h for a `script`, in which long paddings are abbreviated. */
+const char *scenario_expand_script(const char *script, struct mem *mem);
+
 /* Writes the scenario as a file, with the steps and requests that it has now. If `fired_ns` is not
  * NULL, steps[i] was seen to fire at fired_ns[i] of the timeline (INT64_MIN: never): steps that
  * never fired are left out, and those that waited for them get a time instead. */

@@ -137,7 +137,8 @@ static bool had_failing_removal(const struct auditing *a, size_t member)
         return true;
     }
     for (const struct step *step = s->steps; step < s->steps + s->step_count; step++) {
-        const struct disk_fault_spec *spec = &step->action.disk.faults[DISK_FAULT_FAIL];
+        const struct disk_fault_spec *spec =
+            &disk_action_faults(&step->action.disk)[DISK_FAULT_FAIL];
         if (step->action.kind != ACTION_DISK || !spec->present || spec->fault.op != DISK_REMOVE) {
             continue;
         }

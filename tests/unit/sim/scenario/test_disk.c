@@ -41,31 +41,31 @@ static void test_each_key_is_one_disk_fault(void **state)
         "  - {at: 1s, disk: {member: n1, flip: {bits: 2}, stale: true, misdirect: true}}\n"
         "  - {at: 1s, disk: {member: n1, clone: n2}}\n"
         "  - {at: 1s, disk: {member: n1, rot: {file: snap, offset: 4KiB}, lie: {count: 2}}}\n");
-    const struct disk_fault_spec *t = p.s->steps[0].action.disk.faults;
+    const struct disk_fault_spec *t = disk_action_faults(&p.s->steps[0].action.disk);
     assert_true(t[DISK_FAULT_FAIL].present);
     assert_int_equal(t[DISK_FAULT_FAIL].fault.err, ERR_NO_SPACE);
     assert_int_equal(t[DISK_FAULT_FAIL].fault.op, DISK_SYNC_DIR);
     assert_true(t[DISK_FAULT_FAIL].fault.count == DISK_FOR_EVER);
     expect_title(&p, 0, "disk of n1, fail sync-dir (no space)");
-    t = p.s->steps[1].action.disk.faults;
+    t = disk_action_faults(&p.s->steps[1].action.disk);
     assert_int_equal(t[DISK_FAULT_CORRUPT].fault.bytes, 3);
     assert_string_equal(t[DISK_FAULT_CORRUPT].fault.file, "wal");
     assert_true(t[DISK_FAULT_CORRUPT].fault.offset == DISK_ANYWHERE);
     assert_int_equal(p.s->steps[1].action.who.count, 2);
     expect_title(&p, 1, "disk of n1, n2, rot 3B of wal");
-    t = p.s->steps[2].action.disk.faults;
+    t = disk_action_faults(&p.s->steps[2].action.disk);
     assert_int_equal(t[DISK_FAULT_SLOW].fault.high_ns, 2 * MS_NS);
     assert_int_equal(t[DISK_FAULT_SLOW].fault.factor, 5);
     assert_int_equal(t[DISK_FAULT_FULL].fault.bytes, 10485760);
     expect_title(&p, 2, "disk of leader, full 10MiB, slow 5 times by 1ms..2ms");
-    t = p.s->steps[3].action.disk.faults;
+    t = disk_action_faults(&p.s->steps[3].action.disk);
     assert_int_equal(t[DISK_FAULT_POWER].fault.drop_ppm, 100000);
     assert_int_equal(t[DISK_FAULT_POWER].fault.tear_ppm, 0);
     assert_int_equal(t[DISK_FAULT_POWER].fault.trash_ppm, 5000);
     assert_int_equal(t[DISK_FAULT_POWER].fault.name_drop_ppm, 1000000);
     expect_title(&p, 3,
                  "disk of n1, power failures, drop 10%, trash 5000 of a million, names 100%");
-    t = p.s->steps[4].action.disk.faults;
+    t = disk_action_faults(&p.s->steps[4].action.disk);
     assert_int_equal(t[DISK_FAULT_FLIP].fault.bytes, 2);
     assert_true(t[DISK_FAULT_FLIP].fault.count == DISK_FOR_EVER);
     assert_int_equal(t[DISK_FAULT_MISDIRECT].fault.count, 1);
@@ -73,7 +73,7 @@ static void test_each_key_is_one_disk_fault(void **state)
     assert_true(p.s->steps[5].action.disk.clone);
     assert_int_equal(p.s->steps[5].action.disk.clone_of, 1);
     expect_title(&p, 5, "disk of n1, clone of n2");
-    t = p.s->steps[6].action.disk.faults;
+    t = disk_action_faults(&p.s->steps[6].action.disk);
     assert_int_equal(t[DISK_FAULT_CORRUPT].fault.offset, 4096);
     expect_title(&p, 6, "disk of n1, lie (2), rot 1B of snap at 4096");
     parsed_free(&p);

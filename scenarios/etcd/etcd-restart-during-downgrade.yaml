@@ -5,9 +5,12 @@ about: |
   refuses to start, and never learns of the cancellation.
 members: [n1, n2, n3]
 timeline:
-  - {at: 0s, ctl: downgrade enable previous, expect: ok}
+  - {at: 0s, ctl: downgrade enable previous}
   - {after: 300ms, stop: n3}
-  - {after: 3s, ctl: downgrade cancel, via: n1, expect: ok}
+  - {after: 3s, ctl: downgrade cancel, via: n1}
   - {start: n3}
   - {after: 1s}
+# etcd 3.5 carries both requests out, but does not respond to them.
+reaches:
+  - printed(all, "ready to downgrade")
 settle: none

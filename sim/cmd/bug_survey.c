@@ -44,10 +44,7 @@ bool survey_expects(const struct survey *survey, const struct bug *bug)
 struct finding *survey_finding_of(struct survey *survey, const struct scenario *s)
 {
     for (size_t i = 0; i < bug_count(); i++) {
-        struct slice rest = slice_str(s->name);
-        const char *name = bug_at(i)->scenario;
-        if (survey->findings[i].wanted && name != NULL &&
-            (slice_eq_str(rest, name) || slice_eq_str(slice_cut(&rest, '.'), name))) {
+        if (survey->findings[i].wanted && bug_is_reproduced_by(bug_at(i), s->name)) {
             return &survey->findings[i];
         }
     }

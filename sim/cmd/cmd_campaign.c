@@ -179,12 +179,23 @@ static void run_baseline(struct running *running, struct campaign *c, struct mem
     }
 }
 
-static int list_runs(struct campaign *c, struct buf *line)
+/* Without --seeds, only the time limit ends a campaign, so its list is an estimate. */
+static int list_runs(const struct running *running, struct campaign *c, struct buf *line)
 {
-    for (buf_clear(line); campaign_list_next(c, line) && puts(buf_cstr(line)) >= 0;) {
-        buf_clear(line);
+    const bool is_estimate = !running->line.seeds_given && running->line.options.time_ns > 0;
+    const int64_t run_ns = is_estimate ? campaign_typical_run_ns(c) : 0;
+    if (is_estimate) {
+        cmd_say(stderr,
+                "quorate: these runs fit into --time if each takes %lld ms; with --seeds, all "
+                "are listed\n",
+                (long long)(run_ns / MS_NS));
     }
-    return EXIT_PASS;
+    for (buf_clear(line); campaign_list_next(c, run_ns, line); buf_clear(line)) {
+        if (puts(buf_cstr(line)) < 0) {
+            return EXIT_PASS;
+        }
+    }
+    return campaign_unfinished(c) ? EXIT_UNFINISHED : EXIT_PASS;
 }
 
 static int go(struct running *running, struct campaign *c, int count, char **paths, struct mem *mem)
@@ -224,7 +235,7 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
     app_options_warn(&running->platforms.given.apps,
                      err == 0 && !lacks_failpoints ? used : UINT32_MAX);
     if (running->lists) {
-        return err == 0 && !lacks_failpoints ? list_runs(c, &out) : EXIT_INVALID;
+        return err == 0 && !lacks_failpoints ? list_runs(running, c, &out) : EXIT_INVALID;
     }
     if (check_files(running) != 0) {
         return EXIT_INVALID;
@@ -399,7 +410,8 @@ static const struct option options[] = {
          "--time includes the time that those took"},
     {.name = "--list",
      .at = offsetof(struct running, lists),
-     .text = "run nothing, and print the command of each run in the order of the campaign"},
+     .text = "run nothing, and print the command of each run in the order of the campaign. With "
+             "--time and without --seeds, print about as many as fit"},
     {.name = "--junit",
      .value = "FILE",
      .at = offsetof(struct running, junit),
@@ -450,7 +462,7 @@ const struct command command_campaign = {
             "the exit code. A scenario is listed as not run if the platform does not support\n"
             "it, or if a binary that it needs is not given. A command after `--` runs\n"
             "alongside each scenario. The shipped directory `raft` searches for consensus\n"
-            "bugs. `hunt` runs it first, and then searches the rest of etcd.",
+            "bugs. `hunt` includes it, and also searches the rest of etcd.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate campaign scenarios --seeds 1..100 --db night.db --junit night.xml\n"

@@ -97,6 +97,21 @@ static void read_item(struct parser *p, const struct tree *item, struct reach_sp
     }
 }
 
+/* Leaves out the values of keys with the name `skipped`. */
+static uint64_t hash_tree(const struct tree *t, const char *skipped, uint64_t hash)
+{
+    hash = hash64(t->text, t->len, hash64_mix(hash, t->count));
+    for (size_t i = 0; i < t->count; i++) {
+        if (t->kind == TREE_MAP) {
+            hash = hash_tree(t->keys[i], skipped, hash);
+        }
+        if (t->kind != TREE_MAP || strcmp(t->keys[i]->text, skipped) != 0) {
+            hash = hash_tree(t->items[i], skipped, hash);
+        }
+    }
+    return hash;
+}
+
 void reaches_read(struct parser *p, struct expansion *e, const struct tree *t)
 {
     struct expanded *items = NULL;
@@ -109,6 +124,7 @@ void reaches_read(struct parser *p, struct expansion *e, const struct tree *t)
     p->s->reaches = mem_zalloc(p->mem, p->s->reach_count + 1, sizeof(p->s->reaches[0]));
     for (size_t i = 0; i < p->s->reach_count; i++) {
         read_item(p, items[i].tree, &p->s->reaches[i]);
+        p->s->sweep.series = hash_tree(items[i].tree, "", p->s->sweep.series);
     }
 }
 
@@ -138,6 +154,19 @@ static uint64_t hash_setup(struct parser *p, size_t swept)
     return hash;
 }
 
+/* Adds to the hash of the setup all that follows it. reaches_read has begun with its items. */
+static uint64_t hash_series(const struct scenario *s, size_t swept, uint64_t setup)
+{
+    uint64_t hash = hash64_mix(s->sweep.series, setup);
+    for (size_t i = swept; i < s->step_count; i++) {
+        hash = hash_tree(s->steps[i].source, i == swept ? "nth" : "", hash);
+    }
+    for (size_t i = 0; i < s->expect_count; i++) {
+        hash = hash_tree(s->expects[i], "", hash);
+    }
+    return hash;
+}
+
 void sweep_read(struct parser *p, const struct expansion *e, const struct tree *t)
 {
     const char *name;
@@ -160,7 +189,8 @@ void sweep_read(struct parser *p, const struct expansion *e, const struct tree *
         diagnostic_add(p->m, t->at,
                        "the last failpoint of a sweep needs `nth: \"${%s}\"` and `within`", name);
     } else {
-        p->s->sweep = (struct sweep_spec){point, hash_setup(p, swept)};
+        const uint64_t setup = hash_setup(p, swept);
+        p->s->sweep = (struct sweep_spec){point, setup, hash_series(p->s, swept, setup)};
     }
 }
 

@@ -9,7 +9,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/assert.h"
 #include "native/checkpoint.h"
 #include "run.h"
 
@@ -115,11 +114,14 @@ void run_adopt_case(struct run *run, const struct scenario *other)
     struct scenario *own =
         (struct scenario *)(uintptr_t)run->s; /* only this fork sees the change */
     size_t swept = scenario_swept_step(other);
-    ASSERT(run->journal->steps[swept].firings == 0);
+    if (run->journal->steps[swept].firings != 0) {
+        _exit(1);
+    }
     run->journal->given = other;
     own->name = other->name;
     own->case_name = other->case_name;
     own->root = other->root;
+    own->sweep = other->sweep;
     own->steps[swept] = other->steps[swept];
 }
 

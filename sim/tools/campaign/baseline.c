@@ -35,7 +35,6 @@ int baseline_repeat(const struct campaign *tested, struct campaign **out, struct
     const char *added = "";
     int err = 0;
     c->seeds = 0;
-    sweeps_adopt(c, tested);
     for (size_t i = 0; i < tested->parts.count && err == 0; i++) {
         if (strcmp(tested->parts.items[i].s->path, added) != 0) {
             added = tested->parts.items[i].s->path;

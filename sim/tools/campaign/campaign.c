@@ -209,29 +209,31 @@ static struct pending *pending_of(struct campaign *c, uint64_t number)
  * if there is no job now. */
 static bool choose(struct campaign *c, struct pool_job *job)
 {
-    *job = (struct pool_job){0, JOB_AGAIN, true};
     for (size_t i = c->settled; i < c->pending.count; i++) {
         struct pending *p = &c->pending.items[i];
         if (p->done && p->twice && !p->again_done && !p->again_given) {
             p->again_given = true;
-            job->tag = p->number;
+            *job = job_pack(c, p->number, JOB_AGAIN);
             return true;
         }
     }
     bool repeats = c->repeats_begun < c->repeats.count;
-    if (c->by_time || (!repeats && order_first_left(c) == UINT64_MAX) ||
-        c->pending.count - c->settled >= PENDING_MAX) {
+    if (c->by_time || c->pending.count - c->settled >= PENDING_MAX) {
+        return false;
+    }
+    const uint64_t number = repeats ? REPEAT_NUMBER + c->repeats_begun++
+                                    : order_take(c, campaign_clock_ns() - c->started_ns);
+    if (number == UINT64_MAX) {
         return false;
     }
     /* The earlier runs that are still open may reach --max-failures. */
     bool ahead = c->options.failures_max > 0 &&
                  c->failing + (c->pending.count - c->settled) >= c->options.failures_max;
     struct pending *p = ARRAY_PUSH(c->mem, c->pending);
-    p->number = repeats ? REPEAT_NUMBER + c->repeats_begun++
-                        : order_take(c, campaign_clock_ns() - c->started_ns);
+    p->number = number;
     p->twice = target_can(c->options.target, HAS_VIRTUAL_TIME) && is_twice(p->number);
     c->begun++;
-    *job = (struct pool_job){p->number, ahead ? JOB_AHEAD : JOB_RUN, false};
+    *job = job_pack(c, number, ahead ? JOB_AHEAD : JOB_RUN);
     return true;
 }
 
@@ -313,7 +315,7 @@ static int loop(struct campaign *c)
         while (err == 0 && pool_has_room(c->pool) && choose(c, &job)) {
             err = pool_give(c->pool, &job);
         }
-        if (err != 0 || pool_busy(c->pool) == 0) {
+        if (err != 0 || c->by_signal || pool_busy(c->pool) == 0) {
             break;
         }
         switch (pool_wait(c->pool, WAIT_MS, &result)) {
@@ -349,7 +351,7 @@ static int keep_one(struct campaign *c, enum verdict verdict, struct failed_run 
                     struct buf *why)
 {
     bool differs = verdict == VERDICT_NONDETERMINISTIC;
-    struct pool_job job = {run->number, differs ? JOB_WHOLE_DIFFERS : JOB_WHOLE, differs};
+    struct pool_job job = job_pack(c, run->number, differs ? JOB_WHOLE_DIFFERS : JOB_WHOLE);
     struct pool_result result;
     int err = pool_give(c->pool, &job);
     enum pool_event event = POOL_TIMEOUT;
@@ -381,7 +383,8 @@ static int keep_whole(struct campaign *c, struct buf *why)
     int err = 0;
     for (size_t i = 0; i < c->kinds.count && err == 0; i++) {
         struct kind *k = &c->kinds.items[i];
-        for (size_t j = 0; j < k->runs.count && j < CAMPAIGN_WHOLE_MAX && err == 0; j++) {
+        const size_t wanted = k->is_expected ? 0 : CAMPAIGN_WHOLE_MAX;
+        for (size_t j = 0; j < k->runs.count && j < wanted && err == 0; j++) {
             /* Repeating a run that crashed its process would crash the next process too. */
             bool stored =
                 k->runs.items[j].stored_id != NULL && k->verdict != VERDICT_NONDETERMINISTIC;
@@ -416,7 +419,7 @@ static int run_all(struct campaign *c, struct buf *why)
          * count any more. */
         pool_free(c->pool);
         c->pool = NULL;
-        err = pool_new(c->mem, 1, job_work, c, &c->pool);
+        err = pool_new(c->mem, 1, worker_work, c, &c->pool);
         err = err == 0 ? keep_whole(c, why) : err;
     }
     if (err == 0 && c->not_stored.len == 0 && !c->by_signal && !c->options.has_baseline &&
@@ -463,7 +466,7 @@ int campaign_go(struct campaign *c, struct buf *why)
         c->by_failures = has_reached_failures_max(c);
         repeats_add_open(c);
     }
-    int err = pool_new(c->mem, c->options.jobs, job_work, c, &c->pool);
+    int err = pool_new(c->mem, c->options.jobs, worker_work, c, &c->pool);
     c->started_ns = campaign_clock_ns() - c->resumed_ns;
     if (err == 0) {
         pool_at_exit(c->pool, forks_close);

@@ -322,7 +322,7 @@ void campaign_digest(const struct campaign *c, struct buf *out)
     if (campaign_exit(c) == 0) {
         tell_app_calls(c, 0, "calls ", out);
     }
-    if (c->result.findings.count == 0 && c->warnings.count == 0) {
+    if (c->result.kinds.count == 0 && c->warnings.count == 0) {
         tell_outcomes(c, out);
     }
     if (campaign_exit(c) == 0) {

@@ -54,7 +54,7 @@ static void work_retest(void *ctx, const struct pool_job *given, struct buf *out
     buf_add_u64(out, failures.len);
     buf_add_slice(out, buf_slice(&failures));
     if (has_failed) {
-        job_report(c, &(struct pool_job){.what = JOB_AHEAD}, run, out);
+        job_report(c, &(struct job){.what = JOB_AHEAD}, run, out);
         buf_add_u8(out, false); /* it is not forked */
     }
     buf_fini(&failures);

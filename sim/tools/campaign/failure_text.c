@@ -209,7 +209,7 @@ static void tell_replay(const struct campaign *c, const struct finding *f, struc
         return;
     }
     struct buf path = {.mem = out->mem};
-    job_whole_path(c, whole->number, &path);
+    job_whole_path(c, number_part(c, whole->number), number_seed(c, whole->number), &path);
     buf_add_str(out, "     quorate replay --db ");
     text_shell_word(out, buf_cstr(&path));
     buf_add_str(out, " ");

@@ -6,12 +6,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/each.h"
 #include "base/encoding.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
 #include "scenario/turns.h"
 #include "shipped/shipped.h"
+#include "target/flag_trials.h"
 
 #define DEPTH_MAX 8
 
@@ -19,6 +21,7 @@
 struct search {
     size_t found; /* number of scenario files */
     struct inclusion how;
+    ARRAY(struct scenario *) files; /* the first case of each valid one */
 };
 
 static int add_path(struct campaign *c, const char *path, int depth, struct search *search,
@@ -81,6 +84,7 @@ static void add_case(struct campaign *c, struct scenario *s, size_t index, struc
         struct part *part = ARRAY_PUSH(c->mem, c->parts);
         part->s = s;
         part->turn = scenario_case_turn(s, index);
+        part->is_reproducer = how.is_reproducer;
         weigh(part, how);
     } else {
         not_run_add(c, s, buf_cstr(&lines));
@@ -105,8 +109,8 @@ static bool reweigh(struct campaign *c, const struct scenario *s, struct inclusi
     return found;
 }
 
-static int add_file(struct campaign *c, const char *path, struct inclusion how,
-                    struct buf *mistakes)
+static int read_file(struct campaign *c, const char *path, struct search *search,
+                     struct buf *mistakes)
 {
     struct buf text;
     struct scenario *s = NULL;
@@ -122,7 +126,19 @@ static int add_file(struct campaign *c, const char *path, struct inclusion how,
         err = ERR_INVALID;
     }
     buf_fini(&text);
-    if (err == 0 && how.weight > 0 && reweigh(c, s, how)) {
+    if (err != 0) {
+        scenario_free(s);
+        return ERR_INVALID;
+    }
+    *ARRAY_PUSH(c->mem, search->files) = s;
+    return 0;
+}
+
+static int add_file(struct campaign *c, struct scenario *s, struct inclusion how,
+                    struct buf *mistakes)
+{
+    int err = 0;
+    if (how.weight > 0 && reweigh(c, s, how)) {
         scenario_free(s);
         return 0;
     }
@@ -130,7 +146,7 @@ static int add_file(struct campaign *c, const char *path, struct inclusion how,
         const struct scenario *other = c->parts.items[i].s;
         if (strcmp(other->name, s->name) == 0) {
             /* Results and commands identify a scenario by its name, so names must differ. */
-            buf_printf(mistakes, "%s: scenario \"%s\" is also in %s; names must differ\n", path,
+            buf_printf(mistakes, "%s: scenario \"%s\" is also in %s; names must differ\n", s->path,
                        s->name, other->path);
             err = ERR_INVALID;
         }
@@ -249,13 +265,43 @@ static int add_path(struct campaign *c, const char *path, int depth, struct sear
         return add_folder(c, path, depth, search, mistakes);
     }
     search->found++;
-    return add_file(c, path, search->how, mistakes);
+    return read_file(c, path, search, mistakes);
+}
+
+/* The server checks its flags. Each question starts it, so one has those of all files. */
+static void try_flags(const struct campaign *c, const struct search *search)
+{
+    ARRAY(struct flag) all = {0};
+    ARRAY_EACH (file, search->files) {
+        for (const struct scenario *s = *file; s != NULL; s = s->next) {
+            for (size_t i = 0; i < s->flags.count; i++) {
+                *ARRAY_PUSH(c->mem, all) = s->flags.items[i];
+            }
+        }
+    }
+    flags_try_together(c->options.target, &(struct flag_list){all.items, all.count});
+    mem_free(c->mem, all.items);
+}
+
+static int add_all(struct campaign *c, const char *path, struct search *search,
+                   struct buf *mistakes)
+{
+    int err = add_path(c, path, 0, search, mistakes);
+    const bool wants_all = c->options.sink == NULL || c->options.sink->wants == NULL;
+    if (c->options.target != NULL && wants_all) {
+        try_flags(c, search);
+    }
+    ARRAY_EACH (file, search->files) {
+        int one = add_file(c, *file, search->how, mistakes);
+        err = err != 0 ? err : one;
+    }
+    mem_free(c->mem, (void *)search->files.items);
+    return err;
 }
 
 int files_include(struct campaign *c, const char *path, struct inclusion how, struct buf *mistakes)
 {
-    const int err = add_path(c, path, 0, &(struct search){.how = how}, mistakes);
-    return err != 0 ? err : sweeps_count(c, mistakes);
+    return add_all(c, path, &(struct search){.how = how}, mistakes);
 }
 
 int campaign_add(struct campaign *c, const char *path, struct buf *mistakes)
@@ -263,12 +309,12 @@ int campaign_add(struct campaign *c, const char *path, struct buf *mistakes)
     struct search search = {0};
     buf_clear(&c->lacking_failpoints);
     includes_note(c, path);
-    int err = add_path(c, path, 0, &search, mistakes);
+    int err = add_all(c, path, &search, mistakes);
     if (err == 0 && search.found == 0) {
         buf_printf(mistakes, "%s: no .yaml file is in there\n", path);
         err = ERR_INVALID;
     }
-    return err != 0 ? err : sweeps_count(c, mistakes);
+    return err;
 }
 
 struct slice campaign_lacking_failpoints(const struct campaign *c)

@@ -1,5 +1,7 @@
-/* The checkpoints of a worker. It keeps one for the present group of seeds of each scenario, or one
- * for all cases of a sweep. Which worker gets a run, and whether it forks, changes no result. */
+/* The checkpoints of a worker. It keeps one for the present group of seeds of each scenario, and
+ * one for the present cases of a sweep. Which worker gets a run, and whether it forks, changes no
+ * result.
+ */
 #include "base/macros.h"
 #include "impl.h"
 #include "runner/checkpoint.h"
@@ -7,15 +9,19 @@
 
 /* Each takes the memory of a run. Further scenarios start from the beginning. */
 #define CHECKPOINTS_MAX 4
+/* Another seed than that of the count may arm a sweep's failpoint earlier, by up to this part. */
+#define ARMED_EARLY_PARTS 8
 
 struct slot {
     const struct scenario *s; /* NULL: the slot is free */
     uint64_t first_seed;
+    bool has_record;
     struct checkpoint checkpoint;
 };
 
 struct forks {
     struct slot slots[CHECKPOINTS_MAX];
+    struct slot sweep;
 };
 
 /* A fork has to know and to update which failures its worker has stored. */
@@ -35,15 +41,26 @@ static void read_stored(struct campaign *c, struct reader *r)
     }
 }
 
-static void adapt(struct run *run, struct slice request, void *data)
+static struct job read_job(struct reader *r)
+{
+    struct job job = {.what = read_u32(r)};
+    job.part = read_u64(r);
+    job.seed = read_u64(r);
+    return job;
+}
+
+static void adopt_case(struct run *run, struct slice request, void *data)
 {
     const struct campaign *c = data;
-    uint64_t number = load_u64(request.ptr);
-    if (c->options.is_sweep) {
-        run_adopt_case(run, c->parts.items[number_part(c, number)].s);
-    } else {
-        run_adopt_seed(run, number_seed(c, number));
-    }
+    struct reader r = reader_of(request);
+    run_adopt_case(run, c->parts.items[read_job(&r).part].s);
+}
+
+static void adopt_seed(struct run *run, struct slice request, void *data)
+{
+    struct reader r = reader_of(request);
+    (void)data;
+    run_adopt_seed(run, read_job(&r).seed);
 }
 
 static void report(struct run *run, struct slice request, void *data, struct buf *response)
@@ -51,8 +68,7 @@ static void report(struct run *run, struct slice request, void *data, struct buf
     struct campaign *c = data;
     struct reader r = reader_of(request);
     struct buf result = {.mem = response->mem};
-    struct pool_job job = {.tag = read_u64(&r)};
-    job.what = read_u32(&r);
+    const struct job job = read_job(&r);
     read_stored(c, &r);
     job_report(c, &job, run, &result);
     write_stored(c, response);
@@ -62,9 +78,6 @@ static void report(struct run *run, struct slice request, void *data, struct buf
 /* Returns NULL if all slots belong to other scenarios. */
 static struct slot *slot_of(struct campaign *c, const struct scenario *s)
 {
-    if (c->forks == NULL) {
-        c->forks = mem_zalloc(c->mem, 1, sizeof(*c->forks));
-    }
     for (struct slot *slot = c->forks->slots; slot < c->forks->slots + CHECKPOINTS_MAX; slot++) {
         if (slot->s == NULL || slot->s == s) {
             slot->s = s;
@@ -74,41 +87,107 @@ static struct slot *slot_of(struct campaign *c, const struct scenario *s)
     return NULL;
 }
 
-/* True if this worker can expect a later run with the same start. */
-static bool is_worth_opening(const struct campaign *c, const struct slot *slot, uint64_t number)
+static bool differ_only_in_point(const struct campaign *c, const struct scenario *one,
+                                 const struct scenario *two)
 {
-    uint64_t seed = number_seed(c, number);
-    if (c->options.is_sweep) {
-        return number + c->options.jobs < c->parts.count;
-    }
-    uint64_t left_in_group = slot->s->checkpoint.seeds - 1 - (seed - slot->first_seed);
-    uint64_t later_runs = MIN(left_in_group, c->options.seed_last - seed);
-    return later_runs >= c->options.jobs * c->options.shards;
+    return c->options.is_sweep || (one->sweep.point != 0 && two->sweep.point != 0 &&
+                                   one->sweep.series == two->sweep.series);
 }
 
-bool forks_run(struct campaign *c, const struct pool_job *job, const struct run_options *options,
-               struct buf *out)
+/* True if the next runs of the campaign give each worker such a case with the same seed. */
+static bool has_followers(const struct campaign *c, uint64_t number)
 {
-    bool is_sweep = c->options.is_sweep;
-    const struct scenario *s = c->parts.items[is_sweep ? 0 : number_part(c, job->tag)].s;
-    struct slot *slot = is_sweep || s->checkpoint.seeds > 1 ? slot_of(c, s) : NULL;
+    const struct scenario *s = c->parts.items[number_part(c, number)].s;
+    size_t followers = 0;
+    for (uint64_t next = number + 1;
+         followers < c->options.jobs && next < c->rounds * c->round.count &&
+         number_seed(c, next) == number_seed(c, number) &&
+         differ_only_in_point(c, s, c->parts.items[number_part(c, next)].s);
+         next++) {
+        followers += order_has(c, next);
+    }
+    return followers == c->options.jobs;
+}
+
+int64_t forks_shared_ns(const struct campaign *c, uint64_t number)
+{
+    const struct scenario *s = c->parts.items[number_part(c, number)].s;
+    if (number >= REPEAT_NUMBER || !has_followers(c, number)) {
+        return -1;
+    }
+    if (c->options.is_sweep) {
+        return s->steps[scenario_swept_step(s)].trigger.point.offset_ns;
+    }
+    const int64_t armed_ns = sweeps_find(c, s)->armed_ns;
+    if (armed_ns == INT64_MAX || s->checkpoint.seeds > 1 || (s->cold && armed_ns <= 0)) {
+        return -1;
+    }
+    return armed_ns - armed_ns / ARMED_EARLY_PARTS;
+}
+
+static void open_slot(struct slot *slot, const struct checkpoint_options *options)
+{
+    slot->has_record = options->run.record;
+    checkpoint_open(&slot->checkpoint, options);
+}
+
+/* Returns the slot with the start of the job's sweep; NULL: there is none. */
+static struct slot *sweep_slot(struct campaign *c, const struct job *job,
+                               const struct run_options *options)
+{
+    const struct scenario *s = c->parts.items[job->part].s;
+    struct slot *slot = &c->forks->sweep;
+    if (slot->checkpoint.is_open &&
+        (slot->first_seed != job->seed || !differ_only_in_point(c, slot->s, s))) {
+        checkpoint_close(&slot->checkpoint);
+    }
+    if (!slot->checkpoint.is_open && job->shared_ns >= 0) {
+        slot->s = s;
+        slot->first_seed = job->seed;
+        open_slot(slot,
+                  &(struct checkpoint_options){s, *options, job->shared_ns, adopt_case, report, c});
+    }
+    return slot->checkpoint.is_open ? slot : NULL;
+}
+
+/* Likewise for the job's group of seeds, if this worker can expect a later one of them. */
+static struct slot *group_slot(struct campaign *c, const struct job *job,
+                               const struct run_options *options)
+{
+    const struct scenario *s = c->parts.items[job->part].s;
+    struct slot *slot = s->checkpoint.seeds > 1 && !c->options.is_sweep ? slot_of(c, s) : NULL;
     if (slot == NULL) {
-        return false;
+        return NULL;
     }
     if (slot->first_seed != run_first_seed(s, options)) {
         slot->first_seed = run_first_seed(s, options);
         checkpoint_close(&slot->checkpoint);
     }
-    if (!slot->checkpoint.is_open && is_worth_opening(c, slot, job->tag)) {
-        int64_t at_ns = is_sweep ? s->steps[scenario_swept_step(s)].trigger.point.offset_ns
-                                 : s->checkpoint.at_ns;
-        checkpoint_open(&slot->checkpoint,
-                        &(struct checkpoint_options){s, *options, at_ns, adapt, report, c});
+    uint64_t left_in_group = s->checkpoint.seeds - 1 - (job->seed - slot->first_seed);
+    uint64_t later_runs = MIN(left_in_group, c->options.seed_last - job->seed);
+    if (!slot->checkpoint.is_open && later_runs >= c->options.jobs * c->options.shards) {
+        open_slot(slot, &(struct checkpoint_options){s, *options, s->checkpoint.at_ns, adopt_seed,
+                                                     report, c});
+    }
+    return slot;
+}
+
+bool forks_run(struct campaign *c, const struct job *job, struct run_options *options,
+               struct buf *out)
+{
+    if (c->forks == NULL) {
+        c->forks = mem_zalloc(c->mem, 1, sizeof(*c->forks));
+    }
+    struct slot *slot = sweep_slot(c, job, options);
+    slot = slot != NULL ? slot : group_slot(c, job, options);
+    if (slot == NULL) {
+        return false;
     }
     struct buf request = {.mem = out->mem};
     struct buf response = {.mem = out->mem};
-    buf_add_u64(&request, job->tag);
     buf_add_u32(&request, job->what);
+    buf_add_u64(&request, job->part);
+    buf_add_u64(&request, job->seed);
     write_stored(c, &request);
     if (!checkpoint_fork(&slot->checkpoint, buf_slice(&request), &response)) {
         return false;
@@ -116,13 +195,18 @@ bool forks_run(struct campaign *c, const struct pool_job *job, const struct run_
     struct reader r = reader_of(buf_slice(&response));
     read_stored(c, &r);
     buf_add_slice(out, read_bytes(&r, r.len));
+    options->record = slot->has_record;
     return true;
 }
 
 void forks_close(void *campaign)
 {
     struct campaign *c = campaign;
-    for (size_t i = 0; c->forks != NULL && i < CHECKPOINTS_MAX; i++) {
+    if (c->forks == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < CHECKPOINTS_MAX; i++) {
         checkpoint_close(&c->forks->slots[i].checkpoint);
     }
+    checkpoint_close(&c->forks->sweep.checkpoint);
 }

@@ -2,12 +2,15 @@
  *
  *   campaign.c   the loop: gives runs to workers and counts them in order
  *   pool.c       worker processes
- *   job.c        the work of a worker, and the format of its answer
+ *   job.c        the format of a job and of its answer
+ *   worker.c     runs a job, and repeats it with a record of its events if it fails
+ *   forks.c      forks runs that share their start
  *   files.c      scenario files and folders
  *   includes.c   the scenarios that a directory includes, and their weights
  *   order.c      the order of the runs
  *   tables.c     how many cases of each file with `rounds` have run
- *   sweeps.c     counts the points of sweeps on the binary, and drops the cases beyond them
+ *   sweeps.c     counts the points of sweeps on the binary, and leaves out the cases beyond them
+ *   list.c       the runs as commands, for --list
  *   reach.c      how many scripted cases have reached their situation
  *   situations.c which hard situations were reached
  *   tally.c      sums by scenario and by fingerprint
@@ -107,6 +110,14 @@ enum job_what {
     JOB_WHOLE_DIFFERS /* like JOB_WHOLE, for a run whose repetition had another result */
 };
 
+/* A worker's copy of the campaign has an outdated order, so a job names its run. */
+struct job {
+    enum job_what what;
+    size_t part;
+    uint64_t seed;
+    int64_t shared_ns; /* see forks_shared_ns */
+};
+
 /* The answer to JOB_WHOLE is this mark and the ID of the stored run, or an error message. */
 #define JOB_STORED "\x01"
 
@@ -124,10 +135,12 @@ struct pending {
 /* Sums over the runs of one scenario, or of one of its cases. */
 struct part {
     struct scenario *s;
-    uint64_t hash;   /* see reference_scenario; set by campaign_go */
-    uint64_t weight; /* see CAMPAIGN_INCLUDE */
-    bool goes_first; /* likewise */
-    size_t turn;     /* see scenario_case_turn */
+    uint64_t hash;        /* see reference_scenario; set by campaign_go */
+    uint64_t weight;      /* see CAMPAIGN_INCLUDE */
+    bool goes_first;      /* likewise */
+    bool is_reproducer;   /* likewise */
+    bool is_beyond_sweep; /* the binary has too few points for this case */
+    size_t turn;          /* see scenario_case_turn */
     uint64_t runs;
     uint64_t verdicts[VERDICT_COUNT];
     int64_t wall_ns;
@@ -139,6 +152,11 @@ struct part {
     uint64_t not_reached;      /* in a table: runs whose failpoint was not reached in its time */
 };
 
+static inline bool part_is_left_out(const struct part *part)
+{
+    return part->is_beyond_sweep && part->runs == 0;
+}
+
 /* The cases of a sweep that are the same run up to their failpoint. */
 struct sweep_count {
     char *name; /* of the file's scenario */
@@ -146,15 +164,17 @@ struct sweep_count {
     size_t last_part; /* while it is counted: the case with the highest point */
     uint64_t listed;  /* that point */
     uint64_t points;  /* of the binary, at most `listed`; 0: not known */
+    int64_t armed_ns; /* when the count's run has armed the failpoint */
 };
 
 /* One run of each round. */
 struct round_slot {
     size_t part;
-    size_t cases;   /* so many parts from that one on take turns in it */
-    uint64_t index; /* among the slots of these parts */
-    uint64_t count; /* of these slots */
-    uint64_t idle;  /* number of rounds before their first */
+    size_t cases;    /* so many parts from that one on take turns in it */
+    uint64_t index;  /* among the slots of these parts */
+    uint64_t count;  /* of these slots */
+    uint64_t idle;   /* number of rounds before their first */
+    uint64_t period; /* they run in one of so many rounds */
 };
 
 /* Sums over the runs with one kind of focus. */
@@ -217,7 +237,8 @@ struct kind {
     struct reason_layout layout; /* likewise */
     struct bug_match match;      /* likewise */
     enum verdict verdict;
-    bool known; /* --known accepts it */
+    bool known;       /* --known accepts it, or it is expected */
+    bool is_expected; /* see known_is_expected */
     enum test_result against_baseline;
     enum standing standing;
     const char *status;        /* "accepted", "open", "regression", "inherited" or "undecided" */
@@ -350,6 +371,7 @@ struct campaign {
     uint64_t first_missing; /* number of the first run that was not done when the campaign ended */
     uint64_t failing;
     uint64_t with_known_bugs; /* runs that have met a known bug of etcd */
+    uint64_t expected;        /* runs of reproducers with only expected failures */
     ARRAY(struct stall_warning) warnings;
     uint64_t beside_stalls[EXPECTATIONS_COUNT]; /* runs with a known stall, by their expectations */
     uint64_t events;
@@ -380,7 +402,9 @@ struct campaign {
     uint64_t forked;
     struct forks *forks; /* in a worker: its checkpoints; NULL: none yet */
     ARRAY(uint64_t)
-    stored_here; /* in a worker: hashes of the fingerprints of runs that it stored */
+    stored_here;            /* in a worker: hashes of the fingerprints of runs that it stored */
+    uint64_t runs_here;     /* in a worker: its runs that can do without a record if they pass */
+    uint64_t recorded_here; /* those of them that have needed one */
     int64_t wall_ns;
     uint64_t *hits;
     struct focus_sums focuses[FOCUS_KINDS];
@@ -452,6 +476,7 @@ int files_read(const char *path, struct buf *into) MUST_CHECK;
 struct inclusion {
     uint64_t weight; /* 0: the user has given the path */
     bool goes_first;
+    bool is_reproducer;
 };
 /* Like campaign_add, for such a line. */
 int files_include(struct campaign *c, const char *path, struct inclusion how,
@@ -468,12 +493,20 @@ void order_make_round(struct campaign *c);
 uint64_t order_count_runs(const struct campaign *c);
 /* Returns the lowest number of a run that has not begun; UINT64_MAX: there is none. */
 uint64_t order_first_left(struct campaign *c);
-/* Returns the number of the run that begins now. */
+/* Returns the number of the run that begins now; UINT64_MAX: none is left, or a signal has come.
+ * If the run is the first of a sweep, its points are counted now. */
 uint64_t order_take(struct campaign *c, int64_t elapsed_ns);
+/* Counts the points of the sweep to which the part belongs, unless that is done, and takes the
+ * cases beyond them out of the order and the total. */
+void order_settle_sweep(struct campaign *c, size_t part);
+/* True if the run with this number belongs to this shard, and is not done in another way. */
+bool order_has(const struct campaign *c, uint64_t number);
 /* Returns how many seeds every scenario has among the runs before this number. */
 uint64_t order_seeds_before(const struct campaign *c, uint64_t number);
 
 /* tables.c */
+/* Returns the number of parts that are not left out. */
+size_t tables_count_parts(const struct campaign *c);
 /* Returns how many parts from this one on are the cases of a file with `rounds`; 0: it has none. */
 size_t table_size(const struct campaign *c, size_t part);
 /* Counts what a run has not done. A failpoint that it has not reached is normal in a sweep, so that
@@ -484,12 +517,11 @@ void tables_tell_briefly(const struct campaign *c, struct buf *out);
 void tables_json(const struct campaign *c, struct json *j);
 
 /* sweeps.c */
-/* Counts the points of the sweeps that were added since the last call. Returns ERR_CANCELED after a
- * signal. */
-int sweeps_count(struct campaign *c, struct buf *why) MUST_CHECK;
-/* Lets a campaign without parts take the counts of another one, so that both have the same cases.
- */
-void sweeps_adopt(struct campaign *c, const struct campaign *other);
+/* Returns the count for a case of a sweep; NULL: there is none yet. */
+const struct sweep_count *sweeps_find(const struct campaign *c, const struct scenario *s);
+/* Counts the points for the cases in this range of parts, and sets their is_beyond_sweep. A signal
+ * sets c->by_signal. */
+void sweeps_count(struct campaign *c, size_t first, size_t end);
 /* Appends a warning for each sweep whose points are not known, or may be more than its cases. */
 void sweeps_warn(const struct campaign *c, struct buf *out);
 void sweeps_json(const struct campaign *c, struct json *j);
@@ -507,12 +539,13 @@ void situations_tell(const struct campaign *c, bool verbose, struct buf *out);
 void situations_tell_missed(const struct campaign *c, struct buf *out);
 void situations_json(const struct campaign *c, struct json *j);
 
-/* job.c: appends the result of a finished run for job_read, and stores the run if it has to. */
-void job_report(struct campaign *c, const struct pool_job *job, struct run *run, struct buf *out);
-
-/* forks.c, in a worker. */
-/* Forks the run from a checkpoint, and calls job_report there. False: it has not been run. */
-bool forks_run(struct campaign *c, const struct pool_job *job, const struct run_options *options,
+/* forks.c */
+/* Returns until when the run has the same start as a later case of its sweep that the same worker
+ * can expect; -1: there is no such case. */
+int64_t forks_shared_ns(const struct campaign *c, uint64_t number);
+/* In a worker: forks the run from a checkpoint, and calls job_report there. Sets options->record to
+ * that of the checkpoint. False: it has not been run. */
+bool forks_run(struct campaign *c, const struct job *job, struct run_options *options,
                struct buf *out);
 void forks_close(void *campaign);
 
@@ -534,9 +567,17 @@ bool shard_is_finished(const struct campaign *c);
 /* Writes the present state of this shard to the open results file. */
 int shard_record(const struct campaign *c);
 
-/* job.c: the work of a worker process */
+/* worker.c: the pool_work of a campaign. */
+void worker_work(void *ctx, const struct pool_job *given, struct buf *out);
+
+/* job.c */
+struct pool_job job_pack(const struct campaign *c, uint64_t number, enum job_what what);
+struct job job_unpack(const struct pool_job *job);
 struct run_options job_options(const struct campaign *c, uint64_t seed);
-void job_work(void *ctx, const struct pool_job *job, struct buf *out);
+/* True if this worker has not stored enough runs with the same failure yet. */
+bool job_wants_stored(const struct campaign *c, size_t part, const struct run_summary *sum);
+/* Appends the result of a finished run for job_read, and stores the run if it has to. */
+void job_report(struct campaign *c, const struct job *job, struct run *run, struct buf *out);
 /* Reads the result of a run from a worker's answer. Returns ERR_PROTO if the answer is invalid. */
 int job_read(struct mem *mem, struct slice answer, struct run_result *out) MUST_CHECK;
 /* Makes the result of a run that crashed its process, from the exit status of the process and what
@@ -547,7 +588,7 @@ void job_differs(struct mem *mem, struct run_result *out, const struct run_resul
 void result_drop(struct mem *mem, struct run_result *o);
 void origin_texts_fini(struct mem *mem, struct origin_texts *origin);
 /* Appends the path of the database in which this failed run is stored with all events. */
-void job_whole_path(const struct campaign *c, uint64_t number, struct buf *out);
+void job_whole_path(const struct campaign *c, size_t part, uint64_t seed, struct buf *out);
 
 /* tally.c: sums over runs */
 void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, bool crashed);
@@ -606,7 +647,15 @@ void failures_tell(const struct campaign *c, bool verbose, struct buf *out);
 void failures_tell_overview(const struct campaign *c, struct buf *out);
 
 /* known.c */
-/* Appends the entries of --known that matched no failure, or that name a line of a scenario. */
+/* True if the part is a reproducer, and the failure a bug that this version is known to have. */
+bool known_is_expected(const struct campaign *c, size_t part, const struct run_failure *failure);
+/* True if that holds for each failure of the run, or with `or_listed` if --known accepts it. */
+bool known_covers(const struct campaign *c, size_t part, const struct run_summary *sum,
+                  bool or_listed);
+/* True if the part is a reproducer, and this version is known to have its bug. */
+bool known_awaits_bug(const struct campaign *c, size_t part);
+/* Appends the entries of --known that matched no failure, or that name a line of a scenario, and
+ * the number of expected failures. */
 void known_tell(const struct campaign *c, struct buf *out);
 
 /* stalls.c */

@@ -8,6 +8,8 @@
 
 /* The first word of a line that applies only with --on sim:store. */
 #define FOR_STORES "store:"
+/* That of a line with reproducers of etcd's bugs, which does not apply to a store. */
+#define REPRODUCERS "reproducers:"
 
 void includes_note(struct campaign *c, const char *directory)
 {
@@ -26,7 +28,8 @@ static int add_line(struct campaign *c, const char *file, struct slice line, str
     struct slice name = text_word(&rest);
     bool is_for_stores = slice_eq_str(name, FOR_STORES);
     bool has_store = c->options.target != NULL && c->options.target->driver != NULL;
-    name = is_for_stores ? text_word(&rest) : name;
+    bool is_reproducer = slice_eq_str(name, REPRODUCERS);
+    name = is_for_stores || is_reproducer ? text_word(&rest) : name;
     uint64_t weight = 1;
     bool is_share = rest.len > 0 && rest.ptr[rest.len - 1] == '%';
     int err = ERR_INVALID;
@@ -42,11 +45,12 @@ static int add_line(struct campaign *c, const char *file, struct slice line, str
         buf_printf(mistakes,
                    "%s: \"%.*s\" is not shipped; write a path such as nightly.yaml or races\n",
                    file, (int)name.len, (const char *)name.ptr);
-    } else if (is_for_stores && !has_store) {
+    } else if (has_store ? is_reproducer : is_for_stores) {
         err = 0;
     } else {
         c->first_per_cent += is_share ? weight : 0;
-        err = files_include(c, buf_cstr(&path), (struct inclusion){is_share ? 1 : weight, is_share},
+        err = files_include(c, buf_cstr(&path),
+                            (struct inclusion){is_share ? 1 : weight, is_share, is_reproducer},
                             mistakes);
     }
     buf_fini(&path);

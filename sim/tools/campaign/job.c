@@ -1,8 +1,7 @@
-/* The work of a worker process: it does one run and writes the result as bytes for the process that
- * started it. Both processes are the same program, so the struct run_summary is copied as it is in
- * memory, followed by its texts. */
+/* The job of a worker process, and its result as bytes for the process that started it. Both
+ * processes are the same program, so the struct run_summary is copied as it is in memory, followed
+ * by its texts. */
 #define _GNU_SOURCE /* for strsignal */
-#include <errno.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -20,16 +19,31 @@
 #include "runner/moments.h"
 #include "scenario/driver.h"
 
-#define FILL 0xA7
+struct pool_job job_pack(const struct campaign *c, uint64_t number, enum job_what what)
+{
+    const bool may_fork = what == JOB_RUN || what == JOB_AHEAD;
+    const int64_t shared_ns = may_fork ? forks_shared_ns(c, number) : -1;
+    return (struct pool_job){
+        .tag = number,
+        .what = what,
+        .alone = what == JOB_AGAIN || what == JOB_WHOLE_DIFFERS,
+        .arguments = {number_part(c, number), number_seed(c, number), (uint64_t)shared_ns}};
+}
 
-void job_whole_path(const struct campaign *c, uint64_t number, struct buf *out)
+struct job job_unpack(const struct pool_job *job)
+{
+    return (struct job){job->what, job->arguments[0], job->arguments[1],
+                        (int64_t)job->arguments[2]};
+}
+
+void job_whole_path(const struct campaign *c, size_t part, uint64_t seed, struct buf *out)
 {
     if (c->options.db != NULL) {
         buf_add_str(out, c->options.db);
         return;
     }
-    buf_printf(out, CAMPAIGN_FAILURES "/%s-%llu.db", c->parts.items[number_part(c, number)].s->name,
-               (unsigned long long)number_seed(c, number));
+    buf_printf(out, CAMPAIGN_FAILURES "/%s-%llu.db", c->parts.items[part].s->name,
+               (unsigned long long)seed);
 }
 
 struct run_options job_options(const struct campaign *c, uint64_t seed)
@@ -41,41 +55,14 @@ struct run_options job_options(const struct campaign *c, uint64_t seed)
     return options;
 }
 
-/* Repeats a run and stores it with all events in the database. */
-static void work_whole(const struct campaign *c, uint64_t number, bool differs, struct buf *out)
-{
-    struct run_options options = job_options(c, number_seed(c, number));
-    struct run *run = NULL;
-    struct buf path;
-    struct buf why;
-    buf_init(&path, out->mem);
-    buf_init(&why, out->mem);
-    job_whole_path(c, number, &path);
-    if (c->options.db == NULL && mkdir(CAMPAIGN_FAILURES, 0777) != 0 && errno != EEXIST) {
-        buf_printf(out, CAMPAIGN_FAILURES ": %s", strerror(errno));
-        return;
-    }
-    int err = run_into(
-        c->parts.items[number_part(c, number)].s, &options, c->options.build, buf_cstr(&path),
-        differs ? "in a campaign; `quorate run --twice` finds the first event" : NULL, &run, &why);
-    if (err != 0) {
-        buf_add_slice(out, buf_slice(&why));
-    } else {
-        buf_printf(out, JOB_STORED "%s", run_saved_id(run));
-    }
-    if (run != NULL) {
-        run_free(run);
-    }
-}
-
 /* Stores a failed run that has kept its trace, and returns its ID. If that fails, returns "" and
  * says why in `reason`. */
-static const char *store_at_once(const struct campaign *c, uint64_t number, struct run *run,
+static const char *store_at_once(const struct campaign *c, const struct job *job, struct run *run,
                                  struct buf *reason)
 {
     struct buf path = {.mem = reason->mem};
     struct buf why = {.mem = reason->mem};
-    job_whole_path(c, number, &path);
+    job_whole_path(c, job->part, job->seed, &path);
     if (c->options.db == NULL) {
         (void)mkdir(CAMPAIGN_FAILURES, 0777);
     }
@@ -123,9 +110,9 @@ static void add_origins(const struct run *run, const struct run_summary *sum, st
     }
 }
 
-/* Counts a failure of this worker. Returns true for the first ones with its fingerprint and bug.
- * A new failure beside a known bug counts instead of that. */
-static bool is_among_first(struct campaign *c, const struct run_summary *sum)
+/* Returns a hash of the fingerprint and the bug. A new failure beside a known bug counts instead of
+ * that. */
+static uint64_t hash_failure(const struct run_summary *sum)
 {
     bool beside =
         sum->match.bug != NULL && sum->further_count > 0 && sum->further->match.bug == NULL;
@@ -133,15 +120,17 @@ static bool is_among_first(struct campaign *c, const struct run_summary *sum)
     const char *bug = sum->match.bug != NULL && !beside ? sum->match.bug->name : "";
     uint64_t hash = hash64(fingerprint, strlen(fingerprint), hash64(bug, strlen(bug), 0));
     const char *cause = beside ? sum->further->cause.name : sum->cause.name;
-    hash = hash64(cause, strlen(cause), hash);
+    return hash64(cause, strlen(cause), hash);
+}
+
+bool job_wants_stored(const struct campaign *c, size_t part, const struct run_summary *sum)
+{
+    const uint64_t hash = hash_failure(sum);
     size_t count = 0;
     for (size_t i = 0; i < c->stored_here.count; i++) {
         count += c->stored_here.items[i] == hash;
     }
-    if (count < CAMPAIGN_WHOLE_MAX) {
-        *ARRAY_PUSH(c->mem, c->stored_here) = hash;
-    }
-    return count < CAMPAIGN_WHOLE_MAX;
+    return count < CAMPAIGN_WHOLE_MAX && !known_covers(c, part, sum, false);
 }
 
 static void add_notes(const struct journal *journal, struct slice known, struct buf *out)
@@ -156,16 +145,20 @@ static void add_notes(const struct journal *journal, struct slice known, struct 
     buf_fini(&notes);
 }
 
-void job_report(struct campaign *c, const struct pool_job *job, struct run *run, struct buf *out)
+void job_report(struct campaign *c, const struct job *job, struct run *run, struct buf *out)
 {
     const struct run_options options = run_journal(run)->options;
     struct buf reason = {.mem = out->mem};
     struct run_summary sum = run_summary(run);
     run_reason(run, &reason);
-    bool stores = verdict_fails(sum.verdict) &&
-                  (!target_can(options.target, HAS_VIRTUAL_TIME) ||
-                   (options.keeps_trace && job->what == JOB_RUN && is_among_first(c, &sum)));
-    const char *stored_id = stores ? store_at_once(c, job->tag, run, &reason) : run_saved_id(run);
+    bool stores =
+        verdict_fails(sum.verdict) &&
+        (!target_can(options.target, HAS_VIRTUAL_TIME) ||
+         (options.keeps_trace && job->what == JOB_RUN && job_wants_stored(c, job->part, &sum)));
+    if (stores && options.keeps_trace) {
+        *ARRAY_PUSH(c->mem, c->stored_here) = hash_failure(&sum);
+    }
+    const char *stored_id = stores ? store_at_once(c, job, run, &reason) : run_saved_id(run);
     const struct figures figures = run_figures(run, 0, INT64_MAX);
     const struct run_outcome outcome = outcome_of_run(run_journal(run), &figures);
     buf_add(out, &sum, sizeof(sum));
@@ -204,31 +197,6 @@ void job_report(struct campaign *c, const struct pool_job *job, struct run *run,
     add_figures(out, run_journal(run),
                 run_figures(run, c->options.figures_from_ns, c->options.figures_to_ns));
     buf_add(out, run_probe_hits(run), probe_count() * sizeof(uint64_t));
-}
-
-void job_work(void *ctx, const struct pool_job *job, struct buf *out)
-{
-    struct campaign *c = ctx;
-    if (job->what == JOB_WHOLE || job->what == JOB_WHOLE_DIFFERS) {
-        work_whole(c, job->tag, job->what == JOB_WHOLE_DIFFERS, out);
-        return;
-    }
-    struct run_options options = job_options(c, number_seed(c, job->tag));
-    options.memory_fill = job->what == JOB_AGAIN ? FILL : -1;
-    const struct scenario *s = c->parts.items[number_part(c, job->tag)].s;
-    options.keeps_trace = run_has_processes(s, &options) &&
-                          target_can(options.target, HAS_VIRTUAL_TIME) && job->what != JOB_AGAIN &&
-                          !c->options.only_summaries;
-    options.record = options.keeps_trace;
-    /* A second run starts from the beginning, and so checks the fork too. */
-    bool is_forked = job->what != JOB_AGAIN && forks_run(c, job, &options, out);
-    if (!is_forked) {
-        struct run *run = run_new(s, &options);
-        run_go(run);
-        job_report(c, job, run, out);
-        run_free(run);
-    }
-    buf_add_u8(out, is_forked);
 }
 
 static char *take_text(struct mem *mem, struct reader *r)

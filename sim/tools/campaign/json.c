@@ -6,6 +6,9 @@ static void add_scenarios(const struct campaign *c, struct json *j)
 {
     json_key_array(j, "scenarios");
     for (const struct part *p = c->parts.items; p < c->parts.items + c->parts.count; p++) {
+        if (part_is_left_out(p)) {
+            continue;
+        }
         json_object(j);
         json_key_cstr(j, "scenario", p->s->name);
         json_key_cstr(j, "path", p->s->path);

@@ -201,7 +201,9 @@ void campaign_junit(const struct campaign *c, struct buf *out)
         add_comparison(&s);
     }
     for (size_t i = 0; i < c->parts.count; i++) {
-        add_scenario(&s, i);
+        if (!part_is_left_out(&c->parts.items[i])) {
+            add_scenario(&s, i);
+        }
     }
     ARRAY_EACH (entry, c->not_run) {
         add_not_run(&s, entry);

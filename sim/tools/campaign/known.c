@@ -1,4 +1,5 @@
-/* Which words can be entries of --known, and which entries a campaign has used. */
+/* Which words can be entries of --known, which entries a campaign has used, and which failures of
+ * reproducers are accepted without an entry. */
 #include "impl.h"
 
 #include "base/each.h"
@@ -30,6 +31,40 @@ bool campaign_is_entry(struct slice word)
         }
     }
     return false;
+}
+
+bool known_is_expected(const struct campaign *c, size_t part, const struct run_failure *failure)
+{
+    return c->parts.items[part].is_reproducer && failure->match.bug != NULL;
+}
+
+bool known_covers(const struct campaign *c, size_t part, const struct run_summary *sum,
+                  bool or_listed)
+{
+    const struct run_failure worst = run_worst_failure(sum);
+    for (size_t i = 0; i <= sum->further_count + sum->secondary_count; i++) {
+        const struct run_failure *failure = i == 0 ? &worst : &sum->further[i - 1];
+        if (!known_is_expected(c, part, failure) &&
+            !(or_listed && known_has(c->options.known, c->parts.items[part].s, failure))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool known_awaits_bug(const struct campaign *c, size_t part)
+{
+    const struct part *p = &c->parts.items[part];
+    bool has_bug = false;
+    for (size_t i = 0; p->is_reproducer && c->options.target != NULL && i < bug_count(); i++) {
+        if (bug_is_reproduced_by(bug_at(i), p->s->name)) {
+            if (!bug_affects(bug_at(i), c->options.target->version)) {
+                return false;
+            }
+            has_bug = true;
+        }
+    }
+    return has_bug;
 }
 
 static void tell_entry(const struct campaign *c, struct slice entry, struct buf *out)
@@ -70,6 +105,12 @@ void known_tell(const struct campaign *c, struct buf *out)
 {
     struct slice known = c->options.known;
     struct slice line;
+    if (c->expected > 0) {
+        buf_add_str(out, "reproducers: ");
+        campaign_plural(c->expected, "run", out);
+        buf_add_str(out, " showed bugs that this version is known to have, which do not count\n");
+        buf_add_str(out, "             `quorate bugs` lists those bugs\n");
+    }
     while (list_line(&known, &line)) {
         tell_entry(c, known_entry(line), out);
     }

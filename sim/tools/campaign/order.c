@@ -11,6 +11,10 @@
 
 /* The first round begins every scenario within the first of so many parts. */
 #define FIRST_ROUND_PARTS 3
+/* So many cases of a sweep follow each other, so that they can share their start. */
+#define SWEEP_GROUP 4
+/* A reproducer of a bug that the version has is unlikely to find anything new. */
+#define KNOWN_BUG_PERIOD 4
 
 enum pick {
     PICK_TURN,
@@ -28,6 +32,7 @@ static uint64_t pick(const struct campaign *c, enum pick what, size_t part)
 }
 
 struct placing {
+    const struct part *parts;
     bool is_first_round;
     uint32_t shift; /* of all phases */
 };
@@ -39,8 +44,10 @@ static uint64_t place_of(const struct round_slot *slot, const struct placing *ho
 {
     bool has_weight = slot->count > 1 && slot->cases == 1;
     uint32_t phase = has_weight ? 0 : (uint32_t)slot->part * GOLDEN_RATIO + how->shift;
-    uint64_t place = ((slot->index << 32) + phase) / slot->count;
-    return how->is_first_round && slot->index == 0 ? place / FIRST_ROUND_PARTS : place;
+    bool is_sweep = slot->cases > 1 && how->parts[slot->part].s->sweep.point != 0;
+    uint64_t index = slot->index - (is_sweep ? slot->index % SWEEP_GROUP : 0);
+    uint64_t place = ((index << 32) + phase) / slot->count;
+    return how->is_first_round && index == 0 ? place / FIRST_ROUND_PARTS : place;
 }
 
 static int compare_places(const void *a, const void *b, void *how)
@@ -59,7 +66,7 @@ static int compare_places(const void *a, const void *b, void *how)
 static struct round_slot first_slot(const struct campaign *c, size_t part)
 {
     const struct part *p = &c->parts.items[part];
-    struct round_slot slot = {.part = part, .cases = 1, .count = 1};
+    struct round_slot slot = {.part = part, .cases = 1, .count = 1, .period = 1};
     if (c->options.is_weighted) {
         slot.count = p->weight;
     }
@@ -67,6 +74,9 @@ static struct round_slot first_slot(const struct campaign *c, size_t part)
         slot.cases = table_size(c, part);
         slot.count *= p->s->rounds.cases;
         slot.idle = p->s->rounds.from - 1 - pick(c, PICK_ROUND, part) % p->s->rounds.from;
+    } else if (c->options.is_weighted && known_awaits_bug(c, part)) {
+        slot.period = KNOWN_BUG_PERIOD;
+        slot.idle = (part + pick(c, PICK_ROUND, 0) % KNOWN_BUG_PERIOD) % KNOWN_BUG_PERIOD;
     }
     return slot;
 }
@@ -78,18 +88,40 @@ static int compare_turns(const void *a, const void *b, void *parts)
     return (one > two) - (one < two);
 }
 
-static void order_cases(struct campaign *c, const struct round_slot *slot)
+/* Moves later cases forward, so that each group has only cases that differ in their point. */
+static void group_series(const struct campaign *c, size_t *turns, size_t count)
 {
-    const size_t first_turn = pick(c, PICK_TURN, slot->part) % slot->cases;
-    size_t *sorted = mem_zalloc(c->mem, slot->cases, sizeof(*sorted));
-    for (size_t i = 0; i < slot->cases; i++) {
-        sorted[i] = slot->part + i;
+    for (size_t at = 0; at < count;) {
+        const uint64_t series = c->parts.items[turns[at++]].s->sweep.series;
+        for (size_t i = at; i < count && at % SWEEP_GROUP != 0; i++) {
+            const size_t part = turns[i];
+            if (c->parts.items[part].s->sweep.series == series) {
+                memmove(&turns[at + 1], &turns[at], (i - at) * sizeof(*turns));
+                turns[at++] = part;
+            }
+        }
     }
-    sort_stable(sorted, slot->cases, sizeof(*sorted), compare_turns, c->parts.items, c->mem);
-    for (size_t i = 0; i < slot->cases; i++) {
-        c->turns[slot->part + i] = sorted[(first_turn + i) % slot->cases];
+}
+
+/* Sets the turns of a table with so many parts. Returns how many of them run. */
+static size_t order_cases(struct campaign *c, size_t first, size_t size)
+{
+    size_t *sorted = mem_zalloc(c->mem, size, sizeof(*sorted));
+    size_t cases = 0;
+    for (size_t part = first; part < first + size; part++) {
+        if (!c->parts.items[part].is_beyond_sweep) {
+            sorted[cases++] = part;
+        }
+    }
+    sort_stable(sorted, cases, sizeof(*sorted), compare_turns, c->parts.items, c->mem);
+    for (size_t i = 0; i < cases; i++) {
+        c->turns[first + i] = sorted[(pick(c, PICK_TURN, first) % cases + i) % cases];
+    }
+    if (c->parts.items[first].s->sweep.point != 0) {
+        group_series(c, &c->turns[first], cases);
     }
     mem_free(c->mem, sorted);
+    return cases;
 }
 
 void order_make_round(struct campaign *c)
@@ -98,19 +130,19 @@ void order_make_round(struct campaign *c)
     for (size_t part = 0; part < c->parts.count;) {
         struct round_slot slot = first_slot(c, part);
         ASSERT(slot.count > 0);
-        order_cases(c, &slot);
+        order_cases(c, slot.part, slot.cases);
         for (; slot.index < slot.count; slot.index++) {
             *ARRAY_PUSH(c->mem, c->round) = slot;
         }
-        c->rounds =
-            MAX(c->rounds, slot.idle + (c->seeds * slot.cases + slot.count - 1) / slot.count);
+        const uint64_t busy_rounds = (c->seeds * slot.cases + slot.count - 1) / slot.count;
+        c->rounds = MAX(c->rounds, slot.idle + busy_rounds * slot.period);
         part += slot.cases;
     }
     const size_t size = sizeof(c->round.items[0]);
     c->first_round =
         memcpy(mem_alloc(c->mem, c->round.count * size), c->round.items, c->round.count * size);
     if (c->options.is_weighted) {
-        struct placing how = {true, (uint32_t)pick(c, PICK_PHASE, 0)};
+        struct placing how = {c->parts.items, true, (uint32_t)pick(c, PICK_PHASE, 0)};
         sort_stable(c->first_round, c->round.count, size, compare_places, &how, c->mem);
         how.is_first_round = false;
         sort_stable(c->round.items, c->round.count, size, compare_places, &how, c->mem);
@@ -126,10 +158,10 @@ static struct run_key key_of(const struct campaign *c, uint64_t number)
     uint64_t round = number / c->round.count;
     const struct round_slot *slot =
         &(round == 0 ? c->first_round : c->round.items)[number % c->round.count];
-    if (round < slot->idle) {
+    if (round < slot->idle || (round - slot->idle) % slot->period != 0) {
         return (struct run_key){slot->part, c->options.seed_first + c->seeds, true};
     }
-    uint64_t turn = (round - slot->idle) * slot->count + slot->index;
+    uint64_t turn = (round - slot->idle) / slot->period * slot->count + slot->index;
     return (struct run_key){c->turns[slot->part + turn % slot->cases],
                             c->options.seed_first + turn / slot->cases, true};
 }
@@ -150,32 +182,99 @@ uint64_t order_seeds_before(const struct campaign *c, uint64_t number)
     uint64_t seeds = MIN(rounds, c->seeds);
     for (size_t i = 0; i < c->round.count; i++) {
         const struct round_slot *slot = &c->round.items[i];
-        seeds = MIN(seeds, (rounds - MIN(rounds, slot->idle)) * slot->count / slot->cases);
+        const uint64_t busy_rounds =
+            (rounds - MIN(rounds, slot->idle) + slot->period - 1) / slot->period;
+        seeds = MIN(seeds, busy_rounds * slot->count / slot->cases);
     }
     return seeds;
 }
 
-/* True if the run belongs to this shard. Runs are given to the shards in turn, with each seed
- * beginning at the next shard, so that each shard has runs of every scenario. A scenario with a
- * weight has no runs in the rounds after its last seed. */
-static bool is_ours(const struct campaign *c, uint64_t number)
+static bool awaits_count(const struct campaign *c, size_t part)
 {
-    uint64_t seed_index = number_seed(c, number) - c->options.seed_first;
-    uint64_t place = seed_index + number_part(c, number);
-    return seed_index < c->seeds && place % c->options.shards == c->options.shard - 1 &&
-           !repeats_are_planned(
-               c, (struct run_key){number_part(c, number), number_seed(c, number), true});
+    const struct scenario *s = c->parts.items[part].s;
+    return s->sweep.point != 0 && sweeps_find(c, s) == NULL;
+}
+
+/* Runs are given to the shards in turn, with each seed beginning at the next shard, so that each
+ * shard has runs of every scenario. A scenario with a weight has no runs in the rounds after its
+ * last seed. */
+static bool is_in_shard(const struct campaign *c, struct run_key run)
+{
+    uint64_t seed_index = run.seed - c->options.seed_first;
+    return seed_index < c->seeds &&
+           (seed_index + run.part) % c->options.shards == c->options.shard - 1;
+}
+
+bool order_has(const struct campaign *c, uint64_t number)
+{
+    const struct run_key run = key_of(c, number);
+    return is_in_shard(c, run) && !c->parts.items[run.part].is_beyond_sweep &&
+           !repeats_are_planned(c, run);
+}
+
+static uint64_t count_runs_of(const struct campaign *c, size_t part)
+{
+    uint64_t shards = c->options.shards;
+    uint64_t first = (c->options.shard - 1 + shards - part % shards) % shards;
+    return c->seeds > first ? (c->seeds - 1 - first) / shards + 1 : 0;
 }
 
 uint64_t order_count_runs(const struct campaign *c)
 {
-    uint64_t shards = c->options.shards;
     uint64_t total = 0;
     for (size_t i = 0; i < c->parts.count; i++) {
-        uint64_t first = (c->options.shard - 1 + shards - i % shards) % shards;
-        total += c->seeds > first ? (c->seeds - 1 - first) / shards + 1 : 0;
+        total += count_runs_of(c, i);
     }
     return total;
+}
+
+/* An open failure is repeated even if its case is beyond the points of this binary. */
+static void subtract_runs_of(struct campaign *c, size_t part)
+{
+    c->total -= count_runs_of(c, part);
+    for (size_t i = 0; i < c->repeats.count; i++) {
+        c->total += c->repeats.items[i].part == part && is_in_shard(c, c->repeats.items[i]);
+    }
+}
+
+static bool is_same_file(const struct campaign *c, size_t one, size_t two)
+{
+    return strcmp(c->parts.items[one].s->path, c->parts.items[two].s->path) == 0;
+}
+
+void order_settle_sweep(struct campaign *c, size_t part)
+{
+    size_t first = part;
+    size_t end = part;
+    if (!awaits_count(c, part)) {
+        return;
+    }
+    while (first > 0 && is_same_file(c, first - 1, part)) {
+        first--;
+    }
+    while (end < c->parts.count && is_same_file(c, end, part)) {
+        end++;
+    }
+    sweeps_count(c, first, end);
+    for (size_t i = first; i < end; i++) {
+        if (c->parts.items[i].is_beyond_sweep) {
+            subtract_runs_of(c, i);
+        }
+    }
+    const size_t size = first_slot(c, first).cases;
+    const size_t cases = order_cases(c, first, size);
+    for (size_t i = 0; i < c->round.count && cases > 0; i++) {
+        c->round.items[i].cases = c->round.items[i].part == first ? cases : c->round.items[i].cases;
+        c->first_round[i].cases = c->first_round[i].part == first ? cases : c->first_round[i].cases;
+    }
+}
+
+/* Which case of a sweep has a number depends on its count, so it may be of any shard until then. */
+static bool may_have(const struct campaign *c, uint64_t number)
+{
+    const struct run_key run = key_of(c, number);
+    return order_has(c, number) ||
+           (run.seed - c->options.seed_first < c->seeds && awaits_count(c, run.part));
 }
 
 static bool goes_first(const struct campaign *c, size_t part)
@@ -194,7 +293,7 @@ static uint64_t find_next(struct campaign *c, bool first)
         has_parts = goes_first(c, i) == first;
     }
     while (has_parts && *next < end &&
-           !(is_ours(c, *next) && goes_first(c, number_part(c, *next)) == first)) {
+           !(may_have(c, *next) && goes_first(c, number_part(c, *next)) == first)) {
         (*next)++;
     }
     return has_parts && *next < end ? *next : UINT64_MAX;
@@ -209,25 +308,15 @@ uint64_t order_first_left(struct campaign *c)
 
 uint64_t order_take(struct campaign *c, int64_t elapsed_ns)
 {
-    bool has_first = find_next(c, true) != UINT64_MAX;
-    bool has_other = find_next(c, false) != UINT64_MAX;
     bool is_early = elapsed_ns < c->options.time_ns / 100 * (int64_t)c->first_per_cent;
-    if (has_first && (is_early || !has_other)) {
-        return c->next_first++;
+    while (!c->by_signal && order_first_left(c) != UINT64_MAX) {
+        bool has_first = find_next(c, true) != UINT64_MAX;
+        bool has_other = find_next(c, false) != UINT64_MAX;
+        uint64_t *next = has_first && (is_early || !has_other) ? &c->next_first : &c->next;
+        if (!awaits_count(c, number_part(c, *next))) {
+            return (*next)++;
+        }
+        order_settle_sweep(c, number_part(c, *next));
     }
-    return has_other ? c->next++ : UINT64_MAX;
-}
-
-bool campaign_list_next(struct campaign *c, struct buf *out)
-{
-    if (c->round.count == 0 && c->parts.count > 0) {
-        order_make_round(c);
-    }
-    uint64_t number = c->parts.count > 0 ? order_take(c, 0) : UINT64_MAX;
-    if (number == UINT64_MAX) {
-        return false;
-    }
-    const struct failed_run run = {.part = number_part(c, number), .seed = number_seed(c, number)};
-    tell_command(c, &run, "", out);
-    return true;
+    return UINT64_MAX;
 }

@@ -303,6 +303,7 @@ int pool_give(struct pool *pool, const struct pool_job *job)
     clean.tag = job->tag;
     clean.what = job->what;
     clean.alone = job->alone;
+    memcpy(clean.arguments, job->arguments, sizeof(clean.arguments));
     (void)write_all(w->fd, &clean, sizeof(clean));
     return 0;
 }

@@ -24,6 +24,7 @@ struct pool_job {
     uint64_t tag;
     uint32_t what;
     bool alone;
+    uint64_t arguments[3];
 };
 
 /* Does a job in the worker process and appends the answer to `out`. */

@@ -57,6 +57,9 @@ static void add_kind(struct campaign *c, struct kind *k)
     k->status = c->baseline != NULL ? test_result_name(k->against_baseline) : "open";
     k->status = k->standing == STANDING_ACCEPTED ? "accepted" : k->status;
     *ARRAY_PUSH(c->mem, c->result.kinds) = k;
+    if (k->is_expected && k->standing == STANDING_ACCEPTED) {
+        return; /* known_tell counts these */
+    }
     struct finding *f = finding_of(c, k);
     buf_printf(&f->identifiers, "%s%s", f->identifiers.len > 0 ? ", " : "", k->identifier);
     if (k->runs.count > 0 && run_is_shorter(kind_example(k), f->shortest)) {

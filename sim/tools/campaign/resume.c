@@ -149,6 +149,7 @@ static void restore(void *ctx, struct slice record)
     int64_t used_ns = (int64_t)read_u64(&r);
     if (!r.failed && hash == hash64(plain.ptr, plain.len, 0) && run.part < c->parts.count &&
         !repeats_are_planned(c, run) && read_result(c, &r, &p.result)) {
+        order_settle_sweep(c, run.part);
         p.number = repeats_resume(c, p.number, run);
         c->resumed_ns = used_ns;
         campaign_count(c, &p);

@@ -122,7 +122,7 @@ static void tell_row(const struct campaign *c, const struct part *part, struct b
 
 static void tell_table(const struct campaign *c, bool verbose, struct buf *out)
 {
-    const bool lists_all = verbose || c->parts.count <= ROWS_MAX;
+    const bool lists_all = verbose || tables_count_parts(c) <= ROWS_MAX;
     size_t hidden = 0;
     buf_printf(out, "\n  %-32s %7s %6s", "scenario", "runs", "pass");
     for (size_t i = 0; i < COUNT(columns); i++) {
@@ -132,7 +132,8 @@ static void tell_table(const struct campaign *c, bool verbose, struct buf *out)
     }
     buf_printf(out, " %8s %8s\n", "slowest", "steps");
     ARRAY_EACH (part, c->parts) {
-        if (!lists_all && part->runs == 0 && part->s->rounds.cases > 0) {
+        if (part_is_left_out(part) ||
+            (!lists_all && part->runs == 0 && part->s->rounds.cases > 0)) {
             continue; /* tables_tell counts these */
         }
         if (lists_all || part->runs == 0 || part->verdicts[VERDICT_PASS] < part->runs) {
@@ -403,8 +404,8 @@ void tell_scenarios_run(const struct campaign *c, struct buf *out)
     ARRAY_EACH (part, c->parts) {
         begun += part->runs > 0;
     }
-    if (campaign_exit(c) == 0 && c->done < c->total && begun < c->parts.count) {
-        buf_printf(out, "; only %zu of %zu scenarios ran", begun, c->parts.count);
+    if (campaign_exit(c) == 0 && c->done < c->total && begun < tables_count_parts(c)) {
+        buf_printf(out, "; only %zu of %zu scenarios ran", begun, tables_count_parts(c));
     }
 }
 
@@ -430,7 +431,7 @@ static void tell_worst(const struct campaign *c, struct buf *out)
     char text[32];
     bool has_accepted = false;
     ARRAY_EACH (k, c->kinds) {
-        has_accepted |= k->known && k->verdict > campaign_worst(c);
+        has_accepted |= k->known && !k->is_expected && k->verdict > campaign_worst(c);
     }
     if (has_accepted) {
         buf_add_str(out, "the worst verdict leaves out the failures that --known accepts\n");
@@ -470,7 +471,7 @@ static void tell_not_done(const struct campaign *c, struct buf *out)
 
 void campaign_tell(const struct campaign *c, bool verbose, struct buf *out)
 {
-    campaign_plural(c->parts.count, "scenario", out);
+    campaign_plural(tables_count_parts(c), "scenario", out);
     buf_add_str(out, ", ");
     campaign_plural(c->done, "run", out);
     buf_add_str(out, ", ");

@@ -1,4 +1,4 @@
-/* Counts how often the binary under test passes the failpoint of each sweep, and drops the cases
+/* Counts how often the binary under test passes the failpoint of each sweep, and marks the cases
  * beyond that. The seed of the count is fixed, so all shards and nights have the same cases. */
 #include "base/each.h"
 #include "impl.h"
@@ -24,6 +24,11 @@ static struct sweep_count *count_of(const struct campaign *c, const struct scena
     return NULL;
 }
 
+const struct sweep_count *sweeps_find(const struct campaign *c, const struct scenario *s)
+{
+    return count_of(c, s);
+}
+
 /* Runs the last case up to its failpoint. The process is a fork, so it may change the scenario. */
 static void count_points(void *ctx, const struct pool_job *job, struct buf *out)
 {
@@ -40,6 +45,7 @@ static void count_points(void *ctx, const struct pool_job *job, struct buf *out)
     run_go(run);
     const struct step_record *step = &run_journal(run)->steps[swept];
     buf_add_u32(out, (uint32_t)(step->victims != 0 ? count->listed : step->passes));
+    buf_add_u64(out, (uint64_t)run_step_fired(run, swept));
     run_free(run);
 }
 
@@ -60,64 +66,43 @@ static int run_counts(struct campaign *c, size_t next)
         } else if (event == POOL_RESULT && !result.crashed) {
             struct reader answer = reader_of(result.answer);
             c->sweeps.items[result.job.tag].points = read_u32(&answer);
+            c->sweeps.items[result.job.tag].armed_ns = (int64_t)read_u64(&answer);
         }
     }
     pool_free(pool);
     return err;
 }
 
-static void drop_cases(struct campaign *c)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < c->parts.count; i++) {
-        struct scenario *s = c->parts.items[i].s;
-        const struct sweep_count *count = s->sweep.point != 0 ? count_of(c, s) : NULL;
-        if (count != NULL && count->points != 0 && s->sweep.point > count->points) {
-            scenario_free(s);
-        } else {
-            c->parts.items[kept++] = c->parts.items[i];
-        }
-    }
-    c->parts.count = kept;
-}
-
-int sweeps_count(struct campaign *c, struct buf *why)
+/* If no process can be started, the counts stay at 0, and the campaign's next job reports it. */
+void sweeps_count(struct campaign *c, size_t first, size_t end)
 {
     const size_t known = c->sweeps.count;
-    for (size_t i = 0; i < c->parts.count; i++) {
+    for (size_t i = first; i < end; i++) {
         const struct scenario *s = c->parts.items[i].s;
-        if (s->sweep.point == 0) {
-            continue;
-        }
         struct sweep_count *count = count_of(c, s);
         if (count == NULL) {
             const struct slice name = name_of(s);
             count = ARRAY_PUSH(c->mem, c->sweeps);
             *count =
                 (struct sweep_count){.name = mem_strdup(c->mem, (const char *)name.ptr, name.len),
-                                     .setup = s->sweep.setup};
+                                     .setup = s->sweep.setup,
+                                     .armed_ns = INT64_MAX};
         }
         if (s->sweep.point > count->listed) {
             count->listed = s->sweep.point;
             count->last_part = i;
         }
     }
-    const int err = known < c->sweeps.count ? run_counts(c, known) : 0;
-    if (err != 0) {
-        buf_printf(why, "the points of the sweeps were not counted: %s\n",
-                   err == ERR_CANCELED ? "interrupted" : "no process could be started");
-        return err;
+    if (run_counts(c, known) == ERR_CANCELED) {
+        c->by_signal = true;
+        while (c->sweeps.count > known) {
+            mem_free(c->mem, c->sweeps.items[--c->sweeps.count].name);
+        }
+        return;
     }
-    drop_cases(c);
-    return 0;
-}
-
-void sweeps_adopt(struct campaign *c, const struct campaign *other)
-{
-    ARRAY_EACH (count, other->sweeps) {
-        struct sweep_count *copy = ARRAY_PUSH(c->mem, c->sweeps);
-        *copy = *count;
-        copy->name = mem_strdup(c->mem, count->name, strlen(count->name));
+    for (struct part *part = c->parts.items + first; part < c->parts.items + end; part++) {
+        const uint64_t points = count_of(c, part->s)->points;
+        part->is_beyond_sweep = points != 0 && part->s->sweep.point > points;
     }
 }
 

@@ -11,6 +11,15 @@ struct table_sums {
     size_t not_reached; /* cases in which no run has reached a failpoint with `within` */
 };
 
+size_t tables_count_parts(const struct campaign *c)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < c->parts.count; i++) {
+        count += !part_is_left_out(&c->parts.items[i]);
+    }
+    return count;
+}
+
 size_t table_size(const struct campaign *c, size_t part)
 {
     const struct scenario *first = c->parts.items[part].s;
@@ -44,9 +53,11 @@ static struct table_sums sums_of(const struct campaign *c, size_t first)
 {
     const struct scenario *s = c->parts.items[first].s;
     size_t suffix = s->case_name != NULL ? 1 + strlen(s->case_name) : 0;
-    struct table_sums sums = {(int)(strlen(s->name) - suffix), table_size(c, first), 0, 0};
-    for (size_t i = first; i < first + sums.cases; i++) {
+    struct table_sums sums = {(int)(strlen(s->name) - suffix), 0, 0, 0};
+    const size_t end = first + table_size(c, first);
+    for (size_t i = first; i < end; i++) {
         const struct part *part = &c->parts.items[i];
+        sums.cases += !part_is_left_out(part);
         sums.ran += part->runs > 0;
         sums.not_reached += part->runs > 0 && part->not_reached == part->runs;
     }

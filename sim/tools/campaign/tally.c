@@ -44,13 +44,14 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
                             const struct run_failure *o)
 {
     const struct scenario *s = c->parts.items[part].s;
-    bool known = known_has(c->options.known, s, o);
+    const bool is_expected = known_is_expected(c, part, o);
+    const bool known = is_expected || known_has(c->options.known, s, o);
     struct buf identifier = {.mem = c->mem};
     run_identifier(o->fingerprint, &o->cause, &identifier);
     for (size_t i = 0; i < c->kinds.count; i++) {
         struct kind *k = &c->kinds.items[i];
-        if (k->rule == o->rule && k->known == known && k->match.bug == o->match.bug &&
-            k->match.resembles == o->match.resembles &&
+        if (k->rule == o->rule && k->known == known && k->is_expected == is_expected &&
+            k->match.bug == o->match.bug && k->match.resembles == o->match.resembles &&
             strcmp(k->identifier, buf_cstr(&identifier)) == 0 && same_place(c, k, s)) {
             buf_fini(&identifier);
             return k;
@@ -67,6 +68,7 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
     k->match = o->match;
     k->verdict = verdict;
     k->known = known;
+    k->is_expected = is_expected;
     reference_name_failure(c, k, part);
     return k;
 }
@@ -161,6 +163,7 @@ static void add_failure(struct campaign *c, uint64_t number, const struct run_re
     }
     c->whole += result_is_stored(o);
     c->failing += counts;
+    c->expected += known_covers(c, number_part(c, number), &o->sum, false);
     c->disagreements += slice_starts_with(slice_str(o->fingerprint), "oracle/must") ||
                         slice_starts_with(slice_str(o->fingerprint), "oracle/cannot");
     c->idle +=

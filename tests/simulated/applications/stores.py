@@ -54,7 +54,11 @@ class Hashicorp(Case):
         self.start(["./build"], 0)
 
     def test_it_passes_until_it_reads_locally_or_skips_fsync(self):
-        said = self.quorate("campaign", "stores", *ON, "--program", "new=./driver", "--seeds", "1..1", "--jobs", "1")
+        self.assertIn("store-sweep-", self.quorate("campaign", "stores", *ON, "--time", "20s", "--jobs", "1", "--list"))
+        # All of that campaign but its sweeps, which take minutes.
+        own = (HERE.parents[2] / "scenarios/stores").iterdir()
+        said = self.quorate("campaign", *(f"stores/{path.name}" for path in sorted(own) if path.suffix != ".include"), "raft/any-store",
+                            *ON, "--program", "new=./driver", "--seeds", "1..1", "--jobs", "1")
         self.assertNotIn("NOT run", said)
         self.assertIn("store/linearizable", find(self, "leader-paused", "--env", "READS=local"))
         self.assertIn("store/lost-write", find(self, "crashes", "--env", "FSYNC=off"))

@@ -88,6 +88,69 @@ class Includes(Case):
         self.assertRegex(said, r"(?s)rare Raft situations.*NOT run.*hunt-compaction.*races-compaction")
 
 
+class Start(Case):
+    def test_the_hunt_needs_little_memory_before_its_first_run(self):
+        with subprocess.Popen([QUORATE, "campaign", "hunt", ETCD, "--seeds=1..1", "--list"], stdout=subprocess.PIPE) as hunt:
+            self.assertIn(b"quorate run hunt/", hunt.stdout.readline())
+            status = pathlib.Path(f"/proc/{hunt.pid}/status").read_text()
+            hunt.kill()
+        if "libasan" not in subprocess.check_output(["ldd", QUORATE], text=True):
+            self.assertLess(int(re.search(r"VmHWM:\s*(\d+) kB", status)[1]), 200 * 1024)
+
+    def test_the_list_of_a_campaign_with_only_a_time_limit_has_the_runs_that_fit(self):
+        file = self.scenario("timeline: [{ctl: put a 1}]")
+        for words, runs in (["--jobs=1"], 60), (["--jobs=2"], 120), (["--jobs=1", "--seeds=1..500"], 500):
+            self.assertEqual(self.quorate("campaign", file, ETCD, "--time=1m", "--list", *words).count("quorate run "), runs)
+
+    def test_the_beginning_of_the_hunt_has_all_of_its_parts(self):
+        listed = self.quorate("campaign", "hunt", ETCD, "--time=1m", "--jobs=1", "--list")
+        self.assertEqual(set(re.findall(r"^quorate run (\w+)", listed, re.M)), {"hunt", "raft", "races", "nightly", "etcd"})
+
+
+class Reproducers(Case):
+    """Debian's versions of etcd have the bug stale-read, and 3.5.99 and 3.4.99 would not."""
+
+    def campaign(self, platform, *words, code=0):
+        self.scenario("timeline: [{ctl: put a 1}]", "own/mine.yaml")
+        pathlib.Path("own/campaign.include").write_text("reproducers: etcd/etcd-stale-read.yaml\n")
+        return self.quorate("campaign", "own", platform, "--jobs=1", *words, code=code)
+
+    def with_later_version(self):
+        version = re.search(rb"Version: (\S+)", subprocess.check_output(["etcd", "--version"]))[1]
+        pathlib.Path("etcd").write_bytes(pathlib.Path(shutil.which("etcd")).read_bytes().replace(version, version[:-2] + b"99"))
+        os.chmod("etcd", 0o755)
+        return f"{ETCD}=./etcd"
+
+    def test_a_bug_that_the_version_has_does_not_count_and_is_seldom_run(self):
+        self.assertIn("reproducers: 1 run showed", self.campaign(ETCD, "--seeds=3..3"))
+        self.assertFalse(os.path.exists("quorate-failures"))
+        self.assertEqual(self.campaign(ETCD, "--time=20s", "--list").count("etcd-stale-read"), 4)
+
+    def test_a_fixed_bug_that_returns_is_a_new_failure_although_known_bugs_are_accepted(self):
+        platform = self.with_later_version()
+        said = self.campaign(platform, "--seeds=3..3", "--known=etcd-bugs", code=UNSAFE)
+        self.assertRegex(said, r"(?s)new failures:\n  1  unsafe .*resembles.*stale-read")
+        self.assertEqual(self.campaign(platform, "--time=20s", "--list").count("etcd-stale-read"), 10)
+
+
+class Costs(Case):
+    def test_a_failure_after_passing_runs_is_reported_and_stored_like_a_first_one(self):
+        passing = self.scenario("timeline: [{ctl: put a 1}]")
+        alone, later = (self.quorate("campaign", *before, "etcd-stale-read", ETCD, "--jobs=1", "--seeds=3..3", "--json",
+                                     f"--db={len(before)}.db", code=UNSAFE)["failures"] for before in ([], [passing]))
+        self.assertEqual(later, alone)
+        self.assertIn("1 summaries, 1 in full", self.quorate("campaign", passing, "etcd-stale-read", ETCD, "--jobs=1", "--seeds=3..3",
+                                                             "--db=r.db", code=UNSAFE))
+
+    def test_rare_collections_change_the_run_unless_the_user_has_set_the_collector(self):
+        def differs(*words):
+            hashes = {self.quorate("run", self.scenario(f"gc: {gc}\ntimeline: [{{ctl: put a 1}}]"), ETCD, "--json", *words)["trace_hash"]
+                      for gc in ("normal", "rare")}
+            return len(hashes) > 1
+        self.assertTrue(differs())
+        self.assertFalse(differs("--env=GOGC=100"))
+
+
 class Summary(Case):
     def test_new_failures_come_first_and_known_bugs_are_counted(self):
         file = self.scenario("timeline: [{ctl: get a, expect: {contains: never}}]")

@@ -296,6 +296,30 @@ until: 12s
 
 
 class Etcd(Case):
+    SWEEP = FAST + """rounds: {cases: 4, from: 2}
+vary: {how: [crash, power-off], point: 1..8}
+sweep: point
+timeline:
+  - {at: 0s, ctl: put a 1}
+  - {after: 200ms, as: ready}
+  - {after: ready + 1ms, ctl: put a 2 --command-timeout=100ms}
+  - {if: how == crash, after: ready, for: 10ms, crash: &point {member: n1, op: any, file: wal, nth: "${point}", within: 50ms}}
+  - {if: how == power-off, after: ready, for: 10ms, power-off: *point}"""
+
+    def test_forked_cases_of_a_sweep_are_the_same_runs_as_alone(self):
+        file = self.scenario(self.SWEEP, 1)
+        done = self.quorate("campaign", file, ETCD, "--seeds=2..2", "--jobs=1", "--db=r.db", "--json")
+        self.assertEqual((done["runs"], done["planned"], done["forked"], len(done["scenarios"])), (4, 4, 4, 4))
+        with contextlib.closing(sqlite3.connect("r.db")) as results:
+            stored = "\n".join(results.iterdump())
+        for case in "crash-2", "power-off-2":
+            self.assertIn(self.quorate("run", file, ETCD, "--seed=2", f"--case={case}", "--json")["trace_hash"], stored)
+
+    def test_a_sweep_is_not_counted_before_its_first_case_is_due(self):
+        files = self.scenario(self.SWEEP, 1), self.scenario("timeline: [{ctl: put a 1}]", 1, "other")
+        done = self.quorate("campaign", *files, ETCD, "--time=1s", "--jobs=1", "--json")
+        self.assertEqual((done["runs"], done["sweeps"]), (1, []))
+
     def test_the_sweep_of_a_compaction_interrupts_it(self):
         listed = self.quorate("campaign", "raft-sweep-compaction", ETCD, "--seeds=1..1", "--list")
         points = len(re.findall(r"--case crash-\d+", listed))

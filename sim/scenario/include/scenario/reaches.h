@@ -26,8 +26,9 @@ struct reach_spec {
 
 /* `sweep`: the cases differ in `nth` of scenario_swept_step. */
 struct sweep_spec {
-    uint64_t point; /* of this case, from 1; 0: the file has no such key */
-    uint64_t setup; /* a hash that is equal for cases that are the same run up to that step */
+    uint64_t point;  /* of this case, from 1; 0: the file has no such key */
+    uint64_t setup;  /* a hash that is equal for cases that are the same run up to that step */
+    uint64_t series; /* one that is equal for cases that differ in nothing but that `nth` */
 };
 
 #endif

@@ -38,6 +38,13 @@ const struct bug *bug_named(const char *name)
     return NULL;
 }
 
+bool bug_is_reproduced_by(const struct bug *bug, const char *scenario)
+{
+    struct slice rest = slice_str(scenario);
+    return bug->scenario != NULL && (slice_eq_str(rest, bug->scenario) ||
+                                     slice_eq_str(slice_cut(&rest, '.'), bug->scenario));
+}
+
 static size_t number_of(const struct bug *bug)
 {
     size_t number = 0;

@@ -35,8 +35,8 @@ void checkpoint_close(struct checkpoint *checkpoint);
 /* For `adapt`, beside run_diverge. */
 /* Makes it the run of another seed of its group, at the scenario's `checkpoint`. */
 void run_adopt_seed(struct run *run, uint64_t seed);
-/* Makes it the run of another case, which differs only in `nth` of its last step. That step has not
- * fired yet. */
+/* Makes it the run of another case, which differs only in `nth` of scenario_swept_step. If that
+ * step has fired already, the fork fails. */
 void run_adopt_case(struct run *run, const struct scenario *other);
 
 #endif

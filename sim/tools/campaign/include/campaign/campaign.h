@@ -34,7 +34,8 @@
 /* A directory's list of the shipped scenarios and directories that run with it. Each line has a
  * path such as nightly.yaml, and may have a weight: the number of its seeds in each round. Or it
  * has a share such as 60%: these scenarios go first, and have that share of the time limit to
- * themselves. */
+ * themselves. In the scenarios of a line that begins with `reproducers:`, the bugs that the version
+ * of etcd is known to have do not count. */
 #define CAMPAIGN_INCLUDE "campaign.include"
 
 struct campaign_progress {
@@ -154,9 +155,11 @@ int campaign_check_unreached(const struct campaign *c, struct buf *mistakes) MUS
 /* Does all runs; call it once. Returns an error, with a message in `why`, if results could not be
  * stored or no process could be started. A full disk ends the storing, not the campaign. */
 int campaign_go(struct campaign *c, struct buf *why) MUST_CHECK;
-/* In place of campaign_go: appends the command of the next run in the order. The scenarios with a
- * share of the time come first. Returns false after the last run. */
-bool campaign_list_next(struct campaign *c, struct buf *out);
+/* In place of campaign_go: appends the command of the next run in the order. Each run is assumed to
+ * take `run_ns`; with 0 the time limit is never reached. Returns false after the last run, or after
+ * a signal, which campaign_unfinished tells. */
+bool campaign_list_next(struct campaign *c, int64_t run_ns, struct buf *out);
+int64_t campaign_typical_run_ns(const struct campaign *c);
 /* True if at least one run was done. */
 bool campaign_ran(const struct campaign *c);
 /* True if runs are missing, and neither --time nor --max-failures is the reason. A campaign whose

@@ -9,6 +9,8 @@ size_t bug_count(void);
 const struct bug *bug_at(size_t number);
 /* Returns NULL if no row has this name. */
 const struct bug *bug_named(const char *name);
+/* True if the scenario, whose name may end with a case, is the bug's reproducer. */
+bool bug_is_reproduced_by(const struct bug *bug, const char *scenario);
 
 /* Returns the triggers (rules/triggers.h) of the bugs that this version has, as a set. */
 uint64_t etcd_known_triggers(const char *version);

@@ -65,6 +65,7 @@ struct user_files {
     ARRAY(const char *) shown;    /* within hidden directories */
     struct map known;             /* struct user_file, by the hash of `seen` */
     ARRAY(struct user_file *) used;
+    ARRAY(struct code_file *) code_files;
     /* Hashes of the paths of listed directories and their entries, as keys; see user_listings.c. */
     struct map listed;
     struct buf listed_text;
@@ -256,6 +257,7 @@ void input_list(struct open_file *dir, void (*each)(struct open_file *dir, const
 /* Sets *real to the path of a real file with the same content; to NULL if that is no ELF file.
  * Returns 0 or an error. */
 int code_file_find(struct filesystem *fs, const struct disk_status *file, const char **real);
+void code_files_close(const struct user_files *files);
 
 /* given.c */
 void given_start(struct filesystem *fs);

@@ -178,6 +178,9 @@ struct user_files *user_files_new(void)
 
 void user_files_free(struct user_files *files)
 {
+    for (const struct user_files *one = files; one != NULL; one = one->next) {
+        code_files_close(one);
+    }
     mem_pool_free(files->pool);
 }
 

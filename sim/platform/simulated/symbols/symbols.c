@@ -103,6 +103,23 @@ const struct symbols *symbols_of(const char *path)
     return symbols;
 }
 
+void symbols_forget(int fd)
+{
+    struct stat identity;
+    if (fstat(fd, &identity) != 0) {
+        return;
+    }
+    for (struct symbols **link = &latest; *link != NULL; link = &(*link)->next) {
+        struct symbols *symbols = *link;
+        if (is_same_file(&symbols->identity, &identity)) {
+            *link = symbols->next;
+            (void)munmap(symbols->image, symbols->size);
+            mem_pool_free(symbols->pool);
+            return;
+        }
+    }
+}
+
 uint64_t symbols_address(const struct symbols *symbols, const char *name)
 {
     for (size_t i = 0; i < symbols->functions.count; i++) {

@@ -12,8 +12,10 @@
 struct symbols;
 
 /* Returns the functions of the file; NULL if it cannot be read or is not a 64-bit ELF file. Each
- * file is read once, unless it changes, and the result is valid until this process ends. */
+ * file is read once, unless it changes, and the result is valid until symbols_forget. */
 const struct symbols *symbols_of(const char *path);
+/* Frees all that this module has read from an open file. */
+void symbols_forget(int fd);
 
 /* Returns the address of a function such as "runtime.selectgo"; 0 if there is none. This compares
  * the names of all functions. */

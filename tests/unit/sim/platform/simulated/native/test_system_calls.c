@@ -236,6 +236,30 @@ static void test_binary_on_the_simulated_disk_runs_as_it_is_now(void **state)
         "one\n/data/x\n126\n");
 }
 
+/* Returns how many files and mappings of this process are copies of binaries. */
+static int count_copies(void)
+{
+    char line[64] = "";
+    // NOLINTNEXTLINE(cert-env33-c): the line is fixed
+    FILE *pipe =
+        popen("{ cat /proc/$PPID/maps; ls -l /proc/$PPID/fd; } | grep -c quorate-code", "r");
+    assert_non_null(fgets(line, sizeof(line), pipe));
+    (void)pclose(pipe);
+    return (int)strtol(line, NULL, 10);
+}
+
+static void test_binaries_of_the_simulated_disk_are_freed_with_the_run(void **state)
+{
+    struct fixture f;
+    (void)state;
+    fixture_init(&f, application);
+    (void)start_guest(&f, f.hosts[0], "cd; cp /bin/true x; ./x");
+    run_for(&f, SEC_NS);
+    assert_int_not_equal(count_copies(), 0);
+    fixture_fini(&f);
+    assert_int_equal(count_copies(), 0);
+}
+
 static void assert_draws_from_the_seed(const char *line)
 {
     const struct outcome first = run_alone(application, line);
@@ -339,6 +363,7 @@ int main(void)
         cmocka_unit_test(test_a_wait_keeps_its_file_and_costs_no_cpu_time),
         cmocka_unit_test(test_script_on_the_simulated_disk_runs),
         cmocka_unit_test(test_binary_on_the_simulated_disk_runs_as_it_is_now),
+        cmocka_unit_test(test_binaries_of_the_simulated_disk_are_freed_with_the_run),
         cmocka_unit_test(test_random_instructions_draw_from_the_seed),
         cmocka_unit_test(test_random_instructions_on_the_simulated_disk_draw_from_the_seed),
         cmocka_unit_test(test_instructions_show_the_simulated_core),

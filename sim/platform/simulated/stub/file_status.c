@@ -24,12 +24,6 @@ static long give_status(long to, uint64_t inode, uint32_t mode, bool is_on_disk,
     return 0;
 }
 
-/* Programs check this directory before they open a terminal. It cannot be listed. */
-static bool is_terminal_dir(const struct path *path)
-{
-    return strcmp(path->text, "/dev/pts") == 0 || strcmp(path->text, "/dev/pts/") == 0;
-}
-
 static long get_status(struct path path, long to)
 {
     const struct file *file = path.file;
@@ -39,9 +33,6 @@ static long get_status(struct path path, long to)
     }
     if (path.in_proc != 0) {
         return give_status(to, 2 * path.in_proc, proc_mode(path.in_proc), false, 0);
-    }
-    if (is_terminal_dir(&path)) {
-        return give_status(to, 1, S_IFDIR | 0755, false, 0);
     }
     if (file != NULL && path.dir == 0) {
         return give_status(to, file_inode(file), file->type | 0600, file->inode % 2 != 0, 0);
@@ -53,16 +44,18 @@ static long get_status(struct path path, long to)
 static bool is_in_stub_only(const struct path *path)
 {
     return path->in_proc != 0 || (path->file != NULL && path->dir == 0) ||
-           terminals_find(path) != 0 || is_terminal_dir(path);
+           terminals_find(path) != 0;
 }
 
 /* Returns f_type for a file that the supervisor does not know. */
 static long file_system_of(const struct path *path)
 {
-    if (path->in_proc != 0 || is_proc_file(path->file)) {
-        return PROC_SUPER_MAGIC;
+    const uint64_t in_proc = path->in_proc != 0 ? path->in_proc : proc_number(path->file);
+    if (in_proc != 0) {
+        return strcmp(proc_dir_path(in_proc), "/dev/pts") == 0 ? DEVPTS_SUPER_MAGIC
+                                                               : PROC_SUPER_MAGIC;
     }
-    if (terminals_find(path) != 0 || is_terminal_dir(path)) {
+    if (terminals_find(path) != 0) {
         return DEVPTS_SUPER_MAGIC;
     }
     if (path->file->type == S_IFSOCK) {

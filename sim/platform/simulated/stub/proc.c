@@ -1,12 +1,14 @@
-/* The paths and open files of /proc. A file is known by one number: the ID of its
- * process, a descriptor, and its place in proc_entries. */
+/* The paths and open files of /proc, and the directory /dev/pts. A file is known by one number: the
+ * ID of its process, a descriptor, and its place in proc_entries. */
 #include "proc.h"
 
 #include <dirent.h>
 #include <sys/stat.h>
 
 #include "file.h"
-#include "parts.h"
+#include "terminal.h"
+
+#define TERMINAL_DIR number_for(0, 1, PROC_TERMINALS) /* with a descriptor, so that it is not 0 */
 
 /* An open file, by its index. */
 static struct reading {
@@ -69,6 +71,9 @@ static uint64_t step(uint64_t dir, const char **text)
     if (take_name(text, ".")) {
         return dir;
     }
+    if (place == PROC_TERMINALS) { /* whose files terminals_find knows */
+        return 0;
+    }
     long number =
         place == PROC_ROOT && take_name(text, "self") ? process->id : text_take_number(text);
     if (place == PROC_DESCRIPTORS) {
@@ -114,13 +119,32 @@ uint64_t proc_number(const struct file *file)
 const char *proc_dir_path(uint64_t dir)
 {
     static char text[32];
+    if (dir == TERMINAL_DIR) {
+        return "/dev/pts";
+    }
     text_format(text, sizeof(text), "/proc/%d%s", (long)(dir >> 24),
                 place_of(dir) == PROC_DESCRIPTORS ? "/fd" : "");
     return place_of(dir) == PROC_ROOT ? "/proc" : text;
 }
 
+/* Returns a path that is relative to /dev/pts as an absolute one, until the next call. */
+static const char *terminal_path(const char *text)
+{
+    static char path[STUB_PATH_MAX];
+    while (text_begins(text, "./")) {
+        text += 2;
+    }
+    const bool climbs = take_name(&text, "..");
+    text_format(path, sizeof(path), climbs ? "/dev%s" : "/dev/pts/%s", text);
+    return path;
+}
+
 uint64_t proc_climb(uint64_t dir, const char **text)
 {
+    if (dir == TERMINAL_DIR) {
+        *text = terminal_path(*text);
+        return 0;
+    }
     while (take_name(text, "..")) {
         if (place_of(dir) == PROC_ROOT) {
             *text = **text == '/' ? *text : "/";
@@ -143,6 +167,8 @@ uint64_t proc_find(uint64_t dir, const char **path)
         found = PROC_ROOT;
     } else if (take_name(&text, "/dev/fd")) {
         found = number_for(current->process->id, 0, PROC_DESCRIPTORS);
+    } else if (take_name(&text, "/dev/pts")) {
+        found = TERMINAL_DIR;
     }
     while (found != 0 && *text != '\0') {
         if (*text == '/') {
@@ -256,6 +282,10 @@ static bool candidate(uint64_t dir, size_t n, char *name, size_t size)
         text_format(name, size, "%d", n);
         return process != NULL && n < process->descriptors_end;
     }
+    if (dir == TERMINAL_DIR) {
+        text_format(name, size, n < TERMINALS_MAX ? "%d" : "ptmx", n);
+        return n <= TERMINALS_MAX;
+    }
     if (n < STUB_PROCESSES_MAX) {
         text_format(name, size, "%d",
                     processes + n < processes_end && processes[n].state != PROCESS_FREE
@@ -274,6 +304,20 @@ static bool candidate(uint64_t dir, size_t n, char *name, size_t size)
     return entry->name != NULL;
 }
 
+/* Sets the inode and type of the record's name. Returns false if there is no such file. */
+static bool describe(uint64_t dir, struct dirent64 *record)
+{
+    if (dir == TERMINAL_DIR) {
+        record->d_ino = terminals_find(&(struct path){.text = terminal_path(record->d_name)});
+        record->d_type = DT_CHR;
+    } else {
+        const uint64_t found = proc_find(dir, &(const char *){record->d_name});
+        record->d_ino = 2 * found;
+        record->d_type = (uint8_t)IFTODT(proc_type(found));
+    }
+    return record->d_ino != 0;
+}
+
 static long list(struct file *file, uint8_t *out, size_t room)
 {
     enum {
@@ -286,11 +330,8 @@ static long list(struct file *file, uint8_t *out, size_t room)
          len + RECORD_BYTES <= room && candidate((uint64_t)file->data, *position, record.d_name,
                                                  RECORD_BYTES - offsetof(struct dirent64, d_name));
          ++*position) {
-        uint64_t found = proc_find(proc_number(file), &(const char *){record.d_name});
-        if (found != 0) {
-            record.d_ino = 2 * found;
+        if (describe(proc_number(file), &record)) {
             record.d_off = (off64_t)*position + 1;
-            record.d_type = (uint8_t)IFTODT(proc_type(found));
             memcpy(out + len, &record, RECORD_BYTES);
             len += RECORD_BYTES;
         }

@@ -23,7 +23,8 @@ struct proc_entry {
 
 /* The places of the entries that are no regular files. */
 enum {
-    PROC_ROOT = 1,
+    PROC_TERMINALS, /* /dev/pts */
+    PROC_ROOT,
     PROC_PROCESS,
     PROC_DESCRIPTOR,
     PROC_DESCRIPTORS,

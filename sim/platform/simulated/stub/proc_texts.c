@@ -206,6 +206,7 @@ static size_t write_boot_id(char *out, const struct process *process)
     }
 
 const struct proc_entry proc_entries[] = {
+    [PROC_TERMINALS] = {.type = S_IFDIR},
     [PROC_ROOT] = {.type = S_IFDIR},
     [PROC_PROCESS] = {.type = S_IFDIR},
     [PROC_DESCRIPTOR] = {.type = S_IFLNK},

@@ -38,6 +38,9 @@ struct terminal {
     struct queue output; /* that the master reads */
     bool is_stopped;     /* by VSTOP */
     bool is_suspended;   /* by TCOOFF */
+    bool was_halted;     /* by either, at the last terminal_note_flow */
+    bool sends_packets;  /* by TIOCPKT */
+    uint8_t status;      /* the flags TIOCPKT_* that the master has yet to read */
     uint32_t column;
     uint32_t line_column; /* at which the unfinished line begins */
 };
@@ -67,6 +70,10 @@ void terminal_drop_input(struct terminal *terminal, size_t count);
 
 /* terminal_control.c */
 long terminal_control(struct file *file, uint32_t request, void *arg);
+/* Tells a master in packet mode of these flags TIOCPKT_*, which replace those of `outdated`. */
+void terminal_report(struct terminal *terminal, uint8_t flags, uint8_t outdated);
+/* Reports it if output has been stopped or started. */
+void terminal_note_flow(struct terminal *terminal);
 
 /* terminal_jobs.c */
 /* Returns the controlling terminal of a process; NULL: it has none. */

@@ -12,8 +12,34 @@ static long check_change(struct file *file)
     return is_master(file) ? 0 : terminal_check_foreground(file, SIGTTOU);
 }
 
+void terminal_report(struct terminal *terminal, uint8_t flags, uint8_t outdated)
+{
+    if (terminal->sends_packets) {
+        terminal->status = (uint8_t)((terminal->status & ~outdated) | flags);
+        file_got_input(terminal->master);
+    }
+}
+
+void terminal_note_flow(struct terminal *terminal)
+{
+    const bool is_halted = terminal->is_stopped || terminal->is_suspended;
+    if (is_halted != terminal->was_halted) {
+        terminal->was_halted = is_halted;
+        terminal_report(terminal, is_halted ? TIOCPKT_STOP : TIOCPKT_START,
+                        TIOCPKT_STOP | TIOCPKT_START);
+    }
+}
+
+/* True if Ctrl-S and Ctrl-Q stop and start output. */
+static bool has_usual_flow(const struct termios2 *modes)
+{
+    return (modes->c_iflag & IXON) != 0 && modes->c_cc[VSTOP] == '\023' &&
+           modes->c_cc[VSTART] == '\021';
+}
+
 static void discard_input(struct terminal *terminal)
 {
+    terminal_report(terminal, TIOCPKT_FLUSHREAD, 0);
     queue_drop(&terminal->typed, terminal->typed.len);
     terminal_drop_input(terminal, terminal->input_len);
 }
@@ -34,6 +60,10 @@ static long set_modes(struct file *file, const void *given, size_t size, bool di
     if (discards) {
         discard_input(terminal);
     }
+    if (has_usual_flow(&modes) != has_usual_flow(&terminal->modes)) {
+        terminal_report(terminal, has_usual_flow(&modes) ? TIOCPKT_DOSTOP : TIOCPKT_NOSTOP,
+                        TIOCPKT_DOSTOP | TIOCPKT_NOSTOP);
+    }
     terminal_set_modes(terminal, &modes);
     return 0;
 }
@@ -52,11 +82,17 @@ static long flush(struct file *file, long which)
 {
     struct terminal *terminal = file->data;
     long error = check_change(file);
-    if (error != 0 || which == TCOFLUSH) {
+    if (error != 0) {
         return error;
     }
-    if (which != TCIFLUSH && which != TCIOFLUSH) {
+    if (which != TCIFLUSH && which != TCOFLUSH && which != TCIOFLUSH) {
         return -EINVAL;
+    }
+    if (which != TCIFLUSH && !is_master(file)) {
+        terminal_report(terminal, TIOCPKT_FLUSHWRITE, 0);
+    }
+    if (which == TCOFLUSH) {
+        return 0;
     }
     if (is_master(file)) {
         queue_drop(&terminal->output, terminal->output.len);
@@ -84,6 +120,7 @@ static long control_flow(struct file *file, long action)
     case TCION: terminal_print(terminal, terminal->modes.c_cc[VSTART]); break;
     default: return -EINVAL;
     }
+    terminal_note_flow(terminal);
     terminal_tell(terminal, file_changed);
     return 0;
 }
@@ -147,11 +184,10 @@ static long control_master(struct terminal *terminal, uint32_t request, int *arg
     case TIOCGPTLCK: *arg = terminal->is_locked; return 0;
     case TIOCSPTLCK: terminal->is_locked = *arg != 0; return 0;
     case TIOCGPTPEER: return terminal_open_slave(terminal, value);
-    case TIOCGPKT: *arg = 0; return 0;
+    case TIOCGPKT: *arg = terminal->sends_packets; return 0;
     case TIOCPKT:
-        if (*arg != 0) {
-            call_missing("for a terminal in packet mode");
-        }
+        terminal->sends_packets = *arg != 0;
+        terminal->status = terminal->sends_packets ? terminal->status : 0;
         return 0;
     case TIOCSIG:
         if (value != SIGINT && value != SIGQUIT && value != SIGTSTP) {

@@ -54,14 +54,25 @@ static long master_read(struct file *file, const struct iovec *parts, int count)
     struct terminal *terminal = file->data;
     struct queue *output = &terminal->output;
     size_t wanted = parts_len(parts, count);
-    if (output->len == 0 && wanted > 0) {
+    if (wanted == 0) {
+        return 0;
+    }
+    if (output->len == 0 && terminal->status == 0) {
         return terminal->slaves_have_closed ? -EIO : file_would_block(file, 0);
     }
-    size_t len = MIN(MIN(wanted, output->len), TERMINAL_INPUT_CELLS - 1);
-    parts_scatter(parts, output->bytes + output->start, len);
-    queue_drop(output, len);
-    terminal_tell(terminal, file_got_room);
-    return (long)len;
+    /* A packet is a status alone, or a zero byte and data. */
+    const size_t header = terminal->sends_packets ? 1 : 0;
+    const size_t len = terminal->status != 0
+                           ? 0
+                           : MIN(MIN(wanted - header, output->len), TERMINAL_INPUT_CELLS - 1);
+    parts_scatter(parts, &terminal->status, header);
+    terminal->status = 0;
+    if (len > 0) {
+        parts_scatter_from(parts, header, output->bytes + output->start, len);
+        queue_drop(output, len);
+        terminal_tell(terminal, file_got_room);
+    }
+    return (long)(header + len);
 }
 
 static long master_write(struct file *file, const struct iovec *parts, int count)
@@ -88,6 +99,7 @@ static uint32_t master_ready(struct file *file)
 {
     const struct terminal *terminal = file->data;
     return (terminal->output.len > 0 ? POLLIN : 0) |
+           (terminal->status != 0 ? POLLIN | POLLPRI : 0) |
            (terminal->typed.len < TERMINAL_BUFFER_BYTES ? POLLOUT : 0) |
            (terminal->slaves_have_closed ? POLLHUP : 0);
 }
@@ -96,6 +108,7 @@ static void master_close(struct file *file)
 {
     struct terminal *terminal = file->data;
     terminal->master = NULL;
+    terminal->sends_packets = false;
     terminal_drop_input(terminal, terminal->input_len);
     terminal_hang_up(terminal);
     terminal_tell(terminal, file_changed);

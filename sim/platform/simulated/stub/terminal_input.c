@@ -250,7 +250,10 @@ static bool take_command(struct terminal *terminal, uint8_t byte)
     for (size_t i = 0; i < COUNT(keys) && has_local(terminal, ISIG); i++) {
         if (is_special(terminal, byte, keys[i].key)) {
             terminal_signal_foreground(terminal, keys[i].signal);
-            terminal_drop_input(terminal, has_local(terminal, NOFLSH) ? 0 : terminal->input_len);
+            if (!has_local(terminal, NOFLSH)) {
+                terminal_drop_input(terminal, terminal->input_len);
+                terminal_report(terminal, TIOCPKT_FLUSHREAD | TIOCPKT_FLUSHWRITE, 0);
+            }
             terminal->is_stopped = false;
             echo(terminal, byte);
             return true;
@@ -299,6 +302,7 @@ void terminal_take_typed(struct terminal *terminal)
         }
         take(terminal, typed->bytes[typed->start]);
         queue_drop(typed, 1);
+        terminal_note_flow(terminal);
     }
     terminal_tell(terminal, file_changed);
 }
@@ -316,6 +320,7 @@ void terminal_set_modes(struct terminal *terminal, const struct termios2 *modes)
     terminal->modes = *modes;
     terminal->modes.c_cflag = (modes->c_cflag & ~(tcflag_t)(CSIZE | PARENB)) | CS8 | CREAD;
     terminal->is_stopped &= has_input(terminal, IXON);
+    terminal_note_flow(terminal);
     if (was_canonical != terminal_is_canonical(terminal)) {
         for (size_t at = 0; at < terminal->input_len; at++) {
             terminal->input[at] &= UINT8_MAX;

@@ -1,4 +1,5 @@
 /* Pseudoterminals. Linux passes their bytes on in the background, so each case waits for them. */
+#include <dirent.h>
 #include <pty.h>
 #include <sys/ioctl.h>
 #include <sys/sysmacros.h>
@@ -175,6 +176,55 @@ CASE(terminal_output_stops_and_starts)
     SHOW(write(slave, "x", 1));
     put(master, "\021");
     SHOW(events_of(slave, POLLOUT));
+}
+
+static void show_packet(void)
+{
+    SHOW(events_of(master, POLLIN));
+    show_bytes("packet", DO(read(master, bytes, 99)));
+}
+
+CASE(terminal_in_packet_mode_reports_flushes_and_flow_control)
+{
+    open_terminal();
+    set_local_flags(0, ECHO);
+    DO(ioctl(master, TIOCPKT, &(int){1}));
+    put(slave, "data");
+    show_packet();
+    DO(tcflush(slave, TCIFLUSH));
+    show_packet();
+    DO(tcflush(slave, TCOFLUSH));
+    show_packet();
+    put(master, "\023");
+    show_packet();
+    put(master, "\021");
+    show_packet();
+    modes.c_iflag &= ~(tcflag_t)IXON;
+    DO(tcsetattr(slave, TCSAFLUSH, &modes));
+    show_packet();
+    DO(tcflush(slave, TCIFLUSH) | ioctl(master, TIOCPKT, &(int){0}));
+    put(slave, "plain");
+    show_packet();
+}
+
+CASE(terminal_is_listed_in_its_directory)
+{
+    struct stat status;
+    open_terminal();
+    const char *name = strrchr(ptsname(master), '/') + 1;
+    DIR *dir = opendir("/dev/pts");
+    DO(dir != NULL ? 0 : -1);
+    for (const struct dirent *entry; (entry = readdir(dir)) != NULL;) {
+        if (strcmp(entry->d_name, name) == 0) {
+            DO(fstatat(dirfd(dir), name, &status, 0));
+            SHOW(entry->d_type == DT_CHR && entry->d_ino == status.st_ino);
+            SHOW(major(status.st_rdev));
+        }
+    }
+    DO(fchdir(dirfd(dir)) | closedir(dir));
+    puts(getcwd(bytes, sizeof(bytes)));
+    SHOW(isatty(MUST(open(name, O_RDWR | O_NOCTTY))));
+    SHOW(access("none", F_OK));
 }
 
 static void show_control(void)

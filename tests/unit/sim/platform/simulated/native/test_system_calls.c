@@ -114,6 +114,33 @@ static void test_datagrams_arrive_are_lost_and_are_refused(void **state)
     fixture_fini(&f);
 }
 
+static void test_application_gets_its_datagrams_while_an_older_tool_runs(void **state)
+{
+    const char *args[] = {"guest", "await-signal", "15"};
+    char why[256];
+    struct fixture f;
+    (void)state;
+    fixture_init(&f, application);
+    struct native_program *program = native_program_open(
+        mem_pool_mem(f.pool), GUEST, &(struct native_options){0}, why, sizeof(why));
+    struct node *tool = node_new(f.hosts[1], "tool");
+    const struct node_start start = {.args = args, .arg_count = 3};
+    assert_int_equal(native_start(tool, program, &start), 0);
+    run_for(&f, SEC_NS);
+    (void)start_guest(&f, f.hosts[1], ONLY "serve");
+    run_for(&f, SEC_NS);
+    struct node *client = start_guest(&f, f.hosts[0], ONLY "ping");
+    run_for(&f, 1500 * MS_NS);
+    assert_int_equal(node_state(tool), NODE_RUNNING);
+    node_crash(tool);
+    run_for(&f, 5 * SEC_NS);
+    assert_printed(client, "echo = 4\necho = 4\necho = 4\n");
+    world_free(f.world);
+    native_program_free(program);
+    native_program_free(f.program);
+    mem_pool_free(f.pool);
+}
+
 static void test_bytes_stay_unacknowledged_in_a_cut(void **state)
 {
     struct fixture f;
@@ -355,6 +382,7 @@ int main(void)
         cmocka_unit_test(test_missing_flags_and_options_are_named),
         cmocka_unit_test(test_timers_of_tcp_end_connections_only_in_a_long_cut),
         cmocka_unit_test(test_datagrams_arrive_are_lost_and_are_refused),
+        cmocka_unit_test(test_application_gets_its_datagrams_while_an_older_tool_runs),
         cmocka_unit_test(test_bytes_stay_unacknowledged_in_a_cut),
         cmocka_unit_test(test_port_is_free_after_a_minute_or_a_power_failure),
         cmocka_unit_test(test_absolute_waits_follow_the_wall_clock),

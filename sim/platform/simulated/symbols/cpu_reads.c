@@ -1,13 +1,16 @@
 /* Finds the instructions that read from the real CPU. Data can look like them, so each place is
  * confirmed within its function. The bounds of functions come from .eh_frame_hdr (Linux Standard
- * Base, 10.6), which stripped files have too, or from Go's table. */
+ * Base, 10.6), which stripped files have too, from .eh_frame itself, or from Go's table. */
 #include <string.h>
 
 #include "impl.h"
 
-#define TABLE_AT      12
-#define ROW_BYTES     8
-#define FRAME_SIZE_AT 12 /* in the description of a frame: the size of its function */
+#define TABLE_AT  12
+#define ROW_BYTES 8
+/* In the description of a frame: the start of its function, relative to this field, and its size.
+ */
+#define FRAME_START_AT 8
+#define FRAME_SIZE_AT  12
 
 /* Returns the function in the segment `code` that has the byte at this offset of the file; or none.
  */
@@ -39,10 +42,32 @@ static struct slice function_around(const struct symbols *symbols, const Elf64_P
                      size.len == 4 ? load_u32(size.ptr) : 0);
 }
 
+/* The same for a file without the index, as musl-gcc links them. `frames` is its .eh_frame. */
+static struct slice unindexed_function_around(const struct symbols *symbols, struct slice frames,
+                                              const uint8_t *at)
+{
+    const uint64_t address = elf_address_of(symbols, at);
+    uint64_t frame = frames.len > 0 ? elf_address_of(symbols, frames.ptr) : 0;
+    while (frames.len >= FRAME_SIZE_AT + 4) {
+        const uint64_t bytes = 4 + (uint64_t)load_u32(frames.ptr);
+        const bool has_function = bytes >= FRAME_SIZE_AT + 4 && load_u32(frames.ptr + 4) != 0;
+        const uint64_t start =
+            frame + FRAME_START_AT + (uint64_t)(int32_t)load_u32(frames.ptr + FRAME_START_AT);
+        const uint32_t size = load_u32(frames.ptr + FRAME_SIZE_AT);
+        if (has_function && address - start < size) {
+            return elf_loaded_at(symbols, start, size);
+        }
+        frames = slice_from(frames, bytes);
+        frame += bytes;
+    }
+    return slice_str("");
+}
+
 struct search {
     const char *path;
     struct symbols *symbols;
-    Elf64_Phdr index; /* of the functions; empty: the file has none */
+    Elf64_Phdr index;    /* of the functions; empty: the file has none */
+    struct slice frames; /* of a file without that index */
     Elf64_Phdr segment;
 };
 
@@ -59,7 +84,9 @@ static void confirm(void *data, const uint8_t *at)
 {
     const struct search *s = data;
     uint64_t offset = (uint64_t)(at - s->symbols->image);
-    struct slice function = function_around(s->symbols, &s->index, &s->segment, offset);
+    struct slice function = s->frames.len > 0
+                                ? unindexed_function_around(s->symbols, s->frames, at)
+                                : function_around(s->symbols, &s->index, &s->segment, offset);
     if ((uintptr_t)at - (uintptr_t)function.ptr >= function.len) {
         function = isa.patches_counter ? go_function_around(s, at) : slice_str("");
     }
@@ -77,7 +104,10 @@ static void search(struct symbols *symbols, const char *path)
             s.index = s.segment;
         }
     }
-    if (s.index.p_filesz == 0 && !isa.patches_counter) {
+    if (s.index.p_filesz == 0) {
+        s.frames = elf_section_named(symbols, ".eh_frame");
+    }
+    if (s.index.p_filesz == 0 && s.frames.len == 0 && !isa.patches_counter) {
         return;
     }
     for (size_t i = 0; elf_segment(symbols, i, &s.segment); i++) {

@@ -309,6 +309,12 @@ static void test_random_instructions_on_the_simulated_disk_draw_from_the_seed(vo
     assert_draws_from_the_seed("cd; cp " GUEST_LIBRARY " x.so; LD_PRELOAD=./x.so /bin/true");
 }
 
+static void test_random_instructions_draw_from_the_seed_without_an_index_of_frames(void **state)
+{
+    (void)state;
+    assert_draws_from_the_seed("LD_PRELOAD=" UNINDEXED_LIBRARY " /bin/true");
+}
+
 static void test_instructions_show_the_simulated_core(void **state)
 {
     (void)state;
@@ -394,6 +400,7 @@ int main(void)
         cmocka_unit_test(test_binaries_of_the_simulated_disk_are_freed_with_the_run),
         cmocka_unit_test(test_random_instructions_draw_from_the_seed),
         cmocka_unit_test(test_random_instructions_on_the_simulated_disk_draw_from_the_seed),
+        cmocka_unit_test(test_random_instructions_draw_from_the_seed_without_an_index_of_frames),
         cmocka_unit_test(test_instructions_show_the_simulated_core),
         cmocka_unit_test(test_newer_calls_and_sys_work),
         cmocka_unit_test(test_clone3_starts_a_process),

@@ -116,7 +116,7 @@ static bool lacks_file(const struct app_image *image, struct slice dir, const ch
         (const char *)dir.ptr, name);
     int root = open(image->root, O_PATH | O_DIRECTORY | O_CLOEXEC);
     int fd = root >= 0 ? (int)syscall(SYS_openat2, root, path, &how, sizeof(how)) : -1;
-    const bool lacks = fd < 0 && (errno == ENOENT || errno == ENOTDIR);
+    const bool lacks = fd < 0 && (errno == ENOENT || errno == ENOTDIR || errno == ELOOP);
     if (fd >= 0) {
         close(fd);
     }

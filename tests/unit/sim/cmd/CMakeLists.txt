@@ -12,7 +12,7 @@ target_link_libraries(unit.sim.cmd.progress PRIVATE runner)
 if(NOT QUORATE_NATIVE)
     # Their programs run in the simulator.
     set_tests_properties(unit.sim.cmd.applications unit.sim.cmd.baseline unit.sim.cmd.open_failures unit.sim.cmd.stores
-                         unit.sim.cmd.architectures unit.sim.cmd.hidden PROPERTIES DISABLED ON)
+                         unit.sim.cmd.architectures unit.sim.cmd.hidden unit.sim.cmd.images PROPERTIES DISABLED ON)
     if(PLAIN_BUILD)
         set_tests_properties(unit.sim.cmd.evidence unit.sim.cmd.recovery unit.sim.cmd.self_check
                              PROPERTIES DISABLED ON)

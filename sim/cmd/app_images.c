@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* for O_PATH */
 #include "app_images.h"
 
+#include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #include "app_checksum.h"
+#include "base/arch.h"
 #include "base/each.h"
 #include "base/fmt.h"
 #include "base/text.h"
@@ -24,6 +26,13 @@
     "Quorate does not pull or unpack images. Make a directory with one of these:\n" \
     "  umoci unpack --rootless --image LAYOUT:TAG DIR\n"                            \
     "  mkdir DIR && docker export $(docker create IMAGE) | tar -x -C DIR"
+
+enum presence {
+    ABSENT,
+    PRESENT,
+    NOT_BINARY,
+    FOREIGN /* a binary for another architecture */
+};
 
 int app_images_take(void *into, const char *value)
 {
@@ -106,8 +115,8 @@ static int check_root(const struct app_image *image, struct mem *mem)
     return 0;
 }
 
-/* Links are resolved within the root. False if the kernel cannot tell; the run then will. */
-static bool lacks_file(const struct app_image *image, struct slice dir, const char *name)
+/* Resolves links within the root. Returns a descriptor or a negative errno. */
+static int open_in_root(const struct app_image *image, struct slice dir, const char *name)
 {
     const struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_IN_ROOT};
     const bool is_absolute = dir.len > 0 ? dir.ptr[0] == '/' : *name == '/';
@@ -116,34 +125,77 @@ static bool lacks_file(const struct app_image *image, struct slice dir, const ch
         (const char *)dir.ptr, name);
     int root = open(image->root, O_PATH | O_DIRECTORY | O_CLOEXEC);
     int fd = root >= 0 ? (int)syscall(SYS_openat2, root, path, &how, sizeof(how)) : -1;
-    const bool lacks = fd < 0 && (errno == ENOENT || errno == ENOTDIR || errno == ELOOP);
-    if (fd >= 0) {
-        close(fd);
-    }
+    fd = fd >= 0 ? fd : -errno;
     if (root >= 0) {
         close(root);
     }
-    return lacks;
+    return fd;
+}
+
+/* Returns EM_NONE if the file is no ELF binary. */
+static unsigned machine_of(const char *path)
+{
+    Elf64_Ehdr header;
+    struct stat status;
+    int fd =
+        stat(path, &status) == 0 && S_ISREG(status.st_mode) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    if (fd < 0) {
+        return EM_NONE;
+    }
+    const bool is_elf = read(fd, &header, sizeof(header)) == (ssize_t)sizeof(header) &&
+                        memcmp(header.e_ident, ELFMAG, SELFMAG) == 0;
+    close(fd);
+    return is_elf ? header.e_machine : EM_NONE;
+}
+
+/* A program counts as present if the kernel cannot tell; the run then will. */
+static enum presence presence_of(const struct app_image *image, struct slice dir, const char *name)
+{
+    char path[64];
+    const int fd = open_in_root(image, dir, name);
+    if (fd < 0) {
+        return fd == -ENOENT || fd == -ENOTDIR || fd == -ELOOP ? ABSENT : PRESENT;
+    }
+    fmt(path, sizeof(path), "/proc/self/fd/%d", fd);
+    const unsigned machine = machine_of(path);
+    const unsigned own = machine_of("/proc/self/exe");
+    close(fd);
+    return machine == EM_NONE ? NOT_BINARY : own == EM_NONE || machine == own ? PRESENT : FOREIGN;
+}
+
+/* The shell stands for the interpreter of a script. */
+static int check_architecture(const struct app_image *image, enum presence program, struct mem *mem)
+{
+    if (program == NOT_BINARY) {
+        program = presence_of(image, slice_str(""), SHELL);
+    }
+    return program == FOREIGN ? refuse(image, mem,
+                                       "its binaries are for another architecture; "
+                                       "use an image for %s",
+                                       arch_name())
+                              : 0;
 }
 
 static int check_program(const struct app_image *image, const char *name, struct mem *mem)
 {
     const char *search_path = DEFAULT_PATH;
+    enum presence found = ABSENT;
     if (strchr(name, '/') != NULL) {
-        return lacks_file(image, slice_str(""), name)
+        found = presence_of(image, slice_str(""), name);
+        return found == ABSENT
                    ? refuse(image, mem, "the image has no %s%s%s", name, *name != '/' ? " in " : "",
                             *name != '/' ? image->directory : "")
-                   : 0;
+                   : check_architecture(image, found, mem);
     }
     ARRAY_EACH (variable, image->env) {
         search_path = strcmp(variable->name, "PATH") == 0 ? variable->value : search_path;
     }
-    for (struct slice rest = slice_str(search_path); rest.len > 0;) {
-        if (!lacks_file(image, slice_cut(&rest, ':'), name)) {
-            return 0;
-        }
+    for (struct slice rest = slice_str(search_path); rest.len > 0 && found == ABSENT;) {
+        found = presence_of(image, slice_cut(&rest, ':'), name);
     }
-    return refuse(image, mem, "\"%s\" is not in the image's PATH, %s", name, search_path);
+    return found == ABSENT
+               ? refuse(image, mem, "\"%s\" is not in the image's PATH, %s", name, search_path)
+               : check_architecture(image, found, mem);
 }
 
 static int check_line(const struct app_image *image, const char *line, struct mem *mem)
@@ -153,13 +205,14 @@ static int check_line(const struct app_image *image, const char *line, struct me
         struct slice word = text_word(&rest);
         return check_program(image, mem_strdup(mem, (const char *)word.ptr, word.len), mem);
     }
-    if (lacks_file(image, slice_str(""), SHELL)) {
+    const enum presence shell = presence_of(image, slice_str(""), SHELL);
+    if (shell == ABSENT) {
         return refuse(image, mem,
                       "the command of --app needs " SHELL ", which the image lacks\n"
                       "Write only words between blanks, without quotes or variables, or put the "
                       "arguments\ninto process.args of a bundle's " OCI_CONFIG ".");
     }
-    return 0;
+    return check_architecture(image, shell, mem);
 }
 
 static int check_command(struct app_commands *apps, const struct app_image *image, struct mem *mem)

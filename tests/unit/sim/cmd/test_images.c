@@ -163,11 +163,15 @@ static void test_wrong_options_are_rejected(void **state)
         {"--image w=b --app w=true", "\"true\" is not in the image's PATH, /opt"},
         {"--image w=b --app w=./start", "the image has no ./start in /srv"},
         {"--image w=bare --app 'w=a $B'", "needs /bin/sh"},
+        {"--image w=mips --app w=/opt/start", "for another architecture"},
         {"--image w=b --on quorated", "use --on sim:quorated"}};
     (void)state;
     make_bundle("{" ROOT ", " PROCESS "}");
     assert_int_equal(shell("mkdir layout bare && touch layout/oci-layout && ln -s /bin bare/bin"),
                      0);
+    /* Byte 18 of an ELF file has its machine. */
+    assert_int_equal(
+        shell("cp -r root mips && printf '\\10' | dd of=mips/bin/sh bs=1 seek=18 conv=notrunc"), 0);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         assert_int_equal(shell("%s run w.yaml %s", QUORATE_BIN, cases[i][0]), 2);
         assert_says(cases[i][1]);

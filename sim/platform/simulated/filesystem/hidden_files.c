@@ -2,6 +2,7 @@
  * and shows those that the user asks for. No answer to a call depends on the notes. */
 #include <fcntl.h>
 #include <limits.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/fmt.h"
@@ -104,6 +105,11 @@ void user_files_provide(struct user_files *files, const char *paths)
     for (struct slice rest = slice_str(paths); rest.len > 0;) {
         const struct slice path = hidden_files_cut_path(&rest);
         const char *own = mem_strdup(files->mem, (const char *)path.ptr, path.len);
+        char real[PATH_MAX];
         *ARRAY_PUSH(files->mem, files->shown) = own;
+        if (realpath(own, real) != NULL && strcmp(real, own) != 0 &&
+            strchr(real + 1, '/') != NULL) {
+            *ARRAY_PUSH(files->mem, files->shown) = mem_strdup(files->mem, real, strlen(real));
+        }
     }
 }

@@ -95,6 +95,15 @@ static void test_a_missing_directory_is_named_for_a_new_file(void **state)
     assert_names("add --host-file ", "logs\n");
 }
 
+static void test_a_file_behind_a_linked_directory_is_provided(void **state)
+{
+    (void)state;
+    assert_int_equal(shell("cd %s && mkdir run && ln -s run link && echo 1 >run/e", hidden), 0);
+    write_script("cat $D/link/e || exit 3\nexit 4");
+    assert_int_equal(shell("%s " RUN "--host-file %s/link/e -- sh s.sh", QUORATE_BIN, hidden), 7);
+    assert_says("exited with code 4");
+}
+
 static void test_a_file_that_the_program_has_made_itself_is_not_named(void **state)
 {
     (void)state;
@@ -173,6 +182,7 @@ int main(void)
         cmocka_unit_test(test_a_replay_needs_the_same_host_files),
         cmocka_unit_test(test_files_in_the_output_come_first_and_then_the_newest),
         cmocka_unit_test(test_a_missing_directory_is_named_for_a_new_file),
+        cmocka_unit_test(test_a_file_behind_a_linked_directory_is_provided),
         cmocka_unit_test(test_a_file_that_the_program_has_made_itself_is_not_named),
         cmocka_unit_test(test_a_file_in_the_users_home_is_named),
         cmocka_unit_test(test_a_hidden_file_does_not_change_the_trace_hash),

@@ -5,7 +5,8 @@ about: |
   refuses to start, and never learns of the cancellation.
 members: [n1, n2, n3]
 timeline:
-  - {at: 0s, ctl: downgrade enable previous}
+  - {at: 0s, ctl: put a 1, expect: ok}
+  - {ctl: downgrade enable previous}
   - {after: 300ms, stop: n3}
   - {after: 3s, ctl: downgrade cancel, via: n1}
   - {start: n3}

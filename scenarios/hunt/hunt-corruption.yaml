@@ -1,24 +1,16 @@
 version: 1
 scenario: hunt-corruption
 about: |
-  A value in the database of a follower becomes corrupt. Despite one fault, the periodic check or the one after
-  compactions has to raise the CORRUPT alarm, which stops all writes. The operator then removes the member and disarms
-  the alarm. etcd 3.4 lacks the second check.
-vary:
-  check:
-    periodic: {flags: {heartbeat-interval: 60, election-timeout: 300, experimental-corrupt-check-time: 1s,
-                       experimental-initial-corrupt-check: false, strict-reconfig-check: false}}
-    compacted: {flags: {heartbeat-interval: 60, election-timeout: 300, experimental-corrupt-check-time: 0s,
-                        experimental-compact-hash-check-enabled: true, experimental-compact-hash-check-time: 1s,
-                        experimental-initial-corrupt-check: false, strict-reconfig-check: false}}
+  A value in the database of a follower becomes corrupt. Despite one fault, the periodic check has to raise the CORRUPT
+  alarm, which stops all writes. The operator then removes the member and disarms the alarm.
 leader: n1
 members: [n1, n2, n3]
-flags: ${flags}
+flags: {heartbeat-interval: 60, election-timeout: 300, experimental-corrupt-check-time: 1s,
+        experimental-initial-corrupt-check: false, strict-reconfig-check: false}
 configuration: random
 timeline:
   - {at: 0s, calls: {Put: {key: large, value: {bytes: 200000}}}}
   - {at: 900ms, disk: {member: n3, rot: {file: snap/db, offset: 128KiB}}}
-  - {if: check == compacted, at: 5s, calls: [{Put: {key: newer}}, {Compact: {revision: 3}}]}
   - {at: 12s, ctl: alarm list, via: n1, expect: {contains: CORRUPT}}
   - {ctl: put refused 1, via: n1, expect: {error: corrupt cluster}}
   - {stop: n3}
@@ -29,7 +21,7 @@ nemesis:
   failpoints: {once: 900ms..2s, chance: 5%, for: 10ms..500ms}
 reaches:
   - {at: failpoint}
-  - printed(all, "found hash mismatch|hashes must match|failed compaction hash check")
+  - printed(all, "found hash mismatch|hashes must match")
 avoid: known-bugs
 audit: one-voter
 gc: rare

@@ -18,4 +18,5 @@ timeline:
   - {after: 1s, ctl: put a 1, expect: ok}
 avoid: known-bugs
 audit: full
+gc: rare
 until: 4s

@@ -27,3 +27,4 @@ timeline:
 reaches:
   - printed(n1, "invalid auth token|failed to parse a JWT token")
 avoid: known-bugs
+gc: rare

@@ -11,4 +11,5 @@ load:
   - {mix: {put: 1}, rate: 10/s, timeout: 1s}
 avoid: known-bugs
 audit: full
+gc: rare
 until: 3s

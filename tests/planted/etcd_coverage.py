@@ -5,7 +5,8 @@ Builds Debian's etcd so that each process logs a block when it first executes it
 campaign in their order, until the CPU time is used up. Blocks that panic or only print are not counted.
 
 The fixes are those of the server in etcd 3.5.6 to 3.5.30 (etcd_fixes.txt). A fix is fully executed if the runs together
-reach every block that it changed. `--scenario scenarios/hunt` searches the whole server.
+reach every block with a line that it wrote, except those that end the process. `--scenario scenarios/hunt` searches the
+whole server.
 
 A block that is never reached names a fault, an operation or a size that no scenario generates, unless it is dead code or
 needs a malformed request or message. Add what is missing to the tables from which `raft-swarm` draws (CONTRIBUTING.md).

@@ -197,6 +197,16 @@ class Avoidance(Case):
         self.assertIn("watch-filters", self.quorate("run", self.scenario("avoid: [watch-filter]\nuntil: 1s"), code=INVALID))
 
 
+class Backlog(Case):
+    def test_a_compaction_overtakes_watches_that_began_at_the_newest_revision(self):
+        """Such a watch lags only after the member has had no room for one of its responses."""
+        file = self.scenario("boot: quick\nload: {mix: {random-backlog: 1}, rate: 2/s open, timeout: 1s}\nuntil: 2s")
+        self.quorate("run", file, "--db=r.db")
+        calls = self.quorate("replay", "--db=r.db", "--calls")
+        overtaken = {int(number) for number in re.findall(r"watch_id: (\d+), canceled: true, compact_revision", calls)}
+        self.assertGreater(len(overtaken & set(range(144))), 10)  # later IDs are those of watches from a past revision
+
+
 class Configurations(Case):
     SET_AND_PUT = "flags: {max-txn-ops: 1, backend-batch-interval: 10ms, auto-compaction-retention: 1}\n" \
                   "timeline: [{calls: {Txn: {compare: [{key: a}, {key: b}]}}, expect: {error: too many operations}}]\n"

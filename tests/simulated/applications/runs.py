@@ -346,6 +346,13 @@ class Commands(Case):
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", "r.db", "--files", "files", *runner, code=7))
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", "r2.db", *runner, code=7))
 
+    def test_python_leaves_no_compiled_module_for_a_power_failure_to_tear(self):
+        (self.dir / "own.py").write_text("")
+        file = self.scenario("w: {exit: 0}", more="until: 1s")
+        for setting, count in ("", 0), ("PYTHONDONTWRITEBYTECODE=", 1):
+            self.quorate("run", file, "--files", "out", "--app", f"w={setting} python3 -S -c 'import own'")
+            self.assertEqual(len(list(self.dir.glob("out/w.1.cwd/__pycache__/*"))), count)
+
     def test_a_binary_has_to_be_built_before_the_run(self):
         file = self.scenario("w: {exit: 0}", more="until: 1s")
         self.assertIn("`go test -c -o tests`", self.quorate("run", file, "--app", "w=true || go test ./..."))

@@ -70,6 +70,9 @@ static void set_text(struct native *native, const struct exec *exec, struct stub
     if (user_files != NULL) {
         start->var_count += add_default(env, "PATH", user_files_search_path(user_files), &text);
         start->var_count += add_default(env, "HOME", USER_HOME, &text);
+        /* Python does not sync a compiled module, and fails on one that a power failure has torn.
+         */
+        start->var_count += add_default(env, "PYTHONDONTWRITEBYTECODE", "1", &text);
     }
     if (user_files != NULL && native->directory == NULL) {
         start->var_count += add_default(env, "PYTHONUSERBASE", USER_PYTHON, &text);

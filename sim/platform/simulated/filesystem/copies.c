@@ -66,7 +66,7 @@ static int copy_content(struct filesystem *fs, const struct object *original,
     if (err == 0) {
         disk_end_copy(copy);
     }
-    if (err == 0 && original->user_file != NULL && (original->type == S_IFREG || has_root(fs))) {
+    if (err == 0 && original->user_file != NULL && original->type == S_IFREG) {
         user_file_use(fs->options.user_files, original->user_file);
     }
     return err;

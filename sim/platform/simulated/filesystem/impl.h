@@ -49,7 +49,7 @@ struct user_file {
     uint32_t permissions;
     const char *target; /* of a link; NULL: it is none */
     bool is_used;
-    uint64_t listing; /* the hash of the names that an application has got for this directory */
+    uint64_t listing; /* hash of the names that an application has got; 0: it was not listed */
 };
 
 struct user_files {
@@ -184,7 +184,7 @@ struct object object_on_disk(struct disk_status status);
 /* Finds the file of a call with a path. An open file may have lost its name. */
 int call_find(struct call *call, struct object *object);
 /* Appends the target of a symbolic link. */
-void link_read(struct filesystem *fs, const struct object *link, struct buf *out);
+void link_read(const struct object *link, struct buf *out);
 /* Finds the directory on the disk that holds a path. */
 int path_find_parent(const struct filesystem *fs, const char *path, struct object *parent);
 /* True if `path` is `dir`, or lies below it. */

@@ -56,11 +56,8 @@ int call_find(struct call *call, struct object *object)
     return 0;
 }
 
-void link_read(struct filesystem *fs, const struct object *link, struct buf *out)
+void link_read(const struct object *link, struct buf *out)
 {
-    if (link->user_file != NULL && has_root(fs)) {
-        user_file_use(fs->options.user_files, link->user_file);
-    }
     if (link->source != SOURCE_DISK) {
         buf_add_str(out, link->text);
     } else if (link->on_disk.inode != NULL) {
@@ -112,7 +109,7 @@ static int follow(struct walk *walk, const struct object *link, const char *endi
         return -ELOOP;
     }
     struct buf target = {.mem = fs->mem};
-    link_read(fs, link, &target);
+    link_read(link, &target);
     buf_add_str(&target, ending);
     walk->user_links += link->user_file != NULL;
     (void)walk_add(walk, slice_str(".."));
@@ -131,6 +128,16 @@ static bool is_working_folder(const struct filesystem *fs, const struct object *
            strcmp(file->seen, USER_FOLDER) != 0;
 }
 
+/* A run depends on each file of a root directory that it finds, even if it never opens it. */
+static int find_component(struct walk *walk, struct object *object)
+{
+    int err = path_find(walk->fs, buf_cstr(&walk->path), object);
+    if (err == 0 && object->user_file != NULL && has_root(walk->fs)) {
+        user_file_use(walk->fs->options.user_files, object->user_file);
+    }
+    return err;
+}
+
 /* Looks at the component that was just added. `is_inner`: a slash follows it. */
 // NOLINTNEXTLINE(misc-no-recursion): at most LINKS_MAX deep
 static int pass(struct walk *walk, bool is_inner, bool is_searched)
@@ -141,7 +148,7 @@ static int pass(struct walk *walk, bool is_inner, bool is_searched)
     struct object object;
     /* The real machine resolves the links among the libraries of a member. */
     if ((!is_application(fs) && !disk_status(fs->disk, path, &status)) ||
-        path_find(fs, path, &object) != 0) {
+        find_component(walk, &object) != 0) {
         return 0;
     }
     if ((walk->resolve & RESOLVE_NO_XDEV) != 0 && is_kernel_path(fs, path) == walk->is_on_disk) {
@@ -224,6 +231,9 @@ int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slic
     walk.is_on_disk = slice_starts_with(name, "/") || !is_kernel_path(fs, start);
     int err = dir != NULL && name.len > 0 && name.ptr[0] != '/' ? check_start(dir, name) : 0;
     err = err != 0 ? err : walk_along(&walk, name, keeps_link);
+    if (err == 0 && keeps_link && walk.path.len > 0 && has_root(fs)) {
+        (void)find_component(&walk, &(struct object){0});
+    }
     *path = take_text(&walk.path);
     if (spelled != NULL) {
         *spelled = take_text(&walk.spelled);

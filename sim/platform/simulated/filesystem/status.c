@@ -163,7 +163,7 @@ int64_t call_read_link(struct call *call)
     if (err != 0 || object.type != S_IFLNK) {
         return err != 0 ? err : -EINVAL;
     }
-    link_read(call->fs, &object, &call->payload);
+    link_read(&object, &call->payload);
     return (int64_t)call->payload.len;
 }
 

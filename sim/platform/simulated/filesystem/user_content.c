@@ -114,7 +114,7 @@ static void add_used(const struct user_files *files, struct buf *out)
         }
         buf_printf(out, "%016llx ", (unsigned long long)checksum);
         user_file_title(files, file, out);
-        buf_add_str(out, file->type == S_IFDIR ? "/\n" : "\n");
+        buf_add_str(out, file->listing != 0 ? "/\n" : "\n");
     }
 }
 
@@ -190,9 +190,10 @@ int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name
     return find_program(fs, dir, name, true, program);
 }
 
-/* The loader of the real machine changes only with its C library, which is among the checksums. */
+/* The loader of the real machine changes only with its C library, which is among the checksums.
+ * That of a root directory is noted on the way to it. */
 int filesystem_find_loader(struct filesystem *fs, int64_t dir, const char *name,
                            struct filesystem_program *program)
 {
-    return find_program(fs, dir, name, has_root(fs), program);
+    return find_program(fs, dir, name, false, program);
 }

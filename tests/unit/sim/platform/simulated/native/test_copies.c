@@ -212,7 +212,9 @@ static uint64_t run_in_root(const char *root, char checksums[TEXT_MAX])
     struct machines m = {.root = root};
     fixture_init(&m.f, (struct setup){.seed = 1, .is_application = true});
     struct buf text = {.mem = mem_pool_mem(m.f.pool)};
-    assert_int_equal(node_exit_code(run(&m, 0, "ls /app; cat /app/link /proc/self/maps")), 0);
+    const char *line = "test -s /etc/name; test -d /opt; test -h /new; ls /app; "
+                       "cat /app/link /proc/self/maps";
+    assert_int_equal(node_exit_code(run(&m, 0, line)), 0);
     native_applications_checksums(m.f.program, &text);
     fmt(checksums, TEXT_MAX, "%s", buf_cstr(&text));
     uint64_t hash = world_engine(m.f.world)->hash;
@@ -232,9 +234,15 @@ static void test_run_depends_on_the_content_of_its_root_and_not_on_its_place(voi
     assert_string_equal(first, other);
     assert_non_null(strstr(first, " /app/link in the root\n"));
     assert_non_null(strstr(first, " /own/ld-"));
-    really("echo new >root/app/data");
-    (void)run_in_root("root", other);
-    assert_string_not_equal(first, other);
+    static const char *const changes[] = {"echo new >root/app/data", ": >root/etc/name",
+                                          "mkdir root/opt", "ln -s nowhere root/new"};
+    for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
+        really(changes[i]);
+        (void)run_in_root("root", other);
+        assert_string_not_equal(first, other);
+        memcpy(first, other, sizeof(first));
+    }
+    assert_non_null(strstr(first, " /opt in the root\n"));
 }
 
 int main(void)

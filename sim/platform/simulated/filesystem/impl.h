@@ -183,6 +183,8 @@ struct object object_of_file(const struct open_file *file);
 struct object object_on_disk(struct disk_status status);
 /* Finds the file of a call with a path. An open file may have lost its name. */
 int call_find(struct call *call, struct object *object);
+/* The same, but returns STUB_OTHER_PATH if links have led to a path that only the stub may know. */
+int call_find_or_refer(struct call *call, struct object *object);
 /* Appends the target of a symbolic link. */
 void link_read(const struct object *link, struct buf *out);
 /* Finds the directory on the disk that holds a path. */

@@ -76,15 +76,6 @@ static int open_error(const struct object *object, int flags)
                : -EACCES;
 }
 
-/* True if links have led to a path that only the stub may know. An image often has a log file that
- * is a link to /dev/stdout. */
-static bool leads_to_stub(const struct call *call)
-{
-    return is_application(call->fs) && is_kernel_path(call->fs, call->path) &&
-           strlen(call->path) < STUB_PATH_MAX && call->message->args[3] == 0 &&
-           strcmp(call->path, (const char *)call->message->payload) != 0;
-}
-
 static int64_t open_without_handle(struct call *call, int flags)
 {
     struct user_files *files = call->fs->options.user_files;
@@ -110,11 +101,8 @@ int64_t call_open(struct call *call)
     if ((flags & O_TMPFILE) == O_TMPFILE) {
         return call_refuse(call, -EOPNOTSUPP, STUB_REFUSED_FEATURE, "open (with O_TMPFILE)");
     }
-    int err = call_find(call, &object);
-    if (err == -ENOENT && leads_to_stub(call)) {
-        buf_add(&call->payload, call->path, strlen(call->path) + 1);
-        return STUB_OPEN_INSTEAD;
-    }
+    bool is_confined = call->message->args[3] != 0;
+    int err = is_confined ? call_find(call, &object) : call_find_or_refer(call, &object);
     if (err == -ENOENT && (flags & O_CREAT) != 0) {
         err = path_prepare_parent(call->fs, call->path);
         return err != 0 ? err : open_on_disk(call, flags);

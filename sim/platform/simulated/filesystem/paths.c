@@ -56,6 +56,19 @@ int call_find(struct call *call, struct object *object)
     return 0;
 }
 
+/* An image often has a log file that is a link to /dev/stdout. */
+int call_find_or_refer(struct call *call, struct object *object)
+{
+    int err = call_find(call, object);
+    if (err != -ENOENT || !is_application(call->fs) || !is_kernel_path(call->fs, call->path) ||
+        strlen(call->path) >= STUB_PATH_MAX ||
+        strcmp(call->path, (const char *)call->message->payload) == 0) {
+        return err;
+    }
+    buf_add(&call->payload, call->path, strlen(call->path) + 1);
+    return STUB_OTHER_PATH;
+}
+
 void link_read(const struct object *link, struct buf *out)
 {
     if (link->source != SOURCE_DISK) {
@@ -91,8 +104,11 @@ static int walk_add(struct walk *walk, struct slice name)
 }
 
 /* Prepares for a "." or "..", which needs a directory. */
-static int require_directory(struct walk *walk)
+static int require_directory(struct walk *walk, bool stays)
 {
+    if (stays && is_application(walk->fs) && is_kernel_path(walk->fs, buf_cstr(&walk->path))) {
+        return 0; /* the stub may know it */
+    }
     struct object object = {.type = S_IFDIR};
     int err = walk->path.len > 0 ? path_find(walk->fs, buf_cstr(&walk->path), &object) : 0;
     return err != 0 ? err : object.type != S_IFDIR ? -ENOTDIR : 0;
@@ -184,7 +200,7 @@ static int walk_along(struct walk *walk, struct slice name, bool keeps_link)
             continue;
         }
         if (slice_eq_str(part, "..") || slice_eq_str(part, ".")) {
-            err = require_directory(walk);
+            err = require_directory(walk, part.len == 1);
         }
         err = err != 0 ? err : walk_add(walk, part);
         if (err == 0 && part.len > 0 && walk->path.len > 0 && (is_inner || !keeps_link)) {

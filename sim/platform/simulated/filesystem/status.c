@@ -44,7 +44,8 @@ static int64_t describe(struct call *call, struct disk_req *req)
 {
     struct object object;
     struct stat status;
-    int err = call_find(call, &object);
+    bool keeps_link = call->message->args[STUB_KEEPS_LINK] != 0;
+    int err = keeps_link ? call_find(call, &object) : call_find_or_refer(call, &object);
     (void)req;
     if (err != 0) {
         return err;
@@ -148,7 +149,9 @@ int64_t call_space(struct call *call)
 int64_t call_access(struct call *call)
 {
     uint32_t wanted = (uint32_t)call->message->args[1];
-    int err = (wanted & ~(R_OK | W_OK | X_OK)) != 0 ? -EINVAL : call_find(call, &call->object);
+    int err = (wanted & ~(R_OK | W_OK | X_OK)) != 0 ? -EINVAL
+              : call->message->args[3] != 0         ? call_find_or_refer(call, &call->object)
+                                                    : call_find(call, &call->object);
     call->fs->has_watches |= call->message->args[2] != 0;
     if (err != 0 || object_allows(&call->object, wanted)) {
         return err;

@@ -58,7 +58,7 @@ static long open_at(long fd, long text, int flags, long mode, uint64_t resolve);
 static long opened(const long *args, const struct stub_message *answer)
 {
     long number = answer->args[0];
-    if (number == STUB_OPEN_INSTEAD) {
+    if (number == STUB_OTHER_PATH) {
         return open_at(AT_FDCWD, (long)answer->payload, (int)answer->args[STUB_ECHO], 0, 0);
     }
     if (number <= 0) {

@@ -24,6 +24,15 @@ static long give_status(long to, uint64_t inode, uint32_t mode, bool is_on_disk,
     return 0;
 }
 
+static long get_status(struct path path, long to);
+
+static long got_status(const long *args, const struct stub_message *answer)
+{
+    return answer->args[0] == STUB_OTHER_PATH
+               ? get_status(path_of((long)answer->payload), answer->args[STUB_ECHO])
+               : file_give_answer(args, answer);
+}
+
 static long get_status(struct path path, long to)
 {
     const struct file *file = path.file;
@@ -38,7 +47,7 @@ static long get_status(struct path path, long to)
         return give_status(to, file_inode(file), file->type | 0600, file->inode % 2 != 0, 0);
     }
     return path_ask(STUB_FILE_STAT, file != NULL ? path_of_file(path.file) : path, NULL, ARGS(to),
-                    file_give_answer);
+                    got_status);
 }
 
 static bool is_in_stub_only(const struct path *path)
@@ -78,12 +87,23 @@ static long get_space(struct path path, long to)
     return 0;
 }
 
+static long check_access(struct path path, int mode);
+
+static long checked_access(const long *args, const struct stub_message *answer)
+{
+    (void)args;
+    return answer->args[0] == STUB_OTHER_PATH
+               ? check_access(path_of((long)answer->payload), (int)answer->args[STUB_ECHO])
+               : answer->args[0];
+}
+
 static long check_access(struct path path, int mode)
 {
     if (is_in_stub_only(&path)) {
         return path.in_proc != 0 && (mode & W_OK) != 0 ? -EACCES : 0;
     }
-    return path_ask(STUB_FILE_ACCESS, path, NULL, ARGS(mode), NULL);
+    return path_ask(STUB_FILE_ACCESS, path, NULL, ARGS(mode, false, !path.keeps_link),
+                    checked_access);
 }
 
 /* `args` are those of the system call. */

@@ -21,8 +21,9 @@
 #define STUB_INODE      3
 #define STUB_TYPE       2
 #define STUB_IS_ON_DISK (INT64_C(1) << 32) /* is added to the type */
-/* The result of an open whose links lead to the path in the payload, which the stub has to open. */
-#define STUB_OPEN_INSTEAD (-EREMOTE)
+/* The result of an open, stat or access whose links lead to the path in the payload. The stub has
+ * to repeat the call with that path. */
+#define STUB_OTHER_PATH (-EREMOTE)
 /* The index of RLIMIT_FSIZE in a write or an allocation. */
 #define STUB_SIZE_LIMIT 4
 /* The index of enum stub_transfer_flags in a read. */
@@ -52,10 +53,11 @@ enum stub_file_kind {
     /* enum stub_window, and to open it the real process and descriptor of a file in memory. It has
      * an answer only if a thread waits: a struct stub_cpu_reads, and the path of the file. */
     STUB_FILE_WINDOW,
-    STUB_FILE_LIST,        /* length: the records of getdents64 */
-    STUB_FILE_STAT,        /* path: struct stat */
-    STUB_FILE_SPACE,       /* path: struct statfs */
-    STUB_FILE_ACCESS,      /* mode, whether STUB_FILE_NOTICE is wanted from now on, path */
+    STUB_FILE_LIST,  /* length: the records of getdents64 */
+    STUB_FILE_STAT,  /* path: struct stat */
+    STUB_FILE_SPACE, /* path: struct statfs */
+    /* mode, whether STUB_FILE_NOTICE is wanted from now on, whether STUB_OTHER_PATH is, path */
+    STUB_FILE_ACCESS,
     STUB_FILE_CHANGE,      /* mode (-1 keeps it), times of access and modification, path */
     STUB_FILE_READ_LINK,   /* path: the target */
     STUB_FILE_MAKE_DIR,    /* mode, path */

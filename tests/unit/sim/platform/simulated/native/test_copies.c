@@ -187,6 +187,20 @@ static void test_root_supplies_everything_but_the_kernel_and_the_network(void **
     end(&m);
 }
 
+static void test_link_to_a_descriptor_or_into_proc_leads_to_a_file(void **state)
+{
+    struct machines m;
+    (void)state;
+    begin(&m,
+          MAKE_ROOT "; ln -s /dev/stdout log; ln -s /proc/self own-process; ln -s /dev/no gone");
+    m.root = "root";
+    assert_printed(run(&m, 0,
+                       "for t in '-e log' '-w log' '-h log' '-d own-process' '-r own-process/stat' "
+                       "'-e gone' '-r gone'; do test $t; echo -n $?; done; echo"),
+                   "0000011\n");
+    end(&m);
+}
+
 static void test_no_link_leaves_the_root(void **state)
 {
     struct machines m;
@@ -254,6 +268,7 @@ int main(void)
         cmocka_unit_test(test_copy_needs_space_and_removal_does_not),
         cmocka_unit_test(test_each_path_of_a_file_leads_to_its_copy),
         cmocka_unit_test(test_root_supplies_everything_but_the_kernel_and_the_network),
+        cmocka_unit_test(test_link_to_a_descriptor_or_into_proc_leads_to_a_file),
         cmocka_unit_test(test_no_link_leaves_the_root),
         cmocka_unit_test(test_run_depends_on_the_content_of_its_root_and_not_on_its_place),
     };

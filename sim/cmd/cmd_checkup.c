@@ -121,7 +121,7 @@ static int open_target(struct checking *c)
      * the upgrade, and no reason to leave it out. */
     c->target.flags = (struct flag_list){0};
     c->target.program_count = 0;
-    int err = etcd_config_take(&settings, &c->target, NULL, &warnings, &c->why);
+    int err = etcd_config_take(&settings, &c->target, false, NULL, &warnings, &c->why);
     c->target.program_count = c->platforms.targets[0]->program_count;
     profile_warn(&c->profile, buf_slice(&warnings));
     profile_take_target(&c->profile, &c->target, is_named);

@@ -33,6 +33,7 @@ struct reading {
     struct buf warnings;
     struct buf unused; /* the names of all keys that are left out */
     size_t refused;
+    bool may_have_tls;
     bool is_key; /* the present setting is from etcd's configuration file */
 };
 
@@ -142,7 +143,8 @@ static void take(struct reading *r, const char *name, const char *value, size_t 
         refuse(r, line, name, "each member would leave the cluster at startup; remove the line");
     } else if (strcmp(name, "auto-compaction-mode") == 0 && !matches("periodic revision", value)) {
         refuse(r, line, name, "etcd accepts only periodic or revision");
-    } else if (group < COUNT(chosen) && !matches("client-cert-auth peer-client-cert-auth", name)) {
+    } else if (group < COUNT(chosen) &&
+               !(r->may_have_tls && matches("client-cert-auth peer-client-cert-auth", name))) {
         buf_printf(&r->left_out[group], "%s%s", r->left_out[group].len > 0 ? ", " : "", name);
     } else if (strcmp(name, "auth-token") == 0 && strstr(value, "-key=") != NULL) {
         buf_printf(&r->warnings, "%s:%zu: %s is left out: members cannot read its key files\n",
@@ -215,11 +217,14 @@ int etcd_config_read(struct settings *settings, const char *path, bool last)
     return 0;
 }
 
-int etcd_config_take(const struct settings *settings, struct target *target, struct buf *told,
-                     struct buf *warnings, struct buf *why)
+int etcd_config_take(const struct settings *settings, struct target *target, bool may_have_tls,
+                     struct buf *told, struct buf *warnings, struct buf *why)
 {
-    struct reading r = {
-        .path = settings->path, .target = target, .why = why, .warnings = {.mem = why->mem}};
+    struct reading r = {.path = settings->path,
+                        .target = target,
+                        .why = why,
+                        .may_have_tls = may_have_tls,
+                        .warnings = {.mem = why->mem}};
     buf_init(&r.unused, why->mem);
     for (size_t i = 0; i < COUNT(chosen); i++) {
         buf_init(&r.left_out[i], why->mem);

@@ -10,8 +10,9 @@
 int etcd_config_read(struct settings *settings, const char *path, bool last) MUST_CHECK;
 /* Adds the settings to the target's flags. Appends a line to `warnings` for each that is left out
  * unexpectedly, and to `told`, unless it is NULL, which were taken. Returns ERR_USAGE and appends
- * the reasons to `why` if members cannot run with them. */
-int etcd_config_take(const struct settings *settings, struct target *target, struct buf *told,
-                     struct buf *warnings, struct buf *why) MUST_CHECK;
+ * the reasons to `why` if members cannot run with them. Without `may_have_tls`, client-cert-auth is
+ * left out like all other settings of TLS. */
+int etcd_config_take(const struct settings *settings, struct target *target, bool may_have_tls,
+                     struct buf *told, struct buf *warnings, struct buf *why) MUST_CHECK;
 
 #endif

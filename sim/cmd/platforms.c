@@ -47,7 +47,7 @@ static int take_config(const struct settings *config, struct target *target, str
 {
     struct buf told = {.mem = why->mem};
     struct buf warnings = {.mem = why->mem};
-    int err = etcd_config_take(config, target, &told, &warnings, why);
+    int err = etcd_config_take(config, target, true, &told, &warnings, why);
     cmd_show(stderr, &told);
     cmd_warn_lines(&warnings);
     return err;
@@ -151,6 +151,7 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
         }
         if (target != NULL) {
             target->tls = platforms->given.tls;
+            target->has_command = platforms->given.apps.beside != NULL;
         }
         platforms->targets[platforms->count++] = target;
         unmodified = unmodified || target != NULL;

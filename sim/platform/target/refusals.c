@@ -306,7 +306,7 @@ static void check_fault(struct checking *c, const struct action *a)
         break;
     case ACTION_TLS:
         if (a->tls.clients && a->tls.change == TLS_EXPIRE && c->s->app_count == 0 &&
-            !c->s->control) {
+            !c->target->has_command) {
             need(c, a->at, HAS_CLIENT_TLS);
         }
         break;

@@ -31,6 +31,7 @@ struct target {
     bool etcd;
     bool simulated;         /* its processes run on simulated hosts, in virtual time */
     bool tls;               /* --tls: scenarios run as with `tls: true` */
+    bool has_command;       /* `-- COMMAND`: runs have an application, also without `apps` */
     struct flag_list flags; /* for all members, after those of the scenario; the caller sets them */
     const char *left_out;   /* the keys of --config-file that members do not get; NULL: none */
     int seccomp_err;        /* negative errno if the system does not let syncs be intercepted */

@@ -36,9 +36,21 @@ static const char *keep_text(struct call_log *log, const char *text)
     return text != NULL ? call_log_copy(log, text, strlen(text) + 1, 1) : NULL;
 }
 
+#define PROXY_USER "" /* the certificate of a gRPC proxy has no common name */
+
 static bool same_text(const char *a, const char *b)
 {
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+static bool is_proxy(const struct call_log *log, const char *endpoint)
+{
+    for (size_t i = 0; i < log->proxies.count; i++) {
+        if (same_text(log->proxies.items[i], endpoint)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Returns the log's copy of the route. */
@@ -51,9 +63,7 @@ static const struct call_route *keep_route(struct call_log *log, struct call_rou
     struct call_route *kept = map_get(&log->routes, hash);
     if (kept == NULL || kept->client != route.client || kept->login != route.login ||
         !same_text(kept->endpoint, route.endpoint) || !same_text(kept->user, route.user)) {
-        for (size_t i = 0; i < log->proxies.count; i++) {
-            route.proxied = route.proxied || same_text(log->proxies.items[i], route.endpoint);
-        }
+        route.proxied = route.proxied || is_proxy(log, route.endpoint);
         route.endpoint = keep_text(log, route.endpoint);
         route.user = keep_text(log, route.user);
         kept = KEEP(log, route);
@@ -137,7 +147,9 @@ bool call_log_is_certified(const struct call_log *log, const char *endpoint)
 
 bool call_has_certificate_user(const struct call *call)
 {
-    return call->route->login == CALL_NONE && same_text(call->route->user, CALL_CERTIFICATE_USER);
+    const char *user = call->route->user;
+    return call->route->login == CALL_NONE &&
+           (same_text(user, CALL_CERTIFICATE_USER) || same_text(user, PROXY_USER));
 }
 
 static void sent(struct call_log *log, struct call *call, const struct client_event *event)
@@ -150,6 +162,8 @@ static void sent(struct call_log *log, struct call *call, const struct client_ev
     };
     if (route.user == NULL && call_log_is_certified(log, route.endpoint)) {
         route.user = CALL_CERTIFICATE_USER;
+    } else if (route.user == NULL && log->certified.count > 0 && is_proxy(log, route.endpoint)) {
+        route.user = PROXY_USER;
     }
     call->route = keep_route(log, route);
     call->sent_ns = log->now_ns(log->data);

@@ -125,9 +125,9 @@ int model_permit_root(const struct model_auth *auth, const char *user)
     if (!auth->enabled || is_granted(auth, user, ROOT)) {
         return 0;
     }
-    return user == NULL           ? ERR_ETCD_USER_EMPTY
-           : has_user(auth, user) ? ERR_ETCD_DENIED
-                                  : ERR_ETCD_USER_NOT_FOUND;
+    return user == NULL || *user == '\0' ? ERR_ETCD_USER_EMPTY
+           : has_user(auth, user)        ? ERR_ETCD_DENIED
+                                         : ERR_ETCD_USER_NOT_FOUND;
 }
 
 static bool gives(const struct model_auth_row *row, enum model_access access)

@@ -114,6 +114,24 @@ static void print_tls_note(const struct journal *journal, struct buf *out)
     }
 }
 
+static void print_expiry_note(const struct journal *journal, struct buf *out)
+{
+    bool has_expired = false;
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        const struct action *a = &journal->s->steps[i].action;
+        has_expired |= a->kind == ACTION_TLS && a->tls.change == TLS_EXPIRE && a->tls.clients &&
+                       journal->steps[i].firings > 0;
+    }
+    if (has_expired && journal_has_applications(journal) &&
+        journal_worst_failure(journal) != NULL) {
+        print_titled("expiry",
+                     "members close each new connection with a certificate from before the expiry, "
+                     "so a program has to load the file again. That certificate is revoked and "
+                     "keeps its notAfter, so a program that reloads only by this date fails, too",
+                     out);
+    }
+}
+
 /* Nearly every program has probes, so the short output lists them only after a failure that they
  * may explain: in a run with an application or a store, or where a server has exited. */
 static void print_refusals(const struct journal *journal, bool concise, struct buf *out)
@@ -275,6 +293,7 @@ void print_platform_notes(const struct journal *journal, bool concise, struct bu
         output_computing_note(out);
     }
     print_tls_note(journal, out);
+    print_expiry_note(journal, out);
     print_slowed_note(journal, out);
     print_refusals(journal, concise, out);
     print_hidden_inputs(journal, concise, out);

@@ -50,6 +50,7 @@ static void revoke_all(struct cluster *cluster, struct tls_party *party)
         *PUSH(cluster, cluster->tls->revoked) = party->unexpired.items[i];
     }
     party->unexpired.count = 0;
+    party->has_revoked = true;
 }
 
 void tls_expire_held(struct cluster *cluster, struct tls_owners owners)

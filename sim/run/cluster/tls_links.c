@@ -98,7 +98,11 @@ static bool tell(struct cluster *cluster, struct tls_party *party, const char *n
     }
     party->refusers = refusers;
     struct journal *journal = cluster->journal;
-    const char *text = refusers.members == 0 && !refusers.clients ? "certificate is accepted again"
+    /* Members load their certificate for each handshake. An application may hold an earlier one. */
+    const char *accepted = party == &tls->clients && party->has_revoked
+                               ? "new certificate is accepted; those before the expiry are not"
+                               : "certificate is accepted again";
+    const char *text = refusers.members == 0 && !refusers.clients ? accepted
                        : party->expired ? "certificate has expired: no new connections"
                                         : journal_text(journal, "certificate is not trusted by %s",
                                                        names_of(cluster, refusers));

@@ -11,6 +11,7 @@ struct tls_party {
     struct tls_files paths;
     enum authority signer;
     bool expired;
+    bool has_revoked; /* some of its earlier certificates are in the revocation list */
     unsigned listed;
     const char *revocation_list;                 /* the path; NULL: it has none */
     ARRAY(struct revoked_certificate) unexpired; /* all that it has had since its last expiry */

@@ -387,8 +387,10 @@ static bool may_have_changed_meanwhile(struct verifier *a, const struct exchange
 
 bool verifier_may_be_outdated(struct verifier *a, const struct exchange *x, uint32_t order)
 {
-    if (call_has_certificate_user(x->call)) {
-        return a->facts->etcd && may_have_changed_meanwhile(a, x, order);
+    if (call_has_certificate_user(x->call) && a->facts->etcd &&
+        may_have_changed_meanwhile(a, x, order)) {
+        verifier_exempted(a, RULE_AUTH_REFUSED, EXEMPTION_AUTH_REVISION_OLD);
+        return true;
     }
     const struct exchange *login = exchange_at(a, x->call->route->login);
     return a->facts->etcd && login != NULL && may_have_changed_since(a, login, order);
@@ -488,6 +490,9 @@ static void check_answer(struct verifier *a, const struct exchange *x)
                       "only etcd gives this error, and only if users or roles have changed since "
                       "the client authenticated");
         return;
+    }
+    if (outdated && call_has_certificate_user(x->call)) {
+        return; /* verifier_may_be_outdated has counted it */
     }
     bool rejects_token = x->error == ERR_ETCD_AUTH_TOKEN && x->call->route->user != NULL;
     const struct exchange *disable =

@@ -115,6 +115,18 @@ LIMIT(the_revision_of_a_token_is_old_only_after_a_later_change, "auth: refused")
     refuse_for_old_revision();
 }
 
+SHOWN(the_revision_of_a_certificate_is_old_only_at_a_member_that_may_lag, "auth: refused",
+      EXEMPTED(EXEMPTION_AUTH_REVISION_OLD);
+      BEYOND(EXEMPTION_AUTH_REVISION_OLD))
+{
+    facts.etcd = true;
+    enable_auth();
+    called = wrong ? "n1" : "n2";
+    call_log_certify(&calls, wrong ? "https://n1" : "https://n2", true);
+    refuse_for_old_revision();
+    called = "n1";
+}
+
 LIMIT(a_watch_is_refused_for_an_old_revision_only_after_a_later_change, "watch: response")
 {
     facts.etcd = true;
@@ -461,6 +473,7 @@ int main(void)
         cmocka_unit_test(test_a_token_may_be_rejected_until_auth_disable_has_succeeded),
         cmocka_unit_test(test_a_token_writes_only_until_its_user_gets_a_password),
         cmocka_unit_test(test_the_revision_of_a_token_is_old_only_after_a_later_change),
+        cmocka_unit_test(test_the_revision_of_a_certificate_is_old_only_at_a_member_that_may_lag),
         cmocka_unit_test(test_a_watch_is_refused_for_an_old_revision_only_after_a_later_change),
         cmocka_unit_test(test_only_etcd_calls_the_revision_of_a_token_old),
         cmocka_unit_test(

@@ -260,6 +260,15 @@ settle: 3s""", 1)
         run = self.result(file, "--app", f"w={RELOADER} once", code=6)
         self.assertEqual(run["rule"], "application/recovered")
 
+    def test_a_suite_meets_the_expiry_and_its_failure_explains_the_closed_connection(self):
+        file = self.plain("tls: true\ntimeline: [{at: 1s, expire-certificate: clients, for: 500ms}]", 1)
+        said = self.quorate("run", file, *SIMULATED, "--twice", "--", "sh", "-ec", """
+            cp $ETCDCTL_CERT /tmp/loaded.pem
+            sleep 2
+            ETCDCTL_CERT=/tmp/loaded.pem etcdctl --command-timeout=1s put a 1""", code=7)
+        self.assertRegex(said, "clients +new certificate is accepted; those before the expiry are not")
+        self.assertRegex(said, "expiry +members close each new connection")
+
     def test_a_program_can_ask_for_the_expiry(self):
         self.quorate("run", "controlled", *SIMULATED, "--tls", "--", "sh", "-ec", """
             cp $ETCDCTL_CERT /tmp/loaded.pem
@@ -280,6 +289,26 @@ class Users(Case):
             file = self.plain(f"flags: {{bcrypt-cost: 4, {flags}}}\ntimeline: [{{at: 0s, {CLIENT_USER}}}]", 1)
             self.quorate("run", file, *SIMULATED, "--tls", *options, "--", "sh", "-ec",
                          "sleep 1; etcdctl put a 1; etcdctl put b 1 2>&1 | grep 'permission denied'", code=code)
+
+    def test_a_client_of_a_proxy_is_a_user_without_permissions(self):
+        file = self.plain(f"""tls: true
+flags: {{bcrypt-cost: 4, client-cert-auth: true}}
+apps: {{proxy: {{tool: grpc-proxy}}, w: {{tool: etcdctl, running: 0, endpoints: proxy, commands: [put, get, watch]}}}}
+timeline: [{{at: 0s, {CLIENT_USER}}}, {{start: w}}]
+until: 1s""", 1)
+        self.quorate("run", file, *SIMULATED, "--db", "results.db")
+        self.assertRegex(self.quorate("replay", "--db", "results.db", "--calls"), r"permission\s+denied")
+
+    def test_a_run_without_tls_says_that_it_drops_the_flag_of_the_command_line(self):
+        run = json.loads(self.quorate("run", self.plain("until: 100ms", 1), *SIMULATED, "--json", "--flag", "client-cert-auth"))
+        self.assertIn("members run without --client-cert-auth", "".join(entry["text"] for entry in run["not_done"]))
+
+    def test_checkup_simulates_a_cluster_with_the_flag(self):
+        (self.dir / "etcd.yml").write_text("name: a\ninitial-cluster: a=https://10.0.0.1:2380\n"
+                                           "client-transport-security: {client-cert-auth: true}\n"
+                                           "peer-transport-security: {client-cert-auth: true}\n")
+        said = self.quorate("checkup", "etcd.yml", "--only", "no-fault", "--jobs", "1", or_code=6)
+        self.assertRegex(said, r"\nok +no-fault")
 
     def test_the_flag_needs_tls(self):
         for tls, flag in ("false", "peer-client-cert-auth"), ("members", "client-cert-auth"):

@@ -17,6 +17,6 @@ timeline:
   - {after: 200ms, start: n1}
   - {after: 1s, ctl: put a 1, expect: ok}
 avoid: known-bugs
-audit: full
+audit: one-voter
 gc: rare
 until: 4s

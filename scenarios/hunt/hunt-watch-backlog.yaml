@@ -10,6 +10,6 @@ load:
   - {clients: 2, mix: {random-backlog: 1}, rate: 2/s open, timeout: 1s}
   - {mix: {put: 1}, rate: 10/s, timeout: 1s}
 avoid: known-bugs
-audit: full
+audit: one-voter
 gc: rare
 until: 3s

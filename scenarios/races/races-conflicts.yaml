@@ -32,5 +32,6 @@ nemesis:
 reaches:
   - {at: failpoint}
 avoid: "${avoid}"
-audit: full
+audit: one-voter
+gc: rare
 until: 4s

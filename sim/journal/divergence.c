@@ -6,6 +6,7 @@
 
 #include "base/each.h"
 #include "journal/call_parts.h"
+#include "journal/incident.h"
 #include "revision_writers.h"
 
 /* A poll reads the index and the revision at different moments. So a difference has to last for so
@@ -96,6 +97,17 @@ static void offer_refusal(struct search *s, const struct sighting *seen,
           true);
 }
 
+/* True if `later` shows the same as `seen`, but its member may only have copied that from another's
+ * database. */
+static bool may_be_copy_of(const struct search *s, const struct sighting *later,
+                           const struct sighting *seen)
+{
+    return later->revision == seen->revision && later->epoch == seen->epoch &&
+           seen->time_ns < later->time_ns &&
+           incident_during(s->journal->incidents, INCIDENT_INSTALLING, later->member, seen->time_ns,
+                           later->time_ns) != NULL;
+}
+
 static void compare_answers(struct search *s)
 {
     const struct sighting *list = s->seen.list.items;
@@ -106,7 +118,8 @@ static void compare_answers(struct search *s)
             to++;
         }
         for (const struct sighting *a = list + from; a < list + to; a++) {
-            const struct sighting *low = first[a->writer] != NULL ? first[a->writer] : a;
+            const struct sighting *low = first[a->writer];
+            low = low == NULL || may_be_copy_of(s, low, a) ? a : low;
             struct divergence d = {.revision = low->revision, .proof = PROOF_SIGHTINGS};
             first[a->writer] = low;
             offer_refusal(s, a, list + from, to - from);

@@ -70,6 +70,29 @@ KNOWN(old_database_returns_after_a_snapshot, "old-database-returns", "3.7.1")
     lags(2, 0, 2);
 }
 
+static void shows_the_put_at(const char *member, int revision)
+{
+    at(now + MS_NS);
+    called = member;
+    ok(METHOD_RANGE, A, revision,
+       journal_text(journal, "'kvs':[{" A ",'value':'aaaa','mod_revision':%d}]", revision));
+    called = "n1";
+}
+
+KNOWN(old_database_is_passed_on_only_by_a_snapshot, "old-database-returns", "3.7.1")
+{
+    restarts_after_a_snapshot(2, SILENCES_HOST);
+    model_sees(INCIDENT_OLD_DATABASE, 2);
+    called = "n3";
+    ok(METHOD_PUT, A ",'value':'aaaa'", 2, "");
+    at(S(1));
+    if (!wrong) {
+        logs(0, "applying snapshot", "");
+    }
+    shows_the_put_at("n1", 2);
+    shows_the_put_at("n2", 9);
+}
+
 KNOWN(old_database_lacks_a_member, "old-database-returns", "3.7.1")
 {
     restarts(0);
@@ -428,6 +451,7 @@ int main(void)
         cmocka_unit_test(test_old_database_returns_after_a_snapshot),
         cmocka_unit_test(test_old_database_has_other_members_only_after_a_power_failure),
         cmocka_unit_test(test_old_database_explains_an_election_only_by_a_quorum_of_its_voters),
+        cmocka_unit_test(test_old_database_is_passed_on_only_by_a_snapshot),
         cmocka_unit_test(test_old_database_lacks_a_member),
         cmocka_unit_test(test_refused_transaction_is_applied),
         cmocka_unit_test(test_denied_transaction_is_applied_and_revisions_meet_again),

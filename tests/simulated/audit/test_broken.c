@@ -93,29 +93,36 @@ static void test_a_hanging_shutdown_names_its_goroutine(void **state)
     BROKEN(RULE_AUDIT_STOPS);
 }
 
-/* The backup takes the place of a file that a defragmentation has left. */
-static void run_with_stray_file(struct fixture *f, const char *failing_op)
+/* The backup takes the place of a file that a defragmentation has left. The second backup fails,
+ * and then tries to remove its partial file. */
+static void run_with_stray_file(struct fixture *f, const char *failure)
 {
     static char text[512];
     fmt(text, sizeof(text),
         HEAD "members: [n1]\naudit: full\ntimeline:\n"
              "  - {ctl: snapshot save data/member/snap/db.tmp.42, host: n1, expect: ok}\n"
-             "  - {disk: {member: n1, fail: {op: %s}}, for: 10ms}\n",
-        failing_op);
+             "  - {disk: {member: n1, fail: {op: rename, file: backup}}, for: 1s}\n"
+             "  - {disk: {member: n1, fail: {%s}}, for: 1s}\n"
+             "  - {ctl: snapshot save backup, host: n1}\n",
+        failure);
     setup(f, text, false);
     go_on(f, "sim:etcd");
 }
 
-static void test_a_file_may_stay_only_if_its_removal_could_fail(void **state)
+static void test_a_file_may_stay_only_if_a_removal_has_failed(void **state)
 {
+    static const char *const others[] = {"op: any, file: backup", "op: remove, file: unused"};
     struct fixture f;
     (void)state;
-    run_with_stray_file(&f, "rename");
-    BROKEN(RULE_AUDIT_FILES);
-    BEYOND(EXEMPTION_FAILED_REMOVAL);
-    assert_failure(&f, "audit/temporary-file/db.tmp", "n1 still has the temporary file db.tmp.42");
-    teardown(&f);
-    run_with_stray_file(&f, "remove");
+    for (size_t i = 0; i < COUNT(others); i++) {
+        run_with_stray_file(&f, others[i]);
+        BROKEN(RULE_AUDIT_FILES);
+        BEYOND(EXEMPTION_FAILED_REMOVAL);
+        assert_failure(&f, "audit/temporary-file/db.tmp",
+                       "n1 still has the temporary file db.tmp.42");
+        teardown(&f);
+    }
+    run_with_stray_file(&f, "op: remove, file: backup");
     EXEMPTED(EXEMPTION_FAILED_REMOVAL);
     teardown(&f);
 }
@@ -159,7 +166,7 @@ int main(void)
         cmocka_unit_test(test_a_lease_that_is_not_stored_is_found),
         cmocka_unit_test(test_what_a_closed_stream_leaves_behind_is_found),
         cmocka_unit_test(test_a_hanging_shutdown_names_its_goroutine),
-        cmocka_unit_test(test_a_file_may_stay_only_if_its_removal_could_fail),
+        cmocka_unit_test(test_a_file_may_stay_only_if_a_removal_has_failed),
         cmocka_unit_test(test_a_corruption_check_that_raises_no_alarm_is_found),
         cmocka_unit_test(test_a_learner_that_gets_no_snapshot_is_found_after_the_timeline),
     };

@@ -130,28 +130,6 @@ void auditing_check_gauges(struct auditing *a)
     check(a, RULE_AUDIT_GAUGES, auditing_required(a), find_gauge);
 }
 
-static bool had_failing_removal(const struct auditing *a, size_t member)
-{
-    const struct scenario *s = a->journal->s;
-    if (machine_disk_totals(a->cluster->members[member].host).failed_removals > 0) {
-        return true;
-    }
-    for (const struct step *step = s->steps; step < s->steps + s->step_count; step++) {
-        const struct disk_fault_spec *spec =
-            &disk_action_faults(&step->action.disk)[DISK_FAULT_FAIL];
-        if (step->action.kind != ACTION_DISK || !spec->present || spec->fault.op != DISK_REMOVE) {
-            continue;
-        }
-        for (size_t i = 0; i < step->action.who.count; i++) {
-            const struct who *who = &step->action.who.items[i];
-            if (who->kind != WHO_MEMBER || who->member == member) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 void auditing_check_files(struct auditing *a)
 {
     uint64_t members = 0;
@@ -159,7 +137,8 @@ void auditing_check_files(struct auditing *a)
         return;
     }
     EACH_MEMBER (i, a->journal->audit.read & journal_running(a->journal) & ~a->stalled) {
-        if (had_failing_removal(a, i) && find_file(a, i).name != NULL) {
+        if (machine_disk_totals(a->cluster->members[i].host).failed_removals > 0 &&
+            find_file(a, i).name != NULL) {
             rule_exempted(a->journal, RULE_AUDIT_FILES, EXEMPTION_FAILED_REMOVAL);
         } else {
             members |= bit(i);

@@ -18,8 +18,7 @@ vary:
       mix: {random-lease: 8, random-lock: 1, random-election: 1, random-maintenance: 1}
     users:   # so many changes of permissions would meet a known bug in most runs that have its trigger
       code: [auth., v3rpc., etcdserver.]
-      avoid: [permission-again, login-races, refused-reads-in-txn, keys-only, watch-filters, reused-watch-ids,
-              negative-watch, future-watch, open-ended-watch, progress-requests, reused-lease-ids]
+      avoid: [known-bugs, permission-again]
       rate: 5
       mix: {random-auth: 3, random-users: 2, random-maintenance: 1}
 members: 1

@@ -193,6 +193,13 @@ class Avoidance(Case):
         self.assertEqual(self.avoided(file, ETCD, "--seed=1"), runs[0])
         self.assertEqual(self.avoided(file), set())
 
+    def test_a_list_can_add_a_trigger_to_those_of_known_bugs(self):
+        known, both = (self.avoided(self.scenario(f"avoid: {avoid}\ntimeline: [{{ctl: put a 1}}]"), ETCD)
+                       for avoid in ("known-bugs", "[known-bugs, edge-values]"))
+        self.assertLess(known, both)
+        self.assertEqual(both - known, {"edge-values"})
+        self.assertIn("watch-filters", both)
+
     def test_an_unknown_trigger_is_refused(self):
         self.assertIn("watch-filters", self.quorate("run", self.scenario("avoid: [watch-filter]\nuntil: 1s"), code=INVALID))
 

@@ -27,8 +27,7 @@
 #define FAVOURED_ONE_IN  8 /* types */
 #define FAVOURED_DIVISOR 3 /* of the chance of a function that runs for the first time */
 #define FAVOURED_MAX_NS  (160 * MS_NS) /* longer than the interval of etcd's periodic work */
-#define REST_NS          (5 * MS_NS) /* after a pause with conflicts, for the goroutine to finish its work \
-                                      */
+#define REST_NS          (5 * MS_NS)   /* between two pauses with conflicts */
 
 /* A member or an instance. */
 struct victim {

@@ -11,7 +11,7 @@ timeline:
   - {after: 3s, ctl: downgrade cancel, via: n1}
   - {start: n3}
   - {after: 1s}
-# etcd 3.5 carries both requests out, but does not respond to them.
+# The steps expect no response because of the known bug downgrade-unanswered.
 reaches:
   - printed(all, "ready to downgrade")
 settle: none

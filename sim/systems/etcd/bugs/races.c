@@ -277,6 +277,20 @@ static struct bug_match blocked_member(const struct bug *bug, struct journal *jo
     return NO_MATCH;
 }
 
+/* The entry that enables or cancels a downgrade has no result, so applying it wakes no caller. */
+static struct bug_match downgrade_times_out(const struct bug *bug, struct journal *journal,
+                                            const struct symptom *s)
+{
+    const struct failure *f = s->failure;
+    const bool is_downgrade =
+        strstr(f->text, "downgrade enable") != NULL || strstr(f->text, "downgrade cancel") != NULL;
+    if (!slice_starts_with(slice_str(f->checker), "step/ctl") || !is_downgrade ||
+        strstr(f->text, "context deadline exceeded") == NULL || journal->faults.count > 0) {
+        return NO_MATCH;
+    }
+    return etcd_match(journal, bug, 0, f->time_ns, bug->evidence);
+}
+
 static const struct bug rows[] = {
     {.name = "auth-reads-closed-database",
      .what = "a follower panics at an authenticated request while it installs a snapshot",
@@ -490,6 +504,13 @@ static const struct bug rows[] = {
      .avoided_by = AVOIDING(EXIT_IN_DOWNGRADE),
      .claims = CLAIMS({.signature = {"node/exit/",
                                      .texts = {"not allowed to join when downgrade is enabled"}}})},
+    {.name = "downgrade-unanswered",
+     .since = {"3.5.0"},
+     .fixed = {"3.6.0"},
+     .what = "a request that enables or cancels a downgrade takes effect, but always times out",
+     .scenario = "etcd-downgrade-unanswered",
+     .evidence = "a step has timed out with such a request, and no fault was injected",
+     .claims = CLAIMS({.symptoms = SYMPTOM_FAILURE, .recognise = downgrade_times_out})},
 };
 
 const struct bug_subject races_bugs = {rows, COUNT(rows)};

@@ -30,6 +30,18 @@ KNOWN(member_restarts_during_a_downgrade, "restart-during-downgrade", "3.5.30")
             : "invalid downgrade; server version is not allowed to join when downgrade is enabled");
 }
 
+KNOWN(downgrade_gets_no_response, "downgrade-unanswered", "3.5.30")
+{
+    if (wrong) {
+        suffers(1, HOLDS_THREAD, S(10));
+    }
+    at(S(5));
+    fails_with(RULE_STEP, (struct breach){.text = "step \"downgrade cancel\" has failed",
+                                          .expected = "ok",
+                                          .got = "Error: context deadline exceeded",
+                                          .name = "ctl"});
+}
+
 /* The forged run lacks the preconditions of these rules. */
 static void last_call_fails(enum rule_name rule)
 {
@@ -89,6 +101,7 @@ int main(void)
         cmocka_unit_test(test_listen_url_is_repeated),
         cmocka_unit_test(test_unix_socket_is_left_by_a_crash),
         cmocka_unit_test(test_member_restarts_during_a_downgrade),
+        cmocka_unit_test(test_downgrade_gets_no_response),
         cmocka_unit_test(test_follower_forwards_a_promotion_without_the_token),
         cmocka_unit_test(test_late_call_ends_when_the_leader_is_unblocked),
         cmocka_unit_test(test_learner_is_promoted_before_raft_knows_it),

@@ -35,7 +35,9 @@ bool campaign_is_entry(struct slice word)
 
 bool known_is_expected(const struct campaign *c, size_t part, const struct run_failure *failure)
 {
-    return c->parts.items[part].is_reproducer && failure->match.bug != NULL;
+    const struct part *p = &c->parts.items[part];
+    return p->is_reproducer && failure->match.bug != NULL &&
+           bug_is_reproduced_by(failure->match.bug, p->s->name);
 }
 
 bool known_covers(const struct campaign *c, size_t part, const struct run_summary *sum,

@@ -90,6 +90,9 @@ static char **arguments_of(const struct twice_run *a, bool other, uint64_t event
     if (trace) {
         *ARRAY_PUSH(mem, words) = word_of(mem, "--trace");
     }
+    if (a->inputs.on == NULL) { /* without --on, `run` rejects more scenarios */
+        *ARRAY_PUSH(mem, words) = word_of(mem, "--on=sim");
+    }
     for (char **word = run_inputs_arguments(&a->inputs, mem); *word != NULL; word++) {
         *ARRAY_PUSH(mem, words) = *word;
     }

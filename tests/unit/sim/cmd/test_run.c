@@ -377,6 +377,8 @@ static void test_flags_refused_by_quorated_are_mistakes_and_the_reason_is_shown(
     assert_says("no.yaml:4:9: quorated refuses its flags: ");
     assert_int_equal(quorate("campaign no.yaml --seeds 1..2"), 2);
     assert_says("no.yaml:4:9: quorated refuses its flags: ");
+    assert_int_equal(quorate("run no.yaml --on sim --twice"), 3);
+    assert_says("the same in another process");
     /* With `boot: cold`, steps start the members, and may expect that they refuse. */
     write_file("no.yaml",
                "version: 1\nscenario: no\nmembers: [n1]\nboot: cold\nflags: {pre-vote: no}\n"

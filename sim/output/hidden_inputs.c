@@ -1,5 +1,7 @@
 /* Names what the simulator has kept from the programs of a failed run: files of this machine, and
  * the caller's variables. */
+#include <ctype.h>
+
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
@@ -98,18 +100,29 @@ static void add_file(const struct hidden_file *file, struct buf *out)
     buf_add_u8(out, '\n');
 }
 
+/* True if the text has NAME=, and not only as the end of a longer name. */
+static bool assigns(const char *text, const char *assignment)
+{
+    for (const char *at = text; (at = strstr(at, assignment)) != NULL; at++) {
+        if (at == text || (at[-1] != '_' && !isalnum((unsigned char)at[-1]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True if the scenario, a command or --tls gives the programs this variable. */
 static bool is_given(const struct journal *journal, const char *assignment)
 {
     const struct app_commands *apps = &journal->options.apps;
     const struct slice name = slice_of(assignment, strlen(assignment) - 1);
     bool given = (journal->s->tls == TLS_ALL || journal_has_tls_port(journal)) &&
-                 has_text("ETCDCTL_CACERT= ETCDCTL_CERT= ETCDCTL_KEY=", assignment);
+                 assigns("ETCDCTL_CACERT= ETCDCTL_CERT= ETCDCTL_KEY=", assignment);
     for (size_t i = 0; i < apps->count; i++) {
-        given |= has_text(apps->named[i].line, assignment);
+        given |= assigns(apps->named[i].line, assignment);
     }
     for (size_t i = 0; apps->beside != NULL && apps->beside[i] != NULL; i++) {
-        given |= has_text(apps->beside[i], assignment);
+        given |= assigns(apps->beside[i], assignment);
     }
     for (size_t i = 0; i < journal->s->app_count; i++) {
         ARRAY_EACH (variable, journal->s->apps[i].env) {

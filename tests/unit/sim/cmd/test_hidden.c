@@ -152,8 +152,9 @@ static void test_dropped_variables_are_named_without_their_values(void **state)
         "env -i PATH=\"$PATH\" Test_Etcd=hush1 STORE=etcd://hush2 PEER=hush3:2379 ETCD_SET=hush4 "
         "SOURCES=/src/etcd ETCDCTL_ENDPOINTS=hush5 OTHER=hush6";
     (void)state;
-    assert_int_equal(
-        shell("%s %s run t.yaml --db v.db -- env ETCD_SET=1 true", variables, QUORATE_BIN), 6);
+    assert_int_equal(shell("%s %s run t.yaml --db v.db -- env ETCD_SET=1 MY_PEER=1 true", variables,
+                           QUORATE_BIN),
+                     6);
     assert_says("variables of yours: Test_Etcd, STORE, PEER.");
     assert_silent_on("hush");
     assert_int_equal(shell("%s %s run t.yaml --db v.db --json -- true", variables, QUORATE_BIN), 6);

@@ -170,8 +170,10 @@ static void on_slowed(struct task *task, void *data)
 static void on_ended(struct task *task, void *data)
 {
     struct app_process *process = data;
-    (void)task;
     if (process->timeline->journal->phase != RUN_OVER) {
+        if (task->exit_code != 0) { /* the hash of its system calls lacks the code */
+            engine_digest(process->timeline->engine, (uint64_t)task->exit_code);
+        }
         app_decoder_end(&process->decoder);
         app_reports_end(process);
         app_checks_flush(process->timeline);

@@ -83,6 +83,7 @@ static void test_a_replay_names_a_changed_image_but_accepts_a_moved_one(void **s
     write_file("moved/rootfs/code", "4\n");
     assert_int_equal(quorate("replay --db r.db --image w=moved"), 7);
     assert_says("/code in the root: its content has changed");
+    assert_says("NOT the run that was recorded"); /* it differs only in the exit code */
     write_file("b/config.json", "{" ROOT ", \"process\": {\"args\": [\"/opt/start\"]}}");
     assert_int_equal(quorate("replay --db r.db --image w=b"), 7);
     assert_says("the image b: its files, command or variables have changed");

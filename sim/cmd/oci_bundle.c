@@ -13,6 +13,7 @@
 
 #define CONFIG_BYTES_MAX (1 << 20)
 #define VARIABLES_MAX    1024
+#define SIMULATED_USER   1000
 
 struct config {
     const char *path;
@@ -174,6 +175,18 @@ static void read_env(struct config *c, struct json_object *process, struct app_i
     }
 }
 
+static void warn_of_user(struct config *c, struct json_object *process)
+{
+    struct json_object *user = member(c, process, "process.user", json_type_object);
+    struct json_object *id = json_object_object_get(user, "uid");
+    if (json_object_is_type(id, json_type_int) && json_object_get_int64(id) != SIMULATED_USER) {
+        buf_printf(c->warnings,
+                   "%s: process.user is ignored: the program has the user ID %d instead of %lld, "
+                   "and owns every file\n",
+                   c->path, SIMULATED_USER, (long long)json_object_get_int64(id));
+    }
+}
+
 static void read_process(struct config *c, struct app_image *image)
 {
     struct json_object *process = member(c, c->tree, "process", json_type_object);
@@ -184,6 +197,7 @@ static void read_process(struct config *c, struct app_image *image)
     image->directory = *directory != '\0' ? directory : "/";
     read_args(c, process, image);
     read_env(c, process, image);
+    warn_of_user(c, process);
 }
 
 /* True for the places at which the simulator has its own files, like a container runtime. */

@@ -1,9 +1,10 @@
 /* The checksum covers the files that the commands name, and those that these name or import if they
  * are scripts. The files that a run opens would not do: they vary between the seeds of one build.
  */
-#define _DEFAULT_SOURCE
+#define _GNU_SOURCE /* for SEEK_DATA */
 #include "app_checksum.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
 #include <limits.h>
@@ -23,7 +24,6 @@
 #define SCRIPT_BYTES (256 << 10)
 #define PATH_BYTES   1024
 #define CHUNK_BYTES  (64 << 10)
-#define CHUNKS_MAX   16384 /* of one file of an image; of the rest, only the size counts */
 
 struct files {
     struct mem *mem;
@@ -176,6 +176,18 @@ static uint64_t hash_text(const char *text, uint64_t hash)
     return hash64(text, strlen(text) + 1, hash);
 }
 
+/* Returns the start of the first chunk from `at` on that is not a hole; -1: there is none. */
+static off_t next_chunk(int fd, off_t at)
+{
+    const off_t data = lseek(fd, at, SEEK_DATA);
+    if (data < 0) {
+        return errno == ENXIO ? -1 : at;
+    }
+    return data - data % CHUNK_BYTES;
+}
+
+/* Chunks of zeros are left out, so a sparse file is cheap, and equals a copy without holes. Of a
+ * file that this user cannot read, and so neither can the program, nothing is added. */
 static uint64_t hash_content(const char *path, uint64_t hash)
 {
     uint8_t chunk[CHUNK_BYTES];
@@ -183,9 +195,14 @@ static uint64_t hash_content(const char *path, uint64_t hash)
     if (fd < 0) {
         return hash;
     }
-    ssize_t got = 0;
-    for (size_t i = 0; i < CHUNKS_MAX && (got = read(fd, chunk, sizeof(chunk))) > 0; i++) {
-        hash = hash64(chunk, (size_t)got, hash);
+    for (off_t at = next_chunk(fd, 0); at >= 0; at = next_chunk(fd, at + CHUNK_BYTES)) {
+        const ssize_t got = pread(fd, chunk, sizeof(chunk), at);
+        if (got <= 0) {
+            break;
+        }
+        if (chunk[0] != 0 || memcmp(chunk, chunk + 1, (size_t)got - 1) != 0) {
+            hash = hash64(chunk, (size_t)got, hash64_mix(hash, (uint64_t)at));
+        }
     }
     close(fd);
     return hash;

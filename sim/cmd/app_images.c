@@ -245,20 +245,23 @@ static int open_image(struct app_commands *apps, struct app_image *image, struct
         check_root(image, mem) != 0 || check_command(apps, image, mem) != 0) {
         return ERR_USAGE;
     }
-    image->checksum = app_image_checksum(image);
     return 0;
 }
 
-int app_images_open(struct app_commands *apps, bool warns, struct mem *mem)
+int app_images_open(struct app_commands *apps, bool is_repetition, struct mem *mem)
 {
     struct buf warnings = {.mem = mem};
     for (struct app_image *image = apps->images; image < apps->images + apps->image_count;
          image++) {
-        if (image->root == NULL && open_image(apps, image, mem, &warnings) != 0) {
+        if (image->root != NULL) {
+            continue;
+        }
+        if (open_image(apps, image, mem, &warnings) != 0) {
             return ERR_USAGE;
         }
+        image->checksum = is_repetition ? 0 : app_image_checksum(image);
     }
-    if (warns) {
+    if (!is_repetition) {
         cmd_warn_lines(&warnings);
     }
     return 0;

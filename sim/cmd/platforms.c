@@ -97,7 +97,7 @@ static int open_apps(struct platforms *platforms, struct mem *mem)
     if (apps->host_files != NULL && apps->image_count > 0 && !platforms->is_quiet) {
         cmd_warn("a program in an image does not see --host-file; copy the file into its root");
     }
-    if (app_images_open(apps, !platforms->is_quiet, mem) != 0) {
+    if (app_images_open(apps, platforms->is_quiet, mem) != 0) {
         return ERR_USAGE;
     }
     if (target_can(platforms->targets[0], HAS_VIRTUAL_TIME)) {

@@ -89,6 +89,22 @@ static void test_a_replay_names_a_changed_image_but_accepts_a_moved_one(void **s
     assert_says("the image b: its files, command or variables have changed");
 }
 
+static void test_the_checksum_covers_the_end_of_a_large_file_but_not_its_holes(void **state)
+{
+    (void)state;
+    make_bundle("{" ROOT ", " PROCESS "}");
+    assert_int_equal(shell("cd b/rootfs && truncate -s 3G large && echo a >>large && truncate -s "
+                           "200K holes && echo a >>holes"),
+                     0);
+    assert_int_equal(quorate("run w.yaml --db l.db --image w=b"), 7);
+    assert_int_equal(shell("cd b/rootfs && cp --sparse=never holes full && mv full holes"), 0);
+    assert_int_equal(quorate("replay --db l.db --image w=b"), 7);
+    assert_null(strstr(output, "differ"));
+    assert_int_equal(shell("cd b/rootfs && truncate -s 3G large && echo b >>large"), 0);
+    assert_int_equal(quorate("replay --db l.db --image w=b"), 7);
+    assert_says("the image b: its files");
+}
+
 static void test_shrink_and_report_keep_the_image(void **state)
 {
     (void)state;
@@ -188,6 +204,7 @@ int main(void)
         cmocka_unit_test(test_a_command_replaces_that_of_the_bundle),
         cmocka_unit_test(test_each_application_has_its_own_root),
         cmocka_unit_test(test_a_replay_names_a_changed_image_but_accepts_a_moved_one),
+        cmocka_unit_test(test_the_checksum_covers_the_end_of_a_large_file_but_not_its_holes),
         cmocka_unit_test(test_shrink_and_report_keep_the_image),
         cmocka_unit_test(test_a_root_may_have_a_config_json_of_its_program),
         cmocka_unit_test(test_settings_that_are_not_applied_get_one_warning),

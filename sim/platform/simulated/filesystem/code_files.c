@@ -1,6 +1,7 @@
 /* Real files in memory with the content of binaries and libraries that lie on a simulated disk. The
  * stub loads a binary from such a file, and `symbols` reads it like one of the host. Each content
  * is kept once, until the run ends. */
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <unistd.h>
 

@@ -307,6 +307,12 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     take_figures(mem, &r, &out->part);
     struct slice counts = read_bytes(&r, hits);
     out->is_forked = read_u8(&r) != 0;
+    if (!r.failed && r.len > 0) {
+        struct run_result repetition = {0};
+        repetition.sum.trace_hash = read_u64(&r);
+        repetition.sum.events = read_u64(&r);
+        job_differs(mem, out, &repetition);
+    }
     if (r.failed || r.len != 0) {
         result_drop(mem, out);
         return ERR_PROTO;
@@ -372,13 +378,13 @@ void job_crashed(struct mem *mem, const struct scenario *s, const struct pool_re
 void job_differs(struct mem *mem, struct run_result *out, const struct run_result *again)
 {
     struct buf text;
-    if (out->sum.verdict > VERDICT_NONDETERMINISTIC) {
+    if (out->sum.verdict >= VERDICT_NONDETERMINISTIC) {
         return;
     }
     buf_init(&text, mem);
     buf_printf(&text,
-               "two runs of one seed differ: trace-hash %016llx after %llu events, in another "
-               "process %016llx after %llu",
+               "two runs of one seed differ: trace-hash %016llx after %llu events, the second "
+               "time %016llx after %llu",
                (unsigned long long)out->sum.trace_hash, (unsigned long long)out->sum.events,
                (unsigned long long)again->sum.trace_hash, (unsigned long long)again->sum.events);
     mem_free(mem, out->fingerprint);

@@ -64,7 +64,8 @@ static void run_once(struct campaign *c, const struct job *job, struct run_optio
     buf_add_u8(out, is_forked);
 }
 
-/* Replaces the answer from `start` on, unless the repetition differs from the first run. */
+/* Replaces the answer from `start` on. If the repetition differs from the first run, adds its hash
+ * and its number of events instead, for which job_read reports nondeterminism. */
 static void repeat_with_record(struct campaign *c, const struct job *job,
                                const struct run_result *first, size_t start, struct buf *out)
 {
@@ -72,10 +73,14 @@ static void repeat_with_record(struct campaign *c, const struct job *job,
     options.record = options.keeps_trace = true;
     struct run *run = run_new(c->parts.items[job->part].s, &options);
     run_go(run);
-    if (run_summary(run).trace_hash == first->sum.trace_hash) {
+    const struct run_summary sum = run_summary(run);
+    if (sum.trace_hash == first->sum.trace_hash) {
         out->len = start;
         job_report(c, job, run, out);
         buf_add_u8(out, first->is_forked);
+    } else {
+        buf_add_u64(out, sum.trace_hash);
+        buf_add_u64(out, sum.events);
     }
     run_free(run);
 }

@@ -308,8 +308,27 @@ const struct scenario *comparison_question(const struct comparison *c)
     return alone && first->answer != NULL ? first : NULL;
 }
 
+/* Drops the cases of sweeps that no platform has run: they lie beyond the last point. The sides of
+ * one case stand together. */
+static void drop_unused_points(struct comparison *c)
+{
+    size_t kept = 0;
+    for (size_t first = 0, end = 0; first < c->sides.count; first = end) {
+        const struct scenario *s = c->sides.items[first].s;
+        bool is_used = s->sweep.point == 0;
+        for (; end < c->sides.count && strcmp(c->sides.items[end].s->name, s->name) == 0; end++) {
+            is_used = is_used || c->sides.items[end].runs > 0;
+        }
+        for (size_t i = first; i < end && is_used; i++) {
+            c->sides.items[kept++] = c->sides.items[i];
+        }
+    }
+    c->sides.count = kept;
+}
+
 void comparison_finish(struct comparison *c)
 {
+    drop_unused_points(c);
     add_subjects(c, "");
     for (size_t i = 0; i < c->sides.count; i++) {
         struct side *side = &c->sides.items[i];

@@ -315,6 +315,11 @@ timeline:
         for case in "crash-2", "power-off-2":
             self.assertIn(self.quorate("run", file, ETCD, "--seed=2", f"--case={case}", "--json")["trace_hash"], stored)
 
+    def test_a_comparison_has_no_cases_beyond_the_last_point(self):
+        said = self.quorate("compare", self.scenario(self.SWEEP, 1), ETCD, "--seeds=2..2", "--jobs=1")
+        self.assertIn("power-off-2 on", said)
+        self.assertNotIn("power-off-3", said)
+
     def test_a_sweep_is_not_counted_before_its_first_case_is_due(self):
         files = self.scenario(self.SWEEP, 1), self.scenario("timeline: [{ctl: put a 1}]", 1, "other")
         done = self.quorate("campaign", *files, ETCD, "--time=1s", "--jobs=1", "--json")

@@ -523,10 +523,9 @@ void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct bu
         write_duration(out, s->settle_ns);
         buf_add_u8(out, '\n');
     }
-    if (s->audit == AUDIT_FULL && s->audits_one_voter) {
-        buf_add_str(out, "audit: one-voter\n");
-    } else if (s->audit != AUDIT_STATE) {
-        buf_printf(out, "audit: %s\n", s->audit == AUDIT_FULL ? "full" : "none");
+    if (s->audit != AUDIT_STATE) {
+        const char *full = s->audits_one_voter ? "one-voter" : "full";
+        buf_printf(out, "audit: %s\n", s->audit == AUDIT_FULL ? full : "none");
     }
     if (s->avoided != 0) {
         buf_add_str(out, "avoid: [");

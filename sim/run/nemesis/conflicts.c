@@ -33,7 +33,10 @@ static const struct conflict {
     {TOPIC_KEYS,
      .first = "Txn: {compare: [{key: $K, target: MOD, result: LESS, mod_revision: $D}], success: "
               "[{request_put: {key: $K, value: $V}}], failure: [{request_range: {key: $K}}]}"},
-    {TOPIC_KEYS, .first = "Watch: {create_request: {key: $K, range_end: $E, start_revision: $C}}"},
+    {TOPIC_KEYS, .first = "Txn: {success: [{request_range: {key: $K, range_end: $E}}]}"},
+    {TOPIC_KEYS,
+     .first =
+         "Watch: {create_request: {key: $K, range_end: $E, start_revision: $C, prev_kv: true}}"},
     {TOPIC_KEYS | TOPIC_DATABASE, .first = "Put: {key: $K, value: $V}", "Compact: {revision: $D}",
      .removes = true},
 

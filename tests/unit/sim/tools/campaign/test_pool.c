@@ -57,7 +57,7 @@ static struct pool *pool_with(size_t workers)
 
 static void give(struct pool *pool, uint64_t tag, uint32_t what, bool alone)
 {
-    struct pool_job job = {tag, what, alone};
+    struct pool_job job = {.tag = tag, .what = what, .alone = alone};
     assert_true(pool_has_room(pool));
     assert_int_equal(pool_give(pool, &job), 0);
 }

@@ -11,8 +11,8 @@
 #include "campaign/campaign.h"
 #include "cmd.h"
 
-#define OPTION_BITS ((size_t)2 * APP_COMMANDS_MAX) /* first those of --app, then those of --image \
-                                                    */
+/* The bits of --app come first, then those of --image. */
+#define OPTION_BITS ((size_t)2 * APP_COMMANDS_MAX)
 
 static bool is_executable(const char *path)
 {

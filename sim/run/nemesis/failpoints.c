@@ -189,7 +189,7 @@ static void add_trap(struct failpoint_rounds *r, const struct victim *victim,
 }
 
 /* Returns the chance of a trap in this round of a run with conflicts. It is inverse to the number
- * of rounds in which the failpoint will be passed, if that goes on as so far. Most races lie
+ * of rounds in which the failpoint will be passed at its present rate. Most races lie
  * between two critical sections, and few in code whose pause blocks all writes. */
 static uint32_t even_chance_ppm(const struct failpoint_rounds *r, const struct failpoint_use *use)
 {

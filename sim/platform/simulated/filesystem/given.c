@@ -82,7 +82,7 @@ void given_list(struct open_file *dir, void (*each)(struct open_file *dir, const
 
 /* Events ----------------------------------------------------------------------------------------*/
 
-/* Linux deletes a replaced file, and ends its watches, when nobody has it open any more. */
+/* Linux deletes a replaced file, and ends its watches, when its last descriptor is closed. */
 static void note_if_deleted(struct filesystem *fs, const struct object *replaced)
 {
     for (size_t i = 0; i < fs->files.count; i++) {

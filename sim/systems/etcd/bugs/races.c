@@ -282,10 +282,13 @@ static struct bug_match downgrade_times_out(const struct bug *bug, struct journa
                                             const struct symptom *s)
 {
     const struct failure *f = s->failure;
+    if (!slice_starts_with(slice_str(f->checker), "step/ctl")) {
+        return NO_MATCH; /* the finding of a history has no text yet */
+    }
     const bool is_downgrade =
         strstr(f->text, "downgrade enable") != NULL || strstr(f->text, "downgrade cancel") != NULL;
-    if (!slice_starts_with(slice_str(f->checker), "step/ctl") || !is_downgrade ||
-        strstr(f->text, "context deadline exceeded") == NULL || journal->faults.count > 0) {
+    if (!is_downgrade || strstr(f->text, "context deadline exceeded") == NULL ||
+        journal->faults.count > 0) {
         return NO_MATCH;
     }
     return etcd_match(journal, bug, 0, f->time_ns, bug->evidence);

@@ -16,6 +16,8 @@ timeline:
   - {after: 200ms, start: {member: n1, flags: {listen-peer-urls: "https://0.0.0.0:2380"}}, expect: *refused}
   - {after: 200ms, start: n1}
   - {after: 1s, ctl: put a 1, expect: ok}
+reaches:
+  - printed(n1, "address already in use")
 avoid: known-bugs
 audit: one-voter
 gc: rare

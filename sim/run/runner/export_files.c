@@ -105,8 +105,9 @@ struct written_copying {
  */
 static const char *path_below(const char *path, const char *directory)
 {
-    size_t len = strlen(directory + 1);
-    return strncmp(path, directory + 1, len) == 0 && path[len] == '/' ? path + len + 1 : NULL;
+    const char *relative = directory + 1;
+    size_t len = strlen(relative);
+    return strncmp(path, relative, len) == 0 && path[len] == '/' ? path + len + 1 : NULL;
 }
 
 static int write_written_piece(void *data, const char *name, uint64_t offset, struct slice bytes)

@@ -120,7 +120,8 @@ static void add_used(const struct user_files *files, struct buf *out)
 
 void user_files_checksums(const struct user_files *files, struct buf *out)
 {
-    for (const struct user_files *one = files; one != NULL; one = one->next) {
+    add_used(files, out);
+    for (const struct user_files *one = files->next; one != NULL; one = one->next) {
         add_used(one, out);
     }
     if (files->listed_text.len > 0) {

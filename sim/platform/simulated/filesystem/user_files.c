@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/macros.h"
@@ -178,10 +179,11 @@ struct user_files *user_files_new(void)
 
 void user_files_free(struct user_files *files)
 {
+    struct mem_pool *pool = files->pool;
     for (const struct user_files *one = files; one != NULL; one = one->next) {
         code_files_close(one);
     }
-    mem_pool_free(files->pool);
+    mem_pool_free(pool);
 }
 
 /* Finding files ---------------------------------------------------------------------------------*/
@@ -339,6 +341,7 @@ int user_path_find(struct filesystem *fs, const char *path, struct object *objec
     if (file == NULL) {
         return python_hook_find(path, object);
     }
+    ASSERT(file->name != NULL);
     if (file->target != NULL) {
         *object = (struct object){.source = SOURCE_TEXT,
                                   .type = S_IFLNK,

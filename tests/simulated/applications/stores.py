@@ -57,7 +57,7 @@ class Hashicorp(Case):
         self.assertIn("store-sweep-", self.quorate("campaign", "stores", *ON, "--time", "20s", "--jobs", "1", "--list"))
         # All of that campaign but its sweeps, which take minutes.
         own = (HERE.parents[2] / "scenarios/stores").iterdir()
-        said = self.quorate("campaign", *(f"stores/{path.name}" for path in sorted(own) if path.suffix != ".include"), "raft/any-store",
+        said = self.quorate("campaign", *(f"stores/{path.stem}" for path in sorted(own) if path.suffix != ".include"), "raft/any-store",
                             *ON, "--program", "new=./driver", "--seeds", "1..1", "--jobs", "1")
         self.assertNotIn("NOT run", said)
         self.assertIn("store/linearizable", find(self, "leader-paused", "--env", "READS=local"))

@@ -102,5 +102,9 @@ bool quota_refuses(struct grpc_call *call, uint64_t cost, const struct mvcc_put 
 
 void quota_applied(struct server *server)
 {
-    server->quota_reached = server->quota_reached || !fits(server, 0);
+    /* While the log is replayed at startup, compactions free their space later than they did
+     * originally, so the keys can exceed the quota for a moment. */
+    if (server->published && !fits(server, 0)) {
+        server->quota_reached = true;
+    }
 }

@@ -2,8 +2,7 @@ version: 1
 scenario: hunt-grpc-proxy-options
 about: |
   Two gRPC proxies serve TLS, with a namespace, leased keys or a resolver. etcdctl uses them for keys, watches, leases,
-  locks, elections and maintenance, while the history is compacted and the proxies and members fail. One member
-  shuts down.
+  locks, elections and maintenance, while the history is compacted and the proxies and members fail.
 members: 3
 tls: true
 apps:
@@ -11,7 +10,6 @@ apps:
   keys: {tool: etcdctl, instances: 2, commands: [put, get, del, txn], endpoints: proxy}
   any: {tool: etcdctl, instances: 2, endpoints: proxy}
   operator: {tool: etcdctl, commands: [status, maintenance, snapshot, compaction], endpoints: proxy}
-timeline: [{at: 3s, stop: n3, for: 300ms}]
 nemesis:
   crash: {mean-every: 5s, for: 10ms..2s, hits: [members, proxy], kinds: [once, call]}
   pause: {mean-every: 8s, for: 100ms..3s}

@@ -153,7 +153,7 @@ static void test_calls_over_tls_are_read_and_checked(void **state)
 static void test_a_forbidden_command_that_succeeds_is_found(void **state)
 {
 #define WITHOUT_ROLE(key)                                                                          \
-    ONE "tls: true\nflags: {bcrypt-cost: 4}\nuntil: 1s\n"                                          \
+    ONE "tls: true\nflags: {bcrypt-cost: 4, client-cert-auth: true}\nuntil: 1s\n"                  \
         "apps: {c: {tool: etcdctl, running: 0, commands: del" key "}}\n"                           \
         "timeline:\n"                                                                              \
         "  - {at: 0s, calls: [{UserAdd: {name: root, password: r}}, {UserGrantRole: {user: root, " \

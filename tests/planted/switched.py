@@ -112,7 +112,9 @@ class Switched(unittest.TestCase):
             drawn.update(re.findall(r'swarm_(?:set|has)_flag\(\w+, "([a-z-]+)"', file.read_text()))
         drawn = {name for name in drawn if name.removeprefix("experimental-") not in SIZES}
         # The compaction mode is drawn only for etcd: in its aged runs, and because a configuration file of 3.4 has to name it.
-        self.assertEqual(drawn, {*FLAGS, "discovery-srv", "auto-compaction-mode"})
+        # settings.c draws these only for etcd, too; configuration.c asks for them because that file has no key for them.
+        without_key = {"raft-read-timeout", "peer-cert-allowed-hostname", "peer-skip-client-san-verification"}
+        self.assertEqual(drawn, {*FLAGS, "discovery-srv", "auto-compaction-mode", *without_key})
 
     def test_an_ignored_flag_is_found(self):
         for name, (flags, rest, fingerprint) in FLAGS.items():

@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""Runs the examples of a page of the manual in a folder that has only examples/: examples.py QUORATE PAGE [--write]
+"""Runs the examples of a page of the manual in a directory that has only examples/: examples.py QUORATE PAGE [--write]
 
 A block ```yaml is written to SCENARIO.yaml. In a block ```console each line `$ COMMAND` is run, and must print the
-lines below it, where `...` stands for any lines, or within a line for any words. It must exit 0, unless it ends
-in `# exit N`. `$ NAME='VALUE'` sets a variable; $OLD and $NEW are the etcd in PATH. A scenario that no command names
-has to pass on `sim`.
+lines below it, where a line `...` stands for any lines. It must exit 0, unless it ends in `# exit N`. `$ NAME='VALUE'`
+sets a variable; $OLD and $NEW are the etcd in PATH. A scenario that no command names has to pass on `sim`.
 
-Every number and hash that is shown must be the printed one. --write puts today's into the page."""
+--write pastes what the commands print, and names the etcd that it used. README.md in this directory has the details."""
 
 import os
 import pathlib
@@ -16,66 +15,67 @@ import subprocess
 import sys
 import tempfile
 
-WRITE = sys.argv[3:] == ["--write"]
-# What --write replaces: hashes, members, numbers with their plural or unit, and the lanes of a timeline.
-FIGURE = r"\b(?:[0-9a-f]{7,16}\b|n\d\b|\d+(?:[. ]\d+)*(?:ms|s)?)|[Lfcxu]{40,}"
+import excerpt
+
+USES_ETCD = re.compile(r"^\$ .*(sim:etcd|--on etcd|--etcd|etcdctl|--app| -- |quorate (runbook|bugs|self-check))", re.M)
+# The numbers of these commands depend on real time, or on the build of a shell, an interpreter, a debugger or a store.
+NOT_REPEATABLE = re.compile(r"--app| -- |--start-command|sim:store|--on (\S+,)?etcd|--time|--debug|go test")
+ORIGIN = "The output on this page was made with {}."
+NAMED_ETCD = re.compile("^" + ORIGIN.format("(.*)")[:-1] + r"\.$", re.M)
 
 
-def pattern_of(text, any_figures):
-    parts = re.split(f"({FIGURE})", text) if any_figures else [text]
-    literals = [r"\s+".join(map(re.escape, re.split(r"\s+", part))) for part in parts[::2]]
-    singulars = [re.sub(r"^(\\s\+[a-z]+?)s?\b", r"\1s?", literal) for literal in literals[1:]]
-    return f"(?:{FIGURE})".join([literals[0], *singulars])
-
-
-def match_line(shown, printed, any_figures):
-    """Returns the printed line, with `...` where `shown` has it, or None if it does not fit."""
-    pieces = [piece.strip() for piece in re.split(r"(?<!\S)\.\.\.(?!\S)", shown)]
-    groups = [rf"(\s*(?<!\S){pattern_of(piece, any_figures)}(?!\S))" if piece else "()" for piece in pieces]
-    found = re.fullmatch(".*?".join(groups) + r"\s*", printed)
-    if not found:
+def installed_etcd():
+    """Returns the exact name of the etcd in PATH, or None unless it is from a Debian package."""
+    if shutil.which("etcd") != "/usr/bin/etcd" or not shutil.which("dpkg-query"):
         return None
-    first, *others = found.groups()
-    line = " ... ".join([first, *map(str.strip, others)]).rstrip()
-    return shown[:shown.index("...")] + line.lstrip() if others and not first else line
+    query = ["dpkg-query", "--show", "--showformat", "Debian's etcd ${Version} for ${Architecture}", "etcd-server"]
+    return subprocess.run(query, capture_output=True, text=True).stdout or None
 
 
-def match(shown, printed, any_figures=False):
-    """Returns `shown` with the printed lines in the place of its own, or None if it does not fit."""
-    if not shown:
-        return None if printed else []
-    if shown[0].strip() == "...":
-        fits = (match(shown[1:], printed[skipped:], any_figures) for skipped in range(len(printed) + 1))
-        return next(([shown[0], *rest] for rest in fits if rest is not None), None)
-    line = match_line(shown[0], printed[0], any_figures) if printed else None
-    rest = None if line is None else match(shown[1:], printed[1:], any_figures)
-    return None if rest is None else [line, *rest]
+class Page:
+    def __init__(self, text, writes):
+        self.text, self.writes = text, writes
+        self.uses_etcd = USES_ETCD.search(text) is not None
+        named = NAMED_ETCD.search(text)
+        self.has_other_etcd = named is not None and named[1] != installed_etcd()
 
+    def is_true(self, command, shown, printed):
+        if self.has_other_etcd:
+            # Another etcd elects other leaders and has other bugs, which changes whole lines.
+            return all(line in printed for line in shown if line.startswith("verdict: "))
+        return excerpt.is_excerpt(shown, printed, excerpt.FIGURES if NOT_REPEATABLE.search(command) else excerpt.VOLATILE)
 
-def run_command(text):
-    command, *shown = text.splitlines()
-    if assignment := re.fullmatch(r"(\w+)='([^']*)'", command):
-        os.environ[assignment[1]] = assignment[2]
-    done = subprocess.run(command, shell=True, capture_output=True, text=True)
-    code = re.search(r"# exit (\d)$", command)
-    lines = match(shown, done.stdout.splitlines())
-    if lines is None and WRITE:
-        lines = match(shown, done.stdout.splitlines(), any_figures=True)
-    if done.returncode != (int(code[1]) if code else 0) or lines is None:
-        sys.exit(f"the page says:\n$ {text}\nthe command exits {done.returncode} and prints:\n{done.stdout}{done.stderr}"
-                 "\nIf only numbers differ, --write updates them; see docs/internals/manual.md.")
-    return "\n".join([f"$ {command}", *lines, ""])
+    def run_command(self, text):
+        command, *shown = text.splitlines()
+        if assignment := re.fullmatch(r"(\w+)='([^']*)'", command):
+            os.environ[assignment[1]] = assignment[2]
+        done = subprocess.run(command, shell=True, capture_output=True, text=True)
+        printed = [line.rstrip() for line in done.stdout.splitlines()]
+        code = re.search(r"# exit (\d)$", command)
+        if done.returncode != (int(code[1]) if code else 0) or not (self.writes or self.is_true(command, shown, printed)):
+            sys.exit(f"the page says:\n$ {text}\nthe command exits {done.returncode} and prints:\n{done.stdout}{done.stderr}"
+                     "\nIf that output is right, --write pastes it; see tests/simulated/manual/README.md.")
+        return "\n".join([f"$ {command}", *excerpt.renewed(shown, printed), ""])
 
+    def run_block(self, block):
+        language, text = block.groups()
+        if language == "yaml":
+            file = re.search(r"^scenario: (\S+)", text, re.M)[1] + ".yaml"
+            pathlib.Path(file).write_text(text)
+            if not re.search(rf"^\$ .* {re.escape(file)}", self.text, re.M):
+                self.run_command(f"quorate run {file}\n...")
+            return block[0]
+        return "```console\n" + "".join(map(self.run_command, re.split(r"^\$ ", text, flags=re.M)[1:])) + "```"
 
-def run_block(block):
-    language, text = block.groups()
-    if language == "yaml":
-        file = re.search(r"^scenario: (\S+)", text, re.M)[1] + ".yaml"
-        pathlib.Path(file).write_text(text)
-        if not re.search(rf"^\$ .* {re.escape(file)}", block.string, re.M):
-            run_command(f"quorate run {file}\n...")
-        return block[0]
-    return "```console\n" + "".join(map(run_command, re.split(r"^\$ ", text, flags=re.M)[1:])) + "```"
+    def run(self):
+        """Returns the page with the output of today."""
+        if self.writes and self.uses_etcd and not installed_etcd():
+            sys.exit("--write needs the etcd of Debian's package etcd-server first in PATH, because the page has to name it")
+        text = re.sub(r"^```(yaml|console)\n(.*?)^```", self.run_block, self.text, flags=re.M | re.S)
+        if not self.uses_etcd:
+            return text
+        origin = ORIGIN.format(installed_etcd())
+        return NAMED_ETCD.sub(origin, text) if NAMED_ETCD.search(text) else f"{text}\n{origin}\n"
 
 
 if __name__ == "__main__":
@@ -83,11 +83,14 @@ if __name__ == "__main__":
     os.environ["PATH"] = f"{pathlib.Path(sys.argv[1]).resolve().parent}:{os.environ['PATH']}"
     for variable in "GITLAB_CI", "GITHUB_ACTIONS":
         os.environ.pop(variable, None)
-    page = pathlib.Path(sys.argv[2]).resolve()
     os.environ["OLD"] = os.environ["NEW"] = shutil.which("etcd") or "etcd"
-    with tempfile.TemporaryDirectory() as folder:
-        os.chdir(folder)
+    path = pathlib.Path(sys.argv[2]).resolve()
+    page = Page(path.read_text(), writes=sys.argv[3:] == ["--write"])
+    with tempfile.TemporaryDirectory() as directory:
+        os.chdir(directory)
         shutil.copytree(examples, "examples")
-        renewed = re.sub(r"^```(yaml|console)\n(.*?)^```", run_block, page.read_text(), flags=re.M | re.S)
-    if WRITE:
-        page.write_text(renewed)
+        today = page.run()
+    if page.writes:
+        path.write_text(today)
+    elif page.has_other_etcd:
+        print("the page names another etcd than the one in PATH, so only exit codes and verdicts were compared")

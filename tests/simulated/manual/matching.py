@@ -2,30 +2,51 @@
 """Checks that examples.py notices every wrong number, and what --write makes of it."""
 
 import unittest
+from unittest import mock
 
-from examples import match
+import examples
+from excerpt import FIGURES, VOLATILE, is_excerpt, renewed
 
 PRINTED = ["  n1 leads", "twice:   the same, 7464 events, hash 0a1b2c3d4e5f6071", "outage   1.10s; 1 request failed"]
 
 
 class Matching(unittest.TestCase):
     def test_true_lines_fit_unchanged(self):
-        for shown in (PRINTED, ["..."], ["  n1 ...", "...", "outage   1.10s; ... failed"], ["  ... leads", "..."],
-                      ["...", "twice:   the same, ... events, hash ...", "..."], ["  n1 leads ...", "..."]):
-            self.assertEqual(match(shown, PRINTED), shown)
+        for shown in PRINTED, ["..."], [PRINTED[0], "...", PRINTED[2]], ["...", PRINTED[1], "..."]:
+            self.assertTrue(is_excerpt(shown, PRINTED, VOLATILE), shown)
+            self.assertEqual(renewed(shown, PRINTED), shown)
 
     def test_wrong_figures_fail_and_are_rewritten(self):
-        for wrong, right in {"  n2 leads": "  n1 leads",
-                             "twice: the same, 6287 events, ...": "twice:   the same, 7464 events, ...",
-                             "twice: ... 464 events, ...": "twice: ... 7464 events, ...",
-                             "twice: ... hash 0a1b2c3d4e5f6072": "twice: ... hash 0a1b2c3d4e5f6071",
+        for wrong, right in {"  n2 leads": PRINTED[0],
+                             PRINTED[1].replace("7464", "464"): PRINTED[1],
+                             PRINTED[1].replace("6071", "6072"): PRINTED[1],
                              "outage 900ms; 11 requests failed": PRINTED[2]}.items():
-            self.assertIsNone(match(["...", wrong, "..."], PRINTED), wrong)
-            self.assertEqual(match(["...", wrong, "..."], PRINTED, any_figures=True), ["...", right, "..."])
+            self.assertFalse(is_excerpt(["...", wrong, "..."], PRINTED, VOLATILE), wrong)
+            self.assertTrue(is_excerpt(["...", wrong, "..."], PRINTED, FIGURES), wrong)
+            self.assertEqual([line for line in renewed(["...", wrong, "..."], PRINTED) if line != "..."], [right])
 
-    def test_wrong_words_and_missing_lines_are_not_rewritten(self):
-        for shown in ["  n1 follows", "..."], ["  n1 lea ...", "..."], PRINTED[:2], [*PRINTED, "more"], ["", "..."]:
-            self.assertIsNone(match(shown, PRINTED, any_figures=True), shown)
+    def test_wrong_words_and_missing_lines_fail_and_get_the_whole_output(self):
+        for shown in ["  n1 follows", "..."], PRINTED[:2], [*PRINTED, "more"], ["", "..."], []:
+            self.assertFalse(is_excerpt(shown, PRINTED, FIGURES), shown)
+            self.assertEqual(renewed(shown, PRINTED), PRINTED)
+
+    def test_the_beginning_of_a_line_selects_it_and_empty_gaps_go(self):
+        self.assertEqual(renewed(["...", "outage ...", "..."], PRINTED), ["...", PRINTED[2]])
+
+    def test_real_times_and_build_ids_are_neither_compared_nor_rewritten(self):
+        shown = ["a   seed 1   build 1234abc", "(14.00s simulated in 1.22s)", "  a    3    3    .    0.29s    4/4"]
+        printed = ["a   seed 1   build 9e4a166-dirty", "(14.00s simulated in 12.5s)", "  a    3    3    .   10.41s    4/4"]
+        self.assertEqual(renewed(shown, printed), shown)
+        self.assertFalse(is_excerpt(["...", "(15.00s simulated in 1.22s)", "..."], printed, VOLATILE))
+
+    def test_numbers_count_only_with_the_etcd_that_the_page_names(self):
+        command, shown = "quorate run a --on sim:etcd", ["outage 1s", "verdict: pass"]
+        for installed, accepts_other_numbers in ("etcd 1", False), ("etcd 2", True):
+            with mock.patch.object(examples, "installed_etcd", return_value=installed):
+                page = examples.Page(examples.ORIGIN.format("etcd 1"), writes=False)
+            self.assertTrue(page.is_true(command, shown, shown))
+            self.assertEqual(page.is_true(command, shown, ["outage 2s", "verdict: pass"]), accepts_other_numbers)
+            self.assertFalse(page.is_true(command, shown, ["outage 1s", "verdict: unsafe"]))
 
 
 unittest.main()

@@ -24,8 +24,9 @@ def broken_links(page):
 
 def wide_lines(page):
     text = page.read_text()
+    printed = {line for block in blocks(page, "console") for line in block.splitlines() if not line.startswith("$ ")}
     for number, line in enumerate(text.splitlines(), 1):
-        if len(line) > COLUMNS_MAX and not (line.startswith("|") and GENERATED in text):
+        if len(line) > COLUMNS_MAX and line not in printed and not (line.startswith("|") and GENERATED in text):
             yield f"{page}:{number}: {len(line)} columns; the limit is {COLUMNS_MAX}"
 
 

@@ -9,7 +9,8 @@ reach every block with a line that it wrote, except those that end the process. 
 whole server.
 
 A block that is never reached names a fault, an operation or a size that no scenario generates, unless it is dead code or
-needs a malformed request or message. Add what is missing to the tables from which `raft-swarm` draws (CONTRIBUTING.md).
+needs a malformed request or message. Add what is missing to the tables from which `raft-swarm` draws
+(sim/run/nemesis/README.md).
 """
 
 import argparse

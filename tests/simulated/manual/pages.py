@@ -8,6 +8,7 @@ import sys
 from manual import DOCS, GENERATED, ROOT, blocks, prose, user_pages
 
 COLUMNS_MAX = 120
+SOURCES = "core", "examples", "packaging", "scenarios", "sim", "tests"
 
 
 def anchors(page):
@@ -59,7 +60,8 @@ def mistakes():
     docs = sorted(DOCS.rglob("*.md"))
     reports = sorted((ROOT / "reports").rglob("*.md"))
     wrapped = [*docs, ROOT / "README.md", ROOT / "scenarios/README.md"]
-    for page in [*wrapped, ROOT / "CONTRIBUTING.md", ROOT / "core/README.md", *ROOT.glob("sim/**/README.md"), *reports]:
+    readmes = [page for top in SOURCES for page in (ROOT / top).rglob("README.md")]
+    for page in sorted({*wrapped, ROOT / "CONTRIBUTING.md", *readmes, *reports}):
         yield from broken_links(page)
     for page in wrapped:
         yield from wide_lines(page)

@@ -2,7 +2,14 @@
  *
  * A request or connection that fails shows by itself that the instance was cut off while it was
  * making calls. A pause, or the end of an idle connection, also hits a program that has finished
- * its calls. These count only if the instance held a watch, or if its next call was not overdue. */
+ * its calls. These count only if the instance held a watch, or if its next call was not overdue.
+ *
+ * A watch is lost when a member cancels it, or when its connection ends at either side, even if the
+ * program does not notice. A watch that the program closes is not lost, unless a fault had silenced
+ * its connection.
+ *
+ * A served call is one that succeeded. A login is none, and neither is a Status or MemberList after
+ * a failed call about keys or leases. A Lock that still waits at a member counts like a watch. */
 #include "journal/app_recovery.h"
 
 #include "base/each.h"

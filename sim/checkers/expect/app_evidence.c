@@ -1,6 +1,11 @@
 /* Three plain facts show that a run has not tested an application: it had exited before the first
  * fault, it never tried to connect, or nothing that it sent was served although the cluster could
- * serve. Nothing here guesses what an application is meant to do. */
+ * serve. Nothing here guesses what an application is meant to do.
+ *
+ * An application counts as never served after five failed calls of one method in one run, or after
+ * failed calls in two runs of a campaign. For the command after `--`, one failure without a fault
+ * is enough. In a scenario with `apps`, a command that connects to an instance or only asks for
+ * steps needs no member. */
 #include "base/duration.h"
 #include "base/macros.h"
 #include "impl.h"

@@ -1,4 +1,14 @@
-/* Requires evidence that the leaders of an application were elected, and have met the faults. */
+/* Requires evidence that the leaders of an application were elected, and have met the faults.
+ *
+ * The faults have not tested an election (`run/no-fault-met`) if the instances reported a leader
+ * although they neither wrote a key nor talked to each other. Nor have they if there hardly ever
+ * was a leader: for less than 5% of the timeline, never when a fault began, and no later leader
+ * wrote a key or led for 100 ms.
+ *
+ * The checks of leaders apply only to a run that has faults and an expectation about those leaders.
+ * If that expectation limits the time without a leader, it replaces two of them: that leaders last
+ * for more than a moment, and that there is a leader at the end. If the cluster itself is stalled,
+ * a missing takeover is reported as `application/decided`. */
 #include "base/duration.h"
 #include "impl.h"
 

@@ -1,5 +1,15 @@
 /* Follows for how long each healthy quorum (oracle/oracle.h) has been one, and records when its
- * members had to serve. */
+ * members had to serve.
+ *
+ * Learners do not matter, and a new member that is still starting with an outdated
+ * --initial-cluster does not count towards a quorum.
+ *
+ * A voter outside the quorum can still disturb it. If such a voter has a faulty disk, CPU or link,
+ * it is usually treated as down, and writes must succeed. The exception is a faulty voter that is
+ * the leader or starts an election, and whose messages reach the quorum. On real processes and on
+ * other stores, votes cannot be seen, so such an election could be missed between two polls. There,
+ * a quorum that receives a faulty voter's messages counts as healthy only while the leader is one
+ * of its own members. */
 #include "impl.h"
 
 static bool is_impaired(const struct member_view *m)

@@ -1,4 +1,14 @@
-/* Finds the outcome of a run in its journal and figures. */
+/* Finds the outcome of a run in its journal and figures.
+ *
+ * An outage is measured for the worst-affected client group. It is the longest time in which that
+ * group got no response, had no successful write, or had no client that held its lock, lease or
+ * leadership. Time in which the cluster had no leader also counts. These do not make the outcome
+ * worse:
+ *
+ * - periods in which no client sent a request;
+ * - requests that were rejected as invalid, if `random-*` workloads provoke such errors on purpose;
+ * - random faults that found no member to hit, or that the platform does not support, as long as
+ *   it supports some of the others. */
 #include "impl.h"
 
 #include "base/each.h"

@@ -3,7 +3,12 @@
  * The member acknowledges writes in a bare quorum. It restarts, and forms a quorum with those that
  * have missed the writes, which are then read. While all members run, the leader repairs whatever
  * one of them has lost or mixed up, and no client notices. A restart can also cure a member that is
- * stuck, so the members are checked before each round of restarts. */
+ * stuck, so the members are checked before each round of restarts.
+ *
+ * A member that is late by a second in such a check, and serves only under the next leader,
+ * leaves the rule unchecked. The relay waits up to two minutes for each quorum. On a store it
+ * also retries a failed put or get every second, for the driver's `recovery_seconds`. A
+ * recording has the written-out steps, marked with `relay-part` so that they keep their retries. */
 #include "base/macros.h"
 #include "expand.h"
 #include "steps.h"

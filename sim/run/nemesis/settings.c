@@ -1,5 +1,5 @@
-/* The flags that `configuration: random` picks for etcd. docs/reference/random.md lists those that
- * no run picks, and simulated.etcd.flags compares both with `etcd --help`. */
+/* The flags that `configuration: random` picks for etcd. README.md lists those that no run picks,
+ * and simulated.etcd.flags compares both with `etcd --help`. */
 #include "impl.h"
 
 #include "base/macros.h"

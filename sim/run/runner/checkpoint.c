@@ -1,3 +1,6 @@
+/* A run is not forked, and starts from the beginning, if a simulated disk has spilled to a
+ * temporary file, shared memory is in swap, or a program has written to a private mapping of a
+ * simulated file. A fork could change its result then. */
 #define _GNU_SOURCE /* for SOCK_CLOEXEC */
 #include "runner/checkpoint.h"
 

@@ -1,4 +1,4 @@
-"""Random runs pick each flag of the etcd in PATH, or the manual says why they do not: flags.py QUORATE [TEST]."""
+"""Random runs pick each flag of the etcd in PATH, or the README of the nemesis says why they do not: flags.py QUORATE [TEST]."""
 import fnmatch
 import pathlib
 import re
@@ -35,7 +35,7 @@ def picked_flags():
 
 
 def listed_patterns():
-    section = (ROOT / "docs/reference/random.md").read_text().split("## Flags that no seed picks")[1].split("\n## ")[0]
+    section = (NEMESIS / "README.md").read_text().split("## Flags that no seed picks")[1].split("\n## ")[0]
     return [pattern for cell in re.findall(r"^\| (`.*?) \| \S.* \|$", section, re.M) for pattern in re.findall(r"`(.*?)`", cell)]
 
 

@@ -491,7 +491,7 @@ class Coverage(Case):
         self.assertEqual(keys - set(re.findall(r"([\w-]+):", steps)), {"probe"})
 
     def test_each_selector_has_a_case(self):
-        selectors = first_column("scenarios.md", "Members and sites") | first_column("faults.md", "The ends of a fault")
+        selectors = first_column("scenarios.md", "Members and sites") | first_column("faults.md", "Which links a network fault hits")
         self.assertGreaterEqual(len(selectors), 12)
         self.assertEqual(selectors - set(re.findall(r"[\w-]+", " ".join(end[0] for end in ENDS))), set())
 

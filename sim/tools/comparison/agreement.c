@@ -1,4 +1,8 @@
-/* Says whether the simulator and real processes agree on what a scenario does to one server. */
+/* Says whether the simulator and real processes agree on what a scenario does to one server.
+ *
+ * `time-until-all-serve` begins at the end of the last fault, and ends with the last gap of more
+ * than a second between the acknowledged writes of any one member. If such a gap lasts until the
+ * end of the timeline, the value is `never` (null in JSON). It is not measured with --during. */
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/json.h"

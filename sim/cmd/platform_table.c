@@ -58,8 +58,8 @@ void platform_table_markdown(struct buf *out)
         "A trigger needs an event that is visible, a flag needs a server that has it, and "
         "`--interactive` needs real time.\n"
         "On real processes, `power-off` and `disk` need seccomp, and packet-level faults need\n"
-        "[network namespaces](../guides/real-processes.md#the-network). Other features are "
-        "rejected with these messages:\n\n");
+        "[network namespaces](../guides/compare.md#network-faults-on-real-processes).\n"
+        "Other features are rejected with these messages:\n\n");
     for (enum ability a = 0; a < ABILITY_COUNT; a++) {
         if (abilities[a].refusal != NULL) {
             buf_printf(out, "* %s\n", abilities[a].refusal);

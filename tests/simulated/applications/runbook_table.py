@@ -1,5 +1,6 @@
 """The commands of a runbook, the faults at them, and their table: runbook_table.py QUORATE [TEST]."""
 import json
+import os
 import re
 import shlex
 import unittest
@@ -192,6 +193,13 @@ class Replay(Case):
             words = shlex.split(case["replay"])
             run = json.loads(self.quorate("run", "--json", *words[2:], code=UNMET * (case["result"] == "failed")))
             self.assertEqual(run["trace_hash"], case["trace_hash"], case["case"])
+
+
+class Examples(Case):
+    def test_the_careful_restart_passes(self):
+        # The whole table takes half a CPU minute, and the guide runs one case with a fault.
+        faults = [] if os.environ.get("QUORATE_ALL") else ["--faults=none"]
+        self.quorate("runbook", "--jobs=1", *faults, "--", str(runs.HERE.parents[2] / "examples/runbooks/restart-careful.sh"))
 
 
 if __name__ == "__main__":

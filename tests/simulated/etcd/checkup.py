@@ -314,6 +314,7 @@ timeline:
 expect:
   - {during: 0s .. calm, slow-syncs: 0, failed-proposals: 0}
   - {at: end, database-bytes: ">= 2000000", slow-syncs: ">= 1", wal-sync-p99: "== 2048ms"}
+  - {at: end, database-used-bytes: "> 0", pending-proposals: "< 5", backend-commit-p99: "> 0s"}
 """)
         self.quorate("run", file, *ON, "--twice")
         self.assertIn("`data` needs --on sim:etcd", self.quorate("run", file, code=2))

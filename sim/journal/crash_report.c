@@ -1,3 +1,27 @@
+/* The crash message of a store's server is its last line of output, or its Go panic. If the
+ * output ends with a backtrace or a crash handler's dump, the lines before that are searched
+ * instead, for the first of these:
+ *
+ *   - a failed assertion;
+ *   - a panic or uncaught exception of Go, Rust, C++ or Java;
+ *   - after a signal, a line with FATAL or PANIC;
+ *   - the last line before the backtrace.
+ *
+ * Except in Go, a server can survive a panic, so a panic counts only if it came shortly before
+ * the crash. If a crash handler reports a signal such as SIGSEGV, that report is the crash
+ * message. If another error follows the crash message, the fingerprint begins with that error.
+ *
+ * A panic or abort after a disk error is accepted if the text of that error is in one of three
+ * places. In the first two, its number is enough, as in "errno=5" or "os error 5".
+ *
+ *   - The crash message, unless it is a warning or says "retrying".
+ *   - Up to 8 adjacent lines that end with the crash message, if all have the level ERROR or
+ *     FATAL. If a line with PANIC or FATAL follows the disk error, they may also have no level.
+ *   - The last 8 lines of the output, or the last 8 before a Go panic.
+ *
+ * A Go panic that does not name the disk error is accepted only if it is raised outside of a
+ * package named raft. A signal such as SIGSEGV is never accepted, even if a crash handler then
+ * calls abort. */
 #include "journal/crash_report.h"
 
 #include <signal.h>

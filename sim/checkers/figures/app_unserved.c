@@ -7,7 +7,24 @@
  *   - the pause between two failed attempts, however long;
  *   - the time after its last attempt, if that has failed, until its program ends.
  *
- * A pause after which it is served at once is not added: that is how a slow poller recovers. */
+ * A pause after which it is served at once is not added: that is how a slow poller recovers.
+ *
+ * Only time in which the cluster had a leader with a quorum counts, and none in which a call
+ * blocks on purpose, as Lock does. A pause of more than 5 s between failed calls counts only for
+ * the upper bound.
+ *
+ *   - An instance is unserved while its calls fail, or are refused because of its token,
+ *     password or permissions. Any other rejection, such as that of a compacted revision, counts
+ *     as service, because the program has asked for it.
+ *   - It is also unserved while it waits for a connection, if the attempt fails or takes more
+ *     than 200 ms. gRPC connects in the background, so its wait counts only while its process
+ *     has no other connection.
+ *   - A client that offers HTTP/1.1 connects only when it has a request, so its TLS handshake
+ *     always counts as waiting. A failed handshake counts as a failed call about keys, although
+ *     the request may have been for /health.
+ *   - Some successful calls do not end an unserved period: an authentication; a Status or
+ *     MemberList while calls about keys or leases fail; and a lease renewal while calls about
+ *     keys fail. */
 #include "base/each.h"
 #include "base/macros.h"
 #include "impl.h"

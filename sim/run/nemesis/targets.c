@@ -1,5 +1,15 @@
 /* Whom a random fault hits. The same code draws faults for members and for the instances of one
- * application; this file has what differs. */
+ * application; this file has what differs.
+ *
+ * The instances of an application count as clients if the scenario has members, if there is only
+ * one, or if they record a `history` and elect no leader. A random partition cuts a client off
+ * from its servers. Otherwise they are peers, and are treated like members: several may crash at
+ * once or in a loop, and partitions of every kind but `burst` separate them from each other. In
+ * half of those partitions, the other applications can still reach all of them.
+ *
+ * The partition kind `burst`, the crash kinds `call` and `probe`, and `clients: true` need
+ * members, and are rejected if a fault hits only instances. `aim` always waits for events of
+ * members. */
 #include "impl.h"
 
 #define INSTANCE_PPM 500000 /* share of the faults, if they may hit both */

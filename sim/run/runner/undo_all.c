@@ -1,5 +1,10 @@
 /* The step `undo-all`: withdraws what applications have asked for, and then repairs the cluster
- * with ordinary steps, one at a time, until it is as the first of their steps found it. */
+ * with ordinary steps, one at a time, until it is as the first of their steps found it.
+ *
+ * It then waits for connections between members that are still silent, until TCP has resumed or
+ * reset them. That can take as long as a partition has lasted, and at most 2 minutes. After a
+ * fault of a member, the cluster must have been healthy for 6 s, because etcd refuses membership
+ * changes until then. After 2 more minutes, the step gives up. */
 #include "base/duration.h"
 #include "base/macros.h"
 #include "run.h"

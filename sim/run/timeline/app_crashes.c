@@ -1,5 +1,8 @@
 /* Finds crashes that the exit code of an instance does not show, such as that of a server which a
- * script has started in the background. */
+ * script has started in the background.
+ *
+ * In a background process, an uncaught Python exception or a missing binary also fails the run.
+ * Other errors cause a warning. */
 #include "base/duration.h"
 #include "impl.h"
 #include "journal/exit_output.h"

@@ -1,4 +1,12 @@
-/* Checks how the processes of applications end, and names their failures. */
+/* Checks how the processes of applications end, and names their failures.
+ *
+ * After the SIGTERM at the end of a run, the exit code of every process in a script, loop or
+ * pipeline is checked, except of filters such as tee, which get no SIGTERM. The error of an
+ * interrupted etcdctl is ignored, and so is that of a script's kill whose target has already
+ * exited.
+ *
+ * An application that exits with an error within a second of every start and does no visible
+ * work makes the run undecided, even with `restart` or `exit: any`. */
 #include <signal.h>
 
 #include "base/each.h"

@@ -1,4 +1,4 @@
-/* Another Raft store, which is reached through a driver (docs/guides/store.md). */
+/* Another Raft store, which is reached through a driver (docs/reference/driver.md). */
 #include "scenario/driver.h"
 #include "store/run.h"
 #include "systems/systems.h"

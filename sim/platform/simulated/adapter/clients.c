@@ -3,7 +3,11 @@
  * server that serves has one process in reserve, and gets further ones as soon as requests need
  * them; one that refuses or hangs gets only a few.
  *
- * Times are those of the engine, so that no clock fault makes a client look stuck. */
+ * Times are those of the engine, so that no clock fault makes a client look stuck.
+ *
+ * A server gets at most eight writes, eight reads and nine requests in all at once. Further
+ * requests wait, and fail after a second. Once it has left a request without a response for 250
+ * ms, new clients start only up to three open writes and three open reads. */
 #include "base/assert.h"
 #include "base/fmt.h"
 #include "base/text.h"

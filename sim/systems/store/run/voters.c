@@ -1,6 +1,12 @@
 /* `status` can show a member as a follower although it has never returned from a fault, and the
  * examination of the quorums may cure it with a new leader. So the members are checked before it.
- * Without that examination, each one has to respond itself. */
+ * Without that examination, each one has to respond itself.
+ *
+ * A request that one member fails is passed to another, which could hide such a member too. So
+ * each has to respond to `status` and to catch up, and to serve a read if followers served reads
+ * in the warm-up. If they refuse reads and `status` has no `applied`, only the bare quorums show
+ * that a follower has caught up. If the voters are not known, a member that has responded to
+ * nothing since its last start makes the run undecided. */
 #include "base/macros.h"
 #include "journal/rule_results.h"
 #include "phases/examination.h"

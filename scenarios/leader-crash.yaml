@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: leader-crash
 about: |
   The leader's process is killed under load. The other members elect a new leader within two

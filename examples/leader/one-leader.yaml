@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: one-leader
 members: [n1, n2, n3]
 apps:

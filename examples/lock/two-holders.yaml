@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: two-holders
 about: |
   `etcdctl lock NAME COMMAND` lets its command continue when the lock's lease has expired. So a holder

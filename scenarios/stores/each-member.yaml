@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-each-member
 about: |
   Each member in turn is killed, and stays down until the other two serve writes and reads. It finds a member that the

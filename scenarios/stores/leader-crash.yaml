@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-leader-crash
 about: |
   The leader is killed under load, and restarts once the others serve, 15 seconds later at the earliest. How long is

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-leader-paused
 about: |
   The leader is paused until the others have replaced it, three times. Does it serve the waiting reads from its old

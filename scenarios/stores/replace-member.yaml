@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-replace-member
 about: |
   A fourth member joins under load, and an initial member is removed. Then another one is killed, so that the store

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: stores-unstarted-member
 about: |
   A cluster of one member adds a voter that nobody starts. If the store counts it at once, as etcd does, the quorum is

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: dqlite-interrupted-install
 about: |
   dqlite loses an acknowledged write, although processes are only killed. n3 is killed after it has stored the leader's

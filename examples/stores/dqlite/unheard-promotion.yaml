@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: dqlite-unheard-promotion
 about: |
   dqlite elects no leader although three of four voters are up. n4 is promoted while it is down, and the leader crashes

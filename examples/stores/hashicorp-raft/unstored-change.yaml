@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: hashicorp-unstored-change
 about: |
   The leader of hashicorp/raft fails to store a membership change, and uses the new configuration all the same.

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: zookeeper-empty-epoch-file
 about: |
   A ZooKeeper server has stored the leader's snapshot, and is killed before it writes the new epoch into

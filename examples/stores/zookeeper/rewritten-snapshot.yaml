@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: zookeeper-rewritten-snapshot
 about: |
   ZooKeeper loses an acknowledged write, although processes are only killed. n3 catches up by a snapshot, which is its

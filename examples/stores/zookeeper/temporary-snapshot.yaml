@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: zookeeper-temporary-snapshot
 about: |
   A ZooKeeper server that is killed while it stores the leader's snapshot can never start again. It loads the temporary

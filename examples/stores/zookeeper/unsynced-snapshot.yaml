@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: zookeeper-unsynced-snapshot
 about: |
   A new ZooKeeper server cannot start after a power failure, because it has fsynced its transaction log but not its only

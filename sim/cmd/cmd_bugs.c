@@ -326,8 +326,18 @@ const struct command command_bugs = {
             "what is expected for this version. ETCD is the binary or its directory (default:\n"
             "etcd in PATH). The command starts its own clusters, in the simulator if possible\n"
             "and otherwise as real processes. A failed run counts as a reproduction only if\n"
-            "it has evidence of the bug's cause. \"Not seen\" does not prove that a bug is\n"
-            "absent.",
+            "it has evidence of the bug's cause. Each bug gets one of these results:\n\n"
+            "  shows          the bug was reproduced\n"
+            "  hidden         a different known bug failed a run, and no run passed\n"
+            "  other failure  a run failed for an unknown reason\n"
+            "  not seen       the runs passed, but they may have missed a race, especially\n"
+            "                 on real processes\n"
+            "  undecided      no run was conclusive, for instance on an overloaded host; try\n"
+            "                 the bug again alone, with --only\n"
+            "  not run        the bug has no scenario, or the platform cannot inject its\n"
+            "                 fault or observe its effect\n\n"
+            "No result proves that a bug is absent. The version that is named as having the\n"
+            "fix comes from Quorate's list of known bugs, not from the test.",
     .options = options,
     .exits = exits,
     .examples = "quorate bugs\nquorate bugs /opt/etcd/etcd --json\n"

@@ -1,5 +1,5 @@
-/* `quorate explain [NAME]`: prints rows of the table of rules, or the questions for a message of
- * etcd. */
+/* `quorate explain [NAME]`: prints rows of the table of rules, known bugs, a campaign, a verdict,
+ * or the questions for a message of etcd. One name can be several of these. */
 #include "candidates.h"
 #include "cmd.h"
 #include "command.h"
@@ -10,6 +10,7 @@
 #include "rules/bug_match.h"
 #include "rules/explain.h"
 #include "symptoms.h"
+#include "topics.h"
 
 struct explaining {
     bool json;
@@ -19,7 +20,7 @@ struct explaining {
 
 static bool names_bug(const char *name)
 {
-    for (size_t i = 0; i < bug_count() && name != NULL; i++) {
+    for (size_t i = 0; i < bug_count(); i++) {
         if (bug_is_called(bug_at(i), slice_str(name))) {
             return true;
         }
@@ -69,25 +70,89 @@ static int explain_platforms(const struct explaining *e, const char *name, struc
     return EXIT_PASS;
 }
 
-static int explain_message(const struct explaining *e, const char *name, struct buf *out)
+static int explain_log(const struct explaining *e, struct buf *out)
 {
     struct buf text = {.mem = out->mem};
-    struct symptom_log *log = NULL;
-    if (strcmp(name, "-") != 0) {
-        buf_add_str(&text, name);
+    struct symptom_log *log = mem_zalloc(out->mem, 1, sizeof(*log));
+    int err = symptoms_read_log("-", &text, log);
+    if (err == 0) {
+        (void)symptoms_explain(buf_slice(&text), log, e->json, out);
+    }
+    return err;
+}
+
+/* Appends the rules, bugs and symptoms that have this name, if any. */
+static void explain_failure(const struct explaining *e, const char *name, struct buf *out)
+{
+    struct rule_choice choice;
+    rules_choose_all(&choice);
+    bool has_rules = rules_choose(name, &choice);
+    if (!has_rules && !names_bug(name)) {
+        (void)symptoms_explain(slice_str(name), NULL, e->json, out);
+    } else if (e->json && has_rules) {
+        rules_write_json(&choice, out);
+    } else if (e->json) {
+        write_bugs_json(name, out);
     } else {
-        log = mem_zalloc(out->mem, 1, sizeof(*log));
-        if (symptoms_read_log(name, &text, log) != 0) {
-            return EXIT_INVALID;
+        if (has_rules) {
+            rules_write_text(&choice, out);
+        }
+        write_bugs_text(name, out);
+        if (strpbrk(name, "/-") == NULL) { /* plain words may also be those of a message */
+            (void)symptoms_explain(slice_str(name), NULL, false, out);
         }
     }
-    if (!symptoms_explain(buf_slice(&text), log, e->json, out)) {
+}
+
+static void explain_name(const struct explaining *e, const char *name, struct buf *out)
+{
+    struct buf more = {.mem = out->mem};
+    topics_explain(name, e->json, out);
+    explain_failure(e, name, &more);
+    if (out->len > 0 && more.len > 0 && e->json) { /* joins the two objects */
+        out->len -= strlen("}\n");
+        more.ptr[0] = ',';
+    } else if (out->len > 0 && more.len > 0) {
+        buf_printf(out, "\n\"%s\" also matches:\n\n", name);
+    }
+    buf_add_slice(out, buf_slice(&more));
+}
+
+static void explain_all_rules(const struct explaining *e, struct buf *out)
+{
+    if (e->json) {
+        struct rule_choice choice;
+        rules_choose_all(&choice);
+        rules_write_json(&choice, out);
+    } else {
+        (e->markdown ? rules_write_markdown : rules_write_list)(out);
+    }
+}
+
+static int explain(const struct explaining *e, const char *name, struct buf *out)
+{
+    if (e->markdown && (name != NULL || e->json)) {
+        cmd_say(stderr, "quorate: --markdown prints all rules; it takes no NAME and no --json\n");
+        return EXIT_INVALID;
+    }
+    if (e->platforms) {
+        return explain_platforms(e, name, out);
+    }
+    if (name == NULL) {
+        explain_all_rules(e, out);
+    } else if (strcmp(name, "-") != 0) {
+        explain_name(e, name, out);
+    } else if (explain_log(e, out) != 0) {
+        return EXIT_INVALID;
+    }
+    if (out->len == 0) {
         cmd_say(stderr,
-                "quorate: no rule, fingerprint, exemption, warning, precondition or etcd bug is "
-                "named \"%s\"; `quorate explain` lists the rules\n"
+                "quorate: no rule, fingerprint, exemption, warning, precondition, etcd bug, "
+                "campaign or verdict is named \"%s\"; `quorate explain` lists the rules, and "
+                "`quorate scenario list` the campaigns\n"
                 "No shipped question has it as a symptom either; `quorate scenario list questions` "
                 "lists them\n",
-                name);
+                name != NULL ? name : "");
         return EXIT_INVALID;
     }
     if (e->json) {
@@ -98,45 +163,12 @@ static int explain_message(const struct explaining *e, const char *name, struct 
     return EXIT_PASS;
 }
 
-static int explain(const struct explaining *e, const char *name, struct buf *out)
+static void complete(struct candidates *c)
 {
-    struct rule_choice choice;
-    rules_choose_all(&choice);
-    if (e->markdown && (name != NULL || e->json)) {
-        cmd_say(stderr, "quorate: --markdown prints all rules; it takes no NAME and no --json\n");
-        return EXIT_INVALID;
+    candidates_of_rules_and_bugs(c);
+    for (size_t i = 0; topics_name(i) != NULL; i++) {
+        candidates_add(c, topics_name(i), NULL);
     }
-    if (e->platforms) {
-        return explain_platforms(e, name, out);
-    }
-    bool has_rules = name == NULL || (strcmp(name, "-") != 0 && rules_choose(name, &choice));
-    if (!has_rules && !names_bug(name)) {
-        return explain_message(e, name, out);
-    }
-    if (e->json) {
-        if (has_rules) {
-            rules_write_json(&choice, out);
-        } else {
-            write_bugs_json(name, out);
-        }
-        cmd_json(out);
-        return EXIT_PASS;
-    }
-    if (e->markdown) {
-        rules_write_markdown(out);
-    } else if (name == NULL) {
-        rules_write_list(out);
-    } else {
-        if (has_rules) {
-            rules_write_text(&choice, out);
-        }
-        write_bugs_text(name, out);
-        if (strpbrk(name, "/-") == NULL) { /* plain words may also be those of a message */
-            (void)symptoms_explain(slice_str(name), NULL, false, out);
-        }
-    }
-    cmd_show(stdout, out);
-    return EXIT_PASS;
 }
 
 static int run(const struct command *command, int count, char **words)
@@ -162,7 +194,7 @@ static const struct option options[] = {
     {.name = "--json",
      .at = offsetof(struct explaining, json),
      .text = "print one JSON object with rules, exemptions (`excuses`), warnings (`caveats`) and "
-             "preconditions (`needs`)"},
+             "preconditions (`needs`), or with the `campaign` or the `verdict`"},
     {.name = "--markdown",
      .at = offsetof(struct explaining, markdown),
      .text = "print all rules as a page of the manual"},
@@ -178,19 +210,23 @@ static const struct exit_code exits[] = {
 
 const struct command command_explain = {
     .name = "explain",
-    .summary = "explain an etcd message, a fingerprint or a rule",
+    .summary = "explain a verdict, a campaign, a rule or an etcd message",
     .operands = "[NAME]",
-    .complete = candidates_of_rules_and_bugs,
+    .complete = complete,
     .operands_max = SIZE_MAX,
     .text = "Prints a rule's guarantee, scope, verdict, preconditions and exemptions. NAME is\n"
             "a failure's fingerprint, or all or part of a rule ID. It can also be a warning,\n"
             "an exemption, a precondition, or the name or issue number of a known etcd bug.\n"
             "Without NAME, all rules are listed.\n\n"
+            "For a verdict, it prints the meaning, the exit code and where to look next. For\n"
+            "a campaign of `quorate scenario list`, it prints what that tests and needs, and\n"
+            "the command that runs it.\n\n"
             "NAME can also be an etcd error message or log line, or - to read a log from\n"
             "standard input. The command then lists the errors of the log, and prints the\n"
             "shipped scenarios that cover the symptoms, with their advice.",
     .options = options,
     .exits = exits,
-    .examples = "quorate explain \"database space exceeded\"\n"
+    .examples = "quorate explain stalled\nquorate explain hunt\n"
+                "quorate explain \"database space exceeded\"\n"
                 "quorate explain lease/early\nquorate explain late-call\nquorate explain watch/",
     .run = run};

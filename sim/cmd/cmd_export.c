@@ -86,7 +86,7 @@ static int export_all(const char *directory, struct mem *mem)
     if (copy_directory(shipped_directory(), directory, mem, &files) != 0) {
         return EXIT_INVALID;
     }
-    cmd_say(stdout, "wrote %zu scenarios; list them with: quorate scenario list %s\n", files,
+    cmd_say(stdout, "wrote %zu scenarios; list them with: quorate scenario list %s --all\n", files,
             buf_cstr(&word));
     return EXIT_PASS;
 }
@@ -120,7 +120,7 @@ const struct command command_scenario_show = {
     .operands_min = 1,
     .operands_max = 1,
     .text = "Prints the YAML of a shipped scenario. Redirect it to a file to edit a copy.\n"
-            "`quorate scenario list` shows the names.",
+            "`quorate scenario list --all` shows the names.",
     .options = show_options,
     .exits = show_exits,
     .examples = "quorate scenario show leader-crash >my-crash.yaml",

@@ -63,14 +63,16 @@ static int run_check(const struct command *command, int count, char **words)
 }
 
 struct listing {
+    bool all;
     bool json;
 };
 
 static int run_list(const struct command *command, int count, char **words)
 {
-    struct listing l = {false};
+    struct listing l = {0};
     int folders = command_parse(command, &l, count, words);
-    return folders < 0 ? EXIT_INVALID : installed_list(folders > 0 ? words[0] : NULL, l.json);
+    return folders < 0 ? EXIT_INVALID
+                       : installed_list(folders > 0 ? words[0] : NULL, l.all, l.json);
 }
 
 static int run_schema(const struct command *command, int count, char **words)
@@ -104,22 +106,29 @@ const struct command command_scenario_check = {
     .run = run_check};
 
 static const struct option list_options[] = {
-    {.name = "--json", .at = offsetof(struct listing, json), .text = "print one JSON array"},
+    {.name = "--all",
+     .at = offsetof(struct listing, all),
+     .text = "list every shipped scenario, or every scenario in and below DIR"},
+    {.name = "--json",
+     .at = offsetof(struct listing, json),
+     .text = "print one JSON array; without DIR, it has every shipped scenario"},
     {.name = NULL}};
 
 const struct command command_scenario_list = {
     .name = "scenario list",
-    .summary = "list the shipped scenarios",
+    .summary = "show which campaign to run, and list the shipped scenarios",
     .operands = "[DIR]",
     .complete = candidates_of_campaigns,
     .operands_min = 0,
     .operands_max = 1,
-    .text = "Lists scenarios with the first sentence of each description, starting with the\n"
-            "operational questions. DIR is a directory of shipped scenarios or one of your\n"
-            "own. The regression tests are listed only if DIR is regress, or with --json.",
+    .text = "Prints a table that says which campaign to run, and the directories of shipped\n"
+            "scenarios. With DIR or --all, it lists scenarios instead, with the first\n"
+            "sentence of each description. DIR is a shipped directory, which is listed with\n"
+            "its subdirectories, or one of your own.",
     .options = list_options,
     .exits = exits,
-    .examples = "quorate scenario list\nquorate run two-member-stall",
+    .examples = "quorate scenario list\nquorate scenario list questions\n"
+                "quorate scenario list --all",
     .run = run_list};
 
 static const struct exit_code schema_exits[] = {

@@ -20,7 +20,8 @@ const struct exit_code exits_of_verdicts[] = {
     {EXIT_UNDECIDED,
      "undecided: the run was inconclusive, for instance because too little happened"},
     {EXIT_UNMET, "unmet: one of the scenario's expectations failed, without a safety violation"},
-    {EXIT_UNFINISHED, "unfinished: a run reached --max-events, or a signal stopped the campaign"},
+    {EXIT_UNFINISHED,
+     "unfinished: a run reached --max-events or --wait, or a signal stopped the campaign"},
     {0, NULL}};
 
 int command_named_by(const struct command *command, int count, char **words)

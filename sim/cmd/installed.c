@@ -12,11 +12,13 @@
 #include "cmd.h"
 #include "scenario/scenario.h"
 #include "shipped/shipped.h"
+#include "topics.h"
 
 #define SUFFIX       ".yaml"
 #define IN_SOURCES   "scenarios/" /* how the manual's paths begin */
 #define ABOUT_COLUMN 40
 #define LINE_WIDTH   100
+#define DEPTH_MAX    8 /* of subdirectories; symbolic links can form a loop */
 
 /* The subdirectories in which a name is looked up. */
 static const char *const groups[] = {
@@ -78,7 +80,7 @@ int installed_find(const char *name, struct buf *path)
             cmd_say(
                 stderr,
                 "quorate: no scenario \"%s\": neither a file nor a shipped scenario has that name\n"
-                "`quorate scenario list` shows the names\n",
+                "`quorate scenario list --all` shows the names\n",
                 name);
             return ERR_NOT_FOUND;
         }
@@ -97,9 +99,9 @@ int installed_find_file(const char *name, struct buf *path)
     int err = installed_find(name, path);
     if (err == 0 && shipped_path_is_directory(buf_cstr(path))) {
         cmd_say(stderr,
-                "quorate: %s is a directory; `quorate scenario list` shows its scenarios, and "
+                "quorate: %s is a directory; `quorate scenario list %s` shows its scenarios, and "
                 "`quorate campaign` runs them\n",
-                name);
+                name, name);
         return ERR_INVALID;
     }
     return err;
@@ -177,95 +179,155 @@ static bool is_scenario(const char *file)
     return file[0] != '.' && campaign_yaml_ending(file) > 0;
 }
 
-/* Lists the scenarios in `folder`/`group`, and sets `path` to that of the last one. Returns false
- * if a file has errors. */
-static bool list_group(const char *folder, const char *group, struct json *j, struct buf *path)
+/* A directory that has scenarios. */
+struct group {
+    const char *prefix; /* its path below the listed directory, such as "raft/long/", or "" */
+    size_t count;
+    struct directory_names files;
+};
+
+struct listing {
+    const char *folder;
+    ARRAY(struct group) groups;
+    struct mem *mem;
+};
+
+/* Adds the directory `prefix`, and then its subdirectories down to `depth` further levels. Returns
+ * false, with errno set, if that directory cannot be read. */
+static bool find_groups(struct listing *l, const char *prefix, unsigned depth)
 {
-    struct directory_names list;
+    struct group group = {.prefix = prefix};
+    struct buf path = {.mem = l->mem};
+    buf_printf(&path, "%s/%s", l->folder, prefix);
+    if (!shipped_list(buf_cstr(&path), l->mem, &group.files)) {
+        return false;
+    }
+    for (size_t i = 0; i < group.files.names.count; i++) {
+        group.count += is_scenario(group.files.names.items[i]) ? 1 : 0;
+    }
+    if (group.count > 0) {
+        *ARRAY_PUSH(l->mem, l->groups) = group;
+    }
+    for (size_t i = 0; i < group.files.names.count && depth > 0; i++) {
+        const char *name = group.files.names.items[i];
+        if (name[0] != '.' && !is_scenario(name)) {
+            struct buf below = {.mem = l->mem};
+            buf_printf(&below, "%s%s/", prefix, name);
+            (void)find_groups(l, buf_cstr(&below), depth - 1); /* fails for a file */
+        }
+    }
+    return true;
+}
+
+/* Lists the scenarios of a group, and sets `path` to that of the last one. Returns false if a file
+ * has errors. */
+static bool list_group(const char *folder, const struct group *group, struct json *j,
+                       struct buf *path)
+{
     struct buf name = {.mem = path->mem};
     bool good = true;
-    buf_printf(&name, "%s/%s", folder, group);
-    (void)shipped_list(buf_cstr(&name), path->mem, &list);
-    for (size_t i = 0; i < list.names.count; i++) {
-        const char *file = list.names.items[i];
+    for (size_t i = 0; i < group->files.names.count; i++) {
+        const char *file = group->files.names.items[i];
         if (!is_scenario(file)) {
             continue;
         }
         buf_clear(path);
-        buf_printf(path, "%s/%s%s", folder, group, file);
+        buf_printf(path, "%s/%s%s", folder, group->prefix, file);
         buf_clear(&name);
-        buf_printf(&name, "%s%.*s", group, (int)(strlen(file) - campaign_yaml_ending(file)), file);
+        buf_printf(&name, "%s%.*s", group->prefix, (int)(strlen(file) - campaign_yaml_ending(file)),
+                   file);
         good = list_one(buf_cstr(path), buf_cstr(&name), j, path->mem) == 0 && good;
     }
     return good;
 }
 
-/* Returns NULL if the directory has scenarios, or else the reason. */
-static const char *why_no_scenarios(const char *folder, struct mem *mem)
+/* Appends what has to precede the listed names of a shipped directory in a command. */
+static void add_name_prefix(struct buf *out, const char *folder)
 {
-    struct directory_names list;
-    if (!shipped_list(folder, mem, &list)) {
-        return strerror(errno);
+    const char *below = folder + strlen(shipped_directory());
+    if (*below == '\0') {
+        return;
     }
-    for (size_t i = 0; i < list.names.count; i++) {
-        if (is_scenario(list.names.items[i])) {
-            return NULL;
+    buf_printf(out, "%s/", below + 1);
+    for (size_t i = 0; i < GROUP_COUNT; i++) {
+        if (strcmp(buf_cstr(out), groups[i]) == 0) {
+            buf_clear(out);
         }
     }
-    return "no .yaml file is in there";
 }
 
-int installed_list(const char *folder, bool as_json)
+static int list_scenarios(const struct listing *l, bool is_shipped, bool as_json)
 {
-    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
-    struct mem *mem = mem_pool_mem(pool);
-    struct buf own;
-    struct buf path;
-    struct buf out;
+    struct buf path = {.mem = l->mem};
+    struct buf out = {.mem = l->mem};
     struct json j;
-    int code = EXIT_INVALID;
-    buf_init(&own, mem);
-    buf_init(&path, mem);
-    buf_init(&out, mem);
-    bool all = folder == NULL;
-    bool is_shipped = all || (!shipped_path_is_directory(folder) && find_shipped(folder, &own) &&
-                              shipped_path_is_directory(buf_cstr(&own)));
-    if (is_shipped) {
-        folder = all ? shipped_directory() : buf_cstr(&own);
-    }
-    const char *problem = why_no_scenarios(folder, mem);
-    if (problem != NULL) {
-        cmd_say(stderr, "quorate: %s: %s\n", folder, problem);
-        goto out;
-    }
+    bool good = true;
     json_init(&j, &out);
     json_array(&j);
-    struct json *into = as_json ? &j : NULL;
-    bool good = !all || list_group(folder, "questions/", into, &path);
-    good = list_group(folder, "", into, &path) && good;
-    good = (!all || list_group(folder, "applications/", into, &path)) && good;
-    good = (!all || list_group(folder, "etcd/", into, &path)) && good;
-    good = (!all || list_group(folder, "races/", into, &path)) && good;
-    good = (!all || list_group(folder, "hunt/", into, &path)) && good;
-    good = (!all || list_group(folder, "stores/", into, &path)) && good;
-    good = (!all || !as_json || list_group(folder, "remedies/", into, &path)) && good;
-    /* Cases of corrected bugs teach a reader nothing, but a program may want to run them all. */
-    good = (!all || !as_json || list_group(folder, "regress/", into, &path)) && good;
-    code = good ? EXIT_PASS : EXIT_INVALID;
+    for (size_t i = 0; i < l->groups.count; i++) {
+        good = list_group(l->folder, &l->groups.items[i], as_json ? &j : NULL, &path) && good;
+    }
     json_array_end(&j);
     if (as_json) {
         buf_add_str(&out, "\n");
         cmd_json(&out);
     } else {
         buf_clear(&out);
-        text_shell_path(&out, is_shipped ? "NAME" : buf_cstr(&path));
+        if (is_shipped) {
+            add_name_prefix(&out, l->folder);
+            buf_add_str(&out, "NAME");
+        } else {
+            text_shell_path(&out, buf_cstr(&path));
+        }
         cmd_say(stdout, "\nRun one: quorate run %s\n", buf_cstr(&out));
-        cmd_say(stdout, "%s",
-                all ? "Run a directory: quorate campaign etcd --seeds 1..10\n"
-                      "Find the question for a message of etcd: quorate explain \"MESSAGE\"\n"
-                    : "");
     }
-out:
+    return good ? EXIT_PASS : EXIT_INVALID;
+}
+
+static void print_overview(const struct listing *l)
+{
+    struct buf out = {.mem = l->mem};
+    size_t total = 0;
+    topics_write_campaigns(&out);
+    buf_printf(&out, "\n%-22s%s\n", "directory", "scenarios");
+    for (size_t i = 0; i < l->groups.count; i++) {
+        const struct group *group = &l->groups.items[i];
+        struct slice name = slice_str(group->prefix[0] != '\0' ? group->prefix : "(top level)/");
+        buf_printf(&out, "  %-20.*s%9zu\n", (int)name.len - 1, (const char *)name.ptr,
+                   group->count);
+        total += group->count;
+    }
+    buf_printf(&out,
+               "\nList a directory: quorate scenario list questions\n"
+               "List all %zu, the top level first: quorate scenario list --all\n"
+               "Run one: quorate run leader-crash --on sim:etcd\n"
+               "Find the question for a message of etcd: quorate explain \"MESSAGE\"\n",
+               total);
+    cmd_show(stdout, &out);
+}
+
+int installed_list(const char *folder, bool all, bool as_json)
+{
+    struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
+    struct listing l = {.folder = folder, .mem = mem_pool_mem(pool)};
+    struct buf own = {.mem = l.mem};
+    int code = EXIT_INVALID;
+    bool is_shipped =
+        folder == NULL || (!shipped_path_is_directory(folder) && find_shipped(folder, &own) &&
+                           shipped_path_is_directory(buf_cstr(&own)));
+    if (is_shipped) {
+        l.folder = folder == NULL ? shipped_directory() : buf_cstr(&own);
+    }
+    if (!find_groups(&l, "", is_shipped || all ? DEPTH_MAX : 0)) {
+        cmd_say(stderr, "quorate: %s: %s\n", l.folder, strerror(errno));
+    } else if (l.groups.count == 0) {
+        cmd_say(stderr, "quorate: %s: no .yaml file is in there\n", l.folder);
+    } else if (folder == NULL && !all && !as_json) {
+        print_overview(&l);
+        code = EXIT_PASS;
+    } else {
+        code = list_scenarios(&l, is_shipped, as_json);
+    }
     mem_pool_free(pool);
     return code;
 }

@@ -19,7 +19,8 @@ int installed_find_file(const char *name, struct buf *path) MUST_CHECK;
 const char *installed_group(size_t index);
 
 /* Executes `quorate scenario list [DIR]`: prints each scenario's name and the first sentence of its
- * description. Returns the program's exit code. */
-int installed_list(const char *folder, bool json);
+ * description, or an overview if no argument asks for more. `all` includes the subdirectories of a
+ * user's directory. Returns the program's exit code. */
+int installed_list(const char *folder, bool all, bool json);
 
 #endif

@@ -255,8 +255,7 @@ class BuiltIn(Case):
                     found = json.loads(self.quorate("explain", *words, "--json", stdin=stdin))["questions"]
                     self.assertEqual(found[0]["name"], name)
         self.assertIn("No shipped question has it", self.quorate("explain", "piano leadership", code=2))
-        listed = self.quorate("scenario", "list")
-        self.assertTrue(listed.startswith("questions/") and "regress/" not in listed, listed)
+        self.assertRegex(self.quorate("scenario", "list", "questions"), r"(?m)^database-full ")
 
     def test_plan_advises_by_version(self):
         stalled = "plan", "--members=n1,n2,n3", "--down=n1,n2", "--seeds=1"

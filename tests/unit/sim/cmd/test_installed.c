@@ -35,7 +35,7 @@ static void test_file_of_the_same_name_is_preferred(void **state)
 static void test_list_shows_names_and_first_sentences(void **state)
 {
     (void)state;
-    assert_int_equal(shell("p/bin/quorate scenario list"), 0);
+    assert_int_equal(shell("p/bin/quorate scenario list --all"), 0);
     assert_says("one-put ");
     assert_says(" One client writes one value.\n");
     assert_says("\nRun one: quorate run NAME\n");
@@ -57,6 +57,26 @@ static void test_questions_are_listed_and_found_without_their_folder(void **stat
     assert_int_equal(shell("p/bin/quorate scenario check why questions/why"), 0);
 }
 
+static void test_a_new_directory_is_listed_with_a_name_that_runs(void **state)
+{
+    (void)state;
+    assert_int_equal(shell("mkdir -p p/share/quorate/scenarios/new/deep"), 0);
+    write_file("p/share/quorate/scenarios/new/deep/idle.yaml",
+               "version: 2\nscenario: idle\nabout: Waits.\nmembers: 1\nuntil: 1s\n");
+    assert_int_equal(shell("p/bin/quorate scenario list | grep -x '  new/deep  *1'"), 0);
+    assert_int_equal(shell("p/bin/quorate scenario list --json"), 0);
+    assert_says("\"name\":\"new/deep/idle\"");
+    assert_int_equal(shell("p/bin/quorate scenario list new"), 0);
+    assert_says("deep/idle ");
+    assert_says("\nRun one: quorate run new/NAME\n");
+    assert_int_equal(shell("p/bin/quorate scenario check new/deep/idle"), 0);
+
+    /* A user's directory can have other YAML files below it. */
+    assert_int_equal(shell("p/bin/quorate scenario list p/share/quorate/scenarios/new"), 2);
+    assert_int_equal(shell("p/bin/quorate scenario list p/share/quorate/scenarios/new --all"), 0);
+    assert_says("deep/idle ");
+}
+
 static void test_folder_is_found_by_its_name_and_by_its_path_in_the_sources(void **state)
 {
     (void)state;
@@ -68,7 +88,7 @@ static void test_folder_is_found_by_its_name_and_by_its_path_in_the_sources(void
     assert_says("etcd-bug");
     assert_int_equal(shell("p/bin/quorate scenario check etcd-bug scenarios/etcd/etcd-bug.yaml"),
                      0);
-    assert_int_equal(shell("p/bin/quorate scenario list"), 0);
+    assert_int_equal(shell("p/bin/quorate scenario list --all"), 0);
     assert_says("\netcd/etcd-bug ");
     assert_int_equal(shell("p/bin/quorate run etcd"), 2);
     assert_says("etcd is a directory");
@@ -89,7 +109,7 @@ static void test_unknown_name_is_refused_with_the_command_that_lists_names(void 
     (void)state;
     assert_int_equal(shell("p/bin/quorate run two-puts"), 2);
     assert_says("no scenario \"two-puts\"");
-    assert_says("`quorate scenario list` shows the names");
+    assert_says("`quorate scenario list --all` shows the names");
 }
 
 static void test_lone_binary_uses_its_embedded_scenarios(void **state)
@@ -133,6 +153,7 @@ int main(void)
         cmocka_unit_test(test_file_of_the_same_name_is_preferred),
         cmocka_unit_test(test_list_shows_names_and_first_sentences),
         cmocka_unit_test(test_questions_are_listed_and_found_without_their_folder),
+        cmocka_unit_test(test_a_new_directory_is_listed_with_a_name_that_runs),
         cmocka_unit_test(test_folder_is_found_by_its_name_and_by_its_path_in_the_sources),
         cmocka_unit_test(test_unknown_name_is_refused_with_the_command_that_lists_names),
         cmocka_unit_test(test_lone_binary_uses_its_embedded_scenarios),

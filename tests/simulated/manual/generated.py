@@ -1,10 +1,12 @@
 #!/usr/bin/python3
 """Checks that the generated pages of docs/reference are current, or renews them: generated.py QUORATE [--write]"""
 
+import collections
 import json
 import re
 import subprocess
 import sys
+import textwrap
 
 import keys
 from manual import DOCS, GENERATED
@@ -22,19 +24,68 @@ COMMANDS = """# Commands
 
 Options that take a list (`--down`, `--known`, `--only`) can be repeated. If an option that takes a single value is
 repeated, the last value is used and a warning is printed. The [glossary](../concepts/glossary.md) defines the terms.
+This page describes [shared options](#shared-options) and [the exit codes of verdicts](#exit-codes-of-verdicts) once,
+whereas `quorate COMMAND --help` is complete.
 
 """
+# An option is described once if this many commands have it with the same text, which takes more than one line.
+SHARED_BY = 4
 
 
 def quorate(*words):
     return subprocess.run([sys.argv[1], *words], check=True, text=True, stdout=subprocess.PIPE).stdout
 
 
+def section(help_text, title):
+    return (re.findall(rf"^{title}:\n(?:  .*\n)+\n", help_text, re.M) or [""])[0]
+
+
+def options(help_text):
+    """Maps each option, as (term, description), to its lines."""
+    rows = re.finditer(r"^  (-\S+(?: \S+)?)  +(.*\n(?:   .*\n)*)", section(help_text, "options"), re.M)
+    return {(row[1], " ".join(row[2].split())): row[0] for row in rows}
+
+
+def shared_options(helps):
+    """Returns the options that are described once. Of those with the same name, only the most common one is."""
+    counts = collections.Counter(option for text in helps for option in options(text))
+    shared = {}
+    for (term, description), count in counts.most_common():
+        if count >= SHARED_BY and len(description) > 50:
+            shared.setdefault(term.split()[0], (term, description))
+    return [option for option in counts if option in shared.values()]
+
+
+def wrap(text, width=120, **indents):
+    return textwrap.fill(text, width, break_on_hyphens=False, break_long_words=False, **indents) + "\n"
+
+
+def command(name, text, shared, verdicts):
+    own = {option: lines for option, lines in options(text).items() if option not in shared}
+    names = [f"`{term.split()[0]}`" for term, description in options(text) if (term, description) in shared]
+    notes = ""
+    if names:
+        text = text.replace(section(text, "options"), f"options:\n{''.join(own.values())}\n" if own else "")
+        notes += "\n" + wrap(f"[Shared options](#shared-options): {', '.join(names)}.")
+    if verdicts in text:
+        text = text.replace(verdicts, "")
+        notes += "\nThe exit code is [that of the verdict](#exit-codes-of-verdicts).\n"
+    return f"\n## quorate {name}\n\n```text\n{text}```\n{notes}"
+
+
 def commands():
-    text = f"{COMMANDS}```text\n{quorate('--help')}```\n"
-    for name in re.findall(r'^\.SS "quorate (.*)"', quorate("--help=man").replace("\\-", "-"), re.M):
-        text += f"\n## quorate {name}\n\n```text\n{quorate(*name.split(), '--help')}```\n"
-    return text
+    names = re.findall(r'^\.SS "quorate (.*)"', quorate("--help=man").replace("\\-", "-"), re.M)
+    helps = {name: quorate(*name.split(), "--help") for name in names}
+    shared = shared_options(helps.values())
+    verdicts = section(helps["run"], "exit codes")
+    width = max(len(term) for term, _ in shared) + 2
+    rows = "".join(wrap(description, 80, initial_indent=term.ljust(width), subsequent_indent=" " * width)
+                   for term, description in shared)
+    return (f"{COMMANDS}```text\n{quorate('--help')}```\n"
+            + "".join(command(name, text, shared, verdicts) for name, text in helps.items())
+            + f"\n## Shared options\n\nEach command names those of these options that it takes.\n\n```text\n{rows}```\n"
+            + "\n## Exit codes of verdicts\n\n`quorate explain VERDICT` says where to look next.\n\n"
+            + f"```text\n{verdicts.rstrip()}\n```\n")
 
 
 # Each text begins with its title.

@@ -66,7 +66,9 @@ class Debug(Case):
         file = self.scenario(ONE, *TWO_PUTS, "at: 900ms, pause: {member: n1, in: wal.WAL.Save}, for: 50ms")
         self.quorate("run", file, *ETCD, *DB)
         output = self.quorate("replay", *DB, "--until", "500ms", "--debug", "n1", *self.script(
+            "dprintf 'etcdserver.(*EtcdServer).processInternalRaftRequestOnce',\"proposes\\n\"",
             "break 'etcdserver.(*EtcdServer).Put'", "continue", "backtrace", "continue"))
+        self.assertRegex(output, r"(?m)^proposes$")
         self.assertRegex(output, r"(?s)#0 [^\n]*EtcdServer\)\.Put [^\n]*v3_server.go:\d+\n"
                                  r"#1 [^\n]*kvServer\)\.Put.*runtime.goexit")
         self.assertIn(SAME, output)

@@ -1,0 +1,86 @@
+#!/usr/bin/env python3
+"""Checks `scenario list`, and what `explain` says about campaigns and verdicts: campaigns.py QUORATE"""
+
+import json
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from manual import DOCS
+
+QUORATE = pathlib.Path(sys.argv.pop(1)).resolve()
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        temporary = tempfile.TemporaryDirectory()
+        self.addCleanup(temporary.cleanup)
+        self.dir = pathlib.Path(temporary.name)
+
+    def quorate(self, *words):
+        return subprocess.run([QUORATE, *words], cwd=self.dir, check=True, text=True, stdout=subprocess.PIPE).stdout
+
+    def json(self, *words):
+        return json.loads(self.quorate(*words, "--json"))
+
+    def table(self):
+        head = self.quorate("scenario", "list").partition("\n\n")[0]
+        return [re.split(r"  +", line.strip()) for line in head.splitlines()]
+
+
+class Listing(Case):
+    def test_the_manual_has_the_same_table(self):
+        table = re.search(r"^\| to test \| run \|\n(?:\|.*\n)+", (DOCS / "README.md").read_text(), re.M)
+        self.assertTrue(table, "docs/README.md has no table of campaigns")
+        plain = re.sub(r"\[(.*?)\]\(.*?\)", r"\1", table[0]).replace("`", "")
+        rows = [line.strip("| ").split(" | ") for line in plain.splitlines() if "---" not in line]
+        self.assertEqual(rows, self.table())
+
+    def test_no_shipped_scenario_is_omitted(self):
+        self.quorate("scenario", "export", "all")
+        files = [path.relative_to(self.dir / "all").with_suffix("") for path in self.dir.rglob("*.yaml")]
+        self.assertCountEqual([row["name"] for row in self.json("scenario", "list")], map(str, files))
+        overview = self.quorate("scenario", "list")
+        self.assertLess(len(overview.splitlines()), 50)
+        counts = {name: int(count) for name, count in re.findall(r"^  (.*?)  +(\d+)$", overview.replace("(top level)", "."), re.M)}
+        parents = [str(file.parent) for file in files]
+        self.assertEqual(counts, {parent: parents.count(parent) for parent in parents})
+        self.assertIn("sweeps/raft-sweep-start", [row["name"] for row in self.json("scenario", "list", "raft")])
+
+
+class Explain(Case):
+    def test_each_campaign_has_a_command_with_existing_names_and_options(self):
+        for purpose, run in self.table()[1:]:
+            name = run.split()[-1]
+            campaign = self.json("explain", name)["campaign"]
+            self.assertEqual(campaign["purpose"], purpose)
+            self.assertIn(campaign["command"], self.quorate("explain", name))
+            _, command, *words = shlex.split(campaign["command"])
+            usage = self.quorate(command, "--help")
+            for option in (word for word in words if re.match(r"--\w", word)):
+                self.assertIn(f"\n  {option} ", usage)
+            if command != "runbook":
+                self.assertEqual(words[0], name)
+                self.quorate("scenario", "list" if (DOCS.parent / "scenarios" / name).is_dir() else "check", name)
+
+    def test_each_verdict_has_the_exit_code_and_meaning_of_the_help(self):
+        exits = self.quorate("run", "--help").partition("exit codes:\n")[2].partition("\n\n")[0]
+        rows = re.findall(r"^  (\d)  (.*?): (.*)", re.sub(r"\n   +", " ", exits), re.M)
+        self.assertEqual(len(rows), 9)
+        for code, names, meaning in rows:
+            for name in names.split(" or "):
+                verdict = self.json("explain", name)["verdict"]
+                self.assertEqual((verdict["exit"], verdict["meaning"]), (int(code), meaning))
+                self.assertIn(f"exit code {code}\n", self.quorate("explain", name))
+
+    def test_a_campaign_or_verdict_hides_no_rule_or_question(self):
+        self.assertIn("runbook/quorum", [rule["id"] for rule in self.json("explain", "runbook")["rules"]])
+        self.assertIn("runbook/quorum", self.quorate("explain", "runbook"))
+        self.assertEqual(self.json("explain", "stopped").keys(), {"verdict", "questions"})
+
+
+unittest.main()

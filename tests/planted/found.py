@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """found.py BUG PROGRAM: fails unless a campaign of PROGRAM, which has this bug, finds it as the bug's file says."""
+import os
 import pathlib
 import re
 import subprocess
@@ -8,12 +9,21 @@ import tempfile
 
 import bugs
 
+# The seeds at which long searches ended. Without QUORATE_ALL such a seed runs first, and the search only if it misses.
+LIKELY_SEEDS = {"snapshot_disables_checkpoints": 222, "two_changes": 103}
+
+
+def is_found(bug, first, last):
+    with tempfile.TemporaryDirectory() as folder:
+        said = subprocess.run([pathlib.Path(sys.argv[2]).resolve(), "campaign", bugs.SOURCE / bug.scenario, "--seeds", f"{first}..{last}",
+                               "--jobs", "1", "--max-failures", "1"], cwd=folder, text=True, stdout=subprocess.PIPE).stdout
+    print(said)
+    return re.search(f"  1  (unsafe|unmet|stalled|aborted)  ({'|'.join(bug.found_as)})", said) is not None
+
+
 bug, = bugs.select([sys.argv[1]])
 if not bug.found_as:
     sys.exit(f"{bug.name}.bug needs the lines scenario, seeds and found-as")
-with tempfile.TemporaryDirectory() as folder:
-    said = subprocess.run([pathlib.Path(sys.argv[2]).resolve(), "campaign", bugs.SOURCE / bug.scenario, "--seeds", f"1..{bug.seeds}",
-                           "--jobs", "1", "--max-failures", "1"], cwd=folder, text=True, stdout=subprocess.PIPE).stdout
-print(said)
-if not re.search(f"  1  (unsafe|unmet|stalled|aborted)  ({'|'.join(bug.found_as)})", said):
+likely = 0 if "QUORATE_ALL" in os.environ else LIKELY_SEEDS.get(bug.name, 0)
+if not (0 < likely <= bug.seeds and is_found(bug, likely, likely)) and not is_found(bug, 1, bug.seeds):
     sys.exit(f"{bug.name} was not found as {' or '.join(bug.found_as)} within {bug.seeds} seeds")

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`./dev mutants --etcd` builds the installed source of etcd, and `raft` finds some of its bugs: test_etcd.py QUORATE"""
 
+import functools
 import json
 import pathlib
 import shlex
@@ -40,6 +41,11 @@ def mutants(*words):
                           capture_output=True, text=True, check=False)
 
 
+@functools.cache
+def planted_etcd():
+    return json.loads(mutants("--keep", BUILD / "planted-etcd", "--no-run").stdout)["program"]
+
+
 def again(command):
     """Returns the output of a command that begins with `quorate`."""
     with tempfile.TemporaryDirectory() as directory:
@@ -67,7 +73,7 @@ class Etcd(unittest.TestCase):
             self.assertEqual([name for name in RULES if name in row["command"]], [row["name"]])
 
     def test_the_sweep_of_changes_shows_work_that_is_left_pending(self):
-        program = json.loads(mutants("--keep", BUILD / "planted-etcd", "--no-run").stdout)["program"]
+        program = planted_etcd()
         for case, bug, rule in [("append-two-remove-follower", "change-keeps-commit-index", "oracle/must/call"),
                                 ("expiry-three-lost-transfer", "expiry-proposed-once", "lease/late")]:
             command = f"quorate run raft-sweep-change --case {case} --on sim:etcd={program} --env "
@@ -75,7 +81,7 @@ class Etcd(unittest.TestCase):
             self.assertIn("verdict: pass", again(command + etcd_score.switched_off(f"PLANTED_BUG={bug}")))
 
     def test_reads_that_hang_until_the_next_write_break_two_rules(self):
-        program = json.loads(mutants("--keep", BUILD / "planted-etcd", "--no-run").stdout)["program"]
+        program = planted_etcd()
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "idle.yaml")
         file.write_text(IDLE_SNAPSHOT)
         command = f"quorate run {file} --on sim:etcd={program} --env "
@@ -86,7 +92,7 @@ class Etcd(unittest.TestCase):
         self.assertIn("verdict: pass", again(command + etcd_score.switched_off(bug)))
 
     def test_a_leader_that_is_frozen_beyond_the_timeline_fails_the_first_read(self):
-        program = json.loads(mutants("--keep", BUILD / "planted-etcd", "--no-run").stdout)["program"]
+        program = planted_etcd()
         command = f"quorate run raft-lease-checkpoint --on sim:etcd={program} --env "
         bug = "PLANTED_BUG=renewal-holds-lock"
         self.assertIn("fingerprint: audit/first-read", again(command + bug))
@@ -94,7 +100,7 @@ class Etcd(unittest.TestCase):
         self.assertIn("verdict: pass", again(command + etcd_score.switched_off(bug)))
 
     def test_an_aged_run_restarts_members_after_a_purge_of_the_wal(self):
-        program = json.loads(mutants("--keep", BUILD / "planted-etcd", "--no-run").stdout)["program"]
+        program = planted_etcd()
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "single.yaml")
         file.write_text("version: 2\nscenario: single\nmembers: 1\nswarm: drills\nuntil: 3s\n")
         # Each block of six seeds has an aged run, unless that seed has a flood or keeps its log.

@@ -65,6 +65,7 @@ class Churn:
         self.done = 0
         self.turn = 0
         self.story = []
+        self.waits = False  # True while the operator only waits for the links of the members to age
 
     # State of the cluster
 
@@ -245,7 +246,9 @@ class Churn:
         end = time.monotonic() + (PATIENCE if self.rng.random() < 0.7 else 0)
         made = self.change(kind, command, lambda: self.id_of(place))
         while not made and self.healthy_soon() and time.monotonic() < end:
+            self.waits = True
             time.sleep(0.5)
+            self.waits = False
             made = self.change(kind, command, lambda: self.id_of(place))
         if made:
             self.sums["added again"] += again
@@ -454,6 +457,8 @@ class Load:
     def write(self, writer):
         count = 0
         while not self.over.is_set():
+            if self.churn.waits:
+                self.over.wait(0.1)  # nothing changes meanwhile, so more puts would only cost CPU time
             key = f"load/{writer}/{count:06d}"
             count += 1
             places = [p for p in self.churn.places if p.name in self.churn.machine.running]

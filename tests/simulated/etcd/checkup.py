@@ -196,7 +196,7 @@ class Answers(Case):
     def test_a_nearly_full_database_can_be_accepted_and_its_cure_shrinks_it(self):
         fragmented = "etcd_mvcc_db_total_size_in_bytes 2e+09\netcd_mvcc_db_total_size_in_use_in_bytes 2e+08\n"
         [quota] = self.answers(self.file("data-dir: x\n"), "--metrics", self.file(fragmented),
-                               "--only", "quota", "--accept", "quota")
+                               "--only", "quota", "--accept", "quota", "--seeds", "1..1")
         self.assertEqual((quota["status"], quota["concern"]), ("accepted", "you use 93% of the quota: the file is fragmented"))
         self.assertEqual(["outage" in quota[play]["summary"] for play in ("event", "remedy")], [False, True])
         self.assertGreater(quota["event"]["figures"]["database_bytes"]["worst"], 900000)

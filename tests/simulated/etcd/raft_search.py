@@ -1,4 +1,5 @@
 """The parts of `quorate campaign raft`, on quorated and on the etcd of PATH: raft_search.py QUORATE [TEST]."""
+import collections
 import json
 import os
 import pathlib
@@ -155,7 +156,12 @@ class Summary(Case):
         self.assertRegex(said, r"NEVER  a follower received a snapshot")
 
     def test_the_campaign_reaches_all_of_them_on_quorated(self):
-        self.assertNotIn(0, self.situations("raft", "--seeds=1..4").values())
+        times = collections.Counter()
+        for seed in range(1, 5):
+            times.update(self.situations("raft", f"--seeds={seed}..{seed}"))
+            if all(times.values()):
+                break
+        self.assertNotIn(0, times.values(), times)
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 ROOT = os.path.abspath(os.path.join(__file__, "../../../.."))
 QUORATE = os.path.abspath(sys.argv.pop(1))
@@ -531,6 +532,7 @@ class Searches(Case):
         said = self.quorate("campaign", passes, fails, *ON, "--seeds", "1..2", "--max-failures", "1", "--jobs", "4", code=7)
         self.assertEqual(os.listdir(os.path.join(self.dir, "quorate-failures")), ["b-1.db"], said)
 
+    @unittest.mock.patch.dict(os.environ, QUORATE_TEST_STUCK_SECONDS="1")
     def test_a_program_that_only_counts_is_undecided(self):
         said = self.quorate("run", self.scenario(), "--on", f"sim:etcd={COUNTING}", code=6)
         self.assertRegex(said, r"(?s)n1: .*count_for_ever.*fingerprint: simulator/stuck")

@@ -1,6 +1,6 @@
-/* Returns the number of seeds that a test runs: a fixed share, a quarter of it with sanitizers,
- * which take several times as long, or all of them if the environment has QUORATE_FULL. Prints the
- * number. */
+/* Returns the number of seeds that a test runs: all of them if the environment has QUORATE_FULL, a
+ * fixed share with QUORATE_ALL, and otherwise a quarter of that share. With sanitizers, which take
+ * several times as long, QUORATE_ALL runs the quarter too. Prints the number. */
 #ifndef TESTS_SUPPORT_SEEDS_H
 #define TESTS_SUPPORT_SEEDS_H
 
@@ -10,10 +10,11 @@
 
 static inline uint64_t seeds_to_run(uint64_t share, uint64_t full)
 {
-#ifdef QUORATE_SANITIZE
-    share = (share + 3) / 4;
+    uint64_t count = (share + 3) / 4;
+#ifndef QUORATE_SANITIZE
+    count = getenv("QUORATE_ALL") != NULL ? share : count;
 #endif
-    uint64_t count = getenv("QUORATE_FULL") != NULL ? full : share;
+    count = getenv("QUORATE_FULL") != NULL ? full : count;
     printf("seeds 1..%llu of %llu\n", (unsigned long long)count, (unsigned long long)full);
     return count;
 }

@@ -88,7 +88,7 @@ conformance_test(http_versions 100 http_versions.py)
 # Sends 3,000 random requests; with other arguments the same program sends any number.
 conformance_test(differential 300 differential.py 1 3000)
 conformance_test(three_members.follower 60 three_members.py follower)
-conformance_test(three_members.kill 600 three_members.py kill 50)
+conformance_test(three_members.kill 600 three_members.py kill)
 # Runs scripts of `quorate plan`, on stock etcd and on quorated.
 client_test(plan 100 ${CMAKE_CURRENT_SOURCE_DIR}/plan.py etcd $<TARGET_FILE:quorate>)
 conformance_test(plan 100 plan.py $<TARGET_FILE:quorate> $<TARGET_FILE:quoratectl>)
@@ -142,5 +142,5 @@ quorate_virtual_tests(EXCEPT
     deployments many_watches small_budget "differential.*" patroni
     # With the small socket buffers of the simulator, curl 7.88 uploads more than its Content-Length over HTTP/2.
     http_versions
-    # Its clients write without a pause, so the simulator needs nine times the CPU time.
+    # Its clients write without a pause during changes, so the simulator needs many times the CPU time.
     churn)

@@ -3,7 +3,7 @@
 
     three_members.py SERVER follower       a put through a follower is visible on all members; IDs are as in etcd
     three_members.py SERVER kill [ROUNDS]  members are killed at random moments under load, and no acknowledged
-                                           put is lost
+                                           put is lost; 10 rounds, or 50 with QUORATE_ALL
 """
 
 import os
@@ -18,6 +18,7 @@ import compare
 NAMES = ["infra0", "infra1", "infra2"]
 TOKEN = "etcd-cluster-1"
 WRITERS = 4
+ROUNDS = 50 if "QUORATE_ALL" in os.environ else 10
 
 
 class Three:
@@ -138,8 +139,9 @@ def check_kill(three, rounds, seed):
         for number in range(rounds):
             load.goes_on(f"round {number}")
             time.sleep(rng.uniform(0, 0.3))
-            # Kills one member, sometimes two, or all of them as in a power failure.
-            victims = rng.sample(NAMES, rng.choices([1, 2, 3], weights=[7, 2, 1])[0])
+            # Kills one member, sometimes two, or all of them as in a power failure. The first rounds have each of these.
+            count = number + 1 if number < len(NAMES) else rng.choices([1, 2, 3], weights=[7, 2, 1])[0]
+            victims = rng.sample(NAMES, count)
             for name in victims:
                 status = three.machine.kill(name, cluster.SIGNALS["KILL"])
                 expect(f"round {number}: the status of {name}", status, 137)
@@ -170,7 +172,7 @@ def main():
         else:
             seed = int(os.environ.get("QUORATE_SEED", random.randrange(1 << 32)))
             print(f"seed {seed}", flush=True)
-            check_kill(three, int(rest[0]) if rest else 50, seed)
+            check_kill(three, int(rest[0]) if rest else ROUNDS, seed)
         for name in NAMES:
             expect(f"{name} after SIGTERM", machine.kill(name, cluster.SIGNALS["TERM"]), 143)
         expect("errors in the logs", machine.broken_promises(), [])

@@ -1,4 +1,5 @@
 """The drivers of examples/stores, with the shipped scenarios: stores.py QUORATE [TEST]."""
+import os
 import re
 import shutil
 import unittest
@@ -204,7 +205,9 @@ class ZooKeeper(Case):
 
 class Etcd(Case):
     def test_the_scenarios_for_stores_run_on_etcd(self):
-        self.quorate("campaign", "stores", "--on", "sim:etcd", "--seeds", "1..1", "--jobs", "1", "--known", "etcd-bugs")
+        """A third of the runs, or all with QUORATE_ALL. The class Hashicorp has each scenario."""
+        share = [] if "QUORATE_ALL" in os.environ else ["--shard", "1/3"]
+        self.quorate("campaign", "stores", "--on", "sim:etcd", "--seeds", "1..1", "--jobs", "1", "--known", "etcd-bugs", *share)
 
 
 if __name__ == "__main__":

@@ -1,15 +1,19 @@
 #!/usr/bin/env bash
 # Checks that builds of one commit with different compilers, optimisations and sanitizers give the same trace
-# hashes: for the toy programs with 20 seeds, and for every scenario with 1 seed (QUORATE_ALL: 2, QUORATE_FULL:
-# 5), and for one with stock etcd in the simulator. The clang build with sanitizers is the preset `sanitized`,
-# which `./dev test hashes` builds. The two further builds are made only with QUORATE_ALL, before a release.
+# hashes: for the toy programs with 20 seeds, for the scenarios with 1 seed (QUORATE_ALL: 2, QUORATE_FULL: 5),
+# and for one with stock etcd in the simulator. The clang build with sanitizers is the preset `sanitized`, which
+# `./dev test hashes` builds. Only QUORATE_ALL, before a release, adds two further builds and the scenarios in `similar`.
 #   variants.sh SOURCE BUILD BIN-OF-THE-REFERENCE TOY-OF-THE-REFERENCE STATIC-QUORATE
 set -euo pipefail
 source=$1 build=$2 bin=$3 toy=$4 static=$5
 failed=0
-seeds=1
-[ -n "${QUORATE_ALL:-}" ] && seeds=2
-[ -n "${QUORATE_FULL:-}" ] && seeds=5
+seeds=(2) # simulated.campaign.share has seed 1
+# These are long, and balancer-lost-packets, automatic-compaction, large-state-restarts, voter-joins-behind and
+# torn-tail are of the same kinds.
+similar=" balancer-dead-endpoint balancer-isolated-member balancer-paused-server compaction-under-load
+    large-reads-and-deletions learner-joins-behind followers-come-and-go power-off-at-each-disk-request "
+[ -n "${QUORATE_ALL:-}" ] && seeds=(1 2) similar=
+[ -n "${QUORATE_FULL:-}" ] && seeds=(1 2 3 4 5)
 
 # Prints a line "SCENARIO SEED HASH" for each case. The run has to pass: a sanitizer reports leaks after the hash.
 # shellcheck disable=SC2317 # xargs calls it
@@ -27,7 +31,8 @@ hashes() {
     local programs=$1 toy_hash=$2
     "$toy_hash" 1 20 || return
     for scenario in "$source"/scenarios/*.yaml; do
-        for seed in $(seq $seeds); do
+        [[ $similar == *[[:space:]]"$(basename "$scenario" .yaml)"[[:space:]]* ]] && continue
+        for seed in "${seeds[@]}"; do
             printf '%s\0' "$programs" "$scenario" "$seed"
         done
     done | xargs -0 -n 3 -P "$(nproc)" bash -c 'hash_of "$@"' hash_of | sort || return

@@ -1,11 +1,13 @@
 """Plays drawn scenarios on the correct server. None may be called unsafe or stalled, or crash the testbed, and at
 least 90 % must pass. The others are mistakes of their author, such as a start of a member whose addition was refused.
 
-usage: run.py QUORATE QUORATECTL FIRST..LAST FOLDER
+usage: run.py QUORATE QUORATECTL FOLDER [FIRST..LAST]
 
-Scenario N is played with seed N. Those that do not pass stay in FOLDER, with their output."""
+Scenario N is played with seed N, by default up to 100, or with QUORATE_ALL up to 300. Those that do not pass stay in
+FOLDER, with their output."""
 
 import collections
+import os
 import pathlib
 import re
 import subprocess
@@ -16,6 +18,7 @@ from scenarios import Stranger
 VERDICTS = {0: "pass", 1: "unsafe", 2: "invalid", 3: "stalled", 4: "nondeterministic", 5: "aborted", 6: "undecided",
             7: "unmet", 8: "unfinished"}
 HARMLESS = {"pass", "invalid", "undecided", "unmet"}
+SEEDS = "1..300" if "QUORATE_ALL" in os.environ else "1..100"
 
 
 def check_all_commands_are_drawn(quoratectl):
@@ -42,7 +45,7 @@ def play(quorate, seed, folder):
     return verdict
 
 
-def main(quorate, quoratectl, seeds, folder):
+def main(quorate, quoratectl, folder, seeds=SEEDS):
     first, last = map(int, seeds.split(".."))
     quorate, folder = pathlib.Path(quorate).resolve(), pathlib.Path(folder).resolve()
     folder.mkdir(parents=True, exist_ok=True)
@@ -59,6 +62,6 @@ def main(quorate, quoratectl, seeds, folder):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 5:
+    if len(sys.argv) not in (4, 5):
         sys.exit(__doc__)
     main(*sys.argv[1:])

@@ -12,6 +12,7 @@ QUORATE = os.path.abspath(sys.argv.pop(1))
 PROTOS = pathlib.Path(__file__).resolve().parents[3] / "core/pb"
 ETCD = "sim:etcd"
 UNSAFE, ABORTED = 1, 5
+ALL = "QUORATE_ALL" in os.environ
 
 
 class Case(unittest.TestCase):
@@ -31,7 +32,7 @@ class Case(unittest.TestCase):
 
 class EdgeValues(Case):
     def test_the_built_in_server_passes(self):
-        self.quorate("campaign", "hunt-requests", "--seeds=1..20", "--jobs=1")
+        self.quorate("campaign", "hunt-requests", f"--seeds=1..{20 if ALL else 4}", "--jobs=1")
 
     def test_every_rpc_of_etcd_is_called(self):
         self.quorate("run", self.scenario("300s"), "--db=run.db")
@@ -87,7 +88,7 @@ class EdgeValues(Case):
 
 class Cluster(Case):
     def test_the_built_in_server_passes(self):
-        self.quorate("campaign", "hunt-requests-cluster", "--seeds=1..10", "--jobs=1")
+        self.quorate("campaign", "hunt-requests-cluster", f"--seeds=1..{10 if ALL else 2}", "--jobs=1")
 
     def test_requests_reach_every_member_of_etcd_and_one_installs_a_snapshot(self):
         def printed(*words):  # whether the run meets a known bug depends on the version

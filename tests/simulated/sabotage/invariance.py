@@ -2,6 +2,7 @@
 import copy
 import itertools
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -90,7 +91,10 @@ class Counts(Case):
 
     def test_the_bounds_of_metrics_contain_what_the_client_has_counted(self):
         faults = {"crash": "n1"}, {"pause": "n1"}, {"partition": {"isolate": "n1"}, "keep": "clients"}
-        for fault, protocol, setting in itertools.product(faults, ("json", "grpc"), ("plain", "tls-1.3")):
+        cases = list(itertools.product(faults, ("json", "grpc"), ("plain", "tls-1.3")))
+        if "QUORATE_ALL" not in os.environ:
+            cases = [cases[i] for i in (0, 3, 5, 6, 8, 11)]  # these have every pair of values
+        for fault, protocol, setting in cases:
             with self.subTest(fault=fault, protocol=protocol, setting=setting):
                 run = tables.base(setting, ["n1", "n2", "n3"], [{"at": "1s", **fault, "for": "5s"}], leader="n2",
                                   apps={"service": {"endpoints": "n1", "env": {"APP_READS": "7"}}}, until="20s")

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests the verdict: no sabotaged run may pass or be rated good, and its healthy twin has to pass."""
 import argparse
+import collections
 import os
 import pathlib
 import random
@@ -11,15 +12,19 @@ import tempfile
 import tables
 from runner import Runner
 
-SAMPLE_PER_SUBJECT = 5
+SAMPLE_PER_SUBJECT = 3
 
 
 def sample(cases, seed):
-    """Picks a few cases of each subject, each with another sabotage."""
+    """Picks a few cases of each subject, each with another sabotage, and prefers the sabotages that it has least."""
     order = random.Random(seed).sample(cases, len(cases))
     first_of_each = {(case.subject, case.sabotage): case for case in order}.values()
-    return [case for subject in tables.SUBJECTS
-            for case in [case for case in first_of_each if case.subject == subject][:SAMPLE_PER_SUBJECT]]
+    picked = []
+    for subject in tables.SUBJECTS:
+        uses = collections.Counter(case.sabotage for case in picked)
+        own = [case for case in first_of_each if case.subject == subject]
+        picked += sorted(own, key=lambda case: uses[case.sabotage])[:SAMPLE_PER_SUBJECT]
+    return picked
 
 
 def errors_of(sabotaged, twin):

@@ -6,11 +6,11 @@ import contextlib
 import functools
 import http.server
 import json
-import re
 import shutil
 import sys
 import tempfile
-from html import escape, unescape
+from dataclasses import asdict
+from html import escape
 from pathlib import Path
 from typing import Any
 
@@ -20,13 +20,14 @@ from mkdocs.plugins import BasePlugin
 from mkdocs.structure.toc import get_toc
 
 from pages import HOME, Manual, address
+from sections import sections_of
 
 HERE = Path(__file__).resolve().parent
 INDEX = Path("docs/README.md")
 REPORTS = Path("reports/README.md")
 # The sections of the navigation, by their directory in docs. The index gives the pages and their order.
 SECTIONS = {"start": "Start", "guides": "Guides", "concepts": "Concepts", "reference": "Reference",
-            "server": "The server", "internals": "Internals"}
+            "server": "The server", "contributors": "For contributors"}
 LUNR = {"lunr.js": "/usr/share/javascript/lunr/lunr.min.js", "lunr.copyright": "/usr/share/doc/libjs-lunr/copyright"}
 
 
@@ -45,12 +46,12 @@ class Rendered(BasePlugin):  # type: ignore
 
 
 def navigation(manual: Manual) -> list[object]:
-    """Returns MkDocs' `nav`. Pages outside docs that the index links to, such as CONTRIBUTING.md, are internals."""
+    """Returns MkDocs' `nav`. Pages outside docs that the index links to are listed as pages for contributors."""
     sections: dict[str, list[str]] = {directory: [] for directory in SECTIONS}
     # The introduction of the index may mention a page before its list does.
     listed = list(dict.fromkeys(link.page for link in reversed(manual.pages[INDEX].links)))[::-1]
     for page in listed:
-        directory = page.parts[1] if page.parts[0] == "docs" else "internals"
+        directory = page.parts[1] if page.parts[0] == "docs" else "contributors"
         if page in (HOME, INDEX) or page.is_relative_to(REPORTS.parent) or manual.pages[page].is_generated:
             continue
         if directory in sections:
@@ -67,17 +68,8 @@ def navigation(manual: Manual) -> list[object]:
 
 
 def write_search_index(manual: Manual, site: Path) -> None:
-    """Turns MkDocs' index into a script, because a page that is opened as a file may not fetch JSON."""
-    titles = {str(address(name)): page.headings[0].title for name, page in manual.pages.items() if not page.is_generated}
-    index = site / "search/search_index.json"
-    sections = []
-    for entry in json.loads(index.read_text(encoding="utf-8"))["docs"]:
-        page, _, anchor = entry["location"].partition("#")
-        if anchor and page in titles:
-            # MkDocs puts spaces around links and code.
-            text = re.sub(r"(?<=\() | (?=[,.;:)]+(?: |$))(?!\.\.)", "", entry["text"])
-            sections.append({**entry, "title": unescape(entry["title"]), "text": text, "page": titles[page]})
-    index.unlink()
+    """Writes the index as a script, because a page that is opened as a file may not fetch JSON."""
+    sections = [asdict(section) for section in sections_of(manual)]
     (site / "search/sections.js").write_text(f"const SECTIONS = {json.dumps(sections)};\n")
     for name, file in LUNR.items():
         shutil.copyfile(file, site / "search" / name)

@@ -1,3 +1,4 @@
-// What the other scripts of search.html define for search.js. Only the lint reads this file.
+// What lunr.js and sections.js define for the scripts of search.html. Only the lint reads this file.
 declare const lunr: any;
-declare const SECTIONS: {location: string, page: string, title: string, text: string}[];
+declare const SECTIONS: {location: string, page: string, kind: string, parents: string[], title: string,
+                         passages: string[], code: string, links: string[]}[];

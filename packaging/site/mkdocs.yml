@@ -7,5 +7,4 @@ theme:
   name: null
   custom_dir: theme
   static_templates: [search.html]
-  search_index_only: true
-plugins: [search]
+plugins: []

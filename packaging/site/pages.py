@@ -7,7 +7,9 @@ import html
 import os
 import re
 import urllib.parse
+from collections.abc import Iterable
 from dataclasses import dataclass, field
+from itertools import takewhile
 from pathlib import Path
 
 from markdown_it import MarkdownIt
@@ -31,6 +33,7 @@ class Link:
     line: int
     page: Path
     anchor: str
+    text: str
 
 
 @dataclass
@@ -41,6 +44,12 @@ class Page:
     headings: list[Heading] = field(default_factory=list)
     anchors: set[str] = field(default_factory=set)
     links: list[Link] = field(default_factory=list)
+    tokens: list[Token] = field(default_factory=list)
+
+    @property
+    def is_catalogue(self) -> bool:
+        """True for the lists of keys, commands, rules and so on, which are generated from the binary."""
+        return "\n<!-- Generated" in self.markdown
 
 
 def address(page: Path) -> Path:
@@ -62,9 +71,16 @@ def is_listed(entry: Path) -> bool:
     return any(map(is_listed, entry.iterdir())) if entry.is_dir() else entry.suffix in PICTURES or is_text(entry)
 
 
-def add_heading(page: Page, opening: Token, inline: Token) -> None:
-    """Gives a heading the anchor that it has on GitHub."""
-    title = "".join(part.content for part in inline.children or [] if part.type in ("text", "code_inline"))
+def text_of(parts: Iterable[Token]) -> str:
+    return "".join(" " if part.type == "softbreak" else part.content for part in parts if part.type != "html_inline")
+
+
+def plain(inline: Token) -> str:
+    return text_of(inline.children or [])
+
+
+def add_anchor(page: Page, opening: Token, title: str) -> str:
+    """Gives an element the anchor that a heading with this title has on GitHub."""
     anchor = slug = re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-")
     repeats = 0
     while anchor in page.anchors:
@@ -72,7 +88,17 @@ def add_heading(page: Page, opening: Token, inline: Token) -> None:
         anchor = f"{slug}-{repeats}"
     opening.attrSet("id", anchor)
     page.anchors.add(anchor)
-    page.headings.append(Heading(int(opening.tag[1]), anchor, title))
+    return anchor
+
+
+def add_row_anchors(page: Page) -> None:
+    """Lets the search lead to each table row that begins with a name, such as a key."""
+    heading = ""
+    for number, token in enumerate(page.tokens):
+        if token.type == "heading_open":
+            heading = plain(page.tokens[number + 1])
+        elif token.type == "tr_open" and page.tokens[number + 2].content.startswith("`"):
+            add_anchor(page, token, f"{heading} {plain(page.tokens[number + 2])}")
 
 
 class Manual:
@@ -114,7 +140,7 @@ class Manual:
             text += f"<pre><code>{html.escape((self.source / file).read_text(encoding='utf-8'))}</code></pre>\n"
         return text
 
-    def resolve(self, name: Path, line: int, written: str, is_image: bool) -> str:
+    def resolve(self, name: Path, line: int, written: str, text: str, is_image: bool) -> str:
         """Returns the address in the site for a link on the page `name`, and adds its target."""
         url = urllib.parse.urlsplit(written)
         if url.scheme or url.netloc:
@@ -129,27 +155,34 @@ class Manual:
             self.files.add(target)
         else:
             page = self.add(target)
-            self.pages[name].links.append(Link(written, line, page, urllib.parse.unquote(url.fragment)))
+            self.pages[name].links.append(Link(written, line, page, urllib.parse.unquote(url.fragment), text))
             target = address(page)
         return urllib.parse.quote(os.path.relpath(target, name.parent)) + (f"#{url.fragment}" if url.fragment else "")
 
     def render(self, name: Path) -> None:
         page = self.pages[name]
-        tokens = MARKDOWN.parse(page.markdown)
+        tokens = page.tokens = MARKDOWN.parse(page.markdown)
         line = 1
         for number, token in enumerate(tokens):
             line = token.map[0] + 1 if token.map else line
             if token.type == "heading_open":
-                add_heading(page, token, tokens[number + 1])
-            for part in token.children or [token]:
+                title = plain(tokens[number + 1])
+                page.headings.append(Heading(int(token.tag[1]), add_anchor(page, token, title), title))
+            parts = token.children or [token]
+            for position, part in enumerate(parts):
                 if part.type in ("softbreak", "hardbreak"):
                     line += 1
                 elif part.type in ("html_inline", "html_block"):
                     page.anchors.update(re.findall(r'<a (?:id|name)="([^"]+)"', part.content))
                 elif part.type == "link_open":
-                    part.attrSet("href", self.resolve(name, line, str(part.attrs["href"]), is_image=False))
+                    text = text_of(takewhile(lambda inner: inner.type != "link_close", parts[position:]))
+                    if tokens[number - 1].type == "td_open" and tokens[number - 2].type == "td_close" and position == 0:
+                        text += f": {plain(tokens[number - 3])}"  # the cell before it says what the link is for
+                    part.attrSet("href", self.resolve(name, line, str(part.attrs["href"]), text, is_image=False))
                 elif part.type == "image":
-                    part.attrSet("src", self.resolve(name, line, str(part.attrs["src"]), is_image=True))
+                    part.attrSet("src", self.resolve(name, line, str(part.attrs["src"]), part.content, is_image=True))
+        if page.is_catalogue:
+            add_row_anchors(page)
         page.html = MARKDOWN.renderer.render(tokens, MARKDOWN.options, {})
         if not page.headings:
             self.errors.append(f"{name}:1: the page has no title; begin it with a heading")

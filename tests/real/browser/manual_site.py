@@ -16,6 +16,10 @@ from browser import Browser
 
 BUILD = SOURCE / "packaging/site/build.py"
 SCREENSHOTS = pathlib.Path(sys.argv.pop(1)).resolve() if sys.argv[1:] and sys.argv[1][0] != "-" else None
+ANSWERS = {"how do I simulate a network partition": "docs/reference/faults.html#network-partitions",
+           "exit code 3": "docs/concepts/runs.html#verdicts",
+           "ignore a known failure": "docs/guides/ci.html#ignore-a-known-failure",
+           "which campaign should I run": "docs/index.html#which-campaign-to-run"}
 
 
 class Site(unittest.TestCase):
@@ -70,12 +74,34 @@ class Site(unittest.TestCase):
             for query in "--power-off", "overlapping sweeps", "--to", "quorate swe":
                 self.type(query)
                 self.assertIn("docs/reference/commands.html#quorate-sweep", self.results(), query)
-            self.type("<img src=x> xyzzy (*")
+            self.type("<img> xyzzy (*")
             self.assertEqual(self.results(), [])
             self.type("quorate prune")
             with self.loading(root, "reference"):
                 self.browser.value("document.querySelector('#results a').click(); 0")
             self.assertEqual(self.browser.value("document.querySelector(':target').innerText"), "quorate prune")
+
+    def test_questions_in_plain_english_have_their_answer_among_the_first_three(self):
+        self.open(self.roots[1], "search.html", "empty-search")
+        for question, answer in ANSWERS.items():
+            self.type(question)
+            self.assertIn(answer, self.results()[:3], question)
+
+    def test_search_leads_to_the_row_of_a_key_or_a_bug(self):
+        for name in "tcp-backoff", "single-member-loses-write":
+            self.open(self.roots[1], f"search.html?q={name}", "search-name")
+            with self.loading(self.roots[1], "row"):
+                self.browser.value("document.querySelector('#results a').click(); 0")
+            self.assertEqual(self.browser.value("document.querySelector('tr:target td').innerText"), name)
+
+    def test_pages_for_contributors_are_searched_only_on_request(self):
+        recipe = "sim/rules/index.html#how-to-add-a-checker"
+        self.open(self.roots[1], "search.html?q=add+a+checker", "search-users")
+        self.assertEqual([found for found in self.results() if found.startswith(("sim/", "core/", "tests/"))], [])
+        self.browser.value("document.querySelector('[type=checkbox]').click(); 0")
+        self.assertEqual(self.results()[0], recipe)
+        self.open(self.roots[1], "search.html" + self.browser.value("location.search"), "search-all")
+        self.assertEqual(self.results()[0], recipe)
 
     def test_home_is_the_readme_and_fits_a_phone(self):
         for root, width in zip(self.roots, (1400, 390)):

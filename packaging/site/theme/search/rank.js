@@ -5,32 +5,40 @@
 // Lunr only stems the words.
 "use strict";
 
-const STOP_WORDS = new Set(`a about across actually also am an and any anything are as at be been being but by can
-    could d did didn do does doesn doing don even ever exactly for from get gets getting give gives got had happen
-    happens has have how i if in instead into is isn it its just know like ll m make makes many me mean means much my
-    need of on or our please possible re really s say says see several shall should so some someone something t tell
-    than that the their them then there these they this those to us use used using ve want was way we were what whats
-    when where whether which who why will with would you your`.split(/\s+/));
+const STOP_WORDS = new Set(`a about across actually against also am an and any anything are as at be been being but by
+    can could d did didn do does doesn doing don even ever exactly for from get gets getting give gives got had happen
+    happens has have how i if in instead into is isn it its just know like ll m make makes many me mean means much
+    multiple my need of on or our please possible re really s say says see several shall should so some someone
+    something t tell than that the their them then there these they this those to us use used using ve want was way we
+    were what whats when where whether which who why will with would you your`.split(/\s+/));
 
 // Words that stand for each other, at a discount: forms that the stemmer does not join, and the field's synonyms.
 const SYNONYMS = `fail failure red, recover recovery, lose lost loss, find found, write written wrote,
     slow latency delay lag, fast faster speed quick, compare comparison difference diff versus vs, choose pick select,
     application app service program, container image docker, kubernetes k8s pod statefulset, member node,
-    directory folder dir, flag option setting, configuration config, tls ssl mtls certificate cert,
-    authentication auth, ignore accept suppress skip silence exclude allowlist, replay reproduce repro rerun repeat,
+    directory folder dir, flag option setting, configuration config, tls ssl mtls certificate cert, authentication auth,
+    ignore accept suppress skip silence exclude allowlist, replay reproduce repro rerun repeat,
     shrink minimize minimise reduce smaller, crash kill die, partition isolate split, pause freeze hang,
-    skew drift offset, stall stuck hang, outage downtime unavailable, metric measure, parallel concurrent,
-    deterministic determinism nondeterministic, flaky intermittent, limit limitation, backup snapshot, remove delete,
+    skew drift offset, stall stuck hang, outage downtime unavailable, metric measure,
+    deterministic determinism nondeterministic, flaky intermittent, backup snapshot, remove delete,
     diagnose diagnosis checkup, repair fix, cause culprit, chart graph plot picture visualize, debug debugger gdb,
     site region datacenter zone, arm arm64 aarch64, macos mac, ci pipeline, nightly night, result verdict,
-    create new write, install installation setup, script runbook playbook, old older earlier previous,
-    guarantee prove, assert assertion expect expectation, verify check validate, duration long cost, implement write,
-    drop loss`;
-const SYNONYM_WEIGHT = 0.65;
+    create new write, install installation setup, script runbook playbook, old older earlier previous, guarantee prove,
+    assert assertion expect expectation, verify check validate, duration long cost, implement write, drop loss,
+    limit limitation cannot unsupported, parallel concurrent, parallel shard distribute split,
+    machine runner host computer laptop, cancel interrupt abort, resume continue, status code, space full quota,
+    downgrade rollback roll, rotate renew, corrupt damage bitrot, dead broken failed, failover election, election elect,
+    random chaos nemesis, client workload traffic load, log trace, inspect look examine view, export save dump extract,
+    report html, memory ram oom, requirement prerequisite dependency, error message warning, start begin tutorial,
+    custom own, store database system, driver adapter, bug defect issue, real genuine actual, rule invariant property,
+    lock mutex, interactive manually, wipe erase, reboot restart, ubuntu debian fedora distribution linux,
+    python pytest, go golang, version release, ci github gitlab jenkins, fault inject, vary parameter matrix,
+    unsafe violation`;
 
 // What a word scores in each place. Many uses in a section's text approach 1.6.
 const WEIGHTS = {
-    title: 1.5,
+    title: 1.9,
+    wholeTitle: 0.6, // the part of that which depends on how much of the title the query has
     context: 0.55, // the page's title, and the headings above the section
     links: 0.65, // the links that lead to the section
     page: 0.6, // a page that is about the word
@@ -39,6 +47,8 @@ const WEIGHTS = {
     titlePair: 0.4,
     code: 0.4, // a use in an example, against one in the text
     aside: 0.6, // a word that no heading of the manual has, against one that names a topic
+    synonym: 0.55, // for a word that a heading has
+    translation: 0.85, // a synonym for any other word
     mention: 0.45, // how much of a word a section covers by merely having it
 };
 const KIND_WEIGHTS = {guide: 1.05, manual: 1, overview: 0.8, server: 0.72, catalogue: 0.8, other: 0.75};
@@ -58,7 +68,8 @@ function stem(word) {
 
 // An option, key or fingerprint is found by each of its words. A version is one word.
 function wordsOf(text) {
-    return (text.toLowerCase().match(/\d+(?:\.\d+)+|[\p{L}\p{N}]+/gu) ?? []).filter(word => !STOP_WORDS.has(word));
+    const words = text.toLowerCase().replace(/\bcan['’]?t\b/g, "cannot").match(/\d+(?:\.\d+)+|[\p{L}\p{N}]+/gu);
+    return (words ?? []).filter(word => !STOP_WORDS.has(word));
 }
 
 function termsOf(text) {
@@ -145,7 +156,8 @@ class Ranking {
             // A rare word with a common synonym says little more than that synonym.
             const least = Math.min(...terms.map(other => this.rarity(other)));
             const rarity = Math.min(this.rarity(terms[0]), least + 1.5);
-            const weightOf = other => other === term ? 1 : SYNONYM_WEIGHT * Math.min(1, this.rarity(other) / rarity);
+            const discount = this.topics.has(term) ? WEIGHTS.synonym : WEIGHTS.translation;
+            const weightOf = other => other === term ? 1 : discount * Math.min(1, this.rarity(other) / rarity);
             return [{rarity: rarity * (terms.some(other => this.topics.has(other)) ? 1 : WEIGHTS.aside),
                 terms: [...new Set(terms)].map(other => ({term: other, weight: weightOf(other)}))}];
         });
@@ -177,7 +189,7 @@ class Ranking {
             return total + adjacent * (concepts[i].rarity + second.rarity) / 2;
         }, 0);
         return coverage * (sum(inText)
-            + WEIGHTS.title * within(document.title) * (0.6 + 0.4 * titleShare)
+            + WEIGHTS.title * within(document.title) * (1 - WEIGHTS.wholeTitle * (1 - titleShare))
             + WEIGHTS.context * within(document.context)
             + WEIGHTS.page * sum(onPage)
             + WEIGHTS.links * within(document.links)

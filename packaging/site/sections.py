@@ -35,6 +35,8 @@ def kind_of(name: Path, page: Page) -> str:
         return "catalogue"
     if name.is_relative_to("docs/server"):
         return "server"
+    if name.stem in ("measurements", "limits", "glossary"):
+        return "background"
     if name.is_relative_to("docs/guides"):
         return "guide"
     if name == HOME or name.is_relative_to("docs"):

@@ -51,7 +51,7 @@ const WEIGHTS = {
     translation: 0.85, // a synonym for any other word
     mention: 0.45, // how much of a word a section covers by merely having it
 };
-const KIND_WEIGHTS = {guide: 1.05, manual: 1, overview: 0.8, server: 0.72, catalogue: 0.8, other: 0.75};
+const KIND_WEIGHTS = {guide: 1.1, manual: 1, background: 0.9, overview: 0.8, server: 0.72, catalogue: 0.8, other: 0.75};
 // Each further result from one page counts this much less, so that no page fills the top of the list.
 const REPEAT_WEIGHTS = {written: 0.93, catalogue: 0.8};
 const USUAL_WORDS = 120; // in a section

@@ -5,6 +5,7 @@
 #include "failure.h"
 #include "output/listed_origin.h"
 #include "rules/explain.h"
+#include "rules/table.h"
 #include "shipped/shipped.h"
 
 #define LABEL_COLUMNS 9
@@ -78,12 +79,31 @@ static void add_stops(const struct diagnosis *d, struct buf *out)
     }
 }
 
+/* Selects the instances that a failure is about, because the logs of members would bury theirs. */
+static void add_only_instances(const struct diagnosis *d, struct buf *out)
+{
+    const struct rule *rule = d->failure->row;
+    const char *separator = " --only ";
+    if (rule->verdict != VERDICT_UNMET && rule->verdict != VERDICT_UNDECIDED) {
+        return;
+    }
+    for (size_t i = 0; i < d->journal->instance_count; i++) {
+        const struct instance_view *view = &d->journal->instances[i];
+        if ((i < SCENARIO_INSTANCES_MAX && (d->origin.instances >> i & 1) != 0) ||
+            (rule == rule_at(RULE_EXPECT_ATTEMPTS) && view->ever_started && !view->connected)) {
+            buf_printf(out, "%s%s", separator, view->name);
+            separator = ",";
+        }
+    }
+}
+
 static void add_logs(const struct diagnosis *d, struct buf *out)
 {
     const struct journal *journal = d->journal;
     if (journal_has_applications(journal)) {
         begin_replay(journal, "logs:", out);
         buf_add_str(out, " --kinds log,request,answer");
+        add_only_instances(d, out);
     } else if (journal_can(journal, RUNS_PROGRAM)) {
         begin_replay(journal, "logs:", out);
         buf_add_str(out, " --kinds log");

@@ -135,6 +135,28 @@ static const char *why_missing(enum figure_kind kind)
     return "no request in this time counts for it (`load` or `probe` sends them)";
 }
 
+/* Returns the first instance of the group, or of all applications, if none of them has connected to
+ * a member or to another instance, which may be a proxy; otherwise NULL. Only the simulator sees
+ * both. */
+static const struct instance_view *unconnected_instance(const struct journal *journal, size_t group)
+{
+    const struct app_spec *app = scenario_group_app(journal->s, group);
+    const size_t first = app != NULL ? app->first : 0;
+    const size_t end = app != NULL ? first + app->count : journal->instance_count;
+    const struct instance_view *found = NULL;
+    if (!journal_can(journal, HAS_VIRTUAL_TIME) || end > journal->instance_count) {
+        return NULL;
+    }
+    for (size_t i = first; i < end; i++) {
+        const struct instance_view *view = &journal->instances[i];
+        if (view->connected || view->reached_instance) {
+            return NULL;
+        }
+        found = found == NULL && view->ever_started ? view : found;
+    }
+    return found;
+}
+
 static void check_missing(struct figure_checking *j, const struct figure_expect *e, size_t group)
 {
     struct buf text = {.mem = j->journal->mem};
@@ -144,8 +166,18 @@ static void check_missing(struct figure_checking *j, const struct figure_expect 
         return;
     }
     begin_text(j, subject_of(j->journal, e->kind, group), &text);
-    buf_printf(&text, " cannot be checked: %s", why_missing(e->kind));
-    if (group != e->group) {
+    const struct instance_view *view =
+        figure_types[e->kind].scopes == OF_CALLS ? unconnected_instance(j->journal, group) : NULL;
+    if (view != NULL) {
+        buf_printf(&text,
+                   " cannot be checked: %s never connected to a member\n"
+                   "Does it take the address of etcd from $ETCDCTL_ENDPOINTS? "
+                   "`quorate run --verbose` shows its output.",
+                   view->name);
+    } else {
+        buf_printf(&text, " cannot be checked: %s", why_missing(e->kind));
+    }
+    if (view == NULL && group != e->group) {
         buf_add_str(&text,
                     "\nWithout a group name, the expectation applies to each client group. A "
                     "client whose rate is not `open` sends nothing while it waits for a response.");

@@ -26,6 +26,10 @@ static void test_an_application_has_to_be_at_work_when_the_first_fault_begins(vo
     assert_int_equal(run("run t.yaml -- sh -c '" GET "; sleep 5'"), 0);
     assert_int_equal(run("run t.yaml -- sleep 5"), 6);
     assert_says("never tried to connect to a member");
+    write_file("t.yaml", HEAD "apps: {w: {}}\nexpect: [{at: end, longest-unserved: <= 1s}]\n");
+    assert_int_equal(run("run t.yaml --app w='echo no such host; sleep 9'"), 6);
+    assert_says("cannot be checked: w.1 never connected to a member");
+    assert_says(" --kinds log,request,answer --only w.1 --app ");
     write_file("t.yaml",
                HEAD "apps: {w: {exit: 0}}\ntimeline: [{at: 2s, crash: leader, for: 1s}]\n");
     assert_int_equal(run("run t.yaml --app w='" GET "'"), 6);

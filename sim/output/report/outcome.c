@@ -138,9 +138,13 @@ static void write_grades(const struct graded_runs *runs, struct buf *out)
     page_grades(out, &counted);
     for (enum grade grade = 0; grade < GRADES; grade++) {
         if (runs->tolerated.grades[grade] > 0) {
-            buf_printf(out,
-                       "<span class=\"badge unknown\">%llu %s, accepted or pre-existing</span> ",
-                       (unsigned long long)runs->tolerated.grades[grade], grade_name(grade));
+            buf_printf(out, "<span class=\"badge unknown\">%llu ",
+                       (unsigned long long)runs->tolerated.grades[grade]);
+            /* "unknown" would read as the opposite of a known failure. */
+            if (grade != GRADE_UNKNOWN) {
+                buf_printf(out, "%s, ", grade_name(grade));
+            }
+            buf_add_str(out, "accepted or pre-existing</span> ");
         }
     }
 }

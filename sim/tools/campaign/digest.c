@@ -38,12 +38,43 @@ static void tell_heading(const struct campaign *c, struct buf *out)
     unchecked_family_tell(c, out);
 }
 
+static void tell_left_out(size_t count, const char *what, const char *where, const char *reason,
+                          struct buf *out)
+{
+    if (count > 0) {
+        campaign_plural(count, what, out);
+        buf_printf(out, " cannot run %s%s:\n", where,
+                   count > 1 ? " (--verbose lists them), such as" : "");
+        add_paragraph(reason, INDENT, out);
+    }
+}
+
+/* Counts the scenarios that only the tested build can run. */
+static void tell_baseline_omissions(const struct campaign *c, struct buf *out)
+{
+    size_t count = 0;
+    const char *reason = NULL;
+    ARRAY_EACH (entry, c->baseline->not_run) {
+        bool is_shared = false;
+        ARRAY_EACH (own, c->not_run) {
+            is_shared |= strcmp(own->name, entry->name) == 0;
+        }
+        if (!is_shared && count++ == 0) {
+            reason = entry->reason;
+        }
+    }
+    tell_left_out(count, "scenario", "on the baseline", reason, out);
+}
+
 /* The user's own scenarios were written to be run, so each one that was not is named. */
 static void tell_omissions(const struct campaign *c, struct buf *out)
 {
     size_t shipped = 0;
+    const char *reason = NULL;
     ARRAY_EACH (entry, c->not_run) {
-        shipped += !entry->warns;
+        if (!entry->warns && shipped++ == 0) {
+            reason = entry->reason;
+        }
         if (entry->warns) {
             buf_add_str(out, "warning: ");
             not_run_title(c, entry, out);
@@ -58,9 +89,9 @@ static void tell_omissions(const struct campaign *c, struct buf *out)
         }
     }
     not_done_sums_write(&c->notes, "note: ", out);
-    if (shipped > 0 && campaign_exit(c) == 0) {
-        campaign_plural(shipped, "shipped scenario", out);
-        buf_add_str(out, " cannot run on this server or with these options (--verbose says why)\n");
+    if (!c->result.has_failure) {
+        tell_left_out(shipped, "shipped scenario", "on this server or with these options", reason,
+                      out);
     }
 }
 
@@ -337,7 +368,7 @@ void campaign_digest(const struct campaign *c, struct buf *out)
         rule_sums_write(&c->rules, out);
     }
     /* If runs have failed, their failures already say what was not tested. */
-    if (goals_fail(c) && c->failing == 0) {
+    if (goals_fail(c) && (c->failing == 0 || (c->baseline != NULL && !c->result.has_failure))) {
         goals_tell(c, false, out);
     }
     if (c->baseline != NULL) {
@@ -350,6 +381,7 @@ void campaign_digest(const struct campaign *c, struct buf *out)
     tell_stop(c, out);
     if (c->baseline != NULL) {
         baseline_tell_runs(c, out);
+        tell_baseline_omissions(c, out);
     }
     if (c->baseline != NULL && c->result.exit > BASELINE_WORSE) {
         buf_printf(out, "%s\n", c->result.comparison);

@@ -156,11 +156,13 @@ static void add_scenario(struct suite *s, size_t index)
 }
 
 /* A regression or an undecided failure fails the testcase of its scenario. This one fails if the
- * comparison has gone wrong in another way. */
+ * comparison has gone wrong in another way. It is not `skipped`, which CI systems count as green:
+ * the report has a failure or an error whenever the exit code is not 0. */
 static void add_comparison(struct suite *s)
 {
     if (s->c->result.exit != 0 && !s->c->result.has_failure) {
-        buf_add_str(&s->message, s->c->result.comparison);
+        buf_printf(&s->message, "undecided (exit %d): %s", s->c->result.exit,
+                   s->c->result.comparison);
         add_element(s, "failure", "undecided");
     }
     baseline_tell(s->c, &s->text);

@@ -3,6 +3,8 @@
 #include "campaign/baseline.h"
 #include "impl.h"
 
+#define TOO_LITTLE "the runs have tested too little: "
+
 static enum standing standing_of(const struct campaign *c, const struct kind *k)
 {
     if (k->against_baseline == TEST_REGRESSION) {
@@ -98,6 +100,27 @@ static int compare_findings(const void *one, const void *two, void *ctx)
     return strcmp(a->kind->identifier, b->kind->identifier);
 }
 
+/* Says why a comparison without an undecided failure has no result. */
+static const char *what_is_lacking(const struct campaign *c, bool has_stopped_early)
+{
+    if (campaign_unfinished(c)) {
+        return TOO_LITTLE "the campaign is unfinished";
+    }
+    if (has_stopped_early) {
+        return TOO_LITTLE "--max-failures has stopped the campaign";
+    }
+    if (c->parts.count != c->baseline->parts.count) {
+        return TOO_LITTLE "only one of the two builds can run some scenarios";
+    }
+    if (goals_fail(c)) {
+        return TOO_LITTLE "some evidence that a pass needs is missing";
+    }
+    if (probes_fail(c)) {
+        return TOO_LITTLE "some probes were never reached";
+    }
+    return TOO_LITTLE "some of them have no result that can be compared";
+}
+
 static void conclude_comparison(const struct campaign *c, struct campaign_result *r)
 {
     /* An inherited failure may have used up --max-failures before a run shows a regression. */
@@ -125,7 +148,7 @@ static void conclude_comparison(const struct campaign *c, struct campaign_result
         r->comparison =
             "a pre-existing failure has stopped the campaign; run it without --max-failures";
     } else if (r->has_tested_too_little) {
-        r->comparison = "the runs have tested too little";
+        r->comparison = what_is_lacking(c, has_stopped_early);
     } else {
         r->exit = BASELINE_NO_WORSE;
         r->comparison =

@@ -169,7 +169,8 @@ static void test_an_equally_frequent_failure_is_inherited(void **state)
     assert_int_equal(shell("grep -q 'badge bad\"' i/index.html i/run-*/index.html"), 1);
     assert_int_equal(shell("grep -q 'unknown\">unmet, inherited<' i/run-*/index.html"), 0);
     assert_int_equal(
-        shell("grep -q '>1 [a-z]*, accepted or pre-existing</span> </td>' i/index.html"), 0);
+        shell("grep -q '>1 [a-z, ]*accepted or pre-existing</span> </td>' i/index.html"), 0);
+    assert_int_equal(shell("grep -q 'unknown, accepted' i/index.html"), 1);
     assert_int_equal(campaign("always", "--seeds 1..1 --baseline sim:store=always"), 0);
     assert_says("the same build, so these are the same runs");
     assert_says("both           1         1  step/ctl/@write\n\ninherited: step/ctl/@write");
@@ -224,6 +225,17 @@ static void test_a_campaign_that_stops_at_an_inherited_failure_is_not_green(void
     assert_says("a pre-existing failure has stopped the campaign");
     assert_int_equal(
         campaign("always", "--seeds 1..1 --max-failures 1 --baseline sim:store=always"), 0);
+    write_file("own.yaml", "version: 2\nscenario: own\nmembers: 1\nuntil: 1s\n"
+                           "timeline: [{ctl: member list}]\n");
+    assert_int_equal(
+        quorate("campaign t.yaml own.yaml etcd-first-boot-interrupted --seeds 1 --brief "
+                "--baseline sim:store=never --junit u.xml"),
+        125);
+    assert_says("1 shipped scenario cannot run on this server or with these options:\n");
+    assert_says("failpoints need");
+    assert_says("1 scenario cannot run on the baseline:\n     own.yaml:");
+    assert_says("tested too little: only one of the two builds can run some scenarios\n");
+    assert_int_equal(shell("grep -q '<failure .* message=\"undecided (exit 125): ' u.xml"), 0);
 }
 
 static void test_a_failure_that_is_too_rare_to_decide_is_reported(void **state)

@@ -27,6 +27,7 @@ struct testing {
     bool json;
     struct mem *mem;
     struct campaign_meter meter;
+    void (*show_progress)(struct campaign_sink *sink, const struct campaign_progress *progress);
     struct runbook_table *table;
 };
 
@@ -109,12 +110,23 @@ static void on_counted(struct campaign_sink *sink, const struct campaign_run *ru
     table_add_run(container_of(sink, struct testing, meter.sink)->table, run);
 }
 
+/* A run that fails on its own can be a mere warning in the table. */
+static void on_progress(struct campaign_sink *sink, const struct campaign_progress *progress)
+{
+    const struct testing *c = container_of(sink, struct testing, meter.sink);
+    struct campaign_progress rated = *progress;
+    rated.failing = table_failing(c->table, &rated.kinds);
+    c->show_progress(sink, &rated);
+}
+
 /* Cases that an error or a signal keeps from running stay so in the table. */
 static void run_cases(struct testing *c)
 {
     struct campaign_options *options = &c->line.options;
     struct buf why = {.mem = c->mem};
     campaign_meter_begin(&c->meter, c->mem, "with faults:");
+    c->show_progress = c->meter.sink.progress;
+    c->meter.sink.progress = on_progress;
     c->meter.sink.wants = wants;
     c->meter.sink.describe = table_describe_run;
     c->meter.sink.counted = on_counted;

@@ -39,6 +39,7 @@ struct table_case {
     const char *fingerprint;  /* "": it has passed */
     const char *text;         /* the failure or the warning, in lines; "": there is none */
     const char *culprit;      /* the text of the command at fault; "": none */
+    const char *last_line;    /* that the last attempt printed, on stdout or stderr; "": none */
     int exit_code;            /* of the last attempt; -1: it has not exited */
     int64_t outage_ns;        /* the longest one of writes, or NOT_MEASURED */
     bool stays_down;          /* the cluster took no writes at the end of the timeline */

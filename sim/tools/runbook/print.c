@@ -182,6 +182,16 @@ static void add_bug(const struct runbook_table *table, size_t index, struct buf 
     }
 }
 
+static void add_exit(const struct runbook_table *table, const struct table_case *c, struct buf *out)
+{
+    struct buf text = {.mem = table->mem};
+    if (c->exit_code > 0) {
+        buf_printf(&text, "the runbook exited with %d%s%s", c->exit_code,
+                   *c->last_line != '\0' ? "; its last line: " : "", c->last_line);
+        add_indented(buf_cstr(&text), REASON_INDENT, out);
+    }
+}
+
 /* Explains the first case of a kind, and lists the others. */
 static void add_finding(const struct runbook_table *table, const struct table_case *first,
                         struct buf *out)
@@ -194,6 +204,7 @@ static void add_finding(const struct runbook_table *table, const struct table_ca
     case_write_fault(first, out);
     buf_add_u8(out, '\n');
     add_reason(table, first->text, out);
+    add_exit(table, first, out);
     ARRAY_EACH (c, table->cases) {
         if (c != first && cases_are_alike(c, first)) {
             buf_printf(&text, "%s%s", text.len == 0 ? "also in: " : ", ", c->name);

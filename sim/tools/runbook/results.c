@@ -11,7 +11,7 @@ const char *const rating_names[RATINGS] = {
     [RATING_NOT_RUN] = "not run", [RATING_UNDECIDED] = "undecided", [RATING_FAILED] = "failed"};
 
 /* The exit code plus 1; whether the run has lasted until its result could be checked; and then the
- * warning and the command at fault, each with its NUL. */
+ * warning, the command at fault and the last line of output, each with its NUL. */
 void table_describe_run(const struct run *run, struct buf *out)
 {
     const struct runbook_record *record = &run_journal(run)->runbook;
@@ -23,6 +23,10 @@ void table_describe_run(const struct run *run, struct buf *out)
     buf_add_str(out, record->unfinished != NULL ? record->unfinished : "");
     buf_add_u8(out, '\0');
     buf_add_str(out, record->culprit != 0 ? record->commands.items[record->culprit - 1].text : "");
+    buf_add_u8(out, '\0');
+    const struct journal *journal = run_journal(run);
+    const char *tail = has_exited ? journal->instances[journal->s->instance_count].tail : NULL;
+    buf_add_slice(out, last_lines_of(slice_str(tail != NULL ? tail : ""), 1));
     buf_add_u8(out, '\0');
 }
 
@@ -110,9 +114,9 @@ static void take_failures(struct runbook_table *table, struct table_case *c,
     for (size_t i = 0; i < count; i++) {
         const struct run_failure *failure = i == 0 ? &worst : &sum->further[i - 1];
         if (has_declined(c, failure)) {
-            c->text = *c->text != '\0'
-                          ? c->text
-                          : "it has stopped before its first change, so its replay is undecided";
+            c->text = *c->text != '\0' ? c->text
+                                       : "the runbook declined to begin, as a careful one may (a "
+                                         "replay tests no change, and says undecided)";
             continue;
         }
         const bool counts = !known_has(table->options.known, run->s, failure);
@@ -152,6 +156,7 @@ void case_take_result(struct runbook_table *table, struct table_case *c,
     struct slice rest = read_bytes(&r, r.len);
     c->text = copy(table->mem, slice_cut(&rest, '\0'));
     c->culprit = copy(table->mem, slice_cut(&rest, '\0'));
+    c->last_line = copy(table->mem, slice_cut(&rest, '\0'));
     c->verdict = c->own_verdict = VERDICT_PASS;
     c->fingerprint = "";
     c->outage_ns = run->outcome->outage_ns;
@@ -190,6 +195,19 @@ void table_add_run(struct runbook_table *table, const struct campaign_run *run)
     if (c != NULL) {
         case_take_result(table, c, run);
     }
+}
+
+uint64_t table_failing(const struct runbook_table *table, size_t *kinds)
+{
+    uint64_t count = 0;
+    *kinds = 0;
+    ARRAY_EACH (c, table->cases) {
+        if (c->rating == RATING_FAILED || c->rating == RATING_UNDECIDED) {
+            count++;
+            *kinds += case_is_first_of_kind(table, c);
+        }
+    }
+    return count;
 }
 
 enum verdict table_verdict(const struct runbook_table *table)

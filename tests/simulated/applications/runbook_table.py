@@ -3,6 +3,7 @@ import json
 import os
 import re
 import shlex
+import subprocess
 import unittest
 
 import runs
@@ -161,6 +162,14 @@ class Crashes(Case):
                                     "--members=1", "--faults=crash", "--crash-each", code=code)
             self.assertEqual({case["case"]: case["result"] for case in table["cases"]},
                              {"none": "ok", "crash-0-1": result, "crash-1-1": "ok"})
+        (self.dir / "t.sh").write_text("etcdctl endpoint health || { echo unhealthy >&2; exit 3; }; etcdctl put a 1")
+        reader, terminal = os.openpty()  # the progress appears at once only on a terminal
+        with open(reader, "rb", 0) as progress, open(terminal, "wb", 0) as stderr:
+            said = subprocess.run(shlex.split("quorate runbook --jobs=1 --members=1 --faults=crash --crash-each -- sh t.sh"),
+                                  cwd=self.dir, env=self.env, user=self.user, text=True, stdout=subprocess.PIPE,
+                                  stderr=stderr, check=True).stdout
+            self.assertEqual(set(re.findall(rb"(\d+) failing", progress.read(1 << 16))), {b"0"})
+        self.assertRegex(said, r"(?s)declined to begin.*exited with 3; its last line: unhealthy\n")
 
 
 class Known(Case):

@@ -45,6 +45,8 @@ bool table_awaits(const struct runbook_table *table, const struct scenario *s);
 /* Appends what table_add_run needs as campaign_run.description. */
 void table_describe_run(const struct run *run, struct buf *out);
 void table_add_run(struct runbook_table *table, const struct campaign_run *run);
+/* Returns the number of failed or undecided cases so far, and sets that of their kinds. */
+uint64_t table_failing(const struct runbook_table *table, size_t *kinds);
 /* Returns the worst verdict, without the failures of `known`. It is no pass if a case has not run,
  * or was left out. */
 enum verdict table_verdict(const struct runbook_table *table);

@@ -3,7 +3,7 @@ scenario: etcd-lease-ends-after-pause
 about: |
   The leader is paused, and a new leader renews a lease. When the old one resumes, all its leases seem to have
   expired. It revokes 16 at a time, and sends the later revocations to the new leader. Like etcd issue 15247, but
-  3.5.16 still does it.
+  the fix for that issue does not prevent it.
 members: [n1, n2, n3]
 leader: n1
 timeline:

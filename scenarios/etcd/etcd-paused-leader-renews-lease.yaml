@@ -2,7 +2,7 @@ version: 1
 scenario: etcd-paused-leader-renews-lease
 about: |
   The leader is paused and cut off. A new leader revokes a lease, and the old one renews it when it
-  resumes. Like etcd issue 15247, but 3.5.16 still does it.
+  resumes. Like etcd issue 15247, but the fix for that issue does not prevent it.
 members: [n1, n2, n3]
 leader: n1
 timeline:

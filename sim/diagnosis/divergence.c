@@ -163,6 +163,20 @@ static void write_difference(const struct scene *scene, const struct divergence 
     }
 }
 
+/* True if a leader has lacked committed entries before the failure. An index or a revision then
+ * stands for one entry before that loss and for another after it, on all members alike. */
+static bool follows_lost_entries(const struct scene *scene)
+{
+    ARRAY_EACH (other, scene->journal->failures) {
+        const struct invariants_violation *v = other->violation;
+        if (v != NULL && v->rule == rule_at(RULE_LEADER_COMPLETE) &&
+            v->time_ns <= scene->failed_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* False if the checkers have found that the failure is something else than this divergence. */
 static bool follows_from_divergence(const struct scene *scene)
 {
@@ -170,7 +184,7 @@ static bool follows_from_divergence(const struct scene *scene)
     const struct bug_match *match = &scene->f->match;
     if (split == NULL) {
         /* A broken Raft invariant is the cause of a divergence, not its effect. */
-        return match->bug == NULL && scene->f->violation == NULL;
+        return match->bug == NULL && scene->f->violation == NULL && !follows_lost_entries(scene);
     }
     return split->match.bug != NULL ? match->bug == split->match.bug : match->bug == NULL;
 }

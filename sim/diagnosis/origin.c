@@ -195,6 +195,24 @@ static const char *nobody(const struct scene *scene)
                                                                              : "no single member";
 }
 
+/* Names the members that were told never to call fsync, whether or not that caused the failure. */
+static void write_unsynced(const struct journal *journal, struct buf *out)
+{
+    const char *flag = journal->system->no_fsync_flag;
+    size_t count = 0;
+    for (size_t i = 0; i < journal->member_count && flag != NULL; i++) {
+        const struct member_view *m = &journal->members[i];
+        const char *value = member_view_flag(m, &journal->s->flags, flag);
+        const bool is_set = value != NULL && strspn(value, "1tT") > 0; /* as Go reads a switch */
+        if (is_set && (m->spec->listed || m->running)) {
+            buf_printf(out, "%s%s", count++ == 0 ? ". Note that " : ", ", m->spec->name);
+        }
+    }
+    if (count > 0) {
+        buf_printf(out, " ran with --%s, which gives up durability", flag);
+    }
+}
+
 static void write_culprit(const struct scene *scene, struct buf *out)
 {
     const struct failure_origin *o = &scene->origin;
@@ -206,6 +224,7 @@ static void write_culprit(const struct scene *scene, struct buf *out)
         buf_add_u8(out, ')');
     }
     buf_printf(out, "%s%s", o->culprit != NULL ? ", which " : "; ", o->why);
+    write_unsynced(scene->journal, out);
 }
 
 static const char *words_of(const struct scene *scene,

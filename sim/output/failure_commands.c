@@ -97,6 +97,20 @@ static void add_only_instances(const struct diagnosis *d, struct buf *out)
     }
 }
 
+/* Limits a replay to `when` and the whole seconds around it, at least one on each side. */
+static void add_window(const struct diagnosis *d, struct buf *out)
+{
+    const int64_t from_ns = journal_time(d->journal, d->origin.from_ns) - SEC_NS;
+    const int64_t to_ns = journal_time(d->journal, d->origin.to_ns);
+    if (!journal_can(d->journal, HAS_VIRTUAL_TIME) || to_ns <= 0) {
+        return;
+    }
+    if (from_ns >= 0) {
+        buf_printf(out, " --from %llds", (long long)(from_ns / SEC_NS));
+    }
+    buf_printf(out, " --until %llds", (long long)(to_ns / SEC_NS) + 2);
+}
+
 static void add_logs(const struct diagnosis *d, struct buf *out)
 {
     const struct journal *journal = d->journal;
@@ -106,6 +120,7 @@ static void add_logs(const struct diagnosis *d, struct buf *out)
         add_only_instances(d, out);
     } else if (journal_can(journal, RUNS_PROGRAM)) {
         begin_replay(journal, "logs:", out);
+        add_window(d, out);
         buf_add_str(out, " --kinds log");
     } else {
         begin_replay(journal, "stop at:", out);

@@ -143,6 +143,18 @@ static void write_last_response(const struct journal *journal, const struct call
     buf_fini(&fields);
 }
 
+/* Returns the fields after the header in the last line of JSON that a step with `calls` has
+ * printed, with the closing brace. NULL: that line is no response. */
+static const char *after_header(const struct op *op, const char *output)
+{
+    const struct slice line = last_lines_of(slice_str(output), 1);
+    if (strcmp(op->kind, "calls") != 0 || !slice_starts_with(line, "{\"header\":{")) {
+        return NULL;
+    }
+    const char *end = strchr((const char *)line.ptr, '}');
+    return end != NULL ? end + 1 + (end[1] == ',') : NULL;
+}
+
 /* Appends the output of a command. A step with `calls` tells when it sent its first one, if it
  * waited before that, and outside of a story has its last response in place of its JSON. */
 static void print_result(struct printing *t, const struct row *row, const char *output,
@@ -159,12 +171,24 @@ static void print_result(struct printing *t, const struct row *row, const char *
     for (size_t i = last; i != SIZE_MAX; i = command_next_call(journal, row->op, i + 1)) {
         last = i;
     }
+    const struct op *op = &journal->ops.items[row->op];
+    const char *fields = output != NULL && !t->story ? after_header(op, output) : NULL;
     if (output == NULL) {
-        buf_add_str(out, journal->ops.items[row->op].result);
-    } else if (last == SIZE_MAX || t->story) {
-        print_output(t, output, out);
-    } else {
+        buf_add_str(out, op->result);
+    } else if (last != SIZE_MAX && !t->story) {
         write_last_response(journal, &calls[last], out);
+    } else if (fields != NULL) {
+        /* A recurring step knows only the calls of its last firing. */
+        const size_t len = strcspn(fields, "\n");
+        const size_t room = PRINT_WIDTH - ROW_INDENT - strlen("{ ...");
+        buf_printf(out, "{%.*s%s", (int)(len < room ? len : room), fields,
+                   len > room ? " ..." : "");
+    } else {
+        print_output(t, output, out);
+    }
+    if (fields != NULL && strcmp(op->arg, "LeaseKeepAlive") == 0 &&
+        strstr(fields, "\"TTL\":") == NULL) {
+        buf_add_str(out, ": the lease has ended");
     }
 }
 

@@ -79,7 +79,9 @@ class Repeats(Case):
         said = self.quorate("run", DIVERGES, *ON, "--seed", "3", "--flag", "snapshot-count=500",
                             "--flag", "cors=http://a:1,http://b:2", code=1)
         self.assertEqual(trace_hash(self.printed(said, "again:", 1)), trace_hash(said))
-        self.assertRegex(self.printed(said, "logs:", 1), r"(?s)n2 +log .*elected leader.*the same run as recorded")
+        self.assertRegex(said, r"\nlogs: .* --until \d+s --kinds log\n")
+        self.assertRegex(self.printed(said, "logs:", 1), r"n2 +log .*elected leader")
+        self.assertIn("the same run as recorded", self.quorate("replay", "--db", re.search(r"^saved: +(\S+)", said, re.M)[1], code=1))
         self.quorate("report", "--db", re.search(r"^saved: +(\S+)", said, re.M)[1], "-o", "pages")
         with open(os.path.join(self.dir, "pages/index.html")) as page:
             self.assertRegex(page.read(), r"(?s)>ctl-2 to n1<.*>Txn .*>The cause: members diverge at revision 5")
@@ -153,6 +155,13 @@ class Elections(Case):
         self.assertRegex(self.quorate("run", file, *ON, code=1),
                          r"(?s)FAIL  election: leader-completeness.* vote: for (n\d) .* \1: leader, term")
 
+    def test_entries_that_all_members_have_lost_are_no_divergence(self):
+        with open(os.path.join(self.dir, "lost.yaml"), "w") as file:
+            file.write("version: 2\nscenario: nofsync-outage\nmembers: [a, b, c]\nflags: {unsafe-no-fsync: true}\n"
+                       "probe: {put: 200ms}\ntimeline: [{at: 3s, power-off: all, for: 2s}]\nuntil: 6s\n")
+        said = " ".join(self.quorate("run", "lost.yaml", *ON, "--seed", "4", code=1).split())
+        self.assertNotRegex(said, "they differ|after the same entries|members diverge")
+
     def test_a_deferred_rule_leaves_the_fingerprint_to_its_consequence(self):
         for early, fingerprint in ("crash: n3", "election/leader-completeness"), ("after: 1ms", "durable/kept"):
             file = self.scenario(early, "ctl: put a 1, via: n2, expect: ok", "after: 100ms, crash: n3", "power-off: [n1, n2]", "start: n2",
@@ -189,6 +198,11 @@ class Commands(Case):
         self.quorate("report", "--db", "r.db", "own/1", "-o", "pages")
         with open(os.path.join(self.dir, "pages", "index.html")) as text:
             self.assertRegex(text.read(), "(?s)--on sim:etcd.*Computation takes no simulated time")
+
+    def test_a_recurring_keep_alive_shows_its_ttl(self):
+        file = self.scenario("calls: {LeaseGrant: {ID: 7, TTL: 60}}", "every: 200ms, calls: [{LeaseKeepAlive: {ID: 7}}, 50ms]",
+                             "at: 500ms, calls: {LeaseRevoke: {ID: 7}}", head="until: 1100ms")
+        self.assertRegex(self.quorate("run", file, *ON), r'(?s) \{"ID":7,"TTL":60\}\n.* \{"ID":7\}: the lease has ended\n')
 
     def test_a_campaign_stores_failures_that_replay_repeats(self):
         said = self.quorate("campaign", DIVERGES, *ON, "--seeds", "1..2", "--jobs", "2", "--db", "r.db", code=1)
@@ -251,6 +265,7 @@ class Settings(Case):
         done = subprocess.run([QUORATE, "campaign", "ordinary", *ON, *self.config("unsafe-no-fsync: true"), "--seeds",
                                "1..30", "--max-failures", "1", "--jobs", "1"], cwd=self.dir, capture_output=True)
         self.assertIn(done.returncode, (1, 5), done.stdout)
+        self.assertIn(b"ran with --unsafe-no-fsync", b" ".join(done.stdout.split()))
 
 
 class Bugs(Case):
@@ -503,7 +518,8 @@ class Disks(Case):
 
     def test_a_power_failure_loses_only_what_etcd_has_not_synced(self):
         self.quorate("run", "power-cut", *ON)
-        self.quorate("run", "power-cut", *ON, "--flag", "unsafe-no-fsync=true", code=1)
+        said = self.quorate("run", "power-cut", *ON, "--flag", "unsafe-no-fsync=true", code=1)
+        self.assertIn("n1, n2, n3 ran with --unsafe-no-fsync, which gives up durability", " ".join(said.split()))
 
     def test_a_corruption_hits_the_written_part_of_the_log_and_keeps_to_the_budget(self):
         file = self.scenario("at: 100ms, disk: {member: n3, rot: {bytes: 64}}", "crash: n3, for: 100ms",

@@ -37,6 +37,7 @@ class Page:
         self.text, self.writes = text, writes
         self.uses_etcd = USES_ETCD.search(text) is not None
         named = NAMED_ETCD.search(text)
+        self.lacks_origin = self.uses_etcd and named is None
         self.has_other_etcd = named is not None and named[1] != installed_etcd()
 
     def is_true(self, command, shown, printed):
@@ -71,11 +72,13 @@ class Page:
         """Returns the page with the output of today."""
         if self.writes and self.uses_etcd and not installed_etcd():
             sys.exit("--write needs the etcd of Debian's package etcd-server first in PATH, because the page has to name it")
+        if self.lacks_origin and not self.writes:
+            sys.exit("the page uses etcd, but does not say which one made its output; --write adds that sentence")
         text = re.sub(r"^```(yaml|console)\n(.*?)^```", self.run_block, self.text, flags=re.M | re.S)
         if not self.uses_etcd:
             return text
         origin = ORIGIN.format(installed_etcd())
-        return NAMED_ETCD.sub(origin, text) if NAMED_ETCD.search(text) else f"{text}\n{origin}\n"
+        return f"{text}\n{origin}\n" if self.lacks_origin else NAMED_ETCD.sub(origin, text)
 
 
 if __name__ == "__main__":

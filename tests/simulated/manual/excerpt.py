@@ -8,7 +8,7 @@ import re
 GAP = "..."
 # What differs between two equal runs: the ID of the build, temporary paths, the place of etcd, and real times.
 VOLATILE = re.compile("|".join([
-    r"(?:(?<=build )|(?<=@))(?:[0-9a-f]{7,}(?:-dirty)?|unknown)\b",
+    r"(?:(?<=build )|(?<=build: )|(?<=@))(?:[0-9a-f]{7,}(?:-dirty)?|unknown)\b",
     r"(?<=\()/\S*/etcd(?=\))",
     r"/tmp/\w+",
     r"(?<=simulated in )[\d.]+m?s",
@@ -51,10 +51,7 @@ def align(shown, printed, fits):
 
 
 def is_excerpt(shown, printed, ignored):
-    def fits(line, other):
-        return is_same(ignored, line, other) or (GAP in line and is_selected(line, other))
-
-    return align(shown, printed, fits) is not None
+    return align(shown, printed, functools.partial(is_same, ignored)) is not None
 
 
 def renewed(shown, printed):

@@ -33,9 +33,25 @@ class Matching(unittest.TestCase):
     def test_the_beginning_of_a_line_selects_it_and_empty_gaps_go(self):
         self.assertEqual(renewed(["...", "outage ...", "..."], PRINTED), ["...", PRINTED[2]])
 
+    def test_only_write_takes_dots_inside_a_line_for_a_wildcard(self):
+        for ignored in VOLATILE, FIGURES:
+            self.assertFalse(is_excerpt(["...", "outage ..."], PRINTED, ignored))
+            self.assertTrue(is_excerpt(["cut ... short"], ["cut ... short"], ignored))
+
+    def test_a_page_that_uses_etcd_has_to_name_it(self):
+        text = "$ quorate run a --on sim:etcd\n"
+        with mock.patch.object(examples, "installed_etcd", return_value="etcd 1"):
+            with self.assertRaisesRegex(SystemExit, "which one made its output"):
+                examples.Page(text, writes=False).run()
+            written = examples.Page(text, writes=True).run()
+            self.assertIn(examples.ORIGIN.format("etcd 1"), written)
+            self.assertEqual(examples.Page(written, writes=False).run(), written)
+            examples.Page("$ quorate run a\n", writes=False).run()
+
     def test_real_times_and_build_ids_are_neither_compared_nor_rewritten(self):
-        shown = ["a   seed 1   build 1234abc", "(14.00s simulated in 1.22s)", "  a    3    3    .    0.29s    4/4"]
-        printed = ["a   seed 1   build 9e4a166-dirty", "(14.00s simulated in 12.5s)", "  a    3    3    .   10.41s    4/4"]
+        shown = ["build: 1234abc", "a   seed 1   build 1234abc", "(14.00s simulated in 1.22s)", "  a    3    3    .    0.29s    4/4"]
+        printed = ["build: 9e4a166", "a   seed 1   build 9e4a166-dirty",
+                   "(14.00s simulated in 12.5s)", "  a    3    3    .   10.41s    4/4"]
         self.assertEqual(renewed(shown, printed), shown)
         self.assertFalse(is_excerpt(["...", "(15.00s simulated in 1.22s)", "..."], printed, VOLATILE))
 

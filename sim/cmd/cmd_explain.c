@@ -146,13 +146,14 @@ static int explain(const struct explaining *e, const char *name, struct buf *out
         return EXIT_INVALID;
     }
     if (out->len == 0) {
-        cmd_say(stderr,
-                "quorate: no rule, fingerprint, exemption, warning, precondition, etcd bug, "
-                "campaign or verdict is named \"%s\"; `quorate explain` lists the rules, and "
-                "`quorate scenario list` the campaigns\n"
-                "No shipped question has it as a symptom either; `quorate scenario list questions` "
-                "lists them\n",
-                name != NULL ? name : "");
+        cmd_say(
+            stderr,
+            "quorate: no rule, fingerprint, exemption, warning, precondition, etcd bug, "
+            "campaign, verdict or finding is named \"%s\"; `quorate explain` lists the rules, and "
+            "`quorate scenario list` the campaigns\n"
+            "No shipped question has it as a symptom either; `quorate scenario list questions` "
+            "lists them\n",
+            name != NULL ? name : "");
         return EXIT_INVALID;
     }
     if (e->json) {
@@ -194,7 +195,7 @@ static const struct option options[] = {
     {.name = "--json",
      .at = offsetof(struct explaining, json),
      .text = "print one JSON object with rules, exemptions (`excuses`), warnings (`caveats`) and "
-             "preconditions (`needs`), or with the `campaign` or the `verdict`"},
+             "preconditions (`needs`), or with the `campaign`, the `verdict` or the `finding`"},
     {.name = "--markdown",
      .at = offsetof(struct explaining, markdown),
      .text = "print all rules as a page of the manual"},
@@ -220,7 +221,7 @@ const struct command command_explain = {
             "Without NAME, all rules are listed.\n\n"
             "For a verdict, it prints the meaning, the exit code and where to look next. For\n"
             "a campaign of `quorate scenario list`, it prints what that tests and needs, and\n"
-            "the command that runs it.\n\n"
+            "the command that runs it. For a finding of a checkup, it prints the meaning.\n\n"
             "NAME can also be an etcd error message or log line, or - to read a log from\n"
             "standard input. The command then lists the errors of the log, and prints the\n"
             "shipped scenarios that cover the symptoms, with their advice.",

@@ -224,8 +224,8 @@ static int tell(struct checking *c)
         cmd_json(&out);
         return code;
     }
-    buf_printf(&out, "%s: %zu requests, %zu completed, %zu unknown; %s\n", c->path, c->r.requests,
-               c->answered, c->r.unknown, buf_cstr(&c->methods));
+    buf_printf(&out, "%s: %zu request%s, %zu completed, %zu unknown; %s\n", c->path, c->r.requests,
+               c->r.requests == 1 ? "" : "s", c->answered, c->r.unknown, buf_cstr(&c->methods));
     if (code == EXIT_UNSAFE) {
         buf_printf(&out, "NOT %s: ", c->broken);
     } else {

@@ -25,9 +25,9 @@ static int copy_file(struct merge *m, struct resultdb *store, const char *path, 
     if (err != 0) {
         return err;
     }
-    cmd_say(m->json ? stderr : stdout, "%s: %llu runs, %llu new, %llu replaced\n", path,
-            (unsigned long long)merged.runs, (unsigned long long)merged.added,
-            (unsigned long long)merged.replaced);
+    cmd_say(m->json ? stderr : stdout, "%s: %llu run%s, %llu new, %llu replaced\n", path,
+            (unsigned long long)merged.runs, merged.runs == 1 ? "" : "s",
+            (unsigned long long)merged.added, (unsigned long long)merged.replaced);
     if (m->verdict && merged.shards == 0) {
         cmd_warn("%s has no campaign verdict: it was written by `run` or by an earlier release",
                  path);

@@ -125,19 +125,25 @@ static void tell(const struct shrinker *s)
     const struct shrink *shrink = &s->shrink;
     struct buf out;
     buf_init(&out, shrink->mem);
-    buf_printf(&out, "the run fails with %s; minimized timeline:\n\n", shrink->fails);
+    buf_printf(&out, "the run fails with %s; %s:\n\n", shrink->fails,
+               shrink->complete ? "minimized timeline" : "timeline at the time limit");
     add_changes(&out, &shrink->first, &shrink->now);
     buf_add_slice(&out, buf_slice(&shrink->why_not));
-    buf_printf(&out, "%llu runs, ", (unsigned long long)shrink->runs);
+    buf_printf(&out, "%llu run%s, ", (unsigned long long)shrink->runs,
+               shrink->runs == 1 ? "" : "s");
     add_seconds(&out, shrink->cpu_ns);
     if (!target_can(shrink->target, HAS_VIRTUAL_TIME)) {
         buf_printf(&out, "; %llu of %llu further runs on %s fail\n",
                    (unsigned long long)shrink->failing, (unsigned long long)shrink->fresh,
                    shrink->target->version);
     } else {
-        buf_printf(&out, "%s; %llu of %llu fresh seeds fail, too\n",
-                   shrink->counts_wall_time ? "" : " of CPU time",
-                   (unsigned long long)shrink->failing, (unsigned long long)shrink->fresh);
+        buf_add_str(&out, shrink->counts_wall_time ? "" : " of CPU time");
+        if (shrink->fresh == 0) {
+            buf_add_str(&out, "; no time was left for fresh seeds\n");
+        } else {
+            buf_printf(&out, "; %llu of %llu fresh seeds fail, too\n",
+                       (unsigned long long)shrink->failing, (unsigned long long)shrink->fresh);
+        }
         add_verification(&out, shrink);
     }
     if (shrink->failing > 0) {

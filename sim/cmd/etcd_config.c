@@ -31,7 +31,7 @@ struct reading {
     struct buf *why;
     struct buf left_out[COUNT(chosen)];
     struct buf warnings;
-    struct buf unused; /* the names of all keys that are left out */
+    struct buf unused; /* the names of the keys that are left out, other than the `chosen` ones */
     size_t refused;
     bool may_have_tls;
     bool is_key; /* the present setting is from etcd's configuration file */
@@ -128,6 +128,7 @@ static void take(struct reading *r, const char *name, const char *value, size_t 
     while (group < COUNT(chosen) && !matches(chosen[group].patterns, name)) {
         group++;
     }
+    bool asks_for_certificates = matches("client-cert-auth peer-client-cert-auth", name);
     if (value != NULL && value[0] == '\0') {
         return;
     }
@@ -143,9 +144,11 @@ static void take(struct reading *r, const char *name, const char *value, size_t 
         refuse(r, line, name, "each member would leave the cluster at startup; remove the line");
     } else if (strcmp(name, "auto-compaction-mode") == 0 && !matches("periodic revision", value)) {
         refuse(r, line, name, "etcd accepts only periodic or revision");
-    } else if (group < COUNT(chosen) &&
-               !(r->may_have_tls && matches("client-cert-auth peer-client-cert-auth", name))) {
+    } else if (group < COUNT(chosen) && !(r->may_have_tls && asks_for_certificates)) {
         buf_printf(&r->left_out[group], "%s%s", r->left_out[group].len > 0 ? ", " : "", name);
+        if (!asks_for_certificates) {
+            return; /* every run sets it, so the run is still as it was asked for */
+        }
     } else if (strcmp(name, "auth-token") == 0 && strstr(value, "-key=") != NULL) {
         buf_printf(&r->warnings, "%s:%zu: %s is left out: members cannot read its key files\n",
                    r->path, line, name);

@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
+#include "checkup/state.h"
 #include "cmd.h"
 #include "command.h"
 
@@ -149,6 +150,69 @@ static const struct verdict_advice verdicts[] = {
 };
 #define VERDICT_ADVICE_COUNT (sizeof(verdicts) / sizeof(verdicts[0]))
 
+static const char *const finding_names[] = {
+#define X(ID, name, question) name,
+    STATE_CHECKS(X)
+#undef X
+};
+
+static const char *const finding_meanings[CHECKS] = {
+    [CHECK_SPLIT_BRAIN] = "the members may have different data, because they are not one cluster "
+                          "or have different histories",
+    [CHECK_LOST_DATA] = "the members have the same data now, but some was lost earlier",
+    [CHECK_REFILLED_MEMBER] = "a minority of the members started without data, and got it back "
+                              "from members that kept theirs",
+    [CHECK_FORCE_FLAG] = "--force-new-cluster is still set on a member",
+    [CHECK_NO_QUORUM] = "the cluster has no leader or no quorum",
+    [CHECK_CORRUPT] = "the CORRUPT alarm blocks requests, or the members have different data",
+    [CHECK_NO_SPACE] = "the NOSPACE alarm blocks writes",
+    [CHECK_MEMBER_DOWN] = "a member is unreachable, or no longer takes part in the cluster",
+    [CHECK_RESTART_LOOP] = "a member has started many times within a short time",
+    [CHECK_FAILED_START] = "a member was stopped before its last start had succeeded",
+    [CHECK_NO_STATUS] = "the saved status has only an error, so the cluster may be down, or etcd "
+                        "has rejected the credentials of etcdctl",
+    [CHECK_LEADERLESS_LOG] = "a member's log ends without a leader",
+    [CHECK_LOGGED_ALARM] = "the logs show an alarm, and not that it was cleared",
+    [CHECK_CLIENT_ACCESS] = "the members run, but etcdctl reaches none",
+    [CHECK_BROKEN_LINK] = "two members do not connect to each other",
+    [CHECK_VOLATILE_DATA] =
+        "a member's data is on storage that does not outlast its container or a reboot",
+    [CHECK_NO_FSYNC] = "--unsafe-no-fsync is set. A power failure then loses acknowledged writes "
+                       "and votes, which is no bug of etcd",
+    [CHECK_DISK_SPACE] = "a member's disk is nearly full",
+    [CHECK_LOW_SPACE] = "the database is close to its quota",
+    [CHECK_OPEN_FILES] = "a member uses most of its file descriptors",
+    [CHECK_LEARNER] = "a member is still a learner",
+    [CHECK_VOTER_COUNT] = "there is only one voter, an even number, or more than etcd advises",
+    [CHECK_MIXED_VERSIONS] = "the members run different versions of etcd",
+    [CHECK_TIMEOUTS] = "the election timeout is too short, or differs between the members",
+    [CHECK_PEER_URL] =
+        "a peer URL differs between the member list and the settings, or is on loopback",
+    [CHECK_CLIENT_URL] = "an advertised client URL is shared by several members, or is local",
+    [CHECK_BAD_BACKUP] = "the backup is corrupt, is cut off, or has no checksum",
+    [CHECK_NO_COMPACTION] = "the history was never compacted",
+    [CHECK_FRAGMENTED] = "much of the database file is unused",
+    [CHECK_DISK_LATENCY] = "a member's disk is too slow",
+    [CHECK_PEER_LATENCY] = "the network between members is slow",
+    [CHECK_LAG] = "a member is many entries behind",
+    [CHECK_LEADER_CHANGES] = "the leader has changed often",
+    [CHECK_FAILED_PROPOSALS] = "proposals have failed on a member",
+    [CHECK_LOGGED_ERRORS] = "a member has logged errors that no other finding explains",
+    [CHECK_OLD_VERSION] =
+        "this version of etcd no longer gets fixes, or has known bugs that lose data",
+    [CHECK_PAST_OUTAGE] = "the logs show an earlier time without a leader or a quorum",
+    [CHECK_CLOCK_SKEW] = "a member has logged a clock skew of over a second",
+    [CHECK_BACKUP_ALARM] = "the backup was taken during an alarm",
+    [CHECK_SLOW_WATCHERS] = "watchers are behind, which costs etcd memory",
+    [CHECK_RISKY_FLAG] =
+        "strict-reconfig-check is off, or the quota is off or larger than etcd advises",
+    [CHECK_PATRONI] = "Patroni's ttl is below loop_wait + 2 * retry_timeout",
+};
+
+static const char finding_next[] =
+    "`quorate checkup` prints the evidence and the steps for your cluster below the finding. Its "
+    "option --accept takes the name of a finding that you can live with.";
+
 void topics_write_campaigns(struct buf *out)
 {
     buf_printf(out, "%-*s%s\n", TEST_WIDTH, "to test", "run");
@@ -167,7 +231,11 @@ const char *topics_name(size_t index)
         return campaigns[index].name;
     }
     index -= CAMPAIGN_COUNT;
-    return index < VERDICT_ADVICE_COUNT ? verdicts[index].name : NULL;
+    if (index < VERDICT_ADVICE_COUNT) {
+        return verdicts[index].name;
+    }
+    index -= VERDICT_ADVICE_COUNT;
+    return index < CHECKS ? finding_names[index] : NULL;
 }
 
 static void write_paragraph(struct buf *out, const char *label, const char *text)
@@ -234,6 +302,27 @@ static void write_verdict_json(const struct verdict_advice *v, struct buf *out)
     buf_add_str(out, "\n");
 }
 
+static void write_finding_text(enum state_check check, struct buf *out)
+{
+    buf_printf(out, "%s: a finding of the checkup\n", finding_names[check]);
+    write_paragraph(out, "meaning", finding_meanings[check]);
+    write_paragraph(out, "next", finding_next);
+}
+
+static void write_finding_json(enum state_check check, struct buf *out)
+{
+    struct json j;
+    json_init(&j, out);
+    json_object(&j);
+    json_key_object(&j, "finding");
+    json_key_cstr(&j, "name", finding_names[check]);
+    json_key_cstr(&j, "meaning", finding_meanings[check]);
+    json_key_cstr(&j, "next", finding_next);
+    json_object_end(&j);
+    json_object_end(&j);
+    buf_add_str(out, "\n");
+}
+
 void topics_explain(const char *name, bool json, struct buf *out)
 {
     for (size_t i = 0; i < CAMPAIGN_COUNT; i++) {
@@ -244,6 +333,12 @@ void topics_explain(const char *name, bool json, struct buf *out)
     for (size_t i = 0; i < VERDICT_ADVICE_COUNT; i++) {
         if (strcmp(name, verdicts[i].name) == 0) {
             (json ? write_verdict_json : write_verdict_text)(&verdicts[i], out);
+        }
+    }
+    for (enum state_check check = 0; check < CHECKS; check++) {
+        bool is_its_flag = check == CHECK_NO_FSYNC && strcmp(name, "unsafe-no-fsync") == 0;
+        if (is_its_flag || strcmp(name, finding_names[check]) == 0) {
+            (json ? write_finding_json : write_finding_text)(check, out);
         }
     }
 }

@@ -1,4 +1,5 @@
-/* What `explain` and `scenario list` say about the shipped campaigns and the verdicts. */
+/* What `explain` and `scenario list` say about the shipped campaigns, the verdicts and the findings
+ * of a checkup. */
 #ifndef CMD_TOPICS_H
 #define CMD_TOPICS_H
 
@@ -9,11 +10,11 @@
 /* Appends the table that says which campaign to run. docs/README.md has the same rows. */
 void topics_write_campaigns(struct buf *out);
 
-/* Returns the name of a campaign or a verdict; NULL after the last one. */
+/* Returns the name of a campaign, a verdict or a finding; NULL after the last one. */
 const char *topics_name(size_t index);
 
-/* Appends the explanation of a campaign or a verdict, for a terminal or as one JSON object. Appends
- * nothing for any other name. */
+/* Appends the explanation of a campaign, a verdict or a finding, for a terminal or as one JSON
+ * object. Appends nothing for any other name. */
 void topics_explain(const char *name, bool json, struct buf *out);
 
 #endif

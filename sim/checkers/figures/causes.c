@@ -108,13 +108,16 @@ static void explain_group(struct explaining *x, size_t group, struct buf *out)
         .journal = journal, .from_ns = journal->zero_ns, .to_ns = journal->end_ns};
     int64_t patience_ns = request_patience_ns(&whole, group);
     size_t failed = 0;
+    size_t invalid = 0; /* on purpose; the outcome does not count these as failed */
     size_t most = 0;
+    bool random = requests_are_random(journal);
     x->call = x->tallies.count = 0;
     for (size_t i = 0; i < journal->ops.count; i++) {
         const struct op *op = &journal->ops.items[i];
         if (request_counts(&whole, op, group, patience_ns) && !request_is_served(journal, op)) {
             count_failure(x, op);
             failed++;
+            invalid += random && request_ended(journal, op) && request_was_invalid(op);
         }
     }
     if (failed < MANY_FAILED) {
@@ -127,7 +130,11 @@ static void explain_group(struct explaining *x, size_t group, struct buf *out)
     if (x->tallies.count > 1) {
         buf_printf(out, "%zu of ", x->tallies.items[most].count);
     }
-    buf_printf(out, "the %zu failed requests ", failed);
+    if (invalid == failed) {
+        buf_printf(out, "the %zu invalid random requests ", failed);
+    } else {
+        buf_printf(out, "the %zu failed %srequests ", failed, invalid > 0 ? "or invalid " : "");
+    }
     write_cause(journal, &x->tallies.items[most], out);
     buf_add_str(out, "\n");
 }

@@ -182,7 +182,10 @@ static void write_losses(const struct run_outcome *o, struct buf *out)
     }
     if (o->lost_writes == NOT_MEASURED) {
         buf_add_str(out, out->len > start ? "; " : "");
-        buf_add_str(out, "not known for acknowledged writes: no final read has confirmed them");
+        buf_add_str(out, "not known for acknowledged writes: ");
+        buf_add_str(out, o->harms[HARM_UNSAFE] > 0
+                             ? "no read confirms them after a safety violation"
+                             : "no final read has confirmed them");
     } else if (o->has_unseen_clients) {
         buf_add_str(out, "; the writes of your own clients are not counted");
     }

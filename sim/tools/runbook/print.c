@@ -114,6 +114,21 @@ static const char *command_text(const struct runbook_table *table, const struct 
     return buf_cstr(&text);
 }
 
+/* True if a cell reads "FAIL 0s". */
+static bool fails_without_outage(const struct runbook_table *table)
+{
+    struct buf outage = {.mem = table->mem};
+    for (size_t i = 0; i < table->cases.count; i++) {
+        buf_clear(&outage);
+        case_write_outage(&table->cases.items[i], &outage);
+        if (table->cases.items[i].rating == RATING_FAILED &&
+            slice_eq_str(buf_slice(&outage), "0s")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void add_grid(const struct runbook_table *table, struct buf *out)
 {
     struct buf changes = {.mem = table->mem};
@@ -135,6 +150,10 @@ static void add_grid(const struct runbook_table *table, struct buf *out)
     buf_add_str(out, "\nThe time is the longest outage of writes; down: it lasted until the end. "
                      "warn: the runbook\nfailed, and left a cluster that serves.");
     buf_add_str(out, table->bugs.count > 0 ? " *: etcd has also shown a known bug.\n" : "\n");
+    if (fails_without_outage(table)) {
+        buf_add_str(out, "FAIL 0s: the probe's writes saw no outage, but the run failed for the "
+                         "reason below.\n");
+    }
 }
 
 static void add_commands(const struct runbook_table *table, struct buf *out)

@@ -471,9 +471,9 @@ static void explain(struct shrinking *sh)
                    shrink->complete ? ": written as `calls` they did not fail" : "");
     }
     if (!shrink->complete) {
-        buf_printf(out,
-                   "not smaller: a stage used up its share of the %stime (--time allows more)\n",
-                   shrink->counts_wall_time ? "" : "CPU ");
+        buf_printf(out, "not smaller: a stage used up its share of the %stime (%s allows more)\n",
+                   shrink->counts_wall_time ? "" : "CPU ",
+                   shrink->limits_cpu ? "--cpu-time" : "--time");
         return;
     }
     if (sh->varied || sh->steady) {

@@ -146,6 +146,7 @@ class Table(Case):
         self.assertRegex(said, r"\n 1  ssh n2 systemctl stop etcd +FAIL \S+ +- +- +-\n +-> stops n2\n")
         self.assertRegex(said, r"\n 2  ssh n2 systemctl start etcd +ok ")
         self.assertIn("3 cases: 2 ok, 1 failed", said)
+        self.assertEqual("\nFAIL 0s: the probe's writes saw no outage" in said, " FAIL 0s " in said)
         self.assertEqual([line for line in said.splitlines() if len(line) > 100 and "quorate run " not in line], [])
         page = (self.dir / "quorate-runbook/t.html").read_text()
         self.assertIn('<a href="#interrupt-1"><span class="badge bad">', page)

@@ -77,6 +77,13 @@ class Explain(Case):
                 self.assertEqual((verdict["exit"], verdict["meaning"]), (int(code), meaning))
                 self.assertIn(f"exit code {code}\n", self.quorate("explain", name))
 
+    def test_each_finding_of_the_checkup_has_a_meaning(self):
+        header = (DOCS.parent / "sim/tools/checkup/include/checkup/state.h").read_text()
+        for name in re.findall(r'X\(\w+, "(.*?)"', header):
+            self.assertTrue(self.json("explain", name)["finding"]["meaning"], name)
+        self.assertIn("lost-data: a finding of the checkup\n", self.quorate("explain", "lost-data"))
+        self.assertIn("no bug of etcd", self.json("explain", "unsafe-no-fsync")["finding"]["meaning"])
+
     def test_a_campaign_or_verdict_hides_no_rule_or_question(self):
         self.assertIn("runbook/quorum", [rule["id"] for rule in self.json("explain", "runbook")["rules"]])
         self.assertIn("runbook/quorum", self.quorate("explain", "runbook"))

@@ -242,7 +242,7 @@ static void test_merge_prefers_runs_with_all_events(void **state)
     assert_exit(7, "campaign files/b.yaml --seeds 1..6 --db short.db");
     assert_exit(7, "run files/b.yaml --seed 6 --db long.db");
     assert_exit(0, "merge -o both.db short.db long.db");
-    assert_says("long.db: 1 runs, 0 new, 1 replaced\n");
+    assert_says("long.db: 1 run, 0 new, 1 replaced\n");
     assert_exit(0, "merge -o both.db short.db");
     assert_says("short.db: 6 runs, 0 new, 0 replaced\n");
     assert_string_equal(rows("both.db", "SELECT count(*), count(DISTINCT id) FROM run"), "6|6|\n");

@@ -72,6 +72,9 @@ static void test_most_frequent_cause_of_failed_requests_is_told(void **state)
           " failed requests were sent to n3, which was cut off from the leader\n");
     check(HEAD APP "timeline: [{at: 1s, crash: [n2, n3]}]\n", 0,
           " failed requests came while there was no quorum\n");
+    check(HEAD "load: {mix: {put: 1, random-txn: 4, random-compact: 2}, rate: 20/s open}\n", 0,
+          " invalid random requests ");
+    assert_says("; 0 of ");
     check(HEAD APP, 0, "app: 100% served");
     assert_null(strstr(output, "\nwhy "));
 }

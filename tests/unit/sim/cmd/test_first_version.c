@@ -15,7 +15,7 @@ static void test_results_of_the_first_version_are_read_and_continued(void **stat
     check("report --db first.db -o report", 0, "run small/1@8fd9bb5\n");
     check("replay --db first.db small/1 --trace", 7, "recorded with build 8fd9bb5");
     check("record --db first.db small/1 -o small.yaml", 0, "recorded: unmet");
-    check("merge -o all.db first.db", 0, "first.db: 1 runs, 1 new, 0 replaced\n");
+    check("merge -o all.db first.db", 0, "first.db: 1 run, 1 new, 0 replaced\n");
     check("run small.yaml --seed 2 --db first.db", 7, "verdict: unmet\n");
     check("diff --db first.db small/1 small/2", 1, "a: small/1@8fd9bb5  unmet");
     check("report --campaign --db first.db -o night", 0, "night/index.html\n");
@@ -29,7 +29,7 @@ static void test_results_of_both_earlier_releases_are_merged_and_reported(void *
     assert_int_equal(shell("gunzip -c %s/second-version.db.gz > 2.db", DATA), 0);
     check("report --db 2.db -o second", 0, "run other/1@");
     check("replay --db 2.db", 7, "recorded with build ");
-    check("merge -o 1.db 2.db", 0, "2.db: 1 runs, 1 new, 0 replaced\n");
+    check("merge -o 1.db 2.db", 0, "2.db: 1 run, 1 new, 0 replaced\n");
     check("merge --verdict -o 3.db 2.db", 6, "2.db has no campaign verdict");
     check("report --campaign --db 1.db -o both", 0, "both/run-1/index.html\n");
     assert_says("both/run-2/index.html\n");

@@ -95,6 +95,7 @@ static void test_the_format_is_recognised_by_its_content(void **state)
     assert_says("{\"format\":\"Jepsen "
                 "EDN\",\"requests\":1,\"answered\":1,\"unknown\":0,\"verdict\":\"violated\",");
     assert_int_equal(quorate("history check edn --initial 5"), 0);
+    assert_says("edn: 1 request, 1 completed");
     assert_int_equal(quorate("history check edn --max-steps 1"), 6);
     write_file("json",
                "[{\"process\": 0, \"type\": \"invoke\", \"f\": \"read\"},\n"

@@ -45,6 +45,16 @@ static void test_a_failing_run_becomes_small(void **state)
     assert_says("\"without\":\"crash leader\",\"fails\":0");
 }
 
+static void test_a_search_that_is_cut_short_says_so(void **state)
+{
+    (void)state;
+    write_file("t.yaml", text);
+    assert_int_equal(quorate("shrink t.yaml --cpu-time 1ms -o small.yaml"), 0);
+    assert_says("; timeline at the time limit:\n");
+    assert_says("(--cpu-time allows more)\n");
+    assert_says("; no time was left for fresh seeds\n");
+}
+
 static void test_a_run_without_steps_cannot_lose_any(void **state)
 {
     (void)state;
@@ -117,6 +127,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_recorded_run_plays_the_same),
         cmocka_unit_test(test_a_failing_run_becomes_small),
+        cmocka_unit_test(test_a_search_that_is_cut_short_says_so),
         cmocka_unit_test(test_a_run_without_steps_cannot_lose_any),
         cmocka_unit_test(test_blame_tells_when_a_rare_failure_became_likely),
         cmocka_unit_test(test_a_run_in_a_results_file_can_be_recorded),

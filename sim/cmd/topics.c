@@ -157,11 +157,10 @@ static const char *const finding_names[] = {
 };
 
 static const char *const finding_meanings[CHECKS] = {
-    [CHECK_SPLIT_BRAIN] = "the members may have different data, because they are not one cluster "
-                          "or have different histories",
+    [CHECK_SPLIT_BRAIN] = "the members may have different data, or are not one cluster",
     [CHECK_LOST_DATA] = "the members have the same data now, but some was lost earlier",
-    [CHECK_REFILLED_MEMBER] = "a minority of the members started without data, and got it back "
-                              "from members that kept theirs",
+    [CHECK_REFILLED_MEMBER] =
+        "a minority started without data, and got it back from members that kept theirs",
     [CHECK_FORCE_FLAG] = "--force-new-cluster is still set on a member",
     [CHECK_NO_QUORUM] = "the cluster has no leader or no quorum",
     [CHECK_CORRUPT] = "the CORRUPT alarm blocks requests, or the members have different data",
@@ -169,16 +168,16 @@ static const char *const finding_meanings[CHECKS] = {
     [CHECK_MEMBER_DOWN] = "a member is unreachable, or no longer takes part in the cluster",
     [CHECK_RESTART_LOOP] = "a member has started many times within a short time",
     [CHECK_FAILED_START] = "a member was stopped before its last start had succeeded",
-    [CHECK_NO_STATUS] = "the saved status has only an error, so the cluster may be down, or etcd "
-                        "has rejected the credentials of etcdctl",
+    [CHECK_NO_STATUS] =
+        "the status has only an error: the cluster may be down, or has rejected the credentials",
     [CHECK_LEADERLESS_LOG] = "a member's log ends without a leader",
     [CHECK_LOGGED_ALARM] = "the logs show an alarm, and not that it was cleared",
     [CHECK_CLIENT_ACCESS] = "the members run, but etcdctl reaches none",
     [CHECK_BROKEN_LINK] = "two members do not connect to each other",
     [CHECK_VOLATILE_DATA] =
         "a member's data is on storage that does not outlast its container or a reboot",
-    [CHECK_NO_FSYNC] = "--unsafe-no-fsync is set. A power failure then loses acknowledged writes "
-                       "and votes, which is no bug of etcd",
+    [CHECK_NO_FSYNC] =
+        "with --unsafe-no-fsync a power failure loses acknowledged writes, which is no bug of etcd",
     [CHECK_DISK_SPACE] = "a member's disk is nearly full",
     [CHECK_LOW_SPACE] = "the database is close to its quota",
     [CHECK_OPEN_FILES] = "a member uses most of its file descriptors",

@@ -282,6 +282,7 @@ class Bugs(Case):
         self.assertEqual(os.listdir(self.dir), [])
         again = self.quorate(*shlex.split(rows["role-has-permission-twice"]["command"])[1:], code=1)
         self.assertRegex(again, "known: +role-has-permission-twice")
+        self.assertIn("no read confirms them after a safety violation", again)
 
     def test_a_version_that_differs_from_the_table_is_marked_also_without_a_simulator(self):
         with open(os.path.join(self.dir, "etcd"), "w") as file:

@@ -1,7 +1,8 @@
 """Cuts the pages into the sections that the search ranks; theme/search/rank.js does the ranking.
 
 A section is the text below one heading. On the pages that are generated from the binary, each key, option and known bug
-is a section of its own, because its table or help text is too long to be an answer."""
+is a section of its own, because its table or help text is too long to be an answer. So is each row of a table
+of questions."""
 
 import re
 from collections.abc import Iterator
@@ -82,6 +83,8 @@ def split(name: Path, page: Page) -> Iterator[Section]:
                 columns = cells
             elif anchor := token.attrGet("id"):
                 yield entry(section, f"{address(name)}#{anchor}", cells[0], " · ".join(filter(None, cells[1:])))
+            elif columns[0] == "question":
+                yield entry(section, section.location, cells[0], row_text(cells[1:], columns[1:]))
             else:
                 section.passages.append(row_text(cells, columns))
         elif token.type == "fence" and page.is_catalogue:

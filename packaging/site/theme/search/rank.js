@@ -216,13 +216,20 @@ class Ranking {
     }
 }
 
+// Returns the description of a catalogue's entry, without a remark in parentheses and the other cells of its row.
+function leadOf(section) {
+    return textOf(section).split(/ · | \(/)[0];
+}
+
 // Orders the results, and omits those that repeat a better one, such as an option that several commands have.
 function varied(results) {
     const byScore = (a, b) => b.score - a.score;
     const seen = new Set();
     const counts = new Map();
     return results.sort(byScore).flatMap(({section, score}) => {
-        const content = `${section.title} ${textOf(section)}`;
+        // A key that several mappings have is one entry, even if its type or example differs between them.
+        const content = section.kind === "catalogue" ? `${section.page} ${section.title} ${leadOf(section)}`
+            : `${section.title} ${textOf(section)}`;
         if (seen.has(section.location) || seen.has(content)) {
             return [];
         }

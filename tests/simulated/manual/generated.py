@@ -88,6 +88,15 @@ def commands():
             + f"```text\n{verdicts.rstrip()}\n```\n")
 
 
+def with_questions(text):
+    """Returns the text of a guide with a current table of the shipped questions."""
+    rows = re.findall(r"^([a-z-]+)  +(.*\n(?: .*\n)*)", quorate("scenario", "list", "questions"), re.M)
+    table = "".join(f"| {' '.join(question.split())} | `{name}` |\n" for name, question in rows)
+    before, header, after = text.partition("| question | scenario |\n| --- | --- |\n")
+    assert rows and header
+    return before + header + table + re.sub(r"\A(?:\|.*\n)*", "", after)
+
+
 # Each text begins with its title.
 PAGES = {
     "commands.md": commands,
@@ -99,9 +108,11 @@ PAGES = {
 
 if __name__ == "__main__":
     outdated = []
-    for file, make in PAGES.items():
-        page = DOCS / "reference" / file
-        wanted = make().replace("\n\n", f"\n\n{GENERATED}: {RENEW} -->\n\n", 1)
+    texts = {DOCS / "reference" / file: make().replace("\n\n", f"\n\n{GENERATED}: {RENEW} -->\n\n", 1)
+             for file, make in PAGES.items()}
+    guide = DOCS / "guides/check-etcd.md"
+    texts[guide] = with_questions(guide.read_text())
+    for page, wanted in texts.items():
         if sys.argv[2:] == ["--write"]:
             page.write_text(wanted)
         elif page.read_text() != wanted:

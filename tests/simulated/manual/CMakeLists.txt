@@ -1,9 +1,10 @@
-# Each page with commands or scenarios is a test. Those that run etcd or compare many runs take seconds.
+# Each page with commands or scenarios is a test. Those that run etcd or compare many runs take seconds, and only the job
+# `slow` installs pytest and Go.
 file(GLOB pages CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/docs/*/*.md)
 foreach(page ${CMAKE_SOURCE_DIR}/README.md ${pages})
     file(STRINGS ${page} blocks REGEX "^```(console|yaml)")
     file(STRINGS ${page} native REGEX "^\\$ .*(sim:etcd|sim:store|--app| -- |self-check)")
-    file(STRINGS ${page} costly REGEX "^\\$ .*(sim:etcd|sim:store|--on etcd|python|quorate (runbook|compare|shrink|bugs|checkup|self-check))")
+    file(STRINGS ${page} costly REGEX "^\\$ .*(sim:etcd|sim:store|--on etcd|python|pytest|go test|quorate (runbook|compare|shrink|bugs|checkup|self-check))")
     file(STRINGS ${page} campaigns REGEX "^\\$ .*quorate campaign")
     set(job quick)
     if(costly)

@@ -433,12 +433,11 @@ static void tell_worst(const struct campaign *c, struct buf *out)
     ARRAY_EACH (k, c->kinds) {
         has_accepted |= k->known && !k->is_expected && k->verdict > campaign_worst(c);
     }
+    if (has_accepted) {
+        buf_add_str(out, "the worst verdict leaves out the failures that --known accepts\n");
+    }
     fmt(text, sizeof(text), "worst: %s", verdict_name(campaign_worst(c)));
     tell_exit(c, text, out);
-    if (has_accepted) {
-        out->len -= strlen("\n");
-        buf_add_str(out, ", not counting the failures that --known accepts\n");
-    }
 }
 
 /* Neighbouring cases of a file share their lines if these say the same. */

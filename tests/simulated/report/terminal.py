@@ -114,7 +114,7 @@ class Campaign(Case):
         self.write("old", "a")
         words = "campaign", "old.yaml", "--seeds=1", "--known=step/*"
         self.assertIn("exit 0 (no new failure, 1 accepted; 1 run: 1 unmet)", on_terminal(*words))
-        self.assertIn("\nexit 0 (worst: pass; 1 run: 1 unmet), not counting the failures that --known accepts\n", in_pipe(*words))
+        self.assertIn("the failures that --known accepts\nexit 0 (worst: pass; 1 run: 1 unmet)\n", in_pipe(*words))
 
     def test_the_last_line_of_a_pass_says_how_few_scenarios_ran(self):
         for name in "abcdef":

@@ -25,13 +25,17 @@ static const struct {
     {"the run collects the logs", "log-* logger debug enable-log-rotation *tracing*"},
 };
 
+/* Those of them that every run has in a form of its own. Without any of the others, such as TLS,
+ * the run has not tested the whole configuration. */
+#define REPLACED "name data-dir *-urls initial-cluster* log-* logger"
+
 struct reading {
     const char *path;
     struct target *target;
     struct buf *why;
     struct buf left_out[COUNT(chosen)];
     struct buf warnings;
-    struct buf unused; /* the names of the keys that are left out, other than the `chosen` ones */
+    struct buf unused; /* the names of the keys that are left out, other than the REPLACED ones */
     size_t refused;
     bool may_have_tls;
     bool is_key; /* the present setting is from etcd's configuration file */
@@ -128,7 +132,6 @@ static void take(struct reading *r, const char *name, const char *value, size_t 
     while (group < COUNT(chosen) && !matches(chosen[group].patterns, name)) {
         group++;
     }
-    bool asks_for_certificates = matches("client-cert-auth peer-client-cert-auth", name);
     if (value != NULL && value[0] == '\0') {
         return;
     }
@@ -144,10 +147,11 @@ static void take(struct reading *r, const char *name, const char *value, size_t 
         refuse(r, line, name, "each member would leave the cluster at startup; remove the line");
     } else if (strcmp(name, "auto-compaction-mode") == 0 && !matches("periodic revision", value)) {
         refuse(r, line, name, "etcd accepts only periodic or revision");
-    } else if (group < COUNT(chosen) && !(r->may_have_tls && asks_for_certificates)) {
+    } else if (group < COUNT(chosen) &&
+               !(r->may_have_tls && matches("client-cert-auth peer-client-cert-auth", name))) {
         buf_printf(&r->left_out[group], "%s%s", r->left_out[group].len > 0 ? ", " : "", name);
-        if (!asks_for_certificates) {
-            return; /* every run sets it, so the run is still as it was asked for */
+        if (matches(REPLACED, name)) {
+            return;
         }
     } else if (strcmp(name, "auth-token") == 0 && strstr(value, "-key=") != NULL) {
         buf_printf(&r->warnings, "%s:%zu: %s is left out: members cannot read its key files\n",

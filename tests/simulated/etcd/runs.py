@@ -249,7 +249,7 @@ class Settings(Case):
                      "left out  name, listen-peer-urls (", "left out  peer-cert-file (",
                      "etcd.yml:7: snapshot-cuont is left out", "the same in another process"):
             self.assertIn(part, said)
-        self.assertRegex(said, r"without these keys of --config-file:\s+(Max-Txn-Ops,\s+)?snapshot-cuont\n")
+        self.assertRegex(said, r"without these keys of --config-file:\s+(Max-Txn-Ops,\s+)?snapshot-cuont,\s+peer-cert-file\n")
         self.assertEqual("--pre-vote=false" in said, "etcd 3.4." in said)
 
     def test_a_file_that_cannot_work_is_refused(self):

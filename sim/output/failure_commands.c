@@ -2,6 +2,7 @@
  * and the commands that repeat the run and lead into it. */
 #include "base/duration.h"
 #include "base/fmt.h"
+#include "base/macros.h"
 #include "failure.h"
 #include "output/listed_origin.h"
 #include "rules/explain.h"
@@ -97,18 +98,22 @@ static void add_only_instances(const struct diagnosis *d, struct buf *out)
     }
 }
 
-/* Limits a replay to `when` and the whole seconds around it, at least one on each side. */
+/* Limits a replay to the time from `when` until the failure, with at least a second on each side.
+ * A replay that stopped before the failure would exit with 0. */
 static void add_window(const struct diagnosis *d, struct buf *out)
 {
     const int64_t from_ns = journal_time(d->journal, d->origin.from_ns) - SEC_NS;
-    const int64_t to_ns = journal_time(d->journal, d->origin.to_ns);
+    const int64_t to_ns = journal_time(d->journal, MAX(d->origin.to_ns, d->failure->time_ns));
+    const int64_t until_s = to_ns / SEC_NS + 2;
     if (!journal_can(d->journal, HAS_VIRTUAL_TIME) || to_ns <= 0) {
         return;
     }
     if (from_ns >= 0) {
         buf_printf(out, " --from %llds", (long long)(from_ns / SEC_NS));
     }
-    buf_printf(out, " --until %llds", (long long)(to_ns / SEC_NS) + 2);
+    if (until_s * SEC_NS < journal_time(d->journal, journal_now(d->journal))) {
+        buf_printf(out, " --until %llds", (long long)until_s);
+    }
 }
 
 static void add_logs(const struct diagnosis *d, struct buf *out)

@@ -75,11 +75,19 @@ class Repeats(Case):
                              env={"ETCD_NAME": "wrong", "GOMAXPROCS": "7", "TZ": "Asia/Tokyo"})
         self.assertEqual(trace_hash(again), trace_hash(said))
 
+    def test_the_command_for_the_logs_ends_soon_after_the_failure_and_not_before(self):
+        for until, window in ("20s", " --from 2s --until 5s"), ("4s", " --from 2s"):
+            file = self.scenario("at: 3500ms, ctl: get a, expect: {error: missing}", head=f"until: {until}")
+            said = self.quorate("run", file, *ON, code=7)
+            self.assertIn(f"{window} --kinds log\n", said)
+            self.assertNotIn("before --until", self.printed(said, "logs:", 7))
+        # This failure is found 5 s after the time in its line `when`.
+        self.printed(self.quorate("run", "etcd-dropped-expiry-waits", *ON, code=3), "logs:", 3)
+
     def test_a_failure_is_stored_and_each_printed_command_repeats_it(self):
         said = self.quorate("run", DIVERGES, *ON, "--seed", "3", "--flag", "snapshot-count=500",
                             "--flag", "cors=http://a:1,http://b:2", code=1)
         self.assertEqual(trace_hash(self.printed(said, "again:", 1)), trace_hash(said))
-        self.assertRegex(said, r"\nlogs: .* --until \d+s --kinds log\n")
         self.assertRegex(self.printed(said, "logs:", 1), r"n2 +log .*elected leader")
         self.assertIn("the same run as recorded", self.quorate("replay", "--db", re.search(r"^saved: +(\S+)", said, re.M)[1], code=1))
         self.quorate("report", "--db", re.search(r"^saved: +(\S+)", said, re.M)[1], "-o", "pages")

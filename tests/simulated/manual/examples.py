@@ -20,6 +20,8 @@ import excerpt
 USES_ETCD = re.compile(r"^\$ .*(sim:etcd|--on etcd|--etcd|etcdctl|--app| -- |quorate (runbook|bugs|self-check))", re.M)
 # The numbers of these commands depend on real time, or on the build of a shell, an interpreter, a debugger or a store.
 NOT_REPEATABLE = re.compile(r"--app| -- |--start-command|sim:store|--on (\S+,)?etcd|--time|--debug|go test")
+# These commands print the same with every etcd.
+NEEDS_NO_ETCD = re.compile(r"quorate (explain|scenario) ")
 ORIGIN = "The output on this page was made with {}."
 NAMED_ETCD = re.compile("^" + ORIGIN.format("(.*)")[:-1] + r"\.$", re.M)
 
@@ -41,7 +43,7 @@ class Page:
         self.has_other_etcd = named is not None and named[1] != installed_etcd()
 
     def is_true(self, command, shown, printed):
-        if self.has_other_etcd:
+        if self.has_other_etcd and not NEEDS_NO_ETCD.match(command):
             # Another etcd elects other leaders and has other bugs, which changes whole lines.
             return all(line in printed for line in shown if line.startswith("verdict: "))
         return excerpt.is_excerpt(shown, printed, excerpt.FIGURES if NOT_REPEATABLE.search(command) else excerpt.VOLATILE)

@@ -25,9 +25,9 @@ static const struct {
     {"the run collects the logs", "log-* logger debug enable-log-rotation *tracing*"},
 };
 
-/* Those of them that every run has in a form of its own. Without any of the others, such as TLS,
- * the run has not tested the whole configuration. */
-#define REPLACED "name data-dir *-urls initial-cluster* log-* logger"
+/* Those of them that every run has in a form of its own, or that only a proxy uses. If one of the
+ * others is switched on, such as TLS, the run has not tested the whole configuration. */
+#define REPLACED "name data-dir *-urls initial-cluster* log-* logger debug enable-log-* proxy*"
 
 struct reading {
     const char *path;
@@ -35,7 +35,7 @@ struct reading {
     struct buf *why;
     struct buf left_out[COUNT(chosen)];
     struct buf warnings;
-    struct buf unused; /* the names of the keys that are left out, other than the REPLACED ones */
+    struct buf unused; /* the names of the keys that are left out and that the run has not tested */
     size_t refused;
     bool may_have_tls;
     bool is_key; /* the present setting is from etcd's configuration file */
@@ -150,7 +150,7 @@ static void take(struct reading *r, const char *name, const char *value, size_t 
     } else if (group < COUNT(chosen) &&
                !(r->may_have_tls && matches("client-cert-auth peer-client-cert-auth", name))) {
         buf_printf(&r->left_out[group], "%s%s", r->left_out[group].len > 0 ? ", " : "", name);
-        if (matches(REPLACED, name)) {
+        if (matches(REPLACED, name) || strcmp(value, "false") == 0) {
             return;
         }
     } else if (strcmp(name, "auth-token") == 0 && strstr(value, "-key=") != NULL) {

@@ -248,13 +248,13 @@ class Settings(Case):
     def test_settings_of_a_file_reach_the_members_but_not_its_addresses(self):
         config = self.config("name: mine\nlisten-peer-urls: http://10.9.9.9:1\nMax-Txn-Ops: 1\nmax-request-bytes: 1e3\n"
                              "backend-batch-interval: 5000000\ninitial-corrupt-check: yes\nsnapshot-cuont: 5\n"
-                             "peer-transport-security: {cert-file: /nowhere}\n")
+                             "peer-transport-security: {cert-file: /nowhere, auto-tls: false}\nproxy: 'off'\n")
         file = self.scenario("calls: {Txn: {success: [{request_put: {key: a}}, {request_put: {key: b}}]}}, "
                              "expect: {error: too many operations}",
                              "calls: {Put: {key: a, value: {bytes: 2000}}}, expect: ok")
         said = self.quorate("run", file, *ON, *config, "--flag", "max-request-bytes=9000", "--twice")
         for part in ("--max-request-bytes=1000", "--backend-batch-interval=5000000ns", "initial-corrupt-check=true",
-                     "left out  name, listen-peer-urls (", "left out  peer-cert-file (",
+                     "left out  name, listen-peer-urls, proxy (", "left out  peer-cert-file, peer-auto-tls (",
                      "etcd.yml:7: snapshot-cuont is left out", "the same in another process"):
             self.assertIn(part, said)
         self.assertRegex(said, r"without these keys of --config-file:\s+(Max-Txn-Ops,\s+)?snapshot-cuont,\s+peer-cert-file\n")

@@ -3,7 +3,6 @@
 #include "impl.h"
 
 #include "base/each.h"
-#include "base/text.h"
 #include "etcd_bugs/table.h"
 
 /* True if the word begins with these whole parts, or is their beginning with a star at its end. */
@@ -70,51 +69,6 @@ bool known_awaits_bug(const struct campaign *c, size_t part)
     return has_bug;
 }
 
-static enum known_match match_kind(struct slice entry, const struct scenario *s,
-                                   const struct kind *k)
-{
-    const struct run_failure failure = {.rule = k->rule,
-                                        .fingerprint = k->fingerprint,
-                                        .match = k->match,
-                                        .cause.former = k->former};
-    return known_match(entry, s, &failure, k->identifier);
-}
-
-/* `name` is that of a scenario, or of one of its cases. */
-static bool has_run_scenario(const struct campaign *c, struct slice name)
-{
-    ARRAY_EACH (part, c->parts) {
-        const struct scenario *s = part->s;
-        const size_t tail = s->case_name != NULL ? strlen(s->case_name) + 1 : 0;
-        if (part->runs > 0 && (slice_eq_str(name, s->name) ||
-                               slice_eq(name, slice_of(s->name, strlen(s->name) - tail)))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Campaigns share one list, so an entry for a scenario that has not run may still be needed. It is
- * only mentioned if it looks misspelt: it names no rule or bug, or a failure that counts here. */
-static void tell_unmatched(const struct campaign *c, struct slice entry, struct buf *out)
-{
-    struct slice rest = entry;
-    const struct slice name = text_word(&rest);
-    if (campaign_is_entry(name) || !campaign_is_entry(rest) || has_run_scenario(c, name)) {
-        buf_printf(out, "known: \"%.*s\" matched no failure\n", (int)entry.len,
-                   (const char *)entry.ptr);
-        return;
-    }
-    ARRAY_EACH (k, c->kinds) {
-        const struct scenario *s = c->parts.items[kind_example(k)->part].s;
-        if (!k->known && match_kind(rest, s, k) != KNOWN_NOT) {
-            buf_printf(out, "known: \"%.*s\" is for another scenario than %s\n", (int)entry.len,
-                       (const char *)entry.ptr, s->name);
-            return;
-        }
-    }
-}
-
 static void tell_entry(const struct campaign *c, struct slice entry, struct buf *out)
 {
     bool matched = false;
@@ -128,7 +82,11 @@ static void tell_entry(const struct campaign *c, struct slice entry, struct buf 
             if (k->runs.items[j].reason == NULL) {
                 continue; /* not the first run of its scenario */
             }
-            enum known_match match = match_kind(entry, s, k);
+            const struct run_failure failure = {.rule = k->rule,
+                                                .fingerprint = k->fingerprint,
+                                                .match = k->match,
+                                                .cause.former = k->former};
+            enum known_match match = known_match(entry, s, &failure, k->identifier);
             if (match == KNOWN_BY_NAME) {
                 return;
             }
@@ -140,7 +98,8 @@ static void tell_entry(const struct campaign *c, struct slice entry, struct buf 
         }
     }
     if (!matched && !slice_eq_str(entry, KNOWN_ETCD_BUGS)) {
-        tell_unmatched(c, entry, out);
+        buf_printf(out, "known: \"%.*s\" matched no failure\n", (int)entry.len,
+                   (const char *)entry.ptr);
     }
 }
 

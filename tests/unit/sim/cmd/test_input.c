@@ -54,7 +54,8 @@ static void test_known_lists_add_up_in_any_encoding(void **state)
     assert_says("\nknown: \"other/rule\" matched no failure\n");
     write_file("shared", "c step/ctl/*\nc expect/end\nc expcet/end\nb expect/end\n");
     assert_int_equal(quorate("campaign b.yaml --seeds 1 --known shared"), 7);
-    assert_says("\nknown: \"c step/ctl/*\" is for another scenario than b\n"
+    assert_says("\nknown: \"c step/ctl/*\" matched no failure\n"
+                "known: \"c expect/end\" matched no failure\n"
                 "known: \"c expcet/end\" matched no failure\n"
                 "known: \"b expect/end\" matched no failure\n");
     assert_int_equal(shell("head -c 2000000 /dev/zero >long"), 0);

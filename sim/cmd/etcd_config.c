@@ -25,8 +25,9 @@ static const struct {
     {"the run collects the logs", "log-* logger debug enable-log-rotation *tracing*"},
 };
 
-/* Those of them that every run has in a form of its own, or that only a proxy uses. If one of the
- * others is switched on, such as TLS, the run has not tested the whole configuration. */
+/* The `chosen` settings whose omission does not change the outcome: every run sets its own values
+ * for them, or only a proxy reads them. If the file enables any other `chosen` setting, such as
+ * TLS, the run has not tested the whole configuration. */
 #define REPLACED "name data-dir *-urls initial-cluster* log-* logger debug enable-log-* proxy*"
 
 struct reading {

@@ -28,7 +28,7 @@ static const struct {
 /* The `chosen` settings whose omission does not change the outcome: every run sets its own values
  * for them, or only a proxy reads them. If the file enables any other `chosen` setting, such as
  * TLS, the run has not tested the whole configuration. */
-#define REPLACED "name data-dir *-urls initial-cluster* log-* logger debug enable-log-* proxy*"
+#define REPLACED "name data-dir *-peer-urls *-client-urls initial-cluster* proxy*"
 
 struct reading {
     const char *path;

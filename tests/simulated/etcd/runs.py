@@ -260,6 +260,19 @@ class Settings(Case):
         self.assertRegex(said, r"without these keys of --config-file:\s+(Max-Txn-Ops,\s+)?snapshot-cuont,\s+peer-cert-file\n")
         self.assertEqual("--pre-vote=false" in said, "etcd 3.4." in said)
 
+    def test_outcome_is_unknown_if_the_run_omits_a_setting_that_changes_what_etcd_does(self):
+        file = self.scenario(head="until: 1s\nload: {rate: 10/s}")
+        member = ("name: a\ndata-dir: /data\nlisten-client-urls: http://127.0.0.1:1\ninitial-cluster-state: new\n"
+                  "proxy: 'off'\npeer-transport-security: {auto-tls: false}\n")
+        self.assertRegex(self.quorate("run", file, *ON, *self.config(member)), r"(?m)^outcome\W+good")
+        for key, value in (("listen-client-http-urls", "http://127.0.0.1:2"), ("log-outputs", "[etcd.log]"),
+                           ("listen-metrics-urls", "http://127.0.0.1:3"), ("debug", "true"),
+                           ("enable-log-rotation", "true")):
+            with self.subTest(key):
+                said = self.quorate("run", file, *ON, *self.config(f"{member}{key}: {value}\n"))
+                self.assertRegex(said, r"(?m)^outcome\W+unknown")
+                self.assertRegex(said, rf"without these keys of --config-file:\s+{key}\n")
+
     def test_a_file_that_cannot_work_is_refused(self):
         for text, reason in (("force-new-cluster: true\nproxy: 'on'\n", r"yml:1: force-new-cluster.*\n.*yml:2: proxy"),
                              ("snapshot-count: many\n", r"yml:1: snapshot-count: .*invalid value"),

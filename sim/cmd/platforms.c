@@ -173,6 +173,9 @@ int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
             return ERR_USAGE;
         }
         if (target != NULL) {
+            if (platforms->config_file == NULL) {
+                target->left_out = platforms->given.left_out;
+            }
             target->tls = platforms->given.tls;
             target->has_command = platforms->given.apps.beside != NULL;
         }

@@ -192,6 +192,7 @@ static bool inherit_options(const struct run_inputs *stored, struct platforms *p
     }
     if (given->flags == NULL && platforms->config_file == NULL) {
         given->flags = stored->flags;
+        given->left_out = stored->left_out;
     }
     if (given->programs == NULL && target_names_simulator(given->on)) {
         given->programs = stored->programs;

@@ -185,6 +185,17 @@ static const char *const *read_command(const struct stored *from)
     return words.items;
 }
 
+static const char *read_left_out(const struct stored *from)
+{
+    const char *lines = read_text(from, EACH("value", "not_done"));
+    const char *keys = lines != NULL ? strstr(lines, RUN_INPUTS_LEFT_OUT) : NULL;
+    if (keys == NULL) {
+        return NULL;
+    }
+    keys += strlen(RUN_INPUTS_LEFT_OUT);
+    return mem_strdup(from->mem, keys, strcspn(keys, "\n"));
+}
+
 struct run_inputs resultdb_read_inputs(sqlite3 *db, int64_t run, struct mem *mem)
 {
     static const char programs[] =
@@ -195,6 +206,7 @@ struct run_inputs resultdb_read_inputs(sqlite3 *db, int64_t run, struct mem *mem
     inputs.on = read_text(&from, EACH("value", "platform"));
     inputs.programs = read_text(&from, programs);
     inputs.flags = read_text(&from, EACH("value", "flags"));
+    inputs.left_out = read_left_out(&from);
     inputs.env = read_text(&from, EACH("value", "env"));
     inputs.tls = read_number(&from, EACH("value", "tls")) != 0;
     inputs.apps.host_files = read_text(&from, EACH("value", "host_files"));

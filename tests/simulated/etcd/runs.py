@@ -273,6 +273,14 @@ class Settings(Case):
                 self.assertRegex(said, r"(?m)^outcome\W+unknown")
                 self.assertRegex(said, rf"without these keys of --config-file:\s+{key}\n")
 
+    def test_a_replay_knows_which_settings_the_recorded_run_omitted(self):
+        file = self.scenario(head="until: 1s\nload: {rate: 10/s}")
+        self.quorate("run", file, *ON, *self.config("wal-dir: /wal\ndebug: true\n"), "--db", "runs.db")
+        said = self.quorate("replay", "--db", "runs.db")
+        self.assertRegex(said, r"without these keys of --config-file:\s+wal-dir, debug\n")
+        self.assertIn("\noutcome: unknown", said)
+        self.assertIn("the same run as recorded", said)
+
     def test_a_file_that_cannot_work_is_refused(self):
         for text, reason in (("force-new-cluster: true\nproxy: 'on'\n", r"yml:1: force-new-cluster.*\n.*yml:2: proxy"),
                              ("snapshot-count: many\n", r"yml:1: snapshot-count: .*invalid value"),

@@ -7,11 +7,16 @@
 
 #include "scenario/target.h"
 
+/* How a run reports the keys of --config-file that its members did not get. Results files have the
+ * keys only after this text, so a replay depends on its wording. */
+#define RUN_INPUTS_LEFT_OUT "members run without these keys of --config-file: "
+
 /* A text is NULL if its option is not given. Repeated options are joined by commas. */
 struct run_inputs {
     const char *on;
     const char *programs;
     const char *flags;
+    const char *left_out; /* of a stored run: the keys of --config-file that members did not get */
     const char *env;
     bool tls;
     struct app_commands apps;

@@ -98,8 +98,8 @@ class Damage(Case):
         self.flags[name]["snapshot-count"] = 2
 
     def damage(self, path, *offsets):
-        self.wait_for(f"grep -q {self.keys[-1]} ann/member/snap/db")
-        self.stop("ann")
+        self.processes["ann"].terminate()  # unlike SIGKILL, this lets etcd commit the last keys to its database
+        self.processes["ann"].wait(120)
         with path.open("r+b") as file:
             for offset in offsets:
                 file.seek(offset)

@@ -206,10 +206,24 @@ class Replay(Case):
 
 
 class Examples(Case):
+    def example(self, name, *words, code=0):
+        script = runs.HERE.parents[2] / "examples/runbooks" / name
+        return self.quorate("runbook", "--jobs=1", *words, "--", str(script), code=code)
+
     def test_the_careful_restart_passes(self):
         # The whole table takes half a CPU minute, and the guide runs one case with a fault.
         faults = [] if os.environ.get("QUORATE_ALL") else ["--faults=none"]
-        self.quorate("runbook", "--jobs=1", *faults, "--", str(runs.HERE.parents[2] / "examples/runbooks/restart-careful.sh"))
+        self.example("restart-careful.sh", *faults)
+
+    def test_the_careful_growth_passes_although_a_start_fails(self):
+        said = self.example("grow-careful.sh", "--members=1", "--spares=2", "--faults=fail-start",
+                            f"--known={PROMOTION_BUG}")
+        self.assertIn("promotes n3", said)
+
+    def test_only_the_careful_replacement_notices_that_a_start_fails(self):
+        said = self.example("replace-careful.sh", "--faults=fail-start", f"--known={PROMOTION_BUG}")
+        self.assertIn("promotes n3", said)
+        self.assertIn("runbook/complete", self.example("replace-careless.sh", "--faults=fail-start", code=UNMET))
 
 
 if __name__ == "__main__":

@@ -27,7 +27,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 120
     env:
-      SEEDS: ${{ inputs.seeds || github.event_name == 'pull_request' && '1..10' || '' }}
+      SEEDS: ${{ inputs.seeds || github.event_name == 'pull_request' && '1..50' || '' }}
     steps:
       - uses: actions/checkout@v7
       - name: Install Quorate and etcd

@@ -14,7 +14,7 @@ campaign:
     - if: $CI_PIPELINE_SOURCE == "web"
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       variables:
-        SEEDS: 1..10
+        SEEDS: 1..50
   variables:
     REFERENCE_VERSION: v3.5.30 # a build that you trust, such as the last release
     ETCD_RELEASES: https://github.com/etcd-io/etcd/releases/download

@@ -439,8 +439,9 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
     } else if (scenario_is_consensus_swarm(p->s)) {
         nemesis_allow_all(p, tree_get(root, "swarm")->at);
     }
-    if (tree_get(root, "until") == NULL && !p->s->runbook &&
-        (p->s->step_count == 0 || p->s->control)) {
+    /* After an error, the timeline may be empty only because its steps were rejected. */
+    const bool has_no_steps = timeline == NULL || (p->s->step_count == 0 && p->m->count == 0);
+    if (tree_get(root, "until") == NULL && !p->s->runbook && (has_no_steps || p->s->control)) {
         diagnostic_add(p->m, top, "`until` is missing: the time at which the timeline ends");
     }
     if (tree_get(root, "checkpoint") != NULL) {

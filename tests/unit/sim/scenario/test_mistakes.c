@@ -67,6 +67,16 @@ static void test_missing_keys_are_reported_with_their_meaning(void **state)
                     "t.yaml:6:12: `when` needs `within`: how long may it take (`within: 5s`)?\n");
 }
 
+static void test_until_is_required_for_an_empty_timeline_but_not_for_a_rejected_step(void **state)
+{
+    (void)state;
+    assert_mistakes("version: 2\nscenario: t\nmembers: 4\ntimeline: []\n",
+                    "t.yaml:1:1: `until` is missing: the time at which the timeline ends\n");
+    assert_mistakes("version: 2\nscenario: t\nmembers: 4\ntimeline: [{relay: n1}]\n",
+                    "t.yaml:4:20: `relay` needs an odd number of `members`: two quorums of 4 "
+                    "voters always share more than one\n");
+}
+
 static void test_unsupported_yaml_is_refused(void **state)
 {
     (void)state;
@@ -223,6 +233,7 @@ int main(void)
         cmocka_unit_test(test_all_mistakes_of_a_file_are_reported_together),
         cmocka_unit_test(test_limit_as_long_as_the_interval_is_refused),
         cmocka_unit_test(test_missing_keys_are_reported_with_their_meaning),
+        cmocka_unit_test(test_until_is_required_for_an_empty_timeline_but_not_for_a_rejected_step),
         cmocka_unit_test(test_unsupported_yaml_is_refused),
         cmocka_unit_test(test_deep_nesting_and_long_files_are_refused),
         cmocka_unit_test(test_a_label_is_known_only_below_its_step),

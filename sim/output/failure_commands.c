@@ -2,7 +2,6 @@
  * and the commands that repeat the run and lead into it. */
 #include "base/duration.h"
 #include "base/fmt.h"
-#include "base/macros.h"
 #include "failure.h"
 #include "output/listed_origin.h"
 #include "rules/explain.h"
@@ -98,21 +97,13 @@ static void add_only_instances(const struct diagnosis *d, struct buf *out)
     }
 }
 
-/* Limits a replay to the time from `when` until the failure, with at least a second on each side.
- * A replay that stopped before the failure would exit with 0. */
-static void add_window(const struct diagnosis *d, struct buf *out)
+/* Hides the events until at least a second before `when`. The replay gets no --until, because a
+ * checker may decide long after a failure, and a replay that stopped earlier could exit with 0. */
+static void add_from(const struct diagnosis *d, struct buf *out)
 {
     const int64_t from_ns = journal_time(d->journal, d->origin.from_ns) - SEC_NS;
-    const int64_t to_ns = journal_time(d->journal, MAX(d->origin.to_ns, d->failure->time_ns));
-    const int64_t until_s = to_ns / SEC_NS + 2;
-    if (!journal_can(d->journal, HAS_VIRTUAL_TIME) || to_ns <= 0) {
-        return;
-    }
-    if (from_ns >= 0) {
+    if (journal_can(d->journal, HAS_VIRTUAL_TIME) && from_ns >= 0) {
         buf_printf(out, " --from %llds", (long long)(from_ns / SEC_NS));
-    }
-    if (until_s * SEC_NS < journal_time(d->journal, journal_now(d->journal))) {
-        buf_printf(out, " --until %llds", (long long)until_s);
     }
 }
 
@@ -125,7 +116,7 @@ static void add_logs(const struct diagnosis *d, struct buf *out)
         add_only_instances(d, out);
     } else if (journal_can(journal, RUNS_PROGRAM)) {
         begin_replay(journal, "logs:", out);
-        add_window(d, out);
+        add_from(d, out);
         buf_add_str(out, " --kinds log");
     } else {
         begin_replay(journal, "stop at:", out);

@@ -75,12 +75,13 @@ class Repeats(Case):
                              env={"ETCD_NAME": "wrong", "GOMAXPROCS": "7", "TZ": "Asia/Tokyo"})
         self.assertEqual(trace_hash(again), trace_hash(said))
 
-    def test_the_command_for_the_logs_ends_soon_after_the_failure_and_not_before(self):
-        for until, window in ("20s", " --from 2s --until 5s"), ("4s", " --from 2s"):
-            file = self.scenario("at: 3500ms, ctl: get a, expect: {error: missing}", head=f"until: {until}")
-            said = self.quorate("run", file, *ON, code=7)
-            self.assertIn(f"{window} --kinds log\n", said)
-            self.assertNotIn("before --until", self.printed(said, "logs:", 7))
+    def test_the_command_for_the_logs_begins_near_the_failure_and_keeps_the_verdict(self):
+        file = self.scenario("at: 3500ms, ctl: get a, expect: {error: missing}", head="until: 4s")
+        self.assertIn(" --from 2s --kinds log\n", self.quorate("run", file, *ON, code=7))
+        # This expectation is checked only when its interval ends, 11 s after the outage.
+        file = self.scenario("at: 2s, crash: n1, for: 5s",
+                             head="until: 20s\nprobe: {put: 200ms}\nexpect: [{during: 1s .. 18s, writes: must}]")
+        self.printed(self.quorate("run", file, *ON, code=7), "logs:", 7)
         # This failure is found 5 s after the time in its line `when`.
         self.printed(self.quorate("run", "etcd-dropped-expiry-waits", *ON, code=3), "logs:", 3)
 
@@ -88,8 +89,7 @@ class Repeats(Case):
         said = self.quorate("run", DIVERGES, *ON, "--seed", "3", "--flag", "snapshot-count=500",
                             "--flag", "cors=http://a:1,http://b:2", code=1)
         self.assertEqual(trace_hash(self.printed(said, "again:", 1)), trace_hash(said))
-        self.assertRegex(self.printed(said, "logs:", 1), r"n2 +log .*elected leader")
-        self.assertIn("the same run as recorded", self.quorate("replay", "--db", re.search(r"^saved: +(\S+)", said, re.M)[1], code=1))
+        self.assertRegex(self.printed(said, "logs:", 1), r"(?s)n2 +log .*elected leader.*the same run as recorded")
         self.quorate("report", "--db", re.search(r"^saved: +(\S+)", said, re.M)[1], "-o", "pages")
         with open(os.path.join(self.dir, "pages/index.html")) as page:
             self.assertRegex(page.read(), r"(?s)>ctl-2 to n1<.*>Txn .*>The cause: members diverge at revision 5")

@@ -25,18 +25,13 @@ static const struct {
     {"the run collects the logs", "log-* logger debug enable-log-rotation *tracing*"},
 };
 
-/* The `chosen` settings whose omission does not change the outcome: every run sets its own values
- * for them, or only a proxy reads them. If the file enables any other `chosen` setting, such as
- * TLS, the run has not tested the whole configuration. */
-#define REPLACED "name data-dir *-peer-urls *-client-urls initial-cluster* proxy*"
-
 struct reading {
     const char *path;
     struct target *target;
     struct buf *why;
     struct buf left_out[COUNT(chosen)];
     struct buf warnings;
-    struct buf unused; /* the names of the keys that are left out and that the run has not tested */
+    struct buf unused; /* the names of all keys that are left out */
     size_t refused;
     bool may_have_tls;
     bool is_key; /* the present setting is from etcd's configuration file */
@@ -151,9 +146,6 @@ static void take(struct reading *r, const char *name, const char *value, size_t 
     } else if (group < COUNT(chosen) &&
                !(r->may_have_tls && matches("client-cert-auth peer-client-cert-auth", name))) {
         buf_printf(&r->left_out[group], "%s%s", r->left_out[group].len > 0 ? ", " : "", name);
-        if (matches(REPLACED, name) || strcmp(value, "false") == 0) {
-            return;
-        }
     } else if (strcmp(name, "auth-token") == 0 && strstr(value, "-key=") != NULL) {
         buf_printf(&r->warnings, "%s:%zu: %s is left out: members cannot read its key files\n",
                    r->path, line, name);

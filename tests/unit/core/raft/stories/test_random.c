@@ -14,7 +14,6 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "support/raft_cluster.h"
-#include "support/seeds.h"
 
 #define SEEDS  600
 #define ROUNDS 1000
@@ -237,7 +236,8 @@ static void test_safety_and_convergence_under_faults(void **state)
      * story, with the kinds of events that TELL selects. */
     const char *one = getenv("SEED");
     uint64_t first = one != NULL ? strtoull(one, NULL, 10) : 1;
-    uint64_t last = one != NULL ? first : seeds_to_run(SEEDS, SEEDS);
+    uint64_t count = getenv("QUORATE_ALL") != NULL ? SEEDS : SEEDS / 4;
+    uint64_t last = one != NULL ? first : count;
     for (uint64_t seed = first; seed <= last; seed++) {
         run_seed(seed);
     }

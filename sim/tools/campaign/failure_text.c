@@ -159,6 +159,9 @@ void tell_retest(const struct campaign *c, const struct trial *trial, size_t ind
     }
     if (trial->closing == CLOSING_PENDING && trial->closed_as == NULL) {
         buf_add_str(&text, "; it stays open until further campaigns rule out its earlier rate");
+        if (trial->is_out_of_time) {
+            buf_add_str(&text, "; a longer --time allows more reruns");
+        }
     }
     tell_labelled(indent, label, buf_cstr(&text), out);
     buf_fini(&text);

@@ -294,8 +294,9 @@ struct trial {
     /* The baseline's first rounds have decided, so the tested build has not run them. */
     bool is_baseline_only;
     /* Of a kept failure. */
-    bool is_retested;  /* in place of a comparison */
-    bool is_duplicate; /* another trial has taken its reproducers */
+    bool is_retested;    /* in place of a comparison */
+    bool is_duplicate;   /* another trial has taken its reproducers */
+    bool is_out_of_time; /* --time has ended its reruns */
     enum closing closing;
     struct closing_counts retest; /* summed over the reproducers */
     const char *closed_as;        /* its status in the results file; NULL: it is not closed */

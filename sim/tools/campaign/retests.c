@@ -224,6 +224,7 @@ int retests_run(struct trial_runner *runner)
     err = err == 0 ? look_for_other_failures(runner) : err;
     ARRAY_EACH (it, all) {
         struct trial *trial = it->trial;
+        trial->is_out_of_time = it->continues && trial_time_is_over(runner);
         decide(c, trial, true);
         if (trial->closing == CLOSING_INHERITED) {
             trial->closed_as = "inherited";

@@ -118,7 +118,8 @@ static void test_a_retest_that_fails_in_another_way_is_a_failure_of_the_night(vo
     char command[256];
     const int passing = write_botched_build();
     assert_int_equal(night("always", passing, ""), 7);
-    assert_int_equal(night("botched", passing, "--brief"), 7);
+    assert_int_equal(night("botched", passing, "--brief --time 1h"), 7);
+    assert_null(strstr(output, "allows"));
     assert_null(strstr(output, "closed as"));
     assert_says("reruns with another");
     assert_says("retest:  this run was a rerun of the open failure step/ctl/@write");
@@ -193,6 +194,7 @@ static void test_a_night_that_is_too_short_leaves_its_passes_to_the_next(void **
     assert_int_equal(night("always", 1, BESIDE), 1);
     assert_int_equal(quorate_on_test_clock(words), 1);
     assert_says("0 of 15 fresh");
+    assert_says("allows");
     assert_int_equal(quorate_on_test_clock(words), 0);
     assert_says("0 of 27 fresh");
 }

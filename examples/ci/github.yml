@@ -1,4 +1,4 @@
-# GitHub Actions: a campaign with new seeds each night, and a short one with fixed seeds for each pull
+# GitHub Actions: a campaign with new seeds each night, and one with fixed seeds for each pull
 # request. Copy to .github/workflows/campaign.yml.
 # It runs your directory `scenarios`, and compares the shipped random faults with a baseline build of etcd.
 # The baseline is pinned: it changes only when you edit REFERENCE_VERSION.
@@ -25,7 +25,7 @@ permissions:
 jobs:
   campaign:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 150
     env:
       SEEDS: ${{ inputs.seeds || github.event_name == 'pull_request' && '1..50' || '' }}
     steps:

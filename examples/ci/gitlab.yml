@@ -1,4 +1,4 @@
-# GitLab CI: a campaign with new seeds each night, and a short one with fixed seeds for each merge
+# GitLab CI: a campaign with new seeds each night, and one with fixed seeds for each merge
 # request. Copy to .gitlab-ci.yml, or include it there, and add a schedule under Build > Pipeline schedules.
 # It runs your directory `scenarios`, and compares the shipped random faults with a baseline build of etcd.
 # The baseline is pinned: it changes only when you edit REFERENCE_VERSION.
@@ -8,7 +8,7 @@
 # summary shows. The line "etcd-bugs" accepts all known bugs of your etcd version.
 campaign:
   image: registry.example/quorate:latest
-  timeout: 2h
+  timeout: 150m
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
     - if: $CI_PIPELINE_SOURCE == "web"

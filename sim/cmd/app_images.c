@@ -22,9 +22,10 @@
 
 #define SHELL        "/bin/sh"
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-#define HOW_TO_UNPACK                                                               \
-    "Quorate does not pull or unpack images. Make a directory with one of these:\n" \
-    "  umoci unpack --rootless --image LAYOUT:TAG DIR\n"                            \
+#define HOW_TO_UNPACK                                                                            \
+    "Quorate does not pull or unpack images. Make a directory with one of these:\n"              \
+    "  umoci unpack --rootless --image LAYOUT:TAG DIR\n"                                         \
+    "    (for a file of `docker save`, first: skopeo copy docker-archive:FILE oci:LAYOUT:TAG)\n" \
     "  mkdir DIR && docker export $(docker create IMAGE) | tar -x -C DIR"
 
 enum presence {

@@ -174,6 +174,7 @@ static void test_wrong_options_are_rejected(void **state)
     static const char *const cases[][2] = {
         {"--image w=python:3.13", "does not pull or unpack"},
         {"--image w=t.yaml", "not a directory"},
+        {"--image w=t.yaml", "skopeo copy docker-archive:FILE"},
         {"--image w=layout", "still packed"},
         {"--image w=b/config.json", "name the directory"},
         {"--image w=", "NAME=DIR"},

@@ -1,4 +1,4 @@
-version: 1
+version: 2
 scenario: primary-cut-off
 about: |
   The primary of three Patroni instances cannot reach etcd for longer than its lock lasts, and

@@ -7,6 +7,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS core/base/include
 project(quorate VERSION ${version} LANGUAGES C ASM)
 
 option(QUORATE_WERROR "warnings are errors" OFF)
+option(QUORATE_OPTIMISE_ALL "-O2 also for code in which runs spend little time" OFF)
 option(QUORATE_SANITIZE "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(QUORATE_COVERAGE "gcov counters" OFF)
 option(QUORATE_FUZZ "build the libFuzzer targets (clang only)" OFF)
@@ -92,6 +93,8 @@ pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka>=1.1)
 pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp>=2.5)
 find_program(PROTOC_C protoc-c REQUIRED)
 
+include(packaging/optimisation.cmake)
+
 # quorate_module(NAME [DEPS module...] [LIBS library...])
 # Declares the static library NAME from the sources of the folder. Its public headers are in `include/`; other
 # headers are private. DEPS are the modules that it may use: no other is on its include path.
@@ -102,15 +105,7 @@ function(quorate_module name)
     target_include_directories(${name} PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/include
                                        PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
     target_link_libraries(${name} PUBLIC ${M_DEPS} PRIVATE ${M_LIBS})
-    # These modules run at every event, so optimising them saves the sanitized tests more time than it takes.
-    file(RELATIVE_PATH place ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-    if(QUORATE_SANITIZE AND place MATCHES "^core/|/(engine|host|net|disk|raft|oracle)$")
-        target_compile_options(${name} PRIVATE $<$<CONFIG:Debug>:-O1>)
-    endif()
-    # Runs spend almost no time in these modules, and -O1 compiles a quarter sooner.
-    if(place MATCHES "^(core/ctl|sim/(scenario|tools/.*|output/report|platform/(processes|certificates)))$")
-        target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
-    endif()
+    quorate_optimise(${name})
     set_property(GLOBAL APPEND PROPERTY QUORATE_MODULES ${name})
 endfunction()
 

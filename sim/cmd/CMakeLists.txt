@@ -21,6 +21,7 @@ add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c
                cmd_completion.c candidates.c ${embedded}
                cmd_self_check.c self_checks.c cmd_runbook.c runbook_scenario.c)
 add_dependencies(quorate build_id)
+quorate_optimise(quorate)
 target_include_directories(quorate PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(quorate PRIVATE etcd_bugs responses campaign comparison runbook plan checkup settings clients shrink runner report scenario resultdb cmd_wal server simulated ctl base
                       PkgConfig::JSON_C)

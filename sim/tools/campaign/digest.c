@@ -346,6 +346,29 @@ static void tell_next(const struct campaign *c, struct buf *out)
     }
 }
 
+void campaign_tell_failures(const struct campaign *c, struct buf *out)
+{
+    /* If runs have failed, their failures already say what was not tested. */
+    if (goals_fail(c) && (c->failing == 0 || (c->baseline != NULL && !c->result.has_failure))) {
+        goals_tell(c, false, out);
+    }
+    if (c->baseline != NULL) {
+        differences_tell(c, out);
+    }
+    tell_failures(c, out);
+    buf_add_str(out, "\n");
+    stalls_tell(c, out);
+    known_tell(c, out);
+    tell_stop(c, out);
+    if (c->baseline != NULL) {
+        baseline_tell_runs(c, out);
+        tell_baseline_omissions(c, out);
+    }
+    if (c->baseline != NULL && c->result.exit > BASELINE_WORSE) {
+        buf_printf(out, "%s\n", c->result.comparison);
+    }
+}
+
 void campaign_digest(const struct campaign *c, struct buf *out)
 {
     tell_heading(c, out);
@@ -367,25 +390,7 @@ void campaign_digest(const struct campaign *c, struct buf *out)
     if (c->options.rules) {
         rule_sums_write(&c->rules, out);
     }
-    /* If runs have failed, their failures already say what was not tested. */
-    if (goals_fail(c) && (c->failing == 0 || (c->baseline != NULL && !c->result.has_failure))) {
-        goals_tell(c, false, out);
-    }
-    if (c->baseline != NULL) {
-        differences_tell(c, out);
-    }
-    tell_failures(c, out);
-    buf_add_str(out, "\n");
-    stalls_tell(c, out);
-    known_tell(c, out);
-    tell_stop(c, out);
-    if (c->baseline != NULL) {
-        baseline_tell_runs(c, out);
-        tell_baseline_omissions(c, out);
-    }
-    if (c->baseline != NULL && c->result.exit > BASELINE_WORSE) {
-        buf_printf(out, "%s\n", c->result.comparison);
-    }
+    campaign_tell_failures(c, out);
     tell_next(c, out);
     tell_result(c, out);
 }

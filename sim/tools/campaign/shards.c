@@ -17,6 +17,9 @@ void shard_identify(struct campaign *c)
     }
     /* The commands of applications have paths, which may differ between the machines. */
     hash = run_inputs_hash(c->options.target, NULL, hash);
+    if (c->options.test != NULL) {
+        hash = hash64(c->options.test, strlen(c->options.test), hash);
+    }
     fmt(c->identity, sizeof(c->identity), "%016llx", (unsigned long long)hash);
 }
 
@@ -54,6 +57,9 @@ static enum verdict recorded_verdict(const struct campaign *c)
 
 int shard_record(const struct campaign *c)
 {
+    if (c->options.omits_verdict) {
+        return 0;
+    }
     const char *campaign = c->identity;
     bool is_compared = c->options.has_baseline && shard_is_finished(c);
     char seeds[48];

@@ -92,6 +92,11 @@ struct campaign_options {
     uint64_t failures_max; /* number of failures after which the campaign ends; 0: no limit */
     const char *build;
     const char *db; /* path of the results file; NULL: only failed runs are stored */
+    /* The test of `quorate test` to which the runs, shards and open failures belong; NULL: none. It
+     * becomes a part of run IDs and file names. */
+    const char *test;
+    bool begins_night;  /* the campaigns that the results file has so far are of earlier nights */
+    bool omits_verdict; /* the caller decides what the runs mean, so `merge` gets no verdict */
     /* The scenarios differ only in `nth` of scenario_swept_step, which has an `at`. */
     bool is_sweep;
     bool is_weighted;    /* true: the weights in CAMPAIGN_INCLUDE decide the order of the runs */
@@ -189,6 +194,9 @@ int campaign_check_shards(struct resultdb *store, const struct resultdb_shard *s
 void campaign_digest(const struct campaign *c, struct buf *out);
 void campaign_tell(const struct campaign *c, bool verbose, struct buf *out);
 void campaign_json(const struct campaign *c, struct buf *out);
+/* Appends only these parts of the digest: missing evidence, the failures, also resolved ones, and
+ * why the campaign has stopped. */
+void campaign_tell_failures(const struct campaign *c, struct buf *out);
 /* Appends a report in JUnit's XML format, with one testcase for each scenario. Before
  * campaign_go, the report says that the campaign is unfinished. */
 void campaign_junit(const struct campaign *c, struct buf *out);

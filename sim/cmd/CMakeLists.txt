@@ -12,7 +12,7 @@ foreach(shell bash zsh)
 endforeach()
 add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c cmd_campaign.c cmd_merge.c cmd_prune.c cmd_replay.c
                replay_check.c command_warnings.c
-               cmd_compare.c campaign_line.c gnuplot_files.c symptoms.c
+               cmd_compare.c campaign_line.c output_files.c report_dir.c report_pages.c symptoms.c
                cmd_diff.c cmd_report.c cmd_history.c history_picture.c command.c help.c trace_printer.c saved_run.c twice.c file.c cpu_count.c
                inherited.c installed.c issue_text.c progress.c cmd_plan.c input_run.c cmd_record.c cmd_shrink.c cmd_sweep.c cmd_blame.c
                platforms.c disagreements.c cmd_explain.c topics.c platform_table.c saved_run_files.c app_options.c app_checksum.c

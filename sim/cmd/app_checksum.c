@@ -18,6 +18,7 @@
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/map.h"
+#include "outfile/outfile.h"
 #include "scenario/report_files.h"
 
 #define FILES_MAX    200
@@ -165,6 +166,9 @@ uint64_t app_checksum(const struct app_commands *apps, const struct target *targ
     if (target != NULL && target->driver != NULL) {
         (void)add_file(&all, target->path, false);
         add_words(&all, slice_str(target->env != NULL ? target->env : ""), here, false);
+    }
+    for (size_t i = 0; i < all.list.count; i++) {
+        outfile_protect(all.list.items[i].path); /* not those that a script merely mentions */
     }
     for (size_t i = 0; i < all.list.count; i++) {
         hash = hash_file(&all, all.list.items[i], hash);

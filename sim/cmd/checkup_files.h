@@ -4,6 +4,7 @@
 #define CMD_CHECKUP_FILES_H
 
 #include "checkup/checkup.h"
+#include "outfile/outdir.h"
 
 #define CHECKUP_FILES_MAX 9
 
@@ -29,8 +30,11 @@ int checkup_read_inputs(const struct checkup_inputs *inputs, struct profile *p,
                         struct buf *why) MUST_CHECK;
 
 /* checkup_outputs.c */
-/* Writes nothing if any file that this checkup would replace was not written by a checkup. */
-int checkup_write_scenarios(const struct checkup *c, struct buf *why) MUST_CHECK;
-int checkup_write_report(const struct checkup *c, const struct buf *json) MUST_CHECK;
+/* Opens the directory. Writes nothing if this checkup would replace a file of the user. */
+int checkup_write_scenarios(const struct checkup *c, struct outdir **dir,
+                            struct buf *why) MUST_CHECK;
+/* Also removes what remains of an earlier checkup. */
+int checkup_write_report(const struct checkup *c, struct outdir *dir,
+                         const struct buf *json) MUST_CHECK;
 
 #endif

@@ -26,6 +26,7 @@ struct checking {
     const char *only;
     const char *accepted;
     const char *dir;
+    struct outdir *files;
     bool dry;
     bool json;
     struct mem *mem;
@@ -299,7 +300,7 @@ static int go(struct checking *c)
     checkup_init(&c->checkup, &c->state, err == 0 ? &c->target : NULL, c->dir);
     c->checkup.is_unasked = is_unasked;
     if (checkup_choose(&c->checkup, c->only, c->accepted, &c->why) != 0 ||
-        checkup_write_scenarios(&c->checkup, &c->why) != 0) {
+        checkup_write_scenarios(&c->checkup, &c->files, &c->why) != 0) {
         return EXIT_INVALID;
     }
     profile_tell(&c->profile, c->checkup.skipped != NULL && !c->dry, &out);
@@ -319,7 +320,7 @@ static int go(struct checking *c)
         checkup_tell(&c->checkup, &out);
         cmd_show(stdout, &out);
     }
-    return c->dry || checkup_write_report(&c->checkup, &json) == 0 ? code : EXIT_INVALID;
+    return c->dry || checkup_write_report(&c->checkup, c->files, &json) == 0 ? code : EXIT_INVALID;
 }
 
 static int run(const struct command *command, int count, char **words)
@@ -339,6 +340,7 @@ static int run(const struct command *command, int count, char **words)
     if (c.why.len > 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&c.why));
     }
+    outdir_close(c.files);
     mem_pool_free(pool);
     return code;
 }

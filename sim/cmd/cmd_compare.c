@@ -3,10 +3,11 @@
 #include "campaign_line.h"
 #include "cmd.h"
 #include "command.h"
-#include "gnuplot_files.h"
+#include "report_dir.h"
 
 #include "base/duration.h"
 #include "base/list.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "build.h"
 #include "comparison/comparison.h"
@@ -24,6 +25,7 @@ struct comparing {
     struct platforms platforms;
     const char *during;
     const char *dir;
+    struct report_dir files;
     uint64_t real_runs; /* 0: one for each seed */
     bool json;
     bool csv;
@@ -158,23 +160,29 @@ static enum verdict run_campaigns(struct comparing *c)
     return worst;
 }
 
+static int open_files(struct comparing *c)
+{
+    static const char *const endings[] = {".csv", ".gp", ".svg", ".png"};
+    int err = report_dir_open(&c->files, c->dir, c->mem);
+    for (size_t i = 0; i < COUNT(endings) && err == 0; i++) {
+        err = report_dir_check(&c->files, FILE_NAME, endings[i]);
+    }
+    return err;
+}
+
 static int write_files(struct comparing *c, const char *notes)
 {
-    struct drawing d = {.dir = c->dir, .mem = c->mem, .why = {.mem = c->mem}, .list = stderr};
     struct buf csv = {.mem = c->mem};
     struct buf script = {.mem = c->mem};
     struct buf svg = {.mem = c->mem};
     struct buf page = {.mem = c->mem};
     comparison_csv(c->comparison, &csv);
     comparison_script(c->comparison, FILE_NAME, &script);
-    if (drawing_write(&d, FILE_NAME, ".csv", &csv) != 0) {
-        return ERR_IO;
-    }
-    int err = drawing_draw(&d, FILE_NAME, &script);
-    err = err == 0 ? drawing_read_svg(&d, FILE_NAME, &svg) : err;
-    err = err == ERR_NOT_FOUND ? 0 : err; /* without gnuplot, the page says what is missing */
+    int err = report_dir_write(&c->files, FILE_NAME, ".csv", &csv);
+    const int chart_err = err == 0 ? report_dir_draw(&c->files, FILE_NAME, &script, &svg) : err;
     comparison_page(c->comparison, buf_slice(&svg), notes, &page);
-    return drawing_write(&d, "index", ".html", &page) != 0 ? ERR_IO : err;
+    err = err == 0 ? report_dir_write(&c->files, "index", ".html", &page) : err;
+    return report_dir_close(&c->files, err, stderr) != 0 ? ERR_IO : chart_err;
 }
 
 /* Says which figures are not those of etcd, or mean nothing. */
@@ -223,7 +231,7 @@ static int go(struct comparing *c, int count, char **paths)
     for (size_t i = 0; i < c->platforms.count && good; i++) {
         good = prepare(c, i, count, paths);
     }
-    if (!good || (c->dir != NULL && drawing_make_folder(c->dir) != 0)) {
+    if (!good || (c->dir != NULL && open_files(c) != 0)) {
         cmd_say(stderr, "nothing was run\n");
         return EXIT_INVALID;
     }

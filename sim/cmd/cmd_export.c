@@ -5,8 +5,8 @@
 #include "candidates.h"
 #include "cmd.h"
 #include "command.h"
-#include "gnuplot_files.h"
 #include "installed.h"
+#include "output_files.h"
 #include "saved_run.h"
 #include "shipped/shipped.h"
 
@@ -47,24 +47,23 @@ static int run_show(const struct command *command, int count, char **words)
 static int copy_directory(const char *from, const char *to, struct mem *mem, size_t *files)
 {
     struct directory_names list;
-    struct drawing writer = {.dir = to, .mem = mem};
     if (!shipped_list(from, mem, &list)) {
         cmd_say(stderr, "quorate: cannot read the directory %s\n", from);
         return ERR_IO;
     }
-    int err = drawing_make_folder(to);
+    int err = cmd_make_directory(to, mem);
     for (size_t i = 0; i < list.names.count && err == 0; i++) {
         const char *name = list.names.items[i];
         struct buf source = {.mem = mem};
+        struct buf below = {.mem = mem};
         buf_printf(&source, "%s/%s", from, name);
+        buf_printf(&below, "%s/%s", to, name);
         if (shipped_path_is_directory(buf_cstr(&source))) {
-            struct buf below = {.mem = mem};
-            buf_printf(&below, "%s/%s", to, name);
             err = copy_directory(buf_cstr(&source), buf_cstr(&below), mem, files);
         } else if (campaign_yaml_ending(name) > 0 || strcmp(name, CAMPAIGN_INCLUDE) == 0) {
             struct buf text = {.mem = mem};
             err = cmd_read_file(buf_cstr(&source), SCENARIO_BYTES_MAX, &text);
-            err = err != 0 ? err : drawing_write(&writer, name, "", &text);
+            err = err != 0 ? err : cmd_write_output(buf_cstr(&below), OUTFILE_NEW, &text);
             *files += campaign_yaml_ending(name) > 0;
         }
     }

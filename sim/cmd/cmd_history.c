@@ -18,6 +18,7 @@
 #include "history/recorded.h"
 #include "history_picture.h"
 #include "input_run.h"
+#include "output_files.h"
 
 #define HISTORY_BYTES_MAX ((size_t)1 << 28) /* of all files together */
 
@@ -250,6 +251,10 @@ static int run(const struct command *command, int count, char **words)
     buf_init(&c.r.reason, c.r.mem);
     buf_init(&c.r.warnings, c.r.mem);
     buf_init(&c.methods, c.r.mem);
+    if (cmd_check_output(c.svg, OUTFILE_CALLS_PICTURE, c.r.mem) != 0) {
+        mem_pool_free(pool);
+        return EXIT_INVALID;
+    }
     int err =
         stat(c.path, &about) == 0 && S_ISDIR(about.st_mode) ? check_folder(&c) : check_file(&c);
     if (err != 0 && c.r.reason.len > 0) {
@@ -258,6 +263,9 @@ static int run(const struct command *command, int count, char **words)
         cmd_show(stderr, &c.r.reason);
     }
     int code = err == 0 ? tell(&c) : EXIT_INVALID;
+    if (err == 0 && c.svg != NULL) {
+        outfile_remove(c.svg, OUTFILE_CALLS_PICTURE, c.r.mem); /* this history may get no chart */
+    }
     if (code == EXIT_UNSAFE && c.svg != NULL &&
         history_picture_write(&c.r, &c.calls, c.path, c.svg) != 0) {
         code = EXIT_INVALID;

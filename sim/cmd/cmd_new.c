@@ -2,10 +2,10 @@
 #include "cmd.h"
 #include "command.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "base/text.h"
+#include "outfile/outfile.h"
 #include "scenario/name.h"
 #include "shipped/shipped.h"
 
@@ -41,20 +41,6 @@ static bool has_suffix(struct slice text, const char *suffix)
     return text.len >= len && slice_eq_str(slice_from(text, text.len - len), suffix);
 }
 
-static int write_new(const char *path, const struct buf *text)
-{
-    FILE *file = fopen(path, "wx");
-    if (file == NULL) {
-        return errno;
-    }
-    int err = fwrite(text->ptr, 1, text->len, file) == text->len ? 0 : errno;
-    err = fclose(file) == 0 || err != 0 ? err : errno;
-    if (err != 0) {
-        (void)remove(path);
-    }
-    return err;
-}
-
 /* Returns the shipped scenario `service` after its name. */
 static const char *service_body(void)
 {
@@ -80,9 +66,10 @@ static int create(const char *given, bool is_service, struct mem *mem)
     }
     buf_printf(&text, "version: 2\nscenario: \"%.*s\"\n%s", (int)name.len, (const char *)name.ptr,
                is_service ? service_body() : body);
-    int err = write_new(buf_cstr(&path), &text);
+    struct buf why = {.mem = mem};
+    int err = outfile_write(buf_cstr(&path), OUTFILE_NEW, buf_slice(&text), &why);
     if (err != 0) {
-        buf_printf(&said, "quorate: cannot create %s: %s\n", buf_cstr(&word), strerror(err));
+        buf_printf(&said, "quorate: cannot create %s\n", buf_cstr(&why));
     } else if (is_service) {
         buf_printf(&said,
                    "wrote %s; add your checks, and run it with:\n  quorate campaign %s --on "

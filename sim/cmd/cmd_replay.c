@@ -19,6 +19,7 @@
 #include "journal/journal.h"
 #include "journal/known.h"
 #include "output/output.h"
+#include "output_files.h"
 #include "replay.h"
 #include "responses/serialized_calls.h"
 #include "runner/inspection.h"
@@ -468,6 +469,10 @@ static int replay(struct replay *r)
     struct run_options options = saved_run_options(&r->kept);
     options.stacks_of = r->state;
     options.files = r->files;
+    if (cmd_tell_error(run_check_files(r->kept.s, options.target, r->files, &scratch), &scratch) !=
+        0) {
+        return EXIT_INVALID;
+    }
     options.record = true;
     options.break_event = r->break_event;
     options.at_break = at_break;

@@ -6,9 +6,7 @@
 #include "cmd.h"
 #include "command.h"
 
-#include <errno.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/duration.h"
@@ -20,6 +18,7 @@
 #include "installed.h"
 #include "journal/journal.h"
 #include "known_option.h"
+#include "output_files.h"
 #include "progress.h"
 #include "runner/moments.h"
 #include "runner/runner.h"
@@ -72,7 +71,7 @@ static void console_say(const char *text)
 
 static int console_save(const char *path, const struct buf *text)
 {
-    return input_run_write(path, text);
+    return cmd_write_output(path, OUTFILE_ANY, text);
 }
 
 static const struct run_console console = {STDIN_FILENO, BUILD_ID, console_say, console_save};
@@ -156,8 +155,7 @@ static void keep_failure(struct running *c, struct run **run, struct buf *told)
     struct buf path;
     buf_init(&path, c->mem);
     buf_printf(&path, FAILURES "/%s-%llu.db", c->s->name, (unsigned long long)c->seed);
-    if (mkdir(FAILURES, 0777) != 0 && errno != EEXIST) {
-        cmd_say(stderr, "quorate: " FAILURES ": %s\n", strerror(errno));
+    if (cmd_make_directory(FAILURES, c->mem) != 0) {
         return;
     }
     if (run_has_processes(
@@ -428,6 +426,11 @@ static int run_cases(struct running *c, struct scenario *first)
         bool chosen = c->only == NULL || input_run_is_case(s, c->only);
         if (chosen && !platforms_accept(&c->platforms, s, c->mem)) {
             return EXIT_INVALID;
+        }
+        struct buf why = {.mem = c->mem};
+        if (chosen && cmd_tell_error(run_check_files(s, c->platforms.targets[0], c->files, &why),
+                                     &why) != 0) {
+            return EXIT_UNDECIDED;
         }
         used |= app_options_used(&c->platforms.given.apps, s);
         count++;

@@ -5,9 +5,9 @@
 #include "campaign_line.h"
 #include "cmd.h"
 #include "command.h"
-#include "gnuplot_files.h"
 #include "input_run.h"
 #include "known_option.h"
+#include "output_files.h"
 #include "progress.h"
 #include "resultdb/runbook_table.h"
 #include "runbook/table.h"
@@ -162,21 +162,19 @@ static bool store_table(const struct testing *c)
     return err == 0;
 }
 
-static int tell(struct testing *c, struct drawing *files, const char *name)
+static int tell(struct testing *c, const char *page)
 {
     struct buf out = {.mem = c->mem};
     const int code = verdict_exit(table_verdict(c->table));
     table_page(c->table, &out);
-    const bool has_page = drawing_write(files, name, ".html", &out) == 0;
+    const bool has_page = cmd_write_output(page, OUTFILE_PAGE, &out) == 0;
     const bool is_stored = c->line.options.db == NULL || store_table(c);
     buf_clear(&out);
     if (c->json) {
         table_json(c->table, &out);
         cmd_json(&out);
     } else {
-        struct buf page = {.mem = c->mem};
-        buf_printf(&page, "%s/%s.html", files->dir, name);
-        table_text(c->table, has_page ? buf_cstr(&page) : NULL, &out);
+        table_text(c->table, has_page ? page : NULL, &out);
         cmd_show(stdout, &out);
     }
     return (has_page && is_stored) || code != EXIT_PASS ? code : EXIT_INVALID;
@@ -184,23 +182,29 @@ static int tell(struct testing *c, struct drawing *files, const char *name)
 
 static int test(struct testing *c, const struct scenario *s)
 {
-    struct drawing files = {.dir = c->dir != NULL ? c->dir : OUTPUT_DIR, .mem = c->mem};
+    const char *dir = c->dir != NULL ? c->dir : OUTPUT_DIR;
+    struct buf page = {.mem = c->mem};
     struct buf path = {.mem = c->mem};
     struct buf text = {.mem = c->mem};
-    if (!platforms_accept(&c->platforms, s, c->mem) || drawing_make_folder(files.dir) != 0) {
+    if (!platforms_accept(&c->platforms, s, c->mem) || cmd_make_directory(dir, c->mem) != 0) {
         return EXIT_INVALID;
     }
-    buf_printf(&path, "%s/%s.cases.yaml", files.dir, s->name);
+    buf_printf(&path, "%s/%s.cases.yaml", dir, s->name);
     c->cases.path = buf_cstr(&path);
+    buf_printf(&page, "%s/%s.html", dir, s->name);
+    if (cmd_check_output(c->cases.path, OUTFILE_RUNBOOK_CASES, c->mem) != 0 ||
+        cmd_check_output(buf_cstr(&page), OUTFILE_PAGE, c->mem) != 0) {
+        return EXIT_INVALID;
+    }
     run_without_faults(c, s);
     table_write_scenario(c->table, s, &text);
-    if (input_run_write(c->cases.path, &text) != 0) {
+    if (cmd_write_output(c->cases.path, OUTFILE_RUNBOOK_CASES, &text) != 0) {
         return EXIT_INVALID;
     }
     if (table_fault_cases(c->table) > 0 || c->line.options.db != NULL) {
         run_cases(c);
     }
-    return tell(c, &files, s->name);
+    return tell(c, buf_cstr(&page));
 }
 
 static int run(const struct command *command, int count, char **words)

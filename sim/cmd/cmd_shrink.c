@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "build.h"
 #include "input_run.h"
+#include "output_files.h"
 #include "shrink/shrink.h"
 
 #define SEEDS_MAX           100
@@ -232,7 +233,7 @@ static int shrink(struct shrinker *s)
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
         return err == ERR_NOT_FOUND ? EXIT_UNDECIDED : EXIT_UNMET;
     }
-    if (s->out != NULL && input_run_write(s->out, &s->shrink.text) != 0) {
+    if (s->out != NULL && cmd_write_output(s->out, OUTFILE_ANY, &s->shrink.text) != 0) {
         return EXIT_INVALID;
     }
     if (s->json) {
@@ -256,7 +257,8 @@ static int run(const struct command *command, int count, char **words)
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 32, -1);
     s.shrink.mem = mem_pool_mem(pool);
-    if (input_run_open(&s.subject, named > 0 ? words[0] : NULL, s.shrink.mem) == 0) {
+    if (input_run_open(&s.subject, named > 0 ? words[0] : NULL, s.shrink.mem) == 0 &&
+        cmd_check_output(s.out, OUTFILE_ANY, s.shrink.mem) == 0) {
         code = shrink(&s);
     }
     input_run_close(&s.subject);

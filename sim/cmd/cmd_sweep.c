@@ -11,6 +11,7 @@
 #include "command.h"
 #include "input_run.h"
 #include "journal/journal.h"
+#include "output_files.h"
 #include "runner/failpoints.h"
 #include "runner/moments.h"
 
@@ -249,7 +250,7 @@ static int sweep(struct sweep *w)
     }
     struct buf text = with_crash(w, "\"${call}\"");
     buf_printf(&text, "vary: {call: 1..%llu}\n", calls);
-    return input_run_write(w->out, &text) == 0 ? play(w) : EXIT_INVALID;
+    return cmd_write_output(w->out, OUTFILE_ANY, &text) == 0 ? play(w) : EXIT_INVALID;
 }
 
 static int run(const struct command *command, int count, char **words)
@@ -262,7 +263,7 @@ static int run(const struct command *command, int count, char **words)
                       .recording = {.mem = mem}};
     int named = app_options_parse(command, &w, &w.subject.platforms.given.apps, count, words);
     bool opened = named >= 0 && input_run_open(&w.subject, named > 0 ? words[0] : NULL, mem) == 0;
-    int code = opened ? sweep(&w) : EXIT_INVALID;
+    int code = opened && cmd_check_output(w.out, OUTFILE_ANY, mem) == 0 ? sweep(&w) : EXIT_INVALID;
     input_run_close(&w.subject);
     mem_pool_free(pool);
     return code;

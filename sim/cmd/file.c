@@ -8,6 +8,7 @@
 #include "base/encoding.h"
 #include "base/text.h"
 #include "base/xml.h"
+#include "outfile/outfile.h"
 #include "shipped/shipped.h"
 
 int cmd_read_file(const char *path, size_t max, struct buf *into)
@@ -22,6 +23,7 @@ int cmd_read_file(const char *path, size_t max, struct buf *into)
         cmd_say(stderr, "quorate: %s: %s\n", path, strerror(errno));
         return ERR_IO;
     }
+    outfile_protect(file == stdin ? "/dev/stdin" : path);
     size_t got = 1;
     while (got > 0 && into->len <= max) {
         size_t want = max + 1 - into->len < 65536 ? max + 1 - into->len : 65536;

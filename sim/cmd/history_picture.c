@@ -3,7 +3,7 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "cmd.h"
-#include "input_run.h"
+#include "output_files.h"
 #include "report/wrong_answer.h"
 
 #define NO_ORDER "no order of the requests explains their responses"
@@ -94,5 +94,5 @@ int history_picture_write(const struct recorded *r, struct contradiction *calls,
     calls->among = r->requests;
     contradiction_write(calls, first_ns < 0 || first_ns > YEAR_NS ? first_ns : 0, &lines);
     report_calls_svg(buf_slice(&lines), source, r->of_jepsen, &svg);
-    return input_run_write(path, &svg);
+    return cmd_write_output(path, OUTFILE_CALLS_PICTURE, &svg);
 }

@@ -1,11 +1,11 @@
 #include "input_run.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "cmd.h"
 #include "installed.h"
+#include "outfile/outfile.h"
 #include "scenario/name.h"
 
 /* A seed does not repeat a run on real processes, so its recording takes the scenario's place. */
@@ -102,6 +102,14 @@ static int open_scenario(struct input_run *subject, const char *word, struct mem
     return err;
 }
 
+static void protect_binaries(const struct target *target)
+{
+    outfile_protect(target->path);
+    for (size_t i = 0; i < target->program_count; i++) {
+        outfile_protect(target->programs[i].path);
+    }
+}
+
 int input_run_open(struct input_run *subject, const char *word, struct mem *mem)
 {
     int err = open_scenario(subject, word, mem);
@@ -118,6 +126,10 @@ int input_run_open(struct input_run *subject, const char *word, struct mem *mem)
         app_options_warn(&subject->platforms.given.apps,
                          app_options_used(&subject->platforms.given.apps, subject->s));
     }
+    if (err == 0 && subject->platforms.targets[0] != NULL) {
+        protect_binaries(subject->platforms.targets[0]);
+    }
+    outfile_protect(subject->db);
     return err == 0 && !platforms_accept(&subject->platforms, subject->s, mem) ? ERR_USAGE : err;
 }
 
@@ -134,20 +146,4 @@ void input_run_close(struct input_run *subject)
 {
     scenario_free(subject->s);
     subject->s = NULL;
-}
-
-int input_run_write(const char *path, const struct buf *text)
-{
-    FILE *file = fopen(path, "wb");
-    bool good = file != NULL && fwrite(text->ptr, 1, text->len, file) == text->len;
-    int err = errno;
-    if (file != NULL && fclose(file) != 0) {
-        good = false;
-        err = errno;
-    }
-    if (!good) {
-        cmd_say(stderr, "quorate: %s: %s\n", path, strerror(err));
-        return ERR_IO;
-    }
-    return 0;
 }

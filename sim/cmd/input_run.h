@@ -26,8 +26,6 @@ struct run_options input_run_options(const struct input_run *subject);
 /* True if the value of --case names this case: as CASE, or as SCENARIO.CASE like a run's ID. */
 bool input_run_is_case(const struct scenario *s, const char *name);
 void input_run_close(struct input_run *subject);
-/* Writes a text to a file. Returns 0, or ERR_IO after a message on stderr. */
-int input_run_write(const char *path, const struct buf *text) MUST_CHECK;
 
 /* The options that select the run, for the tables of the commands. */
 #define INPUT_RUN_OPTIONS(type, field)                                                    \

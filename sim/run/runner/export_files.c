@@ -3,17 +3,14 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
-#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "export_dir.h"
 #include "journal/rule_results.h"
 #include "run.h"
 #include "scenario/report_files.h"
 #include "simulated/inspection.h"
-
-#define OPEN_DIRECTORIES_MAX 16
 
 struct copying {
     const char *folder;
@@ -57,31 +54,13 @@ static int write_piece(void *data, const char *name, uint64_t offset, struct sli
     return close(fd) != 0 ? -errno : err;
 }
 
-static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)
-{
-    (void)status;
-    (void)type;
-    (void)place;
-    return remove(path);
-}
-
-/* WAL files of two exports must not mix, so an earlier export is removed first. It is recognised by
- * the note beside it; any other directory is left alone. */
 static int export_member(struct run *run, const struct member *m, const char *root,
                          struct copying *c)
 {
     struct journal *journal = run->journal;
     const char *directory = journal_text(journal, "%s/%s", root, m->spec->name);
-    const char *note = journal_text(journal, "%s.exported", m->spec->name);
-    bool was_exported = access(journal_text(journal, "%s/%s", root, note), F_OK) == 0;
+    const char *note = journal_text(journal, "%s" EXPORT_NOTE, m->spec->name);
     struct buf text = {.mem = run->mem};
-    c->folder = directory;
-    if (was_exported) {
-        (void)nftw(directory, remove_entry, OPEN_DIRECTORIES_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
-    }
-    buf_clear(&c->path);
-    buf_printf(&c->path, "%s", directory);
-    make_folders(&c->path);
     if (mkdir(directory, 0700) != 0) {
         return -errno;
     }
@@ -142,13 +121,19 @@ static int export_instance(struct run *run, size_t index, const char *root, stru
     return simulated_read_tree(machine, "/", write_written_piece, &written);
 }
 
+static bool has_data_directory(const struct run *run, const struct member *m)
+{
+    return journal_can(run->journal, HAS_VIRTUAL_TIME) && m->node != NULL &&
+           m->node->state != TASK_NEW;
+}
+
 static int export_all(struct run *run, const char *root, struct copying *c)
 {
     struct journal *journal = run->journal;
     size_t members = journal_can(journal, HAS_VIRTUAL_TIME) ? journal->member_count : 0;
     struct buf calls = {.mem = run->mem};
     journal_write_app_calls(journal, &calls);
-    int err = calls.len > 0 ? write_piece(c, "history.json", 0, buf_slice(&calls)) : 0;
+    int err = calls.len > 0 ? write_piece(c, EXPORT_HISTORY, 0, buf_slice(&calls)) : 0;
     buf_fini(&calls);
     for (size_t i = 0; i < journal->instance_count && err == 0; i++) {
         err = export_instance(run, i, root, c);
@@ -161,7 +146,7 @@ static int export_all(struct run *run, const char *root, struct copying *c)
     }
     for (size_t i = 0; i < members && err == 0; i++) {
         const struct member *m = &run->timeline->members[i];
-        if (m->node != NULL && m->node->state != TASK_NEW) {
+        if (has_data_directory(run, m)) {
             err = export_member(run, m, root, c);
         }
     }
@@ -227,21 +212,41 @@ void export_reports(struct run *run)
     }
 }
 
+/* A data directory is replaced with all that a server has added to it, because the WAL files of two
+ * runs must not mix. */
+static int export_into(struct run *run, struct outdir *dir, struct buf *why)
+{
+    for (size_t i = 0; i < run->journal->member_count; i++) {
+        const struct member *m = &run->timeline->members[i];
+        if (has_data_directory(run, m) && outdir_claim(dir, m->spec->name) != 0) {
+            return ERR_EXISTS;
+        }
+    }
+    struct copying c = {.folder = outdir_staging(dir), .path = {.mem = run->mem}};
+    if (c.folder == NULL) {
+        return ERR_IO;
+    }
+    const int err = export_all(run, c.folder, &c);
+    if (err != 0) {
+        buf_printf(why, "%s: %s", run->journal->options.files, strerror(-err));
+        return ERR_IO;
+    }
+    return outdir_commit(dir);
+}
+
 bool export_files(struct run *run)
 {
     struct journal *journal = run->journal;
-    const char *root = journal->options.files;
-    if (root == NULL) {
+    struct buf why = {.mem = run->mem};
+    struct outdir *dir = NULL;
+    if (journal->options.files == NULL) {
         return true;
     }
-    if (journal->s->case_name != NULL) {
-        root = journal_text(journal, "%s/%s", root, journal->s->case_name);
-    }
-    struct copying c = {.folder = root, .path = {.mem = run->mem}};
-    int err = export_all(run, root, &c);
+    int err = export_dir_open(journal->s, journal->options.files, &why, &dir);
+    err = err == 0 ? export_into(run, dir, &why) : err;
+    outdir_close(dir);
     if (err != 0) {
-        fail_copy(journal, journal_text(journal, "--files: cannot copy to %s: %s", c.folder,
-                                        strerror(-err)));
+        fail_copy(journal, journal_text(journal, EXPORT_FAILED "%s", buf_cstr(&why)));
     }
     return err == 0;
 }

@@ -130,7 +130,7 @@ class Inputs(Case):
         for name in "quota.yaml", "index.html", "checkup.json":
             own = self.dir / "checkup" / name
             own.write_text("mine")
-            self.assertIn(name + " was not written by a checkup", self.quorate("checkup", "--dry-run", code=2))
+            self.assertIn(name + " was not written by Quorate", self.quorate("checkup", "--dry-run", code=2))
             self.assertEqual(own.read_text(), "mine")
             own.unlink()
 

@@ -135,7 +135,7 @@ class Files(Case):
     def test_a_directory_of_the_user_is_not_replaced(self):
         self.quorate("run", self.scenario(ONE, *TWO_PUTS), *DB)
         (self.dir / "n1/precious").mkdir(parents=True)
-        self.assertIn("File exists", self.quorate("replay", *DB, "--files", ".", "--until", "1s", "--exec", "true", code=INVALID))
+        self.assertIn("n1 was not written by Quorate", self.quorate("replay", *DB, "--files", ".", "--until", "1s", "--exec", "true", code=INVALID))
         self.assertEqual(os.listdir(self.dir / "n1"), ["precious"])
 
     def test_a_failure_names_the_file_that_lost_a_write(self):

@@ -47,6 +47,10 @@ int run_find_target(const char *name, struct target *target, struct buf *why) MU
 size_t run_check_flags(const struct scenario *s, struct buf *mistakes);
 /* The same for all cases, but only for the members without which the warm-up cannot end. */
 size_t run_check_warm_up(const struct scenario *cases, struct buf *mistakes);
+/* Returns an error, with a message in `why`, if it is certain before the run that its files cannot
+ * be copied to `root`, the value of --files or NULL. */
+int run_check_files(const struct scenario *s, const struct target *target, const char *root,
+                    struct buf *why) MUST_CHECK;
 
 /* Creates a run. The scenario, the sink and the progress have to live longer than the run. */
 struct run *run_new(const struct scenario *s, const struct run_options *options);

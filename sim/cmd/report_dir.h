@@ -1,0 +1,29 @@
+/* The directory of `report` or `compare`: pages, and charts that gnuplot draws. Each function
+ * returns 0, or an error after a message on stderr. */
+#ifndef CMD_REPORT_DIR_H
+#define CMD_REPORT_DIR_H
+
+#include "cmd.h"
+#include "output_files.h"
+
+struct report_dir {
+    struct outdir *out;
+    char prefix[32];  /* the subdirectory of the next files, with its slash; may be empty */
+    struct buf paths; /* a line for each file */
+    struct buf why;
+};
+
+int report_dir_open(struct report_dir *d, const char *path, struct mem *mem) MUST_CHECK;
+/* Finds out whether a file would be refused. report_dir_open has done so for index.html. */
+int report_dir_check(struct report_dir *d, const char *name, const char *ending) MUST_CHECK;
+int report_dir_write(struct report_dir *d, const char *name, const char *ending,
+                     const struct buf *text) MUST_CHECK;
+/* Writes NAME.gp and runs it, which gives NAME.svg and NAME.png, and reads the former. Without
+ * gnuplot it warns, and `svg` stays empty. */
+int report_dir_draw(struct report_dir *d, const char *name, const struct buf *script,
+                    struct buf *svg);
+/* If `err` is 0, replaces the earlier report, and prints the paths to `list` unless that is NULL.
+ * Otherwise discards the new files, and returns `err`. */
+int report_dir_close(struct report_dir *d, int err, FILE *list) MUST_CHECK;
+
+#endif

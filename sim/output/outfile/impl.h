@@ -1,0 +1,41 @@
+#ifndef OUTFILE_IMPL_H
+#define OUTFILE_IMPL_H
+
+#include "base/array.h"
+#include "base/each.h"
+#include "outfile/outdir.h"
+
+/* formats.c: returns a phrase such as "a JUnit report". */
+const char *outfile_format_title(enum outfile_format format);
+
+/* outfile.c */
+bool outfile_is_input(const char *path);
+/* Moves a file to `path`, or to where that link leads. */
+int outfile_move(const char *from, const char *path, struct buf *why);
+
+/* manifest.c */
+#define MANIFEST_HEADER "quorate-output 1"
+
+struct manifest_entry {
+    const char *name;
+    uint64_t checksum; /* 0 for an OUTDIR_TREE */
+    enum outdir_ownership ownership;
+};
+
+struct manifest {
+    struct mem *mem;
+    ARRAY(struct manifest_entry) entries;
+    bool is_sorted;
+};
+
+/* Returns the checksum of a regular file; 0 if it is none, or is unreadable. */
+uint64_t manifest_checksum(const char *path);
+void manifest_add(struct manifest *m, struct manifest_entry entry);
+bool manifest_has(struct manifest *m, const char *name, uint64_t checksum);
+/* Returns false if the file is missing or is no manifest. */
+bool manifest_read(struct manifest *m, const char *path);
+/* Writes the entries of both lists. */
+int manifest_write(struct manifest *m, const struct manifest *more, const char *path,
+                   struct buf *why);
+
+#endif

@@ -1,0 +1,56 @@
+/* Writes an output that consists of several files into a directory, which may also have files of
+ * the user. The new output replaces the whole earlier one, and nothing else.
+ *
+ * The manifest DIR/.quorate-KIND lists the files of the output with their checksums, so a file that
+ * the user has changed is the user's. New files are written to a staging directory, and are moved
+ * into place only if none of them would replace a file of the user.
+ *
+ * Names are relative to the directory. Functions that return an int return 0, or an error with a
+ * message in the `why` of outdir_open, from whose `mem` everything is allocated. */
+#ifndef OUTFILE_OUTDIR_H
+#define OUTFILE_OUTDIR_H
+
+#include "outfile/outfile.h"
+
+struct outdir;
+
+/* Creates the directory if necessary. Outputs of different kinds can share one. */
+int outdir_open(const char *path, const char *kind, struct buf *why,
+                struct outdir **out) MUST_CHECK;
+/* Discards the files that are still staged; nothing else needs to be released. NULL is ignored. */
+void outdir_close(struct outdir *dir);
+/* Returns DIR/NAME. */
+const char *outdir_path(const struct outdir *dir, const char *name);
+/* Returns the sorted names in a subdirectory, or with "." in the directory. They end with NULL. */
+const char *const *outdir_list(const struct outdir *dir, const char *name);
+
+/* Releases up to 0.10 wrote no manifest, and copies of a directory often lack hidden files. The
+ * caller then recognises the earlier output by its names and formats. */
+bool outdir_has_manifest(const struct outdir *dir);
+
+enum outdir_ownership {
+    OUTDIR_REPLACEABLE, /* a file that stays unless the new output has one of that name */
+    OUTDIR_FILE,        /* a file of the output; if a manifest omits it, it is only replaceable */
+    OUTDIR_TREE         /* a file or directory that belongs to the output whatever it contains */
+};
+
+/* Counts something that exists as part of the earlier output. */
+void outdir_adopt(struct outdir *dir, const char *name, enum outdir_ownership ownership);
+/* Adopts a file if it has the format, and returns whether it has. */
+bool outdir_adopt_format(struct outdir *dir, const char *name, enum outfile_format format);
+
+/* Finds out whether a file of this name would be refused. Call it before long work. */
+int outdir_check(struct outdir *dir, const char *name) MUST_CHECK;
+/* Makes a name without a slash an OUTDIR_TREE of the new output. It can be staged, or be written in
+ * place after outdir_commit, which removes its earlier content. */
+int outdir_claim(struct outdir *dir, const char *name) MUST_CHECK;
+/* Returns the staging directory, in which the caller may create files; NULL after an error. */
+const char *outdir_staging(struct outdir *dir);
+/* Stages a file, with the directories in its name. */
+int outdir_write(struct outdir *dir, const char *name, struct slice content) MUST_CHECK;
+/* Moves the staged files into place. The other files of the earlier output stay. */
+int outdir_publish(struct outdir *dir) MUST_CHECK;
+/* Moves the staged files into place, and removes the earlier output, except for inputs. */
+int outdir_commit(struct outdir *dir) MUST_CHECK;
+
+#endif

@@ -1,0 +1,49 @@
+/* Writes an output file. It replaces only an empty file or one of the same format, and readers see
+ * either the old or the new content. Symbolic links are followed.
+ * Pipes, devices and open descriptors such as /dev/stdout are streams, and are written directly.
+ *
+ * Functions that return an int return 0, or an error with a message in `why`. */
+#ifndef OUTFILE_OUTFILE_H
+#define OUTFILE_OUTFILE_H
+
+#include "base/err.h"
+#include "base/slice.h"
+
+enum outfile_format {
+    OUTFILE_NEW, /* replaces no file */
+    OUTFILE_ANY, /* for a file that -o names: replaces anything but an input */
+    OUTFILE_JUNIT,
+    OUTFILE_CODE_QUALITY,
+    OUTFILE_PAGE,
+    OUTFILE_CALLS_PICTURE,
+    OUTFILE_RUNBOOK_CASES,
+    OUTFILE_CHECKUP_JSON,
+    OUTFILE_CHECKUP_SCENARIO,
+    OUTFILE_CHART_SCRIPT,
+    OUTFILE_COMPARISON_CSV,
+    OUTFILE_EXPORT_NOTE,
+    OUTFILE_MANIFEST
+};
+
+/* Declares a file to be an input of this process, under all of its names. NULL is ignored. */
+void outfile_protect(const char *path);
+/* True if the path is a regular file of that format, from this or an earlier release. */
+bool outfile_has_format(const char *path, enum outfile_format format, struct mem *mem);
+bool outfile_is_stream(const char *path);
+
+/* Finds out whether outfile_write would refuse, and changes nothing. Call it before long work. */
+int outfile_check(const char *path, enum outfile_format format, struct buf *why) MUST_CHECK;
+int outfile_write(const char *path, enum outfile_format format, struct slice content,
+                  struct buf *why) MUST_CHECK;
+/* Removes an earlier output of this format, if there is one. */
+void outfile_remove(const char *path, enum outfile_format format, struct mem *mem);
+/* Creates a directory and its parents, unless they exist. */
+int outfile_make_directory(const char *path, struct buf *why) MUST_CHECK;
+
+/* Appends at most `max` bytes of a regular file, which does not become an input. Returns false if
+ * it is none, or is unreadable. */
+bool outfile_read(const char *path, size_t max, struct buf *out);
+/* Appends the path and the text of errno to `why`, and returns ERR_IO. */
+int outfile_fail(const char *path, struct buf *why);
+
+#endif

@@ -1,0 +1,349 @@
+#define _GNU_SOURCE
+#include <dirent.h>
+#include <errno.h>
+#include <ftw.h>
+#include <libgen.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/macros.h"
+#include "impl.h"
+
+#define STAGING              ".quorate-staging-" /* then the process ID and a random part */
+#define OPEN_DIRECTORIES_MAX 16
+
+struct outdir {
+    const char *path;
+    const char *manifest_path;
+    const char *staging; /* NULL: nothing is staged */
+    bool has_manifest;
+    struct manifest earlier;
+    struct manifest written;
+    struct manifest claimed;
+    struct mem *mem;
+    struct buf *why;
+};
+
+static char *join(const struct outdir *dir, const char *parent, const char *name)
+{
+    struct buf path = {.mem = dir->mem};
+    buf_printf(&path, "%s%s%s", parent, *parent != '\0' ? "/" : "", name);
+    (void)buf_cstr(&path);
+    return (char *)path.ptr;
+}
+
+const char *outdir_path(const struct outdir *dir, const char *name)
+{
+    return join(dir, dir->path, name);
+}
+
+static bool is_directory(const char *path)
+{
+    struct stat status;
+    return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
+}
+
+static int is_child(const struct dirent *entry)
+{
+    return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
+}
+
+static const char *const *list(const struct outdir *dir, const char *path)
+{
+    struct dirent **entries = NULL;
+    const int count = scandir(path, &entries, is_child, alphasort);
+    const char **names = mem_zalloc(dir->mem, (size_t)MAX(count, 0) + 1, sizeof(names[0]));
+    for (int i = 0; i < count; i++) {
+        names[i] = mem_strdup(dir->mem, entries[i]->d_name, strlen(entries[i]->d_name));
+        free(entries[i]);
+    }
+    free(entries);
+    return names;
+}
+
+const char *const *outdir_list(const struct outdir *dir, const char *name)
+{
+    return list(dir, outdir_path(dir, name));
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)
+{
+    (void)status;
+    (void)type;
+    (void)place;
+    return outfile_is_input(path) || remove(path) == 0 || errno == ENOTEMPTY ? 0 : -1;
+}
+
+/* Follows no link, and keeps inputs. Returns false and sets errno after an error. */
+static bool remove_tree(const char *path)
+{
+    return nftw(path, remove_entry, OPEN_DIRECTORIES_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) == 0 ||
+           errno == ENOENT;
+}
+
+/* Removes the staging directories of processes that were killed. */
+static void remove_abandoned(const struct outdir *dir)
+{
+    for (const char *const *name = list(dir, dir->path); *name != NULL; name++) {
+        struct slice rest = slice_from(slice_str(*name), strlen(STAGING));
+        uint64_t pid = 0;
+        if (slice_starts_with(slice_str(*name), STAGING) &&
+            slice_to_u64(slice_cut(&rest, '-'), &pid) == 0 && kill((pid_t)pid, 0) != 0 &&
+            errno == ESRCH) {
+            (void)remove_tree(outdir_path(dir, *name));
+        }
+    }
+}
+
+int outdir_open(const char *path, const char *kind, struct buf *why, struct outdir **out)
+{
+    struct mem *mem = why->mem;
+    struct buf manifest_path = {.mem = mem};
+    *out = NULL;
+    if (outfile_make_directory(path, why) != 0) {
+        return ERR_IO;
+    }
+    if (access(path, W_OK | X_OK) != 0) {
+        return outfile_fail(path, why);
+    }
+    buf_printf(&manifest_path, "%s/.quorate-%s", path, kind);
+    struct outdir *dir = mem_alloc(mem, sizeof(*dir));
+    *dir = (struct outdir){.path = path,
+                           .manifest_path = buf_cstr(&manifest_path),
+                           .earlier.mem = mem,
+                           .written.mem = mem,
+                           .claimed.mem = mem,
+                           .mem = mem,
+                           .why = why};
+    dir->has_manifest = manifest_read(&dir->earlier, dir->manifest_path);
+    remove_abandoned(dir);
+    *out = dir;
+    return outfile_check(dir->manifest_path, OUTFILE_MANIFEST, why);
+}
+
+void outdir_close(struct outdir *dir)
+{
+    if (dir != NULL && dir->staging != NULL) {
+        (void)remove_tree(dir->staging);
+        dir->staging = NULL;
+    }
+}
+
+/* What may be replaced --------------------------------------------------------------------------*/
+
+bool outdir_has_manifest(const struct outdir *dir)
+{
+    return dir->has_manifest;
+}
+
+void outdir_adopt(struct outdir *dir, const char *name, enum outdir_ownership ownership)
+{
+    struct manifest_entry entry = {name, 0, ownership};
+    if (ownership != OUTDIR_TREE) {
+        entry.checksum = manifest_checksum(outdir_path(dir, name));
+        entry.ownership = dir->has_manifest ? OUTDIR_REPLACEABLE : ownership;
+    }
+    if (ownership == OUTDIR_TREE || entry.checksum != 0) {
+        manifest_add(&dir->earlier, entry);
+    }
+}
+
+bool outdir_adopt_format(struct outdir *dir, const char *name, enum outfile_format format)
+{
+    const bool matches = outfile_has_format(outdir_path(dir, name), format, dir->mem);
+    if (matches) {
+        outdir_adopt(dir, name, OUTDIR_FILE);
+    }
+    return matches;
+}
+
+/* True if the name is an unchanged file of the earlier output, or a directory of such files. */
+static bool is_earlier(struct outdir *dir, const char *name)
+{
+    const char *path = outdir_path(dir, name);
+    struct stat status;
+    if (lstat(path, &status) != 0 || !S_ISDIR(status.st_mode)) {
+        return manifest_has(&dir->earlier, name, manifest_checksum(path));
+    }
+    const char *const *children = list(dir, path);
+    bool is_own = children[0] != NULL;
+    for (size_t i = 0; children[i] != NULL && is_own; i++) {
+        is_own = is_earlier(dir, join(dir, name, children[i]));
+    }
+    return is_own;
+}
+
+int outdir_check(struct outdir *dir, const char *name)
+{
+    const char *path = outdir_path(dir, name);
+    const char *top = mem_strdup(dir->mem, name, strcspn(name, "/"));
+    struct stat status;
+    if (lstat(path, &status) != 0) {
+        return errno == ENOENT || errno == ENOTDIR ? 0 : outfile_fail(path, dir->why);
+    }
+    const bool is_empty = S_ISREG(status.st_mode) && status.st_size == 0;
+    if (is_empty || manifest_has(&dir->earlier, top, 0) || is_earlier(dir, name)) {
+        return 0;
+    }
+    buf_printf(dir->why,
+               "%s was not written by Quorate, or has changed since, and is kept;\n"
+               "  choose another output directory, or remove it",
+               path);
+    return ERR_EXISTS;
+}
+
+int outdir_claim(struct outdir *dir, const char *name)
+{
+    const char *path = outdir_path(dir, name);
+    const bool is_empty = is_directory(path) && list(dir, path)[0] == NULL;
+    const int err = is_empty ? 0 : outdir_check(dir, name);
+    if (err == 0) {
+        manifest_add(&dir->claimed, (struct manifest_entry){name, 0, OUTDIR_TREE});
+        manifest_add(&dir->written, (struct manifest_entry){name, 0, OUTDIR_TREE});
+    }
+    return err;
+}
+
+/* Writing ---------------------------------------------------------------------------------------*/
+
+const char *outdir_staging(struct outdir *dir)
+{
+    if (dir->staging == NULL) {
+        struct buf name = {.mem = dir->mem};
+        buf_printf(&name, STAGING "%d-XXXXXX", (int)getpid());
+        dir->staging = mkdtemp(join(dir, dir->path, buf_cstr(&name)));
+    }
+    if (dir->staging == NULL) {
+        (void)outfile_fail(dir->path, dir->why);
+    }
+    return dir->staging;
+}
+
+int outdir_write(struct outdir *dir, const char *name, struct slice content)
+{
+    const char *staging = outdir_staging(dir);
+    if (staging == NULL ||
+        outfile_make_directory(dirname(join(dir, staging, name)), dir->why) != 0) {
+        return ERR_IO;
+    }
+    return outfile_write(join(dir, staging, name), OUTFILE_ANY, content, dir->why);
+}
+
+/* Calls `visit` for each entry of a staged directory, until one fails. */
+static int each_staged(struct outdir *dir, const char *parent,
+                       int (*visit)(struct outdir *dir, const char *name))
+{
+    if (dir->staging == NULL) {
+        return 0;
+    }
+    const char *const *children = list(dir, join(dir, dir->staging, parent));
+    int err = 0;
+    for (size_t i = 0; children[i] != NULL && err == 0; i++) {
+        err = visit(dir, join(dir, parent, children[i]));
+    }
+    return err;
+}
+
+/* Checks that a staged file or directory can take its place, and lists its files as written. */
+static int admit(struct outdir *dir, const char *name)
+{
+    const char *staged = join(dir, dir->staging, name);
+    const char *path = outdir_path(dir, name);
+    if (manifest_has(&dir->claimed, name, 0)) {
+        return 0;
+    }
+    if (is_directory(staged)) {
+        const int err = is_directory(path) ? 0 : outdir_check(dir, name);
+        return err != 0 ? err : each_staged(dir, name, admit);
+    }
+    const uint64_t checksum = manifest_checksum(staged);
+    if (checksum == 0) {
+        return outfile_fail(staged, dir->why);
+    }
+    /* A file of the user with the same content loses nothing, and remains the user's. */
+    if (checksum == manifest_checksum(path) && !manifest_has(&dir->earlier, name, checksum)) {
+        return 0;
+    }
+    manifest_add(&dir->written, (struct manifest_entry){name, checksum, OUTDIR_FILE});
+    return outdir_check(dir, name);
+}
+
+static int move(struct outdir *dir, const char *name)
+{
+    const char *staged = join(dir, dir->staging, name);
+    const char *path = outdir_path(dir, name);
+    if (!is_directory(staged)) {
+        return outfile_move(staged, path, dir->why);
+    }
+    if (!is_directory(path)) {
+        (void)unlink(path);
+        if (rename(staged, path) == 0) {
+            return 0;
+        }
+    }
+    const int err = outfile_make_directory(path, dir->why);
+    return err != 0 ? err : each_staged(dir, name, move);
+}
+
+static bool is_stale(struct outdir *dir, const struct manifest_entry *entry)
+{
+    struct stat staged;
+    if (entry->ownership != OUTDIR_FILE) {
+        return entry->ownership == OUTDIR_TREE;
+    }
+    const bool is_replaced = dir->staging != NULL &&
+                             stat(join(dir, dir->staging, entry->name), &staged) == 0 &&
+                             S_ISREG(staged.st_mode);
+    return !is_replaced && !manifest_has(&dir->written, entry->name, entry->checksum) &&
+           manifest_checksum(outdir_path(dir, entry->name)) == entry->checksum;
+}
+
+/* Also removes the directories that become empty. */
+static int remove_stale(struct outdir *dir)
+{
+    ARRAY_EACH (entry, dir->earlier.entries) {
+        if (!is_stale(dir, entry)) {
+            continue;
+        }
+        char *path = join(dir, dir->path, entry->name);
+        if (!remove_tree(path)) {
+            return outfile_fail(path, dir->why);
+        }
+        char *name = path + strlen(dir->path) + 1;
+        for (char *slash = strrchr(name, '/'); slash != NULL; slash = strrchr(name, '/')) {
+            *slash = '\0';
+            (void)rmdir(path);
+        }
+    }
+    dir->earlier.entries.count = 0;
+    return 0;
+}
+
+/* While files move, the manifest lists both outputs, in case that the process is killed. */
+static int prepare(struct outdir *dir)
+{
+    const int err = each_staged(dir, "", admit);
+    return err != 0 ? err
+                    : manifest_write(&dir->written, &dir->earlier, dir->manifest_path, dir->why);
+}
+
+int outdir_publish(struct outdir *dir)
+{
+    int err = prepare(dir);
+    err = err != 0 ? err : each_staged(dir, "", move);
+    outdir_close(dir);
+    return err;
+}
+
+int outdir_commit(struct outdir *dir)
+{
+    int err = prepare(dir);
+    err = err != 0 ? err : remove_stale(dir);
+    err = err != 0 ? err : each_staged(dir, "", move);
+    outdir_close(dir);
+    return err != 0 ? err
+                    : manifest_write(&dir->written, &dir->earlier, dir->manifest_path, dir->why);
+}

@@ -1,0 +1,275 @@
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <linux/magic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "base/fmt.h"
+#include "base/macros.h"
+#include "impl.h"
+
+#define LINKS_MAX 40 /* as in Linux */
+
+static struct {
+    struct mem_pool *pool;
+    ARRAY(struct stat) files;
+} inputs;
+
+static bool is_same_file(const struct stat *a, const struct stat *b)
+{
+    return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
+}
+
+void outfile_protect(const char *path)
+{
+    struct stat status;
+    if (path != NULL && stat(path, &status) == 0 && S_ISREG(status.st_mode)) {
+        inputs.pool = inputs.pool != NULL ? inputs.pool : mem_pool_new(UINT64_C(1) << 30, -1);
+        *ARRAY_PUSH(mem_pool_mem(inputs.pool), inputs.files) = status;
+    }
+}
+
+bool outfile_is_input(const char *path)
+{
+    struct stat status;
+    if (stat(path, &status) != 0) {
+        return false;
+    }
+    ARRAY_EACH (input, inputs.files) {
+        if (is_same_file(input, &status)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int outfile_fail(const char *path, struct buf *why)
+{
+    buf_printf(why, "%s: %s", path, strerror(errno));
+    return ERR_IO;
+}
+
+bool outfile_read(const char *path, size_t max, struct buf *out)
+{
+    struct stat status;
+    FILE *file = stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "rbe") : NULL;
+    if (file == NULL) {
+        return false;
+    }
+    const size_t wanted = MIN(max, (size_t)status.st_size);
+    const size_t got = fread(buf_reserve(out, wanted + 1), 1, wanted, file);
+    out->len += got;
+    (void)fclose(file);
+    return got == wanted;
+}
+
+/* Where a path leads ----------------------------------------------------------------------------*/
+
+struct destination {
+    char path[PATH_MAX]; /* after all symbolic links */
+    char directory[PATH_MAX];
+    bool exists;
+    bool is_stream;
+    struct stat status;
+};
+
+/* Returns false and sets errno if no file can have this path. The last link may dangle. */
+static bool resolve(const char *path, struct destination *to)
+{
+    to->exists = stat(path, &to->status) == 0;
+    if (!to->exists && errno != ENOENT) {
+        return false;
+    }
+    if (to->exists ? S_ISDIR(to->status.st_mode) : *path != '\0' && path[strlen(path) - 1] == '/') {
+        errno = EISDIR;
+        return false;
+    }
+    to->is_stream = to->exists && !S_ISREG(to->status.st_mode);
+    fmt(to->path, sizeof(to->path), "%s", path);
+    for (int i = 0; i <= LINKS_MAX && !to->is_stream; i++) {
+        char text[PATH_MAX];
+        struct statfs filesystem;
+        fmt(text, sizeof(text), "%s", to->path);
+        fmt(to->directory, sizeof(to->directory), "%s", dirname(text));
+        const ssize_t len = readlink(to->path, text, sizeof(text));
+        if (len <= 0) {
+            break;
+        }
+        if (statfs(to->directory, &filesystem) == 0 && filesystem.f_type == PROC_SUPER_MAGIC) {
+            to->is_stream = true; /* an open descriptor */
+        } else {
+            fmt(to->path, sizeof(to->path), "%s/%.*s", text[0] == '/' ? "" : to->directory,
+                (int)len, text);
+        }
+    }
+    return true;
+}
+
+bool outfile_is_stream(const char *path)
+{
+    struct destination to;
+    return resolve(path, &to) && to.is_stream;
+}
+
+/* Returns stdout or stderr if it is the destination; else NULL. */
+static FILE *standard_stream(const struct destination *to)
+{
+    FILE *const streams[] = {stdout, stderr};
+    for (size_t i = 0; i < COUNT(streams) && to->exists; i++) {
+        struct stat status;
+        if (fstat(fileno(streams[i]), &status) == 0 && is_same_file(&status, &to->status)) {
+            return streams[i];
+        }
+    }
+    return NULL;
+}
+
+static int check(const char *path, enum outfile_format format, struct destination *to,
+                 struct buf *why)
+{
+    struct stat link;
+    if (format == OUTFILE_NEW && lstat(path, &link) == 0) {
+        errno = EEXIST;
+        return outfile_fail(path, why);
+    }
+    if (!resolve(path, to)) {
+        return outfile_fail(path, why);
+    }
+    if (!to->exists) {
+        return access(to->directory, W_OK | X_OK) == 0 ? 0 : outfile_fail(path, why);
+    }
+    if (format == OUTFILE_ANY && outfile_is_input(path)) {
+        buf_printf(why, "%s is an input of this command, and is kept; name another output file",
+                   path);
+        return ERR_EXISTS;
+    }
+    if (!to->is_stream && to->status.st_size > 0 && !outfile_has_format(path, format, why->mem)) {
+        buf_printf(why, "%s is not %s, and is kept; name another output, or remove it", path,
+                   outfile_format_title(format));
+        return ERR_EXISTS;
+    }
+    return standard_stream(to) != NULL || access(path, W_OK) == 0 ? 0 : outfile_fail(path, why);
+}
+
+int outfile_check(const char *path, enum outfile_format format, struct buf *why)
+{
+    struct destination to;
+    return check(path, format, &to, why);
+}
+
+/* Writing. Functions that return false set errno. -----------------------------------------------*/
+
+static bool put(FILE *file, struct slice content)
+{
+    return (content.len == 0 || fwrite(content.ptr, 1, content.len, file) == content.len) &&
+           fflush(file) == 0;
+}
+
+static bool put_and_close(FILE *file, struct slice content)
+{
+    if (file == NULL) {
+        return false;
+    }
+    const bool is_written = put(file, content);
+    return fclose(file) == 0 && is_written;
+}
+
+/* Renames a file to the destination, whose owner and permissions stay. */
+static bool take_place(const char *from, const struct destination *to)
+{
+    if (to->exists && (chown(from, to->status.st_uid, to->status.st_gid) != 0 ||
+                       chmod(from, to->status.st_mode & ACCESSPERMS) != 0)) {
+        return false;
+    }
+    return rename(from, to->path) == 0;
+}
+
+/* A writable file is rewritten in place if it cannot be replaced: it is in a read-only directory,
+ * belongs to another user, or is mounted into a container. */
+static bool replace(const struct destination *to, struct slice content)
+{
+    char draft[PATH_MAX + 32];
+    FILE *file = NULL;
+    unsigned attempt = 0;
+    do {
+        fmt(draft, sizeof(draft), "%s/.quorate-draft-%u", to->directory, attempt++);
+        file = fopen(draft, "wbxe");
+    } while (file == NULL && errno == EEXIST);
+    if (file == NULL) {
+        const bool is_read_only = errno == EACCES || errno == EROFS;
+        return is_read_only && put_and_close(fopen(to->path, "wbe"), content);
+    }
+    const bool is_written = put_and_close(file, content);
+    if (is_written && take_place(draft, to)) {
+        return true;
+    }
+    const int reason = errno;
+    (void)unlink(draft);
+    errno = reason;
+    return is_written && put_and_close(fopen(to->path, "wbe"), content);
+}
+
+static bool store(const struct destination *to, struct slice content)
+{
+    if (!to->is_stream) {
+        return replace(to, content);
+    }
+    FILE *stream = standard_stream(to);
+    return stream != NULL ? put(stream, content) : put_and_close(fopen(to->path, "abe"), content);
+}
+
+int outfile_write(const char *path, enum outfile_format format, struct slice content,
+                  struct buf *why)
+{
+    struct destination to;
+    const int err = check(path, format, &to, why);
+    return err != 0 || store(&to, content) ? err : outfile_fail(path, why);
+}
+
+void outfile_remove(const char *path, enum outfile_format format, struct mem *mem)
+{
+    struct destination to;
+    if (resolve(path, &to) && !to.is_stream && outfile_has_format(path, format, mem)) {
+        (void)unlink(to.path);
+    }
+}
+
+int outfile_move(const char *from, const char *path, struct buf *why)
+{
+    struct destination to;
+    if (!resolve(path, &to)) {
+        return outfile_fail(path, why);
+    }
+    if (!to.is_stream && take_place(from, &to)) {
+        return 0;
+    }
+    struct buf content = {.mem = why->mem};
+    const bool is_copied =
+        outfile_read(from, SIZE_MAX, &content) && store(&to, buf_slice(&content));
+    const int err = is_copied ? 0 : outfile_fail(path, why);
+    buf_fini(&content);
+    return err;
+}
+
+int outfile_make_directory(const char *path, struct buf *why)
+{
+    struct stat status;
+    char *parent = mem_strdup(why->mem, path, strlen(path));
+    for (char *slash = strchr(parent, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        (void)mkdir(parent, 0777);
+        *slash = '/';
+    }
+    mem_free(why->mem, parent);
+    if ((mkdir(path, 0777) != 0 && errno != EEXIST) || stat(path, &status) != 0) {
+        return outfile_fail(path, why);
+    }
+    errno = ENOTDIR;
+    return S_ISDIR(status.st_mode) ? 0 : outfile_fail(path, why);
+}

@@ -1,0 +1,166 @@
+"""An output replaces only what Quorate wrote, and replaces it wholly: output_files.py QUORATE [TEST]."""
+import os
+import resource
+import signal
+import subprocess
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+
+import replay_case
+from replay_case import ETCD, QUORATE
+
+INVALID, UNDECIDED, UNMET = 2, 6, 7
+SHORT = "members: 1\nprobe: {put: 100ms}\nuntil: 1s"
+FAILING = SHORT + "\nexpect: [{at: end, voters: 2}]"
+
+
+class Case(replay_case.Case):
+    def write(self, name, text="mine"):
+        (self.dir / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.dir / name).write_text(text)
+
+    def read(self, name):
+        return (self.dir / name).read_text()
+
+    def names(self, directory):
+        return {str(path.relative_to(self.dir / directory)) for path in (self.dir / directory).rglob("*")}
+
+    def refused(self, name, *words, code=INVALID):
+        before = (self.dir / name).read_bytes()
+        said = self.quorate(*words, code=code)
+        self.assertRegex(said, r"is\s+kept")
+        self.assertEqual((self.dir / name).read_bytes(), before)
+        return said
+
+
+class SingleFiles(Case):
+    def test_a_named_file_is_replaced_unless_it_is_an_input(self):
+        file = self.scenario(FAILING)
+        self.quorate("run", file, "--db", "r.db", code=UNMET)
+        (self.dir / "link").symlink_to(file)
+        self.write("suite.sh", "true\n")
+        for command in ["record"], ["shrink"], ["sweep", "--member", "n1", "--step", "1"]:
+            self.refused(file, *command, file, "-o", "link")
+            self.refused("r.db", *command, "--db", "r.db", "-o", "./r.db")
+            self.refused("suite.sh", *command, file, "-o", "suite.sh", "--", "sh", "suite.sh")
+        self.quorate("record", file, "-o", "suite.sh")
+        self.assertIn("scenario:", self.read("suite.sh"))
+
+    def test_links_and_permissions_stay(self):
+        file = self.scenario(SHORT)
+        (self.dir / "sub").mkdir()
+        (self.dir / "sub/link").symlink_to("target")
+        self.quorate("record", file, "-o", "sub/link")
+        (self.dir / "sub/target").chmod(0o600)
+        self.quorate("record", file, "--seed", "77", "-o", "sub/link")
+        self.assertIn("seed: 77", self.read("sub/target"))
+        self.assertEqual((self.dir / "sub/target").stat().st_mode & 0o777, 0o600)
+        self.assertEqual(self.names("sub"), {"link", "target"})
+
+    def test_streams_are_written_directly(self):
+        file = self.scenario(SHORT)
+        self.assertIn("scenario:", self.quorate("record", file, "-o", "/dev/stdout"))
+        self.write("log", "before\n")
+        with open(self.dir / "log", "a") as log:
+            subprocess.run([QUORATE, "record", file, "-o", "/dev/stdout"], cwd=self.dir, stdout=log, check=True)
+        self.assertRegex(self.read("log"), r"(?s)^before\n.*scenario:")
+        os.mkfifo(self.dir / "pipe")
+        with open(os.open(self.dir / "pipe", os.O_RDONLY | os.O_NONBLOCK)) as pipe:
+            self.quorate("record", file, "-o", "pipe")
+            self.assertIn("scenario:", pipe.read())
+
+    def test_a_failed_write_leaves_the_old_file(self):
+        def limit_size():
+            signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+            resource.setrlimit(resource.RLIMIT_FSIZE, (20, 20))
+
+        self.write("out/old.yaml")
+        done = subprocess.run([QUORATE, "record", self.scenario(SHORT), "-o", "out/old.yaml"], cwd=self.dir,
+                              capture_output=True, text=True, preexec_fn=limit_size)
+        self.assertIn("out/old.yaml: File too large", done.stderr)
+        self.assertEqual((done.returncode, self.names("out"), self.read("out/old.yaml")), (INVALID, {"old.yaml"}, "mine"))
+
+    def test_the_chart_of_a_history_replaces_only_a_chart(self):
+        calls = (":invoke, :f :write, :value 1", ":ok, :f :write, :value 1", ":invoke, :f :read, :value nil", ":ok, :f :read, :value %d")
+        history = "".join(f"{{:process 0, :type {call}}}\n" for call in calls)
+        self.write("good.edn", history % 1)
+        self.write("bad.edn", history % 2)
+        self.refused("good.edn", "history", "check", "--svg", "good.edn", "bad.edn")
+        for _ in range(2):
+            self.quorate("history", "check", "--svg", "calls.svg", "bad.edn", code=1)
+        self.assertIn("<svg", self.read("calls.svg"))
+        self.quorate("history", "check", "--svg", "calls.svg", "good.edn")
+        self.assertNotIn("calls.svg", self.names("."))
+
+    def test_a_runbook_keeps_a_page_of_the_user(self):
+        self.write("true.html")
+        self.refused("true.html", "runbook", *ETCD, "-o", ".", "--", "true")
+
+
+class Reports(Case):
+    def test_nothing_of_an_earlier_report_remains(self):
+        self.quorate("run", self.scenario(FAILING), "--db", "red.db", code=UNMET)
+        self.quorate("run", self.scenario(SHORT), "--db", "green.db")
+        self.write("out/notes.txt")
+        for earlier, has_manifest in (["--campaign"], True), (["--campaign"], False), ([], False):
+            self.quorate("report", *earlier, "--db", "red.db", "-o", "out")
+            self.assertIn("run-1/timeline.html" if earlier else "timeline.html", self.names("out"))
+            if not has_manifest:
+                (self.dir / "out/.quorate-report").unlink()
+            self.quorate("report", "--campaign", "--db", "green.db", "-o", "out")
+            self.assertEqual(self.names("out"), {".quorate-report", "index.html", "notes.txt"})
+
+    def test_a_file_of_the_user_stops_the_whole_report(self):
+        file = self.scenario(SHORT)
+        self.quorate("run", file, "--db", "r.db")
+        self.write("site/timeline.html")
+        self.refused("site/timeline.html", "report", "--db", "r.db", "-o", "site")
+        self.assertEqual(self.names("site"), {"timeline.html"})
+        self.write("compare.csv")
+        self.assertIn("nothing was run", self.refused("compare.csv", "compare", file, "-o", "."))
+
+    def test_a_corrupt_manifest_removes_nothing_outside_of_the_directory(self):
+        self.quorate("run", self.scenario(SHORT), "--db", "r.db")
+        self.write("top/out/.quorate-report", "quorate-output 1\n0 ..\n0 .\n0 \n0 ../notes\n")
+        self.write("top/notes")
+        self.write("top/out/notes")
+        self.quorate("report", "--campaign", "--db", "r.db", "-o", "top/out")
+        self.assertLess({"notes", "out/notes"}, self.names("top"))
+
+
+class Exports(Case):
+    def export(self, script, members=1):
+        file = self.scenario(f"members: {members}\nprobe: {{put: 100ms}}\napps: {{w: {{sometimes: done}}}}\nuntil: 1s")
+        return "run", file, "--files", "out", "--app", f"w=cd; {script}; echo done; sleep 9"
+
+    def test_a_file_of_the_user_is_kept(self):
+        self.write("out/w.1/config.py")
+        self.quorate(*self.export("echo 1 >a"))
+        self.refused("out/w.1/config.py", *self.export("echo 2 >a; echo 2 >config.py"), code=UNDECIDED)
+        self.assertEqual(self.read("out/w.1/a"), "1\n")
+
+    def test_the_directory_of_a_member_is_checked_before_the_run(self):
+        self.write("out/n1/notes")
+        self.assertNotIn("verdict", self.refused("out/n1/notes", *self.export("true"), code=UNDECIDED))
+
+    def test_only_added_and_changed_files_outlast_their_export(self):
+        self.quorate(*self.export("mkdir d; for f in stale 'a\nb' edited f d/f; do echo 1 >\"$f\"; done", members=2))
+        self.write("out/w.1/edited")
+        self.write("out/w.1/added")
+        self.quorate(*self.export("mkdir f; echo 2 >f/f; echo 2 >d"))
+        self.assertEqual(self.names("out/w.1"), {"edited", "added", "f", "f/f", "d"})
+        self.assertEqual(set(os.listdir(self.dir / "out")), {".quorate-files", "n1", "n1.exported", "w.1"})
+
+    def test_an_export_without_a_manifest_is_replaced(self):
+        self.quorate(*self.export("echo 1 >a; echo 1 >stale", members=2))
+        (self.dir / "out/.quorate-files").unlink()
+        self.write("out/w.1/older")
+        os.utime(self.dir / "out/w.1/older", (1, 1))
+        self.quorate(*self.export("echo 2 >a"))
+        self.assertEqual((self.names("out/w.1"), self.read("out/w.1/a")), ({"a", "older"}, "2\n"))
+        self.assertNotIn("n2", self.names("out"))
+
+
+unittest.main()

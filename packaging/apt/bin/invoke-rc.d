@@ -1,0 +1,2 @@
+#!/bin/sh
+# Maintainer scripts start, stop and restart services with this command, so it does nothing.

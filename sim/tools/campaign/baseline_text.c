@@ -20,9 +20,9 @@ static bool next_row(const struct campaign *c, size_t *at, struct row *row)
         const bool is_own = *at < c->kinds.count;
         row->owner = is_own ? c : c->baseline;
         const struct kind *k = row->kind =
-            &row->owner->kinds.items[(*at)++ - (is_own ? 0 : c->kinds.count)];
+            row->owner->kinds.items[(*at)++ - (is_own ? 0 : c->kinds.count)];
         bool is_listed = false;
-        ARRAY_EACH (own, c->kinds) {
+        POINTER_EACH (own, c->kinds) {
             is_listed |= kinds_are_alike(own, k);
         }
         row->runs = is_own ? k->runs.count : 0;

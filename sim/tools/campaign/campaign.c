@@ -36,8 +36,9 @@ void campaign_free(struct campaign *c)
     for (size_t i = 0; i < c->pending.count; i++) {
         result_drop(c->mem, &c->pending.items[i].result);
     }
-    for (size_t i = 0; i < c->kinds.count; i++) {
-        kind_fini(c->mem, &c->kinds.items[i]);
+    POINTER_EACH (k, c->kinds) {
+        kind_fini(c->mem, k);
+        mem_free(c->mem, k);
     }
     for (size_t i = 0; i < c->parts.count; i++) {
         scenario_free(c->parts.items[i].s);
@@ -49,7 +50,7 @@ void campaign_free(struct campaign *c)
     mem_free(c->mem, c->warnings.items);
     mem_free(c->mem, c->parts.items);
     mem_free(c->mem, c->turns);
-    mem_free(c->mem, c->kinds.items);
+    mem_free(c->mem, (void *)c->kinds.items);
     mem_free(c->mem, c->pending.items);
     mem_free(c->mem, c->hits);
     mem_free(c->mem, c->functions);
@@ -300,7 +301,7 @@ static void tell_progress(struct campaign *c, bool keeping, bool now)
                                          .limit_ns = c->options.time_ns,
                                          .keeping = keeping};
     for (size_t i = 0; i < c->kinds.count; i++) {
-        progress.kinds += !c->kinds.items[i].known;
+        progress.kinds += !c->kinds.items[i]->known;
     }
     c->options.sink->progress(c->options.sink, &progress);
 }
@@ -338,8 +339,8 @@ static int loop(struct campaign *c)
 static void note_stored(struct campaign *c, uint64_t number, struct slice id)
 {
     for (size_t i = 0; i < c->kinds.count; i++) {
-        for (size_t j = 0; j < c->kinds.items[i].runs.count; j++) {
-            struct failed_run *run = &c->kinds.items[i].runs.items[j];
+        for (size_t j = 0; j < c->kinds.items[i]->runs.count; j++) {
+            struct failed_run *run = &c->kinds.items[i]->runs.items[j];
             if (run->number == number) {
                 mem_free(c->mem, run->stored_id);
                 run->stored_id = mem_strdup(c->mem, (const char *)id.ptr, id.len);
@@ -383,7 +384,7 @@ static int keep_whole(struct campaign *c, struct buf *why)
 {
     int err = 0;
     for (size_t i = 0; i < c->kinds.count && err == 0; i++) {
-        struct kind *k = &c->kinds.items[i];
+        struct kind *k = c->kinds.items[i];
         const size_t wanted = k->is_expected ? 0 : CAMPAIGN_WHOLE_MAX;
         for (size_t j = 0; j < k->runs.count && j < wanted && err == 0; j++) {
             /* Repeating a run that crashed its process would crash the next process too. */

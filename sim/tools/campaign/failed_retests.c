@@ -88,7 +88,7 @@ static void count_failed(struct campaign *c, const struct trial_job *job)
     if (r->recording != NULL && r->path == NULL) {
         r->path = reproducer_save(c, r);
     }
-    ARRAY_EACH (k, c->kinds) {
+    POINTER_EACH (k, c->kinds) {
         struct failed_run *run = &k->runs.items[k->runs.count - 1];
         if (run->number == number) {
             run->retest_of = job->trial->kind;
@@ -126,7 +126,7 @@ int failed_retests_run(struct trial_runner *runner)
 static bool is_noted(const struct trial_runner *runner, uint64_t failure)
 {
     bool is_noted = false;
-    ARRAY_EACH (k, runner->c->kinds) {
+    POINTER_EACH (k, runner->c->kinds) {
         is_noted |= !k->known && hash64(k->identifier, strlen(k->identifier), 0) == failure;
     }
     ARRAY_EACH (job, runner->failed_rounds) {
@@ -150,19 +150,10 @@ void failed_rounds_note(struct trial_runner *runner)
     }
 }
 
-/* Returns where `k` is now, if it was one of the `count` kinds that began at `old`. */
-static const struct kind *moved(const struct campaign *c, const struct kind *k, uintptr_t old,
-                                size_t count)
-{
-    const size_t index = ((uintptr_t)k - old) / sizeof(*k);
-    return k != NULL && index < count ? &c->kinds.items[index] : k;
-}
-
 int failed_rounds_run(struct trial_runner *runner)
 {
     struct campaign *c = runner->c;
-    const uintptr_t old = (uintptr_t)c->kinds.items;
-    const size_t count = c->kinds.count;
+
     runner->jobs.count = 0;
     ARRAY_EACH (job, runner->failed_rounds) {
         *ARRAY_PUSH(c->mem, runner->jobs) = *job;
@@ -171,14 +162,5 @@ int failed_rounds_run(struct trial_runner *runner)
     const int err = trial_run_all(runner, work_retest, take_retest);
     count_all_failed(runner);
     runner->jobs.count = 0;
-    for (struct trial *trial = c->trials.items; trial < c->trials.items + c->trials.count;
-         trial++) {
-        trial->kind = moved(c, trial->kind, old, count);
-        trial->seen = moved(c, trial->seen, old, count);
-        for (size_t i = 0; i < trial->reproducers.count; i++) {
-            struct reproducer *r = &trial->reproducers.items[i];
-            r->kind = moved(c, r->kind, old, count);
-        }
-    }
     return err;
 }

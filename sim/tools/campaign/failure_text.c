@@ -126,7 +126,7 @@ void tell_origin(const struct failed_run *run, size_t indent, struct buf *out)
 
 static bool has_failed_retest(const struct campaign *c, const struct trial *trial)
 {
-    ARRAY_EACH (k, c->kinds) {
+    POINTER_EACH (k, c->kinds) {
         ARRAY_EACH (run, k->runs) {
             if (run->retest_of == trial->kind) {
                 return true;

@@ -61,6 +61,12 @@
 #include "scenario/stable_labels.h"
 #include "sequential_test.h"
 
+/* Sets `it` to each element of an ARRAY of pointers in turn. The array must not grow meanwhile. */
+#define POINTER_EACH(it, array)                                                                 \
+    for (__typeof__(**(array).items) *it, **it##_at = (array).items;                            \
+         (array).count > 0 && it##_at < (array).items + (array).count && (it = *it##_at, true); \
+         it##_at++)
+
 /* When a failure happened and who caused it; see output_listed_origin. NULL: not known. */
 struct origin_texts {
     char *when;
@@ -327,7 +333,7 @@ struct campaign {
     struct comparison comparison;
     uint64_t stored_runs; /* samples of the baseline that the results file had */
     ARRAY(struct resultdb_observation) observations; /* of the baseline, which that file lacks */
-    ARRAY(struct trial) trials;
+    ARRAY(struct trial *) trials;
     ARRAY(struct run_key) repeats; /* see REPEAT_NUMBER */
     size_t repeats_begun;
     size_t open_failures; /* how many of `repeats` come from the results file */
@@ -344,7 +350,7 @@ struct campaign {
     uint64_t rounds;
     ARRAY(char *) include_files;
     uint64_t first_per_cent; /* of the time, for the scenarios that go first */
-    ARRAY(struct kind) kinds;
+    ARRAY(struct kind *) kinds;
     ARRAY(struct goal_sum) goals; /* sorted by name */
     ARRAY(struct not_run) not_run;
     struct buf lacking_failpoints;

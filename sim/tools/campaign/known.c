@@ -75,8 +75,7 @@ static void tell_entry(const struct campaign *c, struct slice entry, struct buf 
     ARRAY_EACH (warning, c->warnings) {
         matched |= known_entry_has_bug(entry, c->parts.items[warning->first.part].s, warning->bug);
     }
-    for (size_t i = 0; i < c->kinds.count; i++) {
-        const struct kind *k = &c->kinds.items[i];
+    POINTER_EACH (k, c->kinds) {
         for (size_t j = 0; j < k->runs.count && k->known; j++) {
             const struct scenario *s = c->parts.items[k->runs.items[j].part].s;
             if (k->runs.items[j].reason == NULL) {

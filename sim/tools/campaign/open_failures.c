@@ -180,8 +180,7 @@ static void read_reproducer(const struct campaign *c, struct trial *trial,
 
 static struct trial *open_trial_named(const struct campaign *c, const char *name)
 {
-    for (size_t at = 0; at < c->trials.count; at++) {
-        struct trial *trial = &c->trials.items[at];
+    POINTER_EACH (trial, c->trials) {
         if (trial->closed_as == NULL && strcmp(trial->name, name) == 0) {
             return trial;
         }
@@ -201,38 +200,39 @@ static void take_failure(void *ctx, const struct resultdb_open_failure *stored)
     if (part == SIZE_MAX || is_of_sibling || (row->is_accepted && c->baseline == NULL)) {
         return;
     }
-    struct trial trial = {.name = copy(c, row->failure),
-                          .kept = read_kept(c, row, part),
-                          .seeds_used = row->seeds_used};
+
     /* Several shards may have found the same failure. Regressions are read first. */
-    struct trial *same = open_trial_named(c, trial.name);
-    trial.kind = &trial.kept->kind;
-    trial.is_retested = trial.kept->is_regression || c->baseline == NULL;
-    if (trial.kind->known && !row->is_accepted) {
-        trial.closed_as = "accepted";
+    struct trial *same = open_trial_named(c, row->failure);
+    struct trial *trial = trial_add(c, row->failure);
+    trial->kept = read_kept(c, row, part);
+    trial->kept->kind.trial = trial;
+    trial->seeds_used = row->seeds_used;
+    trial->kind = &trial->kept->kind;
+    trial->is_retested = trial->kept->is_regression || c->baseline == NULL;
+    if (trial->kind->known && !row->is_accepted) {
+        trial->closed_as = "accepted";
     } else if (c->baseline == c) {
-        trial.closed_as = "inherited";
+        trial->closed_as = "inherited";
     } else if (same != NULL) {
-        trial.closed_as = "duplicate";
-        trial.is_duplicate = true;
+        trial->closed_as = "duplicate";
+        trial->is_duplicate = true;
     }
     for (size_t i = 0; i < row->reproducer_count; i++) {
-        if (trial.closed_as == NULL) {
-            read_reproducer(c, &trial, row, &row->reproducers[i]);
-        } else if (trial.is_duplicate && !row->reproducers[i].is_sample &&
+        if (trial->closed_as == NULL) {
+            read_reproducer(c, trial, row, &row->reproducers[i]);
+        } else if (trial->is_duplicate && !row->reproducers[i].is_sample &&
                    same->reproducers.count < REPRODUCERS_MAX) {
             read_reproducer(c, same, row, &row->reproducers[i]);
         }
     }
-    if (trial.closed_as == NULL && trial.reproducers.count == 0) {
+    if (trial->closed_as == NULL && trial->reproducers.count == 0) {
         const struct resultdb_reproducer itself = {.scenario = c->parts.items[part].s->name,
                                                    .seed = row->seed,
                                                    .failing_seed = row->seed,
                                                    .fingerprint = "",
                                                    .identifier = ""};
-        read_reproducer(c, &trial, row, &itself);
+        read_reproducer(c, trial, row, &itself);
     }
-    *ARRAY_PUSH(c->mem, c->trials) = trial;
 }
 
 bool open_failures_are_kept(const struct campaign *c)
@@ -362,7 +362,7 @@ int open_failures_save(struct campaign *c)
 {
     int err = 0;
     for (size_t i = 0; i < c->trials.count && err == 0 && open_failures_are_kept(c); i++) {
-        const struct trial *trial = &c->trials.items[i];
+        const struct trial *trial = c->trials.items[i];
         const char *status = status_of(c, trial);
         const bool is_open = trial->result != TEST_INHERITED && strcmp(status, "accepted") != 0 &&
                              trial->reproducers.count > 0;

@@ -95,7 +95,7 @@ static void count_tested(struct campaign *c)
         comparison_count(&c->comparison,
                          &(struct resultdb_count){scenario_at(c, run->part), "", run->is_sample});
     }
-    ARRAY_EACH (k, c->kinds) {
+    POINTER_EACH (k, c->kinds) {
         ARRAY_EACH (run, k->runs) {
             count_failed(c, run, k->exact_name, &counted);
             count_failed(c, run, k->compared_as, &counted);
@@ -192,7 +192,7 @@ void reference_plan(const struct campaign *tested, struct campaign *baseline)
             plan(&p, *run);
         }
     }
-    ARRAY_EACH (k, tested->kinds) {
+    POINTER_EACH (k, tested->kinds) {
         plan_failed_seeds(&p, k);
     }
     map_fini(&p.planned);
@@ -222,7 +222,7 @@ void reference_add_runs(struct campaign *c, const struct campaign *baseline)
                           (struct resultdb_observation){scenario_at(baseline, run->part), run->seed,
                                                         choice_of(run->is_sample), "", ""});
     }
-    ARRAY_EACH (k, baseline->kinds) {
+    POINTER_EACH (k, baseline->kinds) {
         ARRAY_EACH (run, k->runs) {
             struct resultdb_observation row = {scenario_at(baseline, run->part), run->seed,
                                                choice_of(number_is_sample(baseline, run->number)),
@@ -258,7 +258,7 @@ int reference_save(struct campaign *c)
         return err;
     }
     struct trial_rows trials = {0};
-    ARRAY_EACH (trial, c->trials) {
+    POINTER_EACH (trial, c->trials) {
         if (trial->closed_as == NULL) {
             add_row(c, &trials,
                     (struct resultdb_trial){trial->name, trial->test.rounds,
@@ -268,7 +268,7 @@ int reference_save(struct campaign *c)
         }
     }
     /* These rows end the rounds of a closed failure, and let `merge` test the counts of a rule. */
-    ARRAY_EACH (trial, c->trials) {
+    POINTER_EACH (trial, c->trials) {
         add_row(c, &trials,
                 (struct resultdb_trial){
                     .failure = trial->closed_as != NULL ? trial->name : trial->kind->compared_as,

@@ -65,7 +65,7 @@ void repeats_add_open(struct campaign *c)
 
 static bool has_failed(const struct campaign *c, uint64_t number)
 {
-    ARRAY_EACH (k, c->kinds) {
+    POINTER_EACH (k, c->kinds) {
         ARRAY_EACH (run, k->runs) {
             if (run->number == number) {
                 return true;
@@ -86,7 +86,7 @@ void repeats_tell(const struct campaign *c, struct buf *out)
         buf_printf(out, "first repeated %zu run%s that had failed in %s: %zu failed again\n",
                    c->open_failures, c->open_failures == 1 ? "" : "s", c->options.db, failed);
     }
-    ARRAY_EACH (trial, c->trials) {
+    POINTER_EACH (trial, c->trials) {
         if (trial->kept != NULL && !trial_is_open(trial) &&
             (trial->is_retested || !trial->is_accepted) && !trial->is_duplicate) {
             buf_printf(out, "closed as %s: %s\n",
@@ -101,7 +101,7 @@ int repeats_store_statuses(struct campaign *c)
 {
     struct buf why = {.mem = c->mem};
     int err = resultdb_open(c->options.db, c->mem, &c->store, &why);
-    ARRAY_EACH (k, c->kinds) {
+    POINTER_EACH (k, c->kinds) {
         for (size_t i = 0; i < k->runs.count && err == 0; i++) {
             const struct failed_run *run = &k->runs.items[i];
             err = resultdb_failure_status(c->store, c->parts.items[run->part].s->name, run->seed,

@@ -244,7 +244,7 @@ void reproducers_choose(struct trial_runner *runner, struct trial *trial)
 {
     const struct campaign *c = runner->c;
     for (const struct choice *choice = choices; choice < choices + COUNT(choices); choice++) {
-        ARRAY_EACH (k, c->kinds) {
+        POINTER_EACH (k, c->kinds) {
             const bool is_wanted = trial->is_retested
                                        ? !kind_was_shown(c, k)
                                        : trial->result == TEST_REGRESSION || kind_needs_trial(c, k);
@@ -281,7 +281,7 @@ int reproducers_record(struct trial_runner *runner)
 static struct rate rate_in_part(const struct campaign *c, const struct trial *trial, size_t part)
 {
     struct rate rate = {0, c->parts.items[part].runs};
-    ARRAY_EACH (k, c->kinds) {
+    POINTER_EACH (k, c->kinds) {
         for (size_t i = 0; i < k->runs.count && k->trial == trial; i++) {
             const struct failed_run *run = &k->runs.items[i];
             rate.failed += run->part == part && run->retest_of == NULL && rate.failed < rate.seeds;

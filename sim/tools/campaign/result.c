@@ -163,10 +163,10 @@ void result_compute(struct campaign *c)
     struct campaign_result *r = &c->result;
     result_fini(c);
     for (size_t i = 0; i < c->kinds.count; i++) {
-        add_kind(c, &c->kinds.items[i]);
+        add_kind(c, c->kinds.items[i]);
     }
     /* An open failure counts even if none of the campaign's own runs has had it. */
-    ARRAY_EACH (trial, c->trials) {
+    POINTER_EACH (trial, c->trials) {
         const bool counts = !trial->kind->known || trial->result == TEST_REGRESSION;
         if (trial->kept != NULL && trial_is_open(trial) && counts &&
             (trial->seen == NULL || !standing_counts(trial->seen->standing))) {

@@ -35,7 +35,7 @@ static bool is_accepted_by_new_name(const struct trial *trial, const struct kind
 
 static bool has_recurred_as_accepted(const struct campaign *c, const struct trial *trial)
 {
-    ARRAY_EACH (k, c->kinds) {
+    POINTER_EACH (k, c->kinds) {
         if (is_accepted_by_new_name(trial, k)) {
             return true;
         }
@@ -46,7 +46,7 @@ static bool has_recurred_as_accepted(const struct campaign *c, const struct tria
 /* True if the campaign's own runs have the failure, and the baseline does not explain that. */
 static bool has_recurred(const struct campaign *c, const struct trial *trial)
 {
-    ARRAY_EACH (k, c->kinds) {
+    POINTER_EACH (k, c->kinds) {
         if (trial_matches(c, trial, k) && !kind_was_shown(c, k) &&
             !is_accepted_by_new_name(trial, k)) {
             return true;
@@ -150,7 +150,7 @@ static void note_ends(const struct trial_runner *runner, struct retest *retest)
 
 static bool is_among_runs(const struct campaign *c, const struct trial *trial)
 {
-    ARRAY_EACH (k, c->kinds) {
+    POINTER_EACH (k, c->kinds) {
         if (trial_matches(c, trial, k)) {
             return true;
         }
@@ -181,7 +181,7 @@ static int look_for_other_failures(struct trial_runner *runner)
     struct campaign *c = runner->c;
     int err = 0;
     for (size_t at = 0; at < c->trials.count && err == 0; at++) {
-        struct trial *trial = &c->trials.items[at];
+        struct trial *trial = c->trials.items[at];
         if (!trial->is_retested && trial->closed_as == NULL && !trial->kind->known &&
             trial->reproducers.count > 0 && !is_among_runs(c, trial)) {
             runner->progress.total = runner->progress.done + plan_batch(runner, trial);
@@ -197,8 +197,7 @@ int retests_run(struct trial_runner *runner)
     struct campaign *c = runner->c;
     ARRAY(struct retest) all = {0};
     int err = 0;
-    for (size_t at = 0; at < c->trials.count; at++) {
-        struct trial *trial = &c->trials.items[at];
+    POINTER_EACH (trial, c->trials) {
         if (trial->is_retested && trial->closed_as == NULL) {
             const bool recurs = has_recurred(c, trial);
             /* Without a baseline, the campaign has failed already in both cases. */

@@ -430,7 +430,7 @@ static void tell_worst(const struct campaign *c, struct buf *out)
 {
     char text[32];
     bool has_accepted = false;
-    ARRAY_EACH (k, c->kinds) {
+    POINTER_EACH (k, c->kinds) {
         has_accepted |= k->known && !k->is_expected && k->verdict > campaign_worst(c);
     }
     if (has_accepted) {

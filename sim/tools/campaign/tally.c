@@ -48,8 +48,7 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
     const bool known = is_expected || known_has(c->options.known, s, o);
     struct buf identifier = {.mem = c->mem};
     run_identifier(o->fingerprint, &o->cause, &identifier);
-    for (size_t i = 0; i < c->kinds.count; i++) {
-        struct kind *k = &c->kinds.items[i];
+    POINTER_EACH (k, c->kinds) {
         if (k->rule == o->rule && k->known == known && k->is_expected == is_expected &&
             k->match.bug == o->match.bug && k->match.resembles == o->match.resembles &&
             strcmp(k->identifier, buf_cstr(&identifier)) == 0 && same_place(c, k, s)) {
@@ -57,7 +56,8 @@ static struct kind *kind_of(struct campaign *c, size_t part, enum verdict verdic
             return k;
         }
     }
-    struct kind *k = ARRAY_PUSH(c->mem, c->kinds);
+    struct kind *k = mem_zalloc(c->mem, 1, sizeof(*k));
+    *ARRAY_PUSH(c->mem, c->kinds) = k;
     k->fingerprint = mem_strdup(c->mem, o->fingerprint, strlen(o->fingerprint));
     k->identifier = mem_strdup(c->mem, buf_cstr(&identifier), identifier.len);
     buf_fini(&identifier);

@@ -114,6 +114,7 @@ void failed_rounds_note(struct trial_runner *runner);
 int failed_rounds_run(struct trial_runner *runner);
 
 /* trials.c */
+struct trial *trial_add(struct campaign *c, const char *name);
 /* True if a failure of this campaign is that of the trial. */
 bool trial_matches(const struct campaign *c, const struct trial *trial, const struct kind *k);
 

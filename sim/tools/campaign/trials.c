@@ -61,10 +61,17 @@ bool trial_matches(const struct campaign *c, const struct trial *trial, const st
             (trial->kept != NULL && kinds_are_alike(trial->kind, k)));
 }
 
+struct trial *trial_add(struct campaign *c, const char *name)
+{
+    struct trial *trial = mem_zalloc(c->mem, 1, sizeof(*trial));
+    trial->name = mem_strdup(c->mem, name, strlen(name));
+    *ARRAY_PUSH(c->mem, c->trials) = trial;
+    return trial;
+}
+
 static struct trial *find_trial(const struct campaign *c, const struct kind *k)
 {
-    for (size_t at = 0; at < c->trials.count; at++) {
-        struct trial *trial = &c->trials.items[at];
+    POINTER_EACH (trial, c->trials) {
         if (trial->closed_as == NULL && trial_matches(c, trial, k)) {
             return trial;
         }
@@ -76,32 +83,23 @@ static struct trial *find_trial(const struct campaign *c, const struct kind *k)
  * does not accept, if it has one. */
 static void assign_trials(struct campaign *c, size_t first_kind, size_t first_trial)
 {
-    const uintptr_t old_trials = (uintptr_t)c->trials.items;
     for (size_t at = first_kind; at < c->kinds.count; at++) {
-        const struct kind *k = &c->kinds.items[at];
+        const struct kind *k = c->kinds.items[at];
         if (is_comparable(k) && (c->baseline != NULL || !k->known) && find_trial(c, k) == NULL) {
             const char *name = trial_name(c, k);
-            *ARRAY_PUSH(c->mem, c->trials) =
-                (struct trial){.name = mem_strdup(c->mem, name, strlen(name)), .kind = k};
+            trial_add(c, name)->kind = k;
         }
     }
-    for (struct kind *k = c->kinds.items; first_kind > 0 && k < c->kinds.items + first_kind; k++) {
-        if (k->trial != NULL) {
-            k->trial = &c->trials.items[((uintptr_t)k->trial - old_trials) / sizeof(*k->trial)];
-        }
-    }
+
     for (size_t at = 0; at < c->trials.count; at++) {
-        struct trial *trial = &c->trials.items[at];
+        struct trial *trial = c->trials.items[at];
         if (at >= first_trial) {
             trial->is_accepted = trial->kind->known;
             trial->is_explained = is_explained(trial->kind);
         }
-        if (trial->kept != NULL) {
-            trial->kept->kind.trial = trial;
-        }
     }
     for (size_t at = first_kind; at < c->kinds.count; at++) {
-        struct kind *k = &c->kinds.items[at];
+        struct kind *k = c->kinds.items[at];
         struct trial *trial = find_trial(c, k);
         k->trial = trial;
         if (trial != NULL) {
@@ -133,10 +131,10 @@ static const char *find_increase(const struct campaign *c, const struct trial *t
     const char *rule = trial->kind->compared_as;
     uint64_t tests = 0;
     bool is_due_to_other = false;
-    ARRAY_EACH (other, c->trials) {
+    POINTER_EACH (other, c->trials) {
         tests += other->seen != NULL ? c->options.shards * (1 + has_own_name(other)) : 0;
     }
-    ARRAY_EACH (other, c->trials) {
+    POINTER_EACH (other, c->trials) {
         if (other->seen != NULL && has_own_name(other) &&
             strcmp(other->kind->compared_as, rule) == 0 &&
             comparison_has_increased(&c->comparison, other->name, tests)) {
@@ -160,7 +158,7 @@ static void restart_counts(struct trial *trial)
 static void begin_comparison(const struct campaign *c, struct trial *trial)
 {
     uint64_t tests = 0;
-    ARRAY_EACH (other, c->trials) {
+    POINTER_EACH (other, c->trials) {
         tests += is_compared(other) ? c->options.shards : 0;
     }
     trial->earlier = comparison_rounds(&c->comparison, trial->name);
@@ -291,7 +289,7 @@ static void plan_batch(struct trial_runner *runner, uint64_t first, uint64_t end
     for (uint64_t round = first; round < end; round++) {
         size_t round_start = runner->jobs.count;
         for (size_t at = runner->first_trial; at < c->trials.count; at++) {
-            struct trial *trial = &c->trials.items[at];
+            struct trial *trial = c->trials.items[at];
             if (!gets_round(runner, trial, spent)) {
                 continue;
             }
@@ -317,8 +315,7 @@ static void plan_batch(struct trial_runner *runner, uint64_t first, uint64_t end
 static void inherit_from_first_rounds(struct trial_runner *runner)
 {
     struct campaign *c = runner->c;
-    for (size_t at = 0; at < c->trials.count; at++) {
-        struct trial *trial = &c->trials.items[at];
+    POINTER_EACH (trial, c->trials) {
         uint64_t rounds = 0;
         uint64_t failures = 0;
         ARRAY_EACH (job, runner->jobs) {
@@ -358,8 +355,7 @@ static int run_rounds(struct trial_runner *runner)
         for (size_t i = 0; i < runner->jobs.count; i += SIDES) {
             count_round(&runner->jobs.items[i]);
         }
-        for (size_t at = 0; at < c->trials.count; at++) {
-            struct trial *trial = &c->trials.items[at];
+        POINTER_EACH (trial, c->trials) {
             close_if_gone(c, trial);
             limit = trial->closed_as == NULL && trial->result == TEST_REGRESSION
                         ? MIN(limit, 2 * end)
@@ -375,7 +371,7 @@ static int run_new_trials(struct trial_runner *runner)
 {
     struct campaign *c = runner->c;
     for (size_t at = runner->first_trial; at < c->trials.count; at++) {
-        struct trial *trial = &c->trials.items[at];
+        struct trial *trial = c->trials.items[at];
         if (c->baseline != NULL && is_compared(trial)) {
             begin_comparison(c, trial);
         }
@@ -450,10 +446,9 @@ int trials_run(struct campaign *c, struct buf *why)
     err = err == 0 ? run_new_trials(&runner) : err;
     err = err == 0 && runner.failed_rounds.count > 0 ? try_failed_rounds(&runner) : err;
     for (size_t i = 0; i < c->trials.count; i++) {
-        end_trial(c, &c->trials.items[i], err == 0);
+        end_trial(c, c->trials.items[i], err == 0);
     }
-    for (size_t at = 0; at < c->kinds.count; at++) {
-        struct kind *k = &c->kinds.items[at];
+    POINTER_EACH (k, c->kinds) {
         k->against_baseline = k->trial != NULL ? k->trial->result : TEST_UNDECIDED;
     }
     mem_free(c->mem, runner.jobs.items);
@@ -469,7 +464,7 @@ int trials_run(struct campaign *c, struct buf *why)
 
 void trials_fini(struct campaign *c)
 {
-    ARRAY_EACH (trial, c->trials) {
+    POINTER_EACH (trial, c->trials) {
         ARRAY_EACH (r, trial->reproducers) {
             scenario_free(r->recording);
             mem_free(c->mem, r->fingerprint);
@@ -484,6 +479,7 @@ void trials_fini(struct campaign *c)
         mem_free(c->mem, trial->name);
         mem_free(c->mem, trial->reproducers.items);
         mem_free(c->mem, trial->example.recording_path);
+        mem_free(c->mem, trial);
     }
-    mem_free(c->mem, c->trials.items);
+    mem_free(c->mem, (void *)c->trials.items);
 }

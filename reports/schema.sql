@@ -5,7 +5,7 @@
 
 CREATE TABLE IF NOT EXISTS run ( -- one run of one scenario with one seed
     run          INTEGER PRIMARY KEY, -- number within this file; what the other tables refer to
-    id           TEXT NOT NULL UNIQUE, -- scenario/seed@build; a repeated run replaces the one before; #2 and so on for a different scenario of that name, and beside a failure that went otherwise
+    id           TEXT NOT NULL UNIQUE, -- scenario/seed@build, with +test-NAME in `quorate test` and +rerun-HASH for a rerun of an open failure; a repeated run replaces the one before; #2 and so on for a different scenario of that name, and beside a failure that went otherwise
     scenario     TEXT NOT NULL, -- name of the scenario
     seed         INTEGER NOT NULL, -- the seed, as a signed 64-bit number
     build        TEXT NOT NULL, -- commit of the program, "-dirty" behind it if files were changed
@@ -187,7 +187,7 @@ CREATE TABLE IF NOT EXISTS instance ( -- each line that an instance of an applic
 );
 
 CREATE TABLE IF NOT EXISTS shard ( -- a campaign, or the part of it that --shard chose
-    campaign     TEXT NOT NULL,    -- hash of its scenarios, seeds, build, platform and number of shards
+    campaign     TEXT NOT NULL,    -- hash of its scenarios, seeds, build, platform, test and number of shards
     seeds        TEXT NOT NULL,    -- as in --seeds
     build        TEXT NOT NULL,    -- as in run
     shard        INTEGER NOT NULL, -- from 1
@@ -195,6 +195,32 @@ CREATE TABLE IF NOT EXISTS shard ( -- a campaign, or the part of it that --shard
     finished     INTEGER NOT NULL, -- 0: it still runs, was killed, or could not store all its runs
     verdict      TEXT NOT NULL,    -- the worst of its runs, without known failures
     UNIQUE (campaign, shard)       -- a repeated shard replaces the one before; a failure stays unless the simulator has repeated all its runs
+);
+
+CREATE TABLE IF NOT EXISTS attempt ( -- each time that a shard was started, in that order; tells the last night from earlier ones
+    attempt      INTEGER NOT NULL UNIQUE, -- a random number, the same in all files that have the row
+    campaign     TEXT NOT NULL,    -- as in shard
+    shard        INTEGER NOT NULL, -- likewise
+    test         TEXT NOT NULL,    -- its name in `quorate test`; '' for `quorate campaign`
+    platform     TEXT NOT NULL,    -- as in open_failure
+    options      INTEGER NOT NULL, -- hash of the server's version, its flags, and the commands of applications
+    scenarios    TEXT NOT NULL,    -- JSON array of their names; empty once it is superseded
+    age          INTEGER NOT NULL  -- 0: of the last night; 1: of an earlier one; 2: also superseded, by an attempt of the same test, or with the same options and all its scenarios
+);
+
+CREATE TABLE IF NOT EXISTS attempt_run ( -- the runs that an attempt has counted
+    run          INTEGER NOT NULL, -- run.run
+    attempt      INTEGER NOT NULL, -- attempt.attempt
+    rerun_of     TEXT NOT NULL     -- open_failure.identifier, if the run has tested that with a fresh seed; else ''
+);
+
+CREATE TABLE IF NOT EXISTS failure_state ( -- the failures that an attempt has reported, without accepted and inherited ones
+    attempt      INTEGER NOT NULL, -- attempt.attempt
+    scenario     TEXT NOT NULL,    -- as in run
+    identifier   TEXT NOT NULL,    -- as in failure
+    state        TEXT NOT NULL,    -- new, still-open or resolved
+    note         TEXT NOT NULL,    -- in words, why it is still open or resolved
+    UNIQUE (attempt, scenario, identifier) -- a later row replaces the one before
 );
 
 CREATE TABLE IF NOT EXISTS goal ( -- what applications have to reach in some run of a campaign: `sometimes`, and assertions
@@ -275,7 +301,7 @@ CREATE TABLE IF NOT EXISTS open_failure ( -- the failures that later campaigns t
     failure      TEXT NOT NULL,    -- as in trial
     compared_as  TEXT NOT NULL,    -- the name of its bug, or else 'rule ID', or for a step its identifier and scenario
     status       TEXT NOT NULL,    -- regression, undecided, or without --baseline open; if it is closed: fixed, inherited, accepted, duplicate
-    campaign     TEXT NOT NULL,    -- as in shard; the last one that has tested it
+    campaign     TEXT NOT NULL,    -- as in shard; the last one that has tested it, whose attempts name the test that it belongs to
     shard        INTEGER NOT NULL, -- likewise
     baseline     INTEGER NOT NULL, -- as in setup; the build of the baseline's counts in reproducer
     accepted     INTEGER NOT NULL, -- 1: --known has accepted it from the start, which therefore does not close it

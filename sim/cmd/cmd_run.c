@@ -123,7 +123,7 @@ static int run_with_db(struct running *c, const char *path, struct run **out)
     struct buf scratch = {.mem = c->mem};
     struct line_printer print = {.sink = {line_print}, .scratch = &scratch};
     options.sink = c->trace && !c->keeping ? &print.sink : NULL;
-    int err = run_into(c->s, &options, BUILD_ID, path, NULL, out, &why);
+    int err = run_into(c->s, &options, BUILD_ID, "", path, NULL, out, &why);
     run_meter_end(&c->meter);
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
@@ -161,7 +161,7 @@ static void keep_failure(struct running *c, struct run **run, struct buf *told)
     if (run_has_processes(
             c->s, &(struct run_options){.target = c->target, .apps = c->platforms.given.apps})) {
         struct buf why = {.mem = c->mem};
-        if (run_store(*run, BUILD_ID, buf_cstr(&path), &why) != 0) {
+        if (run_store(*run, BUILD_ID, "", buf_cstr(&path), &why) != 0) {
             cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
         }
         return;

@@ -12,6 +12,7 @@ foreach(name still-open reached not-done builds new-failures tolerated slower cl
     string(MAKE_C_IDENTIFIER query_${name} symbol)
     embed(${CMAKE_SOURCE_DIR}/reports/queries/${name}.sql ${symbol})
 endforeach()
+embed(${CMAKE_CURRENT_SOURCE_DIR}/night.sql query_night)
 foreach(name page.html items.js drawing.js controls.js)
     string(MAKE_C_IDENTIFIER timeline_${name} symbol)
     embed(${CMAKE_CURRENT_SOURCE_DIR}/timeline/${name} ${symbol})

@@ -1,6 +1,6 @@
-/* Writes the page about all runs of a results file: totals, failures, and a section for each query
- * of reports/queries that has rows: the first line of the query's comment is the title, the other
- * lines explain the table, and a column NAME_percent is drawn as a bar. */
+/* Writes the page about the last night of a results file: totals, failures, and a section for each
+ * query of reports/queries that has rows: the first line of the query's comment is the title, the
+ * other lines explain the table, and a column NAME_percent is drawn as a bar. */
 #include "base/xml.h"
 #include "impl.h"
 
@@ -18,24 +18,30 @@ static const char without_open_failures[] =
 static const struct query {
     const char *file; /* name of the query's file in the folder reports/queries */
     const char *sql;
-    const char *filter; /* clauses that select from its rows; NULL: all are shown */
-} queries[] = {{"still-open.sql", query_still_open, NULL},
-               {"reached.sql", query_reached, NULL},
-               {"not-done.sql", query_not_done, NULL},
-               {"builds.sql", query_builds, NULL},
-               {"new-failures.sql", query_new_failures, NULL},
-               {"tolerated.sql", query_tolerated, NULL},
-               {"slower.sql", query_slower, NULL},
-               {"clean-since.sql", query_clean_since, without_open_failures}};
+    const char *filter;   /* clauses that select from its rows */
+    const char *failures; /* the view of night.sql that it reads as tested_failure */
+} queries[] = {{"still-open.sql", query_still_open, "", "night_failure"},
+               {"reached.sql", query_reached, "", "night_failure"},
+               {"not-done.sql", query_not_done, "", "night_failure"},
+               {"builds.sql", query_builds, "", "history_failure"},
+               {"new-failures.sql", query_new_failures, "", "night_failure"},
+               {"tolerated.sql", query_tolerated, "", "night_failure"},
+               {"slower.sql", query_slower, "", "history_failure"},
+               {"clean-since.sql", query_clean_since, without_open_failures, "history_failure"}};
 
+/* In the tables that the query gets, the name of a scenario begins with that of its test. */
 static const char *filtered_sql(const struct query *query, struct mem *mem)
 {
-    if (query->filter == NULL) {
-        return query->sql;
-    }
     struct buf sql = {.mem = mem};
     int len = (int)(strrchr(query->sql, ';') - query->sql);
-    buf_printf(&sql, "SELECT * FROM (%.*s) %s", len, query->sql, query->filter);
+    buf_printf(
+        &sql,
+        "WITH tested_run AS (SELECT * FROM history_run), "
+        "tested_failure AS (SELECT * FROM %s), "
+        "newest_run AS (SELECT run FROM night_run JOIN history_run USING (run)), "
+        "open_failure AS (SELECT id, status, title AS scenario, identifier FROM kept_failure) "
+        "SELECT * FROM (%.*s) %s",
+        query->failures, len, query->sql, query->filter);
     return buf_cstr(&sql);
 }
 
@@ -149,7 +155,7 @@ static const char *text_at(sqlite3_stmt *query, int column)
     return text != NULL ? text : "";
 }
 
-/* Writes how many runs of the newest build had each verdict, on each platform. */
+/* Writes how many runs of the night had each verdict, on each platform. */
 static void write_totals(struct report_file *file, enum grade outcome, struct buf *out)
 {
     static const char sql[] =
@@ -197,10 +203,15 @@ static void write_totals(struct report_file *file, enum grade outcome, struct bu
 
 int report_campaign(struct report_file *file, struct buf *out, struct buf *why)
 {
+    if (sqlite3_exec(file->db, query_night, NULL, NULL, NULL) != SQLITE_OK) {
+        buf_printf(why, "%s: %s", file->path, sqlite3_errmsg(file->db));
+        return ERR_FORMAT;
+    }
     page_begin(out, "Campaigns");
     buf_add_str(out, "<h1>Campaigns</h1>\n<p class=\"quiet\">Results file <code>");
     say(out, file->path);
     buf_add_str(out, "</code></p>\n");
+    failures_write_states(file, out);
     failures_write_comparison(file, out);
     struct buf outcomes = {.mem = file->mem};
     const struct graded_runs runs = outcomes_write_table(file, &outcomes);

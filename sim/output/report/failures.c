@@ -4,27 +4,26 @@
 #include "base/xml.h"
 #include "impl.h"
 
-#define SEEDS_SHOWN "12"
-
-/* One row for each scenario and identifier, of the newest build that has it, the newest and then
- * the most frequent first: the shortest run, a whole one if there is any; the number of runs; some
- * seeds; whether that build is the newest; the identifier; its status unless it is open; whether it
- * is accepted or inherited. */
+/* night.sql explains the columns. */
 static const char sql[] =
-    "WITH worst AS (SELECT f.* FROM tested_failure f JOIN run r USING (run, fingerprint) "
-    "GROUP BY run, identifier), "
-    "failed AS (SELECT run, scenario, identifier, status, seed, until, "
-    "max(until) OVER (PARTITION BY scenario, identifier) AS newest, "
-    "row_number() OVER (PARTITION BY scenario, identifier ORDER BY until DESC, "
-    "EXISTS (SELECT 1 FROM event e WHERE e.run = r.run) DESC, sim_ns, seed) AS place FROM worst r) "
-    "SELECT max(run) FILTER (WHERE place = 1), count(*), "
-    "group_concat(printf('%u', seed), ', ') FILTER (WHERE place <= " SEEDS_SHOWN ") || "
-    "iif(count(*) > " SEEDS_SHOWN ", ', ...', ''), max(run IN newest_run)"
-    ", identifier, "
-    "'; ' || nullif(max(status) FILTER (WHERE place = 1), 'open'), "
-    "min(status IN ('accepted', 'inherited')) "
-    "FROM failed WHERE until = newest GROUP BY scenario, identifier "
-    "ORDER BY until DESC, 7, count(*) DESC, max(run) DESC";
+    "SELECT example, runs, seeds, is_tonight, identifier, '; ' || nullif(status, 'open'), "
+    "is_tolerated OR state = 'resolved', test, scenario, state, note FROM listed_failure "
+    "ORDER BY state = 'resolved', is_tonight IS 1 OR state <> '' DESC, is_tolerated IS 1, "
+    "state = 'still-open', recency DESC, runs DESC, last_run DESC";
+
+enum column {
+    EXAMPLE, /* 0: the file has no run that names the failure first */
+    RUNS,
+    SEEDS,
+    IS_TONIGHT,
+    IDENTIFIER,
+    STATUS,
+    IS_HARMLESS,
+    TEST,
+    SCENARIO,
+    STATE,
+    NOTE
+};
 
 static void say(struct buf *out, const char *html, const void *text)
 {
@@ -38,10 +37,43 @@ size_t report_linked_runs(struct report_file *file, int64_t runs[REPORT_FAILURES
     size_t count = 0;
     bool good = sqlite3_prepare_v2(file->db, sql, -1, &query, NULL) == SQLITE_OK;
     while (good && count < REPORT_FAILURES_MAX && sqlite3_step(query) == SQLITE_ROW) {
-        runs[count++] = sqlite3_column_int64(query, 0);
+        runs[count] = sqlite3_column_int64(query, EXAMPLE);
+        count += runs[count] != 0;
     }
     sqlite3_finalize(query);
     return count;
+}
+
+static const char *text_at(sqlite3_stmt *query, int column)
+{
+    const char *text = (const char *)sqlite3_column_text(query, column);
+    return text != NULL ? text : "";
+}
+
+static void write_state(const char *count, const char *state, struct buf *out)
+{
+    if (*state != '\0') {
+        buf_printf(out, " <span class=\"badge %s\">%s",
+                   grade_name(strcmp(state, "resolved") == 0 ? GRADE_GOOD : GRADE_BAD), count);
+        say(out, "", strcmp(state, "still-open") == 0 ? "still open" : state);
+        buf_add_str(out, "</span>");
+    }
+}
+
+void failures_write_states(struct report_file *file, struct buf *out)
+{
+    static const char counts[] =
+        "SELECT count(*) || ' ', state FROM listed_failure WHERE state <> '' "
+        "GROUP BY state ORDER BY state = 'resolved', state";
+    sqlite3_stmt *query = NULL;
+    size_t rows = 0;
+    bool good = sqlite3_prepare_v2(file->db, counts, -1, &query, NULL) == SQLITE_OK;
+    while (good && sqlite3_step(query) == SQLITE_ROW) {
+        buf_add_str(out, rows++ == 0 ? "<p class=\"totals\"><strong>Failures</strong><br>" : "");
+        write_state(text_at(query, 0), text_at(query, 1), out);
+    }
+    buf_add_str(out, rows > 0 ? "</p>\n" : "");
+    sqlite3_finalize(query);
 }
 
 void failures_write_comparison(struct report_file *file, struct buf *out)
@@ -80,6 +112,8 @@ static void write_incomplete(struct report_file *file, struct buf *out)
     sqlite3_stmt *query = NULL;
     bool good = sqlite3_prepare_v2(file->db,
                                    "SELECT seeds, sum(finished), shards FROM shard "
+                                   "WHERE campaign NOT IN (SELECT campaign FROM attempt EXCEPT "
+                                   "SELECT campaign FROM night_attempt) "
                                    "GROUP BY campaign HAVING sum(finished) < shards",
                                    -1, &query, NULL) == SQLITE_OK;
     while (good && sqlite3_step(query) == SQLITE_ROW) {
@@ -92,6 +126,35 @@ static void write_incomplete(struct report_file *file, struct buf *out)
     sqlite3_finalize(query);
 }
 
+static void write_place(sqlite3_stmt *query, struct buf *out)
+{
+    say(out, "<code>", text_at(query, SCENARIO));
+    if (*text_at(query, TEST) != '\0') {
+        say(out, "</code> of test <code>", text_at(query, TEST));
+    }
+    buf_add_str(out, "</code>");
+}
+
+/* The reason and the command of an earlier night's run may no longer fit the scenario, so they are
+ * left to its page. `r` may be NULL. */
+static void write_earlier_failure(const struct report *r, sqlite3_stmt *query, struct buf *out)
+{
+    say(out, "<h3><code>", text_at(query, IDENTIFIER));
+    buf_add_str(out, "</code>");
+    write_state("", text_at(query, STATE), out);
+    buf_add_str(out, "</h3>\n<p class=\"quiet\">In ");
+    write_place(query, out);
+    say(out, "; ",
+        *text_at(query, NOTE) != '\0' ? text_at(query, NOTE) : "it was not tested again");
+    if (r != NULL) {
+        buf_printf(out, ".<br>An earlier run with it: <a href=\"run-%lld/index.html\">",
+                   (long long)r->number);
+        say(out, "", r->sum.id);
+        buf_add_str(out, "</a>");
+    }
+    buf_add_str(out, "</p>\n");
+}
+
 static void write_failure(const struct report_file *file, const struct report *r,
                           sqlite3_stmt *query, struct buf *out)
 {
@@ -101,15 +164,22 @@ static void write_failure(const struct report_file *file, const struct report *r
     text_shell_word(&replay, r->sum.id);
     buf_printf(out, "<h3><a href=\"run-%lld/index.html\">", (long long)r->number);
     say(out, "", r->sum.id);
-    const bool is_tolerated = sqlite3_column_int(query, 6) != 0;
+    const bool is_tolerated = sqlite3_column_int(query, IS_HARMLESS) != 0;
     buf_add_str(out, "</a> ");
     page_badge(out, is_tolerated ? GRADE_UNKNOWN : GRADE_BAD, r->sum.verdict);
-    say(out, "</h3>\n<p class=\"quiet\"><code>", sqlite3_column_text(query, 4));
-    say(out, "</code> in ", sqlite3_column_text(query, 1));
-    say(out, sqlite3_column_int64(query, 1) == 1 ? " run: seed " : " runs: seeds ",
-        sqlite3_column_text(query, 2));
-    say(out, "", sqlite3_column_text(query, 5));
-    buf_add_str(out, sqlite3_column_int(query, 3) != 0 ? "" : "; not seen in the newest build");
+    write_state("", text_at(query, STATE), out);
+    say(out, "</h3>\n<p class=\"quiet\"><code>", sqlite3_column_text(query, IDENTIFIER));
+    say(out, "</code> in ", sqlite3_column_text(query, RUNS));
+    say(out, sqlite3_column_int64(query, RUNS) == 1 ? " run: seed " : " runs: seeds ",
+        sqlite3_column_text(query, SEEDS));
+    say(out, "", sqlite3_column_text(query, STATUS));
+    if (*text_at(query, TEST) != '\0') {
+        say(out, "; test <strong>", text_at(query, TEST));
+        buf_add_str(out, "</strong>");
+    }
+    say(out, *text_at(query, NOTE) != '\0' ? "; " : "", text_at(query, NOTE));
+    buf_add_str(out,
+                sqlite3_column_int(query, IS_TONIGHT) != 0 ? "" : "; not seen in the newest build");
     buf_printf(out, "</p>\n<div class=\"why%s\">", is_tolerated ? " tolerated" : "");
     page_reason(r, slice_str(r->sum.reason), out);
     buf_add_str(out, "</div>\n");
@@ -121,15 +191,22 @@ static void write_failure(const struct report_file *file, const struct report *r
 
 static void write_row(const struct report *r, sqlite3_stmt *query, struct buf *out)
 {
-    say(out, "<tr><td class=\"n\">", sqlite3_column_text(query, 1));
-    say(out, "</td><td>", r->sum.verdict);
-    buf_printf(out, "</td><td><a href=\"run-%lld/index.html\">", (long long)r->number);
-    say(out, "<code>", sqlite3_column_text(query, 4));
-    say(out, "</code></a></td><td><code>", r->sum.scenario);
-    buf_add_str(out,
-                sqlite3_column_int(query, 3) != 0
-                    ? "</code></td></tr>\n"
-                    : "</code> <span class=\"quiet\">not in the newest build</span></td></tr>\n");
+    const bool is_tonight = sqlite3_column_int(query, IS_TONIGHT) != 0;
+    const bool has_state = *text_at(query, STATE) != '\0';
+    say(out, "<tr><td class=\"n\">", is_tonight || !has_state ? text_at(query, RUNS) : "0");
+    say(out, "</td><td>", r != NULL ? r->sum.verdict : "");
+    buf_add_str(out, "</td><td>");
+    if (r != NULL) {
+        buf_printf(out, "<a href=\"run-%lld/index.html\">", (long long)r->number);
+    }
+    say(out, "<code>", text_at(query, IDENTIFIER));
+    buf_add_str(out, r != NULL ? "</code></a></td><td>" : "</code></td><td>");
+    write_place(query, out);
+    write_state("", text_at(query, STATE), out);
+    buf_add_str(out, is_tonight || has_state
+                         ? ""
+                         : " <span class=\"quiet\">not in the newest build</span>");
+    buf_add_str(out, "</td></tr>\n");
 }
 
 int failures_write(struct report_file *file, struct buf *out, struct buf *why)
@@ -144,12 +221,17 @@ int failures_write(struct report_file *file, struct buf *out, struct buf *why)
     int result = sqlite3_prepare_v2(file->db, sql, -1, &query, NULL);
     while (err == 0 && query != NULL && (result = sqlite3_step(query)) == SQLITE_ROW) {
         struct report *r = NULL;
-        if (count++ < REPORT_FAILURES_MAX) {
-            err = report_load_summary(file, sqlite3_column_int64(query, 0), &r, why);
+        const int64_t example = sqlite3_column_int64(query, EXAMPLE);
+        if (count++ >= REPORT_FAILURES_MAX) {
+            continue;
         }
-        if (r != NULL) {
-            write_row(r, query, &rows);
+        err = example != 0 ? report_load_summary(file, example, &r, why) : 0;
+        write_row(r, query, &rows);
+        if (r != NULL &&
+            (sqlite3_column_int(query, IS_TONIGHT) != 0 || *text_at(query, STATE) == '\0')) {
             write_failure(file, r, query, &details);
+        } else {
+            write_earlier_failure(r, query, &details);
         }
     }
     if (err == 0 && result != SQLITE_DONE) {

@@ -383,6 +383,8 @@ void runbook_tables_write(struct report_file *file, int64_t run, struct buf *out
 int failures_write(struct report_file *file, struct buf *out, struct buf *why) MUST_CHECK;
 /* Writes the result of --baseline for the newest build; nothing if no failure was compared. */
 void failures_write_comparison(struct report_file *file, struct buf *out);
+/* Writes how many failures are new, still open and resolved. */
+void failures_write_states(struct report_file *file, struct buf *out);
 
 /* page.c: writes the title of the worst failure, its origin, and then the rest of `reason`. */
 void page_reason(const struct report *r, struct slice reason, struct buf *out);
@@ -425,6 +427,7 @@ void text_seconds(struct buf *out, int64_t ns);
 
 /* The queries of reports/queries, embedded by the build. */
 extern const char query_builds[];
+extern const char query_night[];
 extern const char query_not_done[];
 extern const char query_reached[];
 extern const char query_new_failures[];

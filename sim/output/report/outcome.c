@@ -4,8 +4,8 @@
 #include "impl.h"
 #include "rules/caveat.h"
 
-#define ROWS_SHOWN      200
-#define OF_NEWEST_BUILD "run IN newest_run "
+#define ROWS_SHOWN 200
+#define OF_NIGHT   "run IN night_run "
 /* The runs that have failed, but only in ways that do not count. */
 #define TOLERATED_RUNS                                                                \
     "(SELECT run FROM tested_failure GROUP BY run HAVING min(status IN ('accepted', " \
@@ -106,15 +106,15 @@ void outcome_write_section(const struct report *r, struct buf *out)
     buf_add_str(out, "</dl></section>\n" PAGE_VERDICT_NOTE);
 }
 
-/* A row for each run of the newest build, with a column for each harm. Scenarios with worse
- * outcomes come first. The fourth column marks the last run of a scenario on a server, and the
- * fifth those whose failures do not count. */
+/* A row for each run of the night that is no rerun, with a column for each harm. Scenarios with
+ * worse outcomes come first. The fourth column marks the last run of a scenario on a server, and
+ * the fifth those whose failures do not count. */
 static const char all_runs[] =
     "SELECT scenario, server, seed, run = max(run) OVER part, run IN " TOLERATED_RUNS
 #define X(NAME, name, ...) ", min(harms ->> '" name "', 1 << 60)"
         HARMS(X)
 #undef X
-            " FROM run JOIN outcome USING (run) WHERE json_valid(harms) AND " OF_NEWEST_BUILD
+            " FROM history_run JOIN outcome USING (run) WHERE json_valid(harms) AND " OF_NIGHT
             "WINDOW part AS (PARTITION BY scenario, server) "
             "ORDER BY max(instr('good unknown degraded bad', grade)) OVER part DESC, scenario, "
             "server, "
@@ -201,7 +201,7 @@ void outcomes_write_totals(struct report_file *file, const struct graded_runs *r
                            struct buf *out)
 {
     static const char sql[] =
-        "SELECT DISTINCT server FROM run JOIN outcome USING (run) WHERE " OF_NEWEST_BUILD
+        "SELECT DISTINCT server FROM history_run JOIN outcome USING (run) WHERE " OF_NIGHT
         "ORDER BY 1";
     size_t start = out->len;
     for (sqlite3_stmt *query = ask(file, sql, 0); next(query);) {

@@ -69,7 +69,9 @@ int resultdb_comparison_write(struct resultdb *store, const struct resultdb_comp
 
 #define HAS_EXPLAINED(file) \
     "SELECT count(*) FROM pragma_table_info('trial', '" file "') WHERE name = 'explained'"
-#define COPY_TRIALS(columns) "INSERT OR REPLACE INTO main.trial SELECT " columns " FROM other.trial"
+#define COPY_TRIALS(columns)                            \
+    "INSERT OR REPLACE INTO main.trial SELECT " columns \
+    " FROM other.trial WHERE " RESULTDB_IS_UP_TO_DATE
 
 int resultdb_trials_upgrade(struct resultdb *store)
 {
@@ -88,16 +90,18 @@ int resultdb_comparisons_copy(struct resultdb *store)
 {
     int64_t has_column = 0;
     int err = resultdb_ask(store, HAS_EXPLAINED("other"), &has_column);
-    err = err != 0
-              ? err
-              : resultdb_sql(
-                    store,
-                    "INSERT OR IGNORE INTO main.reference_run SELECT * FROM other.reference_run;"
-                    "DELETE FROM main.comparison WHERE (campaign, shard) IN "
-                    "(SELECT campaign, shard FROM other.comparison);"
-                    "DELETE FROM main.trial WHERE (campaign, shard) IN "
-                    "(SELECT campaign, shard FROM other.comparison);"
-                    "INSERT INTO main.comparison SELECT * FROM other.comparison");
+    err =
+        err != 0
+            ? err
+            : resultdb_sql(
+                  store,
+                  "INSERT OR IGNORE INTO main.reference_run SELECT * FROM other.reference_run;"
+                  "DELETE FROM main.comparison WHERE (campaign, shard) IN "
+                  "(SELECT campaign, shard FROM other.comparison WHERE " RESULTDB_IS_UP_TO_DATE ");"
+                  "DELETE FROM main.trial WHERE (campaign, shard) IN "
+                  "(SELECT campaign, shard FROM other.comparison WHERE " RESULTDB_IS_UP_TO_DATE ");"
+                  "INSERT INTO main.comparison SELECT * FROM other.comparison "
+                  "WHERE " RESULTDB_IS_UP_TO_DATE);
     return err != 0 ? err
                     : resultdb_sql(store, has_column != 0 ? COPY_TRIALS("*") : COPY_TRIALS("*, 0"));
 }

@@ -1,5 +1,7 @@
 #include "resultdb/failures.h"
 
+#include "base/fmt.h"
+#include "base/macros.h"
 #include "impl.h"
 #include "resultdb/read.h"
 
@@ -15,6 +17,13 @@ static int create_temporary(sqlite3 *db, const char *statement)
     return err;
 }
 
+static int create_temporary_table(sqlite3 *db, const char *name)
+{
+    char start[64];
+    fmt(start, sizeof(start), "CREATE TABLE IF NOT EXISTS %s (", name);
+    return create_temporary(db, strstr(resultdb_schema, start));
+}
+
 static bool has_table(sqlite3 *db, const char *name)
 {
     return sqlite3_table_column_metadata(db, "main", name, NULL, NULL, NULL, NULL, NULL, NULL) ==
@@ -23,17 +32,17 @@ static bool has_table(sqlite3 *db, const char *name)
 
 int resultdb_add_views(sqlite3 *db)
 {
-    if (!has_table(db, "open_failure") &&
-        (create_temporary(db, strstr(resultdb_schema, "CREATE TABLE IF NOT EXISTS open_failure")) !=
-             0 ||
-         create_temporary(db, strstr(resultdb_schema, "CREATE TABLE IF NOT EXISTS reproducer")) !=
-             0)) {
-        return ERR_IO;
+    static const char *const tables[] = {"open_failure", "reproducer", "attempt", "attempt_run",
+                                         "failure_state"};
+    for (size_t i = 0; i < COUNT(tables); i++) {
+        if (!has_table(db, tables[i]) && create_temporary_table(db, tables[i]) != 0) {
+            return ERR_IO;
+        }
     }
     if (has_table(db, "failure")) {
         return 0;
     }
-    int err = create_temporary(db, strstr(resultdb_schema, "CREATE TABLE IF NOT EXISTS failure"));
+    int err = create_temporary_table(db, "failure");
     for (const char *view = strstr(resultdb_schema, "CREATE VIEW"); view != NULL && err == 0;
          view = strstr(view + 1, "CREATE VIEW")) {
         err = create_temporary(db, view);
@@ -41,41 +50,40 @@ int resultdb_add_views(sqlite3 *db)
     return err;
 }
 
-int resultdb_failure_status(struct resultdb *store, const char *scenario, uint64_t seed,
-                            const char *identifier, const char *status)
+int resultdb_failure_status(struct resultdb *store, const char *id, const char *identifier,
+                            const char *counted_as, const char *status)
 {
-    /* The range of IDs lets SQLite use their index. */
-    char *sql = sqlite3_mprintf(
-        "UPDATE failure SET status = %Q WHERE identifier = %Q AND run = (SELECT max(run) "
-        "FROM run JOIN failure USING (run) WHERE id > '%q/%llu@' AND id < '%q/%lluA' "
-        "AND identifier = %Q)",
-        status, identifier, scenario, (unsigned long long)seed, scenario, (unsigned long long)seed,
-        identifier);
-    int err = sql != NULL && resultdb_sql(store, sql) == 0 ? 0 : resultdb_fail(store);
-    sqlite3_free(sql);
-    return err;
+    return RESULTDB_EXECUTE(
+        store,
+        "UPDATE failure SET identifier = ?3, status = ?4 WHERE identifier = ?2 AND run = "
+        "(SELECT max(run) FROM run JOIN failure USING (run) "
+        "WHERE id BETWEEN ?1 AND ?1 || '$' AND identifier = ?2)",
+        resultdb_text(id), resultdb_text(identifier), resultdb_text(counted_as),
+        resultdb_text(status));
 }
 
 static const char open_failures[] =
-    "WITH newest AS (SELECT max(run) AS run FROM run WHERE instr(coalesce(iif(json_valid(knobs), "
-    "knobs ->> 'platform', NULL), 'sim') || '=', ?1 || '=') = 1 GROUP BY scenario, seed), "
-    "failed AS (SELECT run, scenario, seed, row_number() OVER (PARTITION BY scenario, "
+    "WITH newest AS (SELECT max(run) AS run FROM run r WHERE instr(coalesce(iif(json_valid(knobs), "
+    "knobs ->> 'platform', NULL), 'sim') || '=', ?1 || '=') = 1 AND " RESULTDB_TEST_OF_RUN " = ?3 "
+    "AND run NOT IN (SELECT run FROM attempt_run WHERE rerun_of <> '') GROUP BY scenario, seed), "
+    "failed AS (SELECT run, scenario, seed, coalesce(identifier, r.fingerprint) AS name, "
+    "row_number() OVER (PARTITION BY scenario, "
     "coalesce(identifier, r.fingerprint) ORDER BY run DESC) AS place "
     "FROM newest JOIN run r USING (run) LEFT JOIN failure USING (run) WHERE " RESULTDB_IS_OPEN ") "
-    "SELECT scenario, seed FROM failed WHERE place <= ?2 GROUP BY run ORDER BY min(place), run "
-    "DESC";
+    "SELECT scenario, seed, name FROM failed WHERE place <= ?2 ORDER BY place, run DESC";
 
-int resultdb_open_failures(struct resultdb *store, struct slice platform, size_t most,
-                           resultdb_open_failure_fn *take, void *ctx)
+int resultdb_open_failures(struct resultdb *store, struct slice platform, const char *test,
+                           size_t most, resultdb_open_failure_fn *take, void *ctx)
 {
     sqlite3_stmt *query = NULL;
     int step = SQLITE_ERROR;
     if (sqlite3_prepare_v2(store->db, open_failures, -1, &query, NULL) == SQLITE_OK) {
         sqlite3_bind_text(query, 1, (const char *)platform.ptr, (int)platform.len, SQLITE_STATIC);
         sqlite3_bind_int64(query, 2, (int64_t)most);
+        sqlite3_bind_text(query, 3, test, -1, SQLITE_STATIC);
         while ((step = sqlite3_step(query)) == SQLITE_ROW) {
-            const char *scenario = (const char *)sqlite3_column_text(query, 0);
-            take(ctx, scenario != NULL ? scenario : "", (uint64_t)sqlite3_column_int64(query, 1));
+            take(ctx, resultdb_column_text(query, 0), (uint64_t)sqlite3_column_int64(query, 1),
+                 resultdb_column_text(query, 2));
         }
     }
     int err = step == SQLITE_DONE ? 0 : resultdb_fail(store);

@@ -30,7 +30,8 @@ int resultdb_findings_write(struct resultdb *store, const char *campaign, uint64
 /* As its verdict does, the findings of a shard stay if another attempt lacks them. */
 int resultdb_findings_copy(struct resultdb *store)
 {
-    return resultdb_sql(store, "INSERT OR REPLACE INTO main.finding SELECT * FROM other.finding");
+    return resultdb_sql(store, "INSERT OR REPLACE INTO main.finding SELECT * FROM other.finding "
+                               "WHERE " RESULTDB_IS_UP_TO_DATE);
 }
 
 static void take_row(const void *ctx, sqlite3_stmt *row)

@@ -63,10 +63,21 @@ int resultdb_end_transaction(struct resultdb *store, int err);
 
 #define RESULTDB_OPEN_STATUSES "('regression', 'undecided', 'open')"
 /* Selects the campaigns whose verdict `merge` gives; see resultdb_shards_note. */
-#define RESULTDB_MERGED \
-    "SELECT campaign FROM merged GROUP BY campaign HAVING NOT max(is_superseded)"
+#define RESULTDB_MERGED                                                                \
+    "SELECT campaign FROM merged GROUP BY campaign HAVING NOT max(is_superseded) AND " \
+    "(NOT max(is_past) OR campaign IN (SELECT campaign FROM attempt WHERE age = 0))"
+/* A value of attempt.age. */
+#define RESULTDB_SUPERSEDED "2"
+/* The test to which a row with the column `campaign` belongs, and that of `run r`; '' for none. */
+#define RESULTDB_TEST_OF(row) \
+    "coalesce((SELECT test FROM main.attempt a WHERE a.campaign = " row ".campaign), '')"
+#define RESULTDB_TEST_OF_RUN                                                                       \
+    "coalesce((SELECT test FROM attempt_run a JOIN attempt USING (attempt) WHERE a.run = r.run), " \
+    "'')"
+/* During a merge: the condition for the rows of the other file's shards that are copied. */
+#define RESULTDB_IS_UP_TO_DATE "(campaign, shard) NOT IN outdated"
 
-#define RESULTDB_NO_EVENT INT64_MAX
+#define RESULTDB_NO_EVENT      INT64_MAX
 
 /* A run that is about to be stored or copied. */
 struct resultdb_newcomer {
@@ -98,6 +109,12 @@ void resultdb_collect_end(struct resultdb *store);
 int resultdb_shards_copy(struct resultdb *store);
 int resultdb_goals_copy(struct resultdb *store);
 int resultdb_setups_copy(struct resultdb *store);
+/* attempts.c: likewise, before all else. If one file has a later attempt of a shard than the other,
+ * only that counts: the rows of this file are deleted, or those of the other noted in `outdated`.
+ */
+int resultdb_attempts_copy(struct resultdb *store);
+/* For resultdb_shards_note: notes the campaigns of earlier nights. */
+int resultdb_attempts_note(struct resultdb *store);
 /* findings.c: likewise. */
 int resultdb_findings_copy(struct resultdb *store);
 /* comparison.c: likewise; the comparison of a shard replaces an earlier one. */
@@ -108,7 +125,7 @@ int resultdb_trials_upgrade(struct resultdb *store);
 int resultdb_open_failures_copy(struct resultdb *store);
 /* Notes the campaigns of these shards for resultdb_shards_merged. If the file keeps open failures,
  * a comparison with a baseline supersedes the earlier ones of its scenarios. */
-int resultdb_shards_note(struct resultdb *store, bool keeps_open_failures);
+int resultdb_shards_note(struct resultdb *store, bool keeps_open_failures, bool has_attempts);
 /* libraries.c: writes a run's row of table `library`; returns resultdb_run.changed_libraries. */
 void resultdb_libraries_write(struct resultdb *store, int64_t run);
 const char *resultdb_libraries_changed(sqlite3 *db, int64_t run, struct mem *mem);

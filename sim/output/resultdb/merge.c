@@ -89,6 +89,29 @@ static int drop_replaced(struct resultdb *store, const char *table)
     return err;
 }
 
+/* Keeps the run in `place` if the other file's is of a superseded attempt: each shard may have
+ * begun with a copy of it. A run that stays in place of a current one joins the attempts of that.
+ */
+static int compare_attempts(struct resultdb *store, int64_t other, struct resultdb_place *place)
+{
+    char sql[256];
+    int64_t is_outdated = 0;
+    sqlite3_snprintf(sizeof(sql), sql,
+                     "SELECT min(age) = " RESULTDB_SUPERSEDED " FROM other.attempt_run "
+                     "JOIN main.attempt USING (attempt) WHERE run = %lld",
+                     (long long)other);
+    const int err = resultdb_ask(store, sql, &is_outdated);
+    if (err == 0 && place->present) {
+        return RESULTDB_EXECUTE(
+            store,
+            "INSERT INTO main.attempt_run SELECT ?1, attempt, rerun_of FROM other.attempt_run "
+            "WHERE run = ?2 EXCEPT SELECT * FROM main.attempt_run WHERE run = ?1",
+            resultdb_int(place->old), resultdb_int(other));
+    }
+    place->present = is_outdated != 0;
+    return err;
+}
+
 /* Copies the row of a run and notes its new number, unless this file has that run already. */
 static int copy_run(struct merging *m, int64_t other, struct resultdb_newcomer *run)
 {
@@ -106,6 +129,9 @@ static int copy_run(struct merging *m, int64_t other, struct resultdb_newcomer *
     buf_add(&base, id, number != NULL ? (size_t)(number - id) : strlen(id));
     run->id = buf_cstr(&base);
     int err = resultdb_place(store, run, &place);
+    if (err == 0 && place.old != 0 && other_has(store, "attempt")) {
+        err = compare_attempts(store, other, &place);
+    }
     if (err == 0 && !place.present) {
         int64_t own = place.old;
         buf_printf(&sql,
@@ -164,9 +190,10 @@ static int copy_all(struct resultdb *store, struct resultdb_merged *merged)
 {
     struct merging m = {.store = store, .merged = merged};
     buf_init(&m.columns, store->mem);
-    int err =
-        resultdb_sql(store, "CREATE TEMP TABLE moved (old INTEGER PRIMARY KEY, fresh INTEGER, "
-                            "gone INTEGER)");
+    int err = resultdb_sql(
+        store, "CREATE TEMP TABLE moved (old INTEGER PRIMARY KEY, fresh INTEGER, "
+               "gone INTEGER); CREATE TEMP TABLE outdated (campaign TEXT, shard INTEGER)");
+    err = err == 0 && other_has(store, "attempt") ? resultdb_attempts_copy(store) : err;
     err = err == 0 ? add_columns(store, "run", 2, &m.columns) : err;
     err =
         err == 0 ? resultdb_ask(store, "SELECT coalesce(max(run), 0) FROM main.run", &m.last) : err;
@@ -195,7 +222,7 @@ static int copy_all(struct resultdb *store, struct resultdb_merged *merged)
         err = resultdb_open_failures_copy(store);
     }
     buf_fini(&m.columns);
-    return err == 0 ? resultdb_sql(store, "DROP TABLE moved") : err;
+    return err == 0 ? resultdb_sql(store, "DROP TABLE moved; DROP TABLE outdated") : err;
 }
 
 /* True if the attached file is this one, which cannot be locked twice. */
@@ -214,7 +241,10 @@ static int count_contents(struct resultdb *store, struct resultdb_merged *merged
     int err = resultdb_ask(store, "SELECT count(*) FROM other.run", &runs);
     if (err == 0 && other_has(store, "shard")) {
         err = resultdb_ask(store, "SELECT count(*) FROM other.shard", &shards);
-        err = err == 0 ? resultdb_shards_note(store, other_has(store, "open_failure")) : err;
+        const bool keeps_failures = other_has(store, "open_failure");
+        err = err == 0 ? resultdb_shards_note(store, keeps_failures,
+                                              keeps_failures && other_has(store, "attempt"))
+                       : err;
     }
     merged->runs = (uint64_t)runs;
     merged->shards = (uint64_t)shards;
@@ -241,8 +271,8 @@ int resultdb_merge(struct resultdb *store, const char *path, struct resultdb_mer
         err = count_contents(store, merged);
     } else if (err == 0) {
         err = resultdb_sql(store, "BEGIN IMMEDIATE");
-        err = err == 0 ? count_contents(store, merged) : err;
         err = err == 0 ? copy_all(store, merged) : err;
+        err = err == 0 ? count_contents(store, merged) : err;
         err = err == 0 ? resultdb_sql(store, "COMMIT") : err;
     }
     if (err != 0) {

@@ -110,15 +110,16 @@ static int read_failures(struct reading *r, const char *sql, const struct result
     return err != 0 ? err : r->err;
 }
 
-int resultdb_open_failures_read(struct resultdb *store, struct slice platform,
+int resultdb_open_failures_read(struct resultdb *store, struct slice platform, const char *test,
                                 resultdb_open_failure_take *take, void *ctx)
 {
-    const struct resultdb_value value = resultdb_slice(platform);
-    return read_failures(
-        &(struct reading){.store = store, .take = take, .ctx = ctx},
-        "SELECT * FROM open_failure WHERE platform = ? AND status IN " RESULTDB_OPEN_STATUSES
-        " ORDER BY status <> 'regression', version DESC, failure, scenario, seed",
-        &value, 1);
+    const struct resultdb_value values[] = {resultdb_slice(platform), resultdb_text(test)};
+    return read_failures(&(struct reading){.store = store, .take = take, .ctx = ctx},
+                         "SELECT * FROM open_failure WHERE platform = ? AND " RESULTDB_TEST_OF(
+                             "open_failure") " = ? AND status IN " RESULTDB_OPEN_STATUSES
+                                             " ORDER BY status <> 'regression', version DESC, "
+                                             "failure, scenario, seed",
+                         values, 2);
 }
 
 int resultdb_regressions_untested(struct resultdb *store, resultdb_open_failure_take *take,
@@ -129,7 +130,9 @@ int resultdb_regressions_untested(struct resultdb *store, resultdb_open_failure_
                          "IN (" RESULTDB_MERGED ") "
                          "AND id IN (SELECT r.failure FROM reproducer r JOIN comparison c ON "
                          "c.scenario = r.scenario_hash "
-                         "WHERE c.campaign IN (" RESULTDB_MERGED ")) ORDER BY failure",
+                         "WHERE " RESULTDB_TEST_OF("c") " = " RESULTDB_TEST_OF(
+                             "open_failure") " AND c.campaign IN (" RESULTDB_MERGED
+                                             ")) ORDER BY failure",
                          NULL, 0);
 }
 

@@ -4,14 +4,19 @@
 
 #define STEPS 50 /* the size is measured after each such share of the runs */
 
-/* Of a scenario and seed, only the newest run on each platform can be open; see failures.c. */
+/* Of a scenario and seed, only the newest run on each platform and in each test can be open; see
+ * failures.c. A rerun is open until its campaign is repeated. */
 static const char find_open_runs[] =
     "CREATE TEMP TABLE open_run AS WITH platformed AS (SELECT run, scenario, seed, "
-    "coalesce(iif(json_valid(knobs), knobs ->> 'platform', NULL), 'sim') || '=' AS platform FROM "
-    "run), "
-    "newest AS (SELECT max(run) AS run FROM platformed "
-    "GROUP BY scenario, seed, substr(platform, 1, instr(platform, '='))), "
-    "failed AS (SELECT run, row_number() OVER (PARTITION BY coalesce(identifier, r.fingerprint) "
+    "coalesce(iif(json_valid(knobs), knobs ->> 'platform', NULL), 'sim') || '=' AS "
+    "platform, " RESULTDB_TEST_OF_RUN " AS test, "
+    "(SELECT min(age) FROM attempt_run a JOIN attempt USING (attempt) "
+    "WHERE a.run = r.run AND rerun_of <> '') AS rerun_age FROM run r), "
+    "newest AS (SELECT max(run) AS run, test FROM platformed "
+    "WHERE rerun_age IS NOT " RESULTDB_SUPERSEDED " "
+    "GROUP BY test, rerun_age, scenario, seed, substr(platform, 1, instr(platform, '='))), "
+    "failed AS (SELECT run, row_number() OVER (PARTITION BY test, coalesce(identifier, "
+    "r.fingerprint) "
     "ORDER BY EXISTS (SELECT 1 FROM event e WHERE e.run = r.run) DESC, run DESC) AS place "
     "FROM newest JOIN run r USING (run) LEFT JOIN failure USING (run) WHERE " RESULTDB_IS_OPEN ") "
     "SELECT run, min(place) AS place FROM failed GROUP BY run";
@@ -26,7 +31,7 @@ static bool is_of_summary(enum resultdb_table table)
     return table == RESULTDB_RUN || table == RESULTDB_FAILURE || table == RESULTDB_BUG ||
            table == RESULTDB_FIGURE || table == RESULTDB_BOUND || table == RESULTDB_OUTCOME ||
            table == RESULTDB_RULE || table == RESULTDB_EXEMPTION || table == RESULTDB_METRIC ||
-           table == RESULTDB_LIBRARY;
+           table == RESULTDB_LIBRARY || table == RESULTDB_ATTEMPT_RUN;
 }
 
 static int ask_number(struct resultdb *store, const char *sql, uint64_t *number)
@@ -56,6 +61,11 @@ static int forget_campaigns(struct resultdb *store)
                      "max(shard.rowid) DESC LIMIT %d",
                      RESULTDB_CAMPAIGNS_KEPT);
     int err = resultdb_sql(store, sql);
+    err = err == 0
+              ? resultdb_sql(
+                    store,
+                    "INSERT INTO kept SELECT campaign FROM attempt WHERE age = 0 AND test <> ''")
+              : err;
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]) && err == 0; i++) {
         sqlite3_snprintf(sizeof(sql), sql, "DELETE FROM %s WHERE campaign NOT IN kept", tables[i]);
         err = resultdb_sql(store, sql);
@@ -71,7 +81,13 @@ static int forget_campaigns(struct resultdb *store)
                      "AND "
                      "failure IN (SELECT failure FROM open_failure WHERE status = 'undecided'));"
                      "DELETE FROM reference_run WHERE (reference, scenario) NOT IN "
-                     "(SELECT reference, scenario FROM comparison); DROP TABLE kept");
+                     "(SELECT reference, scenario FROM comparison);"
+                     "DELETE FROM attempt WHERE age > 0 AND campaign NOT IN kept AND campaign NOT "
+                     "IN "
+                     "(SELECT campaign FROM open_failure) AND attempt NOT IN (SELECT attempt FROM "
+                     "attempt_run);"
+                     "DELETE FROM failure_state WHERE attempt NOT IN (SELECT attempt FROM attempt "
+                     "WHERE age < " RESULTDB_SUPERSEDED "); DROP TABLE kept");
 }
 
 /* Deletes rows of the oldest runs that meet the condition, until the file is small enough. Adds the

@@ -2,8 +2,9 @@
 
 #include "impl.h"
 
-#define MERGED_TABLE \
-    "CREATE TEMP TABLE IF NOT EXISTS merged (campaign TEXT, is_superseded INTEGER);"
+#define MERGED_TABLE                                                                         \
+    "CREATE TEMP TABLE IF NOT EXISTS merged (campaign TEXT, is_superseded INTEGER, is_past " \
+    "INTEGER);"
 /* Orders verdicts by their severity; 0 for those that show no fault of the cluster. */
 #define SEVERITY(verdict) \
     "instr('-undecided unmet stalled unsafe nondeterministic aborted', " verdict ")"
@@ -35,6 +36,7 @@ int resultdb_setups_copy(struct resultdb *store)
         store,
         "INSERT OR REPLACE INTO main.setup SELECT * FROM other.setup "
         "WHERE (campaign, shard) IN (SELECT campaign, shard FROM other.shard WHERE finished) "
+        "AND " RESULTDB_IS_UP_TO_DATE " "
         "OR (campaign, shard) NOT IN (SELECT campaign, shard FROM main.setup) ORDER BY rowid");
 }
 
@@ -56,24 +58,27 @@ int resultdb_goals_copy(struct resultdb *store)
                         "INSERT INTO main.goal SELECT * FROM other.goal WHERE true" ANY_REACHED);
 }
 
-int resultdb_shards_note(struct resultdb *store, bool keeps_open_failures)
+int resultdb_shards_note(struct resultdb *store, bool keeps_open_failures, bool has_attempts)
 {
     static const char superseded[] =
-        "WITH night AS (SELECT campaign, max(rowid) AS place FROM other.setup GROUP BY campaign), "
+        "WITH night AS (SELECT campaign, max(rowid) AS place FROM other.setup "
+        "WHERE campaign NOT IN (SELECT campaign FROM main.attempt WHERE test <> '') GROUP BY "
+        "campaign), "
         "tested AS MATERIALIZED (SELECT DISTINCT campaign, scenario, place FROM other.comparison "
         "JOIN night USING (campaign)) "
-        "INSERT INTO merged SELECT DISTINCT campaign, 1 FROM "
+        "INSERT INTO merged SELECT DISTINCT campaign, 1, 0 FROM "
         "(SELECT campaign, place, max(place) OVER (PARTITION BY scenario) AS last FROM tested) "
         "WHERE place < last";
-    int err =
-        resultdb_sql(store, MERGED_TABLE "INSERT INTO merged SELECT campaign, 0 FROM other.shard");
+    int err = resultdb_sql(store, MERGED_TABLE
+                           "INSERT INTO merged SELECT campaign, 0, 0 FROM other.shard");
+    err = err == 0 && has_attempts ? resultdb_attempts_note(store) : err;
     return err == 0 && keeps_open_failures ? resultdb_sql(store, superseded) : err;
 }
 
 int resultdb_shards_copy(struct resultdb *store)
 {
     return resultdb_sql(
-        store, "INSERT INTO main.shard SELECT * FROM other.shard WHERE true "
+        store, "INSERT INTO main.shard SELECT * FROM other.shard WHERE " RESULTDB_IS_UP_TO_DATE " "
                "ON CONFLICT DO UPDATE SET finished = finished OR excluded.finished, "
                "verdict = iif(" WAS_WORSE " OR (finished AND NOT excluded.finished AND " SEVERITY(
                    "excluded.verdict") " = 0), verdict, excluded.verdict)");
@@ -97,8 +102,9 @@ int resultdb_shards_merged(struct resultdb *store, struct mem *mem, struct resul
             "SELECT campaign, seeds, build, shard, shards, finished, verdict, "
             "(SELECT group_concat(name, '\n    ') FROM goal "
             "WHERE goal.campaign = shard.campaign AND NOT reached), "
-            "binaries, baseline, untested FROM shard LEFT JOIN setup USING (campaign, shard) "
-            "WHERE campaign IN (" RESULTDB_MERGED ") ORDER BY campaign, shard",
+            "binaries, baseline, untested, " RESULTDB_TEST_OF(
+                "shard") " AS test FROM shard LEFT JOIN setup USING (campaign, shard) "
+                         "WHERE campaign IN (" RESULTDB_MERGED ") ORDER BY test, campaign, shard",
             -1, &query, NULL) == SQLITE_OK) {
         while ((step = sqlite3_step(query)) == SQLITE_ROW) {
             struct resultdb_shard *row = ARRAY_PUSH(mem, rows);
@@ -113,6 +119,7 @@ int resultdb_shards_merged(struct resultdb *store, struct mem *mem, struct resul
             row->binaries = (uint64_t)sqlite3_column_int64(query, 8);
             row->baseline = (uint64_t)sqlite3_column_int64(query, 9);
             row->has_tested_too_little = sqlite3_column_int(query, 10) != 0;
+            row->test = column_text(query, 11, mem);
         }
     }
     int err = step == SQLITE_DONE ? 0 : resultdb_fail(store);

@@ -142,7 +142,8 @@ static void save_artifacts(const struct run *run, const char *build, struct resu
     buf_fini(&text);
 }
 
-int run_store(struct run *run, const char *build, const char *path, struct buf *why)
+int run_store(struct run *run, const char *build, const char *id_suffix, const char *path,
+              struct buf *why)
 {
     struct resultdb *store = NULL;
     struct buf id = {.mem = run->mem};
@@ -152,6 +153,7 @@ int run_store(struct run *run, const char *build, const char *path, struct buf *
     }
     run_id(run->s, run->journal->options.seed, build, &id);
     target_add_id(run->journal->options.target, &id);
+    buf_add_str(&id, id_suffix);
     int err = resultdb_collect(store);
     for (size_t i = 0; i < run->kept.lines.count && err == 0; i++) {
         struct resultdb_line line = run->kept.lines.items[i];
@@ -176,7 +178,8 @@ int run_store(struct run *run, const char *build, const char *path, struct buf *
 }
 
 int run_into(const struct scenario *s, const struct run_options *options, const char *build,
-             const char *path, const char *differs, struct run **out, struct buf *why)
+             const char *id_suffix, const char *path, const char *differs, struct run **out,
+             struct buf *why)
 {
     struct run_options recorded = *options;
     /* The requests of the run get the last quarter of the limit (first_op in store_rows.c). */
@@ -192,11 +195,12 @@ int run_into(const struct scenario *s, const struct run_options *options, const 
         resultdb_close(into.store);
         *out = run_new(s, options);
         run_go(*out);
-        return run_store(*out, build, path, why);
+        return run_store(*out, build, id_suffix, path, why);
     }
     buf_init(&id, why->mem);
     run_id(s, options->seed, build, &id);
     target_add_id(options->target, &id);
+    buf_add_str(&id, id_suffix);
     int64_t number = 0;
     int err = resultdb_collect(into.store);
     if (err == 0) {

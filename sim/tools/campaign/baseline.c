@@ -1,6 +1,6 @@
 #include "campaign/baseline.h"
 
-#include "impl.h"
+#include "storing.h"
 
 /* A driver may start other files, relative to its own. */
 static bool is_identical(const struct target *tested, const struct target *baseline)
@@ -50,10 +50,15 @@ int baseline_compare(struct campaign *tested, const struct campaign *baseline, s
     tested->baseline = baseline;
     differences_find(tested);
     reference_add_runs(tested, baseline);
+    const size_t reported = tested->not_stored.len;
     int err = campaign_unfinished(baseline) ? 0 : trials_run(tested, why);
+    if (err == 0 && tested->not_stored.len > reported) {
+        buf_add_slice(why, buf_slice(&tested->not_stored));
+        err = ERR_IO;
+    }
     result_compute(tested);
-    if (tested->options.db != NULL && tested->not_stored.len == 0 &&
-        repeats_store_statuses(tested) != 0 && err == 0) {
+    if (tested->options.db != NULL && tested->not_stored.len == 0 && storing_end(tested) != 0 &&
+        err == 0) {
         buf_printf(why, "%s: the result of the comparison is not in it", tested->options.db);
         err = ERR_IO;
     }

@@ -160,7 +160,7 @@ void baseline_tell_failure(const struct campaign *c, const struct kind *k, struc
     buf_printf(out, "%s: %s\n", k->status, k->identifier);
     baseline_tell_evidence(c, k, out);
     if (trial != NULL && trial->result != TEST_INHERITED) {
-        tell_retest(c, trial, 2, "", out);
+        state_tell_open(c, k, 2, "", out);
         buf_add_str(out, "  ");
         tell_command(c, &trial->example, "", out);
         buf_add_str(out, "\n");
@@ -201,8 +201,8 @@ static void json_trial(const struct campaign *c, const struct trial *trial, stru
         json_key_u64(j, "failed", trial->test.tested_failures);
     }
     json_key_u64(j, "baseline_failed", trial->test.baseline_failures);
-    if (trial->example.recording_path != NULL) {
-        json_key_cstr(j, "recording", trial->example.recording_path);
+    if (trial->example.rerun.recording != NULL) {
+        json_key_cstr(j, "recording", trial->example.rerun.recording->path);
     }
     json_key_str(j, "command", buf_slice(&command));
     json_object_end(j);

@@ -1,9 +1,9 @@
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/each.h"
 #include "base/probe.h"
-#include "impl.h"
-#include "resultdb/rules.h"
 #include "rules/table.h"
+#include "storing.h"
 
 #define WAIT_MS     100
 #define TELL_NS     (200 * MS_NS)
@@ -60,6 +60,11 @@ void campaign_free(struct campaign *c)
     buf_fini(&c->not_stored);
     mem_free(c->mem, c->counted.items);
     mem_free(c->mem, c->repeats.items);
+    mem_free(c->mem, c->reruns.items);
+    ARRAY_EACH (failed, c->failed_seeds) {
+        mem_free(c->mem, failed->identifier);
+    }
+    mem_free(c->mem, c->failed_seeds.items);
     mem_free(c->mem, c->observations.items);
     map_fini(&c->planned);
     comparison_fini(&c->comparison);
@@ -83,47 +88,6 @@ static bool is_twice(uint64_t number)
 
 /* Counting of finished runs, in their order -----------------------------------------------------*/
 
-static int store_summary(struct campaign *c, const struct pending *p)
-{
-    const struct scenario *s = c->parts.items[number_part(c, p->number)].s;
-    uint64_t seed = number_seed(c, p->number);
-    struct buf id;
-    int64_t row = 0;
-    buf_init(&id, c->mem);
-    run_id(s, seed, c->options.build, &id);
-    target_add_id(c->options.target, &id);
-    bool whole = verdict_fails(p->result.sum.verdict);
-    const struct resultdb_source source = run_source(s, &p->result.sum, whole);
-    int err = resultdb_begin(c->store, buf_cstr(&id), &source, &row);
-    if (err == 0) {
-        run_save_summary(s, seed, c->options.build, &p->result.sum, whole, c->store, row);
-        run_save_figures(s, &p->result.figures, c->store, row);
-        run_save_outcome(&p->result.outcome, c->options.target, c->mem, c->store, row);
-        resultdb_rules_write(c->store, row, &p->result.sum.tally, c->options.rules);
-        (void)resume_keep(c, p->number, &p->result); /* resultdb_end returns its error */
-        err = resultdb_end(c->store);
-    }
-    buf_fini(&id);
-    return err;
-}
-
-/* Stores the result of a run. If that fails, for example because the disk is full, the campaign
- * continues without storing, because the verdicts of its runs matter more than the results file. */
-static void store_result(struct campaign *c, const struct pending *p)
-{
-    if (c->store == NULL || p->is_resumed) {
-        return;
-    }
-    int err =
-        result_is_stored(&p->result) ? resume_keep(c, p->number, &p->result) : store_summary(c, p);
-    if (err != 0) {
-        buf_printf(&c->not_stored, "%s: %s; runs from seed %llu on are not in it", c->options.db,
-                   resultdb_error(c->store), (unsigned long long)number_seed(c, p->number));
-        resultdb_close(c->store);
-        c->store = NULL;
-    }
-}
-
 static bool is_complete(const struct pending *p)
 {
     return p->done && (!p->twice || p->again_done);
@@ -133,8 +97,13 @@ void campaign_count(struct campaign *c, struct pending *p)
 {
     struct rule_count *same = &p->result.sum.tally.rules[RULE_SAME_TWICE];
     same->held = p->again_done && same->broken == 0;
-    store_result(c, p);
-    tally_add(c, p->number, &p->result, p->result.hits == NULL);
+    if (!p->is_resumed) {
+        storing_add(c, p->number, &p->result);
+    }
+    if (p->number >= REPEAT_NUMBER && !verdict_fails(p->result.sum.verdict)) {
+        repeats_note_pass(c, p->number);
+    }
+    tally_add(c, p->number, &p->result);
     if (c->options.has_baseline) {
         *ARRAY_PUSH(c->mem, c->counted) = (struct run_key){
             number_part(c, p->number), number_seed(c, p->number), number_is_sample(c, p->number)};
@@ -239,22 +208,12 @@ static bool choose(struct campaign *c, struct pool_job *job)
     return true;
 }
 
-static void read_result(struct campaign *c, const struct pool_result *result, struct run_result *o)
-{
-    const struct scenario *s = c->parts.items[number_part(c, result->job.tag)].s;
-    memset(o, 0, sizeof(*o));
-    if (result->crashed || job_read(c->mem, result->answer, o) != 0) {
-        job_crashed(c->mem, s, result, o);
-        o->sum.target = c->options.target;
-        o->sum.apps = c->options.apps;
-    }
-}
-
 static void take(struct campaign *c, const struct pool_result *result)
 {
     struct pending *p = pending_of(c, result->job.tag);
+    const struct scenario *s = c->parts.items[number_part(c, p->number)].s;
     if (result->job.what != JOB_AGAIN) {
-        read_result(c, result, &p->result);
+        job_take(c, s, result, &p->result);
         if (c->options.is_resumable && c->store != NULL && p->result.hits != NULL) {
             buf_init(&p->result.answer, c->mem);
             buf_add_slice(&p->result.answer, result->answer);
@@ -270,7 +229,7 @@ static void take(struct campaign *c, const struct pool_result *result)
         return;
     }
     struct run_result again;
-    read_result(c, result, &again);
+    job_take(c, s, result, &again);
     p->again_done = true;
     if (again.hits == NULL) {
         result_drop(c->mem, &p->result);
@@ -285,7 +244,7 @@ static void take(struct campaign *c, const struct pool_result *result)
     result_drop(c->mem, &again);
 }
 
-static void tell_progress(struct campaign *c, bool keeping, bool now)
+void campaign_tell_progress(struct campaign *c, bool keeping, bool now)
 {
     int64_t clock = campaign_clock_ns();
     c->wall_ns = clock - c->started_ns;
@@ -328,75 +287,12 @@ static int loop(struct campaign *c)
         case POOL_SIGNAL: c->by_signal = true; break;
         case POOL_TIMEOUT: break;
         }
-        tell_progress(c, false, false);
+        campaign_tell_progress(c, false, false);
     }
     return err;
 }
 
-/* Storing failed runs with all events -----------------------------------------------------------*/
-
-/* Notes the ID of a stored run with each of its failures. */
-static void note_stored(struct campaign *c, uint64_t number, struct slice id)
-{
-    for (size_t i = 0; i < c->kinds.count; i++) {
-        for (size_t j = 0; j < c->kinds.items[i]->runs.count; j++) {
-            struct failed_run *run = &c->kinds.items[i]->runs.items[j];
-            if (run->number == number) {
-                mem_free(c->mem, run->stored_id);
-                run->stored_id = mem_strdup(c->mem, (const char *)id.ptr, id.len);
-            }
-        }
-    }
-}
-
-static int keep_one(struct campaign *c, enum verdict verdict, struct failed_run *run,
-                    struct buf *why)
-{
-    bool differs = verdict == VERDICT_NONDETERMINISTIC;
-    struct pool_job job = job_pack(c, run->number, differs ? JOB_WHOLE_DIFFERS : JOB_WHOLE);
-    struct pool_result result;
-    int err = pool_give(c->pool, &job);
-    enum pool_event event = POOL_TIMEOUT;
-    while (err == 0 && event == POOL_TIMEOUT) {
-        event = pool_wait(c->pool, WAIT_MS, &result);
-        tell_progress(c, true, false);
-    }
-    if (err != 0 || event == POOL_SIGNAL) {
-        return err != 0 ? err : ERR_CANCELED;
-    }
-    run->crashed = run->crashed || result.crashed;
-    if (result.crashed) {
-        return 0;
-    }
-    if (!slice_starts_with(result.answer, JOB_STORED)) {
-        buf_add_slice(why, result.answer);
-        return ERR_IO;
-    }
-    c->whole += run->stored_id == NULL;
-    note_stored(c, run->number, slice_from(result.answer, strlen(JOB_STORED)));
-    return 0;
-}
-
-/* Stores failed runs with all events. Writing events is slow, so a campaign's runs do not do it; a
- * failed run is repeated instead, which gives the same events. The runs are stored one after the
- * other, so that their numbers in the database do not depend on the number of workers. */
-static int keep_whole(struct campaign *c, struct buf *why)
-{
-    int err = 0;
-    for (size_t i = 0; i < c->kinds.count && err == 0; i++) {
-        struct kind *k = c->kinds.items[i];
-        const size_t wanted = k->is_expected ? 0 : CAMPAIGN_WHOLE_MAX;
-        for (size_t j = 0; j < k->runs.count && j < wanted && err == 0; j++) {
-            /* Repeating a run that crashed its process would crash the next process too. */
-            bool stored =
-                k->runs.items[j].stored_id != NULL && k->verdict != VERDICT_NONDETERMINISTIC;
-            if (!k->runs.items[j].crashed && !stored) {
-                err = keep_one(c, k->verdict, &k->runs.items[j], why);
-            }
-        }
-    }
-    return err == ERR_CANCELED ? 0 : err;
-}
+/* The whole campaign ---------------------------------------------------------------------------*/
 
 static int run_all(struct campaign *c, struct buf *why)
 {
@@ -413,25 +309,18 @@ static int run_all(struct campaign *c, struct buf *why)
         buf_printf(&c->not_stored, "%s: %s; the campaign's verdict is not in it", c->options.db,
                    resultdb_error(c->store));
     }
+    /* The workers may be busy with runs that do not count any more. */
+    pool_free(c->pool);
+    c->pool = NULL;
+    err = err == 0 ? storing_keep_whole(c, false, why) : err;
     resultdb_close(c->store);
     c->store = NULL;
-    if (err == 0 && c->not_stored.len == 0 && target_can(c->options.target, HAS_VIRTUAL_TIME) &&
-        !c->options.only_summaries) {
-        /* Replaces all workers by a single new one, because they may be busy with runs that do not
-         * count any more. */
-        pool_free(c->pool);
-        c->pool = NULL;
-        err = pool_new(c->mem, 1, worker_work, c, &c->pool);
-        err = err == 0 ? keep_whole(c, why) : err;
-    }
     if (err == 0 && c->not_stored.len == 0 && !c->by_signal && !c->options.has_baseline &&
         open_failures_are_kept(c)) {
-        pool_free(c->pool);
-        c->pool = NULL;
         err = trials_run(c, why);
     }
     result_compute(c);
-    if (c->options.db != NULL && c->not_stored.len == 0 && repeats_store_statuses(c) != 0) {
+    if (c->options.db != NULL && c->not_stored.len == 0 && storing_end(c) != 0) {
         buf_printf(&c->not_stored, "%s: the status of the failures is not in it", c->options.db);
     }
     if (c->not_stored.len > 0) {
@@ -465,6 +354,7 @@ int campaign_go(struct campaign *c, struct buf *why)
             buf_printf(&c->not_stored, "%s: %s; its runs were not resumed", c->options.db,
                        resultdb_error(c->store));
         }
+        (void)storing_begin(c);
         c->by_failures = has_reached_failures_max(c);
         repeats_add_open(c);
     }
@@ -480,7 +370,7 @@ int campaign_go(struct campaign *c, struct buf *why)
     pool_free(c->pool);
     c->store = NULL;
     c->pool = NULL;
-    tell_progress(c, false, true);
+    campaign_tell_progress(c, false, true);
     return err;
 }
 

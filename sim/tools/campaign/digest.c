@@ -217,6 +217,7 @@ const char *digest_label(enum standing standing)
                                                   [STANDING_NO_RESULT] = "NO RESULT",
                                                   [STANDING_KNOWN_BUG] = "KNOWN BUG",
                                                   [STANDING_UNDECIDED] = "NEW OR INHERITED",
+                                                  [STANDING_STILL_OPEN] = "STILL OPEN",
                                                   [STANDING_NEW] = "NEW",
                                                   [STANDING_REGRESSION] = "REGRESSION"};
     return labels[standing];
@@ -225,9 +226,7 @@ const char *digest_label(enum standing standing)
 void digest_tell_next_steps(const struct campaign *c, const struct finding *f, struct buf *out)
 {
     const struct kind *k = f->kind;
-    if (k->trial != NULL) {
-        tell_retest(c, k->trial, INDENT, "open:    ", out);
-    }
+    state_tell_open(c, k, INDENT, "open:    ", out);
     if (k->standing == STANDING_KNOWN_BUG) {
         buf_printf(out, "%*saccept:  add --known %s, or --known " KNOWN_ETCD_BUGS " for all\n",
                    INDENT, "", kind_bug_name(k));
@@ -312,10 +311,12 @@ static void tell_result(const struct campaign *c, struct buf *out)
     struct buf text = {.mem = c->mem};
     add_count(counts[STANDING_REGRESSION], "regression", "regressions", &text);
     add_count(counts[STANDING_NEW], "new failure", "new failures", &text);
+    add_count(counts[STANDING_STILL_OPEN], "failure still open", "failures still open", &text);
     add_count(counts[STANDING_UNDECIDED], "failure that may be new", "failures that may be new",
               &text);
     add_count(counts[STANDING_KNOWN_BUG], "known bug", "known bugs", &text);
     buf_add_str(&text, text.len == 0 ? plain_result(c) : "");
+    add_count(c->result.resolved.count, "resolved", "resolved", &text);
     add_count(counts[STANDING_INHERITED], "inherited", "inherited", &text);
     add_count(counts[STANDING_ACCEPTED], "accepted", "accepted", &text);
     tell_exit(c, buf_cstr(&text), out);
@@ -355,6 +356,7 @@ void campaign_tell_failures(const struct campaign *c, struct buf *out)
     if (c->baseline != NULL) {
         differences_tell(c, out);
     }
+    states_tell_resolved(c, SIZE_MAX, out);
     tell_failures(c, out);
     buf_add_str(out, "\n");
     stalls_tell(c, out);

@@ -79,11 +79,11 @@ void tell_command(const struct campaign *c, const struct failed_run *run, const 
                   struct buf *out)
 {
     const struct scenario *s = c->parts.items[run->part].s;
-    if (run->recording_path == NULL) {
+    if (run->rerun.recording == NULL) {
         campaign_command(s, run->seed, c->options.target, out);
     } else {
         buf_add_str(out, "quorate run ");
-        text_shell_path(out, run->recording_path);
+        text_shell_path(out, run->rerun.recording->path);
         buf_printf(out, " --seed %llu", (unsigned long long)run->seed);
         target_add_options(c->options.target, out);
     }
@@ -114,57 +114,14 @@ void tell_origin(const struct failed_run *run, size_t indent, struct buf *out)
     if (run->origin.network != NULL && *run->origin.network != '\0') {
         tell_labelled(indent, "network: ", run->origin.network, out);
     }
-    if (run->retest_of != NULL) {
+    if (run->rerun.of != NULL && run->own_identifier == NULL) {
         struct buf text = {.mem = out->mem};
         buf_printf(&text, "this run was a rerun of the open failure %s%s",
-                   run->retest_of->identifier,
-                   run->recording != NULL ? ", with its recording" : "");
+                   run->rerun.of->identifier,
+                   run->rerun.recording != NULL ? ", with its recording" : "");
         tell_labelled(indent, "retest:  ", buf_cstr(&text), out);
         buf_fini(&text);
     }
-}
-
-static bool has_failed_retest(const struct campaign *c, const struct trial *trial)
-{
-    POINTER_EACH (k, c->kinds) {
-        ARRAY_EACH (run, k->runs) {
-            if (run->retest_of == trial->kind) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-void tell_retest(const struct campaign *c, const struct trial *trial, size_t indent,
-                 const char *label, struct buf *out)
-{
-    const struct closing_counts *sum = &trial->retest;
-    struct buf text = {.mem = c->mem};
-    if (!trial->is_retested || (trial->closed_as != NULL && sum->since.seeds == 0)) {
-        return;
-    }
-    buf_printf(&text, "it was open in %s", c->options.db);
-    if (sum->earlier.failed > 0) {
-        buf_printf(&text, " after %llu of %llu seeds had failed",
-                   (unsigned long long)sum->earlier.failed, (unsigned long long)sum->earlier.seeds);
-    }
-    if (sum->since.seeds > 0) {
-        buf_printf(&text, "; since then %llu of %llu fresh seeds have failed",
-                   (unsigned long long)sum->since.failed, (unsigned long long)sum->since.seeds);
-    }
-    if (trial->closed_as == NULL && has_failed_retest(c, trial)) {
-        buf_add_str(&text, "; reruns with another failure do not count until that one is fixed, or "
-                           "accepted with --known");
-    }
-    if (trial->closing == CLOSING_PENDING && trial->closed_as == NULL) {
-        buf_add_str(&text, "; it stays open until further campaigns rule out its earlier rate");
-        if (trial->is_out_of_time) {
-            buf_add_str(&text, "; a longer --time allows more reruns");
-        }
-    }
-    tell_labelled(indent, label, buf_cstr(&text), out);
-    buf_fini(&text);
 }
 
 static void tell_run_count(const struct finding *f, struct buf *out)
@@ -176,7 +133,7 @@ static void tell_run_count(const struct finding *f, struct buf *out)
 static void tell_seeds(const struct campaign *c, const struct finding *f,
                        const struct occurrence *o, bool verbose, struct buf *out)
 {
-    const struct scenario *s = c->parts.items[o->part].s;
+    const struct scenario *s = job_scenario(c, o->part, o->first->rerun);
     uint64_t told = 0;
     buf_add_str(out, "     ");
     shipped_add_argument(out, s->path);
@@ -244,8 +201,8 @@ static void tell_details(const struct campaign *c, const struct finding *f, bool
     for (size_t i = 0; i < f->scenarios.count && f->scenarios.items[i].runs > 0; i++) {
         tell_seeds(c, f, &f->scenarios.items[i], verbose, out);
     }
-    if (k->trial != NULL && c->baseline == NULL) {
-        tell_retest(c, k->trial, INDENT, "", out);
+    if (c->baseline == NULL) {
+        state_tell_open(c, k, INDENT, "still open: ", out);
     }
     if (k->match.bug == NULL) {
         tell_reason(k->reason, &k->layout, k->rule, INDENT, out);
@@ -314,6 +271,7 @@ void failures_tell_overview(const struct campaign *c, struct buf *out)
                        k->identifier);
             tell_run_count(f, out);
             buf_add_str(out, k->standing == STANDING_INHERITED ? ", inherited" : "");
+            buf_add_str(out, k->is_still_open ? ", still open" : "");
             none = "";
         }
     }

@@ -31,6 +31,8 @@
  *   differences.c  how the responses of two programs differ
  *   focus_statistics.c      what the runs of each focus cost and reached
  *   resume.c     the runs of an interrupted campaign
+ *   storing.h    writes runs and their failures to the results file
+ *   states.h     whether a failure is new, still open or resolved
  *   shards.c     records how a shard has ended
  *   shard_findings.h  the failures of shards, for `merge`
  *   merged.c     the verdict of merged shards
@@ -60,6 +62,7 @@
 #include "runner/runner.h"
 #include "scenario/stable_labels.h"
 #include "sequential_test.h"
+#include "states.h"
 
 /* Sets `it` to each element of an ARRAY of pointers in turn. The array must not grow meanwhile. */
 #define POINTER_EACH(it, array)                                                                 \
@@ -117,12 +120,19 @@ enum job_what {
     JOB_WHOLE_DIFFERS /* like JOB_WHOLE, for a run whose repetition had another result */
 };
 
+/* A run that tests an open failure with a fresh seed. */
+struct rerun {
+    struct kind *of;                  /* NULL: the run is no rerun */
+    const struct scenario *recording; /* runs in place of the part; may be NULL */
+};
+
 /* A worker's copy of the campaign has an outdated order, so a job names its run. */
 struct job {
     enum job_what what;
     size_t part;
     uint64_t seed;
     int64_t shared_ns; /* see forks_shared_ns */
+    struct rerun rerun;
 };
 
 /* The answer to JOB_WHOLE is this mark and the ID of the stored run, or an error message. */
@@ -149,6 +159,7 @@ struct part {
     bool is_beyond_sweep; /* the binary has too few points for this case */
     size_t turn;          /* see scenario_case_turn */
     uint64_t runs;
+    uint64_t reruns; /* those of them that have tested open failures */
     uint64_t verdicts[VERDICT_COUNT];
     int64_t wall_ns;
     int64_t slowest_ns;
@@ -217,11 +228,8 @@ struct failed_run {
     struct origin_texts origin;  /* only kept with `reason`, and for the shortest run so far */
     struct reason_layout layout; /* of its reason */
     char *flags;                 /* those that its seed drew for the members; NULL: none */
-    char *recording_path;        /* of the file that has the run in place of its part; NULL: none */
-    /* If it is a retest: the open failure, and its recording if that has run in place of the part.
-     */
-    const struct kind *retest_of;
-    const struct scenario *recording;
+    struct rerun rerun;
+    char *own_identifier; /* in a rerun that has its open failure; else NULL */
 };
 
 struct run_key {
@@ -249,14 +257,15 @@ struct kind {
     enum test_result against_baseline;
     enum standing standing;
     const char *status;        /* "accepted", "open", "regression", "inherited" or "undecided" */
+    bool is_still_open;        /* an earlier campaign has left it open */
     const struct trial *trial; /* NULL: none */
-    ARRAY(struct failed_run) runs; /* none: it is that of a kept_failure */
+    ARRAY(struct failed_run) runs; /* of a kept_failure: its reruns that have it, if any */
 };
 
 /* A scenario that has a failure on the tested build: the recording of a run, or a part itself. */
 struct reproducer {
     struct scenario *recording; /* NULL: the part */
-    char *path;                 /* of a file with the recording; NULL: none was needed */
+    char *path;                 /* see reproducer_set_path */
     struct run_key from;
     const struct kind *kind; /* of that run; NULL: it is of an earlier campaign */
     char *fingerprint;       /* of that run */
@@ -300,12 +309,20 @@ struct trial {
     /* The baseline's first rounds have decided, so the tested build has not run them. */
     bool is_baseline_only;
     /* Of a kept failure. */
-    bool is_retested;    /* in place of a comparison */
-    bool is_duplicate;   /* another trial has taken its reproducers */
-    bool is_out_of_time; /* --time has ended its reruns */
+    bool is_retested;  /* in place of a comparison */
+    bool is_duplicate; /* another trial has taken its reproducers */
+    bool needs_reruns; /* in the end: --time or a signal has ended them */
+    uint64_t reruns;   /* that this campaign has planned */
     enum closing closing;
     struct closing_counts retest; /* summed over the reproducers */
     const char *closed_as;        /* its status in the results file; NULL: it is not closed */
+};
+
+/* A failure of a run in the results file, whose seed the campaign repeats. */
+struct failed_seed {
+    struct run_key run;
+    char *identifier;
+    bool has_passed;
 };
 
 /* A scenario that the campaign leaves out. */
@@ -333,14 +350,17 @@ struct campaign {
     struct comparison comparison;
     uint64_t stored_runs; /* samples of the baseline that the results file had */
     ARRAY(struct resultdb_observation) observations; /* of the baseline, which that file lacks */
-    ARRAY(struct trial *) trials;
-    ARRAY(struct run_key) repeats; /* see REPEAT_NUMBER */
+    ARRAY(struct trial *) trials;                    /* those of kept failures first */
+    ARRAY(struct run_key) repeats;                   /* see REPEAT_NUMBER */
+    ARRAY(struct rerun) reruns;                      /* of the last ones of `repeats` */
+    ARRAY(struct failed_seed) failed_seeds;
     size_t repeats_begun;
     size_t open_failures; /* how many of `repeats` come from the results file */
     struct map planned;   /* has these, and the runs that are resumed; see repeats.c */
     uint64_t resumed;     /* runs that an interrupted campaign had done */
     int64_t resumed_ns;   /* the time that they took */
     char identity[17];    /* see shard_identify */
+    int64_t attempt;      /* see resultdb/attempts.h; 0: none */
     struct responses responses;
     ARRAY(struct part) parts;
     ARRAY(struct sweep_count) sweeps;
@@ -438,6 +458,12 @@ static inline bool number_is_sample(const struct campaign *c, uint64_t number)
     return number < REPEAT_NUMBER || c->repeats.items[number - REPEAT_NUMBER].is_sample;
 }
 
+static inline struct rerun number_rerun(const struct campaign *c, uint64_t number)
+{
+    const uint64_t index = number - (REPEAT_NUMBER + c->repeats.count - c->reruns.count);
+    return index < c->reruns.count ? c->reruns.items[index] : (struct rerun){0};
+}
+
 /* Returns the name of the known bug that the failure is or resembles; "": none. */
 static inline const char *kind_bug_name(const struct kind *k)
 {
@@ -477,6 +503,7 @@ static inline bool trial_is_open(const struct trial *trial)
 /* campaign.c */
 /* Stores a complete run, adds it to the sums, and frees its result. */
 void campaign_count(struct campaign *c, struct pending *p);
+void campaign_tell_progress(struct campaign *c, bool keeping, bool now);
 
 /* files.c */
 int files_read(const char *path, struct buf *into) MUST_CHECK;
@@ -580,7 +607,8 @@ void worker_work(void *ctx, const struct pool_job *given, struct buf *out);
 
 /* job.c */
 struct pool_job job_pack(const struct campaign *c, uint64_t number, enum job_what what);
-struct job job_unpack(const struct pool_job *job);
+struct job job_unpack(const struct campaign *c, const struct pool_job *job);
+const struct scenario *job_scenario(const struct campaign *c, size_t part, struct rerun rerun);
 struct run_options job_options(const struct campaign *c, uint64_t seed);
 /* True if this worker has not stored enough runs with the same failure yet. */
 bool job_wants_stored(const struct campaign *c, size_t part, const struct run_summary *sum);
@@ -588,10 +616,10 @@ bool job_wants_stored(const struct campaign *c, size_t part, const struct run_su
 void job_report(struct campaign *c, const struct job *job, struct run *run, struct buf *out);
 /* Reads the result of a run from a worker's answer. Returns ERR_PROTO if the answer is invalid. */
 int job_read(struct mem *mem, struct slice answer, struct run_result *out) MUST_CHECK;
-/* Makes the result of a run that crashed its process, from the exit status of the process and what
- * it printed. */
-void job_crashed(struct mem *mem, const struct scenario *s, const struct pool_result *result,
-                 struct run_result *out);
+/* Likewise, but if the run has crashed its process, makes a result from the exit status and from
+ * what the process printed. */
+void job_take(const struct campaign *c, const struct scenario *s, const struct pool_result *result,
+              struct run_result *out);
 void job_differs(struct mem *mem, struct run_result *out, const struct run_result *again);
 void result_drop(struct mem *mem, struct run_result *o);
 void origin_texts_fini(struct mem *mem, struct origin_texts *origin);
@@ -599,7 +627,11 @@ void origin_texts_fini(struct mem *mem, struct origin_texts *origin);
 void job_whole_path(const struct campaign *c, size_t part, uint64_t seed, struct buf *out);
 
 /* tally.c: sums over runs */
-void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, bool crashed);
+void tally_add(struct campaign *c, uint64_t number, const struct run_result *o);
+/* Adds a rerun, which is no evidence of what the scenarios cover. `open_as` is the identifier under
+ * which it has its open failure; NULL: it has not. */
+void tally_add_rerun(struct campaign *c, uint64_t number, const struct run_result *o,
+                     const char *open_as);
 bool verdict_fails(enum verdict verdict);
 void kind_fini(struct mem *mem, const struct kind *k);
 /* True if `a` has less simulated time than `b`, or else fewer events. Such a run is easier to
@@ -645,9 +677,7 @@ void tell_flags(const struct failed_run *run, size_t indent, struct buf *out);
 /* Appends the lines `when:`, `culprit:` and `network:` of the run, if it has them, and whose retest
  * it is. */
 void tell_origin(const struct failed_run *run, size_t indent, struct buf *out);
-/* Appends how the seeds of a failure that was open have fared; nothing for other trials. */
-void tell_retest(const struct campaign *c, const struct trial *trial, size_t indent,
-                 const char *label, struct buf *out);
+
 /* Appends each finding in full, known bugs of etcd first. */
 void failures_tell(const struct campaign *c, bool verbose, struct buf *out);
 /* On etcd, appends the new failures with their numbers in that list, and the share of known bugs.
@@ -681,10 +711,9 @@ void repeats_add_open(struct campaign *c);
 bool repeats_are_planned(const struct campaign *c, struct run_key run);
 /* Notes a resumed run, which had this number. Returns its new number. */
 uint64_t repeats_resume(struct campaign *c, uint64_t number, struct run_key run);
-/* Appends what the campaign has begun with, and which open failures it has closed. */
+void repeats_note_pass(struct campaign *c, uint64_t number);
+/* Appends what the campaign has begun with, and how many reruns it has added. */
 void repeats_tell(const struct campaign *c, struct buf *out);
-/* Writes the status of each failure to the results file, and how the comparison has ended. */
-int repeats_store_statuses(struct campaign *c);
 
 /* reference.c */
 /* Returns a hash that changes with the scenario. */

@@ -11,13 +11,13 @@
 #include "base/mem_words.h"
 #include "base/probe.h"
 #include "figures/all_serve.h"
-#include "impl.h"
 #include "journal/journal.h"
 #include "output/listed_origin.h"
 #include "rules/table.h"
 #include "runner/failpoints.h"
 #include "runner/moments.h"
 #include "scenario/driver.h"
+#include "storing.h"
 
 struct pool_job job_pack(const struct campaign *c, uint64_t number, enum job_what what)
 {
@@ -30,10 +30,15 @@ struct pool_job job_pack(const struct campaign *c, uint64_t number, enum job_wha
         .arguments = {number_part(c, number), number_seed(c, number), (uint64_t)shared_ns}};
 }
 
-struct job job_unpack(const struct pool_job *job)
+struct job job_unpack(const struct campaign *c, const struct pool_job *job)
 {
-    return (struct job){job->what, job->arguments[0], job->arguments[1],
-                        (int64_t)job->arguments[2]};
+    return (struct job){job->what, job->arguments[0], job->arguments[1], (int64_t)job->arguments[2],
+                        number_rerun(c, job->tag)};
+}
+
+const struct scenario *job_scenario(const struct campaign *c, size_t part, struct rerun rerun)
+{
+    return rerun.recording != NULL ? rerun.recording : c->parts.items[part].s;
 }
 
 void job_whole_path(const struct campaign *c, size_t part, uint64_t seed, struct buf *out)
@@ -62,11 +67,13 @@ static const char *store_at_once(const struct campaign *c, const struct job *job
 {
     struct buf path = {.mem = reason->mem};
     struct buf why = {.mem = reason->mem};
+    struct buf suffix = {.mem = reason->mem};
+    storing_id_suffix(c, job->rerun, &suffix);
     job_whole_path(c, job->part, job->seed, &path);
     if (c->options.db == NULL) {
         (void)mkdir(CAMPAIGN_FAILURES, 0777);
     }
-    if (run_store(run, c->options.build, buf_cstr(&path), &why) != 0) {
+    if (run_store(run, c->options.build, buf_cstr(&suffix), buf_cstr(&path), &why) != 0) {
         buf_printf(reason, "\nnot stored: %s", buf_cstr(&why));
         return "";
     }
@@ -345,8 +352,8 @@ static struct slice memory_line(struct slice said)
     return said;
 }
 
-void job_crashed(struct mem *mem, const struct scenario *s, const struct pool_result *result,
-                 struct run_result *out)
+static void describe_crash(struct mem *mem, const struct scenario *s,
+                           const struct pool_result *result, struct run_result *out)
 {
     struct slice memory = memory_line(result->said);
     int status = result->status;
@@ -381,6 +388,17 @@ void job_crashed(struct mem *mem, const struct scenario *s, const struct pool_re
     set_texts(out);
     buf_fini(&how);
     buf_fini(&text);
+}
+
+void job_take(const struct campaign *c, const struct scenario *s, const struct pool_result *result,
+              struct run_result *out)
+{
+    memset(out, 0, sizeof(*out));
+    if (result->crashed || job_read(c->mem, result->answer, out) != 0) {
+        describe_crash(c->mem, s, result, out);
+        out->sum.target = c->options.target;
+        out->sum.apps = c->options.apps;
+    }
 }
 
 void job_differs(struct mem *mem, struct run_result *out, const struct run_result *again)

@@ -44,6 +44,9 @@ static void add_kind(const struct campaign *c, const struct kind *k, struct json
     json_key_cstr(j, "fingerprint", k->fingerprint);
     json_key_cstr(j, "identifier", k->identifier);
     json_key_cstr(j, "status", k->status);
+    if (standing_counts(k->standing)) {
+        json_key_cstr(j, "state", state_name(k));
+    }
     json_key_cstr(j, "rule", k->rule->id);
     json_key_bool(j, "known", k->known);
     bug_match_json(&k->match, j);
@@ -65,6 +68,9 @@ static void add_kind(const struct campaign *c, const struct kind *k, struct json
         json_object(j);
         json_key_cstr(j, "scenario", c->parts.items[k->runs.items[i].part].s->name);
         json_key_u64(j, "seed", k->runs.items[i].seed);
+        if (k->runs.items[i].rerun.recording != NULL) {
+            json_key_cstr(j, "recording", k->runs.items[i].rerun.recording->path);
+        }
         if (k->runs.items[i].flags != NULL) {
             json_key_cstr(j, "drawn_flags", k->runs.items[i].flags);
         }
@@ -133,6 +139,7 @@ void campaign_json(const struct campaign *c, struct buf *out)
     json_key_u64(&j, "runs", c->done);
     json_key_u64(&j, "runs_with_known_bugs", c->with_known_bugs);
     json_key_u64(&j, "repeated_failures", c->open_failures);
+    json_key_u64(&j, "reruns", c->reruns.count);
     json_key_u64(&j, "forked", c->forked);
     json_key_u64(&j, "planned", c->total);
     json_key_u64(&j, "shard", c->options.shard);
@@ -143,6 +150,7 @@ void campaign_json(const struct campaign *c, struct buf *out)
         add_kind(c, c->result.kinds.items[i], &j);
     }
     json_array_end(&j);
+    states_json(c, &j);
     stalls_json(c, &j);
     add_left_out(c, &j);
     focus_json(c, &j);

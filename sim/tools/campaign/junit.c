@@ -75,6 +75,7 @@ static void add_failure(struct suite *s, const struct occurrence *o, const char 
     if (c->baseline != NULL) {
         buf_printf(&s->message, "%s: ", o->kind->status);
     }
+    buf_add_str(&s->message, o->kind->is_still_open ? "still open: " : "");
     buf_add_slice(&s->message, reason_line(run->reason, 0));
     buf_printf(&s->message, ": %llu of %llu seeds, %s", (unsigned long long)o->runs,
                (unsigned long long)c->parts.items[o->part].runs, o->kind->identifier);
@@ -91,8 +92,8 @@ static void add_failure(struct suite *s, const struct occurrence *o, const char 
     bug_match_write(run->match, 0, &s->text);
     if (c->baseline != NULL) {
         baseline_tell_failure(c, o->kind, &s->text);
-    } else if (o->kind->trial != NULL) {
-        tell_retest(c, o->kind->trial, 0, "", &s->text);
+    } else {
+        state_tell_open(c, o->kind, 0, "", &s->text);
     }
     buf_printf(&s->text, "%s\nin full:\n%s\n    ", others, run->reason);
     add_element(s, "failure", verdict_name(o->kind->verdict));
@@ -121,6 +122,7 @@ static void add_notes(struct suite *s, size_t part)
             buf_add_str(&s->text, "\n");
         }
     }
+    states_tell_resolved(s->c, part, &s->text);
     not_done_sums_write(&s->c->parts.items[part].not_done, "not done in ", &s->text);
     if (s->text.len > 0) {
         add_element(s, "system-out", NULL);

@@ -2,6 +2,7 @@
 #include "base/each.h"
 #include "campaign/baseline.h"
 #include "impl.h"
+#include "resultdb/attempts.h"
 #include "resultdb/open_failures.h"
 #include "resultdb/shard.h"
 #include "shard_findings.h"
@@ -207,11 +208,20 @@ static const char *label_of(const void *ctx, const struct resultdb_finding *row)
     return label;
 }
 
+static void tell_resolved(void *out, const struct resultdb_failure_state *row)
+{
+    buf_printf(out, "\nRESOLVED  %s\n     in:      %s\n", row->identifier, row->scenario);
+    tell_labelled(5, "", row->note, out);
+}
+
 static enum verdict check_campaign(struct merged *m, struct resultdb *store)
 {
     const struct resultdb_shard *first = m->shards;
     enum verdict worst = VERDICT_PASS;
     uint64_t next = 1;
+    if (*first->test != '\0') {
+        buf_printf(m->out, "test %s: ", first->test);
+    }
     buf_printf(m->out, "campaign %.8s, seeds %s, build %s: %zu of %llu shards\n", first->campaign,
                first->seeds, first->build, m->count, (unsigned long long)first->shards);
     for (const struct resultdb_shard *s = first; s < first + m->count; s++) {
@@ -227,8 +237,13 @@ static enum verdict check_campaign(struct merged *m, struct resultdb *store)
     }
     worst = worse(worst, check_gap(next, first->shards, first->shards, m->out));
     worst = worse(worst, check_comparison(m, store));
-    if ((verdict_fails(worst) || m->is_undecided) &&
-        shard_findings_tell(store, first->campaign, label_of, m, m->out) != 0) {
+    const struct resultdb_state_reader resolved = {tell_resolved, m->out};
+    int err =
+        m->count == first->shards ? resultdb_resolved_read(store, first->campaign, &resolved) : 0;
+    if (err == 0 && (verdict_fails(worst) || m->is_undecided)) {
+        err = shard_findings_tell(store, first->campaign, label_of, m, m->out);
+    }
+    if (err != 0) {
         buf_printf(m->out, "  the failures cannot be read: %s\n", resultdb_error(store));
     }
     return worst;
@@ -279,7 +294,8 @@ int campaign_check_shards(struct resultdb *store, const struct resultdb_shard *s
         comparison_init(&m.comparison, out->mem);
         worst = worse(worst, check_campaign(&m, store));
         is_undecided |= m.is_undecided;
-        if (m.count < m.shards->shards && incomplete != NULL) {
+        if (m.count < m.shards->shards && incomplete != NULL &&
+            strcmp(incomplete->test, m.shards->test) == 0) {
             buf_printf(out,
                        "  these shards and those of %.8s do not belong together: their %s differ\n",
                        incomplete->campaign, difference_between(incomplete, m.shards));

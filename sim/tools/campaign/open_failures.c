@@ -12,12 +12,6 @@ static char *copy(const struct campaign *c, const char *text)
     return mem_strdup(c->mem, text, strlen(text));
 }
 
-static struct slice platform_of(const struct campaign *c)
-{
-    struct slice on = slice_str(c->options.target != NULL ? c->options.target->name : "sim");
-    return slice_cut(&on, '=');
-}
-
 static uint64_t baseline_of(const struct campaign *c)
 {
     return shard_hash_binaries(c->options.baseline, c->options.baseline_files);
@@ -114,6 +108,17 @@ static struct reason_layout parse_layout(struct slice text)
     return layout;
 }
 
+static bool is_edited(const struct resultdb_open_failure *row, const struct part *part)
+{
+    for (size_t i = 0; i < row->reproducer_count; i++) {
+        const struct resultdb_reproducer *r = &row->reproducers[i];
+        if (strcmp(r->scenario, part->s->name) == 0 && r->scenario_hash != part->hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct kept_failure *read_kept(const struct campaign *c,
                                       const struct resultdb_open_failure *row, size_t part)
 {
@@ -129,8 +134,11 @@ static struct kept_failure *read_kept(const struct campaign *c,
     k->verdict = k->rule->verdict;
     k->fingerprint = copy(c, row->fingerprint);
     k->identifier = copy(c, row->identifier);
-    k->reason = copy(c, row->reason);
-    k->layout = parse_layout(slice_str(row->layout));
+    /* The reason of a step or an expectation quotes the file. */
+    const bool is_outdated = kind_is_at_step(k) && is_edited(row, &c->parts.items[part]);
+    k->reason =
+        copy(c, is_outdated ? "it has not failed since the scenario was edited" : row->reason);
+    k->layout = parse_layout(slice_str(is_outdated ? "" : row->layout));
     k->match = match_of(row);
     k->known = is_accepted(c, row, part, row->fingerprint, row->identifier);
     reference_name_failure(c, k, part);
@@ -203,11 +211,10 @@ static void take_failure(void *ctx, const struct resultdb_open_failure *stored)
 
     /* Several shards may have found the same failure. Regressions are read first. */
     struct trial *same = open_trial_named(c, row->failure);
-    struct trial *trial = trial_add(c, row->failure);
-    trial->kept = read_kept(c, row, part);
-    trial->kept->kind.trial = trial;
+    struct kept_failure *kept = read_kept(c, row, part);
+    struct trial *trial = trial_add(c, row->failure, &kept->kind);
+    trial->kept = kept;
     trial->seeds_used = row->seeds_used;
-    trial->kind = &trial->kept->kind;
     trial->is_retested = trial->kept->is_regression || c->baseline == NULL;
     if (trial->kind->known && !row->is_accepted) {
         trial->closed_as = "accepted";
@@ -243,17 +250,15 @@ bool open_failures_are_kept(const struct campaign *c)
 
 int open_failures_load(struct campaign *c, struct buf *why)
 {
-    struct resultdb *store = NULL;
     if (!open_failures_are_kept(c)) {
         return 0;
     }
-    int err = resultdb_open(c->options.db, c->mem, &store, why);
-    if (err == 0 &&
-        (err = resultdb_open_failures_read(store, platform_of(c), take_failure, c)) != 0) {
+    int err = resultdb_open(c->options.db, c->mem, &c->store, why);
+    if (err == 0 && (err = resultdb_open_failures_read(c->store, storing_platform(c),
+                                                       storing_test(c), take_failure, c)) != 0) {
         buf_printf(why, "%s: %s; its open failures were not tested", c->options.db,
-                   resultdb_error(store));
+                   resultdb_error(c->store));
     }
-    resultdb_close(store);
     return err;
 }
 
@@ -315,15 +320,18 @@ static int write_failure(struct campaign *c, const struct trial *trial, const ch
     const struct kept_failure *kept = trial->kept != NULL ? trial->kept : &none;
     const struct kind *k = trial->kind;
     const struct run_key from =
-        k->runs.count > 0 ? (struct run_key){kind_example(k)->part, kind_example(k)->seed, false}
-                          : kept->from;
+        trial->kept == NULL ? (struct run_key){kind_example(k)->part, kind_example(k)->seed, false}
+                            : kept->from;
+    const struct kind *latest =
+        trial->seen != NULL && kinds_are_alike(k, trial->seen) ? trial->seen : k;
+    const struct reason_layout *parts = &latest->layout;
     ARRAY(struct resultdb_reproducer) reproducers = {0};
     const bool is_former = is_known_as_former(c, k, from.part);
     struct buf former = {.mem = c->mem};
     char layout[96];
     run_former_identifier(&k->former, &former);
-    fmt(layout, sizeof(layout), "%d %d %u %u %u %u %u", k->layout.at.line, k->layout.at.column,
-        k->layout.law, k->layout.expected, k->layout.got, k->layout.why, k->layout.tail);
+    fmt(layout, sizeof(layout), "%d %d %u %u %u %u %u", parts->at.line, parts->at.column,
+        parts->law, parts->expected, parts->got, parts->why, parts->tail);
     for (size_t i = 0; i < trial->reproducers.count && trial->closed_as == NULL; i++) {
         *ARRAY_PUSH(c->mem, reproducers) = row_of(c, trial, &trial->reproducers.items[i]);
     }
@@ -331,7 +339,7 @@ static int write_failure(struct campaign *c, const struct trial *trial, const ch
         c->store, &(struct resultdb_open_failure){
                       .id = kept->id,
                       .version = kept->version + 1,
-                      .platform = platform_of(c),
+                      .platform = storing_platform(c),
                       .failure = trial->name,
                       .compared_as = k->compared_as,
                       .status = status,
@@ -346,7 +354,7 @@ static int write_failure(struct campaign *c, const struct trial *trial, const ch
                       .rule = k->rule->id,
                       .fingerprint = is_former ? k->former.fingerprint : k->fingerprint,
                       .identifier = is_former ? buf_cstr(&former) : k->identifier,
-                      .reason = k->reason,
+                      .reason = latest->reason,
                       .layout = layout,
                       .bug = kind_bug_name(k),
                       .server = k->match.version,

@@ -52,6 +52,7 @@ uint64_t reference_hash_setup(const struct campaign *c, const struct target *tar
     struct buf text = {.mem = c->mem};
     buf_printf(&text, "%s %s %llu %llx\n", c->options.build, arch_name(),
                (unsigned long long)c->options.events_limit, (unsigned long long)files_checksum);
+    buf_add_str(&text, c->options.test != NULL ? c->options.test : "");
     run_tested_build(target, &(struct app_commands){0}, c->options.build, &text);
     uint64_t hash = run_inputs_hash(target, &c->options.apps, hash_slice(buf_slice(&text), 0));
     buf_fini(&text);

@@ -1,9 +1,9 @@
 /* A campaign begins with the seeds whose failures its results file has as open; retests.c adds
- * fresh seeds later. It also records there what has become of each failure. */
+ * fresh seeds later. */
 #include "base/each.h"
 #include "base/hash.h"
-#include "impl.h"
 #include "resultdb/failures.h"
+#include "storing.h"
 
 #define SEEDS_PER_FAILURE 3
 
@@ -19,7 +19,8 @@ bool repeats_are_planned(const struct campaign *c, struct run_key run)
 
 static void plan_open_failure(struct campaign *c, struct run_key run)
 {
-    (void)map_put(&c->planned, key_of(run), c);
+    /* The value tells these runs from other resumed ones. */
+    (void)map_put(&c->planned, key_of(run), &c->repeats);
     *ARRAY_PUSH(c->mem, c->repeats) = run;
     c->open_failures++;
     c->total += run.seed - c->options.seed_first >= c->seeds;
@@ -35,7 +36,7 @@ uint64_t repeats_resume(struct campaign *c, uint64_t number, struct run_key run)
     return REPEAT_NUMBER + c->repeats_begun++;
 }
 
-static void add_open(void *ctx, const char *scenario, uint64_t seed)
+static void add_open(void *ctx, const char *scenario, uint64_t seed, const char *identifier)
 {
     struct campaign *c = ctx;
     uint64_t index = seed - c->options.seed_first;
@@ -45,21 +46,35 @@ static void add_open(void *ctx, const char *scenario, uint64_t seed)
         bool is_planned = index < c->seeds;
         bool is_ours = !is_planned || (index + part) % c->options.shards == c->options.shard - 1;
         const struct run_key run = {part, seed, is_planned};
-        if (is_ours && strcmp(c->parts.items[part].s->name, scenario) == 0 &&
-            !repeats_are_planned(c, run)) {
+        if (!is_ours || strcmp(c->parts.items[part].s->name, scenario) != 0) {
+            continue;
+        }
+        if (!repeats_are_planned(c, run)) {
             plan_open_failure(c, run);
+        }
+        if (map_get(&c->planned, key_of(run)) == &c->repeats) {
+            *ARRAY_PUSH(c->mem, c->failed_seeds) = (struct failed_seed){
+                run, mem_strdup(c->mem, identifier, strlen(identifier)), false};
         }
     }
 }
 
 void repeats_add_open(struct campaign *c)
 {
-    struct slice on = slice_str(c->options.target != NULL ? c->options.target->name : "sim");
     if (c->options.repeats_open_failures &&
-        resultdb_open_failures(c->store, slice_cut(&on, '='), SEEDS_PER_FAILURE, add_open, c) !=
-            0) {
+        resultdb_open_failures(c->store, storing_platform(c), storing_test(c), SEEDS_PER_FAILURE,
+                               add_open, c) != 0) {
         buf_printf(&c->not_stored, "%s: %s; its open failures were not repeated", c->options.db,
                    resultdb_error(c->store));
+    }
+}
+
+void repeats_note_pass(struct campaign *c, uint64_t number)
+{
+    for (size_t i = 0; i < c->failed_seeds.count; i++) {
+        struct failed_seed *failed = &c->failed_seeds.items[i];
+        failed->has_passed |= failed->run.part == number_part(c, number) &&
+                              failed->run.seed == number_seed(c, number);
     }
 }
 
@@ -86,40 +101,9 @@ void repeats_tell(const struct campaign *c, struct buf *out)
         buf_printf(out, "first repeated %zu run%s that had failed in %s: %zu failed again\n",
                    c->open_failures, c->open_failures == 1 ? "" : "s", c->options.db, failed);
     }
-    POINTER_EACH (trial, c->trials) {
-        if (trial->kept != NULL && !trial_is_open(trial) &&
-            (trial->is_retested || !trial->is_accepted) && !trial->is_duplicate) {
-            buf_printf(out, "closed as %s: %s\n",
-                       trial->closed_as != NULL ? trial->closed_as : "inherited",
-                       trial->kind->identifier);
-            tell_retest(c, trial, 2, "", out);
-        }
+    if (c->reruns.count > 0) {
+        buf_add_str(out, "the runs include ");
+        campaign_plural(c->reruns.count, "rerun", out);
+        buf_add_str(out, " of open failures with fresh seeds\n");
     }
-}
-
-int repeats_store_statuses(struct campaign *c)
-{
-    struct buf why = {.mem = c->mem};
-    int err = resultdb_open(c->options.db, c->mem, &c->store, &why);
-    POINTER_EACH (k, c->kinds) {
-        for (size_t i = 0; i < k->runs.count && err == 0; i++) {
-            const struct failed_run *run = &k->runs.items[i];
-            err = resultdb_failure_status(c->store, c->parts.items[run->part].s->name, run->seed,
-                                          k->identifier, k->status);
-        }
-    }
-    if (err == 0 && c->baseline != NULL) {
-        err = reference_save(c);
-    }
-    err = err == 0 ? shard_record(c) : err;
-    if (err == 0 && shard_is_finished(c)) {
-        err = open_failures_save(c);
-    }
-    if (err == 0 && c->options.is_resumable && shard_is_finished(c)) {
-        err = resume_end(c);
-    }
-    resultdb_close(c->store);
-    c->store = NULL;
-    buf_fini(&why);
-    return err;
 }

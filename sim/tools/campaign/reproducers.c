@@ -1,14 +1,10 @@
 /* Chooses the failed runs that a trial repeats, and records them. A recording has the faults and
  * requests of a failed run, so it fails far more often than the scenario that drew them. */
-#define _DEFAULT_SOURCE
-#include <errno.h>
-#include <stdio.h>
-#include <sys/stat.h>
-
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
 #include "journal/journal.h"
+#include "outfile/outfile.h"
 #include "runner/moments.h"
 #include "trial.h"
 
@@ -57,7 +53,7 @@ static void try_recording(const struct trial_runner *runner, const struct kind *
     size_t count = 0;
     if (scenario_parse(text, runner->c->parts.items[from.part].s->path, &s, &mistakes, &count) ==
         0) {
-        struct run *run = trial_finished_run(runner, s, from.seed, TESTED, cut_ns);
+        struct run *run = trial_finished_run(runner, s, from.seed, TESTED, cut_ns, false);
         const struct failure *f = find_failure(run, k);
         if (f != NULL) {
             run_identifier(f->checker, &f->cause, out);
@@ -78,8 +74,8 @@ static void work_record(void *ctx, const struct pool_job *given, struct buf *out
     const struct run_key from = job_reproducer(job)->from;
     struct buf text = {.mem = out->mem};
     struct buf identifier = {.mem = out->mem};
-    struct run *run =
-        trial_finished_run(runner, c->parts.items[from.part].s, from.seed, TESTED, INT64_MAX);
+    struct run *run = trial_finished_run(runner, c->parts.items[from.part].s, from.seed, TESTED,
+                                         INT64_MAX, false);
     int64_t cut_ns = propose_cut(run, k);
     run_write(run, c->options.build, &text);
     run_free(run);
@@ -226,14 +222,15 @@ static void add_runs(struct trial_runner *runner, struct trial *trial, const str
         if (!is_chosen(runner, trial, k, run, choice)) {
             continue;
         }
-        if (run->recording == NULL && count_new(trial) < RECORDINGS_MAX && is_recordable(c, run)) {
+        if (run->rerun.recording == NULL && count_new(trial) < RECORDINGS_MAX &&
+            is_recordable(c, run)) {
             *ARRAY_PUSH(c->mem, runner->jobs) =
                 (struct trial_job){.trial = trial, .reproducer = trial->reproducers.count};
         }
         struct reproducer *r = push_reproducer(c, trial, k, run->part, run->seed);
         r->is_shared = choice.is_shared;
-        if (run->recording != NULL) {
-            r->recording = reproducer_parse(c, run->recording->text, run->part);
+        if (run->rerun.recording != NULL) {
+            r->recording = reproducer_parse(c, run->rerun.recording->text, run->part);
         }
     }
 }
@@ -277,14 +274,14 @@ int reproducers_record(struct trial_runner *runner)
     return err;
 }
 
-/* Retests are left out, because only the failed ones are among the campaign's runs. */
+/* Retests are left out, because they have other rates. */
 static struct rate rate_in_part(const struct campaign *c, const struct trial *trial, size_t part)
 {
-    struct rate rate = {0, c->parts.items[part].runs};
+    struct rate rate = {0, c->parts.items[part].runs - c->parts.items[part].reruns};
     POINTER_EACH (k, c->kinds) {
         for (size_t i = 0; i < k->runs.count && k->trial == trial; i++) {
             const struct failed_run *run = &k->runs.items[i];
-            rate.failed += run->part == part && run->retest_of == NULL && rate.failed < rate.seeds;
+            rate.failed += run->part == part && run->rerun.of == NULL && rate.failed < rate.seeds;
         }
     }
     return rate;
@@ -332,23 +329,27 @@ const struct reproducer *trial_best(const struct trial *trial)
     return best;
 }
 
-char *reproducer_save(const struct campaign *c, const struct reproducer *r)
+void reproducer_set_path(const struct campaign *c, struct reproducer *r)
 {
-    const struct slice text = r->recording->text;
     struct buf path = {.mem = c->mem};
-    char *saved = NULL;
-    buf_printf(&path, CAMPAIGN_FAILURES "/%s-%llu.yaml", c->parts.items[r->from.part].s->name,
-               (unsigned long long)r->from.seed);
-    FILE *file = mkdir(CAMPAIGN_FAILURES, 0777) == 0 || errno == EEXIST
-                     ? fopen(buf_cstr(&path), "wb")
-                     : NULL;
-    if (file != NULL) {
-        const bool is_written = fwrite(text.ptr, 1, text.len, file) == text.len;
-        saved =
-            fclose(file) == 0 && is_written ? mem_strdup(c->mem, buf_cstr(&path), path.len) : NULL;
+    if (r->recording != NULL && r->path == NULL) {
+        buf_printf(&path, CAMPAIGN_FAILURES "/%s%s%s-%llu.yaml", storing_test(c),
+                   c->options.test != NULL ? "+" : "", c->parts.items[r->from.part].s->name,
+                   (unsigned long long)r->from.seed);
+        r->recording->path = r->path = mem_strdup(c->mem, buf_cstr(&path), path.len);
     }
     buf_fini(&path);
-    return saved;
+}
+
+bool reproducer_save(const struct campaign *c, struct reproducer *r)
+{
+    struct buf why = {.mem = c->mem};
+    reproducer_set_path(c, r);
+    const bool is_saved = r->recording != NULL &&
+                          outfile_make_directory(CAMPAIGN_FAILURES, &why) == 0 &&
+                          outfile_write(r->path, OUTFILE_ANY, r->recording->text, &why) == 0;
+    buf_fini(&why);
+    return is_saved;
 }
 
 void reproducers_choose_example(struct campaign *c, struct trial *trial)
@@ -367,12 +368,13 @@ void reproducers_choose_example(struct campaign *c, struct trial *trial)
         example->layout = trial->kept->kind.layout;
         example->match = &trial->kept->kind.match;
     }
-    const bool has_own_run = trial->seen != NULL && kind_example(k)->recording == NULL;
+    const bool has_own_run = trial->seen != NULL && kind_example(k)->rerun.recording == NULL;
     if (r == NULL || (has_own_run && r->failures + trial->test.rounds == 0)) {
         return;
     }
-    example->recording_path = r->recording != NULL && counts ? reproducer_save(c, r) : NULL;
+    const bool is_saved =
+        counts && reproducer_save(c, &trial->reproducers.items[r - trial->reproducers.items]);
+    example->rerun.recording = is_saved ? r->recording : NULL;
     example->part = r->from.part;
-    example->seed =
-        r->recording == NULL || example->recording_path != NULL ? r->failing_seed : r->from.seed;
+    example->seed = r->recording == NULL || is_saved ? r->failing_seed : r->from.seed;
 }

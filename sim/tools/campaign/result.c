@@ -53,11 +53,29 @@ static struct occurrence *occurrence_of(struct campaign *c, struct finding *f, c
     return &f->scenarios.items[at];
 }
 
-static void add_kind(struct campaign *c, struct kind *k)
+static void add_runs(struct campaign *c, struct finding *f, const struct kind *k)
+{
+    ARRAY_EACH (run, k->runs) {
+        struct occurrence *o = occurrence_of(c, f, k, run);
+        o->runs++;
+        o->shortest = run_is_shorter(run, o->shortest) ? run : o->shortest;
+        *ARRAY_PUSH(c->mem, f->runs) = run;
+    }
+}
+
+static void set_standing(struct campaign *c, struct kind *k)
 {
     k->standing = standing_of(c, k);
+    k->is_still_open = state_is_still_open(c, k);
+    if (k->is_still_open && k->standing == STANDING_NEW) {
+        k->standing = STANDING_STILL_OPEN;
+    }
     k->status = c->baseline != NULL ? test_result_name(k->against_baseline) : "open";
     k->status = k->standing == STANDING_ACCEPTED ? "accepted" : k->status;
+}
+
+static void add_kind(struct campaign *c, const struct kind *k)
+{
     *ARRAY_PUSH(c->mem, c->result.kinds) = k;
     if (k->is_expected && k->standing == STANDING_ACCEPTED) {
         return; /* known_tell counts these */
@@ -71,11 +89,18 @@ static void add_kind(struct campaign *c, struct kind *k)
     if (k->runs.count == 0) {
         (void)occurrence_of(c, f, k, kind_example(k));
     }
-    ARRAY_EACH (run, k->runs) {
-        struct occurrence *o = occurrence_of(c, f, k, run);
-        o->runs++;
-        o->shortest = run_is_shorter(run, o->shortest) ? run : o->shortest;
-        *ARRAY_PUSH(c->mem, f->runs) = run;
+    add_runs(c, f, k);
+}
+
+/* Adds the reruns of an open failure to the finding of the campaign's own runs with it. */
+static void add_reruns(struct campaign *c, const struct trial *trial)
+{
+    for (size_t i = 0; i < c->result.findings.count; i++) {
+        struct finding *f = &c->result.findings.items[i];
+        if (f->kind->trial == trial && f->kind->standing == trial->seen->standing) {
+            add_runs(c, f, trial->kind);
+            return;
+        }
     }
 }
 
@@ -162,17 +187,25 @@ void result_compute(struct campaign *c)
 {
     struct campaign_result *r = &c->result;
     result_fini(c);
-    for (size_t i = 0; i < c->kinds.count; i++) {
-        add_kind(c, c->kinds.items[i]);
+    POINTER_EACH (k, c->kinds) {
+        set_standing(c, k);
+        add_kind(c, k);
     }
     /* An open failure counts even if none of the campaign's own runs has had it. */
     POINTER_EACH (trial, c->trials) {
+        if (trial->kept == NULL) {
+            continue;
+        }
+        set_standing(c, &trial->kept->kind);
         const bool counts = !trial->kind->known || trial->result == TEST_REGRESSION;
-        if (trial->kept != NULL && trial_is_open(trial) && counts &&
+        if (trial_is_open(trial) && counts &&
             (trial->seen == NULL || !standing_counts(trial->seen->standing))) {
             add_kind(c, &trial->kept->kind);
+        } else if (trial->seen != NULL) {
+            add_reruns(c, trial);
         }
     }
+    states_find_resolved(c);
     sort_stable(r->findings.items, r->findings.count, sizeof(struct finding), compare_findings,
                 NULL, c->mem);
     r->exit = verdict_exit(campaign_worst(c));
@@ -189,6 +222,10 @@ void result_fini(struct campaign *c)
         mem_free(c->mem, f->runs.items);
         mem_free(c->mem, f->scenarios.items);
     }
+    for (size_t i = 0; i < c->result.resolved.count; i++) {
+        buf_fini(&c->result.resolved.items[i].note);
+    }
+    mem_free(c->mem, c->result.resolved.items);
     mem_free(c->mem, c->result.findings.items);
     mem_free(c->mem, (void *)c->result.kinds.items);
     c->result = (struct campaign_result){0};

@@ -13,6 +13,7 @@ enum standing {
     STANDING_NO_RESULT, /* the run has the verdict undecided or unfinished */
     STANDING_KNOWN_BUG,
     STANDING_UNDECIDED,
+    STANDING_STILL_OPEN,
     STANDING_NEW,
     STANDING_REGRESSION,
     STANDINGS
@@ -36,11 +37,20 @@ struct finding {
     ARRAY(struct occurrence) scenarios; /* in the order of the parts */
 };
 
+/* A failure that was open, and that this campaign has closed. */
+struct resolved {
+    size_t part;
+    const char *identifier;
+    const char *closed_as;
+    struct buf note; /* the evidence */
+};
+
 struct campaign_result {
     ARRAY(const struct kind *) kinds; /* those of the runs, and then those that are still open */
     ARRAY(struct finding) findings;   /* the most important first */
-    size_t counts[STANDINGS];         /* of findings */
-    bool has_failure;                 /* some finding counts against the campaign */
+    ARRAY(struct resolved) resolved;
+    size_t counts[STANDINGS]; /* of findings */
+    bool has_failure;         /* some finding counts against the campaign */
     int exit;
     const char *comparison; /* what the exit code means beside a baseline; NULL: there is none */
     /* Beside a baseline: the exit code is at best BASELINE_UNTESTED, whatever the trials say. */

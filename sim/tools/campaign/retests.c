@@ -110,15 +110,14 @@ static bool has_failed_since(const struct trial *trial)
     return false;
 }
 
-/* Runs one batch. Clears *continues if further ones would be of no use. */
-static int run_batch(struct trial_runner *runner, struct trial *trial, uint64_t *seeds,
-                     bool *continues)
+/* Runs one batch. Clears needs_reruns if further ones would be of no use. */
+static int run_batch(struct trial_runner *runner, struct trial *trial)
 {
     const struct campaign *c = runner->c;
-    *seeds += plan_batch(runner, trial);
+    trial->reruns += plan_batch(runner, trial);
     runner->progress.total = runner->progress.done + runner->jobs.count;
-    const uint64_t failed_before = runner->failed_retests;
-    int err = failed_retests_run(runner);
+    const uint64_t failed_before = c->failing;
+    int err = trial_run_seeds(runner, TESTED);
     const uint64_t counted = count_side(runner, TESTED);
     if (err == 0 && c->baseline != NULL && has_failed_since(trial)) {
         err = trial_run_seeds(runner, BASELINE);
@@ -126,119 +125,54 @@ static int run_batch(struct trial_runner *runner, struct trial *trial, uint64_t 
     }
     decide(c, trial, false);
     /* Without a baseline, another failure has decided the campaign. */
-    const bool is_decided = c->baseline == NULL && runner->failed_retests > failed_before;
-    *continues = counted > 0 && trial->closing == CLOSING_PENDING && !is_decided &&
-                 (c->options.time_ns > 0 || *seeds < closing_test_budget(c->done));
+    const bool is_decided = c->baseline == NULL && c->failing > failed_before;
+    trial->needs_reruns =
+        counted > 0 && trial->closing == CLOSING_PENDING && !is_decided &&
+        (c->options.time_ns > 0 || trial->reruns < closing_test_budget(c->done - c->reruns.count));
     return err;
 }
 
-struct retest {
-    struct trial *trial;
-    uint64_t seeds;
-    bool continues;
-    bool is_accepted; /* a run had the failure under a new name that --known accepts */
-    bool has_failed;  /* a retest had it otherwise */
-};
-
-static void note_ends(const struct trial_runner *runner, struct retest *retest)
+static void conclude(const struct campaign *c, struct trial *trial)
 {
-    ARRAY_EACH (job, runner->jobs) {
-        retest->is_accepted |= job->side == TESTED && job->end == END_ACCEPTED;
-        retest->has_failed |= job->side == TESTED && job->end == END_WITH;
+    decide(c, trial, true);
+    if (trial->closing == CLOSING_INHERITED) {
+        trial->closed_as = "inherited";
+    } else if (has_recurred(c, trial)) {
+        trial->closing = CLOSING_RELAPSE;
+    } else if (has_recurred_as_accepted(c, trial) && trial->kind->runs.count == 0) {
+        trial->closed_as = "accepted";
+    } else if (trial->closing == CLOSING_FIXED) {
+        trial->closed_as = "fixed";
     }
-}
-
-static bool is_among_runs(const struct campaign *c, const struct trial *trial)
-{
-    POINTER_EACH (k, c->kinds) {
-        if (trial_matches(c, trial, k)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The passes of earlier nights say nothing about a fix if this batch has had the failure. */
-static void note_relapse(const struct trial_runner *runner, struct trial *trial)
-{
-    bool has_failed = false;
-    ARRAY_EACH (job, runner->jobs) {
-        if (job->side == TESTED && job->end == END_WITH) {
-            job_reproducer(job)->counts.since.seeds++;
-            job_reproducer(job)->counts.since.failed++;
-            has_failed = true;
-        }
-    }
-    for (size_t i = 0; i < trial->reproducers.count && has_failed; i++) {
-        closing_counts_restart(&trial->reproducers.items[i].counts);
-    }
-}
-
-/* An undecided failure can also close, in the rounds of its comparison. Their other failures get
- * only the time that is left after them, so one batch looks for those first. */
-static int look_for_other_failures(struct trial_runner *runner)
-{
-    struct campaign *c = runner->c;
-    int err = 0;
-    for (size_t at = 0; at < c->trials.count && err == 0; at++) {
-        struct trial *trial = c->trials.items[at];
-        if (!trial->is_retested && trial->closed_as == NULL && !trial->kind->known &&
-            trial->reproducers.count > 0 && !is_among_runs(c, trial)) {
-            runner->progress.total = runner->progress.done + plan_batch(runner, trial);
-            err = failed_retests_run(runner);
-            note_relapse(runner, trial);
-        }
-    }
-    return err;
+    trial->result =
+        c->baseline != NULL && trial->closed_as == NULL ? TEST_REGRESSION : TEST_UNDECIDED;
 }
 
 int retests_run(struct trial_runner *runner)
 {
     struct campaign *c = runner->c;
-    ARRAY(struct retest) all = {0};
     int err = 0;
     POINTER_EACH (trial, c->trials) {
-        if (trial->is_retested && trial->closed_as == NULL) {
-            const bool recurs = has_recurred(c, trial);
-            /* Without a baseline, the campaign has failed already in both cases. */
-            *ARRAY_PUSH(c->mem, all) =
-                (struct retest){.trial = trial,
-                                .continues = c->baseline != NULL || (!recurs && !c->by_failures),
-                                .is_accepted = has_recurred_as_accepted(c, trial)};
-        }
+        /* Without a baseline, the campaign has failed already in both cases. */
+        const bool is_decided = c->baseline == NULL && (has_recurred(c, trial) || c->by_failures);
+        trial->needs_reruns = trial->is_retested && trial->closed_as == NULL && !is_decided;
+        runner->progress.kinds += trial->needs_reruns;
     }
-    runner->progress.kinds = all.count;
     /* The failures take turns, so that each gets a share of the time. */
     for (bool has_run = true; has_run;) {
         has_run = false;
-        for (size_t i = 0; i < all.count && err == 0 && !trial_time_is_over(runner); i++) {
-            struct retest *it = &all.items[i];
-            if (it->continues) {
+        POINTER_EACH (trial, c->trials) {
+            if (trial->needs_reruns && err == 0 && !trial_time_is_over(runner)) {
                 has_run = true;
-                err = run_batch(runner, it->trial, &it->seeds, &it->continues);
-                note_ends(runner, it);
+                err = run_batch(runner, trial);
             }
         }
     }
-    err = err == 0 ? look_for_other_failures(runner) : err;
-    ARRAY_EACH (it, all) {
-        struct trial *trial = it->trial;
-        trial->is_out_of_time = it->continues && trial_time_is_over(runner);
-        decide(c, trial, true);
-        if (trial->closing == CLOSING_INHERITED) {
-            trial->closed_as = "inherited";
-        } else if (has_recurred(c, trial)) {
-            trial->closing = CLOSING_RELAPSE;
-        } else if (it->is_accepted && !it->has_failed) {
-            trial->closed_as = "accepted";
-        } else if (trial->closing == CLOSING_FIXED) {
-            trial->closed_as = "fixed";
+    POINTER_EACH (trial, c->trials) {
+        if (trial->is_retested && trial->closed_as == NULL) {
+            conclude(c, trial);
         }
-        trial->result =
-            c->baseline != NULL && trial->closed_as == NULL ? TEST_REGRESSION : TEST_UNDECIDED;
     }
-    mem_free(c->mem, all.items);
-    runner->jobs.count = 0;
     runner->spent = 0;
     return err;
 }

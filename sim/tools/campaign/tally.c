@@ -30,6 +30,7 @@ void kind_fini(struct mem *mem, const struct kind *k)
         mem_free(mem, run->match);
         origin_texts_fini(mem, &run->origin);
         mem_free(mem, run->flags);
+        mem_free(mem, run->own_identifier);
         mem_free(mem, run->stored_id);
     }
     mem_free(mem, k->runs.items);
@@ -96,16 +97,18 @@ static struct origin_texts copy_origin(struct mem *mem, const struct run_result 
                                  mem_strdup(mem, origin->json, strlen(origin->json))};
 }
 
-/* Lists the run under one of its failures: 0 is the worst one, and sum.further follows. Returns
- * true if that is not a known one. */
-static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_result *o,
-                        size_t index, bool crashed)
+/* Index 0 is the worst failure of the run, and sum.further follows. */
+static struct run_failure failure_at(const struct run_result *o, size_t index)
 {
-    const struct run_failure worst = run_worst_failure(&o->sum);
-    const struct run_failure *failure = index == 0 ? &worst : &o->sum.further[index - 1];
-    const enum verdict verdict = index == 0 ? o->sum.verdict : failure->rule->verdict;
-    size_t part = number_part(c, number);
-    struct kind *k = kind_of(c, part, verdict, failure);
+    return index == 0 ? run_worst_failure(&o->sum) : o->sum.further[index - 1];
+}
+
+static struct failed_run *add_run(struct campaign *c, struct kind *k, uint64_t number,
+                                  const struct run_result *o, size_t index)
+{
+    const struct run_failure listed = failure_at(o, index);
+    const struct run_failure *failure = &listed;
+    const size_t part = number_part(c, number);
     bool first = !kind_has_part(k, part);
     struct failed_run *run = ARRAY_PUSH(c->mem, k->runs);
     run->number = number;
@@ -123,8 +126,9 @@ static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_re
     run->sim_ns = o->sum.sim_ns;
     run->events = o->sum.events;
     run->ops = o->sum.ops;
-    run->crashed = crashed;
-    if (run_is_shorter(run, &k->runs.items[k->shortest])) {
+    run->crashed = o->hits == NULL;
+    run->rerun = number_rerun(c, number);
+    if (k->runs.count == 1 || run_is_shorter(run, &k->runs.items[k->shortest])) {
         k->shortest = k->runs.count - 1;
         k->match = failure->match;
         k->layout = failure->layout;
@@ -136,6 +140,21 @@ static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_re
     }
     if (result_is_stored(o)) {
         run->stored_id = mem_strdup(c->mem, o->stored_id, strlen(o->stored_id));
+    }
+    return run;
+}
+
+/* Lists the run under one of its failures. Returns true if that is not a known one. */
+static bool add_to_kind(struct campaign *c, uint64_t number, const struct run_result *o,
+                        size_t index)
+{
+    const struct run_failure failure = failure_at(o, index);
+    const enum verdict verdict = index == 0 ? o->sum.verdict : failure.rule->verdict;
+    struct kind *k = kind_of(c, number_part(c, number), verdict, &failure);
+    const struct failed_run *run = add_run(c, k, number, o, index);
+    if (run->rerun.of != NULL) {
+        comparison_link(&c->comparison, c->parts.items[run->part].hash, k->exact_name,
+                        k->compared_as);
     }
     c->worst = !k->known && verdict > c->worst ? verdict : c->worst;
     return !k->known;
@@ -150,18 +169,16 @@ static bool has_known_bug(const struct run_summary *sum)
     return found;
 }
 
-static void add_failure(struct campaign *c, uint64_t number, const struct run_result *o,
-                        bool crashed)
+static void add_failure(struct campaign *c, uint64_t number, const struct run_result *o)
 {
     bool counts = false;
     for (size_t i = 0; i <= o->sum.further_count; i++) {
-        counts |= add_to_kind(c, number, o, i, crashed);
+        counts |= add_to_kind(c, number, o, i);
     }
     /* A probable consequence is listed only if --known accepts every failure before it. */
     for (size_t i = 0; i < o->sum.secondary_count && !counts; i++) {
-        counts = add_to_kind(c, number, o, 1 + o->sum.further_count + i, crashed);
+        counts = add_to_kind(c, number, o, 1 + o->sum.further_count + i);
     }
-    c->whole += result_is_stored(o);
     c->failing += counts;
     c->expected += known_covers(c, number_part(c, number), &o->sum, false);
     c->disagreements += slice_starts_with(slice_str(o->fingerprint), "oracle/must") ||
@@ -187,7 +204,7 @@ static void add_app_calls(struct campaign *c, const struct figures *figures)
     c->app_calls.runs += has_counts;
 }
 
-void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, bool crashed)
+static struct part *add_verdict(struct campaign *c, uint64_t number, const struct run_result *o)
 {
     const struct run_summary *sum = &o->sum;
     struct part *part = &c->parts.items[number_part(c, number)];
@@ -195,16 +212,60 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, 
     part->verdicts[sum->verdict]++;
     part->wall_ns += sum->wall_ns;
     part->slowest_ns = sum->wall_ns > part->slowest_ns ? sum->wall_ns : part->slowest_ns;
+    c->done++;
+    c->whole += result_is_stored(o);
+    c->with_known_bugs += has_known_bug(sum);
+    c->events += sum->events;
+    c->ops += sum->ops;
+    c->sim_ns += sum->sim_ns;
+    return part;
+}
+
+/* Lists a rerun under its open failure, which has this identifier in it. */
+static void add_recurrence(struct campaign *c, uint64_t number, const struct run_result *o,
+                           const char *identifier)
+{
+    struct kind *k = number_rerun(c, number).of;
+    const struct bug_match match = k->match;
+    const struct position at = k->layout.at;
+    struct buf name = {.mem = c->mem};
+    size_t index = 1 + o->sum.further_count + o->sum.secondary_count;
+    do {
+        const struct run_failure failure = failure_at(o, --index);
+        buf_clear(&name);
+        run_identifier(failure.fingerprint, &failure.cause, &name);
+    } while (index > 0 && strcmp(buf_cstr(&name), identifier) != 0);
+    struct failed_run *run = add_run(c, k, number, o, index);
+    run->own_identifier = mem_strdup(c->mem, buf_cstr(&name), name.len);
+    /* The bug identifies the failure, and annotations need its line in the scenario. */
+    k->match = match;
+    if (run->rerun.recording != NULL) {
+        k->layout.at = run->layout.at = at;
+    }
+    buf_fini(&name);
+}
+
+void tally_add_rerun(struct campaign *c, uint64_t number, const struct run_result *o,
+                     const char *open_as)
+{
+    add_verdict(c, number, o)->reruns++;
+    if (verdict_fails(o->sum.verdict) && open_as != NULL) {
+        add_recurrence(c, number, o, open_as);
+    } else if (verdict_fails(o->sum.verdict)) {
+        add_failure(c, number, o);
+    }
+}
+
+void tally_add(struct campaign *c, uint64_t number, const struct run_result *o)
+{
+    const struct run_summary *sum = &o->sum;
+    struct part *part = add_verdict(c, number, o);
     part->reaches[sum->reach]++;
     part->steps_fired |= sum->steps_fired;
     tables_add_not_done(c, part, sum->not_done);
     outcome_sums_add(&part->outcomes, &o->outcome, NULL, number_seed(c, number));
     outcome_sums_add(&c->outcomes, &o->outcome, c->parts.count > 1 ? part->s->name : NULL,
                      number_seed(c, number));
-    c->done++;
-    c->events += sum->events;
-    c->ops += sum->ops;
-    c->sim_ns += sum->sim_ns;
     c->must_ns += sum->must_ns;
     c->cannot_ns += sum->cannot_ns;
     c->may_ns += sum->may_ns;
@@ -216,7 +277,6 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, 
     c->most_concurrent = MAX(c->most_concurrent, o->most_concurrent);
     c->runs_with_pauses += o->has_pauses;
     add_app_calls(c, &o->figures);
-    c->with_known_bugs += has_known_bug(sum);
     stalls_add(c, number, sum);
     focus_add(c, o);
     situations_add(c, &sum->situations);
@@ -228,6 +288,6 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o, 
         c->hits[i] += o->hits[i];
     }
     if (verdict_fails(sum->verdict)) {
-        add_failure(c, number, o, crashed);
+        add_failure(c, number, o);
     }
 }

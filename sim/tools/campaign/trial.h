@@ -3,14 +3,13 @@
  *
  *   trials.c         which failures get a trial, and the rounds on both builds
  *   retests.c        the seeds for regressions and other failures that are open
- *   failed_retests.c counts those of them that fail in another way
  *   reproducers.c    chooses and records the runs that a trial repeats
- *   trial_runner.c   gives the runs to workers
+ *   trial_runner.c   gives the runs to workers, and counts the reruns of open failures
  *   open_failures.c  reads and writes what the results file keeps of trials */
 #ifndef CAMPAIGN_TRIAL_H
 #define CAMPAIGN_TRIAL_H
 
-#include "impl.h"
+#include "storing.h"
 
 /* Of one trial, with those of earlier campaigns and without samples. */
 #define REPRODUCERS_MAX 10
@@ -18,9 +17,8 @@
 enum run_end {
     END_MISSING, /* the time was over */
     END_WITHOUT,
-    END_WITH,     /* the failure */
-    END_ACCEPTED, /* the failure, under a new name that --known accepts; only in a retest */
-    END_EARLY     /* something else has ended the run, so it does not count */
+    END_WITH, /* the failure */
+    END_EARLY /* something else has ended the run, so it does not count */
 };
 
 struct trial_job {
@@ -31,8 +29,9 @@ struct trial_job {
     enum run_end end;
     /* The run lacks the trial's failure, but has one that --known does not accept. */
     bool has_other_failure;
-    uint64_t other_failure;    /* a hash of the identifier of the first such one */
-    struct run_result *failed; /* of such a retest, until it is counted */
+    /* Of a rerun, until it is counted: its result, and with END_WITH its name for the failure. */
+    struct run_result *result;
+    char *open_as;
     bool is_twin;     /* an earlier job of the batch is the same run, and responds for both */
     size_t next_twin; /* index; 0: none */
 };
@@ -45,10 +44,8 @@ struct trial_runner {
     int64_t started_ns;
     uint64_t budget; /* runs for the comparisons */
     uint64_t spent;
-    uint64_t failed_retests;
-    /* Rounds of open failures in which the tested build had another one; one job for each. */
-    ARRAY(struct trial_job) failed_rounds;
-    size_t first_trial; /* those before it get no further rounds */
+    size_t assigned; /* kinds that have got their trial */
+    size_t begun;    /* trials */
 };
 
 static inline const struct scenario *reproducer_scenario(const struct campaign *c,
@@ -68,30 +65,25 @@ typedef void trial_take_fn(struct trial_runner *runner, struct trial_job *job,
 bool trial_time_is_over(const struct trial_runner *runner);
 /* Does all jobs, even after the time limit. */
 int trial_run_all(struct trial_runner *runner, pool_work *work, trial_take_fn *take);
-/* Does the jobs of this side, or with SIDES of both, as far as the time allows. */
-int trial_run_timed(struct trial_runner *runner, enum side side, pool_work *work,
-                    trial_take_fn *take);
-/* Likewise, and sets their `end`. */
+/* Does the jobs of this side, or with SIDES of both, as far as the time allows, and sets their
+ * `end`. Those of open failures on the tested build are reruns: runs of the campaign, which can add
+ * to c->kinds. */
 int trial_run_seeds(struct trial_runner *runner, enum side side);
 /* Returns the seed with this number, which no other shard or earlier campaign has used. */
 uint64_t trial_seed(const struct campaign *c, const struct reproducer *r, uint64_t number);
 /* In a worker: returns a finished run, which the caller frees. */
 struct run *trial_finished_run(const struct trial_runner *runner, const struct scenario *s,
-                               uint64_t seed, enum side side, int64_t cut_ns);
-/* In a worker: appends the failures of the job's run. */
-void trial_write_failures(const struct trial_runner *runner, const struct trial_job *job,
-                          const struct run *run, struct buf *out);
-/* Sets the job's `end` and `has_other_failure` from them. Empty: the worker has crashed. */
-void trial_read_failures(const struct trial_runner *runner, struct trial_job *job,
-                         struct slice failures);
+                               uint64_t seed, enum side side, int64_t cut_ns, bool records);
 
 /* reproducers.c */
 /* True if both builds can run the scenario. */
 bool reproducer_can_run(const struct campaign *c, const struct scenario *s);
 /* Returns NULL if the text is no scenario that both builds can run. */
 struct scenario *reproducer_parse(const struct campaign *c, struct slice text, size_t part);
-/* Writes the recording to a file. The caller frees its path; NULL: it could not be written. */
-char *reproducer_save(const struct campaign *c, const struct reproducer *r);
+/* Gives the recording, if there is one, the path that messages and commands name. */
+void reproducer_set_path(const struct campaign *c, struct reproducer *r);
+/* Also writes it there. False: there is none, or it could not be written. */
+bool reproducer_save(const struct campaign *c, struct reproducer *r);
 /* Adds failed runs of this campaign to the trial, and jobs that record them. */
 void reproducers_choose(struct trial_runner *runner, struct trial *trial);
 int reproducers_record(struct trial_runner *runner);
@@ -106,20 +98,13 @@ int retests_run(struct trial_runner *runner);
 /* The caller frees its `strata`. */
 struct closing_test retest_of(const struct campaign *c, const struct trial *trial);
 
-/* failed_retests.c: like trial_run_seeds for the tested build. It can add to c->kinds. */
-int failed_retests_run(struct trial_runner *runner);
-/* Keeps the rounds of this batch that are failed retests, if their failure is new. */
-void failed_rounds_note(struct trial_runner *runner);
-/* Makes them failed runs of the campaign, even after the time limit. It can add to c->kinds. */
-int failed_rounds_run(struct trial_runner *runner);
-
 /* trials.c */
-struct trial *trial_add(struct campaign *c, const char *name);
+struct trial *trial_add(struct campaign *c, const char *name, struct kind *k);
 /* True if a failure of this campaign is that of the trial. */
 bool trial_matches(const struct campaign *c, const struct trial *trial, const struct kind *k);
 
 /* open_failures.c */
-/* Adds a trial for each open failure of the campaign's scenarios. */
+/* Opens c->store, and adds a trial for each open failure of the campaign's scenarios. */
 int open_failures_load(struct campaign *c, struct buf *why);
 
 #endif

@@ -1,6 +1,5 @@
 /* Runs the jobs of trials in worker processes, and finds the failure of a trial in their runs. */
 #include "base/each.h"
-#include "base/hash.h"
 #include "base/macros.h"
 #include "journal/journal.h"
 #include "rules/table.h"
@@ -26,10 +25,12 @@ uint64_t trial_seed(const struct campaign *c, const struct reproducer *r, uint64
 }
 
 struct run *trial_finished_run(const struct trial_runner *runner, const struct scenario *s,
-                               uint64_t seed, enum side side, int64_t cut_ns)
+                               uint64_t seed, enum side side, int64_t cut_ns, bool records)
 {
     struct run_options options = job_options(runner->c, seed);
     options.target = runner->targets[side];
+    options.record =
+        records && run_has_processes(s, &options) && target_can(options.target, HAS_VIRTUAL_TIME);
     struct run *run = run_new(s, &options);
     if (cut_ns != INT64_MAX) {
         run_cut_at(run, cut_ns);
@@ -40,8 +41,8 @@ struct run *trial_finished_run(const struct trial_runner *runner, const struct s
 
 /* Writes a byte that tells whether the run ended early, and its failures, each under its name and
  * its former name. */
-void trial_write_failures(const struct trial_runner *runner, const struct trial_job *job,
-                          const struct run *run, struct buf *out)
+static void write_failures(const struct trial_runner *runner, const struct trial_job *job,
+                           const struct run *run, struct buf *out)
 {
     const struct campaign *c = runner->c;
     const struct reproducer *r = job_reproducer(job);
@@ -69,17 +70,6 @@ void trial_write_failures(const struct trial_runner *runner, const struct trial_
     }
 }
 
-static void work_seed(void *ctx, const struct pool_job *given, struct buf *out)
-{
-    const struct trial_runner *runner = ctx;
-    const struct trial_job *job = &runner->jobs.items[given->tag];
-    const struct reproducer *r = job_reproducer(job);
-    struct run *run = trial_finished_run(runner, reproducer_scenario(runner->c, r), job->seed,
-                                         job->side, r->cut_ns);
-    trial_write_failures(runner, job, run, out);
-    run_free(run);
-}
-
 /* True if a failure with another identifier is the same as `k`: the same bug, or else a stall under
  * the same rule, because the stuck goroutine varies from seed to seed. If only one of two such
  * stalls is a known bug, the baseline must have had the identifier of `k` in the manner of the
@@ -96,16 +86,19 @@ static bool is_other_form(const struct campaign *c, const struct kind *k, struct
            comparison_was_shown(&c->comparison, k->exact_name, bug);
 }
 
-void trial_read_failures(const struct trial_runner *runner, struct trial_job *job,
-                         struct slice failures)
+/* Sets the job's `end` and `has_other_failure`, and returns the run's identifier for the failure of
+ * the trial. `failures` is empty if the worker has crashed. */
+static struct slice read_failures(const struct trial_runner *runner, struct trial_job *job,
+                                  struct slice failures)
 {
     const struct kind *k = job->trial->kind;
     struct seen_failure seen;
+    struct slice found = slice_str("");
     bool has_failed = false;
     if (failures.len == 0) {
         job->end = k->rule == rule_at(RULE_WORKER_SURVIVES) ? END_WITH : END_EARLY;
         job->has_other_failure = job->end != END_WITH;
-        return;
+        return found;
     }
     job->end = failures.ptr[0] != 0 ? END_EARLY : END_WITHOUT;
     for (struct slice rest = slice_from(failures, 1); rest.len > sizeof(seen);) {
@@ -118,22 +111,76 @@ void trial_read_failures(const struct trial_runner *runner, struct trial_job *jo
         /* An accepted failure counts only beside a baseline. */
         const bool counts = !seen.is_known || runner->c->baseline != NULL;
         if (had_name && seen.is_known && !k->known && job->trial->is_retested) {
-            job->end = job->end == END_WITH ? END_WITH : END_ACCEPTED;
+            /* --known accepts it under its new name. */
+            job->end = job->end == END_WITH ? END_WITH : END_EARLY;
         } else if (counts && (has_name || had_name || is_other_form(runner->c, k, seen))) {
             job->end = END_WITH;
+            found = name;
         }
-        if (!has_failed && !seen.is_known && !seen.is_warning) {
-            has_failed = true;
-            job->other_failure = hash64(name.ptr, name.len, 0);
-        }
+        has_failed |= !seen.is_known && !seen.is_warning;
     }
     job->has_other_failure = has_failed && job->end != END_WITH;
+    return found;
+}
+
+/* Twins are one run, and the jobs of open failures come first among them. */
+static struct rerun rerun_of(const struct trial_job *job)
+{
+    if (job->trial->kept == NULL || job->side != TESTED || job->is_twin) {
+        return (struct rerun){0};
+    }
+    return (struct rerun){&job->trial->kept->kind, job_reproducer(job)->recording};
+}
+
+/* Responds with the failures of the run, and for a rerun also as to any job of the campaign. */
+static void work_seed(void *ctx, const struct pool_job *given, struct buf *out)
+{
+    const struct trial_runner *runner = ctx;
+    struct trial_job job = runner->jobs.items[given->tag];
+    const struct reproducer *r = job_reproducer(&job);
+    const struct scenario *s = reproducer_scenario(runner->c, r);
+    const struct job rerun = {JOB_AHEAD, r->from.part, job.seed, -1, rerun_of(&job)};
+    const bool is_rerun = rerun.rerun.of != NULL;
+    const bool is_cut = r->cut_ns != INT64_MAX;
+    struct buf failures = {.mem = out->mem};
+    struct run *run =
+        trial_finished_run(runner, s, job.seed, job.side, r->cut_ns, is_rerun && !is_cut);
+    write_failures(runner, &job, run, &failures);
+    /* A failed rerun is reported as its command repeats it, without the cut. */
+    if (is_rerun && is_cut && verdict_fails(run_summary(run).verdict)) {
+        run_free(run);
+        run = trial_finished_run(runner, s, job.seed, TESTED, INT64_MAX, true);
+        (void)read_failures(runner, &job, buf_slice(&failures));
+        /* In a comparison, both builds have to be checked up to the same time. */
+        if (job.has_other_failure && job.trial->is_retested) {
+            buf_clear(&failures);
+            write_failures(runner, &job, run, &failures);
+        }
+    }
+    buf_add_u64(out, failures.len);
+    buf_add_slice(out, buf_slice(&failures));
+    if (is_rerun) {
+        job_report(runner->c, &rerun, run, out);
+        buf_add_u8(out, false); /* it is not forked */
+    }
+    buf_fini(&failures);
+    run_free(run);
 }
 
 static void take_end(struct trial_runner *runner, struct trial_job *job,
                      const struct pool_result *result)
 {
-    trial_read_failures(runner, job, result->crashed ? slice_str("") : result->answer);
+    struct campaign *c = runner->c;
+    struct reader answer = reader_of(result->crashed ? slice_str("") : result->answer);
+    const struct slice name = read_failures(runner, job, read_bytes(&answer, read_u64(&answer)));
+    if (rerun_of(job).of != NULL) {
+        struct pool_result rest = *result;
+        rest.answer = read_bytes(&answer, answer.len);
+        job->result = mem_alloc(c->mem, sizeof(*job->result));
+        job_take(c, reproducer_scenario(c, job_reproducer(job)), &rest, job->result);
+        job->open_as =
+            job->end == END_WITH ? mem_strdup(c->mem, (const char *)name.ptr, name.len) : NULL;
+    }
 }
 
 bool trial_time_is_over(const struct trial_runner *runner)
@@ -199,13 +246,37 @@ int trial_run_all(struct trial_runner *runner, pool_work *work, trial_take_fn *t
     return run_jobs(runner, SIDES, false, work, take);
 }
 
-int trial_run_timed(struct trial_runner *runner, enum side side, pool_work *work,
-                    trial_take_fn *take)
+static void count_rerun(struct campaign *c, struct trial_job *job)
 {
-    return run_jobs(runner, side, true, work, take);
+    const uint64_t number = REPEAT_NUMBER + c->repeats.count;
+    *ARRAY_PUSH(c->mem, c->repeats) =
+        (struct run_key){job_reproducer(job)->from.part, job->seed, false};
+    *ARRAY_PUSH(c->mem, c->reruns) = rerun_of(job);
+    c->total++;
+    if (verdict_fails(job->result->sum.verdict)) {
+        (void)reproducer_save(c, job_reproducer(job));
+    }
+    storing_add(c, number, job->result);
+    tally_add_rerun(c, number, job->result, job->open_as);
+    result_drop(c->mem, job->result);
+    mem_free(c->mem, job->result);
+    mem_free(c->mem, job->open_as);
+    job->result = NULL;
 }
 
 int trial_run_seeds(struct trial_runner *runner, enum side side)
 {
-    return trial_run_timed(runner, side, work_seed, take_end);
+    ARRAY_EACH (job, runner->jobs) {
+        if (rerun_of(job).of != NULL) {
+            reproducer_set_path(runner->c, job_reproducer(job));
+        }
+    }
+    const int err = run_jobs(runner, side, true, work_seed, take_end);
+    /* In the order of the jobs, so that the result does not depend on the number of workers. */
+    for (size_t i = 0; i < runner->jobs.count; i++) {
+        if (runner->jobs.items[i].result != NULL) {
+            count_rerun(runner->c, &runner->jobs.items[i]);
+        }
+    }
+    return err;
 }

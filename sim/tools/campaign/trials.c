@@ -61,10 +61,14 @@ bool trial_matches(const struct campaign *c, const struct trial *trial, const st
             (trial->kept != NULL && kinds_are_alike(trial->kind, k)));
 }
 
-struct trial *trial_add(struct campaign *c, const char *name)
+struct trial *trial_add(struct campaign *c, const char *name, struct kind *k)
 {
     struct trial *trial = mem_zalloc(c->mem, 1, sizeof(*trial));
     trial->name = mem_strdup(c->mem, name, strlen(name));
+    trial->kind = k;
+    trial->is_accepted = k->known;
+    trial->is_explained = is_explained(k);
+    k->trial = trial;
     *ARRAY_PUSH(c->mem, c->trials) = trial;
     return trial;
 }
@@ -79,36 +83,25 @@ static struct trial *find_trial(const struct campaign *c, const struct kind *k)
     return NULL;
 }
 
-/* Gives the kinds from `first_kind` on their trials. A trial is shown by a failure that --known
- * does not accept, if it has one. */
-static void assign_trials(struct campaign *c, size_t first_kind, size_t first_trial)
+/* A trial is shown by a failure that --known does not accept, if it has one. */
+static void assign_trial(struct campaign *c, struct kind *k)
 {
-    for (size_t at = first_kind; at < c->kinds.count; at++) {
-        const struct kind *k = c->kinds.items[at];
-        if (is_comparable(k) && (c->baseline != NULL || !k->known) && find_trial(c, k) == NULL) {
-            const char *name = trial_name(c, k);
-            trial_add(c, name)->kind = k;
-        }
+    if (!is_comparable(k) || (c->baseline == NULL && k->known)) {
+        return;
     }
+    struct trial *trial = find_trial(c, k);
+    trial = trial != NULL ? trial : trial_add(c, trial_name(c, k), k);
+    k->trial = trial;
+    trial->seen = trial->seen == NULL || (trial->seen->known && !k->known) ? k : trial->seen;
+    trial->kind = trial->kept != NULL ? trial->kind : trial->seen;
+    trial->is_accepted &= k->known;
+    trial->is_explained &= is_explained(k);
+}
 
-    for (size_t at = 0; at < c->trials.count; at++) {
-        struct trial *trial = c->trials.items[at];
-        if (at >= first_trial) {
-            trial->is_accepted = trial->kind->known;
-            trial->is_explained = is_explained(trial->kind);
-        }
-    }
-    for (size_t at = first_kind; at < c->kinds.count; at++) {
-        struct kind *k = c->kinds.items[at];
-        struct trial *trial = find_trial(c, k);
-        k->trial = trial;
-        if (trial != NULL) {
-            trial->seen =
-                trial->seen == NULL || (trial->seen->known && !k->known) ? k : trial->seen;
-            trial->kind = trial->kept != NULL ? trial->kind : trial->seen;
-            trial->is_accepted &= k->known;
-            trial->is_explained &= is_explained(k);
-        }
+static void assign_trials(struct trial_runner *runner)
+{
+    while (runner->assigned < runner->c->kinds.count) {
+        assign_trial(runner->c, runner->c->kinds.items[runner->assigned++]);
     }
 }
 
@@ -288,8 +281,7 @@ static void plan_batch(struct trial_runner *runner, uint64_t first, uint64_t end
     runner->progress.kinds = 0;
     for (uint64_t round = first; round < end; round++) {
         size_t round_start = runner->jobs.count;
-        for (size_t at = runner->first_trial; at < c->trials.count; at++) {
-            struct trial *trial = c->trials.items[at];
+        POINTER_EACH (trial, c->trials) {
             if (!gets_round(runner, trial, spent)) {
                 continue;
             }
@@ -332,6 +324,27 @@ static void inherit_from_first_rounds(struct trial_runner *runner)
     }
 }
 
+/* Gives the failures that have no trial yet theirs, and records the reproducers of new trials. */
+static int begin_trials(struct trial_runner *runner)
+{
+    struct campaign *c = runner->c;
+    runner->jobs.count = 0;
+    assign_trials(runner);
+    while (runner->begun < c->trials.count) {
+        struct trial *trial = c->trials.items[runner->begun++];
+        if (c->baseline != NULL && is_compared(trial)) {
+            begin_comparison(c, trial);
+        }
+        if (open_failures_are_kept(c) ? trial->result != TEST_INHERITED
+                                      : trial->result == TEST_UNDECIDED) {
+            reproducers_choose(runner, trial);
+        }
+        runner->progress.kinds = c->trials.count;
+        runner->progress.total = runner->progress.done + c->trials.count * SIDES * TEST_ROUNDS;
+    }
+    return reproducers_record(runner);
+}
+
 /* The first regression decides the exit code, so the other trials get only as many rounds again. */
 static int run_rounds(struct trial_runner *runner)
 {
@@ -351,9 +364,15 @@ static int run_rounds(struct trial_runner *runner)
         }
         err = err == 0 ? trial_run_seeds(runner, SIDES) : err;
         observe_baseline(runner);
-        failed_rounds_note(runner);
         for (size_t i = 0; i < runner->jobs.count; i += SIDES) {
             count_round(&runner->jobs.items[i]);
+        }
+        /* The rounds of an open failure are reruns. A new failure in them gets a full trial too. */
+        const size_t trials = c->trials.count;
+        err = err == 0 ? begin_trials(runner) : err;
+        if (c->trials.count > trials) {
+            runner->spent = 0;
+            limit = MAX(limit, end + TEST_ROUNDS);
         }
         POINTER_EACH (trial, c->trials) {
             close_if_gone(c, trial);
@@ -366,37 +385,6 @@ static int run_rounds(struct trial_runner *runner)
 }
 
 /* All trials ------------------------------------------------------------------------------------*/
-
-static int run_new_trials(struct trial_runner *runner)
-{
-    struct campaign *c = runner->c;
-    for (size_t at = runner->first_trial; at < c->trials.count; at++) {
-        struct trial *trial = c->trials.items[at];
-        if (c->baseline != NULL && is_compared(trial)) {
-            begin_comparison(c, trial);
-        }
-        if (open_failures_are_kept(c) ? trial->result != TEST_INHERITED
-                                      : trial->result == TEST_UNDECIDED) {
-            reproducers_choose(runner, trial);
-        }
-    }
-    runner->progress.kinds = c->trials.count;
-    runner->progress.total = runner->progress.done + c->trials.count * SIDES * TEST_ROUNDS;
-    const int err = reproducers_record(runner);
-    return err == 0 && c->baseline != NULL ? run_rounds(runner) : err;
-}
-
-/* The rounds of an open failure are its retests, so their other failures get trials too. */
-static int try_failed_rounds(struct trial_runner *runner)
-{
-    struct campaign *c = runner->c;
-    const size_t first_kind = c->kinds.count;
-    runner->first_trial = c->trials.count;
-    const int err = failed_rounds_run(runner);
-    assign_trials(c, first_kind, runner->first_trial);
-    runner->spent = 0;
-    return err == 0 ? run_new_trials(runner) : err;
-}
 
 /* Stalls share a trial while the baseline has had none under their rule. If it has one during the
  * trial, the other causes still need rounds of their own. */
@@ -427,7 +415,8 @@ static void end_trial(struct campaign *c, struct trial *trial, bool is_finished)
     if (trial->kept == NULL) {
         return;
     }
-    trial->kept->kind.against_baseline = trial->result;
+    /* A failure whose reruns have had it closes only if the baseline explains them. */
+    trial->kept->kind.against_baseline = trial_is_open(trial) ? trial->result : TEST_INHERITED;
     if (trial_is_open(trial) && !trial->kind->known) {
         c->worst = MAX(c->worst, trial->kind->verdict);
     }
@@ -442,9 +431,9 @@ int trials_run(struct campaign *c, struct buf *why)
                                   .budget = sequential_test_budget(c->done, c->stored_runs > 0)};
     const int load_err = open_failures_load(c, why);
     int err = retests_run(&runner);
-    assign_trials(c, 0, 0);
-    err = err == 0 ? run_new_trials(&runner) : err;
-    err = err == 0 && runner.failed_rounds.count > 0 ? try_failed_rounds(&runner) : err;
+    err = err == 0 ? begin_trials(&runner) : err;
+    err = err == 0 && c->baseline != NULL ? run_rounds(&runner) : err;
+    assign_trials(&runner); /* for the reruns before a signal */
     for (size_t i = 0; i < c->trials.count; i++) {
         end_trial(c, c->trials.items[i], err == 0);
     }
@@ -452,13 +441,17 @@ int trials_run(struct campaign *c, struct buf *why)
         k->against_baseline = k->trial != NULL ? k->trial->result : TEST_UNDECIDED;
     }
     mem_free(c->mem, runner.jobs.items);
-    mem_free(c->mem, runner.failed_rounds.items);
     c->by_signal |= err == ERR_CANCELED;
     c->lacks_trials = err != 0 || load_err != 0;
     if (err != 0) {
         buf_add_str(why,
                     err == ERR_CANCELED ? "stopped by a signal" : "no process could be started");
     }
+    if (err == 0 && c->reruns.count > 0) {
+        err = storing_keep_whole(c, true, why);
+    }
+    resultdb_close(c->store);
+    c->store = NULL;
     return err != 0 ? err : load_err;
 }
 
@@ -478,7 +471,6 @@ void trials_fini(struct campaign *c)
         mem_free(c->mem, trial->kept);
         mem_free(c->mem, trial->name);
         mem_free(c->mem, trial->reproducers.items);
-        mem_free(c->mem, trial->example.recording_path);
         mem_free(c->mem, trial);
     }
     mem_free(c->mem, (void *)c->trials.items);

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/assert.h"
-#include "impl.h"
+#include "storing.h"
 
 #define FILL 0xA7
 /* A repetition takes about as long as so many records. */
@@ -21,6 +21,8 @@ static void work_whole(const struct campaign *c, const struct job *job, struct b
     struct run *run = NULL;
     struct buf path;
     struct buf why;
+    struct buf suffix = {.mem = out->mem};
+    storing_id_suffix(c, job->rerun, &suffix);
     buf_init(&path, out->mem);
     buf_init(&why, out->mem);
     job_whole_path(c, job->part, job->seed, &path);
@@ -29,7 +31,8 @@ static void work_whole(const struct campaign *c, const struct job *job, struct b
         return;
     }
     int err = run_into(
-        c->parts.items[job->part].s, &options, c->options.build, buf_cstr(&path),
+        job_scenario(c, job->part, job->rerun), &options, c->options.build, buf_cstr(&suffix),
+        buf_cstr(&path),
         differs ? "in a campaign; `quorate run --twice` finds the first event" : NULL, &run, &why);
     if (err != 0) {
         buf_add_slice(out, buf_slice(&why));
@@ -107,7 +110,7 @@ static void run_and_record_failure(struct campaign *c, const struct job *job, st
 void worker_work(void *ctx, const struct pool_job *given, struct buf *out)
 {
     struct campaign *c = ctx;
-    const struct job job = job_unpack(given);
+    const struct job job = job_unpack(c, given);
     if (job.what == JOB_WHOLE || job.what == JOB_WHOLE_DIFFERS) {
         work_whole(c, &job, out);
         return;

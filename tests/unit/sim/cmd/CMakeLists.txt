@@ -3,7 +3,7 @@ add_compile_definitions(QUORATE_BIN="${QUORATE}" SCENARIOS="${CMAKE_SOURCE_DIR}/
 # The sanitizers reserve more addresses than `ulimit -v` in the test `limits` allows. `evidence` and `recovery` run
 # quoratectl as an application, and a sanitized program cannot start in the simulator.
 quorate_tests(LIBS rules base PkgConfig::SQLITE
-              INTEGRATION baseline campaign evidence open_failures outages plan recovery replay report run
+              INTEGRATION baseline campaign evidence nights open_failures outages plan recovery replay report run
                           self_check shrink stores
               REAL limits UNSANITIZED limits evidence recovery self_check)
 target_sources(unit.sim.cmd.progress PRIVATE ${CMAKE_SOURCE_DIR}/sim/cmd/progress.c ${CMAKE_SOURCE_DIR}/sim/cmd/file.c)

@@ -64,7 +64,8 @@ test_a_regression_stays_red_after_a_harmless_change_and_closes_after_its_fix(voi
     assert_int_equal(night("often-shifted", passing, BESIDE " --brief --junit n.xml --annotate"),
                      1);
     assert_says(": 0 failed again\n");
-    assert_says("REGRESSION  unmet  step/ctl/@write  (0 of 2 runs)\n");
+    assert_says("REGRESSION  unmet  step/ctl/@write  (");
+    assert_says("open:    it was open in n.db");
     assert_says("::error file=t.yaml,line=8,col=5,");
     assert_null(strstr(output, "no rule was violated"));
     take_after("again:   quorate ", command, sizeof(command));
@@ -76,6 +77,10 @@ test_a_regression_stays_red_after_a_harmless_change_and_closes_after_its_fix(voi
                      0);
     assert_says("bad\">regression</span> <code>step/ctl/@write");
     assert_says("<h2>Still open");
+    assert_int_equal(shell("grep '<pre>' n/index.html"), 0);
+    take_after("<pre>quorate ", command, sizeof(command));
+    assert_non_null(strstr(command, "run quorate-failures/t-"));
+    assert_int_equal(quorate(command), 7);
     assert_int_equal(shell("grep -q 'Clean since a fix' n/index.html"), 1);
     assert_int_equal(night("fixed", 200, BESIDE), 0);
     assert_says("closed as fixed: step/ctl/@write\n");
@@ -292,10 +297,9 @@ static void test_a_merge_is_red_if_only_retests_have_failed(void **state)
     (void)state;
     const int passing = find_seed(0, 0);
     assert_int_equal(night("often", find_seed(7, 0), ""), 7);
-    sql("n.db", "DELETE FROM shard");
     assert_int_equal(night("often-shifted", passing, ""), 7);
     assert_int_equal(quorate("merge --verdict -o all.db n.db"), 7);
-    assert_says("\nNEW  unmet  step/ctl/@write  (0 runs)\n");
+    assert_says("\nSTILL OPEN  unmet  step/ctl/@write  (");
 }
 
 static void test_a_regression_that_only_the_merge_finds_stays_open(void **state)

@@ -50,8 +50,8 @@ struct resultdb_open_failure {
 
 typedef void resultdb_open_failure_take(void *ctx, const struct resultdb_open_failure *row);
 
-/* Reads the failures of the platform that are not closed, regressions first. */
-int resultdb_open_failures_read(struct resultdb *store, struct slice platform,
+/* Reads the failures of the platform and test ("": none) that are not closed, regressions first. */
+int resultdb_open_failures_read(struct resultdb *store, struct slice platform, const char *test,
                                 resultdb_open_failure_take *take, void *ctx) MUST_CHECK;
 /* Reads the regressions in scenarios of the merged campaigns that none of their shards has tested.
  * Call resultdb_shards_merged first. */

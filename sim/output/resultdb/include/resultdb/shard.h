@@ -18,6 +18,7 @@ struct resultdb_shard {
     uint64_t binaries;
     uint64_t baseline;
     bool has_tested_too_little;
+    const char *test;         /* when read; "": none */
     const char *missed_goals; /* when read: those that no shard has reached, as indented lines */
 };
 
@@ -30,7 +31,8 @@ int resultdb_shard_write(struct resultdb *store, const struct resultdb_shard *sh
 int resultdb_goal_write(struct resultdb *store, const char *campaign, const char *name,
                         bool reached) MUST_CHECK;
 /* Reads all shards of the campaigns of which resultdb_merge has copied one since the file was
- * opened, sorted by campaign and number. They are allocated from `mem`. Returns 0 or ERR_IO. */
+ * opened, sorted by test, campaign and number. They are allocated from `mem`. Returns 0 or ERR_IO.
+ */
 int resultdb_shards_merged(struct resultdb *store, struct mem *mem, struct resultdb_shard **shards,
                            size_t *count) MUST_CHECK;
 

@@ -114,10 +114,12 @@ void run_save(const struct run *run, const char *build, struct resultdb *store, 
  * is NULL. If *out is not NULL, it is the finished run, which the caller frees, also after an
  * error. Returns ERR_IO and writes `why` if the run could not be stored. */
 int run_into(const struct scenario *s, const struct run_options *options, const char *build,
-             const char *path, const char *differs, struct run **out, struct buf *why) MUST_CHECK;
+             const char *id_suffix, const char *path, const char *differs, struct run **out,
+             struct buf *why) MUST_CHECK;
 /* Stores a finished run that has kept its trace: one on real processes, or with
- * options.keeps_trace. Errors are as for run_into. */
-int run_store(struct run *run, const char *build, const char *path, struct buf *why) MUST_CHECK;
+ * options.keeps_trace. Errors are as for run_into. Both append `id_suffix` to the ID of the run. */
+int run_store(struct run *run, const char *build, const char *id_suffix, const char *path,
+              struct buf *why) MUST_CHECK;
 /* Appends a line "SUBJECT\tOUTCOME" for each outcome that should be the same on all platforms. The
  * outcome is empty if the run has not reached it. */
 void run_outcomes(const struct run *run, struct buf *out);

@@ -19,6 +19,7 @@
 #include "base/hash.h"
 #include "base/map.h"
 #include "outfile/outfile.h"
+#include "scenario/inputs.h"
 #include "scenario/report_files.h"
 
 #define FILES_MAX    200
@@ -150,9 +151,13 @@ uint64_t app_checksum(const struct app_commands *apps, const struct target *targ
             add_words(&all, slice_str(apps->named[i].line), here, true);
         }
     }
-    const char *const pod_lines[] = {apps->member.start, apps->member.pre_stop};
-    for (size_t i = 0; i < 2 && app_commands_image(apps, slice_str(POD_IMAGE_NAME)) == NULL; i++) {
-        add_words(&all, slice_str(pod_lines[i] != NULL ? pod_lines[i] : ""), here, true);
+    const struct run_input_values values =
+        run_inputs_values(&(struct run_inputs){.apps = *apps}, mem);
+    ARRAY_EACH (given, values) {
+        if (given->input->type == RUN_INPUT_POD_LINE &&
+            app_commands_image(apps, slice_str(POD_IMAGE_NAME)) == NULL) {
+            add_words(&all, slice_str(given->value), here, true);
+        }
     }
     for (size_t i = 0; i < apps->image_count; i++) {
         hash = hash64_mix(hash, apps->images[i].checksum);
@@ -165,7 +170,7 @@ uint64_t app_checksum(const struct app_commands *apps, const struct target *targ
     }
     if (target != NULL && target->driver != NULL) {
         (void)add_file(&all, target->path, false);
-        add_words(&all, slice_str(target->env != NULL ? target->env : ""), here, false);
+        add_words(&all, slice_str(text_list_join(target->env, " ", mem)), here, false);
     }
     for (size_t i = 0; i < all.list.count; i++) {
         outfile_protect(all.list.items[i].path); /* not those that a script merely mentions */

@@ -17,7 +17,6 @@
 #include "base/fmt.h"
 #include "base/text.h"
 #include "cmd.h"
-#include "command.h"
 #include "oci_bundle.h"
 
 #define SHELL        "/bin/sh"
@@ -34,29 +33,6 @@ enum presence {
     NOT_BINARY,
     FOREIGN /* a binary for another architecture */
 };
-
-int app_images_take(void *into, const char *value)
-{
-    struct app_commands *apps = into;
-    const size_t len = strcspn(value, "=/");
-    const bool is_named = value[len] == '=';
-    const struct app_image image = {.name = slice_of(value, is_named ? len : 0),
-                                    .path = is_named ? value + len + 1 : value};
-    if (is_named && (len == 0 || *image.path == '\0')) {
-        return option_refuse("--image", "NAME=DIR, or DIR for the command after `--`", value);
-    }
-    if (app_commands_image(apps, image.name) != NULL) {
-        cmd_say(stderr, "quorate: --image is given twice for %.*s%s\n", (int)image.name.len, value,
-                is_named ? "" : "the command after `--`; an application takes NAME=DIR");
-        return ERR_USAGE;
-    }
-    if (apps->image_count == APP_COMMANDS_MAX) {
-        cmd_say(stderr, "quorate: --image is given more than %d times\n", APP_COMMANDS_MAX);
-        return ERR_USAGE;
-    }
-    apps->images[apps->image_count++] = image;
-    return 0;
-}
 
 __attribute__((format(printf, 3, 4))) static int refuse(const struct app_image *image,
                                                         struct mem *mem, const char *format, ...)

@@ -4,7 +4,6 @@
 
 #include "scenario/scenario.h"
 
-int app_images_take(void *into, const char *value);
 /* Reads the images that are not open yet, and checks that each has the program of its command. A
  * bundle without a name supplies a missing command after `--`. A repetition for --twice prints no
  * warnings and needs no checksums. Returns 0, or an error after a message on stderr. */

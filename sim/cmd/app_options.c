@@ -2,12 +2,13 @@
 #define _DEFAULT_SOURCE
 #include "app_options.h"
 
-#include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/each.h"
 #include "base/fmt.h"
+#include "base/list.h"
 #include "base/text.h"
 #include "campaign/campaign.h"
 #include "cmd.h"
@@ -42,68 +43,6 @@ static bool is_program(struct slice word)
     return false;
 }
 
-int app_options_take(void *into, const char *value)
-{
-    struct app_commands *apps = into;
-    size_t len = strcspn(value, "= ");
-    struct slice rest = text_trim(slice_str(value + len + (value[len] == '=')));
-    const struct app_command command = {slice_of(value, len), (const char *)rest.ptr};
-    if (len == 0 || value[len] != '=' || rest.len == 0) {
-        return option_refuse("--app", "NAME=COMMAND, as in worker='python3 worker.py'", value);
-    }
-    for (size_t i = 0; i < apps->count; i++) {
-        if (slice_eq(apps->named[i].name, command.name)) {
-            cmd_say(stderr, "quorate: --app %.*s is given twice\n", (int)len, value);
-            return ERR_USAGE;
-        }
-    }
-    if (apps->count == APP_COMMANDS_MAX) {
-        cmd_say(stderr, "quorate: --app is given more than %d times\n", APP_COMMANDS_MAX);
-        return ERR_USAGE;
-    }
-    apps->named[apps->count++] = command;
-    return 0;
-}
-
-int app_options_take_line(void *into, const char *value)
-{
-    *(const char **)into = (const char *)text_trim(slice_str(value)).ptr;
-    return text_trim(slice_str(value)).len > 0
-               ? 0
-               : option_refuse("--start-command or --pre-stop", "a command, as in ./start.sh",
-                               value);
-}
-
-int app_options_take_volume(void *into, const char *value)
-{
-    const char **volumes = into;
-    struct slice rest = slice_str(value);
-    bool is_plain = slice_cut(&rest, '/').len == 0 && rest.len > 0 && rest.len < PATH_MAX &&
-                    strchr(value, ',') == NULL;
-    while (is_plain && rest.len > 0) {
-        const struct slice part = slice_cut(&rest, '/');
-        is_plain = part.len > 0 && part.len <= NAME_MAX && !slice_eq_str(part, ".") &&
-                   !slice_eq_str(part, "..");
-    }
-    if (!is_plain) {
-        return option_refuse("--volume", "one directory by its full path, as in /var/lib/etcd",
-                             value);
-    }
-    *volumes = *volumes != NULL ? option_join(*volumes, value) : value;
-    return 0;
-}
-
-int app_options_take_policy(void *into, const char *value)
-{
-    for (enum restart_policy policy = 0; policy < POLICIES; policy++) {
-        if (strcmp(value, restart_policy_names[policy]) == 0) {
-            *(enum restart_policy *)into = policy;
-            return 0;
-        }
-    }
-    return option_refuse("--restart", "always, on-failure or never", value);
-}
-
 /* Returns false after a message. app_images_open checks the programs of images. */
 static bool has_program(const struct app_commands *apps, const char *option,
                         const struct app_command *command)
@@ -123,9 +62,9 @@ static bool has_program(const struct app_commands *apps, const char *option,
 }
 
 /* Returns false after a message. */
-static bool has_programs(const struct app_commands *apps)
+static bool has_programs(const struct run_inputs *inputs)
 {
-    const struct pod_commands *member = &apps->member;
+    const struct app_commands *apps = &inputs->apps;
     const struct slice image = slice_str(POD_IMAGE_NAME);
     char option[128];
     for (const struct app_command *c = apps->named; c < apps->named + apps->count; c++) {
@@ -134,17 +73,14 @@ static bool has_programs(const struct app_commands *apps)
             return false;
         }
     }
-    if (member->start == NULL && (member->pre_stop != NULL || member->volumes != NULL ||
-                                  member->restart != POLICY_ALWAYS || member->grace_ns != 0)) {
-        cmd_say(
-            stderr,
-            "quorate: --pre-stop, --volume, --restart and --grace need --start-command COMMAND\n");
-        return false;
+    const struct run_input_values values = run_inputs_values(inputs, option_memory());
+    ARRAY_EACH (given, values) {
+        if (given->input->type == RUN_INPUT_POD_LINE &&
+            !has_program(apps, given->input->option, &(struct app_command){image, given->value})) {
+            return false;
+        }
     }
-    return (member->start == NULL ||
-            has_program(apps, "--start-command", &(struct app_command){image, member->start})) &&
-           (member->pre_stop == NULL ||
-            has_program(apps, "--pre-stop", &(struct app_command){image, member->pre_stop}));
+    return true;
 }
 
 /* `--` also ends the options, as in `run -- FILE`. `named`: an operand has come before it. */
@@ -163,7 +99,7 @@ int app_options_parse(const struct command *command, void *into, struct app_comm
     bool has_image = false;
     int i = 0;
     for (; i < count && strcmp(words[i], "--") != 0; i++) {
-        const struct option *o = command->options;
+        const struct option *o = command_options(command);
         named = named || words[i][0] != '-';
         has_image = has_image || slice_starts_with(slice_str(words[i]), "--image");
         while (o->name != NULL && strcmp(o->name, words[i]) != 0) {
@@ -176,7 +112,10 @@ int app_options_parse(const struct command *command, void *into, struct app_comm
         count = i;
     }
     const int operands = command_parse(command, into, count, words);
-    return operands >= 0 && !has_programs(apps) ? ERR_USAGE : operands;
+    const struct run_inputs *inputs = container_of(apps, struct run_inputs, apps);
+    const bool is_valid = operands >= 0 && input_options_are_complete(inputs, option_memory()) &&
+                          has_programs(inputs);
+    return is_valid ? operands : ERR_USAGE;
 }
 
 /* Returns the name in the option with this bit; empty: there is none. */

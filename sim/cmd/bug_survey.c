@@ -6,6 +6,7 @@
 #include "cmd.h"
 #include "etcd_bugs/table.h"
 #include "rules/table.h"
+#include "scenario/printed_command.h"
 
 #define WIDTH 100
 
@@ -63,13 +64,16 @@ static void keep(struct survey *survey, struct sighting *sighting, const struct 
         return;
     }
     if (run->stored_id != NULL) {
-        buf_printf(&command, "quorate replay --db " CAMPAIGN_FAILURES "/%s-%llu.db %s", s->name,
-                   (unsigned long long)run->seed, run->stored_id);
+        struct buf db = {.mem = survey->mem};
+        buf_printf(&db, CAMPAIGN_FAILURES "/%s-%llu.db", s->name, (unsigned long long)run->seed);
+        printed_command_write(
+            &(struct printed_command){.verb = "replay", .db = buf_cstr(&db), .run = run->stored_id},
+            &command);
     } else {
-        buf_printf(&command, "quorate run %.*s%s%s --seed %llu", (int)strcspn(s->name, "."),
-                   s->name, s->case_name != NULL ? " --case " : "",
-                   s->case_name != NULL ? s->case_name : "", (unsigned long long)run->seed);
-        target_add_options(run->summary->target, &command);
+        struct printed_command again =
+            printed_command_of_run(s, &run->seed, run->summary->target, NULL);
+        again.scenario = mem_strdup(survey->mem, s->name, strcspn(s->name, "."));
+        printed_command_write(&again, &command);
     }
     *sighting = (struct sighting){buf_cstr(&command), mem_strdup(survey->mem, text, strlen(text))};
 }

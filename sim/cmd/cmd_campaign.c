@@ -332,7 +332,7 @@ static int run(const struct command *command, int count, char **words)
     struct mem_pool *pool = mem_pool_new(UINT64_C(4) << 30, -1);
     struct mem *mem = mem_pool_mem(pool);
     int code = EXIT_INVALID;
-    running.known = (struct known_option){.list.mem = mem, .options.mem = mem};
+    running.known = (struct known_option){.list.mem = mem};
     buf_init(&running.unreached, mem);
     int paths = app_options_parse(command, &running, &running.platforms.given.apps, count, words);
     int err = paths >= 0 ? choose_platform(command, &running, mem) : ERR_USAGE;

@@ -72,7 +72,7 @@ static int take_size(void *into, const char *value)
 static bool asks_for_what_ifs(const struct checking *c)
 {
     return c->only != NULL || c->platforms.given.on != NULL ||
-           c->platforms.given.programs != NULL || c->platforms.given.flags != NULL ||
+           c->platforms.given.programs.count > 0 || c->platforms.given.flags.count > 0 ||
            c->inputs.sites != NULL || c->line.seeds_given || c->profile.played_bytes > 0;
 }
 
@@ -382,17 +382,20 @@ static const struct option options[] = {
     {.name = "--on",
      .value = "PLATFORM",
      .choices = "sim:etcd sim:etcd=",
-     .at = AT(platforms.given.on),
+     .is_input = true,
+     .at = AT(platforms.given),
      .text = "sim:etcd=PATH names your etcd binary; default: the one in PATH"},
     {.name = "--program",
      .value = "new=PATH",
      .choices = "new=",
-     .at = AT(platforms.given.programs),
+     .is_input = true,
+     .at = AT(platforms.given),
      .text = "also simulate an upgrade to this etcd"},
     {.name = "--flag",
      .value = "NAME=VALUE",
      .list = true,
-     .at = AT(platforms.given.flags),
+     .is_input = true,
+     .at = AT(platforms.given),
      .text = "a flag for all simulated members, which overrides the files"},
     {.name = "--only",
      .value = "QUESTION",

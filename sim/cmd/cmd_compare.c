@@ -15,6 +15,7 @@
 #include "output/output.h"
 #include "platforms.h"
 #include "scenario/etcd_differs.h"
+#include "scenario/printed_command.h"
 
 #define SIMULATED_SEEDS  100
 #define UNMODIFIED_SEEDS 10
@@ -206,18 +207,20 @@ static void add_notes(const struct comparing *c, int count, char **paths, struct
     }
     if (differences != 0) {
         output_etcd_note(differences, out);
-        buf_add_str(out, "quorate compare ");
+        struct buf words = {.mem = c->mem};
         for (int i = 0; i < count; i++) {
-            text_shell_word(out, paths[i]);
-            buf_add_str(out, " ");
+            buf_add_u8(&words, ' ');
+            text_shell_path(&words, paths[i]);
         }
         if (c->during != NULL) {
-            buf_add_str(out, "--during ");
-            text_shell_word(out, c->during);
-            buf_add_str(out, " ");
+            buf_add_str(&words, " --during ");
+            text_shell_word(&words, c->during);
         }
-        buf_add_str(out, "--on sim:etcd");
-        app_commands_add_options(&c->platforms.given.apps, NULL, out);
+        buf_add_str(&words, " --on sim:etcd");
+        printed_command_write(&(struct printed_command){.verb = "compare",
+                                                        .options = buf_cstr(&words),
+                                                        .apps = &c->platforms.given.apps},
+                              out);
         buf_add_str(out, "\n");
     }
 }

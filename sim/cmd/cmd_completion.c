@@ -28,7 +28,7 @@ static void add_commands(struct candidates *c, const struct command *const *comm
 
 static void add_options(struct candidates *c, const struct command *command)
 {
-    for (const struct option *o = command->options; o != NULL && o->name != NULL; o++) {
+    for (const struct option *o = command_options(command); o->name != NULL; o++) {
         if (o->text != NULL) {
             candidates_add(c, o->name, o->text);
         }

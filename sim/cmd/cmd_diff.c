@@ -25,7 +25,7 @@ enum diff_exit {
 };
 
 struct diff {
-    struct app_commands apps;
+    struct run_inputs given;
     const char *db;
 };
 
@@ -347,12 +347,12 @@ static int run(const struct command *command, int count, char **words)
     struct diff d = {.db = NULL};
     struct side sides[2] = {{.count = 0}, {.count = 0}};
     int code = EXIT_INVALID;
-    if (app_options_parse(command, &d, &d.apps, count, words) < 0) {
+    if (app_options_parse(command, &d, &d.given.apps, count, words) < 0) {
         return EXIT_INVALID;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 34, -1);
-    if (side_read(&sides[0], d.db, words[0], &d.apps, mem_pool_mem(pool)) == 0 &&
-        side_read(&sides[1], d.db, words[1], &d.apps, mem_pool_mem(pool)) == 0) {
+    if (side_read(&sides[0], d.db, words[0], &d.given.apps, mem_pool_mem(pool)) == 0 &&
+        side_read(&sides[1], d.db, words[1], &d.given.apps, mem_pool_mem(pool)) == 0) {
         code = tell_difference(&sides[0], &sides[1]);
     }
     saved_run_close(&sides[0].kept);
@@ -366,7 +366,7 @@ static const struct option options[] = {{.name = "--db",
                                          .needed = true,
                                          .at = offsetof(struct diff, db),
                                          .text = "the results file that has both runs"},
-                                        APP_OPTIONS(struct diff, apps),
+                                        APP_OPTIONS(struct diff, given),
                                         {.name = NULL}};
 
 static const struct exit_code exits[] = {

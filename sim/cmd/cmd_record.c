@@ -10,6 +10,7 @@
 #include "build.h"
 #include "input_run.h"
 #include "output_files.h"
+#include "scenario/printed_command.h"
 
 #define REAL_RUNS 3 /* of the file on real processes, where each run has another timing */
 
@@ -90,10 +91,14 @@ static void tell(const struct recording *r, const struct result *o, bool same)
                 o->steps, (unsigned long long)o->ops,
                 same ? "the file reproduces the run" : "the file does not reproduce the run");
         if (same && *o->fingerprint != '\0' && r->out != NULL) {
-            text_shell_path(&out, r->out);
-            target_add_options(r->subject.platforms.targets[0], &out);
-            app_commands_add_options(&r->subject.platforms.given.apps, r->subject.s, &out);
-            cmd_say(stderr, "quorate shrink %s    # minimizes it\n", buf_cstr(&out));
+            printed_command_write(
+                &(struct printed_command){.verb = "shrink",
+                                          .scenario = r->out,
+                                          .target = r->subject.platforms.targets[0],
+                                          .apps = &r->subject.platforms.given.apps,
+                                          .s = r->subject.s},
+                &out);
+            cmd_say(stderr, "%s    # minimizes it\n", buf_cstr(&out));
         }
         return;
     }

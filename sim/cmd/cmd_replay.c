@@ -266,7 +266,7 @@ static bool was_accepted(const struct replay *r, const struct responses_finding 
 static enum verdict check_again(const struct replay *r, enum verdict stored, struct buf *out)
 {
     struct slice text = resultdb_read_artifact(r->db, &r->kept.run, "journal", r->mem);
-    const char *version = r->kept.run.inputs.programs == NULL ? r->kept.run.server : NULL;
+    const char *version = r->kept.run.inputs.programs.count == 0 ? r->kept.run.server : NULL;
     struct responses_findings now;
     enum verdict verdict = VERDICT_PASS;
     if (answers_check_stored(text, version, &etcd_known_bugs, r->mem, &now) != 0) {
@@ -566,14 +566,16 @@ static const struct option options[] = {
     {.name = "--on",
      .value = "sim:etcd=PATH",
      .choices = "sim:etcd= sim:quorated=",
-     .at = offsetof(struct replay, platforms.given.on),
+     .is_input = true,
+     .at = offsetof(struct replay, platforms.given),
      .text = "current path of the server binary, for a run on sim:etcd or sim:quorated"},
     {.name = "--program",
      .value = "NAME=PATH",
      .list = true,
-     .at = offsetof(struct replay, platforms.given.programs),
+     .is_input = true,
+     .at = offsetof(struct replay, platforms.given),
      .text = "current path of an additional server binary that the run used"},
-    APP_OPTIONS(struct replay, platforms.given.apps),
+    APP_OPTIONS(struct replay, platforms.given),
     {.name = "--verbose",
      .at = offsetof(struct replay, verbose),
      .text = "print all the evidence for a failure on a terminal too, as in a pipe"},

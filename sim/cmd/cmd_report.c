@@ -62,7 +62,7 @@ static const struct option options[] = {
      .at = offsetof(struct reporting, markdown),
      .text = "instead, print a failed run as Markdown for a bug report, with the relevant calls "
              "and log lines, versions, scenario and command"},
-    APP_OPTIONS(struct reporting, platforms.given.apps),
+    APP_OPTIONS(struct reporting, platforms.given),
     {.name = NULL}};
 
 static const struct exit_code exits[] = {

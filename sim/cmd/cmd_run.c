@@ -107,7 +107,7 @@ static struct run_options options_of(struct running *c)
     o.target = c->target;
     o.files = c->files;
     o.known = buf_slice(&c->known.list);
-    o.known_options = buf_cstr(&c->known.options);
+    o.known_values = c->known.values;
     o.writes_reports = !c->part.asked;
     o.apps = c->platforms.given.apps;
     o.console = c->interactive ? &console : NULL;
@@ -288,15 +288,16 @@ static int run_scenario(struct running *c)
     }
     if (c->twice) {
         struct buf twice;
-        const struct run_inputs inputs =
-            run_inputs_of(c->target, &c->platforms.given.apps, c->s, c->mem);
+        struct run_inputs inputs = run_inputs_of(c->target, &c->platforms.given.apps, c->s, c->mem);
+        inputs.until_ns = c->until_ns;
+        inputs.events_limit = c->events_limit;
         buf_init(&twice, c->mem);
         if (c->meter.shown) {
             progress_write("repeating the run in another process");
         }
-        err = twice_compare(&(struct twice_run){c->path, c->s->case_name, c->seed, c->until_ns,
-                                                c->events_limit, inputs, sum.fingerprint},
-                            sum.trace_hash, sum.events, &twice);
+        err = twice_compare(
+            &(struct twice_run){c->path, c->s->case_name, c->seed, inputs, sum.fingerprint},
+            sum.trace_hash, sum.events, &twice);
         run_meter_end(&c->meter);
         if (err == ERR_CORRUPT) {
             run_differs(run, buf_cstr(&twice));
@@ -494,7 +495,7 @@ static int run(const struct command *command, int count, char **words)
     c.part.fill = -1;
     c.pool = mem_pool_new(UINT64_C(1) << 32, -1);
     c.mem = mem_pool_mem(c.pool);
-    c.known = (struct known_option){.list.mem = c.mem, .options.mem = c.mem};
+    c.known = (struct known_option){.list.mem = c.mem};
     if (app_options_parse(command, &c, &c.platforms.given.apps, count, words) < 0) {
         mem_pool_free(c.pool);
         return EXIT_INVALID;

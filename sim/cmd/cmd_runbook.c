@@ -214,10 +214,10 @@ static int run(const struct command *command, int count, char **words)
         .line = campaign_line_default(), .cases = {.seed = 1}, .mem = mem_pool_mem(pool)};
     struct app_commands *apps = &c.platforms.given.apps;
     struct scenario *s = NULL;
-    c.known = (struct known_option){.list.mem = c.mem, .options.mem = c.mem};
+    c.known = (struct known_option){.list.mem = c.mem};
     const int named = app_options_parse(command, &c, apps, count, words);
     c.cases.known = c.line.options.known = buf_slice(&c.known.list);
-    c.cases.known_options = buf_cstr(&c.known.options);
+    c.cases.known_values = c.known.values;
     if (named >= 0 && read_faults(&c) && open_platform(&c)) {
         s = runbook_scenario(&c.cluster, named > 0 ? words[0] : NULL, apps->beside, c.mem);
     }

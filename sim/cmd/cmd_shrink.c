@@ -8,11 +8,13 @@
 #include <unistd.h>
 
 #include "base/duration.h"
+#include "base/fmt.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "build.h"
 #include "input_run.h"
 #include "output_files.h"
+#include "scenario/printed_command.h"
 #include "shrink/shrink.h"
 
 #define SEEDS_MAX           100
@@ -88,23 +90,28 @@ static void add_changes(struct buf *out, const struct shrink_size *first,
 static void add_commands(struct buf *out, const struct shrinker *s)
 {
     const struct shrink *shrink = &s->shrink;
-    buf_add_str(out, "\nquorate run ");
-    text_shell_path(out, s->out);
-    target_add_options(shrink->target, out);
-    app_commands_add_options(&shrink->apps, s->subject.s, out);
-    buf_printf(out, "      # runs it; %s\nquorate blame ",
+    struct printed_command command = {.verb = "run",
+                                      .scenario = s->out,
+                                      .target = shrink->target,
+                                      .apps = &shrink->apps,
+                                      .s = s->subject.s,
+                                      .known = s->subject.platforms.given.known};
+    buf_add_u8(out, '\n');
+    printed_command_write(&command, out);
+    buf_printf(out, "      # runs it; %s\n",
                shrink->verdict == VERDICT_UNMET ? "check that its expectation still makes sense"
                                                 : "it passes once the bug is fixed");
-    text_shell_path(out, s->out);
-    target_add_options(shrink->target, out);
-    app_commands_add_options(&shrink->apps, s->subject.s, out);
+    struct printed_command blame = command;
+    blame.verb = "blame";
+    blame.known.count = 0; /* it has no such option */
+    printed_command_write(&blame, out);
     buf_add_str(out, "    # counts how often it fails without each step\n");
     if (shrink->failing > 0) {
-        buf_add_str(out, "quorate campaign ");
-        text_shell_path(out, s->out);
-        target_add_options(shrink->target, out);
-        buf_printf(out, " --seeds 1..%llu", (unsigned long long)shrink->ci_seeds);
-        app_commands_add_options(&shrink->apps, s->subject.s, out);
+        char seeds[48];
+        fmt(seeds, sizeof(seeds), " --seeds 1..%llu", (unsigned long long)shrink->ci_seeds);
+        command.verb = "campaign";
+        command.last_options = seeds;
+        printed_command_write(&command, out);
         buf_add_str(out, "    # for CI\n");
     }
 }

@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/each.h"
 #include "base/fmt.h"
 #include "base/text.h"
 #include "cmd.h"
-
-#define OPTIONS_MAX 48
+#include "input_options.h"
 
 const struct exit_code exits_of_verdicts[] = {
     {EXIT_PASS, "pass or stopped: every check passed"},
@@ -35,12 +35,45 @@ int command_named_by(const struct command *command, int count, char **words)
     return taken;
 }
 
+struct mem *option_memory(void)
+{
+    static struct mem_pool *pool;
+    pool = pool != NULL ? pool : mem_pool_new(UINT64_C(1) << 30, -1);
+    return mem_pool_mem(pool);
+}
+
+const struct option *command_options(const struct command *command)
+{
+    static ARRAY(struct expansion {
+        const struct option *declared;
+        const struct option *all;
+    }) expansions;
+    ARRAY_EACH (known, expansions) {
+        if (known->declared == command->options) {
+            return known->all;
+        }
+    }
+    const struct option *all = input_options_expand(command->options, option_memory());
+    *ARRAY_PUSH(option_memory(), expansions) = (struct expansion){command->options, all};
+    return all;
+}
+
+static size_t option_count(const struct command *command)
+{
+    const struct option *options = command_options(command);
+    size_t count = 0;
+    while (options[count].name != NULL) {
+        count++;
+    }
+    return count;
+}
+
 const struct option *command_find_option(const struct command *command, const char *word,
                                          const char **value)
 {
     size_t len = strcspn(word, "=");
     *value = word[len] == '=' ? word + len + 1 : NULL;
-    for (const struct option *o = command->options; o != NULL && o->name != NULL; o++) {
+    for (const struct option *o = command_options(command); o->name != NULL; o++) {
         if (strlen(o->name) == len && memcmp(o->name, word, len) == 0) {
             return o;
         }
@@ -75,6 +108,9 @@ static int take_time(const struct option *o, const char *value, int64_t *out_ns)
 static int take(const struct option *o, void *into, const char *value)
 {
     void *at = (char *)into + o->at;
+    if (o->input != NULL) {
+        return input_options_take(o->input, at, value, option_memory());
+    }
     if (o->take != NULL) {
         return o->take(at, value);
     }
@@ -90,14 +126,10 @@ static int take(const struct option *o, void *into, const char *value)
     return 0;
 }
 
-const char *option_join(const char *first, const char *second)
+/* True if the row would collect values, but this command takes only the last argument. */
+static bool takes_last_only(const struct option *o)
 {
-    static struct mem_pool *pool;
-    struct buf list;
-    pool = pool != NULL ? pool : mem_pool_new(UINT64_C(1) << 30, -1);
-    buf_init(&list, mem_pool_mem(pool));
-    buf_printf(&list, "%s,%s", first, second);
-    return buf_cstr(&list);
+    return o->is_input && !o->list;
 }
 
 /* Parses the option at words[*i], and advances *i to its value if that is the next word. */
@@ -122,24 +154,28 @@ static int parse_option(const struct command *command, void *into, int *i, int c
         cmd_say(stderr, "quorate: %s needs a value: %s %s\n", o->name, o->name, o->value);
         return ERR_USAGE;
     }
-    const char *before = given[o - command->options];
-    if (before != NULL && value != NULL && !o->repeats && strcmp(before, value) != 0) {
-        if (o->list) {
-            value = option_join(before, value);
-        } else {
+    const char *before = given[o - command_options(command)];
+    if (before != NULL && value != NULL && !o->repeats) {
+        if (strcmp(before, value) == 0) {
+            return 0;
+        }
+        if (!o->list) {
             cmd_warn("%s is given twice: \"%s\" is used, \"%s\" is ignored", o->name, value,
                      before);
+        } else if (o->input == NULL) {
+            value = text_list_join((struct text_list){(const char *[]){before, value}, 2}, ",",
+                                   option_memory());
         }
     }
-    given[o - command->options] = value != NULL ? value : "";
-    return take(o, into, value);
+    given[o - command_options(command)] = value != NULL ? value : "";
+    return takes_last_only(o) ? 0 : take(o, into, value);
 }
 
 /* Returns the first required option that was not given; NULL if there is none. */
 static const struct option *missing(const struct command *command, const char *const *given)
 {
-    for (const struct option *o = command->options; o != NULL && o->name != NULL; o++) {
-        if (o->needed && given[o - command->options] == NULL) {
+    for (const struct option *o = command_options(command); o->name != NULL; o++) {
+        if (o->needed && given[o - command_options(command)] == NULL) {
             return o;
         }
     }
@@ -148,16 +184,17 @@ static const struct option *missing(const struct command *command, const char *c
 
 static void warn_of_ignored(const struct command *command, const char *const *given)
 {
-    for (size_t i = 0; i < OPTIONS_MAX; i++) {
-        if (given[i] == NULL || command->options[i].ignored_with == NULL) {
+    for (size_t i = 0; i < option_count(command); i++) {
+        if (given[i] == NULL || command_options(command)[i].ignored_with == NULL) {
             continue;
         }
-        for (struct slice rest = slice_str(command->options[i].ignored_with); rest.len > 0;) {
+        for (struct slice rest = slice_str(command_options(command)[i].ignored_with);
+             rest.len > 0;) {
             struct slice name = text_word(&rest);
-            for (size_t k = 0; k < OPTIONS_MAX; k++) {
-                if (given[k] != NULL && slice_eq_str(name, command->options[k].name)) {
-                    cmd_warn("%s is ignored with %s", command->options[i].name,
-                             command->options[k].name);
+            for (size_t k = 0; k < option_count(command); k++) {
+                if (given[k] != NULL && slice_eq_str(name, command_options(command)[k].name)) {
+                    cmd_warn("%s is ignored with %s", command_options(command)[i].name,
+                             command_options(command)[k].name);
                 }
             }
         }
@@ -167,7 +204,9 @@ static void warn_of_ignored(const struct command *command, const char *const *gi
 int command_parse(const struct command *command, void *into, int count, char **words)
 {
     int operands = 0;
-    const char *given[OPTIONS_MAX] = {NULL}; /* the value of each option; NULL: not given */
+    const struct option *options = command_options(command);
+    /* the value of each option; NULL: not given */
+    const char **given = mem_zalloc(option_memory(), option_count(command) + 1, sizeof(*given));
     bool only_operands = false;
     for (int i = 0; i < count; i++) {
         if (!only_operands && strcmp(words[i], "--") == 0) {
@@ -175,6 +214,12 @@ int command_parse(const struct command *command, void *into, int count, char **w
         } else if (only_operands || words[i][0] != '-' || words[i][1] == '\0') {
             words[operands++] = words[i];
         } else if (parse_option(command, into, &i, count, words, given) != 0) {
+            return ERR_USAGE;
+        }
+    }
+    for (size_t i = 0; options[i].name != NULL; i++) {
+        if (given[i] != NULL && takes_last_only(&options[i]) &&
+            take(&options[i], into, given[i]) != 0) {
             return ERR_USAGE;
         }
     }

@@ -12,6 +12,8 @@
 #include "base/err.h"
 
 struct candidates;
+struct mem;
+struct run_input;
 
 struct option {
     const char *name; /* name with dashes: "--seed", "-o" */
@@ -38,6 +40,12 @@ struct option {
      * adds. If both are NULL, the placeholder decides (candidates.c). */
     const char *choices;
     void (*complete)(struct candidates *c);
+    /* For the inputs of a run, `at` is the offset of a struct run_inputs. A command declares groups
+     * of them with INPUT_OPTIONS, or one with its own help text with `is_input`. command_options
+     * sets `input` to the row. */
+    unsigned input_groups;
+    bool is_input;
+    const struct run_input *input;
 };
 
 struct exit_code {
@@ -56,8 +64,7 @@ struct command {
     /* Explanation in paragraphs, in lines of at most 80 columns. The manual page wraps the lines
      * anew, except those that begin with spaces. */
     const char *text;
-    /* the options of the command, at most 48, then one without a name; NULL: the command has
-     * none */
+    /* They end with one without a name; NULL: none. Read them through command_options. */
     const struct option *options;
     /* the exit codes of the command, at most 32, then one without a name; NULL: none are listed */
     const struct exit_code *exits;
@@ -104,6 +111,8 @@ extern const struct exit_code exits_of_verdicts[];
 
 /* Returns how many of the first words are the name of the command; 0 if they are not. */
 int command_named_by(const struct command *command, int count, char **words);
+/* Returns the options, with one for each input of a run. They end with one without a name. */
+const struct option *command_options(const struct command *command);
 /* Finds the option that a word of the command line names. Sets *value to the text after `=`, or
  * NULL. */
 const struct option *command_find_option(const struct command *command, const char *word,
@@ -129,7 +138,7 @@ void program_manual(const struct command *const *commands, size_t count, FILE *t
  * else "words", and then the candidates for the rest. */
 void program_complete(const struct command *const *commands, size_t command_count, int count,
                       char **words);
-/* Returns both lists as one. Like the words of the command line, it is never freed. */
-const char *option_join(const char *first, const char *second);
+/* Returns the memory of parsed values. Like the words of the command line, it is never freed. */
+struct mem *option_memory(void);
 
 #endif

@@ -31,7 +31,7 @@ struct reading {
     struct buf *why;
     struct buf left_out[COUNT(chosen)];
     struct buf warnings;
-    struct buf unused; /* the names of all keys that are left out */
+    struct text_list unused; /* the names of all keys that are left out */
     size_t refused;
     bool may_have_tls;
     bool is_key; /* the present setting is from etcd's configuration file */
@@ -157,7 +157,7 @@ static void take(struct reading *r, const char *name, const char *value, size_t 
         pass_on(r, name, value, line);
     }
     if (find(r->target, name) == NULL) {
-        buf_printf(&r->unused, "%s%s", r->unused.len > 0 ? ", " : "", name);
+        text_list_add(&r->unused, name, r->why->mem);
     }
 }
 
@@ -225,7 +225,6 @@ int etcd_config_take(const struct settings *settings, struct target *target, boo
                         .why = why,
                         .may_have_tls = may_have_tls,
                         .warnings = {.mem = why->mem}};
-    buf_init(&r.unused, why->mem);
     for (size_t i = 0; i < COUNT(chosen); i++) {
         buf_init(&r.left_out[i], why->mem);
     }
@@ -246,7 +245,7 @@ int etcd_config_take(const struct settings *settings, struct target *target, boo
         find(target, "pre-vote") == NULL) {
         set(&r, "pre-vote", "false");
     }
-    target->left_out = r.unused.len > 0 ? buf_cstr(&r.unused) : NULL;
+    target->omitted_keys = r.unused;
     buf_add_slice(warnings, buf_slice(&settings->notes));
     buf_add_slice(warnings, buf_slice(&r.warnings));
     if (told != NULL) {

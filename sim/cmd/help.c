@@ -68,7 +68,7 @@ static const struct option *shown(const struct option *o)
 static size_t add_usage_options(FILE *to, const struct command *command, bool needed, size_t at,
                                 size_t indent)
 {
-    for (const struct option *o = shown(command->options); o != NULL; o = shown(o + 1)) {
+    for (const struct option *o = shown(command_options(command)); o != NULL; o = shown(o + 1)) {
         char term[TERM_MAX];
         char word[TERM_MAX + 2];
         option_term(o, term);
@@ -106,12 +106,12 @@ void command_help(const struct command *command, FILE *to)
     size_t width = 0;
     command_usage(command, to);
     cmd_say(to, "\n%s\n", command->text);
-    for (const struct option *o = shown(command->options); o != NULL; o = shown(o + 1)) {
+    for (const struct option *o = shown(command_options(command)); o != NULL; o = shown(o + 1)) {
         option_term(o, term);
         width = strlen(term) > width ? strlen(term) : width;
     }
     cmd_say(to, "%s", width > 0 ? "\noptions:\n" : "");
-    for (const struct option *o = shown(command->options); o != NULL; o = shown(o + 1)) {
+    for (const struct option *o = shown(command_options(command)); o != NULL; o = shown(o + 1)) {
         option_term(o, term);
         add_row(to, term, width, o->text);
     }
@@ -154,7 +154,8 @@ static void add_manual(const struct command *command, struct buf *out)
     buf_add_str(out, ".PP\n");
     roff_term(out, term, NULL);
     for (int pass = 0; pass < 2; pass++) {
-        for (const struct option *o = shown(command->options); o != NULL; o = shown(o + 1)) {
+        for (const struct option *o = shown(command_options(command)); o != NULL;
+             o = shown(o + 1)) {
             if (o->needed == (pass == 0)) {
                 buf_add_str(out, o->needed ? "\n" : "\n[");
                 roff_term(out, o->name, o->value);
@@ -168,7 +169,7 @@ static void add_manual(const struct command *command, struct buf *out)
     }
     buf_add_u8(out, '\n');
     roff_text(out, command->text);
-    for (const struct option *o = shown(command->options); o != NULL; o = shown(o + 1)) {
+    for (const struct option *o = shown(command_options(command)); o != NULL; o = shown(o + 1)) {
         roff_item(out, o->name, o->value, o->text);
     }
     buf_add_str(out, ".PP\nExit codes:\n");

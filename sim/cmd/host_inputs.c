@@ -7,8 +7,6 @@
 
 #include "base/macros.h"
 #include "cmd.h"
-#include "command.h"
-#include "fault/hidden_files.h"
 
 #define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 
@@ -16,18 +14,17 @@
 static const char *objection_to(const char *path)
 {
     static const char *const simulated[] = {"/dev/", "/proc/", "/sys/"};
-    struct slice rest = slice_str(path);
-    const struct slice first = hidden_files_cut_path(&rest);
+    const struct slice inner = slice_of(path, strlen(path) - 1); /* without a slash at its end */
     struct stat status;
     if (*path != '/' || strstr(path, "//") != NULL || strstr(path, "/./") != NULL ||
-        strstr(path, "/../") != NULL || rest.len > 0) {
+        strstr(path, "/../") != NULL || strstr(path, ",/") != NULL) {
         return "write one absolute path, without . and ..";
     }
-    if (slice_find(slice_from(first, 1), '/') < 0) {
+    if (slice_find(slice_from(inner, 1), '/') < 0) {
         return "name a file or directory within a top directory, such as /etc/ssl";
     }
     for (size_t i = 0; i < COUNT(simulated); i++) {
-        if (slice_starts_with(first, simulated[i])) {
+        if (slice_starts_with(inner, simulated[i])) {
             return "the simulator has its own /dev, /proc and /sys";
         }
     }
@@ -39,15 +36,13 @@ static const char *objection_to(const char *path)
                : "only regular files and directories can be shown";
 }
 
-int host_inputs_take_file(void *into, const char *value)
+int host_inputs_check_file(const char *value)
 {
-    struct app_commands *apps = into;
     const char *objection = objection_to(value);
     if (objection != NULL) {
         cmd_say(stderr, "quorate: --host-file %s: %s\n", value, objection);
         return ERR_USAGE;
     }
-    apps->host_files = apps->host_files != NULL ? option_join(apps->host_files, value) : value;
     return 0;
 }
 

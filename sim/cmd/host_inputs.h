@@ -5,8 +5,8 @@
 
 #include "scenario/scenario.h"
 
-/* Checks one value of --host-file, and adds it to a struct app_commands. */
-int host_inputs_take_file(void *into, const char *value);
+/* Checks a value of --host-file. Returns 0, or ERR_USAGE after a message on stderr. */
+int host_inputs_check_file(const char *value);
 /* Returns the value of app_commands.etcd_variables. */
 const char *host_inputs_etcd_variables(struct mem *mem);
 

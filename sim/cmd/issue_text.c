@@ -139,9 +139,8 @@ static void add_recipe(struct issue *it)
 {
     const struct resultdb_run *run = &it->kept.run;
     struct buf command = {.mem = it->mem};
-    resultdb_run_command("scenario.yaml", run->scenario, run->seed, &command);
     struct run_inputs inputs = run->inputs;
-    struct buf programs = {.mem = it->mem};
+    inputs.programs = (struct text_list){0};
     if (inputs.on != NULL) {
         const char *kind = mem_strdup(it->mem, inputs.on, strcspn(inputs.on, "="));
         inputs.on = strcmp(kind, "sim:store") == 0 ? "sim:store=./driver" : kind;
@@ -155,11 +154,12 @@ static void add_recipe(struct issue *it)
         struct slice version = slice_cut(&line, '=');
         buf_printf(&it->out, "* %.*s as the binary `%.*s`\n", (int)version.len,
                    (const char *)version.ptr, (int)name.len, (const char *)name.ptr);
-        buf_printf(&programs, "%s%.*s=PATH", programs.len > 0 ? "," : "", (int)name.len,
-                   (const char *)name.ptr);
+        struct buf program = {.mem = it->mem};
+        buf_printf(&program, "%.*s=PATH", (int)name.len, (const char *)name.ptr);
+        text_list_add(&inputs.programs, buf_cstr(&program), it->mem);
     }
-    inputs.programs = programs.len > 0 ? buf_cstr(&programs) : NULL;
-    run_inputs_write(&inputs, &command);
+    resultdb_run_command("scenario.yaml", run->scenario, run->seed, &inputs, run->verdict,
+                         &command);
     buf_printf(&it->out, "* Quorate, build %s%s%s\n\n### How to reproduce it\n\n`scenario.yaml`:\n",
                run->build, *run->architecture != '\0' ? ", on " : "", run->architecture);
     add_block(&it->out, "yaml", run->text);

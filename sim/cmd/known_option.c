@@ -21,8 +21,7 @@ int known_option_take(void *into, const char *value)
     struct known_option *option = into;
     struct buf *known = &option->list;
     struct slice rest = slice_str(value);
-    buf_add_str(&option->options, " --known ");
-    text_shell_word(&option->options, value);
+    text_list_add(&option->values, value, known->mem);
     if (access(value, F_OK) == 0 || errno != ENOENT) {
         return list_option_read(value, known);
     }

@@ -2,11 +2,12 @@
 #ifndef CMD_KNOWN_OPTION_H
 #define CMD_KNOWN_OPTION_H
 
+#include "base/text_list.h"
 #include "journal/known.h"
 
 struct known_option {
-    struct buf list;    /* the entries, and the text of all files */
-    struct buf options; /* " --known VALUE" for each use, quoted for a shell */
+    struct buf list;         /* the entries, and the text of all files */
+    struct text_list values; /* as given */
 };
 
 /* `what` is the name of the command; `field` is a struct known_option. */

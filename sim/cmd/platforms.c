@@ -1,6 +1,7 @@
 #include "platforms.h"
 
 #include "app_checksum.h"
+#include "base/each.h"
 #include "cmd.h"
 #include "etcd_config.h"
 #include "runner/runner.h"
@@ -11,13 +12,12 @@ static const char *copy(struct mem *mem, struct slice text)
     return mem_strdup(mem, text.len > 0 ? (const char *)text.ptr : "", text.len);
 }
 
-static int read_flags(struct target *target, const char *given, struct buf *why)
+static int read_flags(struct target *target, struct text_list given, struct buf *why)
 {
-    struct slice rest = slice_str(given != NULL ? given : "");
     target->flags.items = mem_resize(why->mem, target->flags.items,
-                                     (target->flags.count + rest.len + 1) * sizeof(struct flag));
-    while (rest.len > 0) {
-        struct slice value = run_inputs_cut_flag(&rest);
+                                     (target->flags.count + given.count + 1) * sizeof(struct flag));
+    for (size_t k = 0; k < given.count; k++) {
+        struct slice value = slice_str(given.items[k]);
         const char *name = copy(why->mem, slice_cut(&value, '='));
         struct flag *flag = &target->flags.items[target->flags.count++];
         char digits[SERVER_FLAG_DIGITS];
@@ -34,11 +34,11 @@ static int read_flags(struct target *target, const char *given, struct buf *why)
     return 0;
 }
 
-static int read_programs(struct target *target, const char *given, struct buf *why)
+static int read_programs(struct target *target, struct text_list given, struct buf *why)
 {
     int err = 0;
-    for (struct slice rest = slice_str(given != NULL ? given : ""); rest.len > 0 && err == 0;) {
-        err = target_add_program(target, run_inputs_cut_program(&rest), run_find_target, why);
+    for (size_t i = 0; i < given.count && err == 0; i++) {
+        err = target_add_program(target, slice_str(given.items[i]), run_find_target, why);
     }
     return err;
 }
@@ -92,8 +92,8 @@ static bool accepts_member_command(const struct platforms *platforms)
             return false;
         }
     }
-    if (given->flags != NULL || platforms->config_file != NULL || given->tls ||
-        given->programs != NULL) {
+    if (given->flags.count > 0 || given->config_file != NULL || given->tls ||
+        given->programs.count > 0) {
         cmd_say(stderr,
                 "quorate: with --start-command, only that command configures etcd; leave out "
                 "--flag, --config-file, --program and --tls\n");
@@ -117,7 +117,7 @@ static int open_apps(struct platforms *platforms, struct mem *mem)
             return ERR_USAGE;
         }
     }
-    if (apps->host_files != NULL && apps->image_count > 0 && !platforms->is_quiet) {
+    if (apps->host_files.count > 0 && apps->image_count > 0 && !platforms->is_quiet) {
         cmd_warn("a program in an image does not see --host-file; copy the file into its root");
     }
     if (app_images_open(apps, platforms->is_quiet, mem) != 0) {
@@ -131,74 +131,101 @@ static int open_apps(struct platforms *platforms, struct mem *mem)
     return 0;
 }
 
-int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
+/* Returns false after a message. */
+static bool accepts_options(const char *platform, const struct run_inputs *given)
+{
+    const bool is_store = target_names_store(platform);
+    if (is_store && (given->flags.count > 0 || given->config_file != NULL)) {
+        cmd_say(stderr, "quorate: --flag and --config-file are for etcd and "
+                        "quorated; pass settings to a driver with --env\n");
+        return false;
+    }
+    if (given->tls && (is_store || strcmp(platform, "sim") == 0)) {
+        cmd_say(stderr, "quorate: --tls: %s; use --on sim:etcd, --on etcd or --on quorated\n",
+                is_store ? "only its driver can configure TLS for a store"
+                         : "the platform sim has no TLS");
+        return false;
+    }
+    return true;
+}
+
+/* Returns false after a message if an option needs another server than the built-in one. */
+static bool suits_built_in(const struct run_inputs *given, struct mem *mem)
+{
+    ARRAY_EACH (row, run_input_table) {
+        if (row->group == RUN_INPUTS_SETTINGS && run_input_get(row, given, mem).count > 0) {
+            const bool gives_flags =
+                row == run_input_named("--flag") || row == run_input_named("--config-file");
+            cmd_say(stderr, "quorate: %s needs a platform such as sim:etcd or etcd%s\n",
+                    row->option, gives_flags ? "; sim takes `flags` of the scenario" : "");
+            return false;
+        }
+    }
+    if (given->programs.count > 0) {
+        cmd_say(stderr, "quorate: --program needs a platform such as sim:etcd, sim:quorated or "
+                        "etcd; sim has only its built-in server\n");
+        return false;
+    }
+    return true;
+}
+
+/* Returns NULL after a message. */
+static struct target *open_target(const char *name, const struct run_inputs *given,
+                                  const struct settings *config, struct mem *mem)
 {
     struct buf why = {.mem = mem};
+    struct target *target = mem_alloc(mem, sizeof(*target));
+    if (run_find_target(name, target, &why) != 0 ||
+        read_programs(target, given->programs, &why) != 0 ||
+        target_set_variables(target, given->env, &why) != 0 ||
+        (given->config_file != NULL && take_config(config, target, &why) != 0) ||
+        read_flags(target, given->flags, &why) != 0) {
+        cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
+        return NULL;
+    }
+    for (size_t i = 0; i < given->omitted_keys.count; i++) {
+        text_list_add(&target->omitted_keys, given->omitted_keys.items[i], mem);
+    }
+    target->tls = given->tls;
+    target->has_command = given->apps.beside != NULL;
+    return target;
+}
+
+int platforms_open(struct platforms *platforms, size_t max, struct mem *mem)
+{
+    const struct run_inputs *given = &platforms->given;
+    struct text_list names = run_input_get(run_input_named("--on"), given, mem);
     struct settings config;
     bool unmodified = false;
     settings_init(&config, mem);
     config.prefers_etcd = true;
-    if (platforms->config_file != NULL &&
-        etcd_config_read(&config, platforms->config_file, true) != 0) {
+    if (given->config_file != NULL && etcd_config_read(&config, given->config_file, true) != 0) {
         return ERR_USAGE;
     }
-    for (struct slice rest = slice_str(platforms->given.on != NULL ? platforms->given.on : "sim");
-         rest.len > 0;) {
-        const char *name = copy(mem, slice_cut(&rest, ','));
-        struct target *target = strcmp(name, "sim") != 0 ? mem_alloc(mem, sizeof(*target)) : NULL;
-        bool has_etcd_options = platforms->given.flags != NULL || platforms->config_file != NULL;
-        if (target_names_store(name) && has_etcd_options) {
-            cmd_say(stderr, "quorate: --flag and --config-file are for etcd and "
-                            "quorated; pass settings to a driver with --env\n");
+    if (names.count == 0) {
+        text_list_add(&names, "sim", mem);
+    }
+    if (platforms->count + names.count > max) {
+        cmd_say(stderr, "quorate: --on takes at most %zu platform%s here\n", max,
+                max == 1 ? "" : "s");
+        return ERR_USAGE;
+    }
+    for (size_t i = 0; i < names.count; i++) {
+        struct target *target = NULL;
+        if (!accepts_options(names.items[i], given)) {
             return ERR_USAGE;
         }
-        if (platforms->given.tls && (target == NULL || target_names_store(name))) {
-            cmd_say(stderr, "quorate: --tls: %s; use --on sim:etcd, --on etcd or --on quorated\n",
-                    target == NULL ? "the platform sim has no TLS"
-                                   : "only its driver can configure TLS for a store");
-            return ERR_USAGE;
-        }
-        if (platforms->count == max) {
-            cmd_say(stderr, "quorate: --on takes at most %zu platform%s here\n", max,
-                    max == 1 ? "" : "s");
-            return ERR_USAGE;
-        }
-        if (target != NULL &&
-            (run_find_target(name, target, &why) != 0 ||
-             read_programs(target, platforms->given.programs, &why) != 0 ||
-             target_set_variables(target, platforms->given.env, &why) != 0 ||
-             (platforms->config_file != NULL && take_config(&config, target, &why) != 0) ||
-             read_flags(target, platforms->given.flags, &why) != 0)) {
-            cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
-            return ERR_USAGE;
-        }
-        if (target != NULL) {
-            if (platforms->config_file == NULL) {
-                target->left_out = platforms->given.left_out;
+        if (strcmp(names.items[i], "sim") != 0) {
+            target = open_target(names.items[i], given, &config, mem);
+            if (target == NULL) {
+                return ERR_USAGE;
             }
-            target->tls = platforms->given.tls;
-            target->has_command = platforms->given.apps.beside != NULL;
+            target->is_relocated = platforms->is_relocated;
+            unmodified = true;
         }
         platforms->targets[platforms->count++] = target;
-        unmodified = unmodified || target != NULL;
     }
-    if ((platforms->given.flags != NULL || platforms->config_file != NULL) && !unmodified) {
-        cmd_say(stderr,
-                "quorate: %s needs a platform such as sim:etcd or etcd; sim takes "
-                "`flags` of the scenario\n",
-                platforms->given.flags != NULL ? "--flag" : "--config-file");
-        return ERR_USAGE;
-    }
-    if (platforms->given.env != NULL && !unmodified) {
-        cmd_say(stderr, "quorate: --env needs a platform such as sim:etcd or etcd\n");
-        return ERR_USAGE;
-    }
-    if (platforms->given.programs != NULL && !unmodified) {
-        cmd_say(stderr, "quorate: --program needs a platform such as sim:etcd, sim:quorated or "
-                        "etcd; sim has only its built-in server\n");
-        return ERR_USAGE;
-    }
-    return open_apps(platforms, mem);
+    return unmodified || suits_built_in(given, mem) ? open_apps(platforms, mem) : ERR_USAGE;
 }
 
 bool platforms_accept(const struct platforms *platforms, const struct scenario *s, struct mem *mem)

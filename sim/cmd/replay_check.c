@@ -6,7 +6,7 @@
 #include "journal/journal.h"
 #include "replay.h"
 #include "runner/moments.h"
-#include "shipped/shipped.h"
+#include "scenario/printed_command.h"
 #include "simulated/inspection.h"
 
 /* Only the final trace hash is stored, but the stored trace shows how many events had run. */
@@ -86,8 +86,11 @@ static int explain_difference(const struct replay *r, const struct run *run, con
     }
     struct buf apps = {.mem = r->mem};
     struct buf then = {.mem = r->mem};
-    app_commands_add_options(&r->kept.apps, r->kept.s, &apps);
-    app_commands_add_options(&r->kept.run.inputs.apps, r->kept.s, &then);
+    const struct run_inputs now = run_inputs_of(NULL, &r->kept.apps, r->kept.s, r->mem);
+    run_inputs_write(&now, RUN_INPUTS_APPS, &apps);
+    const struct run_inputs stored =
+        run_inputs_of(NULL, &r->kept.run.inputs.apps, r->kept.s, r->mem);
+    run_inputs_write(&stored, RUN_INPUTS_APPS, &then);
     if (strcmp(buf_cstr(&apps), buf_cstr(&then)) != 0) {
         cmd_say(stdout, "recorded with other binaries:%s\n",
                 then.len > 0 ? buf_cstr(&then) : " none");
@@ -109,11 +112,18 @@ static void advise_campaign(const struct replay *r)
 {
     const struct saved_run *kept = &r->kept;
     struct buf command = {.mem = r->mem};
-    buf_add_str(&command, "quorate campaign ");
-    shipped_add_argument(&command, kept->run.path);
-    buf_printf(&command, " --seeds 1..%llu", (unsigned long long)saved_run_seeds_to_recur(kept));
-    target_add_options(kept->target, &command);
-    app_commands_add_options(&kept->apps, kept->s, &command);
+    char seeds[48];
+    fmt(seeds, sizeof(seeds), " --seeds 1..%llu",
+        (unsigned long long)saved_run_seeds_to_recur(kept));
+    printed_command_write(&(struct printed_command){.verb = "campaign",
+                                                    .scenario = kept->run.path,
+                                                    .options = seeds,
+                                                    .target = kept->target,
+                                                    .apps = &kept->apps,
+                                                    .s = kept->s,
+                                                    .events_limit = kept->run.inputs.events_limit,
+                                                    .known = kept->run.inputs.known},
+                          &command);
     cmd_say(stdout,
             "The stored failure did not recur, but that does not prove a fix: different code gives "
             "a different run.\n"

@@ -4,10 +4,13 @@
 #include <string.h>
 
 #include "base/arch.h"
+#include "base/each.h"
+#include "base/fmt.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "build.h"
 #include "cmd.h"
+#include "scenario/printed_command.h"
 
 #define SEEDS_LEAST 200
 /* A failure that takes N seeds on average is missed by 5 N seeds with a chance below 1 %. */
@@ -31,8 +34,8 @@ int saved_run_open(const char *path, const char *id, struct mem *mem, struct sav
     }
     if (kept->run.text.len == 0) {
         buf_clear(&why);
-        resultdb_run_command(kept->run.path, kept->run.scenario, kept->run.seed, &why);
-        run_inputs_write(&kept->run.inputs, &why);
+        resultdb_run_command(kept->run.path, kept->run.scenario, kept->run.seed, &kept->run.inputs,
+                             kept->run.verdict, &why);
         cmd_say(stderr, "quorate: %s: only its summary was kept; run it again: %s\n", kept->run.id,
                 buf_cstr(&why));
         if (saved_run_is_foreign(kept)) {
@@ -83,31 +86,49 @@ uint64_t saved_run_seeds_to_recur(const struct saved_run *kept)
     return MAX(SEEDS_FACTOR * MIN(kept->run.seed, SEEDS_MOST / SEEDS_FACTOR), SEEDS_LEAST);
 }
 
+static void add_command_line(const struct printed_command *command, struct buf *out)
+{
+    buf_add_str(out, "  ");
+    printed_command_write(command, out);
+    buf_add_u8(out, '\n');
+}
+
+static void add_reading_command(const struct saved_run *kept, const char *verb, const char *options,
+                                struct buf *out)
+{
+    char number[24];
+    fmt(number, sizeof(number), "%lld", (long long)kept->run.number);
+    add_command_line(
+        &(struct printed_command){.verb = verb, .db = kept->db, .run = number, .options = options},
+        out);
+}
+
 static void explain_foreign(const struct saved_run *kept, struct mem *mem)
 {
-    const struct resultdb_run *run = &kept->run;
     const char *there = saved_run_architecture(kept);
-    struct buf db = {.mem = mem};
-    struct buf programs = {.mem = mem};
-    buf_add_str(&db, "--db ");
-    text_shell_path(&db, kept->db);
-    buf_printf(&db, " %lld", (long long)run->number);
-    run_inputs_write(&run->inputs, &programs);
-    cmd_say(stderr,
-            "quorate: %s was recorded on %s, and cannot be repeated on %s.\n"
-            "The programs for %s are other binaries, so the same seed gives another run.\n"
-            "Use an %s machine to repeat it exactly. Here, you can read what is stored:\n"
-            "  quorate report %s -o report\n",
-            run->id, there, arch_name(), arch_name(), there, buf_cstr(&db));
-    if (run->events > 0) {
-        cmd_say(stderr, "  quorate replay %s --trace\n", buf_cstr(&db));
+    struct run_inputs inputs = kept->run.inputs;
+    struct buf text = {.mem = mem};
+    char seeds[48];
+    buf_printf(&text,
+               "quorate: %s was recorded on %s, and cannot be repeated on %s.\n"
+               "The programs for %s are other binaries, so the same seed gives another run.\n"
+               "Use an %s machine to repeat it exactly. Here, you can read what is stored:\n",
+               kept->run.id, there, arch_name(), arch_name(), there);
+    add_reading_command(kept, "report", " -o report", &text);
+    if (kept->run.events > 0) {
+        add_reading_command(kept, "replay", " --trace", &text);
     }
-    cmd_say(stderr,
-            "or run its scenario with many seeds, and with %s builds of its programs:\n"
-            "  quorate scenario show %s >again.yaml\n"
-            "  quorate campaign again.yaml --seeds 1..%llu%s\n",
-            arch_name(), buf_cstr(&db), (unsigned long long)saved_run_seeds_to_recur(kept),
-            buf_cstr(&programs));
+    buf_printf(&text, "or run its scenario with many seeds, and with %s builds of its programs:\n",
+               arch_name());
+    add_reading_command(kept, "scenario show", " >again.yaml", &text);
+    fmt(seeds, sizeof(seeds), " --seeds 1..%llu",
+        (unsigned long long)saved_run_seeds_to_recur(kept));
+    inputs.until_ns = 0; /* `campaign` has no --until */
+    add_command_line(
+        &(struct printed_command){
+            .verb = "campaign", .scenario = "again.yaml", .options = seeds, .inputs = &inputs},
+        &text);
+    cmd_say(stderr, "%s", buf_cstr(&text));
 }
 
 /* platforms_open has allocated the server for this run, so it may be changed. */
@@ -168,9 +189,9 @@ static bool has_programs(const struct saved_run *kept, const struct run_inputs *
     if (app_commands_missing(&given->apps, kept->s, &text) > 0 ||
         (app_commands_has_single(&stored->apps) && !app_commands_has_single(&given->apps)) ||
         (stored->apps.member.start != NULL && given->apps.member.start == NULL) ||
-        (stored->apps.host_files != NULL && given->apps.host_files == NULL)) {
+        (stored->apps.host_files.count > 0 && given->apps.host_files.count == 0)) {
         buf_clear(&text);
-        app_commands_add_options(&stored->apps, NULL, &text);
+        run_inputs_write(stored, RUN_INPUTS_APPS, &text);
         cmd_say(stderr,
                 "quorate: application commands in a results file are not run automatically. If you "
                 "trust them, add these options:\n"
@@ -183,33 +204,34 @@ static bool has_programs(const struct saved_run *kept, const struct run_inputs *
 
 /* Gives the server the stored options that the user has not replaced. Returns false after a
  * message. */
-static bool inherit_options(const struct run_inputs *stored, struct platforms *platforms)
+static bool inherit_options(const struct run_inputs *stored, struct run_inputs *given,
+                            struct mem *mem)
 {
-    struct run_inputs *given = &platforms->given;
-    given->on = given->on != NULL ? given->on : stored->on;
+    given->on = given->on != NULL ? given->on : stored->on; /* has_programs has checked it */
     if (given->on == NULL || strcmp(given->on, "sim") == 0) {
         return true;
     }
-    if (given->flags == NULL && platforms->config_file == NULL) {
-        given->flags = stored->flags;
-        given->left_out = stored->left_out;
-    }
-    if (given->programs == NULL && target_names_simulator(given->on)) {
-        given->programs = stored->programs;
-    }
-    if (given->env == NULL && stored->env != NULL) {
-        /* A variable such as LD_PRELOAD can start a program. */
-        if (!target_names_simulator(given->on)) {
+    const bool has_own_config = given->flags.count > 0 || given->config_file != NULL;
+    const enum run_input_trust needed =
+        target_names_simulator(given->on) ? TRUSTED_IN_SIMULATOR : TRUSTED_ALWAYS;
+    ARRAY_EACH (row, run_input_table) {
+        const struct text_list values = run_input_get(row, stored, mem);
+        if (values.count == 0 || run_input_get(row, given, mem).count > 0 ||
+            (row->is_from_config && has_own_config)) {
+            continue;
+        }
+        /* A scenario says which programs it lacks, but a missing setting would go unnoticed. */
+        if (row->trust < needed && row->group == RUN_INPUTS_SETTINGS) {
             cmd_say(stderr,
-                    "quorate: environment variables in a results file are not passed to real "
-                    "processes automatically. If you trust them, pass them with --env:\n"
-                    "%s\n",
-                    stored->env);
+                    "quorate: the values of %s in a results file are not passed to real "
+                    "processes automatically. If you trust them, pass them with %s:\n%s\n",
+                    row->option, row->option, text_list_join(values, ",", mem));
             return false;
         }
-        given->env = stored->env;
+        for (size_t i = 0; i < values.count && row->trust >= needed; i++) {
+            (void)run_input_add(row, given, values.items[i], mem);
+        }
     }
-    given->tls |= stored->tls;
     return true;
 }
 
@@ -223,14 +245,17 @@ int saved_run_choose_platform(struct saved_run *kept, struct platforms *platform
         return ERR_USAGE;
     }
     const bool own = platforms->given.on == NULL && stored->on != NULL;
-    if (!has_programs(kept, &platforms->given, mem) || !inherit_options(stored, platforms)) {
+    const bool names_programs = platforms->given.programs.count > 0;
+    platforms->is_relocated = platforms->given.on != NULL || names_programs;
+    if (!has_programs(kept, &platforms->given, mem) ||
+        !inherit_options(stored, &platforms->given, mem)) {
         return ERR_USAGE;
     }
     int err = platforms_open(platforms, 1, mem);
     kept->apps = platforms->given.apps;
-    if (err != 0 && stored->programs != NULL && platforms->given.programs == stored->programs) {
+    if (err != 0 && !names_programs && platforms->given.programs.count > 0) {
         cmd_say(stderr, "the run had --program %s; pass that option with the current paths\n",
-                stored->programs);
+                text_list_join(stored->programs, ",", mem));
     }
     if (err != 0 && platforms->count == 0 && own && !saved_run_is_real(kept)) {
         cmd_say(stderr, "the run was on simulated %s; specify that binary: --on %.*s=PATH\n",
@@ -271,6 +296,7 @@ struct run_options saved_run_options(const struct saved_run *kept)
     options.apps = kept->apps;
     options.recorded_files = kept->files;
     options.known = kept->known;
+    options.known_values = kept->run.inputs.known;
     options.until_ns = kept->run.until_ns;
     /* The recorded run may have had a higher limit of events than the default, so a run that had
      * finished is repeated without a limit. A run that had reached its limit is repeated up to the

@@ -174,7 +174,6 @@ static enum check_status run_and_repeat(struct attempt *a)
     int err =
         twice_compare(&(struct twice_run){.path = a->path,
                                           .seed = a->options.seed,
-                                          .until_ns = INT64_MAX,
                                           .inputs = {.on = target != NULL ? target->name : NULL,
                                                      .apps = a->options.apps}},
                       end.trace_hash, end.events, &comparison);

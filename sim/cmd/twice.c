@@ -77,13 +77,6 @@ static char **arguments_of(const struct twice_run *a, bool other, uint64_t event
     for (size_t i = 0; i < COUNT(first); i++) {
         *ARRAY_PUSH(mem, words) = first[i];
     }
-    if (a->until_ns != INT64_MAX) {
-        *ARRAY_PUSH(mem, words) = word_of(mem, "--until=%lldns", (long long)a->until_ns);
-    }
-    if (a->events_limit != 0) {
-        *ARRAY_PUSH(mem, words) =
-            word_of(mem, "--max-events=%llu", (unsigned long long)a->events_limit);
-    }
     if (a->only != NULL) {
         *ARRAY_PUSH(mem, words) = word_of(mem, "--case=%s", a->only);
     }
@@ -93,8 +86,9 @@ static char **arguments_of(const struct twice_run *a, bool other, uint64_t event
     if (a->inputs.on == NULL) { /* without --on, `run` rejects more scenarios */
         *ARRAY_PUSH(mem, words) = word_of(mem, "--on=sim");
     }
-    for (char **word = run_inputs_arguments(&a->inputs, mem); *word != NULL; word++) {
-        *ARRAY_PUSH(mem, words) = *word;
+    const struct text_list options = run_inputs_arguments(&a->inputs, mem);
+    for (size_t i = 0; i < options.count; i++) {
+        *ARRAY_PUSH(mem, words) = word_of(mem, "%s", options.items[i]);
     }
     *ARRAY_PUSH(mem, words) = NULL;
     return words.items;

@@ -32,8 +32,6 @@ struct twice_run {
     const char *path;
     const char *only; /* name of the case to run; NULL: the scenario has no cases */
     uint64_t seed;
-    int64_t until_ns;
-    uint64_t events_limit; /* maximum number of events; 0: the default */
     struct run_inputs inputs;
     const char *fingerprint; /* of the first run; may be NULL */
 };

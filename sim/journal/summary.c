@@ -91,6 +91,8 @@ struct run_summary journal_summary(const struct journal *journal)
                               .fingerprint = "",
                               .target = journal->options.target,
                               .apps = journal->options.apps,
+                              .events_limit = journal->options.events_limit,
+                              .known_values = journal->options.known_values,
                               .reason = "",
                               .drawn = journal->drawn,
                               .situations = journal->situations,

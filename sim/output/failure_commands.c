@@ -6,7 +6,7 @@
 #include "output/listed_origin.h"
 #include "rules/explain.h"
 #include "rules/table.h"
-#include "shipped/shipped.h"
+#include "scenario/printed_command.h"
 
 #define LABEL_COLUMNS 9
 
@@ -18,20 +18,18 @@ static void add_labelled(const char *label, const char *text, struct buf *out)
     }
 }
 
-static void begin_replay(const struct journal *journal, const char *label, struct buf *out)
+static void add_replay(const struct journal *journal, const char *label, const char *options,
+                       struct buf *out)
 {
-    buf_printf(out, "%-*s quorate replay --db ", LABEL_COLUMNS - 1, label);
-    text_shell_word(out, journal->stored.path);
-    buf_add_u8(out, ' ');
-    text_shell_word(out, journal->stored.id);
-}
-
-/* A replay of a run on real processes starts no application. */
-static void end_replay(const struct journal *journal, struct buf *out)
-{
-    if (journal_can(journal, HAS_VIRTUAL_TIME)) {
-        app_commands_add_options(&journal->options.apps, journal->s, out);
-    }
+    const struct printed_command command = {.verb = "replay",
+                                            .db = journal->stored.path,
+                                            .run = journal->stored.id,
+                                            .options = options,
+                                            .target = journal->options.target,
+                                            .apps = &journal->options.apps,
+                                            .s = journal->s};
+    buf_printf(out, "%-*s ", LABEL_COLUMNS - 1, label);
+    printed_command_write(&command, out);
     buf_add_u8(out, '\n');
 }
 
@@ -40,13 +38,14 @@ static void add_stop(const struct journal *journal, const char *label, int64_t a
                      const char *option, const char *value, struct buf *out)
 {
     long long ms = journal_time(journal, at_ns) / MS_NS;
-    begin_replay(journal, label, out);
+    struct buf options = {.mem = out->mem};
     if (at_ns >= journal->zero_ns) {
-        buf_printf(out, " --until %lld.%03llds", ms / 1000, ms % 1000);
+        buf_printf(&options, " --until %lld.%03llds", ms / 1000, ms % 1000);
     }
-    buf_printf(out, " %s ", option);
-    text_shell_word(out, value);
-    end_replay(journal, out);
+    buf_printf(&options, " %s ", option);
+    text_shell_word(&options, value);
+    add_replay(journal, label, buf_cstr(&options), out);
+    buf_fini(&options);
 }
 
 static void explain_early_stop(const struct diagnosis *d, struct buf *out)
@@ -110,39 +109,32 @@ static void add_from(const struct diagnosis *d, struct buf *out)
 static void add_logs(const struct diagnosis *d, struct buf *out)
 {
     const struct journal *journal = d->journal;
+    struct buf options = {.mem = out->mem};
+    const char *label = "logs:";
     if (journal_has_applications(journal)) {
-        begin_replay(journal, "logs:", out);
-        buf_add_str(out, " --kinds log,request,answer");
-        add_only_instances(d, out);
+        buf_add_str(&options, " --kinds log,request,answer");
+        add_only_instances(d, &options);
     } else if (journal_can(journal, RUNS_PROGRAM)) {
-        begin_replay(journal, "logs:", out);
-        add_from(d, out);
-        buf_add_str(out, " --kinds log");
+        add_from(d, &options);
+        buf_add_str(&options, " --kinds log");
     } else {
-        begin_replay(journal, "stop at:", out);
-        buf_printf(out, " --break %llu", (unsigned long long)d->event);
+        label = "stop at:";
+        buf_printf(&options, " --break %llu", (unsigned long long)d->event);
     }
-    end_replay(journal, out);
+    add_replay(journal, label, buf_cstr(&options), out);
+    buf_fini(&options);
 }
 
 static void add_again(const struct journal *journal, struct buf *out)
 {
-    char until[32] = "";
-    unsigned long long seed = journal->options.seed;
-    if (journal->options.until_ns != INT64_MAX) {
-        duration_format(until, sizeof(until), journal->options.until_ns);
-    }
-    buf_add_str(out, "again:   quorate run ");
-    shipped_add_argument(out, journal->s->path);
-    buf_printf(out, " --seed %llu%s%s%s%s", seed, journal->s->case_name != NULL ? " --case " : "",
-               journal->s->case_name != NULL ? journal->s->case_name : "",
-               *until != '\0' ? " --until " : "", until);
-    if (journal->options.events_limit != 0 && journal->options.events_limit != UINT64_MAX) {
-        buf_printf(out, " --max-events %llu", (unsigned long long)journal->options.events_limit);
-    }
-    buf_add_str(out, journal->options.known_options != NULL ? journal->options.known_options : "");
-    target_add_options(journal->options.target, out);
-    app_commands_add_options(&journal->options.apps, journal->s, out);
+    const struct run_options *options = &journal->options;
+    struct printed_command command =
+        printed_command_of_run(journal->s, &options->seed, options->target, &options->apps);
+    command.until_ns = options->until_ns;
+    command.events_limit = options->events_limit;
+    command.known = options->known_values;
+    buf_add_str(out, "again:   ");
+    printed_command_write(&command, out);
     buf_add_u8(out, '\n');
 }
 
@@ -246,9 +238,7 @@ void page_conclusion(const struct diagnosis *d, enum page_length length, struct 
     }
     if (is_stored && length == PAGE_CONCISE) {
         start = out->len;
-        begin_replay(journal, "next:", out);
-        buf_add_str(out, " --verbose");
-        end_replay(journal, out);
+        add_replay(journal, "next:", " --verbose", out);
         fold_command(start, out);
     } else if (is_stored) {
         add_logs(d, out);
@@ -266,15 +256,16 @@ void page_calls_command(const struct diagnosis *d, struct buf *out)
         (!journal_can(journal, HAS_VIRTUAL_TIME) && journal->stored.calls.len == 0)) {
         return;
     }
-    begin_replay(journal, "  all calls:", out);
+    struct buf options = {.mem = out->mem};
     bool has_key = d->findings.key.len > 0;
     for (size_t i = 0; i < d->findings.key.len; i++) {
         uint8_t c = d->findings.key.ptr[i];
         buf_printf(&key, c >= ' ' && c <= '~' && c != '\\' ? "%c" : "\\x%02x", c);
     }
-    buf_add_str(out, has_key ? " --key " : " --calls");
+    buf_add_str(&options, has_key ? " --key " : " --calls");
     if (has_key) {
-        text_shell_word(out, buf_cstr(&key));
+        text_shell_word(&options, buf_cstr(&key));
     }
-    end_replay(journal, out);
+    add_replay(journal, "  all calls:", buf_cstr(&options), out);
+    buf_fini(&options);
 }

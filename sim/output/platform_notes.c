@@ -9,7 +9,7 @@
 #include "journal/known.h"
 #include "scenario/driver.h"
 #include "scenario/etcd_differs.h"
-#include "shipped/shipped.h"
+#include "scenario/printed_command.h"
 
 #define NEVER_SERVED " never served a read or write"
 
@@ -303,14 +303,9 @@ void print_platform_notes(const struct journal *journal, bool concise, struct bu
         return;
     }
     output_etcd_note(differences, out);
-    buf_add_str(out, "quorate run ");
-    shipped_add_argument(out, s->path);
-    buf_printf(out, " --seed %llu", (unsigned long long)journal->options.seed);
-    if (s->case_name != NULL) {
-        buf_add_str(out, " --case ");
-        text_shell_word(out, s->case_name);
-    }
-    buf_add_str(out, " --on sim:etcd");
-    app_commands_add_options(&journal->options.apps, s, out);
+    struct printed_command command =
+        printed_command_of_run(s, &journal->options.seed, NULL, &journal->options.apps);
+    command.options = " --on sim:etcd";
+    printed_command_write(&command, out);
     buf_add_str(out, "\n");
 }

@@ -11,7 +11,7 @@
 #include "rules/triggers.h"
 #include "scenario/driver.h"
 #include "scenario/etcd_differs.h"
-#include "shipped/shipped.h"
+#include "scenario/printed_command.h"
 
 #define BRIEF_COMMANDS 3
 #define SCREEN_ROWS    50 /* of a terminal, for all that follows the timeline of a failed run */
@@ -517,12 +517,16 @@ static void print_omissions(struct printing *t)
 /* Suggests more seeds after a pass, which says little about other schedules. */
 static void print_next_command(const struct journal *journal, struct buf *out)
 {
-    buf_add_str(out, "next:    quorate campaign ");
-    shipped_add_argument(out, journal->given->path);
-    buf_add_str(out, " --seeds 1..10");
-    buf_add_str(out, journal->options.known_options != NULL ? journal->options.known_options : "");
-    target_add_options(journal->options.target, out);
-    app_commands_add_options(&journal->options.apps, journal->given, out);
+    buf_add_str(out, "next:    ");
+    printed_command_write(&(struct printed_command){.verb = "campaign",
+                                                    .scenario = journal->given->path,
+                                                    .options = " --seeds 1..10",
+                                                    .target = journal->options.target,
+                                                    .apps = &journal->options.apps,
+                                                    .s = journal->given,
+                                                    .events_limit = journal->options.events_limit,
+                                                    .known = journal->options.known_values},
+                          out);
     buf_add_str(out, "\n");
 }
 

@@ -393,7 +393,7 @@ void run_tested_build(const struct target *target, const struct app_commands *ap
 static void write_knobs(const struct scenario *sc, const struct run_summary *sum, const char *build,
                         struct buf *out)
 {
-    const struct run_inputs inputs = run_inputs_of(sum->target, &sum->apps, sc, out->mem);
+    struct run_inputs inputs = run_inputs_of(sum->target, &sum->apps, sc, out->mem);
     struct json j;
     json_init(&j, out);
     json_object(&j);
@@ -404,9 +404,9 @@ static void write_knobs(const struct scenario *sc, const struct run_summary *sum
     if (sum->reach != REACH_UNNAMED) {
         json_key_cstr(&j, "reach", reach_name(sum->reach));
     }
-    if (sum->until_ns > 0 && sum->until_ns != INT64_MAX) {
-        json_key_i64(&j, "until_ns", sum->until_ns);
-    }
+    inputs.until_ns = sum->until_ns;
+    inputs.events_limit = sum->events_limit;
+    inputs.known = sum->known_values;
     resultdb_write_inputs(&inputs, &j);
     if (sum->target != NULL) {
         json_key_cstr(&j, "server", sum->target->version);

@@ -3,8 +3,6 @@
 #include "base/text.h"
 #include "scenario/scenario.h"
 
-const char *const restart_policy_names[POLICIES] = {"always", "on-failure", "never"};
-
 const char *app_commands_find(const struct app_commands *commands, const char *name)
 {
     for (size_t i = 0; i < commands->count; i++) {

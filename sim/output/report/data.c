@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "resultdb/read.h"
+#include "scenario/printed_command.h"
 
 /* Maximum number of rows read by one query; a figure or page could not show more. */
 #define ROWS_MAX 1000000
@@ -160,32 +161,32 @@ static bool read_summary(struct reading *g)
 static void read_command(struct reading *g)
 {
     struct summary *s = &g->r->sum;
-    const struct run_inputs inputs = resultdb_read_inputs(g->file->db, g->r->number, g->r->mem);
+    struct run_inputs inputs = resultdb_read_inputs(g->file->db, g->r->number, g->r->mem);
     struct buf out = {.mem = g->r->mem};
-    resultdb_run_command(s->path, s->scenario, (uint64_t)s->seed, &out);
-    begin(g, "SELECT knobs ->> 'until_ns', knobs ->> 'server', knobs ->> 'not_done', "
-             "json_remove(knobs, '$.not_done', '$.reach') FROM run "
+    struct buf replay = {.mem = g->r->mem};
+    begin(g, "SELECT knobs ->> 'server', knobs ->> 'not_done', "
+             "json_remove(knobs, '$.not_done', '$.reach', '$.flag_list', '$.env_list', "
+             "'$.host_file_list', '$.member.volume_list') FROM run "
              "WHERE run = ? AND json_valid(knobs)");
     s->server = "";
     s->not_done = "";
     while (next(g)) {
-        s->server = inputs.on != NULL ? text(g, 1) : "";
-        s->not_done = text(g, 2);
-        s->knobs = text(g, 3);
-        if (number(g, 0) > 0) {
-            char until[40];
-            duration_format(until, sizeof(until), number(g, 0));
-            buf_printf(&out, " --until %s", until);
-        }
+        s->server = inputs.on != NULL ? text(g, 0) : "";
+        s->not_done = text(g, 1);
+        s->knobs = text(g, 2);
     }
     s->unmodified = inputs.on != NULL;
     s->real = s->unmodified && !slice_starts_with(slice_str(inputs.on), "sim:");
     s->clock = s->real ? "real time" : "simulated time";
     if (strcmp(s->fingerprint, "engine/events") == 0) {
-        buf_printf(&out, " --max-events %lld", (long long)s->events);
+        inputs.events_limit = (uint64_t)s->events; /* earlier releases did not store the limit */
     }
-    buf_add_str(&out, strcmp(s->verdict, "nondeterministic") == 0 ? " --twice" : "");
-    run_inputs_write(&inputs, &out);
+    resultdb_run_command(s->path, s->scenario, (uint64_t)s->seed, &inputs, s->verdict, &out);
+    printed_command_write(
+        &(struct printed_command){
+            .verb = "replay", .db = g->file->path, .run = s->id, .inputs = &inputs},
+        &replay);
+    s->replay_command = *s->text != '\0' ? buf_cstr(&replay) : NULL;
     s->command = buf_cstr(&out);
 }
 

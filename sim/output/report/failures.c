@@ -155,13 +155,8 @@ static void write_earlier_failure(const struct report *r, sqlite3_stmt *query, s
     buf_add_str(out, "</p>\n");
 }
 
-static void write_failure(const struct report_file *file, const struct report *r,
-                          sqlite3_stmt *query, struct buf *out)
+static void write_failure(const struct report *r, sqlite3_stmt *query, struct buf *out)
 {
-    struct buf replay = {.mem = file->mem};
-    text_shell_word(&replay, file->path);
-    buf_add_str(&replay, " ");
-    text_shell_word(&replay, r->sum.id);
     buf_printf(out, "<h3><a href=\"run-%lld/index.html\">", (long long)r->number);
     say(out, "", r->sum.id);
     const bool is_tolerated = sqlite3_column_int(query, IS_HARMLESS) != 0;
@@ -185,7 +180,9 @@ static void write_failure(const struct report_file *file, const struct report *r
     buf_add_str(out, "</div>\n");
     buf_add_slice(out, buf_slice(&r->bugs));
     say(out, "<pre>", r->sum.command);
-    say(out, "\nquorate replay --db ", buf_cstr(&replay));
+    if (r->sum.replay_command != NULL) {
+        say(out, "\n", r->sum.replay_command);
+    }
     buf_add_str(out, "</pre>\n");
 }
 
@@ -229,7 +226,7 @@ int failures_write(struct report_file *file, struct buf *out, struct buf *why)
         write_row(r, query, &rows);
         if (r != NULL &&
             (sqlite3_column_int(query, IS_TONIGHT) != 0 || *text_at(query, STATE) == '\0')) {
-            write_failure(file, r, query, &details);
+            write_failure(r, query, &details);
         } else {
             write_earlier_failure(r, query, &details);
         }

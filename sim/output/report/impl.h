@@ -59,7 +59,8 @@ struct summary {
     const char *path;
     const char *text;
     const char *knobs;
-    const char *not_done; /* what the run has not done as written, each in a line */
+    const char *replay_command; /* NULL: only its summary is stored */
+    const char *not_done;       /* what the run has not done as written, each in a line */
     const char *verdict;
     const char *fingerprint;
     const char *reason;

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "impl.h"
 #include "resultdb/read.h"
+#include "scenario/printed_command.h"
 
 #define TEXT_MAX "400" /* characters of an event */
 
@@ -170,14 +171,12 @@ static void write_faults(struct writing *w)
 static void write_replay_command(struct writing *w, const char *path)
 {
     struct buf text = {.mem = w->r->mem};
-    buf_add_str(&text, "quorate replay --db ");
-    text_shell_word(&text, path);
-    buf_add_u8(&text, ' ');
-    text_shell_word(&text, w->r->sum.id);
+    printed_command_write(
+        &(struct printed_command){.verb = "replay", .db = path, .run = w->r->sum.id}, &text);
     json_key_cstr(&w->j, "replay", buf_cstr(&text));
     buf_clear(&text);
     const struct run_inputs inputs = resultdb_read_inputs(w->db, w->r->number, w->r->mem);
-    app_commands_add_options(&inputs.apps, NULL, &text);
+    run_inputs_write(&inputs, w->r->sum.real ? 0 : RUN_INPUTS_APPS, &text);
     json_key_cstr(&w->j, "replay_end", buf_cstr(&text));
 }
 

@@ -1,15 +1,23 @@
 #include "resultdb/inputs.h"
 
-#include "base/array.h"
+#include "base/each.h"
 #include "base/fmt.h"
+#include "base/macros.h"
+#include "base/text.h"
 #include "impl.h"
 
-#define NAME_BYTES 256
+#define VALUES_MAX 65536 /* of one row */
 
-/* Selects from the members of a key, or from its only value. */
-#define EACH(columns, key)                                                                      \
-    "SELECT " columns " FROM run, json_each(iif(json_valid(knobs), knobs, '{}'), '$." key "') " \
-    "WHERE run = ?"
+/* Earlier releases stored these lists only as texts, joined by commas. The texts are still written,
+ * for users' queries. */
+static const struct {
+    const char *option;
+    const char *key;
+} joined_lists[] = {
+    {"--flag", "flags"}, {"--env", "env"}, {"--host-file", "host_files"}, {"--volume", "volumes"}};
+
+/* In their files, the omitted keys follow this text in "not_done". */
+#define OLD_OMITTED_KEYS "members run without these keys of --config-file: "
 
 struct stored {
     sqlite3 *db;
@@ -17,9 +25,19 @@ struct stored {
     struct mem *mem;
 };
 
+static const char *joined_key(const struct run_input *row)
+{
+    for (size_t i = 0; i < COUNT(joined_lists); i++) {
+        if (strcmp(joined_lists[i].option, row->option) == 0) {
+            return joined_lists[i].key;
+        }
+    }
+    return NULL;
+}
+
 static void write_images(const struct app_commands *apps, struct json *j)
 {
-    json_key_array(j, "images");
+    json_array(j);
     for (size_t i = 0; i < apps->image_count; i++) {
         char checksum[17];
         fmt(checksum, sizeof(checksum), "%016llx", (unsigned long long)apps->images[i].checksum);
@@ -32,188 +50,182 @@ static void write_images(const struct app_commands *apps, struct json *j)
     json_array_end(j);
 }
 
-static void write_member(const struct pod_commands *member, struct json *j)
+static void write_row(const struct run_input *row, const struct run_inputs *inputs,
+                      struct text_list values, struct json *j)
 {
-    json_key_object(j, "member");
-    json_key_cstr(j, "start", member->start);
-    if (member->pre_stop != NULL) {
-        json_key_cstr(j, "pre_stop", member->pre_stop);
-    }
-    if (member->volumes != NULL) {
-        json_key_cstr(j, "volumes", member->volumes);
-    }
-    json_key_cstr(j, "restart", restart_policy_names[member->restart]);
-    json_key_i64(j, "grace_ns", member->grace_ns);
-    json_object_end(j);
-}
-
-static void write_apps(const struct app_commands *apps, struct json *j)
-{
-    if (apps->member.start != NULL) {
-        write_member(&apps->member, j);
-    }
-    if (apps->count > 0) {
-        json_key_object(j, "apps");
-        for (const struct app_command *c = apps->named; c < apps->named + apps->count; c++) {
-            char name[NAME_BYTES];
-            fmt(name, sizeof(name), "%.*s", (int)c->name.len, (const char *)c->name.ptr);
-            json_key_cstr(j, name, c->line);
+    const void *field = (const char *)inputs + row->at;
+    json_key(j, row->key);
+    switch (row->type) {
+    case RUN_INPUT_SWITCH: json_bool(j, true); break;
+    case RUN_INPUT_NUMBER: json_u64(j, *(const uint64_t *)field); break;
+    case RUN_INPUT_TIME: json_i64(j, *(const int64_t *)field); break;
+    case RUN_INPUT_CHOICE:
+        json_str(j, values.count > 0 ? slice_str(values.items[0])
+                                     : slice_of(row->choices, strcspn(row->choices, " ")));
+        break;
+    case RUN_INPUT_TEXT:
+    case RUN_INPUT_POD_LINE:
+    case RUN_INPUT_PLATFORMS: json_cstr(j, values.items[0]); break;
+    case RUN_INPUT_IMAGES: write_images(&inputs->apps, j); break;
+    case RUN_INPUT_APPS:
+        json_object(j);
+        for (size_t i = 0; i < values.count; i++) {
+            const struct run_input_value app =
+                run_input_value_of(row, values.items[i], j->out->mem);
+            json_key_cstr(j, app.name, app.value);
         }
         json_object_end(j);
-    }
-    if (apps->host_files != NULL) {
-        json_key_cstr(j, "host_files", apps->host_files);
-    }
-    if (apps->image_count > 0) {
-        write_images(apps, j);
-    }
-    if (apps->wait_ns != 0) {
-        json_key_i64(j, "wait_ns", apps->wait_ns);
-    }
-    if (apps->beside != NULL) {
-        json_key_array(j, "command");
-        for (const char *const *word = apps->beside; *word != NULL; word++) {
-            json_cstr(j, *word);
+        break;
+    default:
+        json_array(j);
+        for (size_t i = 0; i < values.count; i++) {
+            json_cstr(j, values.items[i]);
         }
         json_array_end(j);
+        break;
     }
 }
 
 void resultdb_write_inputs(const struct run_inputs *inputs, struct json *j)
 {
-    if (inputs->on != NULL) {
-        json_key_cstr(j, "platform", inputs->on);
-        json_key_cstr(j, "flags", inputs->flags != NULL ? inputs->flags : "");
+    struct mem *mem = j->out->mem;
+    const char *object = NULL; /* the open one */
+    ARRAY_EACH (row, run_input_table) {
+        const struct text_list values = run_input_get(row, inputs, mem);
+        if (object != NULL && (row->object == NULL || strcmp(row->object, object) != 0)) {
+            json_object_end(j);
+            object = NULL;
+        }
+        if (object == NULL && row->object != NULL && values.count > 0) {
+            object = row->object;
+            json_key_object(j, object);
+        }
+        const bool has_flags = inputs->on != NULL && row == run_input_named("--flag");
+        if (joined_key(row) != NULL && (values.count > 0 || has_flags)) {
+            json_key_cstr(j, joined_key(row), text_list_join(values, ",", mem));
+        }
+        const bool has_default =
+            object != NULL && (row->type == RUN_INPUT_CHOICE || row->type == RUN_INPUT_TIME);
+        if (row->key != NULL && row->type != RUN_INPUT_PROGRAMS &&
+            (values.count > 0 || has_default)) {
+            write_row(row, inputs, values, j);
+        }
     }
-    if (inputs->env != NULL) {
-        json_key_cstr(j, "env", inputs->env);
-    }
-    if (inputs->tls) {
-        json_key_bool(j, "tls", true);
-    }
-    write_apps(&inputs->apps, j);
 }
 
-/* Returns NULL after an error, which SQLite's step and finalize both accept. */
-static sqlite3_stmt *select_from(const struct stored *from, const char *sql)
+/* Returns an SQL expression for each member of a key, or for its only value, without those that are
+ * NULL. `object` may be NULL. */
+static struct text_list select_each(const struct stored *from, const char *expression,
+                                    const char *object, const char *key)
 {
+    char sql[512];
+    struct text_list texts = {0};
     sqlite3_stmt *query = NULL;
-    if (sqlite3_prepare_v2(from->db, sql, -1, &query, NULL) != SQLITE_OK ||
-        sqlite3_bind_int64(query, 1, from->run) != SQLITE_OK) {
-        sqlite3_finalize(query);
-        return NULL;
-    }
-    return query;
-}
-
-static const char *column(const struct stored *from, sqlite3_stmt *query, int at)
-{
-    const char *text = (const char *)sqlite3_column_text(query, at);
-    return text != NULL ? mem_strdup(from->mem, text, strlen(text)) : "";
-}
-
-/* Returns NULL instead of an empty text. */
-static const char *read_text(const struct stored *from, const char *sql)
-{
-    sqlite3_stmt *query = select_from(from, sql);
-    const char *text = sqlite3_step(query) == SQLITE_ROW ? column(from, query, 0) : "";
-    sqlite3_finalize(query);
-    return *text != '\0' ? text : NULL;
-}
-
-static int64_t read_number(const struct stored *from, const char *sql)
-{
-    sqlite3_stmt *query = select_from(from, sql);
-    int64_t number = sqlite3_step(query) == SQLITE_ROW ? sqlite3_column_int64(query, 0) : 0;
-    sqlite3_finalize(query);
-    return number & INT64_MAX;
-}
-
-static void read_named(const struct stored *from, struct app_commands *apps)
-{
-    sqlite3_stmt *query = select_from(from, EACH("key, value", "apps"));
-    while (apps->count < APP_COMMANDS_MAX && sqlite3_step(query) == SQLITE_ROW) {
-        struct app_command *command = &apps->named[apps->count++];
-        command->name = slice_str(column(from, query, 0));
-        command->line = column(from, query, 1);
-    }
-    sqlite3_finalize(query);
-}
-
-static void read_images(const struct stored *from, struct app_commands *apps)
-{
-    static const char sql[] = EACH("value ->> 'name', value ->> 'path', value ->> 'checksum'",
-                                   "images") " AND type = 'object'";
-    sqlite3_stmt *query = select_from(from, sql);
-    while (apps->image_count < APP_COMMANDS_MAX && sqlite3_step(query) == SQLITE_ROW) {
-        struct app_image *image = &apps->images[apps->image_count++];
-        image->name = slice_str(column(from, query, 0));
-        image->path = column(from, query, 1);
-        if (slice_hex_to_u64(slice_str(column(from, query, 2)), &image->checksum) != 0) {
-            image->checksum = 0;
+    fmt(sql, sizeof(sql),
+        "SELECT %s FROM run, json_each(iif(json_valid(knobs), knobs, '{}'), '$.%s%s%s') "
+        "WHERE run = %lld LIMIT %d",
+        expression, object != NULL ? object : "", object != NULL ? "." : "", key,
+        (long long)from->run, VALUES_MAX);
+    const bool is_prepared = sqlite3_prepare_v2(from->db, sql, -1, &query, NULL) == SQLITE_OK;
+    while (is_prepared && sqlite3_step(query) == SQLITE_ROW) {
+        const char *text = (const char *)sqlite3_column_text(query, 0);
+        if (text != NULL) {
+            text_list_add(&texts, mem_strdup(from->mem, text, strlen(text)), from->mem);
         }
     }
     sqlite3_finalize(query);
+    return texts;
 }
 
-static void read_member(const struct stored *from, struct pod_commands *member)
+/* Returns the SQL that turns a stored value into a text for run_input_add. */
+static const char *expression_of(const struct run_input *row)
 {
-    const char *restart = read_text(from, EACH("value", "member.restart"));
-    member->start = read_text(from, EACH("value", "member.start"));
-    member->pre_stop = read_text(from, EACH("value", "member.pre_stop"));
-    member->volumes = read_text(from, EACH("value", "member.volumes"));
-    member->grace_ns = read_number(from, EACH("value", "member.grace_ns"));
-    for (enum restart_policy policy = 0; policy < POLICIES && restart != NULL; policy++) {
-        if (strcmp(restart, restart_policy_names[policy]) == 0) {
-            member->restart = policy;
+    switch (row->type) {
+    case RUN_INPUT_SWITCH: return "iif(value, '', NULL)";
+    case RUN_INPUT_TIME: return "iif(value > 0, value || 'ns', NULL)";
+    case RUN_INPUT_APPS: return "key || '=' || value";
+    case RUN_INPUT_IMAGES:
+    case RUN_INPUT_PROGRAMS:
+        return "iif(type = 'object', (value ->> 'name') || '=' || (value ->> 'path'), NULL)";
+    case RUN_INPUT_WORDS: return "value";
+    default: return "nullif(value, '')";
+    }
+}
+
+static bool ends_old_value(const struct run_input *row, const char *start, const char *at)
+{
+    if (*at != ',') {
+        return *at == '\0';
+    }
+    if (row->type == RUN_INPUT_PATHS) {
+        return at[1] == '/';
+    }
+    return row->may_begin(at + 1) &&
+           (row->continues == NULL ||
+            !row->continues(slice_of(start, (size_t)(at - start)), at + 1));
+}
+
+/* Returns the values of a list in the file of an earlier release. Its backslashes are literal. */
+static struct text_list read_joined(const struct stored *from, const struct run_input *row)
+{
+    const struct text_list joined = select_each(from, "value", row->object, joined_key(row));
+    struct text_list values = {0};
+    const char *start = joined.count > 0 ? joined.items[0] : "";
+    for (const char *at = start; *start != '\0' && values.count < VALUES_MAX; at++) {
+        if (ends_old_value(row, start, at)) {
+            text_list_add(&values, mem_strdup(from->mem, start, (size_t)(at - start)), from->mem);
+            start = *at == ',' ? at + 1 : at;
         }
     }
+    return values;
 }
 
-static const char *const *read_command(const struct stored *from)
+static struct text_list read_old_omitted_keys(const struct stored *from)
 {
-    ARRAY(const char *) words = {0};
-    sqlite3_stmt *query = select_from(from, EACH("value", "command"));
-    while (sqlite3_step(query) == SQLITE_ROW) {
-        const char *word = column(from, query, 0);
-        *ARRAY_PUSH(from->mem, words) = word;
+    const struct text_list lines = select_each(from, "value", NULL, "not_done");
+    const char *found = lines.count > 0 ? strstr(lines.items[0], OLD_OMITTED_KEYS) : NULL;
+    const char *list = found != NULL ? found + strlen(OLD_OMITTED_KEYS) : "";
+    struct text_list keys = {0};
+    for (struct slice rest = slice_of(list, strcspn(list, "\n"));
+         rest.len > 0 && keys.count < VALUES_MAX;) {
+        const struct slice key = text_trim(slice_cut(&rest, ','));
+        if (key.len > 0) {
+            text_list_add(&keys, mem_strdup(from->mem, (const char *)key.ptr, key.len), from->mem);
+        }
     }
-    sqlite3_finalize(query);
-    if (words.count > 0) {
-        *ARRAY_PUSH(from->mem, words) = NULL;
-    }
-    return words.items;
+    return keys;
 }
 
-static const char *read_left_out(const struct stored *from)
+static void read_image_checksums(const struct stored *from, struct app_commands *apps)
 {
-    const char *lines = read_text(from, EACH("value", "not_done"));
-    const char *keys = lines != NULL ? strstr(lines, RUN_INPUTS_LEFT_OUT) : NULL;
-    if (keys == NULL) {
-        return NULL;
+    const struct text_list sums =
+        select_each(from, "iif(type = 'object', value ->> 'checksum', NULL)", NULL, "images");
+    for (size_t i = 0; i < MIN(sums.count, apps->image_count); i++) {
+        if (slice_hex_to_u64(slice_str(sums.items[i]), &apps->images[i].checksum) != 0) {
+            apps->images[i].checksum = 0;
+        }
     }
-    keys += strlen(RUN_INPUTS_LEFT_OUT);
-    return mem_strdup(from->mem, keys, strcspn(keys, "\n"));
 }
 
 struct run_inputs resultdb_read_inputs(sqlite3 *db, int64_t run, struct mem *mem)
 {
-    static const char programs[] =
-        EACH("group_concat((value ->> 'name') || '=' || (value ->> 'path'), ',')",
-             "programs") " AND type = 'object'";
     const struct stored from = {db, run, mem};
     struct run_inputs inputs = {0};
-    inputs.on = read_text(&from, EACH("value", "platform"));
-    inputs.programs = read_text(&from, programs);
-    inputs.flags = read_text(&from, EACH("value", "flags"));
-    inputs.left_out = read_left_out(&from);
-    inputs.env = read_text(&from, EACH("value", "env"));
-    inputs.tls = read_number(&from, EACH("value", "tls")) != 0;
-    inputs.apps.host_files = read_text(&from, EACH("value", "host_files"));
-    read_member(&from, &inputs.apps.member);
-    read_named(&from, &inputs.apps);
-    read_images(&from, &inputs.apps);
-    inputs.apps.wait_ns = read_number(&from, EACH("value", "wait_ns"));
-    inputs.apps.beside = read_command(&from);
+    ARRAY_EACH (row, run_input_table) {
+        if (row->key == NULL) {
+            continue;
+        }
+        struct text_list values = select_each(&from, expression_of(row), row->object, row->key);
+        if (values.count == 0 && joined_key(row) != NULL) {
+            values = read_joined(&from, row);
+        }
+        for (size_t i = 0; i < values.count; i++) {
+            (void)run_input_add(row, &inputs, values.items[i], mem);
+        }
+    }
+    if (inputs.omitted_keys.count == 0) {
+        inputs.omitted_keys = read_old_omitted_keys(&from);
+    }
+    read_image_checksums(&from, &inputs.apps);
     return inputs;
 }

@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "impl.h"
-#include "shipped/shipped.h"
+#include "scenario/printed_command.h"
 
 #define LISTED_MAX 20
 /* A condition that the index of IDs can answer. 1114111 is the last character of Unicode. */
@@ -235,14 +235,16 @@ struct slice resultdb_read_artifact(const char *path, const struct resultdb_run 
     return slice_str(text);
 }
 
-void resultdb_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out)
+void resultdb_run_command(const char *path, const char *scenario, uint64_t seed,
+                          const struct run_inputs *inputs, const char *verdict, struct buf *out)
 {
-    buf_add_str(out, "quorate run ");
-    shipped_add_argument(out, path);
-    buf_printf(out, " --seed %llu", (unsigned long long)seed);
     /* A case is stored as SCENARIO.CASE, and --case takes that name, too. */
-    if (strchr(scenario, '.') != NULL) {
-        buf_add_str(out, " --case ");
-        text_shell_word(out, scenario);
-    }
+    const struct printed_command command = {
+        .verb = "run",
+        .scenario = path,
+        .seed = &seed,
+        .case_name = strchr(scenario, '.') != NULL ? scenario : NULL,
+        .options = strcmp(verdict, "nondeterministic") == 0 ? " --twice" : NULL,
+        .inputs = inputs};
+    printed_command_write(&command, out);
 }

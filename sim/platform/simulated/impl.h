@@ -3,6 +3,7 @@
 #define SIMULATED_IMPL_H
 
 #include "base/map.h"
+#include "base/text_list.h"
 #include "host/host.h"
 #include "native/failpoints.h"
 #include "native/native.h"
@@ -32,7 +33,7 @@ struct simulated {
     struct adapter *adapter;
     struct native_program *applications;   /* NULL: none was started */
     const char *recorded_files;            /* of struct simulated_options */
-    const char *host_files;                /* likewise */
+    struct text_list host_files;           /* likewise */
     ARRAY(struct given_file) client_files; /* a later one replaces an earlier one */
     bool is_finished;                      /* its processes are being released */
     bool detached;                         /* the run is over: ends of processes are not reported */

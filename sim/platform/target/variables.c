@@ -43,15 +43,12 @@ void variables_set(struct target *target, const char *name, const char *value, s
     list->items[i] = (struct flag){.name = name, .value = value};
 }
 
-int target_set_variables(struct target *target, const char *given, struct buf *why)
+int target_set_variables(struct target *target, struct text_list given, struct buf *why)
 {
     target->env = given;
-    for (const char *at = given; at != NULL;) {
-        size_t len = name_length(at);
-        const char *end = strchr(at, ',');
-        while (end != NULL && name_length(end + 1) == 0) {
-            end = strchr(end + 1, ',');
-        }
+    for (size_t i = 0; i < given.count; i++) {
+        const char *at = given.items[i];
+        const size_t len = name_length(at);
         const char *name = mem_strdup(why->mem, at, len);
         const char *flag = flag_of(target, name, why->mem);
         if (len == 0 || index_of(&target->variables, name) == TARGET_VARIABLES_MAX) {
@@ -66,10 +63,7 @@ int target_set_variables(struct target *target, const char *given, struct buf *w
                        name, flag);
             return ERR_USAGE;
         }
-        at += len + 1;
-        const char *value = mem_strdup(why->mem, at, end != NULL ? (size_t)(end - at) : strlen(at));
-        variables_set(target, name, value, why->mem);
-        at = end != NULL ? end + 1 : NULL;
+        variables_set(target, name, at + len + 1, why->mem);
     }
     return 0;
 }

@@ -3,7 +3,6 @@
 #include "journal/rule_results.h"
 #include "processes/processes.h"
 #include "run.h"
-#include "scenario/inputs.h"
 #include "simulated/simulated.h"
 #include "target/snapshot_writes.h"
 
@@ -90,9 +89,11 @@ void unmodified_try_flags(struct run *run, size_t asked)
             }
         }
     }
-    if (target->left_out != NULL) {
+    if (target->omitted_keys.count > 0) {
         journal_not_done(run->journal, NOT_DONE_DROPPED, 0,
-                         journal_text(run->journal, RUN_INPUTS_LEFT_OUT "%s", target->left_out));
+                         journal_text(run->journal,
+                                      "members run without these keys of --config-file: %s",
+                                      text_list_join(target->omitted_keys, ", ", run->mem)));
     }
 }
 

@@ -1,7 +1,6 @@
 /* What a StatefulSet and its headless service give to pods: replicas, variables and names. */
 #include "base/each.h"
 #include "base/macros.h"
-#include "fault/hidden_files.h"
 #include "impl.h"
 #include "platform/agent.h"
 #include "target/target.h"
@@ -41,14 +40,6 @@ static const struct installed_files *list_binaries(struct timeline *t)
     return files;
 }
 
-static void list_volumes(struct timeline *t, const char *joined)
-{
-    for (struct slice rest = slice_str(joined != NULL ? joined : ""); rest.len > 0;) {
-        const char *directory = journal_copy(t->journal, hidden_files_cut_path(&rest));
-        *PUSH(t, t->pods->volumes) = directory;
-    }
-}
-
 void pods_make(struct timeline *t)
 {
     if (t->journal->options.apps.member.start == NULL) {
@@ -57,7 +48,7 @@ void pods_make(struct timeline *t)
     t->pods = mem_zalloc(t->mem, 1, sizeof(*t->pods));
     t->pods->revision = 1;
     t->cluster.follows_others = true;
-    list_volumes(t, t->journal->options.apps.member.volumes);
+    t->pods->volumes = t->journal->options.apps.member.volumes;
     if (has_flags(t->s)) {
         journal_not_done(
             t->journal, NOT_DONE_DROPPED, 0,

@@ -6,6 +6,7 @@
 #include "impl.h"
 #include "output/listed_origin.h"
 #include "rules/table.h"
+#include "scenario/printed_command.h"
 #include "shipped/shipped.h"
 
 #define WIDTH  100
@@ -336,9 +337,12 @@ static void tell_stop(const struct campaign *c, struct buf *out)
 static void tell_next(const struct campaign *c, struct buf *out)
 {
     if (c->options.db != NULL && c->not_stored.len == 0) {
-        buf_add_str(out, "report:  quorate report --campaign --db ");
-        text_shell_word(out, c->options.db);
-        buf_add_str(out, " -o report\n");
+        buf_add_str(out, "report:  ");
+        printed_command_write(&(struct printed_command){.verb = "report --campaign",
+                                                        .db = c->options.db,
+                                                        .options = " -o report"},
+                              out);
+        buf_add_u8(out, '\n');
     }
     if (campaign_exit(c) == 0 && !c->options.is_sweep) {
         buf_printf(out, "next:    %s; --verbose shows what the runs covered\n",

@@ -6,6 +6,7 @@
 #include "output/listed_origin.h"
 #include "rules/explain.h"
 #include "rules/table.h"
+#include "scenario/printed_command.h"
 #include "shipped/shipped.h"
 
 #define WIDTH     100
@@ -62,36 +63,19 @@ void tell_reason(const char *reason, const struct reason_layout *parts, const st
     }
 }
 
-void campaign_command(const struct scenario *s, uint64_t seed, const struct target *target,
-                      struct buf *out)
-{
-    buf_add_str(out, "quorate run ");
-    shipped_add_argument(out, s->path);
-    buf_printf(out, " --seed %llu", (unsigned long long)seed);
-    if (s->case_name != NULL) {
-        buf_add_str(out, " --case ");
-        text_shell_word(out, s->case_name);
-    }
-    target_add_options(target, out);
-}
-
 void tell_command(const struct campaign *c, const struct failed_run *run, const char *option,
                   struct buf *out)
 {
     const struct scenario *s = c->parts.items[run->part].s;
-    if (run->rerun.recording == NULL) {
-        campaign_command(s, run->seed, c->options.target, out);
-    } else {
-        buf_add_str(out, "quorate run ");
-        text_shell_path(out, run->rerun.recording->path);
-        buf_printf(out, " --seed %llu", (unsigned long long)run->seed);
-        target_add_options(c->options.target, out);
+    struct printed_command command =
+        printed_command_of_run(s, &run->seed, c->options.target, &c->options.apps);
+    if (run->rerun.recording != NULL) {
+        command.scenario = run->rerun.recording->path;
+        command.case_name = NULL;
     }
-    if (c->options.events_limit > 0) {
-        buf_printf(out, " --max-events %llu", (unsigned long long)c->options.events_limit);
-    }
-    buf_add_str(out, option);
-    app_commands_add_options(&c->options.apps, s, out);
+    command.events_limit = c->options.events_limit;
+    command.last_options = option;
+    printed_command_write(&command, out);
 }
 
 void tell_flags(const struct failed_run *run, size_t indent, struct buf *out)
@@ -170,16 +154,18 @@ static void tell_replay(const struct campaign *c, const struct finding *f, struc
     }
     struct buf path = {.mem = out->mem};
     job_whole_path(c, number_part(c, whole->number), number_seed(c, whole->number), &path);
-    buf_add_str(out, "     quorate replay --db ");
-    text_shell_word(out, buf_cstr(&path));
-    buf_add_str(out, " ");
-    text_shell_word(out, whole->stored_id);
+    buf_add_str(out, "     ");
     /* Of a program that stalls, the log tells more than the events around it. */
     const bool has_logs = target_can(c->options.target, RUNS_PROGRAM);
-    buf_add_str(out, f->kind->verdict == VERDICT_STALLED && has_logs ? " --kinds log" : " --trace");
-    if (target_can(c->options.target, HAS_VIRTUAL_TIME)) {
-        app_commands_add_options(&c->options.apps, c->parts.items[whole->part].s, out);
-    }
+    const struct printed_command command = {
+        .verb = "replay",
+        .db = buf_cstr(&path),
+        .run = whole->stored_id,
+        .options = f->kind->verdict == VERDICT_STALLED && has_logs ? " --kinds log" : " --trace",
+        .target = c->options.target,
+        .apps = &c->options.apps,
+        .s = c->parts.items[whole->part].s};
+    printed_command_write(&command, out);
     buf_add_str(out, "\n");
     buf_fini(&path);
 }

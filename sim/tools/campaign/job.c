@@ -289,6 +289,7 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
         return ERR_PROTO;
     }
     memcpy(&out->sum, sum.ptr, sizeof(out->sum));
+    out->sum.known_values = (struct text_list){0};
     memcpy(&out->outcome, outcome.ptr, outcome.len);
     out->sum.tally.rules[RULE_WORKER_SURVIVES].held = 1;
     out->all_serve_ns = (int64_t)read_u64(&r);
@@ -398,6 +399,7 @@ void job_take(const struct campaign *c, const struct scenario *s, const struct p
         describe_crash(c->mem, s, result, out);
         out->sum.target = c->options.target;
         out->sum.apps = c->options.apps;
+        out->sum.events_limit = c->options.events_limit;
     }
 }
 

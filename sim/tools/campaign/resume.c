@@ -123,6 +123,7 @@ static bool read_result(struct campaign *c, struct reader *r, struct run_result 
     }
     o->sum.target = c->options.target;
     o->sum.apps = c->options.apps;
+    o->sum.events_limit = c->options.events_limit;
     read_rows(r, &o->sum.rule, &o->sum.match);
     for (size_t i = 0; i < o->sum.further_count + o->sum.secondary_count; i++) {
         read_rows(r, &o->sum.further[i].rule, &o->sum.further[i].match);

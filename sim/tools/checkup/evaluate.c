@@ -2,6 +2,7 @@
 #include "state_impl.h"
 
 #include "rules/bug.h"
+#include "scenario/printed_command.h"
 
 #define EXIT_UNUSABLE_INPUT 2
 
@@ -131,7 +132,9 @@ void play_count_run(struct checkup *c, struct play *play, const struct campaign_
     if (play->runs > 1 && !is_worst_run(play, verdict, failure.match.bug, run->outcome)) {
         return;
     }
-    campaign_command(run->s, run->seed, sum->target, &command);
+    const struct printed_command again =
+        printed_command_of_run(run->s, &run->seed, sum->target, NULL);
+    printed_command_write(&again, &command);
     play->command = buf_cstr(&command);
     play->outcome = *run->outcome;
     play->verdict = verdict;

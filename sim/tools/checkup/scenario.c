@@ -48,7 +48,7 @@ void checkup_move_flags(struct checkup *c, struct target *target)
     c->flags.items = mem_zalloc(c->mem, all.count + 1, sizeof(struct flag));
     target->flags =
         (struct flag_list){.items = mem_zalloc(c->mem, all.count + 1, sizeof(struct flag))};
-    target->left_out = NULL; /* the profile names them */
+    target->omitted_keys.count = 0; /* the profile names them */
     for (size_t i = 0; i < all.count; i++) {
         if (profile_flag(c->profile, all.items[i].name, NULL) == all.items[i].value) {
             struct flag_list *to =

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "output/output.h"
+#include "scenario/printed_command.h"
 
 #define VALUE_COLUMNS 9
 #define WIDTH         100
@@ -123,8 +124,9 @@ void comparison_command(const struct comparison *c, struct buf *out)
     }
     if (chosen != NULL) {
         buf_add_str(out, "\nto see one run: ");
-        campaign_command(chosen->s, run.seed, chosen->target, out);
-        app_commands_add_options(c->apps, chosen->s, out);
+        const struct printed_command command =
+            printed_command_of_run(chosen->s, &run.seed, chosen->target, c->apps);
+        printed_command_write(&command, out);
         buf_add_str(out, "\n");
     }
 }

@@ -3,6 +3,7 @@
 #include "impl.h"
 #include "output/listed_origin.h"
 #include "runner/moments.h"
+#include "scenario/printed_command.h"
 
 #define CASES_MAX     256 /* of one scenario file */
 #define CHANGES_SHOWN 3
@@ -288,13 +289,13 @@ void case_write_fault(const struct table_case *c, struct buf *out)
 
 void case_write_replay(const struct runbook_table *table, const char *name, struct buf *out)
 {
-    buf_add_str(out, "quorate run ");
-    text_shell_path(out, table->options.path);
-    buf_printf(out, " --case %s", name);
-    if (table->options.seed != 1) {
-        buf_printf(out, " --seed %llu", (unsigned long long)table->options.seed);
-    }
-    buf_add_str(out, table->options.known_options);
-    target_add_options(table->options.target, out);
-    app_commands_add_options(table->options.apps, NULL, out);
+    const struct printed_command command = {.verb = "run",
+                                            .scenario = table->options.path,
+                                            .seed = table->options.seed != 1 ? &table->options.seed
+                                                                             : NULL,
+                                            .case_name = name,
+                                            .target = table->options.target,
+                                            .apps = table->options.apps,
+                                            .known = table->options.known_values};
+    printed_command_write(&command, out);
 }

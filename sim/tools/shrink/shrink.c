@@ -8,6 +8,7 @@
 #include "impl.h"
 #include "journal/journal.h"
 #include "runner/moments.h"
+#include "scenario/inputs.h"
 
 #define ROUNDS_MAX 12
 /* number of parts into which the first round divides the steps and requests */
@@ -642,7 +643,9 @@ int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run
     }
     if (err == 0 && shrink->target != NULL) {
         buf_add_str(&shrink->text, "# It fails with");
-        target_add_options(shrink->target, &shrink->text);
+        const struct run_inputs inputs =
+            run_inputs_of(shrink->target, NULL, NULL, shrink->text.mem);
+        run_inputs_write(&inputs, RUN_INPUTS_SERVER, &shrink->text);
         buf_add_str(&shrink->text, "\n");
     }
     shrink->cpu_ns = workers_clock_ns(&sh) + sh.helpers_ns;

@@ -140,7 +140,9 @@ static void play_store(const char *defect)
           HEAD "members: [n1, n2, n3]\nload: {clients: 1, mix: {put: 1}, rate: 5/s}\nuntil: 1s\n",
           false);
     struct target target = *find_target(&f, "sim:store=tests/simulated/etcd/broken_store.py");
-    assert_int_equal(target_set_variables(&target, defect, &f.told), 0);
+    struct text_list env = {0};
+    text_list_add(&env, defect, f.told.mem);
+    assert_int_equal(target_set_variables(&target, env, &f.told), 0);
     options.target = &target;
     run_free(f.run);
     f.run = run_new(f.s, &options);

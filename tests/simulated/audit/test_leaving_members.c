@@ -63,7 +63,9 @@ static void stop_store(const char *defect)
           "members: [n1, n2, n3]\nsettle: none\ntimeline: [{at: 0s, stop: n3}]\nuntil: 500ms\n",
           false);
     struct target target = *find_target(&f, "sim:store=tests/simulated/etcd/broken_store.py");
-    assert_int_equal(target_set_variables(&target, defect, &f.told), 0);
+    struct text_list env = {0};
+    text_list_add(&env, defect, f.told.mem);
+    assert_int_equal(target_set_variables(&target, env, &f.told), 0);
     options.target = &target;
     run_free(f.run);
     f.run = run_new(f.s, &options);

@@ -76,7 +76,7 @@ struct run_options {
     bool writes_reports;        /* those of scenario/report_files.h reach the real machine */
     const char *recorded_files; /* run_checksums of the stored run that this one repeats, or NULL */
     struct slice known;         /* failures that do not count, see journal/known.h */
-    const char *known_options;  /* the options that gave them, for printed commands; may be NULL */
+    struct text_list known_values; /* the values of --known that gave them */
     struct run_sink *sink;
     struct run_progress *progress; /* NULL: none */
     /* Receives warnings for the user while the run is in progress; NULL: they are dropped. */
@@ -155,8 +155,10 @@ struct run_drawn {
 /* The result of a run. Its strings live as long as the run. A summary contains everything for the
  * row of table `run`, so that another process can store it. */
 struct run_summary {
-    const struct target *target; /* that of the options */
-    struct app_commands apps;    /* likewise */
+    const struct target *target;   /* that of the options */
+    struct app_commands apps;      /* likewise */
+    uint64_t events_limit;         /* likewise */
+    struct text_list known_values; /* likewise */
     enum verdict verdict;
     const struct rule *rule; /* that was broken; NULL if nothing failed */
     /* identifies the kind of failure: runs that fail in the same way have the same one; "" if

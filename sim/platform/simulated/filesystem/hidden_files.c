@@ -100,11 +100,10 @@ void hidden_files_note_call(const struct call *call, int64_t result)
     }
 }
 
-void user_files_provide(struct user_files *files, const char *paths)
+void user_files_provide(struct user_files *files, struct text_list paths)
 {
-    for (struct slice rest = slice_str(paths); rest.len > 0;) {
-        const struct slice path = hidden_files_cut_path(&rest);
-        const char *own = mem_strdup(files->mem, (const char *)path.ptr, path.len);
+    for (size_t i = 0; i < paths.count; i++) {
+        const char *own = mem_strdup(files->mem, paths.items[i], strlen(paths.items[i]));
         char real[PATH_MAX];
         *ARRAY_PUSH(files->mem, files->shown) = own;
         if (realpath(own, real) != NULL && strcmp(real, own) != 0 &&

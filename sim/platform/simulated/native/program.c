@@ -200,9 +200,7 @@ struct native_program *native_applications_open(struct mem *mem,
     }
     struct native_program *program = program_new(mem, options);
     program->user_files = user_files_new();
-    if (options->host_files != NULL) {
-        user_files_provide(program->user_files, options->host_files);
-    }
+    user_files_provide(program->user_files, options->host_files);
     if (options->recorded_files != NULL) {
         user_files_repeat(program->user_files, options->recorded_files);
     }

@@ -6,6 +6,7 @@
 #define SCENARIO_APP_H
 
 #include "base/slice.h"
+#include "base/text_list.h"
 #include "scenario/value.h"
 
 /* Sets of instances are 64 bits. This is the limit for all applications of a scenario together. */
@@ -139,23 +140,21 @@ struct app_image {
     struct flag_list env;
 };
 
+/* In the order of the choices of --restart. */
 enum restart_policy {
     POLICY_ALWAYS,
     POLICY_ON_FAILURE,
-    POLICY_NEVER,
-    POLICIES
+    POLICY_NEVER
 };
-
-extern const char *const restart_policy_names[POLICIES];
 
 #define POD_IMAGE_NAME "member" /* in --image NAME=DIR */
 #define POD_GRACE_NS   INT64_C(30000000000)
 
 /* Each member is a pod: the user's command starts its etcd. The texts are lines for a shell. */
 struct pod_commands {
-    const char *start;    /* --start-command; NULL: Quorate starts the members */
-    const char *pre_stop; /* NULL: none */
-    const char *volumes;  /* the values of --volume, joined by commas; NULL: the whole disk */
+    const char *start;        /* --start-command; NULL: Quorate starts the members */
+    const char *pre_stop;     /* NULL: none */
+    struct text_list volumes; /* none: a pod keeps its whole disk */
     enum restart_policy restart;
     int64_t grace_ns; /* from the beginning of a stop to SIGKILL; 0: POD_GRACE_NS */
 };
@@ -166,7 +165,7 @@ struct app_commands {
     size_t count;
     struct app_image images[APP_COMMANDS_MAX]; /* --image */
     size_t image_count;
-    const char *host_files; /* the values of --host-file, joined by commas; NULL: none */
+    struct text_list host_files;
     /* The names of the caller's variables that mention etcd, each followed by a blank; may be NULL.
      */
     const char *etcd_variables;
@@ -193,10 +192,6 @@ bool app_commands_has_single(const struct app_commands *commands);
 /* Appends `PATH:LINE:COLUMN: text` for each application without a command. Returns their number. */
 size_t app_commands_missing(const struct app_commands *commands, const struct scenario *s,
                             struct buf *out);
-/* Appends the options that give the scenario (NULL: any) its programs, for a shell. They may end
- * with `-- COMMAND`, so no other option can follow. */
-void app_commands_add_options(const struct app_commands *commands, const struct scenario *s,
-                              struct buf *out);
 /* True if the line is more than words between blanks, so that a shell has to run it. */
 bool app_line_needs_shell(const char *line);
 /* Returns the arguments that run the line. They end with NULL. */

@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/text_list.h"
 #include "scenario/action.h"
 #include "scenario/predicate.h"
 #include "scenario/value.h"
@@ -40,11 +41,6 @@ enum step_outcome {
     STEP_OUTCOME_OK,      /* the command ended with exit code 0 */
     STEP_OUTCOME_REFUSED, /* the request failed and certainly had no effect */
     STEP_OUTCOME_UNKNOWN  /* the request may or may not have had an effect */
-};
-
-struct text_list {
-    const char **items;
-    size_t count;
 };
 
 struct step_expect {

@@ -32,10 +32,11 @@ struct target {
     bool simulated;         /* its processes run on simulated hosts, in virtual time */
     bool tls;               /* --tls: scenarios run as with `tls: true` */
     bool has_command;       /* `-- COMMAND`: runs have an application, also without `apps` */
+    bool is_relocated;      /* it repeats a stored run, and the user has named its binaries */
     struct flag_list flags; /* for all members, after those of the scenario; the caller sets them */
-    const char *left_out;   /* the keys of --config-file that members do not get; NULL: none */
-    int seccomp_err;        /* negative errno if the system does not let syncs be intercepted */
-    const char *env;        /* the values of --env, joined by commas; NULL: none */
+    struct text_list omitted_keys; /* those of --config-file that members do not get */
+    int seccomp_err;            /* negative errno if the system does not let syncs be intercepted */
+    struct text_list env;       /* the values of --env */
     struct flag_list variables; /* the same, for all members */
     /* The further servers of --program. They are of the same kind, and run on the same platform. */
     struct target *programs;
@@ -55,10 +56,6 @@ bool target_can(const struct target *target, enum ability ability);
 /* Returns which connections of the scenario are to have TLS, with --tls or by its file. */
 enum tls_scope target_tls_scope(const struct target *target, const struct scenario *s);
 
-/* Appends the options that choose this target, " --on etcd --program … --flag …", for a shell;
- * NULL: nothing.
- */
-void target_add_options(const struct target *target, struct buf *out);
 /* Appends what tells runs on this target from others in their IDs, such as "+etcd-3.4.23" or
  * "+sim-etcd-3.4.23+3.5.30"; NULL: nothing. */
 void target_add_id(const struct target *target, struct buf *out);

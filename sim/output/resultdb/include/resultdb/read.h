@@ -58,6 +58,7 @@ struct slice resultdb_read_artifact(const char *path, const struct resultdb_run 
                                     const char *name, struct mem *mem);
 
 /* Appends the shell command that runs the scenario file of a stored run again. */
-void resultdb_run_command(const char *path, const char *scenario, uint64_t seed, struct buf *out);
+void resultdb_run_command(const char *path, const char *scenario, uint64_t seed,
+                          const struct run_inputs *inputs, const char *verdict, struct buf *out);
 
 #endif

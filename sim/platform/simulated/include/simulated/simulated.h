@@ -3,6 +3,7 @@
 #ifndef SIMULATED_SIMULATED_H
 #define SIMULATED_SIMULATED_H
 
+#include "base/text_list.h"
 #include "platform/platform.h"
 #include "target/target.h"
 
@@ -25,7 +26,7 @@ struct simulated_options {
     /* The platform_checksums of the run that is repeated; NULL: none. Applications then do not see
      * files that were added to the directories which they list. */
     const char *recorded_files;
-    const char *host_files; /* as in struct app_commands */
+    struct text_list host_files; /* as in struct app_commands */
 };
 
 /* `mem` is a pool, which the caller frees after platform_free. */

@@ -22,9 +22,9 @@ int target_find_store(const char *name, target_describe_fn *describe, struct tar
 int target_add_program(struct target *target, struct slice given,
                        int (*find)(const char *name, struct target *found, struct buf *why),
                        struct buf *why) MUST_CHECK;
-/* Sets target.env (NULL: none) and its variables. Returns ERR_USAGE, and says why, for a mistake.
+/* Sets target.env and its variables. Returns ERR_USAGE, and says why, for a mistake.
  */
-int target_set_variables(struct target *target, const char *given, struct buf *why) MUST_CHECK;
+int target_set_variables(struct target *target, struct text_list given, struct buf *why) MUST_CHECK;
 /* Returns the path of the server's tool for this command; NULL: there is none. */
 const char *target_tool(const struct target *target, enum tool_command command, struct mem *mem);
 const char *target_etcdctl(const struct target *target, struct mem *mem);

@@ -46,9 +46,9 @@ struct pod {
 
 struct pods {
     struct pod all[SCENARIO_MEMBERS_MAX];
-    ARRAY(const char *) volumes; /* the directories that a pod keeps; none: its whole disk */
-    uint64_t replicas;           /* the members whose pods should exist */
-    unsigned revision;           /* 1, plus the number of changes of `replicas` */
+    struct text_list volumes; /* the directories that a pod keeps; none: its whole disk */
+    uint64_t replicas;        /* the members whose pods should exist */
+    unsigned revision;        /* 1, plus the number of changes of `replicas` */
 };
 
 /* Returns NULL if Quorate starts the member itself. */

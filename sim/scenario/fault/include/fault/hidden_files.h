@@ -16,8 +16,4 @@ struct hidden_files {
     ARRAY(struct hidden_file) list; /* the newest lookup comes last */
 };
 
-/* Cuts the first of the absolute paths off the values of --host-file, which are joined by commas.
- * It has no slash at its end. */
-struct slice hidden_files_cut_path(struct slice *rest);
-
 #endif

@@ -204,9 +204,6 @@ void campaign_junit(const struct campaign *c, struct buf *out);
  * Actions reads in a job's output, and as GitLab's Code Quality report (JSON). */
 void campaign_github(const struct campaign *c, struct buf *out);
 void campaign_gitlab(const struct campaign *c, struct buf *out);
-/* Appends the command that repeats a run, for a shell. app_commands_add_options completes it. */
-void campaign_command(const struct scenario *s, uint64_t seed, const struct target *target,
-                      struct buf *out);
 /* Appends a number with spaces between thousands: "8 400". */
 void campaign_number(uint64_t n, struct buf *out);
 

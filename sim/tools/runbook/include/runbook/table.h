@@ -23,10 +23,10 @@ struct table_options {
     const struct target *target;
     const struct app_commands *apps;
     uint64_t seed;
-    struct slice known;        /* failures that do not count, see journal/known.h */
-    const char *known_options; /* the options that gave them */
-    unsigned columns;          /* a set of enum fault_column */
-    bool crashes_all;          /* each running voter has a case, not only one */
+    struct slice known;            /* failures that do not count, see journal/known.h */
+    struct text_list known_values; /* the values of --known that gave them */
+    unsigned columns;              /* a set of enum fault_column */
+    bool crashes_all;              /* each running voter has a case, not only one */
 };
 
 struct runbook_table;

@@ -14,6 +14,7 @@
 
 #include "base/mem.h"
 #include "base/slice.h"
+#include "base/text_list.h"
 #include "fault/installed_files.h"
 
 #define USER_FOLDER   INSTALLED_WORKING_DIR
@@ -37,7 +38,7 @@ struct user_files *user_files_of_root(struct user_files *files, const char *root
 /* Shows the absolute paths that occur in the text, with the directories that hold them. */
 void user_files_show(struct user_files *files, const char *text);
 /* Shows exactly the paths of --host-file. */
-void user_files_provide(struct user_files *files, const char *paths);
+void user_files_provide(struct user_files *files, struct text_list paths);
 /* Returns the value of PATH for applications. */
 const char *user_files_search_path(const struct user_files *files);
 /* Appends a line CHECKSUM NAME for each file that applications have opened or run. Lines whose name

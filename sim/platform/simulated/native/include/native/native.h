@@ -14,6 +14,7 @@
 #define NATIVE_NATIVE_H
 
 #include "base/slice.h"
+#include "base/text_list.h"
 #include "fault/kernel_refusals.h"
 #include "host/host.h"
 
@@ -99,7 +100,7 @@ struct native_options {
     /* For applications: the checksums of the run that is repeated, see user_files_repeat; or NULL.
      */
     const char *recorded_files;
-    const char *host_files;           /* for applications: see user_files_provide; or NULL */
+    struct text_list host_files;      /* for applications: see user_files_provide */
     struct kernel_refusals *refusals; /* may be NULL */
     bool is_etcd;  /* faults of links with `messages` apply to the Raft messages that it receives */
     bool is_query; /* the program only prints its version or help, so it needs no preemption points

@@ -1,0 +1,244 @@
+/* The table of a run's inputs, and which commas separate the values of its options. */
+#include "base/assert.h"
+#include "base/macros.h"
+#include "scenario/inputs.h"
+#include "server/flags.h"
+
+#define AT(field) offsetof(struct run_inputs, field)
+
+static bool begins_anything(const char *next)
+{
+    (void)next;
+    return true;
+}
+
+static bool begins_program(const char *next)
+{
+    return next[strcspn(next, "=/,")] == '=';
+}
+
+static bool begins_variable(const char *next)
+{
+    const size_t len = strspn(next, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+    return len > 0 && next[len] == '=';
+}
+
+/* The backslashes before the next comma must not change the result. */
+static bool begins_flag(const char *next)
+{
+    const size_t len = strspn(next, "abcdefghijklmnopqrstuvwxyz0123456789-");
+    return len > 0 && strchr("=,", next[len + strspn(next + len, "\\")]) != NULL;
+}
+
+static struct slice flag_name(struct slice text)
+{
+    while (slice_starts_with(text, "-")) {
+        text = slice_from(text, 1);
+    }
+    text = slice_cut(&text, ',');
+    return slice_cut(&text, '=');
+}
+
+/* The value of a flag that takes a list goes on until the name of another flag. */
+static bool continues_flag(struct slice value, const char *next)
+{
+    static const char *const lists[] = {"auth-token", "cors", "host-whitelist", "log-outputs"};
+    const struct slice name = flag_name(slice_str(next));
+    bool is_list = false;
+    for (size_t i = 0; i < COUNT(lists); i++) {
+        is_list = is_list || slice_eq_str(flag_name(value), lists[i]);
+    }
+    for (size_t i = 0; is_list && server_flag_name(i) != NULL; i++) {
+        if (slice_eq_str(name, flag_short_name(server_flag_name(i)))) {
+            return false;
+        }
+    }
+    return is_list && !slice_starts_with(name, "experimental-");
+}
+
+static const struct run_input rows[] = {
+    {.option = "--until",
+     .type = RUN_INPUT_TIME,
+     .at = AT(until_ns),
+     .group = RUN_INPUTS_LIMITS,
+     .key = "until_ns",
+     .trust = TRUSTED_ALWAYS},
+    {.option = "--max-events",
+     .type = RUN_INPUT_NUMBER,
+     .at = AT(events_limit),
+     .group = RUN_INPUTS_LIMITS,
+     .key = "max_events",
+     .trust = TRUSTED_ALWAYS},
+    {.option = "--known",
+     .type = RUN_INPUT_LIST,
+     .at = AT(known),
+     .group = RUN_INPUTS_LIMITS,
+     .key = "known",
+     .trust = TRUSTED_ALWAYS},
+    {.option = "--on",
+     .placeholder = "PLATFORM",
+     .type = RUN_INPUT_PLATFORMS,
+     .group = RUN_INPUTS_BINARIES,
+     .key = "platform",
+     .trust = TRUSTED_IN_SIMULATOR,
+     .may_begin = begins_anything,
+     .help = "the platform: sim (default) simulates the built-in server; sim:etcd and "
+             "sim:quorated simulate an unmodified binary; etcd and quorated run real processes. "
+             "=PATH selects the binary, as in sim:etcd=/opt/etcd/etcd. sim:store=DRIVER simulates "
+             "another Raft store through its driver"},
+    {.option = "--program",
+     .placeholder = "NAME=PATH",
+     .type = RUN_INPUT_PROGRAMS,
+     .at = AT(programs),
+     .group = RUN_INPUTS_BINARIES,
+     .key = "programs",
+     .trust = TRUSTED_IN_SIMULATOR,
+     .is_pair = true,
+     .may_begin = begins_program,
+     .help = "an additional server binary, such as new=/opt/etcd-3.6/etcd, or a store's "
+             "additional driver. Steps select it with `program: NAME`, and the --on binary with "
+             "`program: first` (not on sim)"},
+    {.option = "--config-file",
+     .placeholder = "FILE",
+     .type = RUN_INPUT_TEXT,
+     .at = AT(config_file),
+     .group = RUN_INPUTS_SETTINGS,
+     .help = "an etcd configuration file, pod manifest, systemd unit or environment file. "
+             "Its settings apply to all members, except names, addresses, directories, "
+             "certificates and logging; --flag overrides them (not on sim)"},
+    {.option = "--flag",
+     .placeholder = "NAME=VALUE",
+     .type = RUN_INPUT_LIST,
+     .at = AT(flags),
+     .group = RUN_INPUTS_SETTINGS,
+     .key = "flag_list",
+     .trust = TRUSTED_ALWAYS,
+     .is_pair = true,
+     .is_from_config = true,
+     .may_begin = begins_flag,
+     .continues = continues_flag,
+     .help = "an additional flag for all members, such as unsafe-no-fsync=true (not on sim)"},
+    {.option = "--omitted-keys",
+     .placeholder = "KEY,...",
+     .type = RUN_INPUT_LIST,
+     .at = AT(omitted_keys),
+     .group = RUN_INPUTS_SETTINGS,
+     .key = "omitted_keys",
+     .trust = TRUSTED_ALWAYS,
+     .is_joined = true,
+     .is_from_config = true,
+     .may_begin = begins_anything,
+     .help = "report these keys as left out of a configuration; printed commands have this "
+             "option and --flag in place of --config-file (not on sim)"},
+    /* A variable such as LD_PRELOAD can start a program. */
+    {.option = "--env",
+     .placeholder = "NAME=VALUE",
+     .type = RUN_INPUT_LIST,
+     .at = AT(env),
+     .group = RUN_INPUTS_SETTINGS,
+     .key = "env_list",
+     .trust = TRUSTED_IN_SIMULATOR,
+     .is_pair = true,
+     .is_joined = true,
+     .may_begin = begins_variable,
+     .help = "an environment variable for all members, such as ETCD_VERIFY=all (not on sim)"},
+    {.option = "--tls",
+     .type = RUN_INPUT_SWITCH,
+     .at = AT(tls),
+     .group = RUN_INPUTS_SETTINGS,
+     .key = "tls",
+     .trust = TRUSTED_ALWAYS,
+     .help = "run as with `tls: true`: members and applications use TLS with client "
+             "certificates (not on sim)"},
+    {.option = "--host-file",
+     .placeholder = "PATH",
+     .type = RUN_INPUT_PATHS,
+     .at = AT(apps.host_files),
+     .group = RUN_INPUTS_APPS,
+     .key = "host_file_list",
+     .help = "let applications see this file or directory of /etc, /var, /tmp, /run or "
+             "/data, which the simulator hides"},
+    {.option = "--image",
+     .placeholder = "[NAME=]DIR",
+     .type = RUN_INPUT_IMAGES,
+     .group = RUN_INPUTS_APPS,
+     .key = "images",
+     .is_pair = true,
+     .help = "run the application NAME, or else the command after `--`, in this root directory or "
+             "OCI bundle. A bundle also supplies the default command (not on real processes)"},
+    {.option = "--app",
+     .placeholder = "NAME=COMMAND",
+     .type = RUN_INPUT_APPS,
+     .group = RUN_INPUTS_APPS,
+     .key = "apps",
+     .is_pair = true,
+     .help = "shell command that runs an application listed under `apps`"},
+    {.option = "--start-command",
+     .placeholder = "COMMAND",
+     .type = RUN_INPUT_POD_LINE,
+     .at = AT(apps.member.start),
+     .group = RUN_INPUTS_APPS,
+     .object = "member",
+     .key = "start",
+     .help = "shell command that starts the etcd of each member, as in a pod (only on "
+             "sim:etcd). With --image member=DIR it runs in that root directory"},
+    {.option = "--pre-stop",
+     .placeholder = "COMMAND",
+     .type = RUN_INPUT_POD_LINE,
+     .at = AT(apps.member.pre_stop),
+     .group = RUN_INPUTS_APPS,
+     .object = "member",
+     .key = "pre_stop",
+     .needs = "--start-command",
+     .help = "shell command that runs before such a member gets SIGTERM"},
+    {.option = "--volume",
+     .placeholder = "DIR",
+     .type = RUN_INPUT_PATHS,
+     .at = AT(apps.member.volumes),
+     .group = RUN_INPUTS_APPS,
+     .object = "member",
+     .key = "volume_list",
+     .needs = "--start-command",
+     .help = "directory that such a member keeps; each run of its command then finds all "
+             "other files as new (default: it keeps its whole disk)"},
+    {.option = "--restart",
+     .placeholder = "POLICY",
+     .type = RUN_INPUT_CHOICE,
+     .choices = "always on-failure never",
+     .at = AT(apps.member.restart),
+     .group = RUN_INPUTS_APPS,
+     .object = "member",
+     .key = "restart",
+     .needs = "--start-command",
+     .help = "whether --start-command runs again after an exit: always (default), on-failure or "
+             "never"},
+    {.option = "--grace",
+     .placeholder = "TIME",
+     .type = RUN_INPUT_TIME,
+     .at = AT(apps.member.grace_ns),
+     .group = RUN_INPUTS_APPS,
+     .object = "member",
+     .key = "grace_ns",
+     .needs = "--start-command",
+     .help = "how long its stop may take, with --pre-stop, until SIGKILL (default: 30s)"},
+    {.option = "--wait",
+     .placeholder = "TIME",
+     .type = RUN_INPUT_TIME,
+     .at = AT(apps.wait_ns),
+     .group = RUN_INPUTS_APPS,
+     .key = "wait_ns",
+     .help = "how long a command after `--` may keep running after the timeline (default: 10m)"},
+    {.option = "--", .type = RUN_INPUT_WORDS, .group = RUN_INPUTS_APPS, .key = "command"},
+};
+
+const struct run_input_table run_input_table = {rows, COUNT(rows)};
+
+const struct run_input *run_input_named(const char *option)
+{
+    const struct run_input *row = rows;
+    while (strcmp(row->option, option) != 0) {
+        row++;
+        ASSERT(row < rows + COUNT(rows));
+    }
+    return row;
+}

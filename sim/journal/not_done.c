@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "journal/journal.h"
+#include "journal/rule_results.h"
 
 #define WIDTH 100
 
@@ -37,6 +38,24 @@ struct not_done *journal_not_done(struct journal *journal, enum not_done_kind ki
     struct not_done *entry = PUSH(journal, journal->not_done);
     *entry = (struct not_done){.kind = kind, .line = line, .text = text, .count = 1};
     return entry;
+}
+
+void journal_omit_keys(struct journal *journal, struct text_list keys)
+{
+    struct text_list untested = {0};
+    for (size_t i = 0; i < keys.count; i++) {
+        if (strcmp(keys.items[i], "name") == 0 || strcmp(keys.items[i], "data-dir") == 0) {
+            rule_exempted(journal, RULE_FLAG, EXEMPTION_REPLACED_KEY);
+        } else {
+            text_list_add(&untested, keys.items[i], journal->mem);
+        }
+    }
+    if (untested.count > 0) {
+        journal_not_done(journal, NOT_DONE_DROPPED, 0,
+                         journal_text(journal,
+                                      "members run without these keys of --config-file: %s",
+                                      text_list_join(untested, ", ", journal->mem)));
+    }
 }
 
 const char *not_done_lines(const struct journal *journal)

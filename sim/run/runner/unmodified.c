@@ -89,12 +89,7 @@ void unmodified_try_flags(struct run *run, size_t asked)
             }
         }
     }
-    if (target->omitted_keys.count > 0) {
-        journal_not_done(run->journal, NOT_DONE_DROPPED, 0,
-                         journal_text(run->journal,
-                                      "members run without these keys of --config-file: %s",
-                                      text_list_join(target->omitted_keys, ", ", run->mem)));
-    }
+    journal_omit_keys(run->journal, target->omitted_keys);
 }
 
 static void set_snapshot_writes(struct run *run, struct scenario *own, uint64_t writes)

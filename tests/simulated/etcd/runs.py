@@ -257,17 +257,17 @@ class Settings(Case):
                      "left out  name, listen-peer-urls, proxy (", "left out  peer-cert-file, peer-auto-tls (",
                      "etcd.yml:7: snapshot-cuont is left out", "the same in another process"):
             self.assertIn(part, said)
-        self.assertRegex(" ".join(said.split()), r"without these keys of --config-file: name, listen-peer-urls, "
+        self.assertRegex(" ".join(said.split()), r"without these keys of --config-file: listen-peer-urls, "
                                                  r"(Max-Txn-Ops, )?snapshot-cuont, peer-cert-file, peer-auto-tls, proxy")
         self.assertEqual("--pre-vote=false" in said, "etcd 3.4." in said)
 
     def test_outcome_is_unknown_if_the_run_omits_a_setting(self):
         file = self.scenario(head="until: 1s\nload: {rate: 10/s}")
-        applied = "snapshot-count: 100\n"
+        applied = "name: a\ndata-dir: /data\nsnapshot-count: 100\n"
         self.assertRegex(self.quorate("run", file, *ON, *self.config(applied)), r"(?m)^outcome\W+good")
         for key, value in (("listen-client-urls", "https://127.0.0.1:1"), ("log-outputs", "[etcd.log]"),
                            ("listen-metrics-urls", "http://127.0.0.1:3"), ("initial-cluster-state", "existing"),
-                           ("snapshot-cuont", "5"), ("name", "a"), ("debug", "false")):
+                           ("snapshot-cuont", "5"), ("wal-dir", "/wal"), ("debug", "false")):
             with self.subTest(key):
                 said = self.quorate("run", file, *ON, *self.config(f"{applied}{key}: {value}\n"))
                 self.assertRegex(said, r"(?m)^outcome\W+unknown")

@@ -35,7 +35,8 @@ struct files {
         bool is_installed; /* it was found in PATH, so the files that it names are the system's */
     })
     list;
-    struct map tried; /* hashes of the words that were looked up, each with its directory */
+    struct buf checksums; /* as in app_commands.files */
+    struct map tried;     /* hashes of the words that were looked up, each with its directory */
 };
 
 static bool add_file(struct files *all, const char *path, bool is_installed)
@@ -126,6 +127,8 @@ static uint64_t hash_file(struct files *all, struct named_file file, uint64_t ha
         const struct slice text = slice_of(bytes, (size_t)about.st_size);
         const char *slash = strrchr(file.path, '/');
         hash = hash64(text.ptr, text.len, hash);
+        buf_printf(&all->checksums, "%016llx %s\n",
+                   (unsigned long long)hash64(text.ptr, text.len, 0), file.path);
         if (!file.is_installed && text.len <= SCRIPT_BYTES && slice_find(text, '\0') < 0) {
             add_words(all, text,
                       slash != NULL ? slice_of(file.path, (size_t)(slash - file.path))
@@ -140,9 +143,9 @@ static uint64_t hash_file(struct files *all, struct named_file file, uint64_t ha
     return hash;
 }
 
-uint64_t app_checksum(const struct app_commands *apps, const struct target *target, struct mem *mem)
+void app_checksum(struct app_commands *apps, const struct target *target, struct mem *mem)
 {
-    struct files all = {.mem = mem};
+    struct files all = {.mem = mem, .checksums.mem = mem};
     const struct slice here = slice_str(".");
     uint64_t hash = 0;
     map_init(&all.tried, mem);
@@ -181,7 +184,8 @@ uint64_t app_checksum(const struct app_commands *apps, const struct target *targ
     }
     mem_free(mem, all.list.items);
     map_fini(&all.tried);
-    return hash;
+    apps->checksum = hash;
+    apps->files = all.checksums.len > 0 ? buf_cstr(&all.checksums) : NULL;
 }
 
 static uint64_t hash_text(const char *text, uint64_t hash)

@@ -3,10 +3,8 @@
 
 #include "scenario/target.h"
 
-/* Returns a checksum that changes with each build of the user's applications, and of the store if
- * the target is one. Returns 0 if there is neither. */
-uint64_t app_checksum(const struct app_commands *apps, const struct target *target,
-                      struct mem *mem);
+/* Sets apps->checksum and apps->files. `target` may be NULL. */
+void app_checksum(struct app_commands *apps, const struct target *target, struct mem *mem);
 /* Returns a checksum of the image's command, variables and working directory, and of the names,
  * contents and links in its root. It does not depend on where, when or by whom that was unpacked.
  */

@@ -127,7 +127,7 @@ static int open_apps(struct platforms *platforms, struct mem *mem)
         warn_about_go(apps, mem);
     }
     apps->etcd_variables = host_inputs_etcd_variables(mem);
-    apps->checksum = app_checksum(apps, platforms->targets[0], mem);
+    app_checksum(apps, platforms->targets[0], mem);
     return 0;
 }
 

@@ -408,6 +408,9 @@ static void write_knobs(const struct scenario *sc, const struct run_summary *sum
     inputs.events_limit = sum->events_limit;
     inputs.known = sum->known_values;
     resultdb_write_inputs(&inputs, &j);
+    if (sum->apps.files != NULL) {
+        json_key_cstr(&j, "files", sum->apps.files);
+    }
     if (sum->target != NULL) {
         json_key_cstr(&j, "server", sum->target->version);
         json_key_cstr(&j, "checksums", sum->target->checksums);

@@ -226,6 +226,8 @@ struct run_inputs resultdb_read_inputs(sqlite3 *db, int64_t run, struct mem *mem
     if (inputs.omitted_keys.count == 0) {
         inputs.omitted_keys = read_old_omitted_keys(&from);
     }
+    const struct text_list files = select_each(&from, "value", NULL, "files");
+    inputs.apps.files = files.count > 0 ? files.items[0] : NULL;
     read_image_checksums(&from, &inputs.apps);
     return inputs;
 }

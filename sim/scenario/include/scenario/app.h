@@ -172,6 +172,7 @@ struct app_commands {
     const char *const *beside; /* the words after `--`, which end with NULL; NULL: none */
     int64_t wait_ns;           /* how long that may go on after the timeline; 0: APP_WAIT_NS */
     uint64_t checksum; /* of the files that these commands and a store's driver name; 0: none */
+    const char *files; /* a line CHECKSUM PATH for each of those files; NULL: none */
 };
 
 struct scenario;

@@ -15,12 +15,17 @@ static const char without_open_failures[] =
     "UNION SELECT r.identifier FROM reproducer r JOIN open ON r.failure = open.id) "
     "ORDER BY gone_percent, scenario, failure";
 
+static const char without_new_failures[] =
+    "WHERE (scenario, failure) NOT IN (SELECT title, identifier FROM kept_failure "
+    "JOIN listed_failure USING (test, scenario, identifier) WHERE state = 'new') "
+    "ORDER BY status <> 'regression', scenario, failure";
+
 static const struct query {
     const char *file; /* name of the query's file in the folder reports/queries */
     const char *sql;
     const char *filter;   /* clauses that select from its rows */
     const char *failures; /* the view of night.sql that it reads as tested_failure */
-} queries[] = {{"still-open.sql", query_still_open, "", "night_failure"},
+} queries[] = {{"still-open.sql", query_still_open, without_new_failures, "night_failure"},
                {"reached.sql", query_reached, "", "night_failure"},
                {"not-done.sql", query_not_done, "", "night_failure"},
                {"builds.sql", query_builds, "", "history_failure"},
@@ -166,7 +171,8 @@ static void write_totals(struct report_file *file, enum grade outcome, struct bu
         "sum(count(*)) OVER (PARTITION BY place), "
         "(SELECT count(DISTINCT scenario) FROM runs o WHERE o.place IS r.place), "
         "verdict <> 'pass' AND NOT max(run IN (SELECT run FROM tested_failure "
-        "WHERE status NOT IN ('accepted', 'inherited'))) FROM runs r "
+        "WHERE status NOT IN ('accepted', 'inherited'))), "
+        "sum(sum(run NOT IN (SELECT run FROM history_run))) OVER (PARTITION BY place) FROM runs r "
         "GROUP BY place, verdict ORDER BY place, verdict <> 'pass', count(*) DESC, verdict";
     sqlite3_stmt *query = NULL;
     int64_t left = 0; /* runs of the present platform that are not written yet */
@@ -184,6 +190,9 @@ static void write_totals(struct report_file *file, enum grade outcome, struct bu
             say(out, text_at(query, 0));
             buf_add_str(out, ", build ");
             say(out, text_at(query, 1));
+            if (sqlite3_column_int64(query, 7) > 0) {
+                buf_printf(out, "; %s of them reran open failures", text_at(query, 7));
+            }
             buf_add_str(out, "<br>");
         }
         left -= sqlite3_column_int64(query, 3);

@@ -106,4 +106,12 @@ void repeats_tell(const struct campaign *c, struct buf *out)
         campaign_plural(c->reruns.count, "rerun", out);
         buf_add_str(out, " of open failures with fresh seeds\n");
     }
+    uint64_t stopped = 0;
+    ARRAY_EACH (part, c->parts) {
+        stopped += part->reruns > 0 ? part->verdicts[VERDICT_STOPPED] : 0;
+    }
+    if (stopped > 0) {
+        buf_add_str(out, "a rerun is stopped once it has run well past the time of its failure "
+                         "without failing\n");
+    }
 }

@@ -1,0 +1,131 @@
+/* The tests of a suite share a results file, and may have the same scenario and seeds. */
+#include "../../cmd/program.h"
+
+#include "base/fmt.h"
+#include "base/mem.h"
+#include "campaign/campaign.h"
+#include "report/report.h"
+#include "resultdb/shard.h"
+
+#define FAILS  "{error: x}"
+#define PASSES "ok"
+
+static struct mem_pool *pool;
+
+static int begin(void **state)
+{
+    (void)state;
+    pool = mem_pool_new(UINT64_C(1) << 30, -1);
+    return shell("rm -f ./*.db");
+}
+
+static int end(void **state)
+{
+    (void)state;
+    mem_pool_free(pool);
+    return 0;
+}
+
+/* Each of these three leaves its text in `output`. */
+static int campaign(const char *expected, struct campaign_options options)
+{
+    struct buf text = {.mem = mem_pool_mem(pool)};
+    buf_printf(&text,
+               "version: 1\nscenario: s\nmembers: 1\nsettle: none\n"
+               "timeline: [{ctl: put a 1, expect: %s, as: write}]\n",
+               expected);
+    write_file("s.yaml", buf_cstr(&text));
+    buf_clear(&text);
+    options.seed_first = options.jobs = options.shard = options.shards = 1;
+    options.seed_last = 3;
+    options.build = "b";
+    options.db = "n.db";
+    options.repeats_open_failures = !options.omits_verdict;
+    struct campaign *c = campaign_new(text.mem, &options);
+    assert_int_equal(campaign_add(c, "s.yaml", &text), 0);
+    assert_int_equal(campaign_go(c, &text), 0);
+    campaign_digest(c, &text);
+    fmt(output, sizeof(output), "%s", buf_cstr(&text));
+    const int code = campaign_exit(c);
+    campaign_free(c);
+    return code;
+}
+
+static void report(void)
+{
+    struct buf text = {.mem = mem_pool_mem(pool)};
+    struct report_file *file = NULL;
+    assert_int_equal(report_open("n.db", text.mem, &file, &text), 0);
+    assert_int_equal(report_campaign(file, &text, &text), 0);
+    report_close(file);
+    fmt(output, sizeof(output), "%s", buf_cstr(&text));
+}
+
+static int merge(void)
+{
+    struct buf text = {.mem = mem_pool_mem(pool)};
+    struct resultdb *store = NULL;
+    struct resultdb_merged merged;
+    struct resultdb_shard *shards = NULL;
+    size_t count = 0;
+    assert_int_equal(resultdb_open("all.db", text.mem, &store, &text), 0);
+    assert_int_equal(resultdb_merge(store, "n.db", &merged, &text), 0);
+    assert_int_equal(resultdb_shards_merged(store, text.mem, &shards, &count), 0);
+    const int code = campaign_check_shards(store, shards, count, &text);
+    resultdb_close(store);
+    fmt(output, sizeof(output), "%s", buf_cstr(&text));
+    return code;
+}
+
+static const struct campaign_options first = {.test = "first", .begins_night = true};
+static const struct campaign_options second = {.test = "second"};
+
+static void test_equal_failures_of_two_tests_are_opened_and_closed_separately(void **state)
+{
+    (void)state;
+    assert_int_equal(campaign(FAILS, first), 7);
+    assert_int_equal(campaign(FAILS, second), 7);
+    assert_says("\nNEW  ");
+    assert_null(strstr(output, "first repeated"));
+    report();
+    assert_says(">2 new<");
+    assert_says(">6 runs<");
+    assert_says("of test <code>second");
+    assert_null(strstr(output, "Still open"));
+    assert_int_equal(campaign(PASSES, first), 0);
+    assert_says("\nRESOLVED  ");
+    assert_int_equal(campaign(FAILS, second), 7);
+    assert_says("\nSTILL OPEN  ");
+    report();
+    assert_says("first</code> <span class=\"badge good\">resolved");
+    assert_says("second</code> <span class=\"badge bad\">still open");
+    assert_says("24 of them reran");
+    assert_int_equal(merge(), 7);
+    assert_says("test first: campaign ");
+    assert_says("test second: campaign ");
+    assert_int_equal(campaign(PASSES, first), 0);
+    assert_int_equal(merge(), 0);
+    report();
+    assert_says(">1 still open<");
+    assert_says(">3 runs<");
+}
+
+static void test_a_campaign_that_omits_its_verdict_does_not_decide_the_merge(void **state)
+{
+    (void)state;
+    assert_int_equal(campaign(PASSES, first), 0);
+    assert_int_equal(
+        campaign(FAILS, (struct campaign_options){.test = "runbook", .omits_verdict = true}), 7);
+    assert_int_equal(merge(), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            test_equal_failures_of_two_tests_are_opened_and_closed_separately, begin, end),
+        cmocka_unit_test_setup_teardown(
+            test_a_campaign_that_omits_its_verdict_does_not_decide_the_merge, begin, end),
+    };
+    return cmocka_run_group_tests(tests, enter_folder, leave_folder);
+}

@@ -79,7 +79,7 @@ static void forge(struct campaign *c, enum rule_name rule, const struct bug *bug
                                  .not_done = "",
                                  .match.bug = bug};
     fmt(o.sum.cause.name, sizeof(o.sum.cause.name), "f%d", cause);
-    tally_add(c, (uint64_t)number, &o, false);
+    tally_add(c, (uint64_t)number, &o);
     c->done--;
 }
 
@@ -101,9 +101,9 @@ static void test_a_bug_that_the_baseline_has_named_gets_no_trial_under_any_ident
     }
     assert_int_equal(compare(), BASELINE_NO_WORSE);
     assert_int_equal(tested->trials.count, 1);
-    assert_int_equal(tested->trials.items->reproducers.count, 0);
-    assert_int_equal(tested->trials.items->counts.tested, 3);
-    assert_string_equal(tested->kinds.items[2].identifier, "oracle/must/election/f3");
+    assert_int_equal(tested->trials.items[0]->reproducers.count, 0);
+    assert_int_equal(tested->trials.items[0]->counts.tested, 3);
+    assert_string_equal(tested->kinds.items[2]->identifier, "oracle/must/election/f3");
 }
 
 static void test_another_bug_with_the_same_identifier_gets_a_trial(void **state)
@@ -113,7 +113,7 @@ static void test_another_bug_with_the_same_identifier_gets_a_trial(void **state)
     forge(baseline, RULE_SETTLE, bug_at(0), 0, 0);
     forge(tested, RULE_SETTLE, bug_at(1), 0, 1);
     assert_int_equal(compare(), BASELINE_UNTESTED);
-    assert_in_range(tested->trials.items->test.rounds, TEST_ROUNDS_MIN, TEST_ROUNDS);
+    assert_in_range(tested->trials.items[0]->test.rounds, TEST_ROUNDS_MIN, TEST_ROUNDS);
 }
 
 /* The baseline has an exit in `shared` runs, and the tested build in `runs`. */
@@ -134,7 +134,7 @@ static void test_a_failure_that_loses_its_name_is_inherited(void **state)
 {
     (void)state;
     assert_int_equal(compare_exits(bug_at(0), 20, NULL, 20), BASELINE_NO_WORSE);
-    assert_in_range(tested->trials.items->test.rounds, TEST_ROUNDS_MIN, TEST_ROUNDS);
+    assert_in_range(tested->trials.items[0]->test.rounds, TEST_ROUNDS_MIN, TEST_ROUNDS);
 }
 
 static void test_a_failure_that_gets_a_name_is_inherited(void **state)
@@ -180,7 +180,7 @@ static void test_the_counts_of_a_rule_show_a_regression_whose_causes_vary(void *
         forge(tested, RULE_SETTLE, NULL, i, i);
     }
     assert_int_equal(compare(), BASELINE_WORSE);
-    assert_int_equal(tested->trials.items->counts.tested, 20);
+    assert_int_equal(tested->trials.items[0]->counts.tested, 20);
 }
 
 static void test_a_new_cause_under_an_old_rule_gets_a_trial_of_its_own(void **state)
@@ -193,9 +193,9 @@ static void test_a_new_cause_under_an_old_rule_gets_a_trial_of_its_own(void **st
     }
     assert_int_equal(compare(), BASELINE_NO_WORSE);
     assert_int_equal(tested->trials.count, 2);
-    assert_ptr_equal(tested->kinds.items[0].trial, tested->kinds.items[1].trial);
-    assert_string_equal(tested->kinds.items[2].trial->name, "settle/no-progress/f3");
-    assert_in_range(tested->kinds.items[2].trial->test.rounds, TEST_ROUNDS_MIN, TEST_ROUNDS);
+    assert_ptr_equal(tested->kinds.items[0]->trial, tested->kinds.items[1]->trial);
+    assert_string_equal(tested->kinds.items[2]->trial->name, "settle/no-progress/f3");
+    assert_in_range(tested->kinds.items[2]->trial->test.rounds, TEST_ROUNDS_MIN, TEST_ROUNDS);
 }
 
 static void test_a_frequent_new_cause_does_not_make_a_regression_of_an_old_one(void **state)
@@ -207,8 +207,8 @@ static void test_a_frequent_new_cause_does_not_make_a_regression_of_an_old_one(v
         forge(tested, RULE_SETTLE, NULL, i > 0, i);
     }
     assert_int_equal(compare(), BASELINE_WORSE);
-    assert_string_equal(tested->kinds.items[0].status, "inherited");
-    assert_string_equal(tested->kinds.items[1].status, "regression");
+    assert_string_equal(tested->kinds.items[0]->status, "inherited");
+    assert_string_equal(tested->kinds.items[1]->status, "regression");
 }
 
 static void test_an_exit_is_not_inherited_from_one_with_another_cause(void **state)
@@ -227,8 +227,8 @@ static void test_an_entry_with_a_cause_accepts_no_other_cause_of_its_rule(void *
     forge(tested, RULE_SETTLE, NULL, 1, 1);
     forge(tested, RULE_SETTLE, NULL, 2, 2);
     assert_int_equal(compare(), BASELINE_UNTESTED);
-    assert_string_equal(tested->kinds.items[0].status, "accepted");
-    assert_string_equal(tested->kinds.items[1].status, "undecided");
+    assert_string_equal(tested->kinds.items[0]->status, "accepted");
+    assert_string_equal(tested->kinds.items[1]->status, "undecided");
 }
 
 int main(void)

@@ -1,4 +1,4 @@
-#include "diagnostics.h"
+#include "scenario/diagnostics.h"
 
 #include "base/sort.h"
 

@@ -1,7 +1,7 @@
 #include "scenario/flag_file.h"
 
 #include "base/macros.h"
-#include "tree.h"
+#include "scenario/tree.h"
 
 /* The file has these in nanoseconds. */
 static bool is_duration(const char *name)

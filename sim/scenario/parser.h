@@ -7,7 +7,7 @@
 #define SCENARIO_PARSER_H
 
 #include "base/array.h"
-#include "tree.h"
+#include "scenario/tree.h"
 
 /* An `if` of the file. */
 struct condition {

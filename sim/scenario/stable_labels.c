@@ -3,7 +3,7 @@
 #include "base/array.h"
 #include "base/hash.h"
 #include "base/map.h"
-#include "tree.h"
+#include "scenario/tree.h"
 
 #define MEMORY_MAX (UINT64_C(1) << 30)
 

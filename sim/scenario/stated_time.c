@@ -3,7 +3,7 @@
 #include <ctype.h>
 
 #include "base/duration.h"
-#include "tree.h"
+#include "scenario/tree.h"
 
 #define HOUR_NS (60 * MIN_NS)
 #define MOST_NS (HOUR_NS * 24 * 365)

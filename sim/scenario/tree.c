@@ -1,4 +1,4 @@
-#include "tree.h"
+#include "scenario/tree.h"
 
 #include <yaml.h>
 

@@ -7,8 +7,6 @@
 void write_duration(struct buf *out, int64_t ns);
 /* Writes "1s..3s", or "1s" if both are equal. */
 void write_range(struct buf *out, int64_t low_ns, int64_t high_ns);
-/* Writes a text, in quotes if YAML needs them. */
-void write_text(struct buf *out, const char *text);
 /* Writes a part of the parsed file as YAML on one line. */
 void write_tree(struct buf *out, const struct tree *t);
 /* Writes members as a name or a list: "n1" or "[n1, leader]". */

@@ -7,7 +7,7 @@
 #ifndef SCENARIO_TREE_H
 #define SCENARIO_TREE_H
 
-#include "diagnostics.h"
+#include "scenario/diagnostics.h"
 
 #define TREE_ALIASED_MAX 100000
 
@@ -47,5 +47,8 @@ const struct tree *tree_get(const struct tree *map, const char *key);
 struct position tree_at(const struct tree *scalar, size_t offset);
 /* Returns the kind of a node in words, for messages: "a map", "a list", "text" or "nothing". */
 const char *tree_kind_name(const struct tree *t);
+
+/* Writes a text, in quotes if YAML needs them. */
+void write_text(struct buf *out, const char *text);
 
 #endif

@@ -48,6 +48,19 @@ int campaign_take_jobs(void *into, const char *value)
     return 0;
 }
 
+int campaign_take_shard(void *into, const char *value)
+{
+    struct campaign_line *c = into;
+    const char *slash = strchr(value, '/');
+    if (slash == NULL ||
+        slice_to_u64(slice_of(value, (size_t)(slash - value)), &c->options.shard) != 0 ||
+        slice_to_u64(slice_str(slash + 1), &c->options.shards) != 0 || c->options.shard == 0 ||
+        c->options.shard > c->options.shards) {
+        return option_refuse("--shard", "a shard like 1/4 (the first of four)", value);
+    }
+    return 0;
+}
+
 static void add_progress(const struct campaign_progress *p, bool bar, struct buf *out)
 {
     struct progress_part part =

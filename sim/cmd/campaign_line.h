@@ -11,8 +11,9 @@ struct campaign_line {
 };
 
 struct campaign_line campaign_line_default(void);
-/* Parse --seeds and --jobs. `into` is a struct that begins with a struct campaign_line. */
+/* Parse --seeds, --jobs and --shard. `into` is a struct that begins with a struct campaign_line. */
 int campaign_take_seeds(void *into, const char *value);
+int campaign_take_shard(void *into, const char *value);
 int campaign_take_jobs(void *into, const char *value);
 
 /* Shows the progress of a campaign on stderr. */

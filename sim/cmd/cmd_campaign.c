@@ -4,151 +4,35 @@
 #include "cmd.h"
 #include "command.h"
 
-#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/duration.h"
 #include "base/mem.h"
 #include "campaign/baseline.h"
-#include "campaign_line.h"
+#include "campaign_command.h"
 #include "installed.h"
-#include "known_option.h"
-#include "platforms.h"
-#include "shipped/shipped.h"
 
-/* The name that GitLab's own CI templates use for a Code Quality report. */
-#define CODE_QUALITY      "gl-code-quality-report.json"
 #define BRIEF_PROGRESS_NS (10 * MIN_NS)
-#define TIMED_SEEDS       10000
-#define CLUSTERS_MAX      16 /* by default; three members of etcd need 400 MB of disk */
-
-struct running {
-    struct campaign_line line; /* must be the first field, see campaign_line.h */
-    struct campaign_meter meter;
-    const char *junit;
-    const char *code_quality;
-    struct known_option known;
-    struct buf unreached;
-    struct platforms platforms;
-    const char *baseline_name; /* NULL: there is no baseline */
-    struct campaign *baseline;
-    bool annotate;
-    bool brief;
-    bool lists;
-    bool verbose;
-    bool json;
-};
-
-static int take_shard(void *into, const char *value)
-{
-    struct running *c = into;
-    const char *slash = strchr(value, '/');
-    if (slash == NULL ||
-        slice_to_u64(slice_of(value, (size_t)(slash - value)), &c->line.options.shard) != 0 ||
-        slice_to_u64(slice_str(slash + 1), &c->line.options.shards) != 0 ||
-        c->line.options.shard == 0 || c->line.options.shard > c->line.options.shards) {
-        return option_refuse("--shard", "a shard like 1/4 (the first of four)", value);
-    }
-    return 0;
-}
 
 static int take_unreached(void *into, const char *value)
 {
-    struct running *c = into;
+    struct campaign_command *c = into;
     c->line.options.unreached_path = value;
     return list_option_read(value, &c->unreached);
 }
 
-/* Report files for CI systems -------------------------------------------------------------------*/
-
-static int write_file(const char *path, const struct buf *text)
+static void tell_ci(const struct campaign_command *running, const struct campaign *c,
+                    struct mem *mem)
 {
-    FILE *file = fopen(path, "wb");
-    bool ok = file != NULL && fwrite(text->ptr, 1, text->len, file) == text->len;
-    if (file != NULL) {
-        ok = fclose(file) == 0 && ok;
-    }
-    if (!ok) {
-        cmd_say(stderr, "quorate: %s: %s\n", path, strerror(errno));
-    }
-    return ok ? 0 : ERR_IO;
+    struct annotations annotations = {.github.mem = mem, .gitlab.mem = mem};
+    struct buf suite = {.mem = mem};
+    campaign_junit(c, &suite);
+    annotations_add_campaign(&annotations, c);
+    (void)ci_reports_write(&running->reports, &suite, &annotations, running->json);
 }
 
-/* Returns 0 if the file can be written. Called before the campaign, which may take hours, so that
- * its report is not lost at the end. */
-static int can_write(const char *path)
-{
-    FILE *file = fopen(path, "ab");
-    if (file == NULL || fclose(file) != 0) {
-        cmd_say(stderr, "quorate: %s: %s\n", path, strerror(errno));
-        return ERR_IO;
-    }
-    return 0;
-}
-
-/* True if the program runs in a job of a CI system: GitHub and GitLab each set an environment
- * variable of their own to "true". */
-static bool runs_in(const char *variable)
-{
-    const char *value = getenv(variable);
-    return value != NULL && strcmp(value, "true") == 0;
-}
-
-/* Chooses the report files for CI systems. Returns an error, after a message, if one of the files
- * cannot be written. */
-static int check_files(struct running *running)
-{
-    if (running->annotate && runs_in("GITLAB_CI")) {
-        running->annotate = false;
-        if (running->code_quality == NULL) {
-            running->code_quality = CODE_QUALITY;
-        }
-    }
-    if (running->junit != NULL && can_write(running->junit) != 0) {
-        return ERR_IO;
-    }
-    return running->code_quality != NULL ? can_write(running->code_quality) : 0;
-}
-
-/* Writes a JUnit report that says "unfinished". If this process is killed, CI then finds neither an
- * empty file nor the report of an earlier campaign. A pipe gets only the final report. */
-static void mark_unfinished(const char *junit, struct campaign *c, struct buf *out)
-{
-    struct stat about;
-    if (junit != NULL && lstat(junit, &about) == 0 && S_ISREG(about.st_mode)) {
-        campaign_junit(c, out);
-        (void)write_file(junit, out);
-        buf_clear(out);
-    }
-}
-
-static void tell_ci(const struct running *running, struct campaign *c, struct buf *out)
-{
-    if (running->annotate) {
-        buf_clear(out);
-        campaign_github(c, out);
-        /* GitHub reads its commands from either stream. */
-        FILE *to = running->json ? stderr : stdout;
-        (void)fwrite(out->ptr, 1, out->len, to);
-        (void)fflush(to);
-    }
-    if (running->junit != NULL) {
-        buf_clear(out);
-        campaign_junit(c, out);
-        (void)write_file(running->junit, out);
-    }
-    if (running->code_quality != NULL) {
-        buf_clear(out);
-        campaign_gitlab(c, out);
-        (void)write_file(running->code_quality, out);
-    }
-}
-
-static void begin_meter(struct running *running, struct mem *mem, const char *label)
+static void begin_meter(struct campaign_command *running, struct mem *mem, const char *label)
 {
     campaign_meter_begin(&running->meter, mem, label);
     if (running->brief) {
@@ -156,7 +40,7 @@ static void begin_meter(struct running *running, struct mem *mem, const char *la
     }
 }
 
-static void run_baseline(struct running *running, struct campaign *c, struct mem *mem)
+static void run_baseline(struct campaign_command *running, struct campaign *c, struct mem *mem)
 {
     struct buf why = {.mem = mem};
     if (baseline_load(c, &why) != 0) {
@@ -180,7 +64,7 @@ static void run_baseline(struct running *running, struct campaign *c, struct mem
 }
 
 /* Without --seeds, only the time limit ends a campaign, so its list is an estimate. */
-static int list_runs(const struct running *running, struct campaign *c, struct buf *line)
+static int list_runs(const struct campaign_command *running, struct campaign *c, struct buf *line)
 {
     const bool is_estimate = !running->line.seeds_given && running->line.options.time_ns > 0;
     const int64_t run_ns = is_estimate ? campaign_typical_run_ns(c) : 0;
@@ -198,7 +82,8 @@ static int list_runs(const struct running *running, struct campaign *c, struct b
     return campaign_unfinished(c) ? EXIT_UNFINISHED : EXIT_PASS;
 }
 
-static int go(struct running *running, struct campaign *c, int count, char **paths, struct mem *mem)
+static int go(struct campaign_command *running, struct campaign *c, int count, char **paths,
+              struct mem *mem)
 {
     struct buf out;
     struct buf why;
@@ -213,16 +98,13 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
     for (int i = 0; i < count; i++) {
         int one = installed_find(paths[i], &found);
         if (one == 0) {
-            one = campaign_add(c, buf_cstr(&found), &mistakes);
+            one = campaign_command_add(c, buf_cstr(&found), &mistakes);
         }
-        /* A misspelt or renamed function must not drop a test silently. Shipped scenarios are for
-         * all versions of etcd, of which some lack a function. */
-        if (one == 0 && campaign_lacking_failpoints(c).len > 0 &&
-            !shipped_contains(buf_cstr(&found))) {
-            buf_add_slice(&mistakes, campaign_lacking_failpoints(c));
+        if (one == ERR_UNIMPLEMENTED) {
             lacks_failpoints = true;
+        } else if (err == 0) {
+            err = one;
         }
-        err = err != 0 ? err : one;
     }
     err = err != 0 ? err : campaign_add_included(c, &mistakes);
     int lists = campaign_check_unreached(c, &mistakes);
@@ -237,10 +119,13 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
     if (running->lists) {
         return err == 0 && !lacks_failpoints ? list_runs(running, c, &out) : EXIT_INVALID;
     }
-    if (check_files(running) != 0) {
+    ci_reports_choose(&running->reports);
+    if (ci_reports_check(&running->reports, mem) != 0) {
         return EXIT_INVALID;
     }
-    mark_unfinished(running->junit, c, &out);
+    campaign_junit(c, &out);
+    ci_reports_write_interim(&running->reports, &out);
+    buf_clear(&out);
     if (err != 0 || lacks_failpoints) {
         cmd_say(stderr, "nothing was run\n");
         return err == 0 && running->baseline_name != NULL ? BASELINE_UNTESTED : EXIT_INVALID;
@@ -269,29 +154,13 @@ static int go(struct running *running, struct campaign *c, int count, char **pat
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
     }
-    tell_ci(running, c, &out);
+    tell_ci(running, c, mem);
     return campaign_exit(c);
 }
 
-/* Runs on real processes mostly wait, and take too long for many seeds. */
-static int choose_platform(const struct command *command, struct running *r, struct mem *mem)
+/* Returns an error after a message. */
+static int check_options(const struct command *command, const struct campaign_command *r)
 {
-    struct platforms baseline = r->platforms;
-    baseline.given.on = r->baseline_name;
-    if (baseline.given.on != NULL && platforms_open(&baseline, 1, mem) != 0) {
-        return ERR_USAGE;
-    }
-    r->platforms.given.apps = baseline.given.apps; /* so that the images are read only once */
-    r->line.options.baseline = baseline.targets[0];
-    r->line.options.baseline_files = baseline.given.apps.checksum;
-    if (platforms_open(&r->platforms, 1, mem) != 0) {
-        return ERR_NOT_FOUND;
-    }
-    r->line.options.target = r->platforms.targets[0];
-    r->line.options.apps = r->platforms.given.apps;
-    r->line.options.has_baseline = baseline.given.on != NULL;
-    r->line.options.repeats_open_failures = true;
-    r->line.options.is_resumable = true;
     if (r->lists && r->json) {
         cmd_say(stderr,
                 "quorate: give either --list or --json; each line of the list is a command\n");
@@ -310,37 +179,22 @@ static int choose_platform(const struct command *command, struct running *r, str
         command_usage(command, stderr);
         return ERR_USAGE;
     }
-    if (r->line.options.target != NULL &&
-        (r->line.options.unreached_path != NULL || r->line.options.probes)) {
-        cmd_say(stderr, "quorate: --unreached and --probes need the built-in server, --on sim\n");
-        return ERR_USAGE;
-    }
-    r->line.options.is_weighted = r->line.options.time_ns > 0;
-    if (!r->line.seeds_given) {
-        r->line.options.seed_first = 1;
-        r->line.options.seed_last = r->line.options.time_ns > 0 ? TIMED_SEEDS : 1;
-    }
-    if (!target_can(r->line.options.target, HAS_VIRTUAL_TIME) && !r->line.jobs_given) {
-        r->line.options.jobs = 2 * cmd_processors(CLUSTERS_MAX / 2);
-    }
     return 0;
 }
 
 static int run(const struct command *command, int count, char **words)
 {
-    struct running running = {.line = campaign_line_default()};
+    struct campaign_command running;
     struct mem_pool *pool = mem_pool_new(UINT64_C(4) << 30, -1);
     struct mem *mem = mem_pool_mem(pool);
     int code = EXIT_INVALID;
-    running.known = (struct known_option){.list.mem = mem};
-    buf_init(&running.unreached, mem);
-    int paths = app_options_parse(command, &running, &running.platforms.given.apps, count, words);
-    int err = paths >= 0 ? choose_platform(command, &running, mem) : ERR_USAGE;
+    int paths = campaign_command_parse(&running, command, count, words, mem);
+    int err = paths >= 0 ? campaign_command_open(&running, mem) : ERR_USAGE;
+    err = err == 0 ? check_options(command, &running) : err;
     if (err == 0) {
-        running.line.options.known = buf_slice(&running.known.list);
-        running.line.options.unreached = buf_slice(&running.unreached);
+        running.line.options.repeats_open_failures = true;
+        running.line.options.is_resumable = true;
         begin_meter(&running, mem, NULL);
-        running.line.options.sink = &running.meter.sink;
         struct campaign *c = campaign_new(mem, &running.line.options);
         code = go(&running, c, paths, words, mem);
         campaign_free(running.baseline);
@@ -359,10 +213,10 @@ static const struct option options[] = {
      .take = campaign_take_seeds,
      .text = "run every scenario with each of these seeds. The default is as many seeds as fit "
              "into --time, or on other platforms than sim, seed 1"},
-    PLATFORM_OPTIONS(struct running, platforms),
+    PLATFORM_OPTIONS(struct campaign_command, platforms),
     {.name = "--baseline",
      .value = "PLATFORM",
-     .at = offsetof(struct running, baseline_name),
+     .at = offsetof(struct campaign_command, baseline_name),
      .text = "compare with this baseline build: first how many runs have each failure, including "
              "accepted ones, and then by rerunning the recordings of new failures on both builds "
              "with fresh seeds. --db keeps the baseline's runs for later campaigns. The exit code "
@@ -376,55 +230,44 @@ static const struct option options[] = {
      .text = "number of worker processes (default: one per available CPU, or 2 on real processes)"},
     {.name = "--shard",
      .value = "I/N",
-     .take = take_shard,
+     .take = campaign_take_shard,
      .text = "split the campaign into N shards, and run shard I"},
     {.name = "--time",
      .value = "TIME",
      .time = true,
-     .at = offsetof(struct running, line.options.time_ns),
+     .at = offsetof(struct campaign_command, line.options.time_ns),
      .text = "do not start new runs after this much time, such as 10m. With --baseline, its "
              "runs take about as long again unless --db has them, and comparing failures at most "
              "as long"},
     {.name = "--max-events",
      .value = "N",
      .max = UINT64_MAX,
-     .at = offsetof(struct running, line.options.events_limit),
+     .at = offsetof(struct campaign_command, line.options.events_limit),
      .text = MAX_EVENTS_TEXT},
     {.name = "--max-failures",
      .value = "N",
      .max = UINT64_MAX,
-     .at = offsetof(struct running, line.options.failures_max),
+     .at = offsetof(struct campaign_command, line.options.failures_max),
      .text = "stop the campaign after this many failures"},
     {.name = "--db",
      .value = "FILE",
-     .at = offsetof(struct running, line.options.db),
+     .at = offsetof(struct campaign_command, line.options.db),
      .text = "add the runs to this results file: a summary of each pass, and the first 5 failures "
              "per fingerprint in full. Failures that are still open in the file run again, also "
              "with fresh seeds, and count until enough of those pass. If the disk fills up, later "
              "runs are not saved; this is "
              "reported on stderr and does not change the exit code"},
     {.name = "--resume",
-     .at = offsetof(struct running, line.options.resumes),
+     .at = offsetof(struct campaign_command, line.options.resumes),
      .text =
          "continue the same campaign where it was interrupted, with the runs that --db has of it; "
          "--time includes the time that those took"},
     {.name = "--list",
-     .at = offsetof(struct running, lists),
+     .at = offsetof(struct campaign_command, lists),
      .text = "run nothing, and print the command of each run in the order of the campaign. With "
              "--time and without --seeds, print about as many as fit"},
-    {.name = "--junit",
-     .value = "FILE",
-     .at = offsetof(struct running, junit),
-     .text = "write a JUnit report with one test case for each scenario"},
-    {.name = "--annotate",
-     .at = offsetof(struct running, annotate),
-     .text = "print each failure as a GitHub Actions annotation on its scenario line; in a GitLab "
-             "job, write " CODE_QUALITY " instead"},
-    {.name = "--code-quality",
-     .value = "FILE",
-     .at = offsetof(struct running, code_quality),
-     .text = "write the failures as a GitLab Code Quality report"},
-    KNOWN_OPTION(struct running, known, "campaign"),
+    CI_REPORT_OPTIONS(struct campaign_command, reports),
+    KNOWN_OPTION(struct campaign_command, known, "campaign"),
     {.name = "--unreached",
      .value = "FILE",
      .take = take_unreached,
@@ -432,21 +275,21 @@ static const struct option options[] = {
      .text = "fail if no run reaches some instrumented branch of the built-in server, unless this "
              "file lists that branch with a reason"},
     {.name = "--probes",
-     .at = offsetof(struct running, line.options.probes),
+     .at = offsetof(struct campaign_command, line.options.probes),
      .text = "print how often each instrumented branch of the built-in server was reached"},
     {.name = "--rules",
-     .at = offsetof(struct running, line.options.rules),
+     .at = offsetof(struct campaign_command, line.options.rules),
      .text = "for each rule, print in how many runs it passed, was exempted or was not checked; "
              "with --db, save these counts for `merge --rules`"},
     {.name = "--json",
-     .at = offsetof(struct running, json),
+     .at = offsetof(struct campaign_command, json),
      .text = "print the summary as one JSON object"},
     {.name = "--brief",
-     .at = offsetof(struct running, brief),
+     .at = offsetof(struct campaign_command, brief),
      .text = "print the short summary even to a pipe or CI log, and progress there only every 10 "
              "minutes"},
     {.name = "--verbose",
-     .at = offsetof(struct running, verbose),
+     .at = offsetof(struct campaign_command, verbose),
      .text = "print all statistics, every scenario and every seed that failed"},
     {.name = NULL}};
 

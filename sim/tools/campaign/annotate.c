@@ -3,28 +3,19 @@
 #include "base/each.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "campaign/annotations.h"
 #include "impl.h"
 
-struct note {
-    const char *path; /* path of the scenario, relative to the campaign's working directory */
-    uint64_t line;    /* line of the failure in the scenario file, counted from 1 */
-    uint64_t column;  /* column of the failure, counted from 1; 0: unknown */
-    enum verdict verdict;
-    const char *level; /* "error" if it fails the campaign, or else "warning" */
-    const char *fingerprint;
-    const char *title;
-    const char *text;
-};
-
-typedef void note_fn(void *ctx, const struct note *note);
-
-static const char *without_dot_slash(const char *path)
+static void write_path(const struct annotations *all, const char *path, struct buf *out)
 {
-    return strncmp(path, "./", 2) == 0 ? path + 2 : path;
+    if (all->directory != NULL && *path != '/') {
+        buf_printf(out, "%s/", all->directory);
+    }
+    buf_add_str(out, strncmp(path, "./", 2) == 0 ? path + 2 : path);
 }
 
-static void add_failure(const struct campaign *c, const struct occurrence *o, note_fn *take,
-                        void *ctx)
+static void add_failure(const struct campaign *c, const struct occurrence *o,
+                        struct annotations *all)
 {
     const struct part *part = &c->parts.items[o->part];
     const struct kind *k = o->kind;
@@ -42,31 +33,33 @@ static void add_failure(const struct campaign *c, const struct occurrence *o, no
     bug_match_write(o->first->match, 0, &text);
     buf_add_str(&text, "again: ");
     tell_command(c, o->first, "", &text);
-    take(ctx, &(struct note){.path = without_dot_slash(part->s->path),
-                             .line = at.line > 0 ? (uint64_t)at.line : 1,
-                             .column = (uint64_t)at.column,
-                             .verdict = k->verdict,
-                             .level = standing_counts(k->standing) ? "error" : "warning",
-                             .fingerprint = k->identifier,
-                             .title = buf_cstr(&title),
-                             .text = buf_cstr(&text)});
+    annotations_add(
+        all, &(struct annotation){.path = part->s->path,
+                                  .line = at.line > 0 ? (uint64_t)at.line : 1,
+                                  .column = (uint64_t)at.column,
+                                  .verdict = k->verdict,
+                                  .level = standing_counts(k->standing) ? "error" : "warning",
+                                  .fingerprint = k->identifier,
+                                  .title = buf_cstr(&title),
+                                  .text = buf_cstr(&text)});
     buf_fini(&text);
     buf_fini(&title);
 }
 
-static void each_note(const struct campaign *c, note_fn *take, void *ctx)
+static void add_failures(const struct campaign *c, struct annotations *all)
 {
     struct buf text = {.mem = c->mem};
     ARRAY_EACH (f, c->result.findings) {
         for (size_t i = 0; i < f->scenarios.count && f->kind->standing != STANDING_ACCEPTED; i++) {
-            add_failure(c, &f->scenarios.items[i], take, ctx);
+            add_failure(c, &f->scenarios.items[i], all);
         }
     }
     if (probes_fail(c)) {
         buf_add_str(
             &text, "no run reached these instrumented branches, and this list does not name them:");
         probes_add_missing(c, &text);
-        take(ctx, &(struct note){c->options.unreached_path, 1, 0, VERDICT_UNMET, "error", "probes",
+        annotations_add(all, &(struct annotation){
+                                 c->options.unreached_path, 1, 0, VERDICT_UNMET, "error", "probes",
                                  "instrumented branches that no run reached", buf_cstr(&text)});
     }
     ARRAY_EACH (entry, c->not_run) {
@@ -74,8 +67,9 @@ static void each_note(const struct campaign *c, note_fn *take, void *ctx)
         not_run_title(c, entry, &text);
         const char *title = buf_cstr(&text);
         if (entry->warns) {
-            take(ctx, &(struct note){without_dot_slash(entry->path), entry->line, 0,
-                                     VERDICT_UNDECIDED, "warning", title, title, entry->reason});
+            annotations_add(all,
+                            &(struct annotation){entry->path, entry->line, 0, VERDICT_UNDECIDED,
+                                                 "warning", title, title, entry->reason});
         }
     }
     buf_fini(&text);
@@ -100,9 +94,8 @@ static void add_escaped(struct buf *out, struct slice plain, bool property)
     buf_fini(&shown);
 }
 
-static void add_command(void *ctx, const struct note *note)
+static void add_command(const struct annotation *note, struct buf *out)
 {
-    struct buf *out = ctx;
     buf_printf(out, "::%s file=", note->level);
     add_escaped(out, slice_str(note->path), true);
     buf_printf(out, ",line=%llu", (unsigned long long)note->line);
@@ -114,32 +107,6 @@ static void add_command(void *ctx, const struct note *note)
     buf_add_str(out, "::");
     add_escaped(out, slice_str(note->text), false);
     buf_add_str(out, "\n");
-}
-
-void campaign_github(const struct campaign *c, struct buf *out)
-{
-    each_note(c, add_command, out);
-    for (size_t i = 0; i < c->parts.count; i++) {
-        struct buf text = {.mem = c->mem};
-        not_done_sums_write(&c->parts.items[i].not_done, "", &text);
-        if (text.len > 0) {
-            buf_add_str(out, "::notice file=");
-            add_escaped(out, slice_str(c->parts.items[i].s->path), true);
-            buf_add_str(out, ",title=not done as written::");
-            add_escaped(out, buf_slice(&text), false);
-            buf_add_str(out, "\n");
-        }
-        buf_fini(&text);
-    }
-    if (campaign_unfinished(c)) {
-        buf_add_str(out, "::error title=the campaign is unfinished::");
-        tell_stopped(c, out);
-    }
-    if (c->not_stored.len > 0) {
-        buf_add_str(out, "::warning title=results are incomplete::");
-        add_escaped(out, buf_slice(&c->not_stored), false);
-        buf_add_str(out, "\n");
-    }
 }
 
 /* Code Quality report for GitLab ----------------------------------------------------------------*/
@@ -165,10 +132,13 @@ static void add_printable(struct json *j, const char *key, const char *text)
     buf_fini(&shown);
 }
 
-static void add_issue(void *ctx, const struct note *note)
+static void add_issue(const struct annotation *note, struct buf *out)
 {
-    struct json *j = ctx;
-    struct buf id = {.mem = j->out->mem};
+    struct json writer;
+    struct json *j = &writer;
+    struct buf id = {.mem = out->mem};
+    buf_add_str(out, out->len > 0 ? "," : "");
+    json_init(j, out);
     /* GitLab recognises the same issue in a later report by this text, the fingerprint. */
     buf_printf(&id, "%s %s", note->path, note->fingerprint);
     json_object(j);
@@ -186,19 +156,56 @@ static void add_issue(void *ctx, const struct note *note)
     buf_fini(&id);
 }
 
-void campaign_gitlab(const struct campaign *c, struct buf *out)
+/* Both ------------------------------------------------------------------------------------------*/
+
+void annotations_add(struct annotations *all, const struct annotation *note)
 {
-    struct json j;
-    json_init(&j, out);
-    json_array(&j);
-    each_note(c, add_issue, &j);
-    ARRAY_EACH (part, c->parts) {
-        ARRAY_EACH (entry, part->not_done.list) {
-            add_issue(&j,
-                      &(struct note){without_dot_slash(part->s->path), 1, 0, VERDICT_PASS,
-                                     "warning", entry->text, "not done as written", entry->text});
-        }
+    struct buf path = {.mem = all->github.mem};
+    struct annotation placed = *note;
+    write_path(all, note->path, &path);
+    placed.path = buf_cstr(&path);
+    add_command(&placed, &all->github);
+    add_issue(&placed, &all->gitlab);
+    buf_fini(&path);
+}
+
+static void add_not_done(const struct part *part, struct annotations *all)
+{
+    struct buf *out = &all->github;
+    struct buf path = {.mem = out->mem};
+    struct buf text = {.mem = out->mem};
+    write_path(all, part->s->path, &path);
+    not_done_sums_write(&part->not_done, "", &text);
+    if (text.len > 0) {
+        buf_add_str(out, "::notice file=");
+        add_escaped(out, buf_slice(&path), true);
+        buf_add_str(out, ",title=not done as written::");
+        add_escaped(out, buf_slice(&text), false);
+        buf_add_str(out, "\n");
     }
-    json_array_end(&j);
-    buf_add_str(out, "\n");
+    ARRAY_EACH (entry, part->not_done.list) {
+        add_issue(&(struct annotation){buf_cstr(&path), 1, 0, VERDICT_PASS, "warning", entry->text,
+                                       "not done as written", entry->text},
+                  &all->gitlab);
+    }
+    buf_fini(&text);
+    buf_fini(&path);
+}
+
+void annotations_add_campaign(struct annotations *all, const struct campaign *c)
+{
+    struct buf *out = &all->github;
+    add_failures(c, all);
+    ARRAY_EACH (part, c->parts) {
+        add_not_done(part, all);
+    }
+    if (campaign_unfinished(c)) {
+        buf_add_str(out, "::error title=the campaign is unfinished::");
+        tell_stopped(c, out);
+    }
+    if (c->not_stored.len > 0) {
+        buf_add_str(out, "::warning title=results are incomplete::");
+        add_escaped(out, buf_slice(&c->not_stored), false);
+        buf_add_str(out, "\n");
+    }
 }

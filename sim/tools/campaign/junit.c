@@ -1,76 +1,15 @@
-/* Writes JUnit's XML as CI systems read it: a suite with a testcase for each scenario, one for
+/* A campaign as a suite of JUnit, with a testcase for each scenario, one for
  * the comparison with a baseline, one for the probes, and one with an error if the campaign is
  * unfinished. */
-#include "base/duration.h"
+#include "campaign/junit.h"
+
 #include "base/each.h"
-#include "base/text.h"
-#include "base/xml.h"
 #include "impl.h"
 
-struct suite {
-    const struct campaign *c;
-    struct buf cases;
-    size_t tests, failures, errors, skipped;
-    struct buf body; /* of the next testcase */
-    /* Of the next element of that body. */
-    struct buf message;
-    struct buf text;
-};
-
-static void add_seconds(struct buf *out, int64_t ns)
-{
-    buf_printf(out, "%lld.%03lld", (long long)(ns / SEC_NS), (long long)(ns % SEC_NS / MS_NS));
-}
-
-/* Adds an element with the message and the text to the body, and clears both. `type` may be NULL.
- */
-static void add_element(struct suite *s, const char *tag, const char *type)
-{
-    s->failures += strcmp(tag, "failure") == 0;
-    s->errors += strcmp(tag, "error") == 0;
-    s->skipped += strcmp(tag, "skipped") == 0;
-    buf_printf(&s->body, "    <%s", tag);
-    if (type != NULL) {
-        buf_printf(&s->body, " type=\"%s\"", type);
-    }
-    if (s->message.len > 0) {
-        buf_add_str(&s->body, " message=\"");
-        xml_escape(&s->body, text_trim(buf_slice(&s->message)));
-        buf_add_str(&s->body, "\"");
-    }
-    if (s->text.len > 0) {
-        buf_add_str(&s->body, ">");
-        xml_escape(&s->body, buf_slice(&s->text));
-        buf_printf(&s->body, "</%s", tag);
-    }
-    buf_add_str(&s->body, s->text.len > 0 ? ">\n" : "/>\n");
-    buf_clear(&s->message);
-    buf_clear(&s->text);
-}
-
-/* Adds a testcase with the body, and clears that. The class of "scenarios/regress" is
- * "scenarios.regress". */
-static void add_case(struct suite *s, struct slice class, const char *name, int64_t wall_ns)
-{
-    s->tests++;
-    buf_add_str(&s->cases, "  <testcase classname=\"");
-    while (class.len > 0) {
-        xml_escape(&s->cases, slice_cut(&class, '/'));
-        buf_add_str(&s->cases, class.len > 0 ? "." : "");
-    }
-    buf_add_str(&s->cases, "\" name=\"");
-    xml_escape(&s->cases, slice_str(name));
-    buf_add_str(&s->cases, "\" time=\"");
-    add_seconds(&s->cases, wall_ns);
-    buf_printf(&s->cases, s->body.len > 0 ? "\">\n%s  </testcase>\n" : "\"/>\n%s",
-               buf_cstr(&s->body));
-    buf_clear(&s->body);
-}
-
 /* Describes the failure that matters most. Its text names the others. */
-static void add_failure(struct suite *s, const struct occurrence *o, const char *others)
+static void add_failure(const struct campaign *c, struct junit_suite *s, const struct occurrence *o,
+                        const char *others)
 {
-    const struct campaign *c = s->c;
     const struct failed_run *run = o->first;
     if (c->baseline != NULL) {
         buf_printf(&s->message, "%s: ", o->kind->status);
@@ -96,13 +35,13 @@ static void add_failure(struct suite *s, const struct occurrence *o, const char 
         state_tell_open(c, o->kind, 0, "", &s->text);
     }
     buf_printf(&s->text, "%s\nin full:\n%s\n    ", others, run->reason);
-    add_element(s, "failure", verdict_name(o->kind->verdict));
+    junit_add_element(s, "failure", verdict_name(o->kind->verdict));
 }
 
 /* Lists the scenario's known bugs, its inherited failures, and what it has not done. */
-static void add_notes(struct suite *s, size_t part)
+static void add_notes(const struct campaign *c, struct junit_suite *s, size_t part)
 {
-    ARRAY_EACH (f, s->c->result.findings) {
+    ARRAY_EACH (f, c->result.findings) {
         const struct occurrence *o = finding_in(f, part);
         if (o != NULL && f->kind->match.bug != NULL) {
             bug_match_write_title(&f->kind->match, &s->text);
@@ -115,28 +54,28 @@ static void add_notes(struct suite *s, size_t part)
             buf_printf(&s->text, "inherited from the baseline: %s\n", o->kind->identifier);
         }
     }
-    ARRAY_EACH (warning, s->c->warnings) {
+    ARRAY_EACH (warning, c->warnings) {
         if (warning->first.part == part) {
             buf_add_str(&s->text, "warning: ");
-            stalls_describe(s->c, warning, &s->text);
+            stalls_describe(c, warning, &s->text);
             buf_add_str(&s->text, "\n");
         }
     }
-    states_tell_resolved(s->c, part, &s->text);
-    not_done_sums_write(&s->c->parts.items[part].not_done, "not done in ", &s->text);
+    states_tell_resolved(c, part, &s->text);
+    not_done_sums_write(&c->parts.items[part].not_done, "not done in ", &s->text);
     if (s->text.len > 0) {
-        add_element(s, "system-out", NULL);
+        junit_add_element(s, "system-out", NULL);
     }
 }
 
-static void add_scenario(struct suite *s, size_t index)
+static void add_scenario(const struct campaign *c, struct junit_suite *s, size_t index)
 {
-    const struct part *part = &s->c->parts.items[index];
+    const struct part *part = &c->parts.items[index];
     const char *path = part->s->path + (*part->s->path == '/');
     const char *slash = strrchr(path, '/');
     const struct occurrence *worst = NULL;
-    struct buf others = {.mem = s->c->mem};
-    ARRAY_EACH (f, s->c->result.findings) {
+    struct buf others = {.mem = c->mem};
+    ARRAY_EACH (f, c->result.findings) {
         const struct occurrence *o =
             standing_counts(f->kind->standing) ? finding_in(f, index) : NULL;
         if (o != NULL && worst != NULL) {
@@ -146,95 +85,85 @@ static void add_scenario(struct suite *s, size_t index)
         worst = worst != NULL ? worst : o;
     }
     if (worst != NULL) {
-        add_failure(s, worst, buf_cstr(&others));
+        add_failure(c, s, worst, buf_cstr(&others));
     } else if (part->runs == 0) {
         buf_add_str(&s->message, "no run of it was done");
-        add_element(s, "skipped", NULL);
+        junit_add_element(s, "skipped", NULL);
     }
-    add_notes(s, index);
-    add_case(s, slash != NULL ? slice_of(path, (size_t)(slash - path)) : slice_str("scenarios"),
-             part->s->name, part->wall_ns);
+    add_notes(c, s, index);
+    junit_add_case(s,
+                   slash != NULL ? slice_of(path, (size_t)(slash - path)) : slice_str("scenarios"),
+                   part->s->name, part->wall_ns);
     buf_fini(&others);
 }
 
 /* A regression or an undecided failure fails the testcase of its scenario. This one fails if the
  * comparison has gone wrong in another way. It is not `skipped`, which CI systems count as green:
  * the report has a failure or an error whenever the exit code is not 0. */
-static void add_comparison(struct suite *s)
+static void add_comparison(const struct campaign *c, struct junit_suite *s)
 {
-    if (s->c->result.exit != 0 && !s->c->result.has_failure) {
-        buf_printf(&s->message, "undecided (exit %d): %s", s->c->result.exit,
-                   s->c->result.comparison);
-        add_element(s, "failure", "undecided");
+    if (c->result.exit != 0 && !c->result.has_failure) {
+        buf_printf(&s->message, "undecided (exit %d): %s", c->result.exit, c->result.comparison);
+        junit_add_element(s, "failure", "undecided");
     }
-    baseline_tell(s->c, &s->text);
-    add_element(s, "system-out", NULL);
-    add_case(s, slice_str("campaign"), "baseline", 0);
+    baseline_tell(c, &s->text);
+    junit_add_element(s, "system-out", NULL);
+    junit_add_case(s, slice_str("campaign"), "baseline", 0);
 }
 
-static void add_not_run(struct suite *s, const struct not_run *entry)
+static void add_not_run(const struct campaign *c, struct junit_suite *s,
+                        const struct not_run *entry)
 {
     buf_add_str(&s->message, entry->reason);
-    add_element(s, "skipped", NULL);
+    junit_add_element(s, "skipped", NULL);
     if (entry->warns) {
         buf_add_str(&s->text, "warning: ");
-        not_run_title(s->c, entry, &s->text);
-        add_element(s, "system-err", NULL);
+        not_run_title(c, entry, &s->text);
+        junit_add_element(s, "system-err", NULL);
     }
-    add_case(s, slice_str("not run"), entry->name, 0);
+    junit_add_case(s, slice_str("not run"), entry->name, 0);
 }
 
-static void add_probes(struct suite *s)
+static void add_probes(const struct campaign *c, struct junit_suite *s)
 {
-    if (!probes_checked(s->c)) {
+    if (!probes_checked(c)) {
         buf_add_str(&s->message, "it needs all runs of the campaign");
-        add_element(s, "skipped", NULL);
-    } else if (probes_fail(s->c)) {
+        junit_add_element(s, "skipped", NULL);
+    } else if (probes_fail(c)) {
         buf_add_str(&s->message, "never reached:");
-        probes_add_missing(s->c, &s->message);
-        add_element(s, "failure", "unmet");
+        probes_add_missing(c, &s->message);
+        junit_add_element(s, "failure", "unmet");
     }
-    add_case(s, slice_str("campaign"), "probes", 0);
+    junit_add_case(s, slice_str("campaign"), "probes", 0);
 }
 
 void campaign_junit(const struct campaign *c, struct buf *out)
 {
-    const struct buf empty = {.mem = c->mem};
-    struct suite s = {.c = c, .cases = empty, .body = empty, .message = empty, .text = empty};
+    struct junit_suite s = junit_begin(c->options.test, c->mem);
     if (c->baseline != NULL) {
-        add_comparison(&s);
+        add_comparison(c, &s);
     }
     for (size_t i = 0; i < c->parts.count; i++) {
         if (!part_is_left_out(&c->parts.items[i])) {
-            add_scenario(&s, i);
+            add_scenario(c, &s, i);
         }
     }
     ARRAY_EACH (entry, c->not_run) {
-        add_not_run(&s, entry);
+        add_not_run(c, &s, entry);
     }
     if (c->options.unreached_path != NULL) {
-        add_probes(&s);
+        add_probes(c, &s);
     }
     if (campaign_unfinished(c)) {
         tell_stopped(c, &s.message);
-        add_element(&s, "error", "unfinished");
-        add_case(&s, slice_str("campaign"), "all runs", 0);
+        junit_add_element(&s, "error", "unfinished");
+        junit_add_case(&s, slice_str("campaign"), "all runs", 0);
     }
     if (goals_fail(c)) {
         buf_add_str(&s.message, "the campaign tested too little");
         goals_tell(c, false, &s.text);
-        add_element(&s, "failure", "undecided");
-        add_case(&s, slice_str("campaign"), "sometimes", 0);
+        junit_add_element(&s, "failure", "undecided");
+        junit_add_case(&s, slice_str("campaign"), "sometimes", 0);
     }
-    buf_printf(out,
-               "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-               "<testsuites>\n<testsuite name=\"quorate campaign\" tests=\"%zu\" failures=\"%zu\" "
-               "errors=\"%zu\" skipped=\"%zu\" time=\"",
-               s.tests, s.failures, s.errors, s.skipped);
-    add_seconds(out, c->wall_ns);
-    buf_printf(out, "\">\n%s</testsuite>\n</testsuites>\n", buf_cstr(&s.cases));
-    buf_fini(&s.cases);
-    buf_fini(&s.body);
-    buf_fini(&s.message);
-    buf_fini(&s.text);
+    junit_end(&s, c->wall_ns, out);
 }

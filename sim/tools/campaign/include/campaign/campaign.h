@@ -197,13 +197,9 @@ void campaign_json(const struct campaign *c, struct buf *out);
 /* Appends only these parts of the digest: missing evidence, the failures, also resolved ones, and
  * why the campaign has stopped. */
 void campaign_tell_failures(const struct campaign *c, struct buf *out);
-/* Appends a report in JUnit's XML format, with one testcase for each scenario. Before
- * campaign_go, the report says that the campaign is unfinished. */
+/* Appends a testsuite of JUnit (campaign/junit.h), with one testcase for each scenario. Before
+ * campaign_go, it says that the campaign is unfinished. */
 void campaign_junit(const struct campaign *c, struct buf *out);
-/* Append the failures with the lines of the scenarios that they belong to: as commands that GitHub
- * Actions reads in a job's output, and as GitLab's Code Quality report (JSON). */
-void campaign_github(const struct campaign *c, struct buf *out);
-void campaign_gitlab(const struct campaign *c, struct buf *out);
 /* Appends a number with spaces between thousands: "8 400". */
 void campaign_number(uint64_t n, struct buf *out);
 

@@ -1,0 +1,64 @@
+#include "campaign_command.h"
+
+#include "cmd.h"
+#include "shipped/shipped.h"
+
+#define TIMED_SEEDS  10000
+#define CLUSTERS_MAX 16 /* by default; three members of etcd need 400 MB of disk */
+
+int campaign_command_parse(struct campaign_command *c, const struct command *command, int count,
+                           char **words, struct mem *mem)
+{
+    *c = (struct campaign_command){
+        .line = campaign_line_default(), .known.list.mem = mem, .unreached.mem = mem};
+    const int operands = app_options_parse(command, c, &c->platforms.given.apps, count, words);
+    c->line.options.known = buf_slice(&c->known.list);
+    c->line.options.unreached = buf_slice(&c->unreached);
+    c->line.options.sink = &c->meter.sink;
+    return operands;
+}
+
+/* Runs on real processes mostly wait, and take too long for many seeds. */
+int campaign_command_open(struct campaign_command *c, struct mem *mem)
+{
+    struct platforms baseline = c->platforms;
+    baseline.given.on = c->baseline_name;
+    if (baseline.given.on != NULL && platforms_open(&baseline, 1, mem) != 0) {
+        return ERR_USAGE;
+    }
+    c->platforms.given.apps = baseline.given.apps; /* so that the images are read only once */
+    c->line.options.baseline = baseline.targets[0];
+    c->line.options.baseline_files = baseline.given.apps.checksum;
+    if (platforms_open(&c->platforms, 1, mem) != 0) {
+        return ERR_NOT_FOUND;
+    }
+    c->line.options.target = c->platforms.targets[0];
+    c->line.options.apps = c->platforms.given.apps;
+    c->line.options.has_baseline = baseline.given.on != NULL;
+    if (c->line.options.target != NULL &&
+        (c->line.options.unreached_path != NULL || c->line.options.probes)) {
+        cmd_say(stderr, "quorate: --unreached and --probes need the built-in server, --on sim\n");
+        return ERR_USAGE;
+    }
+    c->line.options.is_weighted = c->line.options.time_ns > 0;
+    if (!c->line.seeds_given) {
+        c->line.options.seed_first = 1;
+        c->line.options.seed_last = c->line.options.time_ns > 0 ? TIMED_SEEDS : 1;
+    }
+    if (!target_can(c->line.options.target, HAS_VIRTUAL_TIME) && !c->line.jobs_given) {
+        c->line.options.jobs = 2 * cmd_processors(CLUSTERS_MAX / 2);
+    }
+    return 0;
+}
+
+/* A misspelt or renamed function must not drop a test silently. Shipped scenarios are for all
+ * versions of etcd, of which some lack a function. */
+int campaign_command_add(struct campaign *c, const char *path, struct buf *mistakes)
+{
+    const int err = campaign_add(c, path, mistakes);
+    if (err == 0 && campaign_lacking_failpoints(c).len > 0 && !shipped_contains(path)) {
+        buf_add_slice(mistakes, campaign_lacking_failpoints(c));
+        return ERR_UNIMPLEMENTED;
+    }
+    return err;
+}

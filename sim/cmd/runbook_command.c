@@ -1,0 +1,190 @@
+#include "runbook_command.h"
+
+#include <unistd.h>
+
+#include "cmd.h"
+#include "output_files.h"
+#include "progress.h"
+#include "resultdb/runbook_table.h"
+
+#define ALL_COLUMNS ((1U << FAULT_COLUMNS) - 1)
+
+int runbook_command_parse(struct runbook_command *c, int count, char **words, struct mem *mem)
+{
+    *c = (struct runbook_command){.line = campaign_line_default(),
+                                  .cases.seed = 1,
+                                  .known.list.mem = mem,
+                                  .dir = RUNBOOK_OUTPUT_DIR,
+                                  .mem = mem};
+    const int operands =
+        app_options_parse(&command_runbook, c, &c->platforms.given.apps, count, words);
+    c->cases.known = c->line.options.known = buf_slice(&c->known.list);
+    c->cases.known_values = c->known.values;
+    return operands;
+}
+
+/* Returns false after a message. */
+static bool read_faults(struct runbook_command *c)
+{
+    c->cases.columns = c->faults != NULL ? 0 : ALL_COLUMNS;
+    if (c->faults == NULL || strcmp(c->faults, "none") == 0) {
+        return true;
+    }
+    for (struct slice rest = slice_str(c->faults); rest.len > 0 || c->cases.columns == 0;) {
+        const struct slice word = slice_cut(&rest, ',');
+        enum fault_column column = 0;
+        while (column < FAULT_COLUMNS && !slice_eq_str(word, fault_column_names[column])) {
+            column++;
+        }
+        if (column == FAULT_COLUMNS) {
+            (void)option_refuse("--faults",
+                                "none, or a list of interrupt, lose-response, fail-start and crash",
+                                c->faults);
+            return false;
+        }
+        c->cases.columns |= 1U << column;
+    }
+    return true;
+}
+
+static bool open_platform(struct runbook_command *c)
+{
+    struct run_inputs *given = &c->platforms.given;
+    given->on = given->on != NULL ? given->on : "sim:etcd";
+    if (platforms_open(&c->platforms, 1, c->mem) != 0) {
+        return false;
+    }
+    if (!target_can(c->platforms.targets[0], RUNS_RUNBOOKS)) {
+        cmd_say(stderr, "quorate: %s\n", abilities[RUNS_RUNBOOKS].refusal);
+        return false;
+    }
+    if (given->apps.beside == NULL) {
+        cmd_say(stderr, "quorate: `runbook` needs an executable script after --, as in\n"
+                        "  quorate runbook -- ./rolling-restart.sh\n");
+        return false;
+    }
+    c->cases.target = c->line.options.target = c->platforms.targets[0];
+    c->cases.apps = &given->apps;
+    c->line.options.apps = given->apps;
+    return true;
+}
+
+int runbook_command_open(struct runbook_command *c)
+{
+    return read_faults(c) && open_platform(c) ? 0 : ERR_USAGE;
+}
+
+int runbook_command_load(struct runbook_command *c, const char *path)
+{
+    c->s = runbook_scenario(&c->cluster, path, c->platforms.given.apps.beside, c->mem);
+    return c->s != NULL && platforms_accept(&c->platforms, c->s, c->mem) ? 0 : ERR_USAGE;
+}
+
+static void run_without_faults(struct runbook_command *c, const struct scenario *s)
+{
+    struct run_options options = run_options_default(c->cases.seed);
+    struct run_meter meter;
+    run_meter_begin(&meter, c->mem, "without faults: ");
+    options.target = c->cases.target;
+    options.apps = *c->cases.apps;
+    options.progress = isatty(STDERR_FILENO) == 1 ? &meter.progress : NULL;
+    struct run *run = run_new(s, &options);
+    run_go(run);
+    run_meter_end(&meter);
+    c->table = table_new(c->mem, &c->cases, run);
+    run_free(run);
+}
+
+/* The case without faults runs again if it has to be stored. */
+static bool wants(struct campaign_sink *sink, const struct scenario *s)
+{
+    const struct runbook_command *c = container_of(sink, struct runbook_command, meter.sink);
+    return c->line.options.db != NULL || table_awaits(c->table, s);
+}
+
+static void on_counted(struct campaign_sink *sink, const struct campaign_run *run)
+{
+    table_add_run(container_of(sink, struct runbook_command, meter.sink)->table, run);
+}
+
+/* A run that fails on its own can be a mere warning in the table. */
+static void on_progress(struct campaign_sink *sink, const struct campaign_progress *progress)
+{
+    const struct runbook_command *c = container_of(sink, struct runbook_command, meter.sink);
+    struct campaign_progress rated = *progress;
+    rated.failing = table_failing(c->table, &rated.kinds);
+    c->show_progress(sink, &rated);
+}
+
+/* Cases that an error or a signal keeps from running stay so in the table. */
+static void run_cases(struct runbook_command *c)
+{
+    struct campaign_options *options = &c->line.options;
+    struct buf why = {.mem = c->mem};
+    campaign_meter_begin(&c->meter, c->mem, c->label != NULL ? c->label : "with faults:");
+    c->show_progress = c->meter.sink.progress;
+    c->meter.sink.progress = on_progress;
+    c->meter.sink.wants = wants;
+    c->meter.sink.describe = table_describe_run;
+    c->meter.sink.counted = on_counted;
+    options->sink = &c->meter.sink;
+    options->seed_first = options->seed_last = c->cases.seed;
+    options->only_summaries = options->db == NULL;
+    struct campaign *campaign = campaign_new(c->mem, options);
+    int err = campaign_add(campaign, c->cases.path, &why);
+    err = err != 0 ? err : campaign_go(campaign, &why);
+    campaign_meter_end(&c->meter);
+    if (err != 0) {
+        cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
+    }
+    campaign_free(campaign);
+}
+
+/* Returns false after a message. */
+static bool store_table(const struct runbook_command *c)
+{
+    struct buf text = {.mem = c->mem};
+    struct buf why = {.mem = c->mem};
+    struct resultdb *store = NULL;
+    table_text(c->table, NULL, &text);
+    int err = resultdb_open(c->line.options.db, c->mem, &store, &why);
+    if (err == 0) {
+        err = resultdb_runbook_table_write(store, c->cases.path, c->cases.seed, buf_slice(&text));
+        buf_add_str(&why, resultdb_error(store));
+        resultdb_close(store);
+    }
+    if (err != 0) {
+        cmd_say(stderr, "quorate: the table was not stored: %s\n", buf_cstr(&why));
+    }
+    return err == 0;
+}
+
+int runbook_command_run(struct runbook_command *c)
+{
+    struct buf page = {.mem = c->mem};
+    struct buf path = {.mem = c->mem};
+    struct buf text = {.mem = c->mem};
+    buf_printf(&path, "%s/%s.cases.yaml", c->dir, c->s->name);
+    buf_printf(&page, "%s/%s.html", c->dir, c->s->name);
+    c->cases.path = buf_cstr(&path);
+    if (cmd_make_directory(c->dir, c->mem) != 0 ||
+        cmd_check_output(c->cases.path, OUTFILE_RUNBOOK_CASES, c->mem) != 0 ||
+        cmd_check_output(buf_cstr(&page), OUTFILE_PAGE, c->mem) != 0) {
+        return ERR_IO;
+    }
+    run_without_faults(c, c->s);
+    table_write_scenario(c->table, c->s, &text);
+    if (cmd_write_output(c->cases.path, OUTFILE_RUNBOOK_CASES, &text) != 0) {
+        return ERR_IO;
+    }
+    if (table_fault_cases(c->table) > 0 || c->line.options.db != NULL) {
+        run_cases(c);
+    }
+    buf_clear(&text);
+    table_page(c->table, &text);
+    if (cmd_write_output(buf_cstr(&page), OUTFILE_PAGE, &text) == 0) {
+        c->page = buf_cstr(&page);
+    }
+    c->is_stored = c->line.options.db == NULL || store_table(c);
+    return 0;
+}

@@ -1,0 +1,31 @@
+/* Writes JUnit's XML as CI systems read it. */
+#ifndef CAMPAIGN_JUNIT_H
+#define CAMPAIGN_JUNIT_H
+
+#include "base/slice.h"
+
+struct junit_suite {
+    /* CI systems merge testcases with equal classes and names. So under `quorate test`, the name of
+     * the test is the class of all its cases. NULL: each case has its own. */
+    const char *test;
+    struct buf cases;
+    size_t tests, failures, errors, skipped;
+    struct buf body; /* of the next testcase */
+    /* Of the next element of that body. */
+    struct buf message;
+    struct buf text;
+};
+
+struct junit_suite junit_begin(const char *test, struct mem *mem);
+/* Adds an element with the message and the text to the body, and clears both. `type` may be NULL.
+ */
+void junit_add_element(struct junit_suite *s, const char *tag, const char *type);
+/* Adds a testcase with the body, and clears that. The class of "scenarios/regress" is
+ * "scenarios.regress". */
+void junit_add_case(struct junit_suite *s, struct slice class, const char *name, int64_t wall_ns);
+/* Appends the element `testsuite`, and frees the suite. */
+void junit_end(struct junit_suite *s, int64_t wall_ns, struct buf *out);
+/* Appends a whole report with these elements. */
+void junit_write_report(struct slice suites, struct buf *out);
+
+#endif

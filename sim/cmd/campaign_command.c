@@ -34,6 +34,7 @@ int campaign_command_open(struct campaign_command *c, struct mem *mem)
     }
     c->line.options.target = c->platforms.targets[0];
     c->line.options.apps = c->platforms.given.apps;
+    c->line.options.checks_gaps = true;
     c->line.options.has_baseline = baseline.given.on != NULL;
     if (c->line.options.target != NULL &&
         (c->line.options.unreached_path != NULL || c->line.options.probes)) {

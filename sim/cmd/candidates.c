@@ -9,9 +9,9 @@
 #include "installed.h"
 #include "journal/call.h"
 #include "journal/known.h"
-#include "platform_table.h"
 #include "rules/bug.h"
 #include "rules/rule.h"
+#include "scenario/abilities.h"
 #include "shipped/shipped.h"
 
 void candidates_add(struct candidates *c, const char *word, const char *text)
@@ -45,10 +45,10 @@ static void candidates_of_platforms(struct candidates *c)
 {
     for (enum platform_kind p = 0; p < PLATFORM_KINDS; p++) {
         if (p != ON_SIM_STORE) {
-            candidates_add(c, platform_table_name(p), NULL);
+            candidates_add(c, platform_names[p], NULL);
         }
         if (p != ON_BUILT_IN) {
-            add_joined(c, slice_str(platform_table_name(p)), "=");
+            add_joined(c, slice_str(platform_names[p]), "=");
         }
     }
 }

@@ -22,6 +22,7 @@
 #include "progress.h"
 #include "runner/moments.h"
 #include "runner/runner.h"
+#include "scenario/needs.h"
 #include "trace_printer.h"
 #include "twice.h"
 
@@ -416,11 +417,26 @@ static int run_platforms(struct running *c)
     return worst;
 }
 
+/* Returns false if the run has what the scenario needs, on one of its platforms. */
+static bool warn_of_needs(const struct running *c, const struct scenario *s)
+{
+    struct buf why = {.mem = c->mem};
+    for (size_t i = 0; i < c->platforms.count; i++) {
+        buf_clear(&why);
+        if (needs_are_met(s, c->platforms.targets[i], &c->platforms.given.apps, &why)) {
+            return false;
+        }
+    }
+    cmd_warn("%s", buf_cstr(&why));
+    return true;
+}
+
 /* Runs all cases, or the one that was chosen. Returns the exit code of the worst verdict. */
 static int run_cases(struct running *c, struct scenario *first)
 {
     int worst = EXIT_PASS;
     bool found = false;
+    bool has_warned = c->part.asked;
     uint32_t used = 0;
     size_t count = 0;
     for (const struct scenario *s = first; s != NULL; s = s->next) {
@@ -432,6 +448,9 @@ static int run_cases(struct running *c, struct scenario *first)
         if (chosen && cmd_tell_error(run_check_files(s, c->platforms.targets[0], c->files, &why),
                                      &why) != 0) {
             return EXIT_UNDECIDED;
+        }
+        if (chosen && !has_warned) {
+            has_warned = warn_of_needs(c, s);
         }
         used |= app_options_used(&c->platforms.given.apps, s);
         count++;

@@ -5,25 +5,17 @@
 
 #define WHAT_COLUMNS 53
 
-static const char *const names[PLATFORM_KINDS] = {
-    [ON_BUILT_IN] = "sim", [ON_SIM_ETCD] = "sim:etcd", [ON_SIM_QUORATED] = "sim:quorated",
-    [ON_ETCD] = "etcd",    [ON_QUORATED] = "quorated", [ON_SIM_STORE] = "sim:store"};
-
-const char *platform_table_name(enum platform_kind platform)
-{
-    return names[platform];
-}
-
 void platform_table_text(struct buf *out)
 {
     buf_printf(out, "%-*s", WHAT_COLUMNS, "--on");
     for (enum platform_kind p = 0; p < PLATFORM_KINDS; p++) {
-        buf_printf(out, " %s", names[p]);
+        buf_printf(out, " %s", platform_names[p]);
     }
     for (enum ability a = 0; a < ABILITY_COUNT; a++) {
         buf_printf(out, "\n%-*s", WHAT_COLUMNS, abilities[a].what);
         for (enum platform_kind p = 0; p < PLATFORM_KINDS; p++) {
-            buf_printf(out, " %*s", (int)strlen(names[p]), platform_can(p, a) ? "yes" : ".");
+            buf_printf(out, " %*s", (int)strlen(platform_names[p]),
+                       platform_can(p, a) ? "yes" : ".");
         }
     }
     buf_add_str(out, "\n");
@@ -40,7 +32,7 @@ void platform_table_markdown(struct buf *out)
                 "The run lists both, except for variants of a fault that `kinds` does not name.\n\n"
                 "| ability |");
     for (enum platform_kind p = 0; p < PLATFORM_KINDS; p++) {
-        buf_printf(out, " `%s` |", names[p]);
+        buf_printf(out, " `%s` |", platform_names[p]);
     }
     buf_add_str(out, "\n| --- |");
     for (enum platform_kind p = 0; p < PLATFORM_KINDS; p++) {
@@ -80,7 +72,7 @@ void platform_table_json(struct buf *out)
         json_key_array(&j, "platforms");
         for (enum platform_kind p = 0; p < PLATFORM_KINDS; p++) {
             if (platform_can(p, a)) {
-                json_cstr(&j, names[p]);
+                json_cstr(&j, platform_names[p]);
             }
         }
         json_array_end(&j);

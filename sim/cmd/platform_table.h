@@ -5,8 +5,6 @@
 #include "base/slice.h"
 #include "scenario/abilities.h"
 
-/* Returns the name for --on. */
-const char *platform_table_name(enum platform_kind platform);
 void platform_table_text(struct buf *out);
 void platform_table_markdown(struct buf *out);
 void platform_table_json(struct buf *out);

@@ -11,6 +11,7 @@
 
 #include "impl.h"
 #include "rules/table.h"
+#include "scenario/needs.h"
 
 #define AWAIT_NS (5 * SEC_NS) /* how long a step waits for its event at most */
 #define APART_NS (20 * MS_NS) /* least time between two events that are told apart */
@@ -245,6 +246,7 @@ void output_scenario(const struct journal *journal, const char *build, struct bu
     s.from.seed = journal->options.seed;
     s.from.build = build;
     s.from.fails = worst != NULL ? worst->checker : NULL;
+    s.needs = needs_of_run(journal->options.target, &journal->options.apps);
     scenario_write(&s, fired_ns, out);
     mem_pool_free(pool);
 }

@@ -13,6 +13,10 @@ enum {
     ETCD_API = SIMULATED | ETCD | QUORATED
 };
 
+const char *const platform_names[PLATFORM_KINDS] = {
+    [ON_BUILT_IN] = "sim", [ON_SIM_ETCD] = "sim:etcd", [ON_SIM_QUORATED] = "sim:quorated",
+    [ON_ETCD] = "etcd",    [ON_QUORATED] = "quorated", [ON_SIM_STORE] = "sim:store"};
+
 const struct ability_row abilities[ABILITY_COUNT] = {
 #define ABILITY(NAME, ...) [NAME] = {__VA_ARGS__},
 #include "scenario/abilities.def"

@@ -347,6 +347,8 @@ static const struct key_rule root_keys[] = {
      "Enables TLS for peer and client traffic, or with members only for peer traffic"},
     {"repeat", read_repeat, NULL, NULL},
     {"from", origin_read, "from", "Origin of a scenario that `record` or `shrink` wrote"},
+    {"needs", needs_read, "needs",
+     "Platform and options without which no campaign of the scenario passes"},
     {"data", data_read, "data", "Data to preload into each member's database; default: none"},
     {"checkpoint", read_later, "checkpoint",
      "Groups of seeds share the start of a run; default: seeds are independent"},

@@ -198,6 +198,7 @@ void scenario_schema(struct buf *out)
     checkpoint_schema(&j);
     data_schema(&j);
     origin_schema(&j);
+    needs_schema(&j);
     load_schema(&j);
     apps_schema(&j);
     nemesis_schema(&j);

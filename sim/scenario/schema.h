@@ -34,6 +34,7 @@ void checkpoint_schema(struct json *j);
 void data_schema(struct json *j);
 void flags_schema(struct json *j);
 void origin_schema(struct json *j);
+void needs_schema(struct json *j);
 void load_schema(struct json *j);
 void apps_schema(struct json *j);
 void nemesis_schema(struct json *j);

@@ -28,8 +28,11 @@ int target_api_minor(const struct target *target)
     return slice_to_u64(slice_cut(&rest, '.'), &minor) == 0 && minor > 4 ? (int)minor : 4;
 }
 
-static enum platform_kind platform_of(const struct target *target)
+enum platform_kind target_platform(const struct target *target)
 {
+    if (target == NULL) {
+        return ON_BUILT_IN;
+    }
     if (target->driver != NULL) {
         return ON_SIM_STORE;
     }
@@ -48,7 +51,7 @@ bool target_can(const struct target *target, enum ability ability)
     for (size_t i = 0; i < target->program_count; i++) {
         lacks |= target->programs[i].lacks;
     }
-    return platform_can(platform_of(target), ability) && (lacks >> ability & 1) == 0;
+    return platform_can(target_platform(target), ability) && (lacks >> ability & 1) == 0;
 }
 
 enum tls_scope target_tls_scope(const struct target *target, const struct scenario *s)

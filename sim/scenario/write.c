@@ -529,6 +529,7 @@ void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct bu
     if (s->from.given) {
         add_origin(s, out);
     }
+    write_needs(&s->needs, out);
     while (placed < s->member_count && s->members[placed].startable) {
         placed++;
     }

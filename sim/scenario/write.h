@@ -25,6 +25,9 @@ void write_steps(const struct scenario *s, const int64_t *fired_ns, struct buf *
 /* relay.c: the values of `relay-part`. */
 extern const char *const relay_part_names[RELAY_GET + 1];
 
+/* needs.c */
+void write_needs(const struct needs *needs, struct buf *out);
+
 /* failpoints.c */
 void write_failpoint(const struct scenario *s, const struct action *a, struct buf *out);
 

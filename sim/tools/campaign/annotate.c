@@ -62,6 +62,13 @@ static void add_failures(const struct campaign *c, struct annotations *all)
                                  c->options.unreached_path, 1, 0, VERDICT_UNMET, "error", "probes",
                                  "instrumented branches that no run reached", buf_cstr(&text)});
     }
+    ARRAY_EACH (gap, c->gaps.list) {
+        buf_clear(&text);
+        buf_printf(&text, "%s was not tested", gap->name);
+        const char *title = buf_cstr(&text);
+        annotations_add(all, &(struct annotation){gap->path, gap->line, 0, gap->verdict, "error",
+                                                  title, title, gap->reason});
+    }
     ARRAY_EACH (entry, c->not_run) {
         buf_clear(&text);
         not_run_title(c, entry, &text);

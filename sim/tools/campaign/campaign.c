@@ -72,6 +72,7 @@ void campaign_free(struct campaign *c)
     result_fini(c);
     responses_fini(c);
     not_run_fini(c);
+    gaps_fini(c);
     sweeps_fini(c);
     includes_fini(c);
     buf_fini(&c->lacking_failpoints);
@@ -265,14 +266,20 @@ void campaign_tell_progress(struct campaign *c, bool keeping, bool now)
     c->options.sink->progress(c->options.sink, &progress);
 }
 
+static bool is_out_of_time(const struct campaign *c)
+{
+    const int64_t elapsed_ns = campaign_clock_ns() - c->started_ns;
+    return c->options.time_ns > 0 && elapsed_ns >= c->options.time_ns &&
+           (elapsed_ns >= c->options.longest_ns || !gaps_await_runs(c));
+}
+
 static int loop(struct campaign *c)
 {
     int err = 0;
     while (err == 0 && !c->by_signal && !c->by_failures) {
         struct pool_job job;
         struct pool_result result;
-        c->by_time =
-            c->options.time_ns > 0 && campaign_clock_ns() - c->started_ns >= c->options.time_ns;
+        c->by_time = is_out_of_time(c);
         while (err == 0 && pool_has_room(c->pool) && choose(c, &job)) {
             err = pool_give(c->pool, &job);
         }
@@ -304,6 +311,7 @@ static int run_all(struct campaign *c, struct buf *why)
     uint64_t left = order_first_left(c);
     c->first_missing = left < c->first_missing ? left : c->first_missing;
     c->ended = true;
+    gaps_check_runs(c);
     result_compute(c);
     if (c->store != NULL && shard_record(c) != 0) {
         buf_printf(&c->not_stored, "%s: %s; the campaign's verdict is not in it", c->options.db,
@@ -390,7 +398,7 @@ bool campaign_unfinished(const struct campaign *c)
     return !c->ended || c->lacks_trials || (c->done < c->total && !wanted);
 }
 
-enum verdict campaign_worst(const struct campaign *c)
+static enum verdict worst_of_runs(const struct campaign *c)
 {
     if (c->worst < VERDICT_UNFINISHED && campaign_unfinished(c)) {
         return VERDICT_UNFINISHED;
@@ -398,6 +406,13 @@ enum verdict campaign_worst(const struct campaign *c)
     bool unmet = c->worst < VERDICT_UNMET && probes_fail(c);
     bool undecided = c->worst < VERDICT_UNDECIDED && goals_fail(c);
     return unmet ? VERDICT_UNMET : undecided ? VERDICT_UNDECIDED : c->worst;
+}
+
+enum verdict campaign_worst(const struct campaign *c)
+{
+    const enum verdict runs = worst_of_runs(c);
+    const enum verdict gaps = gaps_verdict(c);
+    return runs > gaps ? runs : gaps;
 }
 
 int campaign_exit(const struct campaign *c)

@@ -73,7 +73,7 @@ static void tell_omissions(const struct campaign *c, struct buf *out)
     size_t shipped = 0;
     const char *reason = NULL;
     ARRAY_EACH (entry, c->not_run) {
-        if (!entry->warns && shipped++ == 0) {
+        if (!entry->warns && !entry->is_gap && shipped++ == 0) {
             reason = entry->reason;
         }
         if (entry->warns) {
@@ -261,6 +261,7 @@ static void tell_failures(const struct campaign *c, struct buf *out)
 {
     const size_t *counts = c->result.counts;
     size_t undecided = counts[STANDING_UNDECIDED];
+    gaps_tell(c, out);
     if (counts[STANDING_ACCEPTED] + counts[STANDING_INHERITED] > 0 || undecided > UNDECIDED_MAX) {
         buf_add_str(out, "\n");
     }

@@ -95,6 +95,7 @@ static void add_case(struct campaign *c, struct scenario *s, size_t index, struc
         part->turn = scenario_case_turn(s, index);
         part->is_reproducer = how.is_reproducer;
         weigh(part, how);
+        (void)gaps_check_scenario(c, s, NULL, 0);
     } else {
         not_run_add(c, s, buf_cstr(&lines));
         scenario_free(s);
@@ -340,6 +341,7 @@ int campaign_add(struct campaign *c, const char *path, struct buf *mistakes)
     buf_clear(&c->lacking_failpoints);
     includes_note(c, path);
     int err = add_all(c, path, &search, mistakes);
+    gaps_check_path(c, path);
     if (err == 0 && search.found == 0) {
         buf_printf(mistakes, "%s: no .yaml file is in there\n", path);
         err = ERR_INVALID;

@@ -7,6 +7,7 @@
  *   forks.c      forks runs that share their start
  *   files.c      scenario files and folders
  *   includes.c   the scenarios that a directory includes, and their weights
+ *   gaps.h       what the campaign was asked to test, and has not
  *   order.c      the order of the runs
  *   tables.c     how many cases of each file with `rounds` have run
  *   sweeps.c     counts the points of sweeps on the binary, and leaves out the cases beyond them
@@ -52,6 +53,7 @@
 #include "campaign/campaign.h"
 #include "clock.h"
 #include "failures.h"
+#include "gaps.h"
 #include "journal/known.h"
 #include "journal/not_done.h"
 #include "pool.h"
@@ -202,6 +204,7 @@ struct not_run {
     char *reason;
     uint64_t line; /* the line of the file that the reason is about */
     bool warns;
+    bool is_gap; /* it is reported as that, without a warning */
 };
 
 /* The runs of one scenario in which `known-stalls: warn` has accepted one bug. */
@@ -243,6 +246,7 @@ struct campaign {
     ARRAY(struct kind *) kinds;
     ARRAY(struct goal_sum) goals; /* sorted by name */
     ARRAY(struct not_run) not_run;
+    struct gaps gaps;
     struct buf lacking_failpoints;
     uint64_t total; /* number of runs that this shard of the campaign does */
     uint64_t seeds;
@@ -360,6 +364,7 @@ void includes_fini(struct campaign *c);
 void order_make_round(struct campaign *c);
 /* Returns how many runs this shard has. */
 uint64_t order_count_runs(const struct campaign *c);
+uint64_t order_count_runs_of(const struct campaign *c, size_t part);
 /* Returns the lowest number of a run that has not begun; UINT64_MAX: there is none. */
 uint64_t order_first_left(struct campaign *c);
 /* Returns the number of the run that begins now; UINT64_MAX: none is left, or a signal has come.

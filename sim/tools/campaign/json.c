@@ -158,6 +158,7 @@ void campaign_json(const struct campaign *c, struct buf *out)
     tables_json(c, &j);
     sweeps_json(c, &j);
     reach_json(c, &j);
+    gaps_json(c, &j);
     goals_json(c, &j);
     functions_json(c, &j);
     if (c->baseline != NULL) {

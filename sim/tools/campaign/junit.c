@@ -124,6 +124,16 @@ static void add_not_run(const struct campaign *c, struct junit_suite *s,
     junit_add_case(s, slice_str("not run"), entry->name, 0);
 }
 
+static void add_gap(struct junit_suite *s, const struct gap *gap)
+{
+    struct buf name = {.mem = s->cases.mem};
+    buf_printf(&name, "%s (not tested)", gap->name);
+    buf_add_str(&s->message, gap->reason);
+    junit_add_element(s, "failure", verdict_name(gap->verdict));
+    junit_add_case(s, slice_str("campaign"), buf_cstr(&name), 0);
+    buf_fini(&name);
+}
+
 static void add_probes(const struct campaign *c, struct junit_suite *s)
 {
     if (!probes_checked(c)) {
@@ -149,7 +159,12 @@ void campaign_junit(const struct campaign *c, struct buf *out)
         }
     }
     ARRAY_EACH (entry, c->not_run) {
-        add_not_run(c, &s, entry);
+        if (!entry->is_gap) {
+            add_not_run(c, &s, entry);
+        }
+    }
+    ARRAY_EACH (gap, c->gaps.list) {
+        add_gap(&s, gap);
     }
     if (c->options.unreached_path != NULL) {
         add_probes(c, &s);

@@ -1,6 +1,6 @@
 /* Scenarios that a campaign leaves out, because its platform cannot run them or a binary is not
  * given. That is normal for the shipped ones, which cover all platforms. A user's own scenario was
- * written to be run, so it gets a warning. */
+ * written to be run, so it gets a warning, or is a gap. */
 #include "impl.h"
 #include "shipped/shipped.h"
 
@@ -21,7 +21,8 @@ void not_run_add(struct campaign *c, const struct scenario *s, const char *reaso
     entry->path = mem_strdup(c->mem, s->path, strlen(s->path));
     entry->reason = mem_strdup(c->mem, reasons, strcspn(reasons, "\n"));
     entry->line = line_of(entry->reason, s->path);
-    entry->warns = !shipped_contains(s->path);
+    entry->is_gap = gaps_check_scenario(c, s, entry->reason, entry->line);
+    entry->warns = !entry->is_gap && !shipped_contains(s->path);
 }
 
 void not_run_fini(struct campaign *c)

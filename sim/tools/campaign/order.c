@@ -212,7 +212,7 @@ bool order_has(const struct campaign *c, uint64_t number)
            !repeats_are_planned(c, run);
 }
 
-static uint64_t count_runs_of(const struct campaign *c, size_t part)
+uint64_t order_count_runs_of(const struct campaign *c, size_t part)
 {
     uint64_t shards = c->options.shards;
     uint64_t first = (c->options.shard - 1 + shards - part % shards) % shards;
@@ -223,7 +223,7 @@ uint64_t order_count_runs(const struct campaign *c)
 {
     uint64_t total = 0;
     for (size_t i = 0; i < c->parts.count; i++) {
-        total += count_runs_of(c, i);
+        total += order_count_runs_of(c, i);
     }
     return total;
 }
@@ -231,7 +231,7 @@ uint64_t order_count_runs(const struct campaign *c)
 /* An open failure is repeated even if its case is beyond the points of this binary. */
 static void subtract_runs_of(struct campaign *c, size_t part)
 {
-    c->total -= count_runs_of(c, part);
+    c->total -= order_count_runs_of(c, part);
     for (size_t i = 0; i < c->repeats.count; i++) {
         c->total += c->repeats.items[i].part == part && is_in_shard(c, c->repeats.items[i]);
     }

@@ -137,6 +137,9 @@ static const char *what_is_lacking(const struct campaign *c, bool has_stopped_ea
     if (c->parts.count != c->baseline->parts.count) {
         return TOO_LITTLE "only one of the two builds can run some scenarios";
     }
+    if (c->gaps.list.count > 0) {
+        return TOO_LITTLE "some scenarios lack what they need";
+    }
     if (goals_fail(c)) {
         return TOO_LITTLE "some evidence that a pass needs is missing";
     }
@@ -153,7 +156,8 @@ static void conclude_comparison(const struct campaign *c, struct campaign_result
     bool has_inherited = false;
     bool has_undecided = false;
     r->has_tested_too_little = campaign_unfinished(c) || has_stopped_early || goals_fail(c) ||
-                               probes_fail(c) || c->parts.count != c->baseline->parts.count;
+                               probes_fail(c) || c->gaps.list.count > 0 ||
+                               c->parts.count != c->baseline->parts.count;
     ARRAY_EACH (f, r->findings) {
         const bool counts = standing_counts(f->kind->standing);
         has_inherited |= f->kind->against_baseline == TEST_INHERITED;

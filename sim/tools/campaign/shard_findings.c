@@ -32,6 +32,21 @@ static struct resultdb_finding row_of(const struct campaign *c, const struct fin
                                      .details = buf_cstr(&details)};
 }
 
+static struct resultdb_finding row_of_gap(const struct campaign *c, const struct gap *gap,
+                                          struct mem *mem)
+{
+    struct buf details = {.mem = mem};
+    tell_labelled(INDENT, "", gap->reason, &details);
+    return (struct resultdb_finding){.shard = c->options.shard,
+                                     .failure = gap->reason,
+                                     .scenario = gap->name,
+                                     .trial = "",
+                                     .compared_as = "",
+                                     .label = "NOT TESTED",
+                                     .title = verdict_name(gap->verdict),
+                                     .details = buf_cstr(&details)};
+}
+
 int shard_findings_write(const struct campaign *c, bool replaces)
 {
     struct mem_pool *pool = mem_pool_new(UINT64_C(1) << 30, -1);
@@ -48,6 +63,9 @@ int shard_findings_write(const struct campaign *c, bool replaces)
             row.runs = o->runs;
             *ARRAY_PUSH(mem, rows) = row;
         }
+    }
+    ARRAY_EACH (gap, c->gaps.list) {
+        *ARRAY_PUSH(mem, rows) = row_of_gap(c, gap, mem);
     }
     const int err = resultdb_findings_write(c->store, c->identity, c->options.shard, rows.items,
                                             rows.count, replaces);

@@ -515,6 +515,7 @@ void campaign_tell(const struct campaign *c, bool verbose, struct buf *out)
     campaign_tell_not_run(c, out);
     tell_not_done(c, out);
     states_tell_resolved(c, SIZE_MAX, out);
+    gaps_tell(c, out);
     failures_tell(c, verbose, out);
     buf_add_str(out, "\n");
     stalls_tell(c, out);

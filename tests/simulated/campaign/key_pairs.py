@@ -77,6 +77,7 @@ SAMPLES = {
     "discovery": ["3"],
     "tls": ["true", "members"],
     "from": ["{seed: 1}"],
+    "needs": ["{platform: [sim, sim:etcd]}"],
     "data": ["{size: 100kB}"],
     "checkpoint": ["{at: 500ms, seeds: 2}"],
     "weight": ["2"],

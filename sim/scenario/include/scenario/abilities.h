@@ -22,6 +22,9 @@ enum platform_kind {
     PLATFORM_KINDS
 };
 
+/* As in --on. */
+extern const char *const platform_names[PLATFORM_KINDS];
+
 struct ability_row {
     const char *id;
     unsigned platforms; /* bits of enum platform_kind */

@@ -107,6 +107,14 @@ struct origin {
     const char *fails; /* fingerprint of the recorded failure */
 };
 
+/* `needs`: see scenario/needs.h. */
+struct needs {
+    bool given;
+    struct position at;
+    unsigned platforms; /* a set of enum platform_kind; 0: any */
+    unsigned inputs;    /* a set of enum needed_input */
+};
+
 /* `data`: the database with which the listed members begin. */
 struct data_spec {
     bool given;
@@ -197,6 +205,7 @@ struct scenario {
     bool avoids_known_bugs; /* `avoid: known-bugs`: the seed adds to `avoided` */
     uint64_t avoided;       /* a set of enum bug_trigger (rules/triggers.h) */
     struct origin from;
+    struct needs needs;
     struct checkpoint_spec checkpoint;
     /* `machines`: how long a message or a sync takes at most without faults; 0: by default */
     int64_t latency_max_ns;

@@ -50,6 +50,8 @@ const struct target *target_program(const struct target *target, const char *lab
 /* Returns 5 for etcd 3.5.x, and so on; 4 for quorated, which has the API of 3.4. */
 int target_api_minor(const struct target *target);
 
+enum platform_kind target_platform(const struct target *target);
+
 /* True if the platform has the ability, and none of the target's servers lacks it. */
 bool target_can(const struct target *target, enum ability ability);
 

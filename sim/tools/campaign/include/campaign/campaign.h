@@ -89,6 +89,8 @@ struct campaign_options {
     uint64_t shard;
     uint64_t shards;
     int64_t time_ns; /* wall time of the campaign after which no further run begins; 0: no limit */
+    int64_t longest_ns; /* up to this time, time_ns is extended to avoid a gap (gaps.h) */
+    bool checks_gaps;
     uint64_t failures_max; /* number of failures after which the campaign ends; 0: no limit */
     const char *build;
     const char *db; /* path of the results file; NULL: only failed runs are stored */

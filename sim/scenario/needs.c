@@ -1,0 +1,112 @@
+#include "scenario/needs.h"
+
+#include "schema.h"
+#include "write.h"
+
+static const char *const input_names[NEEDED_INPUTS] = {
+    [NEEDED_COMMAND] = "command", [NEEDED_START_COMMAND] = "start-command", [NEEDED_TLS] = "tls"};
+static const char *const input_options[NEEDED_INPUTS] = {[NEEDED_COMMAND] = "a command after `--`",
+                                                         [NEEDED_START_COMMAND] = "--start-command",
+                                                         [NEEDED_TLS] = "--tls"};
+
+/* Returns the set of the names that a word or a list has. */
+static unsigned read_set(struct parser *p, const struct tree *t, const char *what,
+                         const char *const *names, size_t count)
+{
+    const bool is_list = t->kind == TREE_LIST;
+    unsigned set = 0;
+    for (size_t i = 0; i < (is_list ? t->count : 1); i++) {
+        const int choice = value_choice(p, is_list ? t->items[i] : t, what, names, count);
+        set |= choice >= 0 ? 1U << choice : 0;
+    }
+    return set;
+}
+
+static void read_platforms(struct parser *p, void *into, const struct tree *t)
+{
+    ((struct needs *)into)->platforms =
+        read_set(p, t, "`platform`", platform_names, PLATFORM_KINDS);
+}
+
+static void read_inputs(struct parser *p, void *into, const struct tree *t)
+{
+    ((struct needs *)into)->inputs = read_set(p, t, "`options`", input_names, NEEDED_INPUTS);
+}
+
+static const struct key_rule needs_keys[] = {
+    {"platform", read_platforms, "needed-platform | [needed-platform]",
+     "Platforms of which a campaign has to use one; default: any"},
+    {"options", read_inputs, "needed-option | [needed-option]",
+     "Options that a campaign has to be given, where `command` is that after `--`; default: none"},
+};
+
+void needs_read(struct parser *p, void *into, const struct tree *t)
+{
+    (void)into;
+    p->s->needs.at = t->at;
+    p->s->needs.given = MAP_READ(p, t, "`needs`", needs_keys, &p->s->needs);
+}
+
+void needs_schema(struct json *j)
+{
+    schema_words(j, "needed-platform", platform_names, PLATFORM_KINDS);
+    schema_words(j, "needed-option", input_names, NEEDED_INPUTS);
+    SCHEMA_TABLE(j, "needs", "", needs_keys);
+}
+
+static void write_set(unsigned set, const char *const *names, size_t count, const char *joint,
+                      struct buf *out)
+{
+    const size_t start = out->len;
+    for (size_t i = 0; i < count; i++) {
+        if ((set >> i & 1) != 0) {
+            buf_printf(out, "%s%s", out->len > start ? joint : "", names[i]);
+        }
+    }
+}
+
+void write_needs(const struct needs *needs, struct buf *out)
+{
+    if (!needs->given) {
+        return;
+    }
+    buf_add_str(out, "needs: {platform: [");
+    write_set(needs->platforms, platform_names, PLATFORM_KINDS, ", ", out);
+    if (needs->inputs != 0) {
+        buf_add_str(out, "], options: [");
+        write_set(needs->inputs, input_names, NEEDED_INPUTS, ", ", out);
+    }
+    buf_add_str(out, "]}\n");
+}
+
+struct needs needs_of_run(const struct target *target, const struct app_commands *apps)
+{
+    const bool has[NEEDED_INPUTS] = {[NEEDED_COMMAND] = app_commands_has_single(apps),
+                                     [NEEDED_START_COMMAND] = apps->member.start != NULL,
+                                     [NEEDED_TLS] = target != NULL && target->tls};
+    struct needs needs = {.given = true, .platforms = 1U << target_platform(target)};
+    for (enum needed_input input = 0; input < NEEDED_INPUTS; input++) {
+        needs.inputs |= has[input] ? 1U << input : 0;
+    }
+    return needs;
+}
+
+bool needs_are_met(const struct scenario *s, const struct target *target,
+                   const struct app_commands *apps, struct buf *why)
+{
+    const struct needs *needs = &s->needs;
+    const struct needs has = needs_of_run(target, apps);
+    const unsigned missing = needs->inputs & ~has.inputs;
+    const bool is_elsewhere = needs->platforms != 0 && (needs->platforms & has.platforms) == 0;
+    if (missing == 0 && !is_elsewhere) {
+        return true;
+    }
+    buf_printf(why, "%s:%d:%d: this scenario needs ", s->path, needs->at.line, needs->at.column);
+    write_set(missing, input_options, NEEDED_INPUTS, " and ", why);
+    if (is_elsewhere) {
+        buf_add_str(why, missing != 0 ? " and --on " : "--on ");
+        write_set(needs->platforms, platform_names, PLATFORM_KINDS, " or ", why);
+        buf_printf(why, ", not %s", platform_names[target_platform(target)]);
+    }
+    return false;
+}

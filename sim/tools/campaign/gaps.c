@@ -1,0 +1,194 @@
+#include "gaps.h"
+
+#include "base/each.h"
+#include "base/macros.h"
+#include "base/text.h"
+#include "impl.h"
+#include "scenario/needs.h"
+#include "shipped/shipped.h"
+
+#define INDENT    5
+#define WIDTH     100
+#define NAMES_MAX 8 /* that are listed with one reason */
+#define NO_TIME   "the time was over before its first run; allow more time, or use more shards"
+
+static char *copy(struct campaign *c, const char *text)
+{
+    return mem_strdup(c->mem, text, strlen(text));
+}
+
+static void add(struct campaign *c, const char *name, const char *path, uint64_t line,
+                const char *reason, enum verdict verdict)
+{
+    *ARRAY_PUSH(c->mem, c->gaps.list) =
+        (struct gap){copy(c, name), copy(c, path), line, copy(c, reason), verdict};
+}
+
+static void add_shipped(struct campaign *c, const char *path, const char *reason,
+                        enum verdict verdict)
+{
+    struct buf name = {.mem = c->mem};
+    shipped_add_argument(&name, path);
+    add(c, buf_cstr(&name), path, 1, reason, verdict);
+    buf_fini(&name);
+}
+
+bool gaps_check_scenario(struct campaign *c, const struct scenario *s, const char *refusal,
+                         uint64_t line)
+{
+    const bool is_required = c->options.checks_gaps && (c->options.test != NULL || s->needs.given);
+    if (!is_required || shipped_contains(s->path)) {
+        return false;
+    }
+    struct buf why = {.mem = c->mem};
+    const bool is_met = needs_are_met(s, c->options.target, &c->options.apps, &why);
+    if (!is_met) {
+        add(c, s->name, s->path, (uint64_t)s->needs.at.line, buf_cstr(&why), VERDICT_UNDECIDED);
+    } else if (refusal != NULL) {
+        add(c, s->name, s->path, line, refusal, VERDICT_UNDECIDED);
+    }
+    buf_fini(&why);
+    return !is_met || refusal != NULL;
+}
+
+static bool is_within(const char *path, const char *top)
+{
+    const size_t len = strlen(top);
+    return strncmp(path, top, len) == 0 &&
+           (path[len] == '\0' || path[len] == '/' || top[len - 1] == '/');
+}
+
+void gaps_check_path(struct campaign *c, const char *path)
+{
+    if (!c->options.checks_gaps || c->options.test == NULL || !shipped_contains(path)) {
+        return;
+    }
+    ARRAY_EACH (part, c->parts) {
+        if (is_within(part->s->path, path)) {
+            *ARRAY_PUSH(c->mem, c->gaps.shipped) = copy(c, path);
+            return;
+        }
+    }
+    ARRAY_EACH (entry, c->not_run) {
+        if (is_within(entry->path, path)) {
+            add_shipped(c, path, entry->reason, VERDICT_UNDECIDED);
+            return;
+        }
+    }
+}
+
+/* True if this shard has runs of the part, and has done none. */
+static bool awaits_run(const struct campaign *c, const struct part *part)
+{
+    return part->runs == 0 && !part->is_beyond_sweep &&
+           order_count_runs_of(c, (size_t)(part - c->parts.items)) > 0;
+}
+
+static bool own_awaits_run(const struct campaign *c, const struct part *part)
+{
+    return c->options.checks_gaps && c->options.test != NULL && awaits_run(c, part) &&
+           !shipped_contains(part->s->path);
+}
+
+static bool shipped_awaits_run(const struct campaign *c, const char *path)
+{
+    bool awaits = false;
+    ARRAY_EACH (part, c->parts) {
+        if (!is_within(part->s->path, path)) {
+            continue;
+        }
+        if (part->runs > 0) {
+            return false;
+        }
+        awaits |= awaits_run(c, part);
+    }
+    return awaits;
+}
+
+bool gaps_await_runs(const struct campaign *c)
+{
+    bool awaits = false;
+    ARRAY_EACH (part, c->parts) {
+        awaits = awaits || own_awaits_run(c, part);
+    }
+    ARRAY_EACH (path, c->gaps.shipped) {
+        awaits = awaits || shipped_awaits_run(c, *path);
+    }
+    return awaits;
+}
+
+void gaps_check_runs(struct campaign *c)
+{
+    if (!c->by_time) {
+        return; /* whatever else ends a campaign early keeps it from passing */
+    }
+    ARRAY_EACH (part, c->parts) {
+        if (own_awaits_run(c, part)) {
+            add(c, part->s->name, part->s->path, 1, NO_TIME, VERDICT_UNFINISHED);
+        }
+    }
+    ARRAY_EACH (path, c->gaps.shipped) {
+        if (shipped_awaits_run(c, *path)) {
+            add_shipped(c, *path, NO_TIME, VERDICT_UNFINISHED);
+        }
+    }
+}
+
+enum verdict gaps_verdict(const struct campaign *c)
+{
+    enum verdict worst = VERDICT_PASS;
+    ARRAY_EACH (gap, c->gaps.list) {
+        worst = MAX(worst, gap->verdict);
+    }
+    return worst;
+}
+
+void gaps_tell(const struct campaign *c, struct buf *out)
+{
+    const struct gap *gaps = c->gaps.list.items;
+    struct buf names = {.mem = c->mem};
+    for (size_t first = 0, end = 0; first < c->gaps.list.count; first = end) {
+        buf_clear(&names);
+        for (; end < c->gaps.list.count && strcmp(gaps[end].reason, gaps[first].reason) == 0;
+             end++) {
+            if (end - first < NAMES_MAX) {
+                buf_printf(&names, "%s%s", end == first ? "NOT TESTED  " : ", ", gaps[end].name);
+            }
+        }
+        if (end - first > NAMES_MAX) {
+            buf_printf(&names, ", and %zu more", end - first - NAMES_MAX);
+        }
+        buf_add_str(out, "\n");
+        text_wrap(out, buf_cstr(&names), INDENT, WIDTH - INDENT);
+        buf_printf(out, "%*s", INDENT, "");
+        text_wrap(out, gaps[first].reason, INDENT, WIDTH - INDENT);
+    }
+    buf_fini(&names);
+}
+
+void gaps_json(const struct campaign *c, struct json *j)
+{
+    json_key_array(j, "untested_scenarios");
+    ARRAY_EACH (gap, c->gaps.list) {
+        json_object(j);
+        json_key_cstr(j, "scenario", gap->name);
+        json_key_cstr(j, "verdict", verdict_name(gap->verdict));
+        json_key_cstr(j, "reason", gap->reason);
+        json_object_end(j);
+    }
+    json_array_end(j);
+}
+
+void gaps_fini(struct campaign *c)
+{
+    ARRAY_EACH (gap, c->gaps.list) {
+        mem_free(c->mem, gap->name);
+        mem_free(c->mem, gap->path);
+        mem_free(c->mem, gap->reason);
+    }
+    ARRAY_EACH (path, c->gaps.shipped) {
+        mem_free(c->mem, *path);
+    }
+    mem_free(c->mem, c->gaps.list.items);
+    mem_free(c->mem, (void *)c->gaps.shipped.items);
+}

@@ -1,0 +1,42 @@
+/* A gap is something that a campaign was asked to test, and has not. It keeps the campaign from
+ * passing, whatever --known accepts.
+ *
+ * A user's scenario with `needs` is a gap if it cannot run, or runs without what it needs. Under
+ * `quorate test`, so is every scenario of the user that cannot run or gets no time, and every
+ * shipped file or directory of which nothing runs. */
+#ifndef CAMPAIGN_GAPS_H
+#define CAMPAIGN_GAPS_H
+
+#include "base/array.h"
+#include "base/json.h"
+#include "campaign/campaign.h"
+
+struct gap {
+    char *name; /* of the scenario, or of the shipped file or directory */
+    char *path;
+    uint64_t line;
+    char *reason;
+    enum verdict verdict;
+};
+
+struct gaps {
+    ARRAY(struct gap) list;
+    ARRAY(char *) shipped; /* the paths of shipped scenarios that the test lists */
+};
+
+/* To be called for each scenario that is added. `refusal` is the line that says why it cannot run,
+ * or NULL. Returns true if the scenario is a gap. */
+bool gaps_check_scenario(struct campaign *c, const struct scenario *s, const char *refusal,
+                         uint64_t line);
+/* To be called after all scenarios of a path were added. */
+void gaps_check_path(struct campaign *c, const char *path);
+/* True if there would be a gap if --time ended the campaign now. */
+bool gaps_await_runs(const struct campaign *c);
+/* To be called after the last run. */
+void gaps_check_runs(struct campaign *c);
+enum verdict gaps_verdict(const struct campaign *c);
+void gaps_tell(const struct campaign *c, struct buf *out);
+void gaps_json(const struct campaign *c, struct json *j);
+void gaps_fini(struct campaign *c);
+
+#endif

@@ -109,6 +109,18 @@ static bool has_tried_to_connect(const struct journal *journal, struct subject s
     return has_tried;
 }
 
+/* True for the recording of a failure that needs no fault. No seed can add one, so it is treated
+ * like any other scenario without faults. */
+static bool is_without_faults(const struct journal *journal)
+{
+    bool has_fired_all = true;
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        has_fired_all &= journal->steps[i].fired_ns != NEVER_NS;
+    }
+    return has_fired_all && !scenario_draws_faults(journal->given) &&
+           journal_first_fault_ns(journal) == INT64_MAX;
+}
+
 static void check_presence(struct journal *journal, struct subject s, bool needs_cluster)
 {
     int64_t fault_ns = journal_first_fault_ns(journal);
@@ -124,7 +136,7 @@ static void check_presence(struct journal *journal, struct subject s, bool needs
     if (is_met) {
         rule_held(journal, RULE_FAULT_MET);
     }
-    if (faults_are_drawn(journal)) {
+    if (faults_are_drawn(journal) && !is_without_faults(journal)) {
         add_evidence(journal,
                      journal_text(journal, "%s still running when the first fault begins", s.name),
                      is_met, has_exited || is_absent ? EVIDENCE_CHANCES : 0);

@@ -223,6 +223,18 @@ CREATE TABLE IF NOT EXISTS failure_state ( -- the failures that an attempt has r
     UNIQUE (attempt, scenario, identifier) -- a later row replaces the one before
 );
 
+CREATE TABLE IF NOT EXISTS test ( -- a test of the last `quorate test`, in one shard
+    suite        TEXT NOT NULL,    -- hash of its file, selected tests, --seeds, build and number of shards
+    shard        INTEGER NOT NULL, -- from 1
+    shards       INTEGER NOT NULL, -- of the suite
+    name         TEXT NOT NULL,    -- of the test; or of the file, if that has errors
+    verdict      TEXT NOT NULL,    -- 'unfinished' until it has run; 'elsewhere' if other shards have all its runs
+    summary      TEXT NOT NULL,    -- as in its line of the output
+    details      TEXT NOT NULL,    -- its failures in brief
+    has_campaign INTEGER NOT NULL, -- 1: the tables shard and finding have its failures too
+    UNIQUE (suite, shard, name)    -- a repeated shard replaces the one before
+);
+
 CREATE TABLE IF NOT EXISTS goal ( -- what applications have to reach in some run of a campaign: `sometimes`, and assertions
     campaign     TEXT NOT NULL,    -- as in shard
     name         TEXT NOT NULL,    -- scenario, application, and the pattern or message

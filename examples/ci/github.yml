@@ -1,35 +1,20 @@
-# GitHub Actions: a campaign with new seeds each night, and one with fixed seeds for each pull
-# request. Copy to .github/workflows/campaign.yml.
-# It runs your directory `scenarios`, and compares the shipped random faults with a baseline build of etcd.
-# The baseline is pinned: it changes only when you edit REFERENCE_VERSION.
-# Build Quorate's tarball with `./dev dist` (for an arm64 runner, with `--arch arm64`), upload it to a place that the
-# runner can read, and set the repository variables QUORATE_URL and QUORATE_SHA256.
-# A failure is annotated at its line in the scenario, and a scenario that could not be run gets a warning.
-# To accept a failure, add a line "SCENARIO IDENTIFIER" to the file known-failures, with the whole identifier that the
-# summary shows. The line "etcd-bugs" accepts all known bugs of your etcd version.
-name: campaign
-
+# GitHub Actions: runs the tests of your quorate.yaml for each pull request, and with new seeds each night.
+# Copy to .github/workflows/quorate.yml, and add the steps that build your programs.
+# Build Quorate's tarball with `./dev dist`, upload it to a place that the runner can read, and set the repository
+# variables QUORATE_URL and QUORATE_SHA256.
+name: quorate
 on:
-  schedule:
-    - cron: "17 2 * * *"
   pull_request:
-  workflow_dispatch:
-    inputs:
-      seeds:
-        description: Seeds, for instance 1..100
-        default: 1..100
-
-permissions:
-  contents: read
+  schedule: [{cron: "17 2 * * *"}]
+permissions: {contents: read}
 
 jobs:
-  campaign:
+  test:
     runs-on: ubuntu-latest
-    timeout-minutes: 150
-    env:
-      SEEDS: ${{ inputs.seeds || github.event_name == 'pull_request' && '1..50' || '' }}
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
+      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gnuplot-nox # for the charts
       - name: Install Quorate and etcd
         env:
           ETCD_VERSION: v3.5.30 # the version that you run
@@ -46,63 +31,27 @@ jobs:
           tar -xzf quorate.tar.gz -C quorate --strip-components=1
           tar -xzf etcd.tar.gz -C etcd --strip-components=1
           printf '%s\n' "$PWD/quorate/bin" "$PWD/etcd" >>"$GITHUB_PATH"
-      - name: Install the baseline
-        env:
-          REFERENCE_VERSION: v3.5.30 # a build that you trust, such as the last release
-          ETCD_RELEASES: https://github.com/etcd-io/etcd/releases/download
+      - if: github.event_name == 'pull_request'
+        run: quorate test --annotate
+
+      # Only the nights share a results file, which keeps a rare failure open until it is fixed.
+      - if: github.event_name == 'schedule'
+        uses: actions/cache/restore@v5
+        with: {path: night.db, key: "quorate-${{ github.run_id }}", restore-keys: quorate-}
+      - if: github.event_name == 'schedule'
         run: |
-          arch=$(uname -m | sed "s/x86_64/amd64/; s/aarch64/arm64/")
-          curl -fsSL -o reference.tar.gz "$ETCD_RELEASES/$REFERENCE_VERSION/etcd-$REFERENCE_VERSION-linux-$arch.tar.gz"
-          mkdir baseline
-          tar -xzf reference.tar.gz -C baseline --strip-components=1
-      - name: Install gnuplot for the charts
-        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gnuplot-nox
-      # Earlier results: open failures, and the runs of the baseline. Each branch has its own file, which begins as a
-      # copy of the default branch's.
-      - uses: actions/cache/restore@v5
-        with:
-          path: night.db
-          key: campaign:${{ github.ref_name }}:${{ github.run_id }}
-          restore-keys: |
-            campaign:${{ github.ref_name }}:
-            campaign:${{ github.event.repository.default_branch }}:
-      - name: Run the campaign
-        run: |
-          # Without SEEDS, each day has its own 1000 seeds.
           day=$(($(date +%s) / 86400))
-          first=$((day * 1000))
-          seeds=${SEEDS:-$first..$((first + 999))}
-          touch known-failures
-          status=0
-          quorate campaign scenarios --on sim:etcd --seeds "$seeds" --time 25m \
-              --brief --annotate --known known-failures --db night.db --junit night.xml || status=$?
-          # Random faults also find etcd's own rare bugs, so the baseline decides what is red.
-          # Exit code 1 is a regression, and 125 a failure that is not decided yet.
-          compared=0
-          quorate campaign raft nightly --on sim:etcd --baseline sim:etcd=baseline/etcd --seeds "$seeds" --time 25m \
-              --brief --known etcd-bugs --known known-failures --db night.db --junit random.xml || compared=$?
-          if [ "$compared" = 125 ]; then
-              echo "::warning::The comparison with the baseline is undecided; the summary above lists why."
-              compared=0
-          fi
-          [ "$status" != 0 ] || status=$compared
-          exit "$status"
-      - name: Write the report, and prune the results
-        if: ${{ !cancelled() }}
-        run: quorate report --campaign --db night.db -o night && quorate prune night.db --size 50MiB
-      - uses: actions/cache/save@v5
-        if: ${{ !cancelled() }}
+          trap 'quorate prune night.db --size 50MiB' EXIT
+          quorate test --annotate --seeds "${day}000..${day}999" --time 25m --db night.db
+      - if: github.event_name == 'schedule' && !cancelled()
+        uses: actions/cache/save@v5
+        with: {path: night.db, key: "quorate-${{ github.run_id }}"}
+
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v7
         with:
-          path: night.db
-          key: campaign:${{ github.ref_name }}:${{ github.run_id }}
-      # The results file has the open failures in full: `quorate replay --db night.db RUN --trace`.
-      - uses: actions/upload-artifact@v7
-        if: ${{ !cancelled() }}
-        with:
-          name: campaign
+          name: quorate
           path: |
-            night.db
-            night.xml
-            random.xml
+            quorate-results/
             quorate-failures/
-            night/
+            night.db

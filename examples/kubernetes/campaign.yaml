@@ -1,14 +1,4 @@
-# One campaign on many machines with Kubernetes 1.29 or newer: each pod of an indexed job runs one shard.
-# A config map has no directories, so it gets an archive of the scenarios, with those in scenarios/regress:
-#   tar -czf scenarios.tgz scenarios
-#   kubectl create configmap scenarios --from-file=scenarios.tgz
-#   kubectl apply -f campaign.yaml
-#   kubectl wait --for=jsonpath='{.status.conditions[0].status}'=True --timeout=2h job/quorate-campaign
-#   kubectl apply -f merge.yaml
-#   kubectl wait --for=jsonpath='{.status.conditions[0].status}'=True --timeout=10m job/quorate-merge
-#   kubectl logs job/quorate-merge
-#   kubectl wait --for=condition=complete --timeout=10s job/quorate-merge
-# The first two waits end when the job has succeeded or failed. The last one fails unless every shard passed.
+# The job that ./run creates first: each pod runs one shard of the tests of quorate.yaml.
 # Change the image to one with Quorate and etcd (../Containerfile), the storage class to one that many
 # machines can write, and the number of shards in all three places that have it.
 apiVersion: v1
@@ -24,8 +14,9 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quorate-campaign
+  name: quorate-campaign-RUN-ID
 spec:
+  ttlSecondsAfterFinished: 86400
   completionMode: Indexed
   completions: 4 # shards
   parallelism: 4 # shards that run at the same time
@@ -45,24 +36,23 @@ spec:
           env:
             - name: SHARDS
               value: "4"
-            - name: SEEDS
-              value: 1..1000
-          workingDir: /tmp
+          workingDir: /project
           command: [bash, -ec]
           args:
             - |
-              rm -f "/results/$JOB_COMPLETION_INDEX.db"
-              tar -xzf /input/scenarios.tgz
-              exec quorate campaign scenarios --on sim:etcd --seeds "$SEEDS" --jobs 2 \
-                  --shard "$((JOB_COMPLETION_INDEX + 1))/$SHARDS" --db "/results/$JOB_COMPLETION_INDEX.db" \
-                  --junit "/results/$JOB_COMPLETION_INDEX.xml"
+              tar -xzf /input/project.tgz
+              seeds=$(cat /input/seeds) shard=$((JOB_COMPLETION_INDEX + 1))
+              exec quorate test ${seeds:+--seeds "$seeds"} --jobs 2 --shard "$shard/$SHARDS" -o "/results/RUN-ID/$shard"
           resources:
             requests: {cpu: "2", memory: 2Gi}
           volumeMounts:
             - {name: results, mountPath: /results}
-            - {name: scenarios, mountPath: /input}
+            - {name: input, mountPath: /input}
+            - {name: project, mountPath: /project}
       volumes:
         - name: results
           persistentVolumeClaim: {claimName: quorate-results}
-        - name: scenarios
-          configMap: {name: scenarios}
+        - name: input
+          configMap: {name: quorate-RUN-ID}
+        - name: project
+          emptyDir: {}

@@ -1,10 +1,11 @@
-# Merges the shards of campaign.yaml into /results/merged.db and writes their report to /results/report.
+# The job that ./run creates last: it merges the shards into merged.db, and writes their report beside it.
 # The job fails if a shard has failed or is missing.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quorate-merge
+  name: quorate-merge-RUN-ID
 spec:
+  ttlSecondsAfterFinished: 86400
   backoffLimit: 0
   template:
     spec:
@@ -16,11 +17,9 @@ spec:
           command: [bash, -ec]
           args:
             - |
-              code=0
-              quorate merge --verdict -o /results/merged.db /results/[0-9]*.db || code=$?
-              quorate report --campaign --db /results/merged.db -o /results/report
-              # Scenarios that could not be run.
-              grep -ho 'warning: [^<]*' /results/[0-9]*.xml | sort -u
+              run=/results/RUN-ID code=0
+              quorate merge --verdict -o $run/merged.db $run/*/results.db || code=$?
+              quorate report --campaign --db $run/merged.db -o $run/report
               exit "$code"
           volumeMounts:
             - {name: results, mountPath: /results}

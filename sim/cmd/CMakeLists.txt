@@ -19,6 +19,7 @@ add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c
                app_images.c host_inputs.c input_options.c oci_bundle.c etcd_config.c known_option.c
                cmd_checkup.c checkup_inputs.c checkup_outputs.c log_files.c log_symptoms.c cmd_bugs.c bug_survey.c
                campaign_command.c runbook_command.c ci_reports.c
+               cmd_test.c suite_file.c suite_open.c suite_run.c suite_outputs.c suite_entry.c working_directory.c
                cmd_completion.c candidates.c ${embedded}
                cmd_self_check.c self_checks.c cmd_runbook.c runbook_scenario.c)
 add_dependencies(quorate build_id)

@@ -22,7 +22,7 @@ static bool is_executable(const char *path)
     return stat(path, &about) == 0 && S_ISREG(about.st_mode) && access(path, X_OK) == 0;
 }
 
-static bool is_program(struct slice word)
+bool app_options_is_program(struct slice word)
 {
     const char *folders = getenv("PATH");
     char path[4096];
@@ -50,7 +50,7 @@ static bool has_program(const struct app_commands *apps, const char *option,
     struct slice rest = slice_str(command->line);
     struct slice program = text_word(&rest);
     if (app_commands_image(apps, command->name) != NULL || app_line_needs_shell(command->line) ||
-        is_program(program)) {
+        app_options_is_program(program)) {
         return true;
     }
     cmd_say(stderr, "quorate: %s: \"%.*s\" is %s\n", option, (int)program.len,
@@ -88,7 +88,7 @@ static bool begins_command(const struct command *command, bool named, bool has_i
                            const char *word)
 {
     const bool may_run =
-        campaign_yaml_ending(word) == 0 && (has_image || is_program(slice_str(word)));
+        campaign_yaml_ending(word) == 0 && (has_image || app_options_is_program(slice_str(word)));
     return named ? command->operands_max == 1 || may_run : command->operands_min == 0 && may_run;
 }
 
@@ -141,6 +141,16 @@ uint32_t app_options_used(const struct app_commands *apps, const struct scenario
         }
     }
     return used;
+}
+
+bool app_options_is_unused(const struct app_commands *apps, uint32_t used, struct slice name)
+{
+    for (size_t i = 0; i < OPTION_BITS && name.len > 0; i++) {
+        if (slice_eq(name_at(apps, i), name) && (used & UINT32_C(1) << i) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void app_options_warn(const struct app_commands *apps, uint32_t used)

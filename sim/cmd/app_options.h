@@ -16,6 +16,10 @@ int app_options_parse(const struct command *command, void *into, struct app_comm
 uint32_t app_options_used(const struct app_commands *apps, const struct scenario *s);
 /* Warns of those that are not in the set. */
 void app_options_warn(const struct app_commands *apps, uint32_t used);
+/* True if one of those has this name. */
+bool app_options_is_unused(const struct app_commands *apps, uint32_t used, struct slice name);
+/* True for the path of an executable file, or its name in PATH. */
+bool app_options_is_program(struct slice word);
 
 /* `field` is a struct run_inputs. */
 #define APP_OPTIONS(type, field) INPUT_OPTIONS(type, field, RUN_INPUTS_APPS)

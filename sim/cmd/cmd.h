@@ -30,6 +30,9 @@ void cmd_say(FILE *to, const char *format, ...) __attribute__((format(printf, 2,
 void cmd_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Prints each line as a warning, with control characters made visible. */
 void cmd_warn_lines(const struct buf *lines);
+/* Appends the later messages for stderr to the buffer instead, without the program's name; NULL
+ * ends that. */
+void cmd_collect_messages(struct buf *into);
 /* Prints JSON to stdout. */
 void cmd_json(const struct buf *json);
 /* Prints text that contains users' input, with control characters made visible. */
@@ -43,6 +46,12 @@ int cmd_read_file(const char *path, size_t max, struct buf *into) MUST_CHECK;
  * "-" is standard input. Returns 0, or an error after a message on stderr: ERR_LIMIT if the file is
  * longer than max. */
 int cmd_read_text(const char *path, size_t max, struct buf *into) MUST_CHECK;
+
+/* Changes the working directory, so that printed commands still work in the caller's. Returns 0, or
+ * ERR_IO after a message. */
+int cmd_change_directory(const char *path) MUST_CHECK;
+/* Returns the working directory as seen from the caller's; NULL: it has not changed. */
+const char *cmd_directory(void);
 
 /* Reads a number of bytes, which may end in KiB, MiB or GiB. */
 bool cmd_parse_size(const char *text, uint64_t *out);

@@ -16,8 +16,10 @@
 #include "output_files.h"
 #include "scenario/printed_command.h"
 #include "shrink/shrink.h"
+#include "suite_entry.h"
 
 #define SEEDS_MAX           100
+#define UNMEASURED_SEEDS    20 /* of a regression test whose failure rate is not known */
 #define LIMIT_NS            (120 * SEC_NS)
 #define UNMODIFIED_LIMIT_NS (10 * MIN_NS)
 #define REAL_LIMIT_NS       (20 * MIN_NS)
@@ -116,6 +118,13 @@ static void add_commands(struct buf *out, const struct shrinker *s)
     }
 }
 
+static void add_entry(struct buf *out, const struct shrinker *s)
+{
+    suite_entry_write(s->out != NULL ? s->out : "FILE", s->subject.s,
+                      s->shrink.failing > 0 ? s->shrink.ci_seeds : UNMEASURED_SEEDS,
+                      &s->subject.platforms, out);
+}
+
 static void add_verification(struct buf *out, const struct shrink *shrink)
 {
     if (shrink->verified == 0) {
@@ -168,6 +177,9 @@ static void tell(const struct shrinker *s)
     if (s->out != NULL) {
         add_commands(&out, s);
     }
+    buf_add_str(&out,
+                "\nto keep it as a regression test, add this below `tests` in quorate.yaml:\n");
+    add_entry(&out, s);
     cmd_say(s->out != NULL ? stdout : stderr, "%s", buf_cstr(&out));
 }
 
@@ -203,6 +215,9 @@ static void tell_json(const struct shrinker *s)
     json_key_u64(&j, "fresh_seeds", shrink->fresh);
     json_key_u64(&j, "failing_seeds", shrink->failing);
     json_key_u64(&j, "ci_seeds", shrink->ci_seeds);
+    struct buf entry = {.mem = shrink->mem};
+    add_entry(&entry, s);
+    json_key_str(&j, "test_entry", buf_slice(&entry));
     json_key_str(&j, "story", buf_slice(&shrink->story));
     json_key_str(&j, "scenario", buf_slice(&shrink->text));
     json_object_end(&j);
@@ -327,8 +342,7 @@ const struct command command_shrink = {
             "requests become explicit `calls`, from which individual calls and fields are\n"
             "removed. Then it makes faults more severe, repeats them or ties them to events\n"
             "until most seeds fail. It prints the minimized timeline, how many fresh seeds\n"
-            "fail, and how many seeds CI should run. Once the bug is fixed, keep the file as\n"
-            "a regression test.",
+            "fail, and an entry for `quorate test` with the seeds that CI should run.",
     .options = options,
     .exits = exits,
     .examples = "quorate shrink nightly --seed 88 -o small.yaml\n"

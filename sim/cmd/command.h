@@ -73,6 +73,7 @@ struct command {
 };
 
 extern const struct command command_run;
+extern const struct command command_test;
 extern const struct command command_campaign;
 extern const struct command command_checkup;
 extern const struct command command_bugs;

@@ -71,11 +71,29 @@ static bool is_workflow_command(struct slice line)
            (line.ptr[2] | 0x20) <= 'z';
 }
 
+static struct buf *collected;
+
+void cmd_collect_messages(struct buf *into)
+{
+    collected = into;
+}
+
+static void collect(struct slice text)
+{
+    static const char program[] = "quorate: ";
+    buf_add_slice(collected,
+                  slice_starts_with(text, program) ? slice_from(text, strlen(program)) : text);
+}
+
 /* Prints text in which a terminal or a CI system finds nothing to obey. */
 static void print_inert(FILE *to, struct slice text)
 {
     bool indent = true;
     size_t done = 0;
+    if (to == stderr && collected != NULL) {
+        collect(text);
+        return;
+    }
     for (size_t at = 0, len = 0; at < text.len; at += len) {
         struct slice rest = slice_from(text, at);
         len = indent && is_workflow_command(rest) ? 0 : xml_character_length(rest);
@@ -130,9 +148,9 @@ void cmd_warn(const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    (void)fputs("quorate: warning: ", stderr);
+    print_inert(stderr, slice_str("quorate: warning: "));
     print_formatted(stderr, format, args);
-    (void)fputs("\n", stderr);
+    print_inert(stderr, slice_str("\n"));
     va_end(args);
 }
 

@@ -29,7 +29,7 @@ static const struct {
     {&command_scenario_new,
      "if you write a scenario, or an application that uses etcd (run --app)"},
     {&command_explain, "if you change etcd, or a run has failed"},
-    {&command_campaign, "if you test etcd or another Raft store in CI"},
+    {&command_test, "if you test etcd, an application or another Raft store in CI"},
     {&command_wal_verify, "if you run quorated"},
     {&command_completion, "if you use bash or zsh"},
 };
@@ -141,6 +141,7 @@ void program_help(const struct command *const *commands, size_t count, FILE *to)
     }
     cmd_say(to, "\nquorate COMMAND --help explains a command, with its options and exit codes.\n"
                 "quorate --help=man prints all of it as a manual page.\n"
+                "quorate -C DIR COMMAND runs the command in that directory.\n"
                 "quorate --version prints the version and the build.\n");
 }
 

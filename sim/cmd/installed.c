@@ -32,9 +32,7 @@ const char *installed_group(size_t index)
     return index < GROUP_COUNT ? groups[index] : NULL;
 }
 
-/* Sets `path` to that of a shipped scenario or directory. Returns false if there is none; `path`
- * then names the file that was looked for. */
-static bool find_shipped(const char *name, struct buf *path)
+bool installed_find_shipped(const char *name, struct buf *path)
 {
     const char *ending = campaign_yaml_ending(name) > 0 ? "" : SUFFIX;
     buf_clear(path);
@@ -68,7 +66,7 @@ int installed_find(const char *name, struct buf *path)
     /* A release of etcd is unpacked as a folder with a program of that name. */
     bool program = exists && !shipped_path_is_directory(name) && access(name, X_OK) == 0;
     if ((!exists || program) && named) {
-        bool found = find_shipped(name, path);
+        bool found = installed_find_shipped(name, path);
         if (found && as_path && !exists) {
             cmd_say(stderr, "quorate: %s is not in this directory; using %s\n", name,
                     buf_cstr(path));
@@ -202,9 +200,17 @@ static bool find_groups(struct listing *l, const char *prefix, unsigned depth)
     if (!shipped_list(buf_cstr(&path), l->mem, &group.files)) {
         return false;
     }
+    size_t kept = 0;
     for (size_t i = 0; i < group.files.names.count; i++) {
-        group.count += is_scenario(group.files.names.items[i]) ? 1 : 0;
+        char *name = group.files.names.items[i];
+        buf_clear(&path);
+        buf_printf(&path, "%s/%s%s", l->folder, prefix, name);
+        if (!campaign_is_suite_path(buf_cstr(&path), l->mem)) {
+            group.files.names.items[kept++] = name;
+            group.count += is_scenario(name) ? 1 : 0;
+        }
     }
+    group.files.names.count = kept;
     if (group.count > 0) {
         *ARRAY_PUSH(l->mem, l->groups) = group;
     }
@@ -312,9 +318,9 @@ int installed_list(const char *folder, bool all, bool as_json)
     struct listing l = {.folder = folder, .mem = mem_pool_mem(pool)};
     struct buf own = {.mem = l.mem};
     int code = EXIT_INVALID;
-    bool is_shipped =
-        folder == NULL || (!shipped_path_is_directory(folder) && find_shipped(folder, &own) &&
-                           shipped_path_is_directory(buf_cstr(&own)));
+    bool is_shipped = folder == NULL ||
+                      (!shipped_path_is_directory(folder) && installed_find_shipped(folder, &own) &&
+                       shipped_path_is_directory(buf_cstr(&own)));
     if (is_shipped) {
         l.folder = folder == NULL ? shipped_directory() : buf_cstr(&own);
     }

@@ -13,6 +13,9 @@
 int installed_find(const char *name, struct buf *path) MUST_CHECK;
 /* The same, but a folder is refused with ERR_INVALID. */
 int installed_find_file(const char *name, struct buf *path) MUST_CHECK;
+/* Sets `path` to that of a shipped scenario or directory. Returns false if there is none; `path`
+ * then names the file that was looked for. */
+bool installed_find_shipped(const char *name, struct buf *path);
 
 /* Returns a subdirectory whose scenarios are found by their name alone, such as "etcd/"; NULL after
  * the last one. */

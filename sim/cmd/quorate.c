@@ -29,6 +29,7 @@ static const struct command *const commands[] = {
     &command_blame,
     &command_record,
     &command_diff,
+    &command_test,
     &command_campaign,
     &command_sweep,
     &command_merge,
@@ -103,6 +104,13 @@ static int run_command(int count, char **words)
 int main(int argc, char **argv)
 {
     inherited_reset();
+    if (argc > 2 && strcmp(argv[1], "-C") == 0) {
+        if (cmd_change_directory(argv[2]) != 0) {
+            return EXIT_INVALID;
+        }
+        argc -= 2;
+        argv += 2;
+    }
     if (argc < 2) {
         program_help(commands, COMMAND_COUNT, stderr);
         return EXIT_INVALID;

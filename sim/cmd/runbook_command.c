@@ -137,6 +137,7 @@ static void run_cases(struct runbook_command *c)
     if (err != 0) {
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
     }
+    c->is_interrupted = campaign_totals(campaign).is_interrupted;
     campaign_free(campaign);
 }
 

@@ -28,8 +28,9 @@ struct runbook_command {
     struct scenario *s; /* the caller frees it */
     /* The results. */
     struct runbook_table *table;
-    const char *page; /* NULL: it could not be written */
-    bool is_stored;   /* false: --db lacks the table */
+    const char *page;    /* NULL: it could not be written */
+    bool is_interrupted; /* by a signal */
+    bool is_stored;      /* false: --db lacks the table */
 };
 
 /* Initializes *c from the arguments, as command_parse does. */

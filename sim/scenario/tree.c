@@ -277,8 +277,8 @@ struct tree *tree_read(struct slice text, struct diagnostics *m, struct mem *mem
     }
     yaml_parser_delete(&r.parser);
     if (root == NULL && !r.failed) {
-        diagnostic_add(m, (struct position){1, 1},
-                       "the file is empty; a scenario is a map of keys");
+        diagnostic_add(m, (struct position){1, 1}, "the file is empty; %s",
+                       m->if_empty != NULL ? m->if_empty : "a scenario is a map of keys");
     }
     return r.failed ? NULL : root;
 }

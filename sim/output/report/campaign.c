@@ -220,6 +220,7 @@ int report_campaign(struct report_file *file, struct buf *out, struct buf *why)
     buf_add_str(out, "<h1>Campaigns</h1>\n<p class=\"quiet\">Results file <code>");
     say(out, file->path);
     buf_add_str(out, "</code></p>\n");
+    tests_write_table(file, out);
     failures_write_states(file, out);
     failures_write_comparison(file, out);
     struct buf outcomes = {.mem = file->mem};

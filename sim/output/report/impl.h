@@ -501,4 +501,7 @@ void marks_violations(const struct report *r, struct marks *out);
 /* Returns the x position of a time on the figure. */
 int64_t chart_x(const struct report *r, int64_t time_ns);
 
+/* tests.c */
+void tests_write_table(struct report_file *file, struct buf *out);
+
 #endif

@@ -126,6 +126,10 @@ int resultdb_open_failures_copy(struct resultdb *store);
 /* Notes the campaigns of these shards for resultdb_shards_merged. If the file keeps open failures,
  * a comparison with a baseline supersedes the earlier ones of its scenarios. */
 int resultdb_shards_note(struct resultdb *store, bool keeps_open_failures, bool has_attempts);
+/* tests.c: copies the tests of that file; notes its suites for resultdb_tests_merged, and counts
+ * their rows. */
+int resultdb_tests_copy(struct resultdb *store);
+int resultdb_tests_note(struct resultdb *store, int64_t *count);
 /* libraries.c: writes a run's row of table `library`; returns resultdb_run.changed_libraries. */
 void resultdb_libraries_write(struct resultdb *store, int64_t run);
 const char *resultdb_libraries_changed(sqlite3 *db, int64_t run, struct mem *mem);

@@ -208,6 +208,9 @@ static int copy_all(struct resultdb *store, struct resultdb_merged *merged)
     if (err == 0 && other_has(store, "shard")) {
         err = resultdb_shards_copy(store);
     }
+    if (err == 0 && other_has(store, "test")) {
+        err = resultdb_tests_copy(store);
+    }
     if (err == 0 && other_has(store, "goal")) {
         err = resultdb_goals_copy(store);
     }
@@ -238,6 +241,7 @@ static int count_contents(struct resultdb *store, struct resultdb_merged *merged
 {
     int64_t runs = 0;
     int64_t shards = 0;
+    int64_t tests = 0;
     int err = resultdb_ask(store, "SELECT count(*) FROM other.run", &runs);
     if (err == 0 && other_has(store, "shard")) {
         err = resultdb_ask(store, "SELECT count(*) FROM other.shard", &shards);
@@ -246,8 +250,11 @@ static int count_contents(struct resultdb *store, struct resultdb_merged *merged
                                               keeps_failures && other_has(store, "attempt"))
                        : err;
     }
+    if (err == 0 && other_has(store, "test")) {
+        err = resultdb_tests_note(store, &tests);
+    }
     merged->runs = (uint64_t)runs;
-    merged->shards = (uint64_t)shards;
+    merged->shards = (uint64_t)(shards > 0 ? shards : tests); /* runbooks record only the latter */
     return err;
 }
 

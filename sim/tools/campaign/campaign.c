@@ -343,6 +343,7 @@ int campaign_go(struct campaign *c, struct buf *why)
     if (c->parts.count == 0) {
         buf_add_str(why, "no scenario can run on this platform with these binaries");
         campaign_tell_not_run(c, why);
+        c->ended = c->gaps.list.count > 0; /* they are its result */
         return ERR_INVALID;
     }
     ASSERT(c->parts.count > 0 && c->begun == 0);
@@ -366,6 +367,7 @@ int campaign_go(struct campaign *c, struct buf *why)
         c->by_failures = has_reached_failures_max(c);
         repeats_add_open(c);
     }
+    repeats_add_recorded(c);
     int err = pool_new(c->mem, c->options.jobs, worker_work, c, &c->pool);
     c->started_ns = campaign_clock_ns() - c->resumed_ns;
     if (err == 0) {
@@ -385,6 +387,23 @@ int campaign_go(struct campaign *c, struct buf *why)
 const struct scenario *campaign_scenario(const struct campaign *c, size_t index)
 {
     return index < c->parts.count ? c->parts.items[index].s : NULL;
+}
+
+void campaign_schedule(struct campaign *c, int64_t time_ns, int64_t longest_ns, bool begins_night)
+{
+    c->options.time_ns = time_ns;
+    c->options.longest_ns = longest_ns;
+    c->options.begins_night = begins_night;
+}
+
+struct campaign_totals campaign_totals(const struct campaign *c)
+{
+    return (struct campaign_totals){.runs = c->done,
+                                    .planned = c->total,
+                                    .failing = c->failing,
+                                    .accepted = c->result.counts[STANDING_ACCEPTED],
+                                    .gaps = c->gaps.list.count,
+                                    .is_interrupted = c->by_signal};
 }
 
 bool campaign_ran(const struct campaign *c)

@@ -1,5 +1,5 @@
 #define _DEFAULT_SOURCE
-#include "clock.h"
+#include "campaign/clock.h"
 
 #include <stdlib.h>
 #include <time.h>

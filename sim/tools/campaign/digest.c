@@ -68,7 +68,7 @@ static void tell_baseline_omissions(const struct campaign *c, struct buf *out)
 }
 
 /* The user's own scenarios were written to be run, so each one that was not is named. */
-static void tell_omissions(const struct campaign *c, struct buf *out)
+void campaign_tell_omissions(const struct campaign *c, struct buf *out)
 {
     size_t shipped = 0;
     const char *reason = NULL;
@@ -327,9 +327,11 @@ static void tell_result(const struct campaign *c, struct buf *out)
 
 static void tell_stop(const struct campaign *c, struct buf *out)
 {
+    /* The time of a test is only its share, and its own line has the number of runs. */
+    const bool has_used_share = c->options.test != NULL && c->by_time;
     if (campaign_unfinished(c)) {
         tell_stopped(c, out);
-    } else if (c->done < c->total) {
+    } else if (c->done < c->total && !has_used_share) {
         tell_limit(c, out);
         buf_add_str(out, "\n");
     }
@@ -379,7 +381,7 @@ void campaign_tell_failures(const struct campaign *c, struct buf *out)
 void campaign_digest(const struct campaign *c, struct buf *out)
 {
     tell_heading(c, out);
-    tell_omissions(c, out);
+    campaign_tell_omissions(c, out);
     if (campaign_exit(c) == 0) {
         tell_app_calls(c, 0, "calls ", out);
     }

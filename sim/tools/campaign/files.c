@@ -215,6 +215,14 @@ static int count_scenario_keys(const char *path, struct mem *mem)
     return count;
 }
 
+bool campaign_is_suite_path(const char *path, struct mem *mem)
+{
+    if (!ends_with(path, "/" CAMPAIGN_SUITE_FILE)) {
+        return ends_with(path, "/" CAMPAIGN_SUITE_RESULTS);
+    }
+    return count_scenario_keys(path, mem) != 2;
+}
+
 /* True if this entry of a folder is a scenario, or a folder with more. Appends a warning for a file
  * that its owner may expect to run. */
 static bool is_wanted(const char *path, const char *name, struct buf *warnings)
@@ -258,7 +266,8 @@ static int add_folder(struct campaign *c, const char *path, int depth, struct se
     for (size_t i = 0; i < list.names.count; i++) {
         buf_clear(&below);
         buf_printf(&below, "%s%s%s", path, ends_with(path, "/") ? "" : "/", list.names.items[i]);
-        if (is_wanted(buf_cstr(&below), list.names.items[i], mistakes)) {
+        if (!campaign_is_suite_path(buf_cstr(&below), c->mem) &&
+            is_wanted(buf_cstr(&below), list.names.items[i], mistakes)) {
             int one = add_path(c, buf_cstr(&below), depth + 1, search, mistakes);
             err = err != 0 ? err : one;
         }

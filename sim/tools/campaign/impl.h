@@ -51,7 +51,7 @@
 
 #include "base/array.h"
 #include "campaign/campaign.h"
-#include "clock.h"
+#include "campaign/clock.h"
 #include "failures.h"
 #include "gaps.h"
 #include "journal/known.h"
@@ -546,6 +546,8 @@ void stalls_json(const struct campaign *c, struct json *j);
 /* repeats.c */
 /* Adds the open failures of the results file to `repeats` and to the total. */
 void repeats_add_open(struct campaign *c);
+/* Under `quorate test`, lets the recording of a failure also run with the seed that failed. */
+void repeats_add_recorded(struct campaign *c);
 /* True if the run is an open failure or is resumed, so that the usual order leaves it out. */
 bool repeats_are_planned(const struct campaign *c, struct run_key run);
 /* Notes a resumed run, which had this number. Returns its new number. */

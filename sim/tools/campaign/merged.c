@@ -1,10 +1,13 @@
 /* Gives the verdict of campaigns whose shards were merged into one results file. */
 #include "base/each.h"
+#include "base/fmt.h"
+#include "base/text.h"
 #include "campaign/baseline.h"
 #include "impl.h"
 #include "resultdb/attempts.h"
 #include "resultdb/open_failures.h"
 #include "resultdb/shard.h"
+#include "resultdb/tests.h"
 #include "shard_findings.h"
 
 struct merged_failure {
@@ -30,10 +33,10 @@ static enum verdict worse(enum verdict a, enum verdict b)
     return a > b ? a : b;
 }
 
-static enum verdict verdict_of(const struct resultdb_shard *shard)
+static enum verdict verdict_named(const char *name)
 {
     for (int verdict = 0; verdict < VERDICT_COUNT; verdict++) {
-        if (strcmp(shard->verdict, verdict_name((enum verdict)verdict)) == 0) {
+        if (strcmp(name, verdict_name((enum verdict)verdict)) == 0) {
             return (enum verdict)verdict;
         }
     }
@@ -161,7 +164,7 @@ static enum verdict check_comparison(struct merged *m, struct resultdb *store)
 static enum verdict check_shard(struct merged *m, const struct resultdb_shard *s)
 {
     const struct resultdb_shard *first = m->shards;
-    enum verdict verdict = verdict_of(s);
+    enum verdict verdict = verdict_named(s->verdict);
     if (s->baseline != 0 && verdict <= VERDICT_UNDECIDED) {
         /* The failures that it has left undecided are decided for all shards together. */
         verdict = s->finished ? VERDICT_PASS : VERDICT_UNFINISHED;
@@ -280,6 +283,64 @@ static enum verdict check_untested(struct resultdb *store, struct buf *out)
     return out->len > start ? VERDICT_UNSAFE : VERDICT_PASS;
 }
 
+/* Suites ----------------------------------------------------------------------------------------*/
+
+/* The verdicts of tests cover what campaigns do not record: runbooks, and tests that never began.
+ */
+struct merged_tests {
+    struct buf *out;
+    enum verdict worst;
+    /* Of the suite whose rows are being read. */
+    char suite[32];
+    uint64_t shards;
+    uint64_t last_shard;
+};
+
+static void check_shards_up_to(struct merged_tests *m, uint64_t last)
+{
+    m->worst = worse(m->worst, check_gap(m->last_shard + 1, last, m->shards, m->out));
+}
+
+static void check_test(void *ctx, const struct resultdb_test *row)
+{
+    struct merged_tests *m = ctx;
+    if (strcmp(m->suite, row->suite) != 0) {
+        check_shards_up_to(m, m->shards);
+        buf_printf(m->out, "suite %.8s%s:\n", row->suite,
+                   m->shards > 0 ? ", with another file, selection of tests, build or seeds" : "");
+        fmt(m->suite, sizeof(m->suite), "%s", row->suite);
+        m->shards = row->shards;
+        m->last_shard = 0;
+    }
+    check_shards_up_to(m, row->shard - 1);
+    m->last_shard = row->shard;
+    if (strcmp(row->verdict, RESULTDB_ELSEWHERE) == 0) {
+        return;
+    }
+    const enum verdict verdict = verdict_named(row->verdict);
+    m->worst = worse(m->worst, verdict);
+    buf_printf(m->out, "  %-10s %s, shard %llu: %.*s\n", row->verdict, row->name,
+               (unsigned long long)row->shard, (int)row->summary.len,
+               (const char *)row->summary.ptr);
+    for (struct slice rest = row->details;
+         rest.len > 0 && verdict != VERDICT_PASS && !row->has_campaign;) {
+        const struct slice line = text_line(&rest);
+        buf_printf(m->out, "%s%.*s\n", line.len > 0 ? "    " : "", (int)line.len,
+                   (const char *)line.ptr);
+    }
+}
+
+static enum verdict check_suites(struct resultdb *store, struct buf *out)
+{
+    struct merged_tests m = {.out = out};
+    if (resultdb_tests_merged(store, check_test, &m) != 0) {
+        buf_printf(out, "the tests cannot be read: %s\n", resultdb_error(store));
+        return VERDICT_UNFINISHED;
+    }
+    check_shards_up_to(&m, m.shards);
+    return m.worst;
+}
+
 int campaign_check_shards(struct resultdb *store, const struct resultdb_shard *shards, size_t count,
                           struct buf *out)
 {
@@ -308,5 +369,6 @@ int campaign_check_shards(struct resultdb *store, const struct resultdb_shard *s
         comparison_fini(&m.comparison);
     }
     worst = worse(worst, check_untested(store, out));
+    worst = worse(worst, check_suites(store, out));
     return is_undecided && !verdict_fails(worst) ? BASELINE_UNTESTED : verdict_exit(worst);
 }

@@ -15,7 +15,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "clock.h"
+#include "campaign/clock.h"
 
 #define ANSWER_BYTES_MAX (UINT32_C(64) << 20)
 #define WORK_BYTES_MAX   (UINT64_C(1) << 30)

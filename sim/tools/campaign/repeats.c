@@ -59,6 +59,22 @@ static void add_open(void *ctx, const char *scenario, uint64_t seed, const char 
     }
 }
 
+void repeats_add_recorded(struct campaign *c)
+{
+    if (c->options.test == NULL || !c->options.checks_gaps) {
+        return;
+    }
+    for (size_t part = c->options.shard - 1; part < c->parts.count; part += c->options.shards) {
+        const struct origin *from = &c->parts.items[part].s->from;
+        const struct run_key run = {part, from->seed, false};
+        if (from->fails != NULL && run.seed - c->options.seed_first >= c->seeds &&
+            !repeats_are_planned(c, run)) {
+            *ARRAY_PUSH(c->mem, c->repeats) = run;
+            c->total++;
+        }
+    }
+}
+
 void repeats_add_open(struct campaign *c)
 {
     if (c->options.repeats_open_failures &&

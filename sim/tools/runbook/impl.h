@@ -83,7 +83,5 @@ bool cases_are_alike(const struct table_case *a, const struct table_case *b);
 /* True if it has a failure or a warning, and no earlier case is like it. */
 bool case_is_first_of_kind(const struct runbook_table *table, const struct table_case *c);
 bool case_has_bug(const struct table_case *c, size_t bug);
-/* Appends "17 cases: 12 ok, 2 with a warning, 3 failed". */
-void table_write_totals(const struct runbook_table *table, struct buf *out);
 
 #endif

@@ -252,17 +252,8 @@ static void add_first_case(const struct table_case *c, struct buf *out)
     buf_add_str(out, c->bugs.count > 0 ? "; etcd shows a known bug\n" : "\n");
 }
 
-void table_text(const struct runbook_table *table, const char *page, struct buf *out)
+void table_write_findings(const struct runbook_table *table, struct buf *out)
 {
-    buf_printf(out, "%-*s%s\n", LABEL_COLUMNS, "runbook", table->title);
-    buf_printf(out, "%-*s%s, seed %llu\n", LABEL_COLUMNS, "on",
-               output_server(table->options.target), (unsigned long long)table->options.seed);
-    add_first_case(&table->cases.items[0], out);
-    if (table_fault_cases(table) > 0) {
-        add_grid(table, out);
-    } else {
-        add_commands(table, out);
-    }
     for (enum case_rating rating = RATINGS; rating-- > 0;) {
         ARRAY_EACH (c, table->cases) {
             if (c->rating == rating && case_is_first_of_kind(table, c)) {
@@ -277,6 +268,20 @@ void table_text(const struct runbook_table *table, const char *page, struct buf 
     if (table->gap != NULL) {
         add_indented(table->gap, 0, out);
     }
+}
+
+void table_text(const struct runbook_table *table, const char *page, struct buf *out)
+{
+    buf_printf(out, "%-*s%s\n", LABEL_COLUMNS, "runbook", table->title);
+    buf_printf(out, "%-*s%s, seed %llu\n", LABEL_COLUMNS, "on",
+               output_server(table->options.target), (unsigned long long)table->options.seed);
+    add_first_case(&table->cases.items[0], out);
+    if (table_fault_cases(table) > 0) {
+        add_grid(table, out);
+    } else {
+        add_commands(table, out);
+    }
+    table_write_findings(table, out);
     if (table_fault_cases(table) > 0) {
         buf_printf(out, "%-*sany case by its column and row, as in\n%*s", LABEL_COLUMNS, "replay",
                    LABEL_COLUMNS, "");

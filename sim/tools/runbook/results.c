@@ -210,6 +210,15 @@ uint64_t table_failing(const struct runbook_table *table, size_t *kinds)
     return count;
 }
 
+uint64_t table_runs(const struct runbook_table *table)
+{
+    uint64_t count = 0;
+    ARRAY_EACH (c, table->cases) {
+        count += c->rating != RATING_NOT_RUN;
+    }
+    return count;
+}
+
 enum verdict table_verdict(const struct runbook_table *table)
 {
     enum verdict worst = table->gap != NULL ? VERDICT_UNDECIDED : VERDICT_PASS;

@@ -210,19 +210,11 @@ class Examples(Case):
         script = runs.HERE.parents[2] / "examples/runbooks" / name
         return self.quorate("runbook", "--jobs=1", *words, "--", str(script), code=code)
 
-    def test_the_careful_restart_passes(self):
-        # The whole table takes half a CPU minute, and the guide runs one case with a fault.
-        faults = [] if os.environ.get("QUORATE_ALL") else ["--faults=none"]
-        self.example("restart-careful.sh", *faults)
+    if os.environ.get("QUORATE_ALL"):  # the whole table takes half a CPU minute
+        def test_the_careful_restart_passes_all_faults(self):
+            self.example("restart-careful.sh")
 
-    def test_the_careful_growth_passes_although_a_start_fails(self):
-        said = self.example("grow-careful.sh", "--members=1", "--spares=2", "--faults=fail-start",
-                            f"--known={PROMOTION_BUG}")
-        self.assertIn("promotes n3", said)
-
-    def test_only_the_careful_replacement_notices_that_a_start_fails(self):
-        said = self.example("replace-careful.sh", "--faults=fail-start", f"--known={PROMOTION_BUG}")
-        self.assertIn("promotes n3", said)
+    def test_the_careless_replacement_does_not_notice_that_a_start_fails(self):
         self.assertIn("runbook/complete", self.example("replace-careless.sh", "--faults=fail-start", code=UNMET))
 
 

@@ -487,22 +487,21 @@ class Host(Case):
 
 
 class Examples(Case):
-    def test_the_worker_fails_and_its_twin_passes_on_both_servers(self):
+    def test_the_suite_of_the_correct_examples_passes(self):
+        self.example(".")
+        said = self.quorate("test", "--jobs=1", "--verbose")
+        self.assertEqual(said.count("promotes n3"), 2, said)
+
+    def test_the_wrong_worker_fails_on_both_servers(self):
         self.example("leader")
-        for program, code in ("worker.py", 7), ("corrected.py", 0):
-            said = self.quorate("run", "one-leader.yaml", "--on", "sim,sim:etcd",
-                                "--app", f"worker=python3 {program}", code=code)
-            self.assertEqual(re.findall(r"worker: most leaders (\d)", said), ["2" if code else "1"] * 2)
+        said = self.quorate("run", "one-leader.yaml", "--on", "sim,sim:etcd", "--app", "worker=python3 worker.py", code=7)
+        self.assertEqual(re.findall(r"worker: most leaders (\d)", said), ["2", "2"])
 
     def test_random_faults_find_the_wrong_worker_and_its_seed_replays(self):
         self.example("leader")
         said = self.quorate("campaign", "random-faults.yaml", "--seeds", "1..20", "--max-failures", "1", "--jobs", "1",
                             "--app", "worker=python3 worker.py", code=7)
         self.assertIn("the same run as recorded", self.again(said, "replay", code=7))
-
-    def test_etcdctl_lock_has_two_holders(self):
-        self.example("lock")
-        self.quorate("run", "two-holders.yaml", "--on", "sim:etcd", "--app", "job=./holder.sh")
 
 
 if __name__ == "__main__":

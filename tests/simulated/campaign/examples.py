@@ -1,5 +1,5 @@
-#!/usr/bin/env python3
-"""Runs the commands of examples/ in a repository that has only scenarios: examples.py QUORATE"""
+#!/usr/bin/python3
+"""Runs the commands of examples/ in a repository with a quorate.yaml: examples.py QUORATE"""
 
 import os
 import pathlib
@@ -8,16 +8,17 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import textwrap
 import unittest
+
+import yaml
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[3] / "examples"
 PROGRAMS = pathlib.Path(sys.argv.pop(1)).resolve().parent
 SCENARIO = "version: 1\nscenario: {}\nmembers: [n1]\ntimeline:\n  - {{at: 1s, ctl: put a 1, expect: {}}}\n"
 NEEDS_COMMAND = "version: 1\nscenario: worker\nmembers: [n1]\napps:\n  worker: {}\nuntil: 2s\n"
 WARNING = "warning: worker was not run on simulated etcd"
-# Runs a job at once, with the options of sbatch(1) that the example may use. Task LOST never starts.
 ARCH = {"x86_64": "amd64", "aarch64": "arm64"}.get(os.uname().machine, os.uname().machine)
+# Runs a job at once, with the options of sbatch(1) that the example may use. Task LOST never starts.
 SBATCH = """#!/usr/bin/env bash
 set -eu
 tasks=
@@ -39,23 +40,60 @@ for task in $(seq "$tasks"); do
 done
 echo '7;cluster'
 """
+# Keeps a cluster's objects as files, and runs the pods of a new job at once. As in Kubernetes, applying a job that
+# exists does not run it again. The pod with the index LOST never starts.
+KUBECTL = """#!/usr/bin/python3
+import os, pathlib, re, shutil, subprocess, sys, tempfile, yaml
+cluster, (verb, *words) = pathlib.Path("cluster").resolve(), sys.argv[1:]
+if verb == "create":
+    (cluster / words[1]).mkdir(parents=True)
+    for option, key, value in (word.split("=", 2) for word in words[2:]):
+        (cluster / words[1] / key).write_bytes(open(value, "rb").read() if option == "--from-file" else value.encode())
+elif verb == "delete":
+    shutil.rmtree(cluster / words[-1])
+elif verb == "logs":
+    print((cluster / words[0] / "log").read_text())
+elif verb == "wait":
+    sys.exit(not (cluster / words[-1] / ("complete" if "--for=condition=complete" in words else "log")).exists())
+else:
+    *_, job = yaml.safe_load_all(sys.stdin)
+    state, pod = cluster / "job" / job["metadata"]["name"], job["spec"]["template"]["spec"]
+    if state.exists():
+        sys.exit()
+    state.mkdir(parents=True)
+    container, = pod["containers"]
+    volumes = {f"/{v['name']}": cluster / v.get("configMap", v)["name"] for v in pod["volumes"]}
+    script = re.sub("/(input|results)(?=/)", lambda found: str(volumes[found[0]]), container["args"][0])
+    env = {**os.environ, **{v["name"]: v["value"] for v in container.get("env", [])}}
+    with open(state / "log", "w") as log:
+        codes = [str(index) == env.get("LOST") or
+                 subprocess.call([*container["command"], script], env={**env, "JOB_COMPLETION_INDEX": str(index)},
+                                 cwd=tempfile.mkdtemp(dir=cluster), stdout=log, stderr=log)
+                 for index in range(job["spec"].get("completions", 1))]
+    if not any(codes):
+        (state / "complete").touch()
+"""
 
 
-def script_of(name, containing="quorate (campaign|merge)"):
-    """Returns the first block of text in a YAML file that contains the pattern."""
-    blocks = re.findall(r" \|\n(( +).*\n(\2.*\n)*)", (EXAMPLES / name).read_text())
-    return next(textwrap.dedent(block) for block, _, _ in blocks if re.search(containing, block))
+def workflow(name):
+    return yaml.safe_load((EXAMPLES / "ci" / name).read_text())
+
+
+def github_step(containing, name="github.yml"):
+    job, = workflow(name)["jobs"].values()
+    return next(step["run"] for step in job["steps"] if containing in step.get("if", "") + step.get("run", "")
+                and "run" in step)
+
+
+def gitlab_job(name):
+    return "\n".join(workflow("gitlab.yml")[name]["script"])
 
 
 class Examples(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.write("scenarios/good.yaml", SCENARIO.format("good", "ok"))
-        self.write("scenarios/worker.yaml", NEEDS_COMMAND)
-        self.write("nightly/short.yaml", SCENARIO.format("short", "ok"))  # in place of the shipped ones
-        self.write("raft/brief.yaml", SCENARIO.format("brief", "ok"))
-        (self.folder / "baseline").mkdir()
-        (self.folder / "baseline/etcd").symlink_to(shutil.which("etcd"))
+        self.write("quorate.yaml", "tests: {own: {scenarios: [scenarios], seeds: 1..3}}\n")
 
     def write(self, name, text):
         path = self.folder / name
@@ -73,43 +111,46 @@ class Examples(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 
-    def test_ci_jobs_fail_with_a_scenario(self):
-        for code in 0, 7:
-            for name in "ci/github.yml", "ci/gitlab.yml":
-                self.assertIn("on simulated etcd", self.check(code, script_of(name), SEEDS="1..2"))
-            self.add_failure()
+    def test_pull_requests_fail_with_a_failed_or_skipped_scenario(self):
+        github, gitlab = github_step("pull_request"), gitlab_job("quorate")
+        reports = workflow("gitlab.yml")["quorate"]["artifacts"]["reports"].values()
+        self.check(0, github)
+        self.check(0, gitlab, GITLAB_CI="true")
+        self.write("scenarios/worker.yaml", NEEDS_COMMAND)
+        self.assertIn("::error file=scenarios/worker.yaml,line=5,", self.check(6, github))
+        self.add_failure()
+        self.check(7, gitlab, GITLAB_CI="true")
+        for report in reports:
+            self.assertIn("quorate run scenarios/regress/bad.yml", (self.folder / report).read_text())
 
-    def test_ci_jobs_inherit_the_failures_of_the_reference(self):
-        self.write("nightly/bad.yaml", SCENARIO.format("inherited", "{contains: never}"))
-        log = self.check(0, script_of("ci/github.yml"), SEEDS="1..1")
-        self.assertIn("the baseline fails in the same way: step/ctl/@", log)
-        self.assertLessEqual(len(log.splitlines()), 30, log)
+    def test_nights_have_new_seeds_and_keep_their_results(self):
+        self.write("bin/date", '#!/bin/sh\necho "$NOW"\n')
+        self.add_failure()
+        for script in github_step("schedule"), gitlab_job("quorate-night"):
+            for now, seed in (180000, "200"), (266400, "300"):
+                self.check(7, script, NOW=str(now), QUORATE_TEST_RUN_TIME="5m")
+                self.check(0, f"grep -q 'good/{seed}' night.db")
+            (self.folder / "night.db").unlink()
 
-    def test_ci_jobs_never_move_the_reference_and_only_warn_of_an_undecided_night(self):
-        self.write("bin/quorate", '#!/bin/sh\ncase $* in *--baseline*) exit "$RANDOM_CODE" ;; *) exit "$OWN_CODE" ;; esac\n')
-        (self.folder / "baseline/etcd").unlink()
-        self.write("baseline/etcd", "pinned")
-        for own, random, github, gitlab in (0, 0, 0, 0), (0, 1, 1, 1), (0, 125, 0, 125), (7, 125, 7, 7), (0, 128, 128, 128):
-            codes = {"OWN_CODE": str(own), "RANDOM_CODE": str(random)}
-            self.assertEqual("::warning::" in self.check(github, script_of("ci/github.yml"), **codes), random == 125)
-            self.check(gitlab, script_of("ci/gitlab.yml"), **codes)
-        self.assertEqual((self.folder / "baseline/etcd").read_text(), "pinned")
+    def test_the_job_for_etcd_does_not_compare_a_binary_with_itself(self):
+        script = github_step("--baseline", "github-etcd.yml")
+        self.write("nightly/short.yaml", SCENARIO.format("short", "ok"))  # in place of the shipped ones
+        self.write("raft/brief.yaml", SCENARIO.format("brief", "ok"))
+        for directory in "bin", "etcd":
+            (self.folder / directory).mkdir()
+            shutil.copy(shutil.which("etcd"), self.folder / directory)
+            (self.folder / directory / "etcdctl").symlink_to(shutil.which("etcdctl"))
+        self.assertIn("the baseline itself", self.check(2, script, RUNNER_TEMP="."))
+        self.assertIn("no regression", self.check(0, f"echo >>bin/etcd\n{script}", RUNNER_TEMP=".",
+                                                  QUORATE_TEST_RUN_TIME="15m"))
 
-    def test_ci_jobs_install_the_pinned_reference(self):
-        self.write("etcd-v1/etcd", "pinned")
-        self.check(0, f"mkdir v1; tar -czf v1/etcd-v1-linux-{ARCH}.tar.gz etcd-v1")
-        for name in "ci/github.yml", "ci/gitlab.yml":
-            shutil.rmtree(self.folder / "baseline")
-            self.check(0, script_of(name, "REFERENCE_VERSION"), REFERENCE_VERSION="v1", ETCD_RELEASES=self.folder.as_uri())
-            self.assertEqual((self.folder / "baseline/etcd").read_text(), "pinned")
-
-    def test_scenario_that_was_not_run_gets_warnings(self):
-        output = self.check(0, script_of("ci/github.yml"), SEEDS="1..1")
+    def test_a_campaign_warns_of_a_scenario_that_was_not_run(self):
+        self.write("scenarios/worker.yaml", NEEDS_COMMAND)
+        output = self.check(0, "quorate campaign scenarios --on sim:etcd --annotate --junit j.xml --code-quality q.json")
         self.assertIn(f"\n{WARNING}", output)
         self.assertIn("::warning file=scenarios/worker.yaml,line=5,", output)
-        self.assertIn(WARNING, (self.folder / "night.xml").read_text())
-        self.check(0, script_of("ci/gitlab.yml"), SEEDS="1..1", GITLAB_CI="true")
-        self.assertIn("worker was not run", (self.folder / "gl-code-quality-report.json").read_text())
+        self.assertIn(WARNING, (self.folder / "j.xml").read_text())
+        self.assertIn("worker was not run", (self.folder / "q.json").read_text())
 
     def test_shipped_scenario_for_another_platform_gets_no_warning(self):
         output = self.check(0, "quorate campaign scenarios/good.yaml races --seeds 1..1 --annotate")
@@ -123,35 +164,33 @@ class Examples(unittest.TestCase):
                                "tar -czf q.tar.gz quorate-1; sha256sum q.tar.gz").split()[0]
         here = self.folder.as_uri()
         for code, checksum in (1, "0" * 64), (0, digest):
-            self.check(code, script_of("ci/github.yml", "curl"), RUNNER_TEMP="runner", GITHUB_PATH="../path",
+            self.check(code, github_step("curl"), RUNNER_TEMP="runner", GITHUB_PATH="../path",
                        ETCD_VERSION="v1", ETCD_RELEASES=here, QUORATE_URL=f"{here}/q.tar.gz", QUORATE_SHA256=checksum)
         self.check(0, "PATH=$(paste -sd: path); command -v quorate; command -v etcd")
 
-    def test_ci_jobs_try_new_seeds_each_night(self):
-        self.write("bin/date", '#!/bin/sh\necho "$NOW"\n')
-        self.write("bin/quorate", '#!/bin/sh\necho "$@"\n')
-        for name in "ci/github.yml", "ci/gitlab.yml":
-            self.assertIn("--seeds 2000..2999 ", self.check(0, script_of(name), SEEDS="", NOW="180000"))
-            self.assertIn("--seeds 3000..3999 ", self.check(0, script_of(name), NOW="266400"))
-
-    def test_kubernetes_jobs_fail_with_a_missing_or_failed_shard(self):
-        shard, merge = (re.sub("/(results|input)", str(self.folder), script_of(f"kubernetes/{name}.yaml"))
-                        for name in ("campaign", "merge"))
-        shard = "tar -czf scenarios.tgz scenarios; mkdir -p pod; cd pod\n" + shard
-        for code in 0, 7:
-            self.check(code, shard, SEEDS="1..2", SHARDS="2", JOB_COMPLETION_INDEX="0")
-            self.assertIn("shard 2 of 2 is missing", self.check(code or 8, merge))
-            self.check(code, shard, SEEDS="1..2", SHARDS="2", JOB_COMPLETION_INDEX="1")
-            self.assertIn(WARNING, self.check(code, merge))
-            self.add_failure()
+    def test_each_repetition_of_the_kubernetes_recipe_has_its_own_result(self):
+        self.write("bin/kubectl", KUBECTL)
+        command = f"'{EXAMPLES}/kubernetes/run' scenarios"
+        self.check(0, command)
+        self.assertIn("shard 2 of 4 is missing", self.check(1, command, LOST="1"))
+        self.add_failure()
+        self.assertIn("bad.yml --seed 8", self.check(1, command, SEEDS="8..8"))
+        shutil.rmtree(self.folder / "scenarios/regress")
+        self.check(0, command)
 
     def test_slurm_script_fails_with_a_missing_or_failed_shard(self):
         self.write("bin/sbatch", SBATCH)
-        command = f"rm -rf campaign-results; '{EXAMPLES}/slurm/campaign' 3 scenarios --seeds 1..3"
-        self.assertIn(WARNING, self.check(0, command, CPUS="2"))
+        command = f"rm -rf campaign-results; '{EXAMPLES}/slurm/campaign' 3 --suite"
+        self.check(0, command, CPUS="2")
         self.assertIn("shard 2 of 3 is missing", self.check(8, command, LOST="2"))
         self.add_failure()
         self.assertIn("shard 1 of 3: unmet", self.check(7, command))
+
+    def test_slurm_script_gives_a_command_only_its_own_arguments(self):
+        self.write("bin/sbatch", SBATCH)
+        self.write("job", '#!/bin/sh\n[ "$#:$*" = "2:--on a b" ] && etcdctl put a b\n')
+        self.check(0, f"'{EXAMPLES}/slurm/campaign' 2 controlled --seeds 1..2 -- ./job --on 'a b'")
+        self.assertIn("simulated etcd", (self.folder / "campaign-results/2.log").read_text())
 
 
 unittest.main()

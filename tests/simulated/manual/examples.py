@@ -17,9 +17,9 @@ import tempfile
 
 import excerpt
 
-USES_ETCD = re.compile(r"^\$ .*(sim:etcd|--on etcd|--etcd|etcdctl|--app| -- |quorate (runbook|bugs|self-check))", re.M)
+USES_ETCD = re.compile(r"^\$ .*(sim:etcd|--on etcd|--etcd|etcdctl|--app| -- |quorate (runbook|test|bugs|self-check))", re.M)
 # The numbers of these commands depend on real time, or on the build of a shell, an interpreter, a debugger or a store.
-NOT_REPEATABLE = re.compile(r"--app| -- |--start-command|sim:store|--on (\S+,)?etcd|--time|--debug|go test")
+NOT_REPEATABLE = re.compile(r"--app| -- |--start-command|sim:store|--on (\S+,)?etcd|--time|--debug|go test|quorate test")
 # These commands print the same with every etcd.
 NEEDS_NO_ETCD = re.compile(r"quorate (explain|scenario) ")
 ORIGIN = "The output on this page was made with {}."

@@ -184,11 +184,12 @@ static int by_name(const struct dirent **a, const struct dirent **b)
     return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-/* The folder in which Quorate keeps failed runs must not change the next run. */
+/* The directories in which Quorate keeps its results must not change the next run. */
 static int is_listed(const struct dirent *entry)
 {
     return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
-           strcmp(entry->d_name, "quorate-failures") != 0;
+           strcmp(entry->d_name, "quorate-failures") != 0 &&
+           strcmp(entry->d_name, "quorate-results") != 0;
 }
 
 static void list_real(struct open_file *dir, void (*each)(struct open_file *dir, const char *name))

@@ -19,6 +19,7 @@ struct diagnostics {
     size_t kept;
     size_t count;
     struct mem *mem;
+    const char *if_empty; /* the advice for an empty file; NULL: that for a scenario */
 };
 
 /* Adds a mistake. After DIAGNOSTICS_PRINTED_MAX they are only counted. */

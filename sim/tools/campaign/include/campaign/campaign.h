@@ -31,6 +31,9 @@
 /* Folder for failed runs if the campaign has no results file. Each failed run gets a file there, as
  * with `quorate run`. */
 #define CAMPAIGN_FAILURES "quorate-failures"
+/* The file of `quorate test`, and the directory of its outputs. Neither has scenarios to run. */
+#define CAMPAIGN_SUITE_FILE    "quorate.yaml"
+#define CAMPAIGN_SUITE_RESULTS "quorate-results"
 /* A directory's list of the shipped scenarios and directories that run with it. Each line has a
  * path such as nightly.yaml, and may have a weight: the number of its seeds in each round. Or it
  * has a share such as 60%: these scenarios go first, and have that share of the time limit to
@@ -143,6 +146,9 @@ void campaign_free(struct campaign *c);
 
 /* Returns the length of the ending .yaml or .yml of a file's name, in any case; 0: it has none. */
 size_t campaign_yaml_ending(const char *name);
+/* True if this entry of a directory is CAMPAIGN_SUITE_FILE or CAMPAIGN_SUITE_RESULTS, and no
+ * scenario of that name. */
+bool campaign_is_suite_path(const char *path, struct mem *mem);
 /* Adds a scenario file, or all .yaml and .yml files below a folder in the order of their names.
  * Returns ERR_INVALID and appends messages to `mistakes` if a file cannot be read or parsed, a
  * folder has no scenarios, or another file has the same scenario name. Also appends a warning for
@@ -162,6 +168,8 @@ void campaign_tell_not_run(const struct campaign *c, struct buf *out);
 /* Checks the list of unreached probes. Returns ERR_INVALID and appends messages if a line has no
  * reason or names no probe of this program. */
 int campaign_check_unreached(const struct campaign *c, struct buf *mistakes) MUST_CHECK;
+/* Sets these options, which depend on the campaigns that have run before this one. */
+void campaign_schedule(struct campaign *c, int64_t time_ns, int64_t longest_ns, bool begins_night);
 /* Does all runs; call it once. Returns an error, with a message in `why`, if results could not be
  * stored or no process could be started. A full disk ends the storing, not the campaign. */
 int campaign_go(struct campaign *c, struct buf *why) MUST_CHECK;
@@ -170,6 +178,17 @@ int campaign_go(struct campaign *c, struct buf *why) MUST_CHECK;
  * a signal, which campaign_unfinished tells. */
 bool campaign_list_next(struct campaign *c, int64_t run_ns, struct buf *out);
 int64_t campaign_typical_run_ns(const struct campaign *c);
+
+struct campaign_totals {
+    uint64_t runs;
+    uint64_t planned;
+    uint64_t failing;    /* runs, without those that have only accepted failures */
+    size_t accepted;     /* different failures */
+    size_t gaps;         /* scenarios that had to be tested, and were not */
+    bool is_interrupted; /* by a signal */
+};
+
+struct campaign_totals campaign_totals(const struct campaign *c);
 /* True if at least one run was done. */
 bool campaign_ran(const struct campaign *c);
 /* True if runs are missing, and neither --time nor --max-failures is the reason. A campaign whose
@@ -185,8 +204,9 @@ int campaign_exit(const struct campaign *c);
 struct resultdb;
 struct resultdb_shard;
 /* Appends which shards of each campaign are missing, have failed or do not belong together, and
- * their failures. Returns the exit code of the worst campaign; a missing shard is unfinished. The
- * shards are those of `store`, sorted by campaign and number. */
+ * their failures; and the same for the tests of a suite. Returns the exit code of the worst
+ * campaign; a missing shard is unfinished. The shards are those of `store`, sorted by campaign and
+ * number. */
 int campaign_check_shards(struct resultdb *store, const struct resultdb_shard *shards, size_t count,
                           struct buf *out);
 
@@ -196,6 +216,8 @@ int campaign_check_shards(struct resultdb *store, const struct resultdb_shard *s
 void campaign_digest(const struct campaign *c, struct buf *out);
 void campaign_tell(const struct campaign *c, bool verbose, struct buf *out);
 void campaign_json(const struct campaign *c, struct buf *out);
+/* Appends the part of the digest about scenarios and steps that were left out. */
+void campaign_tell_omissions(const struct campaign *c, struct buf *out);
 /* Appends only these parts of the digest: missing evidence, the failures, also resolved ones, and
  * why the campaign has stopped. */
 void campaign_tell_failures(const struct campaign *c, struct buf *out);

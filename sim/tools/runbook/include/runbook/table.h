@@ -47,6 +47,8 @@ void table_describe_run(const struct run *run, struct buf *out);
 void table_add_run(struct runbook_table *table, const struct campaign_run *run);
 /* Returns the number of failed or undecided cases so far, and sets that of their kinds. */
 uint64_t table_failing(const struct runbook_table *table, size_t *kinds);
+/* Returns the number of cases that have run. */
+uint64_t table_runs(const struct runbook_table *table);
 /* Returns the worst verdict, without the failures of `known`. It is no pass if a case has not run,
  * or was left out. */
 enum verdict table_verdict(const struct runbook_table *table);
@@ -54,6 +56,10 @@ enum verdict table_verdict(const struct runbook_table *table);
 /* Appends the table for a terminal of 100 columns; only commands to copy are wider. `page` is the
  * path of the report, or NULL. */
 void table_text(const struct runbook_table *table, const char *page, struct buf *out);
+/* Appends only its failures, warnings and known bugs. */
+void table_write_findings(const struct runbook_table *table, struct buf *out);
+/* Appends "17 cases: 12 ok, 2 with a warning, 3 failed". */
+void table_write_totals(const struct runbook_table *table, struct buf *out);
 void table_json(const struct runbook_table *table, struct buf *out);
 void table_page(const struct runbook_table *table, struct buf *out);
 

@@ -1,0 +1,16 @@
+# The correct examples as a regression suite. Run it here with `quorate test`.
+on: sim:etcd
+tests:
+  leader: {scenarios: [leader/one-leader.yaml], app: {worker: python3 leader/corrected.py}}
+  cache: {scenarios: [cache/cut-off.yaml], app: {cache: python3 cache/corrected.py}}
+  lock: {scenarios: [lock], app: {job: lock/holder.sh}}
+  counter: {scenarios: [controlled], command: [pytest, -q, control/test_counter.py, -k, not naive]}
+  # Without `faults`, a runbook gets all of them, which takes minutes.
+  restart: {runbook: runbooks/restart-careful.sh, faults: none}
+  grow:
+    runbook: runbooks/grow-careful.sh
+    members: 1
+    spares: 2
+    faults: fail-start
+    known: member-change-not-stored
+  replace: {runbook: runbooks/replace-careful.sh, faults: fail-start, known: member-change-not-stored}

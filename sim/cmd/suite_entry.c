@@ -1,0 +1,117 @@
+#define _DEFAULT_SOURCE
+#include "suite_entry.h"
+
+#include <limits.h>
+#include <unistd.h>
+
+#include "base/each.h"
+#include "campaign/campaign.h"
+#include "scenario/tree.h"
+#include "suite_file.h"
+
+static void write_name(const char *path, struct buf *out)
+{
+    const char *slash = strrchr(path, '/');
+    const char *name = slash != NULL ? slash + 1 : path;
+    for (size_t i = 0; i < strlen(name) - campaign_yaml_ending(name) && i < SUITE_NAME_MAX; i++) {
+        const bool is_allowed =
+            strchr(i == 0 ? SUITE_NAME_START : SUITE_NAME_REST, name[i]) != NULL;
+        buf_add_u8(out, is_allowed ? (uint8_t)name[i] : '_');
+    }
+}
+
+/* With an absolute path into the project, another checkout would test the files of this one. */
+static void write_portable(const char *text, struct buf *out)
+{
+    char here[PATH_MAX];
+    const size_t len = getcwd(here, sizeof(here)) != NULL ? strlen(here) : 0;
+    struct buf portable = {.mem = out->mem};
+    for (const char *at = text; *at != '\0'; at++) {
+        const bool begins_word = at == text || at[-1] == ' ' || at[-1] == '=';
+        if (len > 1 && begins_word && strncmp(at, here, len) == 0 && at[len] == '/') {
+            buf_add_u8(&portable, '.');
+            at += len;
+        }
+        buf_add_u8(&portable, (uint8_t)*at);
+    }
+    write_text(out, buf_cstr(&portable));
+    buf_fini(&portable);
+}
+
+/* A map cannot have a value without a name, or a name twice. */
+static bool fits_map(const struct run_input *row, struct text_list values, struct mem *mem)
+{
+    for (size_t i = 0; i < values.count; i++) {
+        const char *name = run_input_value_of(row, values.items[i], mem).name;
+        if (name == NULL) {
+            return false;
+        }
+        for (size_t k = 0; k < i; k++) {
+            if (strncmp(values.items[k], values.items[i], strlen(name) + 1) == 0) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+static void write_values(const struct run_input *row, struct text_list values, struct buf *out)
+{
+    const bool is_map = fits_map(row, values, out->mem);
+    /* The settings of members are about their machines, not about this one. */
+    const bool has_paths = row->group != RUN_INPUTS_SETTINGS;
+    buf_add_u8(out, is_map ? '{' : '[');
+    for (size_t i = 0; i < values.count; i++) {
+        const struct run_input_value pair = run_input_value_of(row, values.items[i], out->mem);
+        const char *text = is_map ? pair.value : run_input_argument(row, values.items[i], out->mem);
+        buf_add_str(out, i > 0 ? ", " : "");
+        if (is_map) {
+            write_text(out, pair.name);
+            buf_add_str(out, ": ");
+        }
+        if (has_paths) {
+            write_portable(text, out);
+        } else {
+            write_text(out, text);
+        }
+    }
+    buf_add_u8(out, is_map ? '}' : ']');
+}
+
+static void write_key(const struct run_input *row, struct text_list values, struct buf *out)
+{
+    buf_printf(out, "    %s: ", row->type == RUN_INPUT_WORDS ? "command" : row->option + 2);
+    if (row->type == RUN_INPUT_SWITCH) {
+        buf_add_str(out, "true");
+    } else if (run_input_is_list(row) && row->type != RUN_INPUT_PLATFORMS) {
+        write_values(row, values, out);
+    } else {
+        write_portable(run_input_argument(row, values.items[0], out->mem), out);
+    }
+    buf_add_u8(out, '\n');
+}
+
+void suite_entry_write(const char *path, const struct scenario *s, uint64_t seeds,
+                       const struct platforms *platforms, struct buf *out)
+{
+    const struct run_inputs *given = &platforms->given;
+    struct run_inputs inputs = run_inputs_of(platforms->targets[0], &given->apps, s, out->mem);
+    inputs.on = inputs.on != NULL ? inputs.on : "sim"; /* the file may have another default */
+    inputs.known = given->known;
+    if (given->config_file != NULL) { /* so that a fix in that file reaches the test */
+        inputs.config_file = given->config_file;
+        inputs.flags = given->flags;
+        inputs.omitted_keys = given->omitted_keys;
+    }
+    buf_add_str(out, "  ");
+    write_name(path, out);
+    buf_add_str(out, ":\n    scenarios: [");
+    write_portable(path, out);
+    buf_printf(out, "]\n    seeds: 1..%llu\n", (unsigned long long)seeds);
+    ARRAY_EACH (row, run_input_table) {
+        const struct text_list values = run_input_get(row, &inputs, out->mem);
+        if (values.count > 0) {
+            write_key(row, values, out);
+        }
+    }
+}

@@ -1,0 +1,5 @@
+# `quorate test` in projects of its own.
+if(NOT QUORATE_NATIVE)
+    return()
+endif()
+quorate_python_tests(runs.py quick INTEGRATION Needs Runbooks Settings)

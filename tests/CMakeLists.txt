@@ -1,4 +1,4 @@
-# Hundreds of test programs contain the whole product. mold links them several times as fast as the default linker.
+# Many test programs contain the whole product. mold links them several times as fast as the default linker.
 find_program(MOLD mold)
 if(MOLD)
     include(CheckLinkerFlag)

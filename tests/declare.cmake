@@ -72,14 +72,25 @@ function(quorate_test_code target)
     set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endfunction()
 
+# test_program(TARGET SYMBOLS SOURCE...): declares an executable, which keeps its symbol table if SYMBOLS is true.
+function(test_program target symbols)
+    add_executable(${target} ${ARGN})
+    # Symbols and line numbers take a third of the time to link. The other presets have them.
+    if(PLAIN_BUILD AND NOT symbols)
+        target_link_options(${target} PRIVATE -s)
+    endif()
+endfunction()
+
 # quorate_tests(LIBS library... [SUPPORT source...] [JOB job] [INTEGRATION name...] [SLOW name...] [REAL name...]
-#               [UNSANITIZED name...] [SYMBOLS])
-# Declares a program and a test for each test_NAME.c of the folder and of its architecture's directory. The SUPPORT
-# files are compiled once and linked into each program.
+#               [UNSANITIZED name...] [SEPARATE name...] [SYMBOLS])
+# Declares a test for each test_NAME.c of the folder and of its architecture's directory, and a target with the test's
+# name, which takes further compile options and libraries. To save links, the files and SUPPORT form one program, such
+# as `unit.core.raft.tests`, which calls the `int main(void)` of the file that its argument names.
+# A SEPARATE test is a program of its own: it may take arguments or link options, or replace a library's function.
 # The tests belong to JOB (quick), except those named after INTEGRATION, SLOW and REAL.
 # SYMBOLS is for programs that read their own symbol table.
 function(quorate_tests)
-    cmake_parse_arguments(T "SYMBOLS" "JOB" "LIBS;SUPPORT;INTEGRATION;SLOW;REAL;UNSANITIZED" JOB quick ${ARGN})
+    cmake_parse_arguments(T "SYMBOLS" "JOB" "LIBS;SUPPORT;INTEGRATION;SLOW;REAL;UNSANITIZED;SEPARATE" JOB quick ${ARGN})
     file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.c ${CMAKE_CURRENT_SOURCE_DIR}/${QUORATE_ARCH}/test_*.c)
     set(support)
     if(T_SUPPORT)
@@ -88,15 +99,23 @@ function(quorate_tests)
         quorate_test_code(${library} ${T_LIBS})
         set(support $<TARGET_OBJECTS:${library}>)
     endif()
+    full_name(program tests)
+    set(parts)
+    set(files)
     foreach(source ${sources})
         string(REGEX REPLACE ".*/test_(.*)\\.c" "\\1" name ${source})
-        full_name(program ${name})
-        add_executable(${program} ${source} ${support})
-        quorate_test_code(${program} ${T_LIBS})
-        # Symbols and line numbers take a third of the time to link. The other presets have them.
-        if(PLAIN_BUILD AND NOT T_SYMBOLS)
-            target_link_options(${program} PRIVATE -s)
+        full_name(target ${name})
+        if(name IN_LIST T_SEPARATE)
+            test_program(${target} ${T_SYMBOLS} ${source} ${support})
+            set(command $<TARGET_FILE:${target}>)
+        else()
+            add_library(${target} OBJECT ${source})
+            target_compile_definitions(${target} PRIVATE main=main_of_${name})
+            list(APPEND parts ${target})
+            string(APPEND files " X(${name})")
+            set(command $<TARGET_FILE:${program}> ${name})
         endif()
+        quorate_test_code(${target} ${T_LIBS})
         set(how ${T_JOB})
         if(name IN_LIST T_INTEGRATION)
             set(how integration)
@@ -108,8 +127,13 @@ function(quorate_tests)
         if(NOT name IN_LIST T_UNSANITIZED)
             list(APPEND how SANITIZED)
         endif()
-        quorate_test(${name} ${how} COMMAND $<TARGET_FILE:${program}>)
+        quorate_test(${name} ${how} COMMAND ${command})
     endforeach()
+    if(parts)
+        test_program(${program} ${T_SYMBOLS} ${CMAKE_CURRENT_BINARY_DIR}/main.c ${support})
+        configure_file(${CMAKE_SOURCE_DIR}/tests/support/main.c.in main.c @ONLY)
+        quorate_test_code(${program} ${parts})
+    endif()
 endfunction()
 
 # quorate_python_tests(SCRIPT JOB [QUICK class...] [INTEGRATION class...] [SLOW class...] [ARGS word...])

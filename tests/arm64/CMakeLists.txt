@@ -23,6 +23,6 @@ foreach(module native filesystem symbols)
             set(machine --kernel bookworm --cpu max)
         endif()
         quorate_test(${module}.${name} arm64 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/vm ${machine}
-                     $<TARGET_FILE:unit.sim.platform.simulated.${module}.${name}>)
+                     $<TARGET_FILE:unit.sim.platform.simulated.${module}.tests> ${name})
     endforeach()
 endforeach()

@@ -5,7 +5,7 @@
  *   BEYOND(EXEMPTION_Y)    the run, which lies just outside of the exemption, broke such a rule
  *
  * A claim fails its test unless it holds for one of the last two runs that evidence_note has got.
- * A program that ends without having made every claim in its source file fails, too. So the claims
+ * A test that ends without having made every claim in its source file fails, too. So the claims
  * in the sources are true if the tests pass, and tests/unit/sim/rules/test_evidence.c only has to
  * look for them. */
 #ifndef TESTS_SUPPORT_EVIDENCE_H
@@ -143,13 +143,22 @@ static inline const char *evidence_source(void)
     return path;
 }
 
+/* Where test files share a program, `main` is a macro, and only one of them runs (main.c.in). */
+#ifdef main
+int main(void);
+extern int (*selected_main)(void);
+#define EVIDENCE_FILE_RUNS (selected_main == main)
+#else
+#define EVIDENCE_FILE_RUNS true
+#endif
+
 __attribute__((destructor)) static void evidence_check(void)
 {
     struct evidence_claims written;
     char claim[128];
     const char *source = evidence_source();
     bool is_child = evidence.process != 0 && evidence.process != getpid();
-    if (is_child || getenv("CMOCKA_TEST_FILTER") != NULL) {
+    if (!EVIDENCE_FILE_RUNS || is_child || getenv("CMOCKA_TEST_FILTER") != NULL) {
         return;
     }
     if (!evidence_read(source, &written)) {

@@ -1,4 +1,4 @@
-quorate_tests(LIBS uv_world REAL addresses hostile process tls tls_sessions)
+quorate_tests(LIBS uv_world REAL addresses hostile process tls tls_sessions SEPARATE addresses process)
 # These tests need private headers.
 foreach(test link_frame services tls_sessions)
     target_include_directories(unit.core.uv.${test} PRIVATE ${CMAKE_SOURCE_DIR}/core/uv)

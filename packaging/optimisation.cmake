@@ -7,12 +7,12 @@ set(QUORATE_UNOPTIMISED
     core/ctl sim/cmd.* sim/scenario.* sim/diagnosis.* sim/output sim/output/report sim/systems/etcd/tools
     "sim/run/(timeline|hosts|nemesis|phases).*"
     "sim/tools/(campaign|comparison|plan|runbook|settings|shrink)"
-    "sim/platform/(certificates|child|processes|target|simulated/debugger)")
-# These run for each request, or pass over the journal of a run.
+    "sim/platform/(certificates|child|processes|target|simulated/debugger)"
+    "sim/checkers/(expect|figures|runbook)" sim/systems/etcd/bugs)
+# These run for each request, mostly wait for the kernel, or pass over the journal of a run.
 set(QUORATE_LIGHTLY_OPTIMISED
-    "core/(backup|bolt|names)" sim/workloads.* sim/output/resultdb sim/tools/checkup
-    "sim/checkers/(expect|figures|runbook|service)"
-    "sim/systems/[^/]+/(bugs|check|responses)" "sim/systems/(etcd_api|store)/run"
+    "core/(backup|bolt|names|uv)" sim/workloads.* sim/output/resultdb sim/tools/checkup
+    sim/checkers/service "sim/systems/[^/]+/(check|responses)" "sim/systems/(etcd_api|store)/run"
     "sim/platform/simulated/(adapter|filesystem)")
 
 # Sets the optimisation level of a target of the current directory.

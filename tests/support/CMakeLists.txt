@@ -13,3 +13,7 @@ target_include_directories(support_run INTERFACE ${CMAKE_SOURCE_DIR}/sim/run/run
 add_library(support_code STATIC EXCLUDE_FROM_ALL ${QUORATE_ARCH}/machine_code.c)
 target_include_directories(support_code PUBLIC ${CMAKE_SOURCE_DIR}/tests)
 guest_programs(support_code)
+
+# The `main` of the fuzz targets in builds without libFuzzer.
+add_library(support_fuzz_driver OBJECT ../fuzz/driver.c)
+target_link_libraries(support_fuzz_driver PRIVATE base)

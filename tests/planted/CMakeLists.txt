@@ -9,7 +9,7 @@ function(read_field bug key)
     set(${key} "${values}" PARENT_SCOPE)
 endfunction()
 
-# Adds the program quorate_NAME.
+# Adds the program quorate_NAME, which is only built for the tests that need it.
 function(plant name bug)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${bug})
     read_field(${bug} file)
@@ -17,7 +17,7 @@ function(plant name bug)
     list(TRANSFORM file PREPEND ${CMAKE_CURRENT_BINARY_DIR}/${name}/ OUTPUT_VARIABLE copies)
     add_custom_command(OUTPUT ${copies} DEPENDS ${originals} ${bug} bugs.py VERBATIM
         COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/bugs.py ${bug} ${CMAKE_CURRENT_BINARY_DIR}/${name})
-    add_executable(quorate_${name} $<TARGET_OBJECTS:quorate> ${copies})
+    add_executable(quorate_${name} EXCLUDE_FROM_ALL $<TARGET_OBJECTS:quorate> ${copies})
     foreach(path ${file})
         string(REGEX REPLACE "^[a-z]+/([^/]+)/.*" "\\1" module ${path})
         get_filename_component(folder ${CMAKE_SOURCE_DIR}/${path} DIRECTORY)

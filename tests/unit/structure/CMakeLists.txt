@@ -18,7 +18,7 @@ foreach(module ${modules})
     endif()
     # Links each module completely with only the modules that it declares as dependencies. If it calls any
     # other module, a symbol is undefined.
-    add_library(floor_${module} SHARED floor.c)
+    add_library(floor_${module} SHARED EXCLUDE_FROM_ALL floor.c)
     target_link_libraries(floor_${module} PRIVATE -Wl,--whole-archive $<TARGET_FILE:${module}>
                           -Wl,--no-whole-archive ${module})
     set_target_properties(floor_${module} PROPERTIES

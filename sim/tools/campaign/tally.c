@@ -1,6 +1,7 @@
 #include "base/macros.h"
 #include "impl.h"
 
+#include "base/assert.h"
 #include "base/each.h"
 #include "base/probe.h"
 
@@ -226,6 +227,7 @@ static void add_recurrence(struct campaign *c, uint64_t number, const struct run
                            const char *identifier)
 {
     struct kind *k = number_rerun(c, number).of;
+    ASSERT(k != NULL);
     const struct bug_match match = k->match;
     const struct position at = k->layout.at;
     struct buf name = {.mem = c->mem};

@@ -205,6 +205,7 @@ CREATE TABLE IF NOT EXISTS attempt ( -- each time that a shard was started, in t
     platform     TEXT NOT NULL,    -- as in open_failure
     options      INTEGER NOT NULL, -- hash of the server's version, its flags, and the commands of applications
     scenarios    TEXT NOT NULL,    -- JSON array of their names; empty once it is superseded
+    merged       INTEGER NOT NULL, -- 1: `merge` has copied the row; any later shard of its test then supersedes it
     age          INTEGER NOT NULL  -- 0: of the last night; 1: of an earlier one; 2: also superseded, by an attempt of the same test, or with the same options and all its scenarios
 );
 

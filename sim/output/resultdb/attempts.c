@@ -8,7 +8,8 @@ static int age_others(struct resultdb *store, const struct resultdb_start *start
     const int err = RESULTDB_EXECUTE(
         store,
         "UPDATE attempt SET age = " RESULTDB_SUPERSEDED ", scenarios = '[]' "
-        "WHERE age < " RESULTDB_SUPERSEDED " AND (campaign <> ?1 OR shard = ?2) AND test = ?3 "
+        "WHERE age < " RESULTDB_SUPERSEDED
+        " AND (campaign <> ?1 OR shard = ?2 OR merged AND test <> '') AND test = ?3 "
         "AND (test <> '' OR options = ?4 AND NOT EXISTS "
         "(SELECT value FROM json_each(scenarios) EXCEPT SELECT value FROM json_each(?5)))",
         resultdb_text(start->campaign), resultdb_int((int64_t)start->shard),
@@ -51,7 +52,7 @@ int resultdb_attempt_begin(struct resultdb *store, const struct resultdb_start *
     err = err == 0 ? age_others(store, start) : err;
     if (err == 0) {
         err = RESULTDB_EXECUTE(
-            store, "INSERT INTO attempt VALUES (?, ?, ?, ?, ?, ?, ?, 0)", resultdb_int(*attempt),
+            store, "INSERT INTO attempt VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0)", resultdb_int(*attempt),
             resultdb_text(start->campaign), resultdb_int((int64_t)start->shard),
             resultdb_text(start->test), resultdb_slice(start->platform),
             resultdb_int((int64_t)start->options), resultdb_text(start->scenarios));
@@ -103,13 +104,14 @@ int resultdb_resolved_read(struct resultdb *store, const char *campaign,
 /* Merging ---------------------------------------------------------------------------------------*/
 
 /* Selects the shards of a file whose attempts another file has all superseded with a newer one. */
-#define OUTDATED(file, by)                                                                        \
-    "SELECT campaign, shard FROM " file ".attempt WHERE (campaign, shard) IN "                    \
-    "(SELECT campaign, shard FROM " by ".attempt WHERE attempt NOT IN (SELECT attempt FROM " file \
-    ".attempt)) "                                                                                 \
-    "GROUP BY campaign, shard HAVING min(age = " RESULTDB_SUPERSEDED " OR attempt IN "            \
-    "(SELECT attempt FROM " by ".attempt WHERE age = " RESULTDB_SUPERSEDED                        \
-    ")) AND min(age) < " RESULTDB_SUPERSEDED
+/* clang-format off */
+#define OUTDATED(file, by)                                                              \
+    "SELECT campaign, shard FROM " file ".attempt WHERE (campaign, shard) IN "          \
+    "(SELECT campaign, shard FROM " by ".attempt WHERE age < " RESULTDB_SUPERSEDED      \
+    " AND attempt NOT IN (SELECT attempt FROM " file ".attempt)) "                      \
+    "GROUP BY campaign, shard HAVING min(age = " RESULTDB_SUPERSEDED " OR attempt IN "  \
+    "(SELECT attempt FROM " by ".attempt WHERE age = " RESULTDB_SUPERSEDED "))"
+/* clang-format on */
 
 int resultdb_attempts_copy(struct resultdb *store)
 {
@@ -119,7 +121,8 @@ int resultdb_attempts_copy(struct resultdb *store)
         "DELETE FROM main.shard WHERE (campaign, shard) IN repeated",
         "DELETE FROM main.finding WHERE (campaign, shard) IN repeated",
         "DROP TABLE repeated",
-        ("INSERT INTO main.attempt SELECT * FROM other.attempt WHERE true ORDER BY rowid "
+        ("INSERT INTO main.attempt SELECT attempt, campaign, shard, test, platform, options, "
+         "scenarios, 1, age FROM other.attempt WHERE true ORDER BY rowid "
          "ON CONFLICT DO UPDATE SET age = excluded.age, scenarios = excluded.scenarios WHERE "
          "excluded.age > age"),
         "INSERT OR REPLACE INTO main.failure_state SELECT * FROM other.failure_state"};

@@ -90,6 +90,11 @@ static const char *column_text(sqlite3_stmt *query, int column, struct mem *mem)
     return text != NULL ? mem_strdup(mem, text, strlen(text)) : "";
 }
 
+/* A test has the same seeds each night, so yesterday's row would hide that a shard is missing. */
+#define IS_STALE                                                                              \
+    "coalesce((SELECT max(test) <> '' AND min(age) = 0 AND min(age) FILTER (WHERE a.shard = " \
+    "shard.shard) = " RESULTDB_SUPERSEDED " FROM attempt a WHERE a.campaign = shard.campaign), 0)"
+
 int resultdb_shards_merged(struct resultdb *store, struct mem *mem, struct resultdb_shard **shards,
                            size_t *count)
 {
@@ -104,7 +109,8 @@ int resultdb_shards_merged(struct resultdb *store, struct mem *mem, struct resul
             "WHERE goal.campaign = shard.campaign AND NOT reached), "
             "binaries, baseline, untested, " RESULTDB_TEST_OF(
                 "shard") " AS test FROM shard LEFT JOIN setup USING (campaign, shard) "
-                         "WHERE campaign IN (" RESULTDB_MERGED ") ORDER BY test, campaign, shard",
+                         "WHERE campaign IN (" RESULTDB_MERGED ") AND NOT " IS_STALE
+                         " ORDER BY test, campaign, shard",
             -1, &query, NULL) == SQLITE_OK) {
         while ((step = sqlite3_step(query)) == SQLITE_ROW) {
             struct resultdb_shard *row = ARRAY_PUSH(mem, rows);

@@ -166,9 +166,30 @@ static void test_merged_shards_with_the_same_seeds_follow_the_last_night(void **
     assert_says("\nRESOLVED  ");
 }
 
+static int sharded_suite(const char *shards)
+{
+    return shell(
+        "touch n.db; rm -f s?.db; for i in %s; do cp n.db s$i.db; "
+        "%s test --shard $i/2 --db s$i.db >log 2>&1; done; %s merge --verdict -o n.db s?.db",
+        shards, QUORATE_BIN, QUORATE_BIN);
+}
+
+static void test_a_shard_of_the_night_before_does_not_replace_a_missing_one(void **state)
+{
+    (void)state;
+    write_scenario("a", NEVER);
+    write_file("quorate.yaml", "on: sim\ntests:\n  one: {scenarios: [a.yaml], seeds: 1..2}\n");
+    assert_int_equal(sharded_suite("1 2"), 0);
+    assert_int_equal(sharded_suite("1"), 8);
+    assert_says("shard 2 of 2 is missing");
+    assert_int_equal(sharded_suite("1 2"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_a_shard_of_the_night_before_does_not_replace_a_missing_one,
+                               begin),
         cmocka_unit_test_setup(test_a_failure_is_new_then_still_open_then_resolved, begin),
         cmocka_unit_test_setup(test_an_open_failure_does_not_quote_an_edited_expectation, begin),
         cmocka_unit_test_setup(test_a_rerun_that_fails_the_night_is_stored_and_can_be_replayed,

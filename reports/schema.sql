@@ -11,7 +11,7 @@ CREATE TABLE IF NOT EXISTS run ( -- one run of one scenario with one seed
     build        TEXT NOT NULL, -- commit of the program, "-dirty" behind it if files were changed
     path         TEXT NOT NULL, -- the scenario file as it was named
     text         TEXT NOT NULL, -- the whole scenario; '' in the summary of a run that passed in a campaign
-    knobs        TEXT NOT NULL, -- JSON object: what the seed picked (focus, drawn, drawn_flags) or a flag set; reach: reached, not-reached or unchecked, if the scenario has `reaches`; for real processes platform, server and flags; apps, images, host_files and command, which are only shown and never started; tested: the version and checksum of the server, and after + that of the applications
+    knobs        TEXT NOT NULL, -- JSON object: what the seed picked (focus, drawn, drawn_flags) or a flag set; reach: reached, not-reached or unchecked, if the scenario has `reaches`; for real processes platform, server and flags; apps, images, host_files and command, which are only shown and never started; flag_list, env_list, host_file_list, omitted_keys and known: the values of those options, as arrays; max_events; files: a line CHECKSUM PATH for each file that the commands name; text_checksum: of a scenario whose text is not stored; tested: the version and checksum of the server, and after + that of the applications
     verdict      TEXT NOT NULL, -- pass, stopped, unsafe, stalled, nondeterministic, aborted, undecided, unmet
     fingerprint  TEXT NOT NULL, -- checker/rule/place, the same for the same kind of failure; '' if none
     reason       TEXT NOT NULL, -- the failure in words; '' if none

@@ -467,6 +467,9 @@ static int replay(struct replay *r)
     }
     struct call_printer both = call_printer_of(&print, r->mem);
     struct run_options options = saved_run_options(&r->kept);
+    if (r->kept.run.inputs.events_limit != 0) {
+        options.events_limit = r->kept.run.inputs.events_limit;
+    }
     options.stacks_of = r->state;
     options.files = r->files;
     if (cmd_tell_error(run_check_files(r->kept.s, options.target, r->files, &scratch), &scratch) !=

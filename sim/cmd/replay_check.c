@@ -100,7 +100,12 @@ static int explain_difference(const struct replay *r, const struct run *run, con
         cmd_say(stdout,
                 "gdb changes a run if it writes memory, calls a function or kills the process\n");
     }
-    if (!r->kept.same_build || r->debug != NULL) {
+    if (r->kept.lacks_files) {
+        cmd_say(stdout,
+                "a file that its programs read may have changed: this summary does not list them.\n"
+                "`quorate run --twice` tests whether the run is deterministic\n");
+    }
+    if (!r->kept.same_build || r->debug != NULL || r->kept.lacks_files) {
         return verdict_exit(verdict);
     }
     return verdict_exit(r->kept.changed_folders != NULL || has_other_cpu

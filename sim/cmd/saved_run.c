@@ -2,20 +2,51 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/arch.h"
 #include "base/each.h"
 #include "base/fmt.h"
+#include "base/hash.h"
 #include "base/macros.h"
 #include "base/text.h"
 #include "build.h"
 #include "cmd.h"
 #include "scenario/printed_command.h"
+#include "shipped/shipped.h"
 
 #define SEEDS_LEAST 200
 /* A failure that takes N seeds on average is missed by 5 N seeds with a chance below 1 %. */
 #define SEEDS_FACTOR 5
 #define SEEDS_MOST   100000
+
+/* A results file must not make Quorate wait for a pipe or a terminal. */
+static bool is_scenario_file(const char *path)
+{
+    struct stat about;
+    return shipped_embedded_text(path) != NULL ||
+           (strcmp(path, "-") != 0 && stat(path, &about) == 0 && S_ISREG(about.st_mode));
+}
+
+/* Gives a summary the text of its scenario file. Returns false, and appends a line to `why` if it
+ * knows a reason, unless the file is as it was. */
+static bool restore_text(struct saved_run *kept, struct buf *why)
+{
+    struct resultdb_run *run = &kept->run;
+    struct buf text = {.mem = why->mem};
+    uint64_t checksum = 0;
+    if (saved_run_is_real(kept) ||
+        slice_hex_to_u64(slice_str(run->text_checksum), &checksum) != 0) {
+        return false;
+    }
+    if (!is_scenario_file(run->path) || cmd_read_file(run->path, SCENARIO_BYTES_MAX, &text) != 0 ||
+        hash64(text.ptr, text.len, 0) != checksum) {
+        buf_printf(why, "Its scenario %s is missing, or has changed.\n", run->path);
+        return false;
+    }
+    run->text = buf_slice(&text);
+    return true;
+}
 
 int saved_run_open(const char *path, const char *id, struct mem *mem, struct saved_run *kept)
 {
@@ -32,12 +63,13 @@ int saved_run_open(const char *path, const char *id, struct mem *mem, struct sav
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
         return err;
     }
-    if (kept->run.text.len == 0) {
+    if (kept->run.text.len == 0 && !restore_text(kept, &mistakes)) {
         buf_clear(&why);
         resultdb_run_command(kept->run.path, kept->run.scenario, kept->run.seed, &kept->run.inputs,
                              kept->run.verdict, &why);
         cmd_say(stderr, "quorate: %s: only its summary was kept; run it again: %s\n", kept->run.id,
                 buf_cstr(&why));
+        cmd_show(stderr, &mistakes);
         if (saved_run_is_foreign(kept)) {
             cmd_say(stderr, "Do that on %s: here on %s, its seed gives another run.\n",
                     saved_run_architecture(kept), arch_name());
@@ -208,16 +240,15 @@ static bool inherit_options(const struct run_inputs *stored, struct run_inputs *
                             struct mem *mem)
 {
     given->on = given->on != NULL ? given->on : stored->on; /* has_programs has checked it */
-    if (given->on == NULL || strcmp(given->on, "sim") == 0) {
-        return true;
-    }
+    const bool is_built_in = given->on == NULL || strcmp(given->on, "sim") == 0;
     const bool has_own_config = given->flags.count > 0 || given->config_file != NULL;
     const enum run_input_trust needed =
-        target_names_simulator(given->on) ? TRUSTED_IN_SIMULATOR : TRUSTED_ALWAYS;
+        is_built_in || target_names_simulator(given->on) ? TRUSTED_IN_SIMULATOR : TRUSTED_ALWAYS;
     ARRAY_EACH (row, run_input_table) {
         const struct text_list values = run_input_get(row, stored, mem);
         if (values.count == 0 || run_input_get(row, given, mem).count > 0 ||
-            (row->is_from_config && has_own_config)) {
+            (row->is_from_config && has_own_config) ||
+            (is_built_in && (row->group & RUN_INPUTS_SERVER) != 0)) {
             continue;
         }
         /* A scenario says which programs it lacks, but a missing setting would go unnoticed. */

@@ -16,7 +16,8 @@ struct saved_run {
     const char *files;           /* the run_checksums of the run; "": none */
     struct slice known;          /* the list that `run --known` has applied */
     bool same_build;
-    bool has_other_files;        /* an image differs, or a file in saved_run_compare_files */
+    bool has_other_files; /* an image differs, or a file in saved_run_compare_files */
+    bool lacks_files;     /* set by that too: the run uses files, and their list is not stored */
     const char *changed_folders; /* set by that too: a line for each; NULL: none */
 };
 

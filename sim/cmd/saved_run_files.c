@@ -78,8 +78,16 @@ void saved_run_compare_files(struct saved_run *kept, const struct run *run, bool
     size_t count = 0;
     run_checksums(run, &now);
     struct slice then = slice_str(kept->files);
+    kept->lacks_files = then.len == 0 && now.len > 0;
     if (then.len == 0) {
-        return;
+        /* A summary that passed or was pruned has only the files that its commands name. */
+        if (kept->run.inputs.apps.files == NULL || kept->apps.files == NULL) {
+            return;
+        }
+        then = slice_str(kept->run.inputs.apps.files);
+        buf_clear(&now);
+        buf_add_str(&now, kept->apps.files);
+        is_whole = false;
     }
     buf_add_str(&changed, kept->run.changed_libraries != NULL ? kept->run.changed_libraries : "");
     add_differing(then, buf_slice(&now), false, "its content has changed", &count, &changed);

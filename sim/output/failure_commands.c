@@ -7,6 +7,7 @@
 #include "rules/explain.h"
 #include "rules/table.h"
 #include "scenario/printed_command.h"
+#include "shipped/shipped.h"
 
 #define LABEL_COLUMNS 9
 
@@ -128,11 +129,18 @@ static void add_logs(const struct diagnosis *d, struct buf *out)
 static void add_again(const struct journal *journal, struct buf *out)
 {
     const struct run_options *options = &journal->options;
+    const bool is_replay = options->recorded_files != NULL && journal->stored.path != NULL;
+    if (is_replay && !shipped_path_exists(journal->s->path)) {
+        add_replay(journal, "again:", "", out);
+        return;
+    }
     struct printed_command command =
         printed_command_of_run(journal->s, &options->seed, options->target, &options->apps);
     command.until_ns = options->until_ns;
     command.events_limit = options->events_limit;
     command.known = options->known_values;
+    command.last_options =
+        journal_summary(journal).verdict == VERDICT_NONDETERMINISTIC ? " --twice" : NULL;
     buf_add_str(out, "again:   ");
     printed_command_write(&command, out);
     buf_add_u8(out, '\n');

@@ -391,7 +391,7 @@ void run_tested_build(const struct target *target, const struct app_commands *ap
 }
 
 static void write_knobs(const struct scenario *sc, const struct run_summary *sum, const char *build,
-                        struct buf *out)
+                        bool has_text, struct buf *out)
 {
     struct run_inputs inputs = run_inputs_of(sum->target, &sum->apps, sc, out->mem);
     struct json j;
@@ -408,6 +408,12 @@ static void write_knobs(const struct scenario *sc, const struct run_summary *sum
     inputs.events_limit = sum->events_limit;
     inputs.known = sum->known_values;
     resultdb_write_inputs(&inputs, &j);
+    if (!has_text) {
+        char checksum[17];
+        fmt(checksum, sizeof(checksum), "%016llx",
+            (unsigned long long)hash64(sc->text.ptr, sc->text.len, 0));
+        json_key_cstr(&j, "text_checksum", checksum);
+    }
     if (sum->apps.files != NULL) {
         json_key_cstr(&j, "files", sum->apps.files);
     }
@@ -440,7 +446,7 @@ void run_save_summary(const struct scenario *sc, uint64_t seed, const char *buil
     fmt(hash, sizeof(hash), "%016llx", (unsigned long long)sum->trace_hash);
     struct buf knobs;
     buf_init(&knobs, mem_pool_mem(pool));
-    write_knobs(sc, sum, build, &knobs);
+    write_knobs(sc, sum, build, whole, &knobs);
     RESULTDB_ROW(store, RESULTDB_RUN, resultdb_int(number), resultdb_text(resultdb_id(store)),
                  resultdb_text(sc->name), resultdb_int((int64_t)seed), resultdb_text(build),
                  resultdb_text(sc->path), whole ? resultdb_slice(sc->text) : resultdb_text(""),

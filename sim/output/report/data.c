@@ -166,7 +166,7 @@ static void read_command(struct reading *g)
     struct buf replay = {.mem = g->r->mem};
     begin(g, "SELECT knobs ->> 'server', knobs ->> 'not_done', "
              "json_remove(knobs, '$.not_done', '$.reach', '$.flag_list', '$.env_list', "
-             "'$.host_file_list', '$.member.volume_list', '$.files') FROM run "
+             "'$.host_file_list', '$.member.volume_list', '$.files', '$.text_checksum') FROM run "
              "WHERE run = ? AND json_valid(knobs)");
     s->server = "";
     s->not_done = "";

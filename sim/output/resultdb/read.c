@@ -137,7 +137,7 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct resultd
         ", " KNOB("server") ", " KNOB("checksums")
         ", " PROGRAMS(FIELD("name") " || '=' || " FIELD("server") " || '=' || " FIELD("checksums"),
                       "char(10)")
-        ", fingerprint FROM run WHERE run = ?1";
+        ", fingerprint, " KNOB("text_checksum") " FROM run WHERE run = ?1";
     /* clang-format on */
     const char *wanted = id != NULL ? id : "";
     sqlite3_stmt *query = NULL;
@@ -157,6 +157,7 @@ static int find_run(sqlite3 *db, const char *id, struct mem *mem, struct resultd
         err = ERR_IO;
     } else {
         read_run(query, mem, run);
+        run->text_checksum = column_copy(query, sqlite3_column_count(query) - 1, mem);
         run->changed_libraries = resultdb_libraries_changed(db, number, mem);
         run->architecture = resultdb_architecture(db, number, mem);
         run->inputs = resultdb_read_inputs(db, number, mem);

@@ -233,7 +233,7 @@ void digest_tell_next_steps(const struct campaign *c, const struct finding *f, s
                    INDENT, "", kind_bug_name(k));
     }
     buf_printf(out, "%*sagain:   ", INDENT, "");
-    tell_command(c, f->shortest, k->verdict == VERDICT_NONDETERMINISTIC ? " --twice" : "", out);
+    tell_command(c, f->shortest, "", out);
     buf_add_str(out, "\n");
 }
 

@@ -74,7 +74,7 @@ void tell_command(const struct campaign *c, const struct failed_run *run, const 
         command.case_name = NULL;
     }
     command.events_limit = c->options.events_limit;
-    command.last_options = option;
+    command.last_options = run->differs ? " --twice" : option;
     printed_command_write(&command, out);
 }
 
@@ -205,8 +205,7 @@ static void tell_details(const struct campaign *c, const struct finding *f, bool
     tell_origin(f->shortest, INDENT, out);
     tell_flags(f->shortest, INDENT, out);
     buf_add_str(out, "     ");
-    tell_command(c, f->shortest, k->verdict == VERDICT_NONDETERMINISTIC ? " --twice" : " --verbose",
-                 out);
+    tell_command(c, f->shortest, " --verbose", out);
     buf_add_str(out, "\n");
     tell_replay(c, f, out);
 }

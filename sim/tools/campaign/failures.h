@@ -32,6 +32,7 @@ struct failed_run {
     uint64_t events;
     uint64_t ops;
     bool crashed;    /* the run crashed its process, so it cannot be stored with all events */
+    bool differs;    /* it is nondeterministic, which only --twice shows */
     char *stored_id; /* ID under which the run was stored with all events; NULL: it was not */
     /* reason of the failure; only set for the first run of each scenario that failed with this
      * verdict and fingerprint, otherwise NULL */

@@ -84,7 +84,11 @@ struct run_result {
     size_t most_concurrent; /* as in driver_record */
     bool has_pauses;        /* likewise */
     char *functions;        /* see run_functions */
-    char *stored_id;        /* under which the worker has stored the run; NULL or "": it has not */
+    /* run_checksums and run_describe_cpu of a failed run whose summary is stored; else NULL or ""
+     */
+    char *files;
+    char *cpu;
+    char *stored_id; /* under which the worker has stored the run; NULL or "": it has not */
     /* how often each of the probe_count() probes was reached; NULL: unknown, because the run
      * crashed */
     uint64_t *hits;

@@ -152,6 +152,21 @@ static void add_notes(const struct journal *journal, struct slice known, struct 
     buf_fini(&notes);
 }
 
+/* A replay needs these texts to tell changed programs from nondeterminism. */
+static void add_environment(const struct run *run, bool is_wanted, struct buf *out)
+{
+    struct buf files = {.mem = out->mem};
+    struct buf cpu = {.mem = out->mem};
+    if (is_wanted) {
+        run_checksums(run, &files);
+        run_describe_cpu(run, &cpu);
+    }
+    add_text(out, buf_cstr(&files));
+    add_text(out, buf_cstr(&cpu));
+    buf_fini(&files);
+    buf_fini(&cpu);
+}
+
 void job_report(struct campaign *c, const struct job *job, struct run *run, struct buf *out)
 {
     const struct run_options options = run_journal(run)->options;
@@ -188,6 +203,7 @@ void job_report(struct campaign *c, const struct job *job, struct run *run, stru
         add_text(out, output_listed_reason(run_journal(run), &sum.further[i]));
     }
     add_origins(run, &sum, out);
+    add_environment(run, verdict_fails(sum.verdict) && !stores && c->options.db != NULL, out);
     buf_clear(&reason);
     run_functions(run, &reason);
     add_text(out, buf_cstr(&reason));
@@ -311,6 +327,8 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     }
     take_further(mem, &r, &out->sum);
     take_origins(mem, &r, out);
+    out->files = take_text(mem, &r);
+    out->cpu = take_text(mem, &r);
     out->functions = take_text(mem, &r);
     set_texts(out);
     out->goals = take_text(mem, &r);
@@ -453,6 +471,8 @@ void result_drop(struct mem *mem, struct run_result *o)
     mem_free(mem, o->description.ptr);
     mem_free(mem, o->answer.ptr);
     mem_free(mem, o->functions);
+    mem_free(mem, o->files);
+    mem_free(mem, o->cpu);
     mem_free(mem, o->figures.list.items);
     mem_free(mem, o->part.list.items);
     memset(o, 0, sizeof(*o));

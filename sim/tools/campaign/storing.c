@@ -89,6 +89,14 @@ static int note_run(struct campaign *c, uint64_t number, const struct run_result
     return err == 0 ? resume_keep(c, number, o) : err;
 }
 
+static void store_artifact(struct campaign *c, int64_t row, const char *name, const char *text)
+{
+    if (text != NULL && *text != '\0') {
+        RESULTDB_ROW(c->store, RESULTDB_ARTIFACT, resultdb_int(row), resultdb_text(name),
+                     resultdb_text(text));
+    }
+}
+
 static int store_summary(struct campaign *c, uint64_t number, const struct run_result *o)
 {
     const struct scenario *s = number_scenario(c, number);
@@ -101,6 +109,8 @@ static int store_summary(struct campaign *c, uint64_t number, const struct run_r
     if (err == 0) {
         run_save_summary(s, number_seed(c, number), c->options.build, &o->sum, whole, c->store,
                          row);
+        store_artifact(c, row, "files", o->files);
+        store_artifact(c, row, "cpu", o->cpu);
         run_save_figures(s, &o->figures, c->store, row);
         run_save_outcome(&o->outcome, c->options.target, c->mem, c->store, row);
         resultdb_rules_write(c->store, row, &o->sum.tally, c->options.rules);

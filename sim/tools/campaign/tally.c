@@ -128,6 +128,7 @@ static struct failed_run *add_run(struct campaign *c, struct kind *k, uint64_t n
     run->events = o->sum.events;
     run->ops = o->sum.ops;
     run->crashed = o->hits == NULL;
+    run->differs = k->verdict == VERDICT_NONDETERMINISTIC;
     run->rerun = number_rerun(c, number);
     if (k->runs.count == 1 || run_is_shorter(run, &k->runs.items[k->shortest])) {
         k->shortest = k->runs.count - 1;

@@ -18,8 +18,9 @@ struct resultdb_run {
     const char *architecture; /* see arch_name; "": an earlier release has not stored it */
     /* a line for each library of which this process has another version; NULL: none is known */
     const char *changed_libraries;
-    const char *path; /* path of the scenario, as given by the user */
-    struct slice text;
+    const char *path;          /* path of the scenario, as given by the user */
+    struct slice text;         /* empty in the summary of a run that passed */
+    const char *text_checksum; /* hash64 of that missing text, in hexadecimal; may be "" */
     const char *verdict;
     const char *fingerprint;
     const char *trace_hash;

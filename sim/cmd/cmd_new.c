@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "outfile/outfile.h"
 #include "scenario/name.h"
+#include "scenario/printed_command.h"
 #include "shipped/shipped.h"
 
 static const char body[] =
@@ -69,16 +70,21 @@ static int create(const char *given, bool is_service, struct mem *mem)
     struct buf why = {.mem = mem};
     int err = outfile_write(buf_cstr(&path), OUTFILE_NEW, buf_slice(&text), &why);
     if (err != 0) {
-        buf_printf(&said, "quorate: cannot create %s\n", buf_cstr(&why));
+        buf_printf(&said, "quorate: cannot create %s", buf_cstr(&why));
     } else if (is_service) {
-        buf_printf(&said,
-                   "wrote %s; add your checks, and run it with:\n  quorate campaign %s --on "
-                   "sim:etcd --seeds 1..20 --app service=COMMAND\n",
-                   buf_cstr(&word), buf_cstr(&word));
+        buf_printf(&said, "wrote %s; add your checks, and run it with:\n  ", buf_cstr(&word));
+        printed_command_write(
+            &(struct printed_command){.verb = "campaign",
+                                      .scenario = buf_cstr(&path),
+                                      .options =
+                                          " --on sim:etcd --seeds 1..20 --app service=COMMAND"},
+            &said);
     } else {
-        buf_printf(&said, "wrote %s; run it with: quorate run %s\n", buf_cstr(&word),
-                   buf_cstr(&word));
+        buf_printf(&said, "wrote %s; run it with: ", buf_cstr(&word));
+        printed_command_write(&(struct printed_command){.verb = "run", .scenario = buf_cstr(&path)},
+                              &said);
     }
+    buf_add_u8(&said, '\n');
     cmd_show(err != 0 ? stderr : stdout, &said);
     return err != 0 ? EXIT_INVALID : EXIT_PASS;
 }

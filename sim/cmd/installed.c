@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "campaign/campaign.h"
 #include "cmd.h"
+#include "scenario/printed_command.h"
 #include "scenario/scenario.h"
 #include "shipped/shipped.h"
 #include "topics.h"
@@ -279,13 +280,15 @@ static int list_scenarios(const struct listing *l, bool is_shipped, bool as_json
         cmd_json(&out);
     } else {
         buf_clear(&out);
+        printed_command_write(&(struct printed_command){.verb = "run"}, &out);
+        buf_add_u8(&out, ' ');
         if (is_shipped) {
             add_name_prefix(&out, l->folder);
             buf_add_str(&out, "NAME");
         } else {
             text_shell_path(&out, buf_cstr(&path));
         }
-        cmd_say(stdout, "\nRun one: quorate run %s\n", buf_cstr(&out));
+        cmd_say(stdout, "\nRun one: %s\n", buf_cstr(&out));
     }
     return good ? EXIT_PASS : EXIT_INVALID;
 }

@@ -9,6 +9,19 @@
 
 #define LEAD_NS SEC_NS /* by which gdb is attached before a failure that has no call */
 
+/* False for a culprit such as a command of a runbook. */
+static bool is_process(const struct journal *journal, const char *name)
+{
+    bool is_found = false;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        is_found |= strcmp(journal->members[i].spec->name, name) == 0;
+    }
+    for (size_t i = 0; i < journal->instance_count; i++) {
+        is_found |= strcmp(journal->instances[i].name, name) == 0;
+    }
+    return is_found;
+}
+
 /* Returns the culprit, or else an involved member or instance; NULL: there is none. */
 static const char *process_to_debug(const struct scene *scene)
 {
@@ -18,7 +31,7 @@ static const char *process_to_debug(const struct scene *scene)
         scene->call != CALL_NONE ? &journal->calls.calls.items[scene->call] : NULL;
     const uint64_t asked = call != NULL ? call_member_set(journal, call) & o->members : 0;
     if (o->culprit != NULL) {
-        return o->culprit;
+        return is_process(journal, o->culprit) ? o->culprit : NULL;
     }
     if (o->instances != 0) {
         return journal->instances[__builtin_ctzll(o->instances)].name;

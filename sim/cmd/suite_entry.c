@@ -114,4 +114,8 @@ void suite_entry_write(const char *path, const struct scenario *s, uint64_t seed
             write_key(row, values, out);
         }
     }
+    if (inputs.config_file == NULL && inputs.flags.count > 0) {
+        buf_add_str(out, "    # these flags are a copy; with `config-file: FILE` instead, the test "
+                         "follows your real settings\n");
+    }
 }

@@ -1,5 +1,7 @@
 #include "suite_file.h"
 
+#include <strings.h>
+
 #include "base/encoding.h"
 #include "base/text.h"
 #include "scenario/inputs.h"
@@ -159,9 +161,9 @@ static void add_value(struct reading *r, struct suite_entry *e, struct suite_set
 static void read_switch(struct reading *r, struct suite_entry *e, struct suite_setting setting,
                         const struct tree *t)
 {
-    if (strcmp(t->text, "true") == 0) {
+    if (strcasecmp(t->text, "true") == 0) {
         add_setting(r, e, setting);
-    } else if (strcmp(t->text, "false") != 0) {
+    } else if (strcasecmp(t->text, "false") != 0) {
         refuse_value(r, setting.option, t);
     }
 }

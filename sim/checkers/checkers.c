@@ -45,11 +45,12 @@ static void report_skip(struct journal *journal, const char *name, const char *r
 static struct checker_result run_checker(const struct facts *facts, const struct checker *checker)
 {
     struct journal *journal = facts->journal;
-    const char *reason = missing_precondition(journal, checker->rule); /* rules_end reports it */
-    if (reason != NULL) {
-        return (struct checker_result){checker->name, CHECKER_SKIPPED, reason};
+    const char *lack = missing_precondition(journal, checker->rule); /* rules_end reports it */
+    const char *reason = missing_input(journal, checker->inputs);
+    if (lack != NULL && !(checker->checks_so_far && reason == NULL &&
+                          rule_applies_so_far(journal, checker->rule))) {
+        return (struct checker_result){checker->name, CHECKER_SKIPPED, lack};
     }
-    reason = missing_input(journal, checker->inputs);
     if (reason != NULL) {
         report_skip(journal, checker->name, reason);
         return (struct checker_result){checker->name, CHECKER_SKIPPED, reason};
@@ -59,6 +60,9 @@ static struct checker_result run_checker(const struct facts *facts, const struct
     checker->check(facts);
     journal_recognise(journal, failures);
     bool failed = journal->failures.count > failures || journal->deferred.count > deferred;
+    if (lack != NULL && !failed) {
+        return (struct checker_result){checker->name, CHECKER_SKIPPED, lack};
+    }
     return (struct checker_result){checker->name, failed ? CHECKER_FAILED : CHECKER_PASSED, NULL};
 }
 

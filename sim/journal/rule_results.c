@@ -34,6 +34,11 @@ bool rule_applies(struct journal *journal, enum rule_name rule)
     return lacks == 0;
 }
 
+bool rule_applies_so_far(struct journal *journal, enum rule_name rule)
+{
+    return rule_applies(journal, rule) || journal->tally.rules[rule].lacks == NEEDS_WHOLE_RUN;
+}
+
 bool rule_needs(struct journal *journal, enum rule_name rule, enum need need, bool holds)
 {
     if (!holds) {
@@ -141,7 +146,7 @@ static void describe(struct journal *journal, struct failure *failure, enum rule
     const struct rule *row = rule_at(rule);
     const struct rule_parts parts = rule_parts(row);
     const char *group = journal_copy(journal, parts.group);
-    ASSERT(rule_applies(journal, rule));
+    ASSERT(rule_applies_so_far(journal, rule));
     journal->tally.rules[rule].broken++;
     failure->row = row;
     failure->match = (struct bug_match){0};

@@ -31,9 +31,10 @@ bool rules_write_unchecked(const struct rule_tally *tally, enum need need, struc
     size_t count = 0;
     for (size_t i = 0; i < RULE_COUNT; i++) {
         if (lacks_first(tally, i, need)) {
+            const bool has_cases = tally->rules[i].held + tally->rules[i].broken > 0;
             list_next(&list);
-            buf_printf(&list, "%s%s", rule_at(i)->id, tally->rules[i].held > 0 ? " (in part)" : "");
-            partly += tally->rules[i].held > 0;
+            buf_printf(&list, "%s%s", rule_at(i)->id, has_cases ? " (in part)" : "");
+            partly += has_cases;
             count++;
         }
     }

@@ -25,7 +25,7 @@ static struct failure *fail_end(struct journal *journal, enum rule_name rule, st
 static void check_number(struct journal *journal, enum rule_name rule, const struct compare *c,
                          const char *what, int64_t got)
 {
-    if (c->op == COMPARE_NONE || !rule_applies(journal, rule)) {
+    if (c->op == COMPARE_NONE || !rule_applies_so_far(journal, rule)) {
         return;
     }
     if (scenario_compare(c, got)) {
@@ -79,6 +79,15 @@ static void check_roles(struct journal *journal, const struct end_expect *e)
     }
 }
 
+/* Checks a number that the rest of the timeline can only raise. */
+static void check_growing(struct journal *journal, enum rule_name rule, const struct compare *c,
+                          const char *what, int64_t got)
+{
+    if (!timeline_is_cut(journal) || is_exceeded_for_good(c, got)) {
+        check_number(journal, rule, c, what, got);
+    }
+}
+
 void check_ends(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
@@ -87,21 +96,26 @@ void check_ends(const struct facts *facts)
         ok +=
             journal->ops.items[i].return_ns != NEVER_NS && journal->ops.items[i].outcome == LOAD_OK;
     }
-    int64_t whole = journal->end_ns - journal->zero_ns;
+    const bool is_cut = timeline_is_cut(journal);
+    int64_t whole = (is_cut ? journal->until_ns : journal->end_ns) - journal->zero_ns;
     int64_t may = oracle_track_share(&journal->oracle.predicted, ORACLE_MAY, journal->zero_ns,
                                      journal->end_ns);
     for (size_t i = 0; i < journal->s->end_count; i++) {
         const struct end_expect *e = &journal->s->ends[i];
-        check_leader(journal, e);
-        check_number(journal, RULE_EXPECT_END, &e->voters, "voters",
-                     (int64_t)journal->newest.voter_count);
-        check_number(journal, RULE_EXPECT_END, &e->quorum, "quorum",
-                     (int64_t)oracle_quorum(journal->newest.voter_count));
-        check_number(journal, RULE_EXPECT_END, &e->ops_ok, "ops-ok", ok);
+        if (!is_cut) {
+            check_leader(journal, e);
+            check_number(journal, RULE_EXPECT_END, &e->voters, "voters",
+                         (int64_t)journal->newest.voter_count);
+            check_number(journal, RULE_EXPECT_END, &e->quorum, "quorum",
+                         (int64_t)oracle_quorum(journal->newest.voter_count));
+        }
+        check_growing(journal, RULE_EXPECT_END, &e->ops_ok, "ops-ok", ok);
         /* The percentage is rounded up, so that 15.1 % is not accepted as 15 %. */
-        check_number(journal, RULE_EXPECT_MAY, &e->oracle_may, "oracle-may",
-                     whole > 0 ? (may * 100 + whole - 1) / whole : 0);
-        check_roles(journal, e);
+        check_growing(journal, RULE_EXPECT_MAY, &e->oracle_may, "oracle-may",
+                      whole > 0 && may > 0 ? (may * 100 - 1) / whole + 1 : 0);
+        if (!is_cut) {
+            check_roles(journal, e);
+        }
     }
 }
 

@@ -8,6 +8,7 @@ struct figure_checking {
     const char *during; /* the interval as it stands in the file; NULL: the whole timeline */
     int64_t from_ns;
     int64_t to_ns;
+    bool is_final; /* see span_is_final */
 };
 
 static const char *subject_of(struct journal *journal, enum figure_kind kind, size_t group)
@@ -58,7 +59,7 @@ static void fail_missed(struct figure_checking *j, const struct figure_expect *e
     const char *subject = subject_of(j->journal, e->kind, group);
     begin_text(j, subject, &text);
     buf_add_str(&text, " was not as expected");
-    if (f->bounds.unseen != 0) {
+    if (f->bounds.unseen != 0 && !j->journal->cut_short) {
         figure_write_bounds(f, &got);
     } else if (figure_types[e->kind].unit == UNIT_DURATION) {
         char exact[32];
@@ -66,6 +67,9 @@ static void fail_missed(struct figure_checking *j, const struct figure_expect *e
         buf_add_str(&got, exact);
     } else {
         figure_write(e->kind, value, &got);
+    }
+    if (j->journal->cut_short && f->bounds.lower != f->bounds.upper) {
+        buf_add_str(&got, " so far, and the rest of the run cannot meet the limit");
     }
     struct buf why = {.mem = j->journal->mem};
     figures_explain_leaders(j->journal, f, j->from_ns, j->to_ns, &why);
@@ -97,7 +101,9 @@ static void check_value(struct figure_checking *j, const struct figure_expect *e
 {
     const enum limit_result result = figure_against(f, e);
     if (result == LIMIT_UNDECIDED) {
-        fail_undecided(j, e, f);
+        if (!j->journal->cut_short) {
+            fail_undecided(j, e, f);
+        }
         return;
     }
     rule_held(j->journal, RULE_EXPECT_BOUNDS);
@@ -188,6 +194,15 @@ static void check_missing(struct figure_checking *j, const struct figure_expect 
                                 .origin = {.from_ns = j->from_ns, .to_ns = j->to_ns}});
 }
 
+/* The first call of an application gives it figures for earlier intervals too, and a watcher may
+ * get the events of earlier puts. */
+static bool stays_missing(const struct figure_checking *j, enum figure_kind kind)
+{
+    const bool may_appear = figure_types[kind].scopes == OF_CALLS ||
+                            kind == FIGURE_WATCH_DELAY_P99 || kind == FIGURE_WATCH_DELAY_MAX;
+    return j->is_final && !(j->journal->cut_short && may_appear);
+}
+
 static void check_one(struct figure_checking *j, const struct figure_expect *e)
 {
     const struct scenario *s = j->journal->s;
@@ -206,19 +221,22 @@ static void check_one(struct figure_checking *j, const struct figure_expect *e)
     }
     if (found && missing == e->group) {
         rule_held(j->journal, RULE_EXPECT_ATTEMPTS);
-    } else {
+    } else if (stays_missing(j, e->kind)) {
         check_missing(j, e, missing);
     }
 }
 
 static void check_list(struct journal *journal, const struct figure_expects *list,
-                       const char *during, int64_t from_ns, int64_t to_ns)
+                       const char *during, struct span span)
 {
     if (list->count == 0) {
         return;
     }
-    struct figure_checking j = {journal, figures_during(journal, from_ns, to_ns), during, from_ns,
-                                to_ns};
+    const struct figures figures =
+        journal->cut_short ? figures_so_far(journal, span.from_ns, span.to_ns, span.rest_ns)
+                           : figures_during(journal, span.from_ns, span.to_ns);
+    struct figure_checking j = {journal,      figures,    during,
+                                span.from_ns, span.to_ns, span_is_final(journal, &span)};
     for (size_t i = 0; i < list->count; i++) {
         check_one(&j, &list->items[i]);
     }
@@ -262,16 +280,15 @@ void check_expected_figures(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->s->end_count; i++) {
-        check_list(journal, &journal->s->ends[i].figures, NULL, journal->zero_ns, journal->end_ns);
+        check_list(journal, &journal->s->ends[i].figures, NULL, span_of_timeline(journal));
     }
     for (size_t i = 0; i < journal->s->interval_count; i++) {
         const struct interval_expect *e = &journal->s->intervals[i];
-        int64_t from_ns = journal_point_ns(journal, &e->from);
-        int64_t to_ns = journal_point_ns(journal, &e->to);
-        if (e->figures.count > 0 && (from_ns == NEVER_NS || to_ns == NEVER_NS)) {
+        const struct span span = span_of_interval(journal, e);
+        if (span.from_ns != NEVER_NS && span.to_ns != NEVER_NS) {
+            check_list(journal, &e->figures, e->text, span);
+        } else if (e->figures.count > 0) {
             fail_open_interval(journal, e);
-        } else {
-            check_list(journal, &e->figures, e->text, from_ns, to_ns);
         }
     }
 }

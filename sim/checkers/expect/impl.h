@@ -17,6 +17,23 @@ struct rewording {
     const char *today;
 };
 
+/* cut_run.c */
+/* The part of an interval that the run has covered. A time that is not known is NEVER_NS. */
+struct span {
+    int64_t from_ns;
+    int64_t to_ns;
+    int64_t rest_ns; /* at most so much more belongs to it in the whole run; INT64_MAX: no limit */
+};
+
+/* True if the timeline would have gone on. A run may also be cut short after its timeline. */
+bool timeline_is_cut(const struct journal *journal);
+struct span span_of_timeline(const struct journal *journal);
+struct span span_of_interval(const struct journal *journal, const struct interval_expect *e);
+/* True if the whole run has no further request or response for this span. */
+bool span_is_final(const struct journal *journal, const struct span *span);
+/* True if neither the count nor any higher one meets the limit. */
+bool is_exceeded_for_good(const struct compare *limit, int64_t count);
+
 /* evidence.c */
 /* Leaves it to the campaign to require that some run has seen `what`. */
 void add_evidence(struct journal *journal, const char *what, bool is_seen, size_t chances);

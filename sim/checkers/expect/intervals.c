@@ -11,6 +11,7 @@ struct interval_checking {
     enum service service;
     int64_t from;
     int64_t to;
+    bool is_final; /* see span_is_final */
     int64_t bound;
     int64_t quiet_until; /* no step has acted between the end of the interval and this time */
     size_t attempts;
@@ -124,6 +125,9 @@ static void fail_interval(struct interval_checking *j)
 
 void fail_open_interval(struct journal *journal, const struct interval_expect *e)
 {
+    if (timeline_is_cut(journal)) {
+        return; /* the step may still finish */
+    }
     const char *text = journal_text(
         journal, "the interval %s has no beginning or no end: a step that it names did not finish",
         e->text);
@@ -135,15 +139,41 @@ static bool is_demanded(const struct interval_expect *e, enum service service)
     return e->demand[service] != DEMAND_NONE && e->demand[service] != DEMAND_MAY;
 }
 
+/* True if the rest of a run that was cut short may bring enough requests from other clients than
+ * those of `load` with lasting connections. */
+static bool may_get_other_requests(const struct interval_checking *j)
+{
+    const struct journal *journal = j->journal;
+    const struct scenario *s = journal->s;
+    const int64_t probe_ns[SERVICE_COUNT] = {[SERVICE_WRITES] = s->probe.put_ns,
+                                             [SERVICE_LINEARIZABLE] = s->probe.get_ns,
+                                             [SERVICE_SERIALIZABLE] = s->probe.serializable_ns};
+    bool has_source = probe_ns[j->service] != 0 || journal->draws;
+    size_t commands = 0;
+    for (size_t i = 0; i < s->load_count; i++) {
+        has_source |= s->loads[i].fresh;
+    }
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct step *step = &s->steps[i];
+        if (step->action.kind == ACTION_CTL) {
+            has_source |= step->trigger.kind == TRIGGER_EVERY || step->trigger.each;
+            commands += journal->steps[i].phase != STEP_FINISHED;
+        }
+    }
+    return has_source || j->attempts + commands >= ATTEMPTS_MIN;
+}
+
 /* Goes through the requests of the interval, unless it lacks its beginning or its end. */
 static struct interval_checking look_at(struct journal *journal, const struct interval_expect *e,
                                         enum service service)
 {
+    const struct span span = span_of_interval(journal, e);
     struct interval_checking j = {.journal = journal,
                                   .e = e,
                                   .service = service,
-                                  .from = journal_point_ns(journal, &e->from),
-                                  .to = journal_point_ns(journal, &e->to)};
+                                  .from = span.from_ns,
+                                  .to = span.to_ns,
+                                  .is_final = span_is_final(journal, &span)};
     if (j.from == NEVER_NS || j.to == NEVER_NS) {
         return j;
     }
@@ -157,7 +187,8 @@ static struct interval_checking look_at(struct journal *journal, const struct in
     /* A client of `load` with a lasting connection may take longer, because it has to reconnect. So
      * it only counts for *must* if the other requests are too few. */
     check_ops(&j, e->demand[service] == DEMAND_CANNOT);
-    if (j.wrong == NULL && j.attempts < ATTEMPTS_MIN) {
+    if (j.wrong == NULL && j.attempts < ATTEMPTS_MIN &&
+        (j.is_final || !may_get_other_requests(&j))) {
         j.attempts = j.open = 0;
         check_ops(&j, true);
     }
@@ -189,6 +220,9 @@ static void check_interval(struct journal *journal, const struct interval_expect
     struct interval_checking j = look_at(journal, e, service);
     if (j.from == NEVER_NS || j.to == NEVER_NS) {
         fail_open_interval(journal, e);
+        return;
+    }
+    if (j.wrong == NULL && !j.is_final) {
         return;
     }
     rule_held(journal, RULE_EXPECT_INTERVAL);

@@ -113,15 +113,34 @@ static void check_lost(struct journal *journal, size_t step)
         }
         entered = true;
         bool known = !journal->epochs.items[i].polled || journal->epochs.items[i].first != 0;
+        if (timeline_is_cut(journal) &&
+            !(known && is_exceeded_for_good(lost, (int64_t)epoch_lost(journal, i)))) {
+            continue; /* the old cluster may acknowledge more writes */
+        }
         if (known && scenario_compare(lost, (int64_t)epoch_lost(journal, i))) {
             rule_held(journal, RULE_EPOCH_LOST);
         } else if (!accepts_any(lost)) {
             fail(journal, i, lost->at, expected);
         }
     }
-    if (!entered) {
+    if (!entered && !timeline_is_cut(journal)) {
         fail(journal, SIZE_MAX, lost->at, expected);
     }
+}
+
+/* True if the timeline was cut before the members of a step with `lost` entered a new epoch. */
+static bool may_become_expected(const struct journal *journal)
+{
+    for (size_t i = 0; i < journal->s->step_count && timeline_is_cut(journal); i++) {
+        bool is_pending = journal->s->steps[i].expect.lost.op != COMPARE_NONE;
+        for (size_t epoch = 1; epoch < journal->epochs.count && is_pending; epoch++) {
+            is_pending = !step_enters(journal, i, epoch);
+        }
+        if (is_pending) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Compares the writes that each new epoch lacks with `expect: {lost: …}`. Without this expectation
@@ -143,7 +162,8 @@ void check_lost_writes(const struct facts *facts)
                               journal->members[epoch->member].spec->name));
             continue;
         }
-        if (is_expected(journal, i) || (epoch->origin != EPOCH_RECOVERED && !epoch->served)) {
+        if (is_expected(journal, i) || may_become_expected(journal) ||
+            (epoch->origin != EPOCH_RECOVERED && !epoch->served)) {
             continue;
         }
         if (epoch_lost(journal, i) == 0) {

@@ -267,6 +267,21 @@ static void check_endless(struct journal *journal, size_t index)
     end_step(journal, index);
 }
 
+/* True if a command that still runs has already taken too long, or printed something else. */
+static bool has_failed_already(const struct journal *journal, size_t index)
+{
+    const struct step_record *st = &journal->steps[index];
+    const struct range *took = &journal->s->steps[index].expect.took;
+    if (st->client == NULL || (st->phase != STEP_FIRED && !st->endless)) {
+        return false;
+    }
+    const struct op *op = &journal->ops.items[st->op];
+    const bool is_late = took->present && op->return_ns == NEVER_NS &&
+                         journal->end_ns - op->call_ns - journal->platform.slack_ns > took->high;
+    return is_late || (st->endless && st->expect->stdout_text != NULL &&
+                       !slice_starts_with(slice_str(st->expect->stdout_text), st->output));
+}
+
 /* Checks the steps that have not fired or not finished by the end of the timeline. */
 void check_leftovers(const struct facts *facts)
 {
@@ -277,7 +292,8 @@ void check_leftovers(const struct facts *facts)
         const struct trigger *trigger = &journal->s->steps[i].trigger;
         bool recurs = trigger->kind == TRIGGER_EVERY || trigger->each;
         is_blocked |= st->checked && !st->met && st->finished_ns == NEVER_NS;
-        if (is_blocked && st->phase == STEP_WAITING) {
+        if (timeline_is_cut(journal) ? !has_failed_already(journal, i)
+                                     : is_blocked && st->phase == STEP_WAITING) {
             continue;
         }
         /* A command such as `watch` never lets its step fire again. */

@@ -101,11 +101,14 @@ void check_untested(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct scenario *s = journal->s;
-    note_untested_relays(facts);
+    const bool is_cut = timeline_is_cut(journal);
+    if (!is_cut) {
+        note_untested_relays(facts);
+    }
     check_skipped(journal);
     for (size_t i = 0; i < s->step_count; i++) {
         const struct step *step = &s->steps[i];
-        if (step->drawn) {
+        if (step->drawn || (is_cut && !journal->steps[i].checked)) {
             continue;
         }
         if (step->trigger.each || step->trigger.kind == TRIGGER_EVERY) {
@@ -115,7 +118,7 @@ void check_untested(const struct facts *facts)
             check_command(journal, step, &journal->steps[i]);
         }
     }
-    for (size_t i = 0; i < s->interval_count; i++) {
+    for (size_t i = 0; i < s->interval_count && !is_cut; i++) {
         if (journal_point_ns(journal, &s->intervals[i].to) > journal->end_ns + MS_NS) {
             note_untested(journal, s->intervals[i].at, "the interval ends after the timeline");
         }

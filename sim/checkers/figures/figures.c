@@ -25,7 +25,7 @@ int64_t figure_overlap_ns(const struct measuring *m, int64_t from_ns, int64_t to
 
 bool figure_has_first_wait(const struct measuring *m, int64_t held_ns)
 {
-    return m->from_ns > m->journal->zero_ns || held_ns >= m->to_ns;
+    return m->from_ns > m->journal->zero_ns || (held_ns >= m->to_ns && m->rest_ns == 0);
 }
 
 void measure_group(struct measuring *m, size_t group)
@@ -48,12 +48,12 @@ void measure_group(struct measuring *m, size_t group)
     }
 }
 
-struct figures figures_during(const struct journal *journal, int64_t from_ns, int64_t to_ns)
+static struct figures measure_all(struct measuring m)
 {
-    struct measuring m = {.journal = journal,
-                          .from_ns = from_ns > journal->zero_ns ? from_ns : journal->zero_ns,
-                          .to_ns = to_ns < journal->end_ns ? to_ns : journal->end_ns,
-                          .figures = {.mem = journal->mem}};
+    const struct journal *journal = m.journal;
+    m.from_ns = MAX(m.from_ns, journal->zero_ns);
+    m.to_ns = MIN(m.to_ns, journal->end_ns);
+    m.figures.mem = journal->mem;
     if (m.from_ns >= m.to_ns) {
         return m.figures;
     }
@@ -64,7 +64,25 @@ struct figures figures_during(const struct journal *journal, int64_t from_ns, in
         measure_group(&m, group);
     }
     measure_group(&m, GROUP_COMMAND);
+    for (size_t i = 0; i < m.figures.list.count && m.is_provisional; i++) {
+        widen_for_rest_of_run(&m, &m.figures.list.items[i]);
+    }
     return m.figures;
+}
+
+struct figures figures_during(const struct journal *journal, int64_t from_ns, int64_t to_ns)
+{
+    return measure_all((struct measuring){.journal = journal, .from_ns = from_ns, .to_ns = to_ns});
+}
+
+struct figures figures_so_far(const struct journal *journal, int64_t from_ns, int64_t to_ns,
+                              int64_t rest_ns)
+{
+    return measure_all((struct measuring){.journal = journal,
+                                          .from_ns = from_ns,
+                                          .to_ns = to_ns,
+                                          .is_provisional = true,
+                                          .rest_ns = rest_ns});
 }
 
 struct figures figures_of_run(const struct journal *journal)

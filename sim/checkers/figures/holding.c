@@ -65,7 +65,8 @@ static struct gaps gaps_of(const struct measuring *m, size_t group, size_t numbe
         changed_ns = c->time_ns;
         ever = true;
     }
-    if (holders == 0) {
+    if (holders == 0 && (ever || figure_has_first_wait(m, journal->end_ns) ||
+                         was_hindered(journal, group, journal->end_ns))) {
         add_gap(m, &gaps, changed_ns, journal->end_ns);
         gaps.is_open = true;
         gaps.open_ns = figure_overlap_ns(m, changed_ns, journal->end_ns);

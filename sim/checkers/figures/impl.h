@@ -13,7 +13,23 @@ struct measuring {
     int64_t from_ns;
     int64_t to_ns;
     struct figures figures;
+    bool is_provisional; /* see figures_so_far, also for rest_ns */
+    int64_t rest_ns;
 };
+
+/* A pause of this length belongs to an outage if a client that keeps sending requests fails again
+ * after it. */
+#define REPETITION_NS (5 * SEC_NS)
+/* More than a run can send, and still small enough to be multiplied by SHARE_WHOLE. */
+#define REQUESTS_UNBOUNDED (INT64_C(1) << 40)
+
+/* provisional.c */
+/* Returns how many requests a group of `load` or `probe` can send at most in m->rest_ns. */
+int64_t later_requests(const struct measuring *m, size_t group);
+void widen_for_rest_of_run(const struct measuring *m, struct figure *f);
+
+/* leadership.c: returns how late the journal may learn of a change of roles. */
+int64_t roles_delay_ns(const struct journal *journal);
 
 /* figures.c */
 /* Adds a figure that is known exactly. */
@@ -43,6 +59,7 @@ struct durations {
     struct times ended;
     struct times open;  /* how long each has lasted so far */
     enum unseen unseen; /* what the open ones wait for */
+    size_t later;       /* so many more may begin if the run was cut short */
 };
 
 /* percentiles.c: adds the figure unless no duration counts for its value. An open one does if it is

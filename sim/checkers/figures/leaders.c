@@ -64,7 +64,7 @@ static bool is_measured(const struct measuring *m, const struct lead *lead)
 static bool was_hindered(const struct measuring *m, const struct lead *first)
 {
     const struct journal *journal = m->journal;
-    bool hindered = first->to_ns == journal->end_ns || figure_has_first_wait(m, first->to_ns);
+    bool hindered = figure_has_first_wait(m, first->to_ns);
     for (size_t i = 0; i < journal->faults.count; i++) {
         const struct fault *fault = &journal->faults.items[i];
         hindered = hindered || (fault_harms(fault) && fault->from_ns < first->to_ns);

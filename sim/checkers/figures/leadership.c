@@ -118,6 +118,14 @@ static int64_t count_hidden_elections(const struct measuring *m)
     return count;
 }
 
+int64_t roles_delay_ns(const struct journal *journal)
+{
+    if (journal_can(journal, SEES_ELECTIONS)) {
+        return 0;
+    }
+    return journal->system->has_grpc_clients ? POLL_NS : STORE_POLL_NS;
+}
+
 /* Returns how long before a poll the member was last asked. `last` is what it had reported. */
 static int64_t poll_pause_ns(const struct journal *journal, const struct role_change *last)
 {

@@ -7,7 +7,8 @@
 static bool reaches(const struct journal *journal, const struct figure *figure, int64_t from_ns,
                     int64_t to_ns)
 {
-    struct measuring m = {journal, from_ns, to_ns, {.mem = journal->mem}};
+    struct measuring m = {
+        .journal = journal, .from_ns = from_ns, .to_ns = to_ns, .figures.mem = journal->mem};
     measure_group(&m, figure->group);
     const struct figure *found = figures_find(&m.figures, figure->kind, figure->group);
     const bool has_value = found != NULL && found->value >= figure->value;

@@ -8,8 +8,6 @@
 
 /* A pause after a failed attempt belongs to the outage if it is as short as a retry's back-off. */
 #define BACKOFF_NS SEC_NS
-/* The pause may be this long if a client that keeps sending requests fails again after it. */
-#define REPETITION_NS (5 * SEC_NS)
 
 static int by_start(const void *a, const void *b, void *ctx)
 {

@@ -29,6 +29,16 @@ static int64_t percentile_of(const struct durations *d, size_t first, size_t per
     return ns;
 }
 
+/* Open and later durations may be of any length, or be left out, as a refused request is. */
+static struct bounds provisional_bounds(const struct durations *d, size_t percent)
+{
+    const size_t unknown = d->open.count + d->later;
+    const size_t rank = figures_rank(d->ended.count + unknown, percent);
+    return (struct bounds){rank >= unknown ? d->ended.items[rank - unknown] : 0,
+                           rank < d->ended.count ? d->ended.items[rank] : FIGURE_UNBOUNDED,
+                           d->unseen};
+}
+
 void figure_add_percentile(struct measuring *m, enum figure_kind kind, size_t group,
                            const struct durations *d, int64_t patience_ns)
 {
@@ -45,5 +55,6 @@ void figure_add_percentile(struct measuring *m, enum figure_kind kind, size_t gr
     const struct bounds bounds = {percentile_of(d, 0, percent),
                                   rank < d->ended.count ? d->ended.items[rank] : FIGURE_UNBOUNDED,
                                   unseen_after(waited_ns, d->unseen)};
-    figure_add_bounded(m, kind, group, percentile_of(d, young, percent), bounds);
+    figure_add_bounded(m, kind, group, percentile_of(d, young, percent),
+                       m->is_provisional ? provisional_bounds(d, percent) : bounds);
 }

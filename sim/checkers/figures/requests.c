@@ -76,7 +76,7 @@ bool request_counts(const struct measuring *m, const struct op *op, size_t group
 static void measure_latency(struct measuring *m, size_t group, int64_t patience_ns)
 {
     const struct journal *journal = m->journal;
-    struct durations took = {.unseen = UNSEEN_RESPONSE};
+    struct durations took = {.unseen = UNSEEN_RESPONSE, .later = (size_t)later_requests(m, group)};
     ARRAY_EACH (op, journal->ops) {
         const bool ended = request_ended(journal, op);
         if (is_sent_by(m, op, group) && op->service != SERVICE_COUNT &&
@@ -119,6 +119,9 @@ void measure_requests(struct measuring *m, size_t group)
     }
     const unsigned unseen =
         waited_ns > patience_ns ? UNSEEN_RESPONSE : unseen_after(waited_ns, UNSEEN_RESPONSE);
+    const int64_t later = later_requests(m, group);
+    sent += later;
+    open += later;
     figure_add_bounded(m, FIGURE_REQUESTS, group, counted, (struct bounds){counted, sent, unseen});
     figure_add_bounded(
         m, FIGURE_SERVED, group, served * SHARE_WHOLE / counted,

@@ -181,6 +181,8 @@ void measure_watch_staleness(struct measuring *m, size_t group)
             int64_t late_ns =
                 (at_ns < journal->end_ns ? at_ns : journal->end_ns) - puts.items[i].received_ns;
             stale_ns = late_ns > stale_ns ? late_ns : stale_ns;
+            /* In the rest of the run, the client may still read all keys again. */
+            skipped &= !m->is_provisional || at_ns != INT64_MAX;
             missed += skipped;
             awaited += !skipped && at_ns == INT64_MAX;
             most_stale_ns =

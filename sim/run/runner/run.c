@@ -454,6 +454,20 @@ static void warm_up_until_ready(struct run *run)
     run_diverge(run, run->diverge_ns, run->diverge_variant);
 }
 
+/* A timeline without `until` may be over before options.until_ns. It is then checked like any
+ * other, and the run is cut in a later phase. */
+static void postpone_cut(struct run *run)
+{
+    struct journal *journal = run->journal;
+    const bool is_over =
+        journal->phase == RUN_TIMELINE && journal->stopping && !journal->timeline_incomplete;
+    if (is_over && journal->cut_short && !run->is_cut && journal->options.until_ns != INT64_MAX) {
+        journal->cut_short = false;
+        run_cut_at(run,
+                   MAX(journal->options.until_ns, journal_time(journal, journal_now(journal))));
+    }
+}
+
 void run_go(struct run *run)
 {
     run_start_clocks(run);
@@ -470,6 +484,7 @@ void run_go(struct run *run)
     if (!run->journal->stopping || journal_can(run->journal, SEES_EVENTS)) {
         run_loop(run, until);
     }
+    postpone_cut(run);
     end_timeline(run);
     run_phases(run, BEFORE_END);
     run->journal->phase = RUN_OVER;

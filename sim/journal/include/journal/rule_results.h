@@ -37,6 +37,8 @@ struct breach {
 
 /* True if the run has the preconditions of the rule. Otherwise it lists the rule as not checked. */
 bool rule_applies(struct journal *journal, enum rule_name rule);
+/* Like rule_applies, but also true if the run lacks only its end. */
+bool rule_applies_so_far(struct journal *journal, enum rule_name rule);
 
 /* The same for a precondition of one case, which the rule's row must list. Returns `holds`. */
 bool rule_needs(struct journal *journal, enum rule_name rule, enum need need, bool holds);

@@ -25,7 +25,10 @@ struct checker {
      * rule_applies for those of its rules that have others. RULE_COUNT: it only needs etcd's API.
      */
     size_t rule;
-    unsigned inputs;           /* INPUT_…: it is skipped, with a caveat, if the run lacks one */
+    unsigned inputs; /* INPUT_…: it is skipped, with a caveat, if the run lacks one */
+    /* It also runs if an option has cut the run short, and then reports only the violations that
+     * the rest of the run could not undo. */
+    bool checks_so_far;
     const struct system *only; /* runs on other systems do not list it; NULL: all do */
 };
 

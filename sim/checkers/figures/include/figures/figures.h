@@ -131,6 +131,12 @@ struct figures {
 /* Computes the figures for the engine times from `from_ns` to before `to_ns`. The timeline must
  * have ended. Free the result with figures_fini. */
 struct figures figures_during(const struct journal *journal, int64_t from_ns, int64_t to_ns);
+/* Like figures_during for a run that was cut short, in which the interval would have gone on for at
+ * most `rest_ns` (INT64_MAX: no limit). The bounds allow for all that could still happen. */
+struct figures figures_so_far(const struct journal *journal, int64_t from_ns, int64_t to_ns,
+                              int64_t rest_ns);
+/* True if a read or write that was sent before this time is open. */
+bool figures_have_open_request(const struct journal *journal, int64_t before_ns);
 /* Like figures_during for the whole timeline. There are none if the run ended in the warm-up. */
 struct figures figures_of_run(const struct journal *journal);
 void figures_fini(struct figures *figures);

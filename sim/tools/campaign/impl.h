@@ -198,6 +198,7 @@ struct goal_sum {
     char *name;       /* "SCENARIO: " and the name of the app_goal */
     uint64_t runs;    /* that have reached it */
     bool is_evidence; /* see struct evidence; it is only shown if it is missed */
+    bool is_timeline; /* the evidence that a run has got beyond its warm-up */
     uint64_t chances;
 };
 
@@ -614,8 +615,8 @@ void baseline_json(const struct campaign *c, struct json *j);
 
 /* goals.c */
 /* Appends the goals of a run as a text for goals_add. */
-void goals_pack(const struct run_summary *sum, struct buf *out);
-void goals_add(struct campaign *c, const struct scenario *s, const char *packed);
+void goals_pack(const struct run *run, const struct run_summary *sum, struct buf *out);
+void goals_add(struct campaign *c, size_t part, const struct run_result *result);
 /* True if the goal is reached, or has had enough chances. */
 bool goal_is_decided(const struct goal_sum *goal);
 /* True if no run has reached some goal. Shards leave that to `merge`. */

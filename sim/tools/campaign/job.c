@@ -208,7 +208,7 @@ void job_report(struct campaign *c, const struct job *job, struct run *run, stru
     run_functions(run, &reason);
     add_text(out, buf_cstr(&reason));
     buf_clear(&reason);
-    goals_pack(&sum, &reason);
+    goals_pack(run, &sum, &reason);
     add_text(out, buf_cstr(&reason));
     buf_clear(&reason);
     if (c->options.has_baseline) {

@@ -283,7 +283,7 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o)
     stalls_add(c, number, sum);
     focus_add(c, o);
     situations_add(c, &sum->situations);
-    goals_add(c, part->s, o->goals);
+    goals_add(c, number_part(c, number), o);
     functions_add(c, o->functions);
     rule_sums_add(&c->rules, &sum->tally);
     c->settles[sum->settle]++;

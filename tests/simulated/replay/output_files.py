@@ -48,6 +48,17 @@ class SingleFiles(Case):
         self.quorate("record", file, "-o", "suite.sh")
         self.assertIn("scenario:", self.read("suite.sh"))
 
+    def test_a_report_for_ci_replaces_only_its_own_format(self):
+        campaign = "campaign", self.scenario(FAILING), "--seeds", "1..1", "--jobs", "1"
+        self.write("first.yaml", "# <testsuites>\nversion: 2\n")
+        for option, of_another_tool in ("--junit", "<?xml version='1.0'?><testsuite/>"), ("--code-quality", "[ ]"):
+            self.assertNotIn("unmet", self.refused("first.yaml", *campaign, option, "first.yaml"))
+            for text in "", of_another_tool:
+                self.write("report", text)
+                self.quorate(*campaign, option, "report", code=UNMET)
+                self.assertIn("voters", self.read("report"))
+            self.quorate(*campaign, option, "report", code=UNMET)
+
     def test_links_and_permissions_stay(self):
         file = self.scenario(SHORT)
         (self.dir / "sub").mkdir()

@@ -28,14 +28,15 @@ int resultdb_tests_note(struct resultdb *store, int64_t *count)
     return err == 0 ? resultdb_ask(store, "SELECT count(*) FROM other.test", count) : err;
 }
 
-/* The files of this merge replace what earlier merges have left. Among them, a pass never replaces
- * a failure, so that the result does not depend on their order. */
+/* If an earlier merge had the same shard, the suite has run again, and none of its old shards may
+ * stand in for a missing one. Among the files of this merge, a pass never replaces a failure. */
 int resultdb_tests_copy(struct resultdb *store)
 {
     return resultdb_sql(
         store, "CREATE TEMP TABLE IF NOT EXISTS copied_shard (suite TEXT, shard INTEGER);"
-               "DELETE FROM main.test WHERE (suite, shard) IN (SELECT suite, shard FROM other.test "
-               "EXCEPT SELECT * FROM copied_shard);"
+               "WITH old AS (SELECT suite, shard FROM main.test EXCEPT SELECT * FROM copied_shard) "
+               "DELETE FROM main.test WHERE (suite, shard) IN old AND suite IN "
+               "(SELECT suite FROM other.test WHERE (suite, shard) IN old);"
                "INSERT INTO copied_shard SELECT DISTINCT suite, shard FROM other.test;"
                "INSERT INTO main.test SELECT * FROM other.test WHERE true ORDER BY rowid ON "
                "CONFLICT DO UPDATE SET "

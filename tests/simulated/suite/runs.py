@@ -189,6 +189,8 @@ class Runbooks(Case):
         self.assertEqual(self.verdicts("--shard 2/2"), {"good": "pass", "bad": "elsewhere"})
         self.shell("quorate merge --verdict -o half.db quorate-results/shard-2-of-2/results.db", UNFINISHED)
         self.assertIn("runbook/quorum/add", self.shell("quorate merge --verdict -o all.db quorate-results/*/*.db", UNMET))
+        self.assertIn("shard 1 of 2 is missing",  # on the next night, its old verdict does not count
+                      self.shell("quorate merge --verdict -o all.db quorate-results/shard-2-of-2/*.db", UNFINISHED))
 
     def test_a_table_that_the_time_cuts_short_does_not_pass(self):
         self.write("quorate.yaml", "tests: {put: {runbook: etcdctl put a b, members: 1, faults: [interrupt, lose-response]}}")

@@ -151,7 +151,7 @@ static void test_run_without_memory_says_what_was_too_large(void **state)
     give(pool, 1, DEVOUR, false);
     struct pool_result result = wait_for(pool);
     assert_true(result.crashed);
-    job_crashed(mem_pool_mem(memory), &s, &result, &outcome);
+    job_take(&(struct campaign){.mem = mem_pool_mem(memory)}, &s, &result, &outcome);
     assert_string_equal(outcome.fingerprint, "process/out-of-memory/big");
     assert_int_equal(outcome.sum.verdict, VERDICT_UNDECIDED);
     evidence_note(&outcome.sum.tally);

@@ -225,11 +225,11 @@ CREATE TABLE IF NOT EXISTS failure_state ( -- the failures that an attempt has r
 );
 
 CREATE TABLE IF NOT EXISTS test ( -- a test of the last `quorate test`, in one shard
-    suite        TEXT NOT NULL,    -- hash of its file, selected tests, --seeds, build and number of shards
+    suite        TEXT NOT NULL,    -- hash of its file, selected tests, their programs, --seeds, build and number of shards
     shard        INTEGER NOT NULL, -- from 1
     shards       INTEGER NOT NULL, -- of the suite
     name         TEXT NOT NULL,    -- of the test; or of the file, if that has errors
-    verdict      TEXT NOT NULL,    -- 'unfinished' until it has run; 'elsewhere' if other shards have all its runs
+    verdict      TEXT NOT NULL,    -- 'unfinished' until it has run; 'elsewhere' if other shards have all its runs, or if it is not selected and had not failed
     summary      TEXT NOT NULL,    -- as in its line of the output
     details      TEXT NOT NULL,    -- its failures in brief
     has_campaign INTEGER NOT NULL, -- 1: the tables shard and finding have its failures too

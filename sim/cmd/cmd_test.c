@@ -127,6 +127,8 @@ static void select_tests(struct suite *suite, const char *const *wanted, size_t 
                                         .json = empty};
             buf_add_str(&test->summary,
                         "the suite was killed, could not begin, or is still running");
+        } else {
+            *ARRAY_PUSH(suite->mem, suite->unselected) = entry->name;
         }
     }
     for (size_t i = 0; i < count && names.count > 0; i++) {
@@ -166,12 +168,16 @@ static int test(struct suite *suite)
 {
     const bool is_parsed = suite->errors.len == 0;
     suite->keeps_results = suite->line.options.db != NULL;
-    suite->dir = suite->dir != NULL ? suite->dir : default_directory(suite);
+    suite->has_default_dir = suite->dir == NULL;
+    suite->dir = suite->has_default_dir ? default_directory(suite) : suite->dir;
     if (!suite->lists && suite_begin_outputs(suite) != 0) {
         return EXIT_INVALID;
     }
     for (size_t i = 0; i < suite->tests.count && is_parsed; i++) {
         suite_open_test(suite, &suite->tests.items[i]);
+    }
+    if (suite->errors.len == 0) {
+        suite_check_applications(suite);
     }
     if (suite->errors.len > 0) {
         cmd_show(stderr, &suite->errors);

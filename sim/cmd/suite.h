@@ -11,8 +11,12 @@
 #include "runbook_command.h"
 #include "suite_file.h"
 
+/* In the directory of the outputs, with a subdirectory for each such test. */
+#define SUITE_RUNBOOKS "runbooks"
+
 struct suite_test {
     const struct suite_entry *entry;
+    uint64_t checksum; /* of its programs, once it was opened */
     /* From suite_open_test until the test has run: a campaign with its command, or a runbook. */
     struct mem_pool *pool;
     struct campaign_command *command;
@@ -43,14 +47,19 @@ struct suite {
      * same. */
     const char *project;
     bool keeps_results; /* --db was given */
+    bool has_default_dir;
     bool has_output_error;
     struct buf errors; /* in the file or its tests, which keep all tests from running */
     ARRAY(struct suite_test) tests; /* the selected ones */
+    ARRAY(const char *) unselected;
     struct annotations annotations;
 };
 
 /* Appends to suite->errors if the test cannot run. */
 void suite_open_test(struct suite *suite, struct suite_test *test);
+/* To be called when all tests are open. Appends an error for each application that none would run.
+ */
+void suite_check_applications(struct suite *suite);
 void suite_close_test(struct suite_test *test);
 void suite_run(struct suite *suite);
 

@@ -255,8 +255,11 @@ static void read_command(struct reading *r, struct suite_entry *e, const char *k
     bool is_valid = t->kind == TREE_LIST && t->count > 0;
     e->command_at = t->at;
     if (t->kind == TREE_SCALAR && line.len > 0) {
-        e->command =
-            app_line_arguments(mem_strdup(r->mem, (const char *)line.ptr, line.len), r->mem);
+        /* As in the steps of CI systems, the first line that fails ends a script. */
+        struct buf script = {.mem = r->mem};
+        buf_add_str(&script, slice_find(line, '\n') >= 0 ? "set -e; " : "");
+        buf_add_slice(&script, line);
+        e->command = app_line_arguments(buf_cstr(&script), r->mem);
         return;
     }
     const char **words = mem_zalloc(r->mem, t->count + 1, sizeof(*words));

@@ -4,13 +4,15 @@
 #include <unistd.h>
 
 #include "base/each.h"
+#include "base/map.h"
 #include "base/text.h"
 #include "cmd.h"
 #include "installed.h"
 #include "shipped/shipped.h"
 #include "suite.h"
 
-#define INDENT 4
+#define INDENT       4
+#define SHIPPED_MARK "shipped:"
 
 static void add_error(struct suite *suite, const struct suite_test *test, struct position at,
                       struct slice text)
@@ -95,7 +97,7 @@ static int open_runbook(const struct suite *suite, struct suite_test *test, stru
         return ERR_USAGE;
     }
     apply_common(suite, test, &c->line);
-    buf_printf(&dir, "%s/runbooks/%s", suite->dir, test->entry->name);
+    buf_printf(&dir, "%s/" SUITE_RUNBOOKS "/%s", suite->dir, test->entry->name);
     c->dir = buf_cstr(&dir);
     c->platforms.given.apps.beside = test->entry->command;
     c->line.options.omits_verdict = true;
@@ -150,25 +152,14 @@ static void place_error(struct suite *suite, struct suite_test *test, struct buf
 
 /* Scenarios -------------------------------------------------------------------------------------*/
 
-/* Projects have directories with these names too. If one is missing, for example because it was
- * not committed, the shipped one must not pass in its place. */
-static bool may_be_shipped(const char *name)
-{
-    struct slice rest = slice_str(name);
-    const struct slice top = slice_cut(&rest, '/');
-    return top.len > 0 && *name != '.' && campaign_yaml_ending(name) == 0 &&
-           !slice_eq_str(top, "regress") && !slice_eq_str(top, "scenarios");
-}
-
-/* Returns NULL after adding an error. */
-static const char *find_scenario(struct suite *suite, const struct suite_test *test,
-                                 const struct suite_path *item)
+/* Returns NULL if the project has no such file or directory. */
+static const char *find_own(const char *name, struct mem *mem)
 {
     static const char *const endings[] = {"", ".yaml", ".yml"};
-    struct buf path = {.mem = suite->mem};
+    struct buf path = {.mem = mem};
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
         buf_clear(&path);
-        buf_printf(&path, "%s%s", item->text, endings[i]);
+        buf_printf(&path, "%s%s", name, endings[i]);
         const char *own = buf_cstr(&path);
         /* The binary of a service may have the name of its scenario. */
         const bool is_binary = campaign_yaml_ending(own) == 0 && !shipped_path_is_directory(own) &&
@@ -177,15 +168,47 @@ static const char *find_scenario(struct suite *suite, const struct suite_test *t
             return own;
         }
     }
-    if (may_be_shipped(item->text) && installed_find_shipped(item->text, &path)) {
-        return buf_cstr(&path);
+    return NULL;
+}
+
+/* Returns NULL if the name is no shipped one. Without the mark, `scenarios` and `regress` are the
+ * project's directories, for which the manual suggests these names. */
+static const char *find_shipped(const char *name, struct mem *mem)
+{
+    struct buf path = {.mem = mem};
+    struct slice rest = slice_str(name);
+    const struct slice top = slice_cut(&rest, '/');
+    if (slice_starts_with(top, SHIPPED_MARK)) {
+        name += strlen(SHIPPED_MARK);
+    } else if (top.len == 0 || *name == '.' || campaign_yaml_ending(name) > 0 ||
+               slice_eq_str(top, "regress") || slice_eq_str(top, "scenarios")) {
+        return NULL;
     }
-    buf_clear(&path);
-    buf_printf(&path,
-               "no scenario \"%s\"; write the path of a file or directory, relative to this file,\n"
-               "or a name that `quorate scenario list --all` shows",
-               item->text);
-    add_error(suite, test, item->at, buf_slice(&path));
+    return installed_find_shipped(name, &path) ? buf_cstr(&path) : NULL;
+}
+
+/* A name may have only one meaning. Otherwise a shipped scenario would pass in place of a file that
+ * was not committed. Returns NULL after adding an error. */
+static const char *find_scenario(struct suite *suite, const struct suite_test *test,
+                                 const struct suite_path *item)
+{
+    const char *own = find_own(item->text, suite->mem);
+    const char *shipped = find_shipped(item->text, suite->mem);
+    struct buf text = {.mem = suite->mem};
+    if (own != NULL && shipped != NULL) {
+        buf_printf(&text,
+                   "both the project and Quorate have \"%s\"; write ./%s or " SHIPPED_MARK "%s",
+                   item->text, own, item->text);
+    } else if (own == NULL && shipped == NULL) {
+        buf_printf(
+            &text,
+            "no scenario \"%s\"; write the path of a file or directory, relative to this file,\n"
+            "or a name that `quorate scenario list --all` shows",
+            item->text);
+    } else {
+        return own != NULL ? own : shipped;
+    }
+    add_error(suite, test, item->at, buf_slice(&text));
     return NULL;
 }
 
@@ -224,29 +247,53 @@ static const struct app_commands *apps_of(const struct suite_test *test)
                                  : &test->command->platforms.given.apps;
 }
 
-/* A test that names an application has to run it. A default is for the tests that have its name. */
-static void check_applications(struct suite *suite, const struct suite_test *test)
+/* True if a scenario of the test has the application that this setting names, or it names none. A
+ * scenario that cannot run may have it too, and fails the test with a better reason. */
+static bool uses(const struct suite_test *test, const struct suite_setting *setting)
 {
+    const struct run_input *row = setting->option->input;
     uint32_t used = 0;
+    if (row == NULL || (row->type != RUN_INPUT_APPS && row->type != RUN_INPUT_IMAGES) ||
+        (test->campaign != NULL && campaign_totals(test->campaign).gaps > 0)) {
+        return true;
+    }
     for (size_t i = 0; scenario_at(test, i) != NULL; i++) {
         used |= app_options_used(apps_of(test), scenario_at(test, i));
     }
-    ARRAY_EACH (setting, test->entry->settings) {
-        const char *option = setting->option->name;
-        if (setting->is_default ||
-            (strcmp(option, "--app") != 0 && strcmp(option, "--image") != 0)) {
-            continue;
-        }
-        const struct slice name = slice_of(setting->value, strcspn(setting->value, "="));
-        if (app_options_is_unused(apps_of(test), used, name)) {
-            struct buf text = {.mem = suite->mem};
-            buf_printf(&text,
-                       "no scenario of the test has \"%.*s\" under `apps`, so it would not run;\n"
-                       "write the name that the scenario has, or add a scenario with this name",
-                       (int)name.len, (const char *)name.ptr);
-            add_error(suite, test, setting->at, buf_slice(&text));
+    return !app_options_is_unused(apps_of(test), used,
+                                  slice_of(setting->value, strcspn(setting->value, "=")));
+}
+
+static uint64_t key_of(const struct suite_setting *setting)
+{
+    return (uint64_t)setting->at.line << 32 | (uint64_t)setting->at.column;
+}
+
+/* A test has to run its own applications, and some test each default. */
+void suite_check_applications(struct suite *suite)
+{
+    static const char advice[] =
+        "no scenario has this name under `apps`, so the application would not run;\n"
+        "write the name that the scenario has, or add a scenario with this name";
+    struct map settled; /* the defaults that are used or reported */
+    map_init(&settled, suite->mem);
+    ARRAY_EACH (test, suite->tests) {
+        ARRAY_EACH (setting, test->entry->settings) {
+            if (setting->is_default && (suite->unselected.count > 0 || uses(test, setting))) {
+                (void)map_put(&settled, key_of(setting), suite);
+            }
         }
     }
+    ARRAY_EACH (test, suite->tests) {
+        ARRAY_EACH (setting, test->entry->settings) {
+            if (setting->is_default ? map_get(&settled, key_of(setting)) == NULL
+                                    : !uses(test, setting)) {
+                add_error(suite, test, setting->at, slice_str(advice));
+                (void)map_put(&settled, key_of(setting), suite);
+            }
+        }
+    }
+    map_fini(&settled);
 }
 
 static void check_command(struct suite *suite, const struct suite_test *test)
@@ -266,7 +313,6 @@ static void check_command(struct suite *suite, const struct suite_test *test)
 void suite_open_test(struct suite *suite, struct suite_test *test)
 {
     const struct suite_entry *e = test->entry;
-    const size_t errors = suite->errors.len;
     struct buf said = {.mem = suite->mem};
     if (open_options(suite, test, e->settings.count, &said) != 0) {
         place_error(suite, test, &said);
@@ -277,6 +323,7 @@ void suite_open_test(struct suite *suite, struct suite_test *test)
         buf_clear(&said);
     }
     check_command(suite, test);
+    test->checksum = apps_of(test)->checksum;
     if (!e->is_runbook) {
         test->campaign = campaign_new(mem_pool_mem(test->pool), &test->command->line.options);
     }
@@ -286,12 +333,6 @@ void suite_open_test(struct suite *suite, struct suite_test *test)
     if (!e->is_runbook && (campaign_add_included(test->campaign, &said) != 0 ||
                            campaign_check_unreached(test->campaign, &said) != 0)) {
         add_error(suite, test, e->at, buf_slice(&said));
-    }
-    /* A scenario that cannot run may have the application, and fails the test with a better reason.
-     */
-    if (suite->errors.len == errors &&
-        (e->is_runbook || campaign_totals(test->campaign).gaps == 0)) {
-        check_applications(suite, test);
     }
 }
 

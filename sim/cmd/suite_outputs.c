@@ -1,4 +1,6 @@
 /* What `quorate test` prints and writes. */
+#include <unistd.h>
+
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/fmt.h"
@@ -9,6 +11,7 @@
 #include "campaign/junit.h"
 #include "cmd.h"
 #include "output_files.h"
+#include "report_dir.h"
 #include "report_pages.h"
 #include "resultdb/tests.h"
 #include "suite.h"
@@ -29,29 +32,61 @@ static const char *for_caller(const struct suite *suite, const char *path)
     return suite->project != NULL && *path != '/' ? join(suite->project, path, suite->mem) : path;
 }
 
+/* Each runbook has a directory with its cases and its page. */
+static void remove_runbook_files(const struct outdir *dir, struct mem *mem)
+{
+    for (const char *const *test = outdir_list(dir, SUITE_RUNBOOKS); *test != NULL; test++) {
+        const char *place = join(SUITE_RUNBOOKS, *test, mem);
+        for (const char *const *name = outdir_list(dir, place); *name != NULL; name++) {
+            const char *path = outdir_path(dir, join(place, *name, mem));
+            outfile_remove(path, OUTFILE_RUNBOOK_CASES, mem);
+            outfile_remove(path, OUTFILE_PAGE, mem);
+        }
+        (void)rmdir(outdir_path(dir, place)); /* fails if it has files of the user */
+    }
+}
+
+/* The results file may be one that the user keeps with --db, so its format does not say that it can
+ * be replaced. The manifest does; or in a copy without hidden files, the name of the directory. */
 static int clear_directory(const struct suite *suite)
 {
-    static const char *const reports[] = {"junit.xml", "report", "runbooks"};
-    static const char *const results[] = {"results.db", "results.db-journal"};
     struct buf why = {.mem = suite->mem};
     struct outdir *dir = NULL;
     int err = outdir_open(suite->dir, "test", &why, &dir);
-    for (size_t i = 0; i < sizeof(reports) / sizeof(reports[0]) && err == 0; i++) {
-        err = outdir_claim(dir, reports[i]);
+    if (err != 0) {
+        return cmd_tell_error(err, &why);
     }
-    for (size_t i = 0;
-         i < sizeof(results) / sizeof(results[0]) && err == 0 && !suite->keeps_results; i++) {
-        err = outdir_claim(dir, results[i]);
+    if (suite->has_default_dir && !outdir_has_manifest(dir)) {
+        outdir_adopt(dir, "results.db", OUTDIR_FILE);
+    }
+    if (!suite->keeps_results) {
+        err = outdir_claim(dir, "results.db");
+        err = err == 0 ? outdir_claim(dir, "results.db-journal") : err;
+    }
+    if (err == 0 && suite->reports.junit == NULL) {
+        (void)outdir_adopt_format(dir, "junit.xml", OUTFILE_JUNIT);
+        err = outdir_claim(dir, "junit.xml");
     }
     err = err == 0 ? outdir_commit(dir) : err;
+    if (err == 0) {
+        remove_runbook_files(dir, suite->mem);
+    }
     outdir_close(dir);
     return cmd_tell_error(err, &why);
+}
+
+static int clear_report(const struct suite *suite)
+{
+    struct report_dir d;
+    return report_dir_close(
+        &d, report_dir_open(&d, join(suite->dir, "report", suite->mem), suite->mem), NULL);
 }
 
 int suite_begin_outputs(struct suite *suite)
 {
     outfile_protect(suite->line.options.db);
     int err = clear_directory(suite);
+    err = err == 0 ? clear_report(suite) : err;
     if (!suite->keeps_results) {
         suite->line.options.db = join(suite->dir, "results.db", suite->mem);
     }
@@ -113,7 +148,7 @@ static void write_junit(const struct suite *suite, struct buf *out)
     }
 }
 
-/* Shards belong together if they have the same file, tests, seeds and build. */
+/* Shards belong together if they have the same file, tests, programs, seeds and build. */
 static uint64_t identity_of(const struct suite *suite)
 {
     const struct campaign_options *options = &suite->line.options;
@@ -121,7 +156,8 @@ static uint64_t identity_of(const struct suite *suite)
     hash = hash64_mix(hash64_mix(hash, options->seed_first), options->seed_last);
     hash = hash64(suite->file.text.ptr, suite->file.text.len, hash);
     ARRAY_EACH (test, suite->tests) {
-        hash += hash64(test->entry->name, strlen(test->entry->name), 0); /* in any order */
+        hash +=
+            hash64(test->entry->name, strlen(test->entry->name), test->checksum); /* in any order */
     }
     return hash;
 }
@@ -148,6 +184,11 @@ static int store_verdicts(const struct suite *suite, struct buf *why)
         row.summary = buf_slice(&test->summary);
         row.details = details_of(test);
         row.has_campaign = !test->entry->is_runbook && test->runs > 0;
+        *ARRAY_PUSH(suite->mem, rows) = row;
+    }
+    ARRAY_EACH (name, suite->unselected) {
+        row.name = *name;
+        row.verdict = NULL;
         *ARRAY_PUSH(suite->mem, rows) = row;
     }
     int err = resultdb_open(options->db, suite->mem, &store, why);

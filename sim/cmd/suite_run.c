@@ -89,7 +89,7 @@ static bool run_campaign(struct suite *suite, struct suite_test *test, struct tu
 }
 
 /* Returns false after a signal. */
-static bool run_runbook(const struct suite *suite, struct suite_test *test, struct turn *turn)
+static bool run_runbook(struct suite *suite, struct suite_test *test, struct turn *turn)
 {
     struct runbook_command *c = test->runbook;
     c->label = turn->label;
@@ -103,6 +103,13 @@ static bool run_runbook(const struct suite *suite, struct suite_test *test, stru
     test->verdict = table_verdict(c->table);
     test->runs = table_runs(c->table);
     table_write_totals(c->table, &test->summary);
+    suite->has_output_error |= !c->is_stored || c->page == NULL;
+    if (table_stops_without_fault(c->table)) {
+        test->verdict = MAX(test->verdict, VERDICT_UNDECIDED);
+        buf_add_str(
+            &test->details,
+            "NOT TESTED  the runbook fails without any fault, so the rest of it has not run\n");
+    }
     if (suite->verbose) {
         table_text(c->table, NULL, &test->details);
     } else if (test->verdict != VERDICT_PASS) {

@@ -113,13 +113,20 @@ static int read_failures(struct reading *r, const char *sql, const struct result
 int resultdb_open_failures_read(struct resultdb *store, struct slice platform, const char *test,
                                 resultdb_open_failure_take *take, void *ctx)
 {
+    /* A test takes over the failures of a plain campaign, or of a test that the suite no longer
+     * has, if they had its options. Files of release 0.10 do not record those. */
+    /* clang-format off */
+    static const char sql[] =
+        "SELECT *, " RESULTDB_TEST_OF("f") " AS owner FROM open_failure f "
+        "WHERE platform = ?1 AND status IN " RESULTDB_OPEN_STATUSES " AND (owner = ?2 "
+        "OR ?2 IN (SELECT name FROM test) AND owner NOT IN (SELECT name FROM test) "
+        "AND baseline = 0 AND NOT EXISTS (SELECT 1 FROM attempt WHERE campaign = f.campaign "
+        "AND options <> (SELECT options FROM attempt WHERE test = ?2 ORDER BY rowid DESC))) "
+        "ORDER BY status <> 'regression', version DESC, failure, scenario, seed";
+    /* clang-format on */
     const struct resultdb_value values[] = {resultdb_slice(platform), resultdb_text(test)};
-    return read_failures(&(struct reading){.store = store, .take = take, .ctx = ctx},
-                         "SELECT * FROM open_failure WHERE platform = ? AND " RESULTDB_TEST_OF(
-                             "open_failure") " = ? AND status IN " RESULTDB_OPEN_STATUSES
-                                             " ORDER BY status <> 'regression', version DESC, "
-                                             "failure, scenario, seed",
-                         values, 2);
+    return read_failures(&(struct reading){.store = store, .take = take, .ctx = ctx}, sql, values,
+                         2);
 }
 
 int resultdb_regressions_untested(struct resultdb *store, resultdb_open_failure_take *take,

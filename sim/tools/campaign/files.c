@@ -225,7 +225,7 @@ bool campaign_is_suite_path(const char *path, struct mem *mem)
 
 /* True if this entry of a folder is a scenario, or a folder with more. Appends a warning for a file
  * that its owner may expect to run. */
-static bool is_wanted(const char *path, const char *name, struct buf *warnings)
+static bool is_wanted(struct campaign *c, const char *path, const char *name, struct buf *warnings)
 {
     struct stat about = {0};
     bool hidden = name[0] == '.';
@@ -246,7 +246,8 @@ static bool is_wanted(const char *path, const char *name, struct buf *warnings)
     } else if (!exists && !hidden) {
         reason = strerror(errno);
     }
-    if (reason != NULL) {
+    const bool may_be_scenario = keys != 0;
+    if (reason != NULL && !(may_be_scenario && gaps_check_file(c, path, reason))) {
         buf_printf(warnings, "quorate: warning: %s is not run: %s\n", path, reason);
     }
     return false;
@@ -267,7 +268,7 @@ static int add_folder(struct campaign *c, const char *path, int depth, struct se
         buf_clear(&below);
         buf_printf(&below, "%s%s%s", path, ends_with(path, "/") ? "" : "/", list.names.items[i]);
         if (!campaign_is_suite_path(buf_cstr(&below), c->mem) &&
-            is_wanted(buf_cstr(&below), list.names.items[i], mistakes)) {
+            is_wanted(c, buf_cstr(&below), list.names.items[i], mistakes)) {
             int one = add_path(c, buf_cstr(&below), depth + 1, search, mistakes);
             err = err != 0 ? err : one;
         }

@@ -51,6 +51,18 @@ bool gaps_check_scenario(struct campaign *c, const struct scenario *s, const cha
     return !is_met || refusal != NULL;
 }
 
+bool gaps_check_file(struct campaign *c, const char *path, const char *reason)
+{
+    if (!c->options.checks_gaps || c->options.test == NULL || shipped_contains(path)) {
+        return false;
+    }
+    struct buf text = {.mem = c->mem};
+    buf_printf(&text, "%s; correct that, or move it out of this directory", reason);
+    add(c, path, path, 1, buf_cstr(&text), VERDICT_UNDECIDED);
+    buf_fini(&text);
+    return true;
+}
+
 static bool is_within(const char *path, const char *top)
 {
     const size_t len = strlen(top);

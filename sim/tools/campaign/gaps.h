@@ -28,6 +28,8 @@ struct gaps {
  * or NULL. Returns true if the scenario is a gap. */
 bool gaps_check_scenario(struct campaign *c, const struct scenario *s, const char *refusal,
                          uint64_t line);
+/* To be called for a file that a directory search leaves out. Returns true if it is a gap. */
+bool gaps_check_file(struct campaign *c, const char *path, const char *reason);
 /* To be called after all scenarios of a path were added. */
 void gaps_check_path(struct campaign *c, const char *path);
 /* True if there would be a gap if --time ended the campaign now. */

@@ -307,7 +307,9 @@ static void check_test(void *ctx, const struct resultdb_test *row)
     if (strcmp(m->suite, row->suite) != 0) {
         check_shards_up_to(m, m->shards);
         buf_printf(m->out, "suite %.8s%s:\n", row->suite,
-                   m->shards > 0 ? ", with another file, selection of tests, build or seeds" : "");
+                   m->shards > 0
+                       ? ", with another file, selection of tests, programs, build or seeds"
+                       : "");
         fmt(m->suite, sizeof(m->suite), "%s", row->suite);
         m->shards = row->shards;
         m->last_shard = 0;

@@ -210,6 +210,11 @@ uint64_t table_failing(const struct runbook_table *table, size_t *kinds)
     return count;
 }
 
+bool table_stops_without_fault(const struct runbook_table *table)
+{
+    return table->cases.items[0].rating == RATING_WARNING;
+}
+
 uint64_t table_runs(const struct runbook_table *table)
 {
     uint64_t count = 0;

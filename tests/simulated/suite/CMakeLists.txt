@@ -2,5 +2,5 @@
 if(NOT QUORATE_NATIVE)
     return()
 endif()
-quorate_python_tests(runs.py quick INTEGRATION Needs Runbooks Settings)
+quorate_python_tests(runs.py quick INTEGRATION Needs Results Runbooks Settings)
 quorate_python_tests(regressions.py slow)

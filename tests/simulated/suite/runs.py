@@ -26,10 +26,29 @@ class Results(Case):
     def test_the_outputs_have_only_the_last_invocation(self):
         self.assertEqual(self.verdicts(code=UNMET), {"one": "pass", "two": "unmet"})
         self.assertIn("cases/bad.yaml", self.read("quorate-results/report/index.html"))
-        self.write("quorate-results/notes", "mine")
+        self.write("quorate-results/report/notes", "mine")
         self.assertEqual(self.verdicts("one"), {"one": "pass"})
         self.shell("grep -r bad.yaml quorate-results", code=1)
-        self.assertEqual(self.read("quorate-results/notes"), "mine")
+        self.assertEqual(self.read("quorate-results/report/notes"), "mine")
+
+    def test_only_the_files_of_quorate_are_replaced(self):
+        self.suite("one -o .")
+        self.write("runbooks/old/mine.sh", "mine")
+        self.suite("one -o .")
+        self.assertEqual(self.read("runbooks/old/mine.sh"), "mine")
+        self.shell("quorate test one && find quorate-results -name '.*' -delete && quorate test one")
+
+    def test_a_kept_file_remembers_the_failure_of_a_test_that_is_not_selected(self):
+        self.suite("two --db kept.db", UNMET)
+        self.suite("one --db kept.db")
+        self.assertIn("cases/bad.yaml", self.shell("quorate merge --verdict -o all.db kept.db", UNMET))
+
+    def test_a_test_takes_over_the_open_failures_of_a_campaign_and_of_its_old_name(self):
+        self.shell("quorate campaign cases --seeds 1 --db kept.db", UNMET)
+        for name in "old", "new":
+            self.write("quorate.yaml", f"tests: {{{name}: {{scenarios: cases}}}}")
+            failure, = self.suite("--db kept.db", UNMET)[name]["campaign"]["failures"]
+            self.assertEqual(failure["state"], "still-open")
 
     def test_printed_commands_and_paths_work_in_the_directory_of_the_caller(self):
         for place, words, path in ("cases", "", "../cases"), ("..", "--file project/quorate.yaml", "project/cases"):
@@ -51,6 +70,7 @@ class Results(Case):
 class Errors(Case):
     def test_an_error_has_its_line_and_says_what_to_write(self):
         self.scenario("a")
+        self.scenario("nightly")
         self.write("broken.yaml", "scenario: broken\n")
         test = "tests:\n  t:\n    scenarios: [a]\n    "
         for text, line, advice in (
@@ -63,6 +83,8 @@ class Errors(Case):
                 ("tests:\n  t: {scenarios: [regress]}", 2, 'no scenario "regress"'),
                 ("tests:\n  t: {scenarios: [broken]}", 2, "broken.yaml:1"),
                 ("tests:\n  t: {scenarios: a}\n  t: {scenarios: a}", 3, "twice"),
+                ("tests:\n  t: {scenarios: nightly}", 2, "./nightly.yaml or shipped:nightly"),
+                ("app: {job: sleep 1}\n" + test, 1, "would not run"),
                 (test + "sedes: 1..2", 4, "`seeds`"),
                 (test + "seeds: many\n    jobs: 1", 4, "`seeds: A..B`"),
                 (test + "seeds: [1, 2]", 4, "`seeds: A..B`"),
@@ -101,7 +123,9 @@ class Gaps(Case):
         self.scenario("job", HAS_APP)
         self.write("accepted", "*\n")
         self.write("quorate.yaml", "known: accepted\ntests:\n  some: {scenarios: [own/a, job]}\n  all: {scenarios: job}\n"
-                   "  shipped: {scenarios: [own/a, service]}\n  directory: {scenarios: [own/a, start-scripts]}\n")
+                   "  shipped: {scenarios: [own/a, shipped:service]}\n  directory: {scenarios: [own/a, start-scripts]}\n"
+                   "  misnamed: {scenarios: own}\n")
+        self.write("own/e.ymal", self.read("job.yaml"))
         self.assertEqual(set(self.verdicts(code=UNDECIDED).values()), {"undecided"})
         self.assertIn("needs its command", self.read("quorate-results/report/index.html"))
 
@@ -174,10 +198,17 @@ class Settings(Case):
         self.shell(command, UNMET)
 
     def test_tests_of_one_scenario_keep_their_own_open_failures(self):
-        self.write("quorate.yaml", "scenarios: controlled\ntests:\n  bad: {command: etcdctl put a b && false}\n"
+        self.write("quorate.yaml", "scenarios: controlled\ntests:\n  bad: {command: \"false\\netcdctl put a b\"}\n"
                                    "  good: {command: [etcdctl, put, a, b c]}\n")
         for _ in range(2):
             self.assertEqual(self.verdicts("--db night.db", UNMET), {"bad": "unmet", "good": "pass"})
+
+    def test_shards_of_different_programs_do_not_belong_together(self):
+        self.write("quorate.yaml", "tests: {t: {scenarios: controlled, command: ./job}}")
+        for shard in 1, 2:
+            self.write("job", f"#!/bin/sh\netcdctl put a {shard}\n")
+            self.suite(f"--shard {shard}/2")
+        self.shell("quorate merge --verdict -o all.db quorate-results/*/results.db", UNFINISHED)
 
 
 class Runbooks(Case):
@@ -189,8 +220,13 @@ class Runbooks(Case):
         self.assertEqual(self.verdicts("--shard 2/2"), {"good": "pass", "bad": "elsewhere"})
         self.shell("quorate merge --verdict -o half.db quorate-results/shard-2-of-2/results.db", UNFINISHED)
         self.assertIn("runbook/quorum/add", self.shell("quorate merge --verdict -o all.db quorate-results/*/*.db", UNMET))
-        self.assertIn("shard 1 of 2 is missing",  # on the next night, its old verdict does not count
-                      self.shell("quorate merge --verdict -o all.db quorate-results/shard-2-of-2/*.db", UNFINISHED))
+        fresh = "quorate-results/shard-2-of-2/results.db"  # on the next night, the old shard 1 does not count
+        for files in f"a.db all.db {fresh}", f"b.db {fresh} all.db", f"all.db {fresh}":
+            self.assertIn("shard 1 of 2 is missing", self.shell(f"quorate merge --verdict -o {files}", UNFINISHED))
+
+    def test_a_runbook_that_fails_without_a_fault_does_not_pass(self):
+        self.write("quorate.yaml", "tests: {t: {runbook: etcdctl put a b && missing, members: 1, faults: none}}")
+        self.assertIn("missing: not found", self.shell("quorate test", UNDECIDED))
 
     def test_a_table_that_the_time_cuts_short_does_not_pass(self):
         self.write("quorate.yaml", "tests: {put: {runbook: etcdctl put a b, members: 1, faults: [interrupt, lose-response]}}")

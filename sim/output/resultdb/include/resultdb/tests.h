@@ -4,7 +4,7 @@
 
 #include "resultdb/resultdb.h"
 
-/* In place of the verdict of a test whose runs are all in other shards. */
+/* In place of the verdict of a test that is not selected, or whose runs are all in other shards. */
 #define RESULTDB_ELSEWHERE "elsewhere"
 
 /* A row of table `test`. */
@@ -13,7 +13,8 @@ struct resultdb_test {
     uint64_t shard;
     uint64_t shards;
     const char *name;
-    const char *verdict;
+    const char
+        *verdict; /* NULL when writing a test that is not selected: an earlier failure stays */
     struct slice summary;
     struct slice details;
     bool has_campaign;

@@ -47,6 +47,8 @@ void table_describe_run(const struct run *run, struct buf *out);
 void table_add_run(struct runbook_table *table, const struct campaign_run *run);
 /* Returns the number of failed or undecided cases so far, and sets that of their kinds. */
 uint64_t table_failing(const struct runbook_table *table, size_t *kinds);
+/* True if the runbook has left its work unfinished in the run without faults. */
+bool table_stops_without_fault(const struct runbook_table *table);
 /* Returns the number of cases that have run. */
 uint64_t table_runs(const struct runbook_table *table);
 /* Returns the worst verdict, without the failures of `known`. It is no pass if a case has not run,

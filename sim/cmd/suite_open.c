@@ -79,6 +79,7 @@ static int open_campaign(const struct suite *suite, struct suite_test *test, str
     c->platforms.given.apps.beside = test->entry->command;
     options->shard = whole->shard;
     options->shards = whole->shards;
+    options->shard_offset = (uint64_t)(test->entry - suite->file.entries.items);
     options->repeats_open_failures = suite->keeps_results;
     options->time_ns = options->time_ns > 0 ? options->time_ns : whole->time_ns;
     if (suite->line.seeds_given) {

@@ -369,6 +369,7 @@ void includes_fini(struct campaign *c);
 void order_make_round(struct campaign *c);
 /* Returns how many runs this shard has. */
 uint64_t order_count_runs(const struct campaign *c);
+bool order_is_in_shard(const struct campaign *c, struct run_key run);
 uint64_t order_count_runs_of(const struct campaign *c, size_t part);
 /* Returns the lowest number of a run that has not begun; UINT64_MAX: there is none. */
 uint64_t order_first_left(struct campaign *c);

@@ -198,24 +198,26 @@ static bool awaits_count(const struct campaign *c, size_t part)
 /* Runs are given to the shards in turn, with each seed beginning at the next shard, so that each
  * shard has runs of every scenario. A scenario with a weight has no runs in the rounds after its
  * last seed. */
-static bool is_in_shard(const struct campaign *c, struct run_key run)
+bool order_is_in_shard(const struct campaign *c, struct run_key run)
 {
-    uint64_t seed_index = run.seed - c->options.seed_first;
+    const struct campaign_options *o = &c->options;
+    uint64_t seed_index = run.seed - o->seed_first;
     return seed_index < c->seeds &&
-           (seed_index + run.part) % c->options.shards == c->options.shard - 1;
+           (seed_index + run.part + o->shard_offset) % o->shards == o->shard - 1;
 }
 
 bool order_has(const struct campaign *c, uint64_t number)
 {
     const struct run_key run = key_of(c, number);
-    return is_in_shard(c, run) && !c->parts.items[run.part].is_beyond_sweep &&
+    return order_is_in_shard(c, run) && !c->parts.items[run.part].is_beyond_sweep &&
            !repeats_are_planned(c, run);
 }
 
 uint64_t order_count_runs_of(const struct campaign *c, size_t part)
 {
     uint64_t shards = c->options.shards;
-    uint64_t first = (c->options.shard - 1 + shards - part % shards) % shards;
+    uint64_t first =
+        (c->options.shard - 1 + shards - (part + c->options.shard_offset) % shards) % shards;
     return c->seeds > first ? (c->seeds - 1 - first) / shards + 1 : 0;
 }
 
@@ -233,7 +235,7 @@ static void subtract_runs_of(struct campaign *c, size_t part)
 {
     c->total -= order_count_runs_of(c, part);
     for (size_t i = 0; i < c->repeats.count; i++) {
-        c->total += c->repeats.items[i].part == part && is_in_shard(c, c->repeats.items[i]);
+        c->total += c->repeats.items[i].part == part && order_is_in_shard(c, c->repeats.items[i]);
     }
 }
 

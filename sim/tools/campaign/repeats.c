@@ -44,8 +44,8 @@ static void add_open(void *ctx, const char *scenario, uint64_t seed, const char 
         /* A seed of the campaign stays in its shard. Other seeds are repeated by each shard whose
          * file has them, because the files of shards are usually separate. */
         bool is_planned = index < c->seeds;
-        bool is_ours = !is_planned || (index + part) % c->options.shards == c->options.shard - 1;
         const struct run_key run = {part, seed, is_planned};
+        bool is_ours = !is_planned || order_is_in_shard(c, run);
         if (!is_ours || strcmp(c->parts.items[part].s->name, scenario) != 0) {
             continue;
         }
@@ -64,10 +64,12 @@ void repeats_add_recorded(struct campaign *c)
     if (c->options.test == NULL || !c->options.checks_gaps) {
         return;
     }
-    for (size_t part = c->options.shard - 1; part < c->parts.count; part += c->options.shards) {
+    for (size_t part = 0; part < c->parts.count; part++) {
+        const bool is_ours =
+            order_is_in_shard(c, (struct run_key){part, c->options.seed_first, true});
         const struct origin *from = &c->parts.items[part].s->from;
         const struct run_key run = {part, from->seed, false};
-        if (from->fails != NULL && run.seed - c->options.seed_first >= c->seeds &&
+        if (is_ours && from->fails != NULL && run.seed - c->options.seed_first >= c->seeds &&
             !repeats_are_planned(c, run)) {
             *ARRAY_PUSH(c->mem, c->repeats) = run;
             c->total++;

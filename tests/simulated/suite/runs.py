@@ -155,9 +155,9 @@ class Gaps(Case):
     def test_shards_divide_the_runs_and_their_merge_needs_all_of_them(self):
         self.write("quorate.yaml", "tests: {many: {scenarios: own}, single: {scenarios: own/a}}")
         merge = "quorate merge --verdict -o all.db quorate-results/*/results.db"
-        self.assertEqual(self.suite("--shard 1/2")["many"]["runs"], 2)
+        self.assertEqual([test["runs"] for test in self.suite("--shard 2/2").values()], [2, 1])
         self.shell(merge, UNFINISHED)
-        self.assertEqual(self.verdicts("--shard 2/2"), {"many": "pass", "single": "elsewhere"})
+        self.assertEqual(self.verdicts("--shard 1/2"), {"many": "pass", "single": "elsewhere"})
         self.shell(merge)
 
 

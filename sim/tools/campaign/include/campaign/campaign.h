@@ -91,6 +91,7 @@ struct campaign_options {
      * runs */
     uint64_t shard;
     uint64_t shards;
+    uint64_t shard_offset; /* the first run belongs to the shard so many after the first */
     int64_t time_ns; /* wall time of the campaign after which no further run begins; 0: no limit */
     int64_t longest_ns; /* up to this time, time_ns is extended to avoid a gap (gaps.h) */
     bool checks_gaps;

@@ -4,6 +4,7 @@ about: |
   Random faults that begin when the command after `--` sends a request, so that even a test suite of a few milliseconds
   meets them. Members crash, are paused and are cut off, often the leader or the one that got the request. The command
   has to exit with code 0. Run it as a campaign, in the simulator.
+needs: {options: [command]}
 members: 3
 localhost: true       # in the simulator, localhost:2379 leads to n1
 known-stalls: warn    # a known stall of etcd does not fail the run

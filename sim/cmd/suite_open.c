@@ -153,23 +153,25 @@ static void place_error(struct suite *suite, struct suite_test *test, struct buf
 
 /* Scenarios -------------------------------------------------------------------------------------*/
 
-/* Returns NULL if the project has no such file or directory. */
-static const char *find_own(const char *name, struct mem *mem)
+/* Returns a file or directory of the project with this name, or NULL. Sets *other to a second one.
+ */
+static const char *find_own(const char *name, const char **other, struct mem *mem)
 {
     static const char *const endings[] = {"", ".yaml", ".yml"};
-    struct buf path = {.mem = mem};
+    const char *found = NULL;
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
-        buf_clear(&path);
+        struct buf path = {.mem = mem};
         buf_printf(&path, "%s%s", name, endings[i]);
         const char *own = buf_cstr(&path);
         /* The binary of a service may have the name of its scenario. */
         const bool is_binary = campaign_yaml_ending(own) == 0 && !shipped_path_is_directory(own) &&
                                access(own, X_OK) == 0;
         if (shipped_path_exists(own) && !is_binary) {
-            return own;
+            *other = found;
+            found = own;
         }
     }
-    return NULL;
+    return found;
 }
 
 /* Returns NULL if the name is no shipped one. Without the mark, `scenarios` and `regress` are the
@@ -193,10 +195,14 @@ static const char *find_shipped(const char *name, struct mem *mem)
 static const char *find_scenario(struct suite *suite, const struct suite_test *test,
                                  const struct suite_path *item)
 {
-    const char *own = find_own(item->text, suite->mem);
+    const char *other = NULL;
+    const char *own = find_own(item->text, &other, suite->mem);
     const char *shipped = find_shipped(item->text, suite->mem);
     struct buf text = {.mem = suite->mem};
-    if (own != NULL && shipped != NULL) {
+    if (other != NULL) {
+        buf_printf(&text, "this name has two meanings; write %s%s or %s", other,
+                   shipped_path_is_directory(other) ? "/" : "", own);
+    } else if (own != NULL && shipped != NULL) {
         buf_printf(&text,
                    "both the project and Quorate have \"%s\"; write ./%s or " SHIPPED_MARK "%s",
                    item->text, own, item->text);

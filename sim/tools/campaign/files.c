@@ -13,6 +13,7 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "impl.h"
+#include "scenario/needs.h"
 #include "scenario/turns.h"
 #include "shipped/shipped.h"
 #include "target/flag_trials.h"
@@ -61,6 +62,11 @@ int files_read(const char *path, struct buf *into)
 /* Appends the reasons to the empty `lines` if it cannot. */
 static bool can_run(struct campaign *c, const struct scenario *s, struct buf *lines)
 {
+    /* In a suite, such a run would only waste time. */
+    if (c->options.test != NULL && c->options.checks_gaps &&
+        !needs_are_met(s, c->options.target, &c->options.apps, lines)) {
+        return false;
+    }
     if (app_commands_missing(&c->options.apps, s, lines) > 0) {
         return false;
     }

@@ -10,6 +10,7 @@
 #define INDENT    5
 #define WIDTH     100
 #define NAMES_MAX 8 /* that are listed with one reason */
+#define NO_RESULT "all of its runs are undecided or unfinished; without `known`, they say why"
 #define NO_TIME   "the time was over before its first run; allow more time, or use more shards"
 
 static char *copy(struct campaign *c, const char *text)
@@ -129,8 +130,37 @@ bool gaps_await_runs(const struct campaign *c)
     return awaits;
 }
 
+static uint64_t runs_with_result(const struct part *part)
+{
+    return part->runs - part->verdicts[VERDICT_UNDECIDED] - part->verdicts[VERDICT_UNFINISHED];
+}
+
+/* --known may accept runs that have tested too little, but not all runs of a scenario. */
+static void check_results(struct campaign *c)
+{
+    ARRAY_EACH (part, c->parts) {
+        if (part->runs > 0 && runs_with_result(part) == 0 && !shipped_contains(part->s->path)) {
+            add(c, part->s->name, part->s->path, 1, NO_RESULT, VERDICT_UNDECIDED);
+        }
+    }
+    ARRAY_EACH (path, c->gaps.shipped) {
+        bool has_run = false;
+        bool has_result = false;
+        ARRAY_EACH (part, c->parts) {
+            has_run |= is_within(part->s->path, *path) && part->runs > 0;
+            has_result |= is_within(part->s->path, *path) && runs_with_result(part) > 0;
+        }
+        if (has_run && !has_result) {
+            add_shipped(c, *path, NO_RESULT, VERDICT_UNDECIDED);
+        }
+    }
+}
+
 void gaps_check_runs(struct campaign *c)
 {
+    if (c->options.checks_gaps && c->options.test != NULL && c->failing == 0) {
+        check_results(c);
+    }
     if (!c->by_time) {
         return; /* whatever else ends a campaign early keeps it from passing */
     }

@@ -2,8 +2,8 @@
  * passing, whatever --known accepts.
  *
  * A user's scenario with `needs` is a gap if it cannot run, or runs without what it needs. Under
- * `quorate test`, so is every scenario of the user that cannot run or gets no time, and every
- * shipped file or directory of which nothing runs. */
+ * `quorate test`, so is every scenario of the user that cannot run, gets no time or has no result,
+ * and every shipped file or directory of which nothing runs. */
 #ifndef CAMPAIGN_GAPS_H
 #define CAMPAIGN_GAPS_H
 

@@ -70,7 +70,8 @@ class Results(Case):
 class Errors(Case):
     def test_an_error_has_its_line_and_says_what_to_write(self):
         self.scenario("a")
-        self.scenario("nightly")
+        for name in "nightly", "two", "two/one":
+            self.scenario(name)
         self.write("broken.yaml", "scenario: broken\n")
         test = "tests:\n  t:\n    scenarios: [a]\n    "
         for text, line, advice in (
@@ -85,6 +86,7 @@ class Errors(Case):
                 ("tests:\n  t: {scenarios: a}\n  t: {scenarios: a}", 3, "twice"),
                 ("tests:\n  t: {scenarios: nightly}", 2, "./nightly.yaml or shipped:nightly"),
                 ("app: {job: sleep 1}\n" + test, 1, "would not run"),
+                ("tests:\n  t: {scenarios: two}", 2, "two/ or two.yaml"),
                 (test + "sedes: 1..2", 4, "`seeds`"),
                 (test + "seeds: many\n    jobs: 1", 4, "`seeds: A..B`"),
                 (test + "seeds: [1, 2]", 4, "`seeds: A..B`"),
@@ -124,7 +126,8 @@ class Gaps(Case):
         self.write("accepted", "*\n")
         self.write("quorate.yaml", "known: accepted\ntests:\n  some: {scenarios: [own/a, job]}\n  all: {scenarios: job}\n"
                    "  shipped: {scenarios: [own/a, shipped:service]}\n  directory: {scenarios: [own/a, start-scripts]}\n"
-                   "  misnamed: {scenarios: own}\n")
+                   "  misnamed: {scenarios: own}\n  no-command: {scenarios: controlled}\n"
+                   "  idle-command: {scenarios: controlled, command: 'true'}\n")
         self.write("own/e.ymal", self.read("job.yaml"))
         self.assertEqual(set(self.verdicts(code=UNDECIDED).values()), {"undecided"})
         self.assertIn("needs its command", self.read("quorate-results/report/index.html"))

@@ -232,6 +232,10 @@ void digest_tell_next_steps(const struct campaign *c, const struct finding *f, s
         buf_printf(out, "%*saccept:  add --known %s, or --known " KNOWN_ETCD_BUGS " for all\n",
                    INDENT, "", kind_bug_name(k));
     }
+    if (f->runs.count == 0) {
+        tell_labelled(INDENT, "note:    ",
+                      "no run of this campaign has had it, so the next command may pass", out);
+    }
     buf_printf(out, "%*sagain:   ", INDENT, "");
     tell_command(c, f->shortest, "", out);
     buf_add_str(out, "\n");

@@ -97,6 +97,8 @@ void suite_entry_write(const char *path, const struct scenario *s, uint64_t seed
     const struct run_inputs *given = &platforms->given;
     struct run_inputs inputs = run_inputs_of(platforms->targets[0], &given->apps, s, out->mem);
     inputs.on = inputs.on != NULL ? inputs.on : "sim"; /* the file may have another default */
+    inputs.ignores_copied_flags |=
+        inputs.flags.count > 0; /* so that deleting a flag can be the fix */
     inputs.known = given->known;
     if (given->config_file != NULL) { /* so that a fix in that file reaches the test */
         inputs.config_file = given->config_file;

@@ -22,6 +22,7 @@ static void take_target(struct run_inputs *inputs, const struct target *target, 
     inputs->on = target->name;
     inputs->omitted_keys = target->omitted_keys;
     inputs->env = target->env;
+    inputs->ignores_copied_flags = target->ignores_copied_flags;
     inputs->tls = target->tls;
 }
 

@@ -40,6 +40,8 @@ static const struct key_rule origin_keys[] = {
      "Seed of the recorded run"},
     {"build", IN(struct origin, build), "text", "Quorate build that made the recorded run"},
     {"fails", IN(struct origin, fails), "text", "Fingerprint of the recorded failure"},
+    {"copied-flags", IN(struct origin, copied_flags), "texts",
+     "Those `flags` that came from the recorded run's options, and that --no-copied-flags ignores"},
     {"delay", read_delay, "duration",
      "Network delay that the oracle allowed for in the recorded run"},
     {"learners", read_later, "texts",

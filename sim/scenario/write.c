@@ -206,6 +206,11 @@ static void add_origin(const struct scenario *s, struct buf *out)
             write_text(out, values[i]);
         }
     }
+    for (size_t i = 0; i < from->copied_flags.count; i++) {
+        buf_add_str(out, i == 0 ? ", copied-flags: [" : ", ");
+        write_text(out, from->copied_flags.items[i]);
+    }
+    buf_add_str(out, from->copied_flags.count > 0 ? "]" : "");
     if (s->known_delay_ns > 0) {
         buf_add_str(out, ", delay: ");
         write_duration(out, s->known_delay_ns);

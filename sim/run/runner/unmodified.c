@@ -123,6 +123,46 @@ static void choose_tls(struct run *run, struct scenario *own)
     }
 }
 
+static bool has_name(const struct text_list *names, const char *name)
+{
+    for (size_t i = 0; i < names->count; i++) {
+        if (strcmp(names->items[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The flags of the options override those of the scenario. A recording has both, and says which are
+ * copies. */
+static void merge_flags(struct run *run, const struct scenario *s, struct scenario *own)
+{
+    const struct target *target = run->journal->options.target;
+    const size_t count = s->flags.count + target->flags.count;
+    struct text_list *copied = &own->from.copied_flags;
+    own->flags = (struct flag_list){.items = mem_zalloc(run->mem, count + 1, sizeof(struct flag))};
+    *copied = (struct text_list){.items = mem_zalloc(run->mem, count + 1, sizeof(char *))};
+    for (size_t i = 0; i < count; i++) {
+        const bool is_option = i >= s->flags.count;
+        const struct flag *flag =
+            is_option ? &target->flags.items[i - s->flags.count] : &s->flags.items[i];
+        const bool is_copy = !is_option && has_name(&s->from.copied_flags, flag->name);
+        if (is_copy && target->ignores_copied_flags) {
+            continue;
+        }
+        if ((is_option || is_copy) && !has_name(copied, flag->name)) {
+            copied->items[copied->count++] = flag->name;
+        }
+        size_t k = 0;
+        while (k < own->flags.count && strcmp(flag_short_name(own->flags.items[k].name),
+                                              flag_short_name(flag->name)) != 0) {
+            k++;
+        }
+        own->flags.items[k] = *flag;
+        own->flags.count += k == own->flags.count;
+    }
+}
+
 const struct scenario *unmodified_scenario(struct run *run, const struct scenario *s)
 {
     const struct target *target = run->journal->options.target;
@@ -137,20 +177,7 @@ const struct scenario *unmodified_scenario(struct run *run, const struct scenari
         own->members[i] = s->members[i]; /* a store changes their client URLs */
     }
 
-    own->flags.count += target->flags.count;
-    own->flags.items = mem_zalloc(run->mem, own->flags.count + 1, sizeof(struct flag));
-    own->flags.count = 0;
-    for (size_t i = 0; i < s->flags.count + target->flags.count; i++) {
-        const struct flag *flag =
-            i < s->flags.count ? &s->flags.items[i] : &target->flags.items[i - s->flags.count];
-        size_t k = 0;
-        while (k < own->flags.count && strcmp(flag_short_name(own->flags.items[k].name),
-                                              flag_short_name(flag->name)) != 0) {
-            k++;
-        }
-        own->flags.items[k] = *flag;
-        own->flags.count += k == own->flags.count;
-    }
+    merge_flags(run, s, own);
     choose_tls(run, own);
     target_limit_nemesis(target, own, &removed);
     if (removed.len > 0) {

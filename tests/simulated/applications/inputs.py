@@ -71,6 +71,7 @@ class Rows(Case):
         stored = self.repeat(ONE, [
             "--on", f"sim:etcd={escaped}/etcd", "--program", f"new={escaped}/etcd", "--config-file", f"{ODD}/etcd.yml",
             "--flag", "host-whitelist=10.0.0.1,localhost,a=b c,snapshot-count=99", "--omitted-keys", escaped, "--tls",
+            "--no-copied-flags",
             "--env", r"A=a,b=c d\,E=f,G=h", "--until", "900ms", "--max-events", "99999999", "--known", f"{ODD}/known"], [])
         self.assertEqual([flag for flag in stored["flag_list"] if flag != "pre-vote=false"],
                          ["auth-token=simple,ttl=5m", "host-whitelist=10.0.0.1,localhost,a=b c", "snapshot-count=99"])

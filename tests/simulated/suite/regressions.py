@@ -40,7 +40,7 @@ CRASH = "timeline: [{at: 1s, crash: n1, for: 2s}]\nuntil: 6s"
 # For each test: its scenario, its options, and its file with the text that a fix replaces.
 KINDS = {
     "flags": ("timeline: [{ctl: put b 1}, {ctl: put a %s, expect: ok}]" % ("x" * 600),
-              "--on sim:etcd --config-file etcd.yml", "etcd.yml", "500", "50000"),
+              "--on sim:etcd --config-file etcd.yml", "etcd.yml", "max-request-bytes: 500\n", ""),
     "service": ("apps: {worker: {}}\n" + CRASH, "--app worker=./worker", "worker", "exit 3", "true"),
     "pytest": (CRASH, "-- pytest -q tests -k 'put or get'", "tests/test_put.py", "500ms", "60s"),
     "store": ("settle: none\ntimeline: [{ctl: put b 1}, {ctl: put a 1, expect: ok}]",

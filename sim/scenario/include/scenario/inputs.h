@@ -21,6 +21,7 @@ struct run_inputs {
     struct text_list omitted_keys;
     struct text_list env;
     bool tls;
+    bool ignores_copied_flags;
     struct app_commands apps;
 };
 

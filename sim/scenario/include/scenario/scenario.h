@@ -104,7 +104,8 @@ struct origin {
     const char *scenario; /* name of the recorded scenario */
     uint64_t seed;        /* the seed of the recorded run, and of this scenario by default */
     const char *build;
-    const char *fails; /* fingerprint of the recorded failure */
+    const char *fails;             /* fingerprint of the recorded failure */
+    struct text_list copied_flags; /* the names of those `flags` that its command line gave */
 };
 
 /* `needs`: see scenario/needs.h. */

@@ -29,10 +29,11 @@ struct target {
     struct buf *tried;
     const struct driver *driver; /* of another store; NULL: the server is etcd or quorated */
     bool etcd;
-    bool simulated;         /* its processes run on simulated hosts, in virtual time */
-    bool tls;               /* --tls: scenarios run as with `tls: true` */
-    bool has_command;       /* `-- COMMAND`: runs have an application, also without `apps` */
-    bool is_relocated;      /* it repeats a stored run, and the user has named its binaries */
+    bool simulated;            /* its processes run on simulated hosts, in virtual time */
+    bool tls;                  /* --tls: scenarios run as with `tls: true` */
+    bool ignores_copied_flags; /* --no-copied-flags */
+    bool has_command;          /* `-- COMMAND`: runs have an application, also without `apps` */
+    bool is_relocated;         /* it repeats a stored run, and the user has named its binaries */
     struct flag_list flags; /* for all members, after those of the scenario; the caller sets them */
     struct text_list omitted_keys; /* those of --config-file that members do not get */
     int seccomp_err;            /* negative errno if the system does not let syncs be intercepted */

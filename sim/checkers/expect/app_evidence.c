@@ -121,6 +121,26 @@ static bool is_without_faults(const struct journal *journal)
            journal_first_fault_ns(journal) == INT64_MAX;
 }
 
+/* True if the subject has sent requests, but only after all faults were over, and none has failed.
+ */
+static bool has_begun_too_late(const struct journal *journal, struct subject s)
+{
+    int64_t first_ns = INT64_MAX;
+    for (const struct instance_view *v = s.views; v < s.views + s.count; v++) {
+        ARRAY_EACH (request, v->requests.list) {
+            if (request->result == APP_FAILED) {
+                return false;
+            }
+            first_ns = MIN(first_ns, request->sent_ns);
+        }
+    }
+    bool is_late = first_ns != INT64_MAX && !is_near_fault(journal, first_ns, 0);
+    ARRAY_EACH (fault, journal->faults) {
+        is_late &= !fault_harms(fault) || fault->from_ns < first_ns;
+    }
+    return is_late;
+}
+
 static void check_presence(struct journal *journal, struct subject s, bool needs_cluster)
 {
     int64_t fault_ns = journal_first_fault_ns(journal);
@@ -135,6 +155,13 @@ static void check_presence(struct journal *journal, struct subject s, bool needs
     bool is_met = fault_ns != INT64_MAX && !has_exited && !is_absent;
     if (is_met) {
         rule_held(journal, RULE_FAULT_MET);
+    }
+    /* The faults of a recording keep their times if the application's start gets slower. */
+    if (is_met && needs_cluster && journal->s->from.fails != NULL && journal->failures.count == 0) {
+        add_evidence(
+            journal,
+            journal_text(journal, "a request of %s before the last recorded fault ends", s.name),
+            !has_begun_too_late(journal, s), EVIDENCE_CHANCES);
     }
     if (faults_are_drawn(journal) && !is_without_faults(journal)) {
         add_evidence(journal,

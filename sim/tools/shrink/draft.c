@@ -38,9 +38,11 @@ void draft_copy(struct draft *d, const struct draft *from)
 
 void draft_init(struct draft *d, const struct best *best)
 {
-    draft_copy(d,
-               &(struct draft){
-                   .s = *best->s, .target = best->target, .fired_ns = best->fired_ns, .rounds = 1});
+    draft_copy(d, &(struct draft){.s = *best->s,
+                                  .target = best->target,
+                                  .fired_ns = best->fired_ns,
+                                  .control_ns = best->s->control ? best->s->until_ns : 0,
+                                  .rounds = 1});
 }
 
 void draft_fini(struct draft *d)
@@ -84,6 +86,7 @@ void draft_write(const struct draft *d, struct buf *out)
 {
     struct buf once = {.mem = out->mem};
     struct scenario s = d->s;
+    s.until_ns = d->control_ns > 0 ? d->control_ns : s.until_ns;
     s.leader_given &= target_can(d->target, HAS_ETCD_API); /* a driver cannot move the leader */
     scenario_write(&s, d->fired_ns, d->rounds > 1 ? &once : out);
     add_rounds(buf_slice(&once), d->rounds, out);

@@ -252,7 +252,7 @@ bool draft_remove_member(struct draft *d, size_t member)
     struct scenario *s = &d->s;
     size_t now[SCENARIO_MEMBERS_MAX] = {0};
     bool listed = s->members[member].listed;
-    if (s->listed_count == 1 && listed) {
+    if (listed && (s->listed_count == 1 || d->control_ns > 0)) {
         return false;
     }
     for (size_t i = 0; i < s->member_count; i++) {
@@ -316,7 +316,7 @@ bool draft_remove_flags(struct draft *d, size_t from, size_t to)
 bool draft_end_at(struct draft *d, int64_t until_ns)
 {
     struct scenario *s = &d->s;
-    if (s->until_given && s->until_ns <= until_ns) {
+    if (d->control_ns > 0 || (s->until_given && s->until_ns <= until_ns)) {
         return false;
     }
     s->until_given = true;
@@ -348,6 +348,9 @@ bool draft_end_after_failure(struct draft *d, const struct best *best)
 bool draft_shift(struct draft *d, int64_t from_ns, int64_t by_ns)
 {
     struct scenario *s = &d->s;
+    if (d->control_ns > 0 && from_ns >= d->control_ns) {
+        return false;
+    }
     for (size_t i = 0; i < s->step_count; i++) {
         struct trigger *g = &s->steps[i].trigger;
         if ((g->kind == TRIGGER_AT && g->point.offset_ns >= from_ns) ||

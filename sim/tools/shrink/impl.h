@@ -103,7 +103,10 @@ struct draft {
     struct scenario s;
     const struct target *target; /* on which it has to run; NULL: it needs no check */
     int64_t *fired_ns;           /* when each step fired, or REMOVED */
-    size_t rounds;               /* with more than 1, the steps are those of a `repeat` */
+    /* With `control`, the application asks for the steps. Once it is fixed it gets further, and
+     * then needs this time and all members. 0: the scenario has no `control`. */
+    int64_t control_ns;
+    size_t rounds; /* with more than 1, the steps are those of a `repeat` */
     struct mem_pool *pool;
     struct mem *mem;
 };

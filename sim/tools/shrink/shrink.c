@@ -4,11 +4,13 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/fmt.h"
 #include "base/macros.h"
 #include "impl.h"
 #include "journal/journal.h"
 #include "runner/moments.h"
 #include "scenario/inputs.h"
+#include "scenario/name.h"
 
 #define ROUNDS_MAX 12
 /* number of parts into which the first round divides the steps and requests */
@@ -158,9 +160,32 @@ static size_t count_flags(const struct scenario *s)
     return s->flags.count;
 }
 
+/* Gives the file a name of its own, so that it can run beside the scenario that it comes from. Only
+ * random settings depend on the name, so this needs no run. */
+static void give_name(struct shrinking *sh)
+{
+    const struct scenario *s = sh->best.s;
+    struct buf *text = &sh->shrink->text;
+    struct buf named = {.mem = text->mem};
+    char name[256];
+    fmt(name, sizeof(name), "%s-%llu", s->name, (unsigned long long)sh->first_seed);
+    if (!scenario_name_is_valid(slice_str(name)) || s->configuration.is_random ||
+        s->from.scenario == NULL || strcmp(s->name, s->from.scenario) != 0) {
+        return;
+    }
+    /* Writing the scenario anew would expand its `repeat`. It begins with the version and the name.
+     */
+    struct slice rest = buf_slice(text);
+    buf_add_slice(&named, slice_cut(&rest, '\n'));
+    (void)slice_cut(&rest, '\n');
+    buf_printf(&named, "\nscenario: %s\n", name);
+    buf_add_slice(&named, rest);
+    buf_fini(text);
+    *text = named;
+}
+
 /* Prepares the file for scenarios/regress: the run gets a settle phase again, which it reaches and
- * passes once the bug is fixed. Another name gives the members other IDs, so it needs many seeds.
- */
+ * passes once the bug is fixed. */
 static void finish(struct shrinking *sh)
 {
     struct draft d;
@@ -640,6 +665,9 @@ int shrink_run(struct shrink *shrink, const struct scenario *s, const struct run
         if (err == 0) {
             try_fresh_seeds(&sh);
         }
+    }
+    if (err == 0) {
+        give_name(&sh);
     }
     if (err == 0 && shrink->target != NULL) {
         buf_add_str(&shrink->text, "# It fails with");

@@ -189,6 +189,23 @@ class Needs(Case):
         failure, = self.suite(code=UNMET)["kept"]["campaign"]["failures"]
         self.assertEqual({run["seed"] for run in failure["runs"]}, {1, 77})
 
+    def test_a_recording_does_not_pass_if_its_faults_end_before_the_first_request(self):
+        self.scenario("crash", "timeline: [{at: 1s, crash: n1, for: 2s}]\nuntil: 20s")
+        put = "etcdctl --command-timeout=500ms put a b"
+        self.shell(f"quorate record crash.yaml -o kept.yaml -- sh -c 'sleep 2; {put}'")
+        self.shell(f"quorate campaign kept.yaml --seeds 1 -- sh -c 'sleep 2; until {put}; do :; done'")
+        self.assertIn("before the last recorded fault",
+                      self.shell(f"quorate campaign kept.yaml --seeds 1 -- sh -c 'sleep 4; {put}'", UNDECIDED))
+
+    def test_a_shrunk_suite_that_asks_for_faults_keeps_its_time_and_members(self):
+        self.write("quorate.yaml", "tests: {t: {scenarios: [controlled, kept], command: ./job}}")
+        for time in "1ms", "2s":  # the first leaves no time for a second run
+            self.write("job", "#!/bin/sh\netcdctl put a b; exit 1\n")
+            self.shell(f"quorate shrink controlled --jobs 1 --cpu-time {time} -o kept.yaml -- ./job")
+            self.suite(code=UNMET)
+            self.write("job", '#!/bin/sh\nsleep 9; curl -sf "$QUORATE_CONTROL" -d "crash: follower" && etcdctl put a b\n')
+            self.suite()
+
 
 class Settings(Case):
     def test_maps_are_merged_with_their_default_and_keep_commas(self):

@@ -215,7 +215,33 @@ static bool is_literal_damage(const struct step *step)
     return step->is_literal && (step->action.kind == ACTION_DISK || step->action.dir != DIR_OWN);
 }
 
-void output_scenario(const struct journal *journal, const char *build, struct buf *out)
+static const struct flag *find_flag(const struct flag_list *flags, const char *name)
+{
+    ARRAY_EACH (flag, *flags) {
+        if (strcmp(flag->name, name) == 0) {
+            return flag;
+        }
+    }
+    return NULL;
+}
+
+/* Takes the flags of the options out, and restores the values that they have overridden. */
+static void remove_option_flags(const struct journal *journal, struct scenario *s, struct mem *mem)
+{
+    s->flags =
+        (struct flag_list){.items = mem_zalloc(mem, s->flags.count + 1, sizeof(struct flag))};
+    s->from.copied_flags = journal->given->from.copied_flags;
+    ARRAY_EACH (flag, journal->s->flags) {
+        const bool is_option = find_flag(&journal->options.target->flags, flag->name) != NULL;
+        const struct flag *own = is_option ? find_flag(&journal->given->flags, flag->name) : flag;
+        if (own != NULL) {
+            s->flags.items[s->flags.count++] = *own;
+        }
+    }
+}
+
+void output_scenario(const struct journal *journal, const char *build, bool copies_flags,
+                     struct buf *out)
 {
     const struct failure *worst = journal_worst_failure(journal);
     struct scenario s = *journal->s;
@@ -246,6 +272,9 @@ void output_scenario(const struct journal *journal, const char *build, struct bu
     s.from.seed = journal->options.seed;
     s.from.build = build;
     s.from.fails = worst != NULL ? worst->checker : NULL;
+    if (!copies_flags && journal->options.target != NULL) {
+        remove_option_flags(journal, &s, mem);
+    }
     s.needs = needs_of_run(journal->options.target, &journal->options.apps);
     scenario_write(&s, fired_ns, out);
     mem_pool_free(pool);

@@ -5,7 +5,7 @@
 
 void run_write(const struct run *run, const char *build, struct buf *out)
 {
-    output_scenario(run->journal, build, out);
+    output_scenario(run->journal, build, true, out);
 }
 
 struct run_calls run_calls(const struct run *run)

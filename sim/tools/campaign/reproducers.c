@@ -5,6 +5,7 @@
 #include "base/macros.h"
 #include "journal/journal.h"
 #include "outfile/outfile.h"
+#include "output/output.h"
 #include "runner/moments.h"
 #include "trial.h"
 
@@ -77,7 +78,9 @@ static void work_record(void *ctx, const struct pool_job *given, struct buf *out
     struct run *run = trial_finished_run(runner, c->parts.items[from.part].s, from.seed, TESTED,
                                          INT64_MAX, false);
     int64_t cut_ns = propose_cut(run, k);
-    run_write(run, c->options.build, &text);
+    /* A test reruns its failures with its present flags, so that deleting one can be the fix. Plain
+     * campaigns share their open failures, whatever their flags, so they need the copy. */
+    output_scenario(run_journal(run), c->options.build, c->options.test == NULL, &text);
     run_free(run);
     if (kind_is_at_step(k) || cut_ns != INT64_MAX) {
         try_recording(runner, k, buf_slice(&text), from, cut_ns, &identifier);

@@ -223,6 +223,13 @@ class Settings(Case):
         for _ in range(2):
             self.assertEqual(self.verdicts("--db night.db", UNMET), {"bad": "unmet", "good": "pass"})
 
+    def test_an_open_failure_is_resolved_when_its_flag_is_deleted(self):
+        self.scenario("large", "boot: quick\nload: {mix: {get: 1}, rate: 20/s}\nuntil: 300ms\n"  # so that it is recorded
+                      "timeline: [{ctl: put a %s, expect: ok}]" % ("x" * 600))
+        for flags, code in ("max-request-bytes: 500", UNMET), ("", 0):
+            self.write("quorate.yaml", f"tests: {{t: {{scenarios: large, seeds: 1..3, on: sim:etcd, flag: {{{flags}}}}}}}")
+            self.suite("--db night.db", code)
+
     def test_shards_of_different_programs_do_not_belong_together(self):
         self.write("quorate.yaml", "tests: {t: {scenarios: controlled, command: ./job}}")
         for shard in 1, 2:

@@ -11,7 +11,8 @@
 struct journal;
 
 /* export_scenario.c */
-void output_scenario(const struct journal *journal, const char *build, struct buf *out);
+void output_scenario(const struct journal *journal, const char *build, bool copies_flags,
+                     struct buf *out);
 struct run_past output_past(const struct journal *journal, int64_t time_ns);
 
 /* failure_summary.c */

@@ -186,6 +186,11 @@ static struct target *open_target(const char *name, const struct run_inputs *giv
     for (size_t i = 0; i < given->omitted_keys.count; i++) {
         text_list_add(&target->omitted_keys, given->omitted_keys.items[i], mem);
     }
+    target->from_config = given->from_config;
+    if (given->config_file != NULL) {
+        target->from_config =
+            (struct config_origin){given->config_file, target->flags.count - given->flags.count};
+    }
     target->ignores_copied_flags = given->ignores_copied_flags;
     target->tls = given->tls;
     target->has_command = given->apps.beside != NULL;

@@ -242,6 +242,7 @@ static bool inherit_options(const struct run_inputs *stored, struct run_inputs *
     given->on = given->on != NULL ? given->on : stored->on; /* has_programs has checked it */
     const bool is_built_in = given->on == NULL || strcmp(given->on, "sim") == 0;
     const bool has_own_config = given->flags.count > 0 || given->config_file != NULL;
+    given->from_config = has_own_config ? given->from_config : stored->from_config;
     const enum run_input_trust needed =
         is_built_in || target_names_simulator(given->on) ? TRUSTED_IN_SIMULATOR : TRUSTED_ALWAYS;
     ARRAY_EACH (row, run_input_table) {

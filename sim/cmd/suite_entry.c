@@ -91,6 +91,20 @@ static void write_key(const struct run_input *row, struct text_list values, stru
     buf_add_u8(out, '\n');
 }
 
+/* Names the file in place of the flags that it gave, so that a fix in it reaches the test. */
+static void use_config_file(struct run_inputs *inputs, struct mem *mem)
+{
+    const struct text_list all = inputs->flags;
+    if (inputs->from_config.path == NULL || access(inputs->from_config.path, R_OK) != 0) {
+        return;
+    }
+    inputs->config_file = inputs->from_config.path;
+    inputs->flags = inputs->omitted_keys = (struct text_list){0};
+    for (size_t i = inputs->from_config.count; i < all.count; i++) {
+        text_list_add(&inputs->flags, all.items[i], mem);
+    }
+}
+
 void suite_entry_write(const char *path, const struct scenario *s, uint64_t seeds,
                        const struct platforms *platforms, struct buf *out)
 {
@@ -100,11 +114,7 @@ void suite_entry_write(const char *path, const struct scenario *s, uint64_t seed
     inputs.ignores_copied_flags |=
         inputs.flags.count > 0; /* so that deleting a flag can be the fix */
     inputs.known = given->known;
-    if (given->config_file != NULL) { /* so that a fix in that file reaches the test */
-        inputs.config_file = given->config_file;
-        inputs.flags = given->flags;
-        inputs.omitted_keys = given->omitted_keys;
-    }
+    use_config_file(&inputs, out->mem);
     buf_add_str(out, "  ");
     write_name(path, out);
     buf_add_str(out, ":\n    scenarios: [");

@@ -21,6 +21,7 @@ static void take_target(struct run_inputs *inputs, const struct target *target, 
     }
     inputs->on = target->name;
     inputs->omitted_keys = target->omitted_keys;
+    inputs->from_config = target->from_config;
     inputs->env = target->env;
     inputs->ignores_copied_flags = target->ignores_copied_flags;
     inputs->tls = target->tls;

@@ -90,6 +90,12 @@ void resultdb_write_inputs(const struct run_inputs *inputs, struct json *j)
 {
     struct mem *mem = j->out->mem;
     const char *object = NULL; /* the open one */
+    if (inputs->from_config.path != NULL) {
+        json_key_array(j, "from_config");
+        json_cstr(j, inputs->from_config.path);
+        json_u64(j, inputs->from_config.count);
+        json_array_end(j);
+    }
     ARRAY_EACH (row, run_input_table) {
         const struct text_list values = run_input_get(row, inputs, mem);
         if (object != NULL && (row->object == NULL || strcmp(row->object, object) != 0)) {
@@ -228,6 +234,11 @@ struct run_inputs resultdb_read_inputs(sqlite3 *db, int64_t run, struct mem *mem
     }
     const struct text_list files = select_each(&from, "value", NULL, "files");
     inputs.apps.files = files.count > 0 ? files.items[0] : NULL;
+    const struct text_list source = select_each(&from, "value", NULL, "from_config");
+    if (source.count == 2 &&
+        slice_to_u64(slice_str(source.items[1]), &inputs.from_config.count) == 0) {
+        inputs.from_config.path = source.items[0];
+    }
     read_image_checksums(&from, &inputs.apps);
     return inputs;
 }

@@ -228,7 +228,10 @@ void digest_tell_next_steps(const struct campaign *c, const struct finding *f, s
 {
     const struct kind *k = f->kind;
     state_tell_open(c, k, INDENT, "open:    ", out);
-    if (k->standing == STANDING_KNOWN_BUG) {
+    if (k->standing == STANDING_KNOWN_BUG && c->options.test != NULL) {
+        buf_printf(out, "%*saccept:  give the test `known: %s`, or " KNOWN_ETCD_BUGS " for all\n",
+                   INDENT, "", kind_bug_name(k));
+    } else if (k->standing == STANDING_KNOWN_BUG) {
         buf_printf(out, "%*saccept:  add --known %s, or --known " KNOWN_ETCD_BUGS " for all\n",
                    INDENT, "", kind_bug_name(k));
     }

@@ -67,7 +67,9 @@ class Project(Case):
                    "         known: member-change-not-stored}\n")
         for name, (scenario, options, *_) in KINDS.items():
             self.scenario(name, scenario)
-            shrunk = self.shell(f"quorate shrink {name}.yaml --jobs 1 --cpu-time 1s -o regress/{name}.yaml {options}")
+            self.shell(f"quorate run {name}.yaml --db ../{name}.db {options}", UNMET)
+            programs = "" if options.startswith("--on") else options  # the results file has the others
+            shrunk = self.shell(f"quorate shrink --db ../{name}.db --jobs 1 --cpu-time 1s -o regress/{name}.yaml {programs}")
             entries += re.search(rf"(?m)^  {name}:.*\n(    .*\n)*", shrunk)[0]
             said += shrunk
         self.write("quorate.yaml", entries)

@@ -18,6 +18,7 @@ struct run_inputs {
     struct text_list programs;
     const char *config_file; /* a run has its flags and omitted keys instead */
     struct text_list flags;
+    struct config_origin from_config; /* it is no option */
     struct text_list omitted_keys;
     struct text_list env;
     bool tls;

@@ -14,6 +14,12 @@ typedef int target_ask_fn(const char *path, const char *const *args, struct buf 
 #define TARGET_CANNOT_RUN    INT32_MIN
 #define TARGET_VARIABLES_MAX 32
 
+/* The --config-file that has given the first `count` flags. A replay does not read it again. */
+struct config_origin {
+    const char *path; /* NULL: none */
+    uint64_t count;
+};
+
 struct target {
     const char *name;    /* as the user gave it: "etcd", "sim:quorated", "etcd=PATH" */
     const char *path;    /* absolute */
@@ -36,6 +42,7 @@ struct target {
     bool is_relocated;         /* it repeats a stored run, and the user has named its binaries */
     struct flag_list flags; /* for all members, after those of the scenario; the caller sets them */
     struct text_list omitted_keys; /* those of --config-file that members do not get */
+    struct config_origin from_config;
     int seccomp_err;            /* negative errno if the system does not let syncs be intercepted */
     struct text_list env;       /* the values of --env */
     struct flag_list variables; /* the same, for all members */

@@ -270,12 +270,12 @@ class Data(Case):
                 f'timeline: [{{at: 0s, ctl: get a --from-key, expect: {{stdout: "{shown}"}}}}]\n'), *ON, "--db", readable)
         self.assertNotIn(b"hunter2", (self.dir / "false").read_bytes())
         self.cluster("--backup", backup, "--backup-keys")
+        self.assertIn("readable: true", (self.dir / "checkup/quorum-lost.yaml").read_text())
         members = self.file("a1, started, n1, http://n1:2380, http://n1:2379, false\n")
         for revision, code, words in (1, 7, "the cluster is empty, but its backup has keys"), (9, 0, "is healthy"):
             status = {"header": {"member_id": 0xa1, "revision": revision}, "leader": 0xa1, "version": "3.5.30", "dbSize": 20000}
             status = self.file(json.dumps([{"Endpoint": "n1:2379", "Status": status}]))
             self.assertIn(words, self.quorate("checkup", "--only=state", "--members", members, "--status", status, "--backup", backup, code=code))
-        self.assertIn("readable: true", (self.dir / "checkup/quorum-lost.yaml").read_text())
         large = self.file(backup.read_bytes())
         with open(self.dir / large, "r+b") as file:
             file.truncate(8 << 30)

@@ -59,7 +59,8 @@ class Rows(Case):
         printed = re.search("quorate run (t.yaml .*)", self.report())[1]
         (self.dir / "again.db").unlink(missing_ok=True)
         self.start(["bash", "-c", f"quorate run --db again.db {printed}"], code)
-        stored = "SELECT trace_hash || knobs FROM run"
+        # The printed command has the flags of --config-file, not its path.
+        stored = "SELECT trace_hash || json_remove(knobs, '$.from_config') FROM run"
         self.assertEqual(self.query(stored, "again.db"), self.query(stored))
         return json.loads(self.query("SELECT knobs FROM run")[0])
 
@@ -75,6 +76,7 @@ class Rows(Case):
             "--env", r"A=a,b=c d\,E=f,G=h", "--until", "900ms", "--max-events", "99999999", "--known", f"{ODD}/known"], [])
         self.assertEqual([flag for flag in stored["flag_list"] if flag != "pre-vote=false"],
                          ["auth-token=simple,ttl=5m", "host-whitelist=10.0.0.1,localhost,a=b c", "snapshot-count=99"])
+        self.assertEqual(stored["from_config"][0], f"{ODD}/etcd.yml")
         self.assertEqual((stored["env_list"], stored["omitted_keys"], stored["known"], stored["max_events"]),
                          ([f"A={ODD}", "G=h"], ["name", ODD], [f"{ODD}/known"], 99999999))
 

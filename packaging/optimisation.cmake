@@ -5,7 +5,7 @@
 # These run once for each command, run or step.
 set(QUORATE_UNOPTIMISED
     core/ctl sim/cmd.* sim/scenario.* sim/diagnosis.* sim/output sim/output/report sim/systems/etcd/tools
-    "sim/run/(timeline|hosts|nemesis|phases).*"
+    "sim/run/(timeline|pods|operator|hosts|nemesis|phases).*"
     "sim/tools/(campaign|comparison|plan|runbook|settings|shrink)"
     "sim/platform/(certificates|child|processes|target|simulated/debugger)"
     "sim/checkers/(expect|figures|runbook)" sim/systems/etcd/bugs)

@@ -5,7 +5,7 @@ struct cause cause_before(const struct journal *journal, unsigned kinds, size_t 
                           int64_t time_ns)
 {
     struct cause last = {0};
-    ARRAY_EACH (command, journal->runbook.commands) {
+    ARRAY_EACH (command, journal->runbook->commands) {
         ARRAY_EACH (change, command->changes) {
             if ((kinds & KIND(change->kind)) != 0 && change->time_ns <= time_ns &&
                 (member == SIZE_MAX || change->member == member) &&
@@ -19,7 +19,7 @@ struct cause cause_before(const struct journal *journal, unsigned kinds, size_t 
 
 size_t cause_number(const struct journal *journal, struct cause cause)
 {
-    return (size_t)(cause.command - journal->runbook.commands.items) + 1;
+    return (size_t)(cause.command - journal->runbook->commands.items) + 1;
 }
 
 void cause_blame(struct journal *journal, enum rule_name rule, struct cause cause,
@@ -39,8 +39,8 @@ void cause_blame(struct journal *journal, enum rule_name rule, struct cause caus
     breach.origin.acted_ns = cause.change->time_ns;
     breach.origin.culprit = journal_text(journal, "command %zu", number);
     breach.origin.why = cause.change->what;
-    if (journal->runbook.culprit == 0) {
-        journal->runbook.culprit = number;
+    if (journal->runbook->culprit == 0) {
+        journal->runbook->culprit = number;
     }
     rule_broken(journal, rule, breach);
 }

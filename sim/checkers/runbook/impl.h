@@ -6,6 +6,7 @@
 #include "facts/queries.h"
 #include "journal/endpoints.h"
 #include "journal/rule_results.h"
+#include "journal/runbook.h"
 #include "systems/checker.h"
 
 #define KIND(kind) (1U << (kind))

@@ -147,7 +147,7 @@ static const char *error_of(struct journal *journal, uint64_t members)
 /* Returns NULL if etcd has refused no request of the runbook. */
 static const char *last_refusal(struct journal *journal)
 {
-    const char *refusal = journal->runbook.last_refusal;
+    const char *refusal = journal->runbook->last_refusal;
     return refusal != NULL ? journal_text(journal, "its last refused request %s", refusal) : NULL;
 }
 
@@ -239,17 +239,17 @@ static void check_success(struct journal *journal)
         add_removed(journal, &remains);
     }
     if (remains.words.len > 0) {
-        journal->runbook.unfinished = buf_cstr(&remains.words);
+        journal->runbook->unfinished = buf_cstr(&remains.words);
         journal_add_caveat(journal, CAVEAT_UNFINISHED,
                            journal_text(journal, "the runbook reports success, but %s",
-                                        journal->runbook.unfinished),
+                                        journal->runbook->unfinished),
                            1);
     }
 }
 
 static void warn_of_error(struct journal *journal, int exit_code)
 {
-    const struct runbook_record *record = &journal->runbook;
+    const struct runbook_record *record = journal->runbook;
     struct remains remains = absent_members(journal);
     add_flaws(journal, &remains);
     add_removed(journal, &remains);
@@ -259,7 +259,7 @@ static void warn_of_error(struct journal *journal, int exit_code)
                    journal_text(journal, "every member serves; it got as far as command %zu",
                                 record->commands.count));
     }
-    journal->runbook.unfinished = buf_cstr(&remains.words);
+    journal->runbook->unfinished = buf_cstr(&remains.words);
     rule_exempted_as(journal, RULE_RUNBOOK_COMPLETE, EXEMPTION_STOPPED_SAFELY,
                      journal_text(journal, "the runbook stopped safely with exit code %d: %s",
                                   exit_code, record->unfinished),
@@ -291,7 +291,7 @@ static bool check_ends_in_time(struct journal *journal, const struct runbook_att
 
 static bool check_changes(struct journal *journal, const struct runbook_attempt *last)
 {
-    ARRAY_EACH (command, journal->runbook.commands) {
+    ARRAY_EACH (command, journal->runbook->commands) {
         ARRAY_EACH (change, command->changes) {
             if (!change->is_uncertain) {
                 rule_held(journal, RULE_RUNBOOK_CHANGES);
@@ -303,7 +303,7 @@ static bool check_changes(struct journal *journal, const struct runbook_attempt 
     if (last->end == ATTEMPT_EXITED) {
         what = journal_text(journal, "%s, and exited with code %d", what, last->exit_code);
     }
-    const char *hint = journal->runbook.refused_count > 0
+    const char *hint = journal->runbook->refused_count > 0
                            ? last_refusal(journal)
                            : "does it name the hosts that the simulated cluster has?";
     rule_broken(journal, RULE_RUNBOOK_CHANGES,
@@ -314,7 +314,7 @@ static bool check_changes(struct journal *journal, const struct runbook_attempt 
 void check_runbook_outcome(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
-    const struct runbook_record *record = &journal->runbook;
+    const struct runbook_record *record = journal->runbook;
     if (record->attempts.count == 0 || !journal->survey.is_taken) {
         return; /* the run has no runbook, or was cut short */
     }

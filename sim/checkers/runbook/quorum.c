@@ -337,8 +337,8 @@ void check_runbook_quorum(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct oracle_sample *first =
-        journal->runbook.attempts.count > 0
-            ? journal_sample_at(journal, journal->runbook.attempts.items[0].from_ns)
+        journal->runbook->attempts.count > 0
+            ? journal_sample_at(journal, journal->runbook->attempts.items[0].from_ns)
             : NULL;
     if (first == NULL) {
         return; /* the run has no runbook */

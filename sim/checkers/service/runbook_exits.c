@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "impl.h"
 #include "journal/exit_output.h"
+#include "journal/runbook.h"
 
 /* Returns when a process of the member last began to serve clients; INT64_MIN: none has. */
 static int64_t began_to_serve_ns(const struct journal *journal, size_t member)
@@ -19,7 +20,7 @@ static int64_t began_to_serve_ns(const struct journal *journal, size_t member)
 static bool has_untried_change(const struct journal *journal, const struct member_view *m)
 {
     const int64_t since_ns = began_to_serve_ns(journal, m->index);
-    ARRAY_EACH (command, journal->runbook.commands) {
+    ARRAY_EACH (command, journal->runbook->commands) {
         ARRAY_EACH (change, command->changes) {
             if (change->member == m->index && change->time_ns >= since_ns &&
                 (change->kind == CHANGE_FILE ||

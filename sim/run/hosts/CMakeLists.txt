@@ -1,1 +1,1 @@
-quorate_module(hosts DEPS timeline LIBS target)
+quorate_module(hosts DEPS timeline LIBS operator target)

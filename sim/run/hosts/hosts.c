@@ -1,6 +1,6 @@
 /* Boots the members' machines, and ties each member to the unit or command that has started it. */
 #include "base/each.h"
-#include "timeline/runbook.h"
+#include "operator/runbook.h"
 #include "timeline/stand_in.h"
 #include "unit.h"
 

@@ -1,1 +1,1 @@
-quorate_module(phases DEPS timeline)
+quorate_module(phases DEPS timeline LIBS pods)

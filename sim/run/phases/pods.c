@@ -1,5 +1,5 @@
 /* The verdict on a start command: after the faults, all pods have to serve in one cluster. */
-#include "timeline/pods.h"
+#include "pods/pods.h"
 
 #include "base/duration.h"
 #include "base/macros.h"

@@ -1,4 +1,6 @@
 /* Passes the events of the timeline to the checkers and the nemesis. */
+#include "operator/runbook.h"
+#include "pods/pods.h"
 #include "run.h"
 
 static void on_console_wanted(void *listener)
@@ -69,7 +71,15 @@ static void on_member_exited(void *listener, const struct member *m, bool expect
     check_exit(run->journal, m->view, expected);
 }
 
+static void on_members_made(void *listener, struct timeline *t)
+{
+    (void)listener;
+    pods_make(t);
+    runbook_attach(t);
+}
+
 const struct timeline_events run_listener = {
+    .members_made = on_members_made,
     .console_wanted = on_console_wanted,
     .step_asked = on_step_asked,
     .draws_begin = on_draws_begin,

@@ -14,12 +14,12 @@
 #include "hosts/hosts.h"
 #include "journal/accepted.h"
 #include "journal/rule_results.h"
+#include "operator/runbook.h"
 #include "runner/moments.h"
 #include "simulated/simulated.h"
 #include "systems/systems.h"
 #include "timeline/failpoints.h"
 #include "timeline/instances.h"
-#include "timeline/runbook.h"
 
 #define RUN_MEMORY_MAX    (UINT64_C(8) << 30)
 #define GRACE_MAX_NS      (150 * SEC_NS) /* more than the longest back-off of gRPC */

@@ -3,8 +3,6 @@
 
 #include "base/assert.h"
 #include "base/macros.h"
-#include "timeline/pods.h"
-#include "timeline/runbook.h"
 
 static uint64_t voters(const struct timeline *t)
 {
@@ -36,12 +34,23 @@ static uint64_t majority(const struct timeline *t)
     return set;
 }
 
+/* Returns the members that run, or whose pod is at work on that. */
+static uint64_t members_up(const struct timeline *t)
+{
+    return journal_running(t->journal) | (t->pods != NULL ? t->pod_delegate->active(t) : 0);
+}
+
+static bool has_pod(const struct timeline *t, const struct member *m)
+{
+    return t->pods != NULL && m->host != NULL;
+}
+
 uint64_t members_present(const struct timeline *t, bool unstarted)
 {
     const struct oracle_config *newest = &t->journal->newest;
     uint64_t set = journal_running(t->journal);
     if (t->pods != NULL) {
-        return set | t->pods->replicas;
+        return set | t->pod_delegate->replicas(t);
     }
     for (size_t i = 0; i < t->member_count; i++) {
         const struct member_view *m = t->members[i].view;
@@ -243,7 +252,9 @@ static void do_start(struct timeline *t, size_t index)
         steps_stop_if_blocked(t);
         return;
     }
-    pods_scale(t, record->victims, true);
+    if (t->pods != NULL) {
+        t->pod_delegate->scale(t, record->victims, true);
+    }
     if (!t->s->steps[index].drawn) {
         skip_drawn_starts(t, record->victims);
     }
@@ -258,7 +269,7 @@ static void do_start(struct timeline *t, size_t index)
 static void stop_member(struct timeline *t, struct member *m)
 {
     if (t->pods != NULL) {
-        pod_delete(pod_of(t, m));
+        t->pod_delegate->stop(t, m);
     } else {
         member_stop(m);
     }
@@ -268,13 +279,12 @@ static void stop_member(struct timeline *t, struct member *m)
  * finishes when the process has ended. */
 static void end_member(struct timeline *t, struct member *m, enum action_kind kind, size_t index)
 {
-    struct pod *pod = pod_of(t, m);
     if (kind == ACTION_PAUSE) {
         member_pause(m);
     } else if (kind == ACTION_STOP) {
         t->notes[m->index].waiting_stop = index;
         t->steps[index].pending++;
-        if (pod == NULL) { /* which has its grace period */
+        if (!has_pod(t, m)) { /* which has its grace period */
             step_limit_stop(t, index);
         }
         stop_member(t, m);
@@ -287,10 +297,8 @@ static void end_member(struct timeline *t, struct member *m, enum action_kind ki
         disk_power_fails(t, m);
         member_power_off(m);
     }
-    if (pod != NULL && kind == ACTION_PAUSE) {
-        pod_signal(pod, SIGNAL_PAUSE);
-    } else if (pod != NULL && kind != ACTION_STOP) {
-        pod_halt(pod);
+    if (has_pod(t, m) && kind != ACTION_STOP) {
+        t->pod_delegate->signal(t, m, kind == ACTION_PAUSE ? SIGNAL_PAUSE : SIGNAL_KILL);
     }
 }
 
@@ -355,10 +363,20 @@ static void do_end(struct timeline *t, size_t index)
         restart_begin(t, index);
         return;
     }
-    if (a->kind == ACTION_STOP && t->s->steps[index].duration.high == 0) {
-        pods_scale(t, t->journal->steps[index].victims, false);
+    if (t->pods != NULL && a->kind == ACTION_STOP && t->s->steps[index].duration.high == 0) {
+        t->pod_delegate->scale(t, t->journal->steps[index].victims, false);
     }
     action_end_members(t, index, t->journal->steps[index].victims);
+}
+
+static void runbook_step_begin(struct timeline *t, size_t index)
+{
+    t->runbook_delegate->step_begin(t, index);
+}
+
+static void runbook_step_end(struct timeline *t, size_t index)
+{
+    t->runbook_delegate->step_end(t, index);
 }
 
 static void do_network(struct timeline *t, size_t index)
@@ -448,10 +466,10 @@ static void undo_start(struct timeline *t, const struct action *a, struct member
 static void undo_end(struct timeline *t, const struct action *a, struct member *m)
 {
     (void)a;
-    struct pod *pod = pod_of(t, m);
-    if (pod != NULL && pod->state == POD_STOPS) {
-        pod->follows_itself = true;
-    } else if (!m->view->running && m->host != NULL && !m->view->kept_down) {
+    if (has_pod(t, m) && t->pod_delegate->replace(t, m)) {
+        return;
+    }
+    if (!m->view->running && m->host != NULL && !m->view->kept_down) {
         tell_member(t, ROW_SAYS_HARMLESS, "start", m);
         (void)timeline_start_member(t, m, NULL);
     }
@@ -464,8 +482,8 @@ static void undo_pause(struct timeline *t, const struct action *a, struct member
         tell_member(t, ROW_SAYS_HARMLESS, "resume", m);
         member_resume(m);
     }
-    if (t->pods != NULL && m->host != NULL) {
-        pod_signal(pod_of(t, m), SIGNAL_RESUME);
+    if (has_pod(t, m)) {
+        t->pod_delegate->signal(t, m, SIGNAL_RESUME);
     }
 }
 

@@ -2,6 +2,7 @@
 #ifndef TIMELINE_IMPL_H
 #define TIMELINE_IMPL_H
 
+#include "timeline/delegates.h"
 #include "timeline/endpoints.h"
 #include "timeline/timeline.h"
 
@@ -27,8 +28,6 @@ void polled_warm_up(struct engine_event *event);
  * the testbed's own commands to another one. */
 void application_host_make(struct timeline *t);
 void application_begin(struct timeline *t);
-/* Starts a process of that command. */
-void application_start(struct timeline *t);
 
 /* instance.c */
 void instances_make(struct timeline *t);
@@ -85,8 +84,6 @@ void instance_step_look(struct timeline *t, size_t index);
 
 /* member.c */
 void members_make(struct timeline *t);
-/* Tells the step that has stopped the member, if there is one, that it has ended. */
-void member_finish_stop(struct timeline *t, const struct member *m);
 
 /* member_events.c */
 void timeline_violated(struct cluster *cluster, const struct invariants_violation *v);
@@ -117,19 +114,12 @@ bool drawn_records_fit(const struct timeline *t, const struct dns_list *dns);
 /* step.c */
 void steps_make(struct timeline *t, size_t room);
 void steps_begin(struct timeline *t);
-/* Return the name of a step, and the number by which it selects its random draws. Both stay the
- * same if another step is removed from the file, unless the step has no label. */
-const char *step_name(struct timeline *t, size_t index);
-uint64_t step_key(struct timeline *t, size_t index);
-void step_finish(struct timeline *t, size_t index);
 /* To be called when a fault that the step began for a limited time has ended. */
 void step_undone(struct timeline *t, size_t index);
 /* Leaves out a step of a recorded run that makes no sense any more, and says so in the output. */
 void step_skip(struct timeline *t, size_t index);
 /* Lets the steps go on that wait for one whose fault has not happened. */
 void step_pass_over(struct timeline *t, size_t index);
-/* True if the time of a step, or of the end of its fault, is still to come. */
-bool steps_are_due(const struct timeline *t);
 /* Restarts the time for which a timeline without `until` waits for its next step. */
 void steps_limit_standstill(struct timeline *t);
 /* Limits the time for which a timeline without `until` waits for the members that a step stops. */

@@ -1,6 +1,5 @@
 /* Creates the machines, members, clients and steps of a scenario. */
 #include "impl.h"
-#include "timeline/pods.h"
 
 struct timeline *timeline_new(struct journal *journal, struct platform *platform,
                               const struct timeline_events *events, void *listener)
@@ -19,7 +18,7 @@ struct timeline *timeline_new(struct journal *journal, struct platform *platform
     dns_apply(t, &t->s->dns);
     failpoints_make(t);
     members_make(t);
-    pods_make(t);
+    events->members_made(listener, t);
     instances_make(t);
     ctl_hosts_make(t);
     application_host_make(t);

@@ -5,7 +5,6 @@
 #include "journal/rule_results.h"
 #include "scenario/report_files.h"
 #include "timeline/instances.h"
-#include "timeline/runbook.h"
 
 /* The lines of the command. Once `first` is full, they go to `last`, which loses its oldest. */
 struct command_process {
@@ -77,7 +76,7 @@ static void on_ended(struct app_process *process)
     if (t->s->runbook) { /* its own rules decide what the exit code means */
         process->view->has_succeeded = process->task->exit_code == 0;
         show_output(process, row);
-        runbook_note_exit(t, app_process_code(process));
+        t->runbook_delegate->exited(t, app_process_code(process));
         return;
     }
     if (process->task->exit_code != 0) {
@@ -139,7 +138,7 @@ void application_begin(struct timeline *t)
     process->ended = on_ended;
     t->application = process;
     if (t->s->runbook) {
-        runbook_begin(t);
+        t->runbook_delegate->begin(t);
     } else {
         application_start(t);
     }

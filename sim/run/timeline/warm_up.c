@@ -2,7 +2,6 @@
  * member during the warm-up, by `quoratectl move-leader`. */
 #include "impl.h"
 #include "journal/rule_results.h"
-#include "timeline/pods.h"
 
 #include "base/duration.h"
 
@@ -78,7 +77,7 @@ static void not_formed(struct timeline *t, const char *why)
 void boot_end(struct timeline *t)
 {
     if (!t->s->cold && !boot_ready(t)) {
-        if (t->pods != NULL && !pods_check(t, "at the end of the warm-up")) {
+        if (t->pods != NULL && !t->pod_delegate->check(t, "at the end of the warm-up")) {
             return;
         }
         not_formed(t, journal_can(t->journal, SEES_ROLES)

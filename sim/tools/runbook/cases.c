@@ -1,6 +1,7 @@
 /* Chooses the cases from the commands of the run without faults, and writes them as a scenario. */
 #include "base/text.h"
 #include "impl.h"
+#include "journal/runbook.h"
 #include "output/listed_origin.h"
 #include "runner/moments.h"
 #include "scenario/printed_command.h"
@@ -98,7 +99,7 @@ static void add_crashes(struct runbook_table *table, const struct journal *journ
 {
     uint64_t victims = table->options.crashes_all
                            ? voters
-                           : choose_victim(&journal->runbook, number, voters, leader);
+                           : choose_victim(journal->runbook, number, voters, leader);
     for (; victims != 0; victims &= victims - 1) {
         add_case(table, journal, number, COLUMN_CRASH, (size_t)__builtin_ctzll(victims) + 1);
     }
@@ -106,7 +107,7 @@ static void add_crashes(struct runbook_table *table, const struct journal *journ
 
 static void add_cases_of(struct runbook_table *table, const struct journal *journal, size_t number)
 {
-    const struct runbook_command *command = &journal->runbook.commands.items[number - 1];
+    const struct runbook_command *command = &journal->runbook->commands.items[number - 1];
     uint64_t voters = command->voters;
     bool starts = false;
     ARRAY_EACH (change, command->changes) {
@@ -189,7 +190,7 @@ struct runbook_table *table_new(struct mem *mem, const struct table_options *opt
         text_shell_word(&title, *word);
     }
     table->title = buf_cstr(&title);
-    ARRAY_EACH (command, journal->runbook.commands) {
+    ARRAY_EACH (command, journal->runbook->commands) {
         add_row(table, journal, command);
     }
     add_first_case(table, run);

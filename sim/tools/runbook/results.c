@@ -3,6 +3,7 @@
 #include "base/macros.h"
 #include "impl.h"
 #include "journal/known.h"
+#include "journal/runbook.h"
 #include "rules/table.h"
 #include "runner/moments.h"
 
@@ -14,7 +15,7 @@ const char *const rating_names[RATINGS] = {
  * warning, the command at fault and the last line of output, each with its NUL. */
 void table_describe_run(const struct run *run, struct buf *out)
 {
-    const struct runbook_record *record = &run_journal(run)->runbook;
+    const struct runbook_record *record = run_journal(run)->runbook;
     const struct runbook_attempt *last =
         record->attempts.count > 0 ? &record->attempts.items[record->attempts.count - 1] : NULL;
     const bool has_exited = last != NULL && last->end == ATTEMPT_EXITED;

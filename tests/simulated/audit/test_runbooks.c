@@ -1,5 +1,6 @@
 /* The rules about runbooks, on scripts that break them and on scripts that just keep them. */
 #define _DEFAULT_SOURCE
+#include "journal/runbook.h"
 #include "on_etcd.h"
 
 #define FAST                                    \
@@ -35,7 +36,7 @@ static void fails(const char *text, const char *script, const char *fingerprint,
     struct fixture f;
     run_script(&f, text, script);
     assert_failure(&f, fingerprint, words);
-    assert_int_equal(f.run->journal->runbook.culprit, culprit);
+    assert_int_equal(f.run->journal->runbook->culprit, culprit);
     teardown(&f);
 }
 
@@ -46,7 +47,7 @@ static void passes(const char *text, const char *script, const char *unfinished)
     run_script(&f, text, script);
     const struct journal *journal = f.run->journal;
     assert_string_equal(journal->failures.count > 0 ? journal->failures.items[0].text : "", "");
-    assert_string_equal(journal->runbook.unfinished != NULL ? journal->runbook.unfinished : "",
+    assert_string_equal(journal->runbook->unfinished != NULL ? journal->runbook->unfinished : "",
                         unfinished);
     teardown(&f);
 }

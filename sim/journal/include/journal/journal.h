@@ -15,7 +15,6 @@
 #include "journal/instance.h"
 #include "journal/not_done.h"
 #include "journal/prediction.h"
-#include "journal/runbook.h"
 #include "journal/survey.h"
 #include "rules/rule.h"
 #include "systems/system.h"
@@ -166,7 +165,7 @@ struct journal {
     ARRAY(struct instance_view *) pod_commands; /* only their names and requests are set */
     ARRAY(struct instance_event) instance_events;
     ARRAY(struct app_goal) goals;
-    struct runbook_record runbook;
+    struct runbook_record *runbook;
     ARRAY(struct etcdctl_command *) etcdctl_commands; /* see journal/etcdctl.h */
     bool has_writing_proxy;        /* a gRPC proxy makes writes that are not in `calls` */
     ARRAY(const char *) app_calls; /* the lines of the history that applications have written */

@@ -127,6 +127,8 @@ struct raft_progress {
 
 /* What the timeline tells its listener. */
 struct timeline_events {
+    /* The members have their machines, and no other task exists yet. */
+    void (*members_made)(void *listener, struct timeline *t);
     void (*console_wanted)(void *listener);
     void (*step_asked)(void *listener, struct app_process *process, struct task_question *q);
     /* This event and the next two come only with journal.draws. */
@@ -210,8 +212,10 @@ struct timeline {
     struct pods *pods;         /* NULL: Quorate starts the members */
     struct instance *instances;
     struct app_checks *app_checks;
-    struct app_process *application; /* the command after `--`; NULL: it has not started */
-    struct runbook *runbook;         /* NULL: that command is none */
+    struct app_process *application;         /* the command after `--`; NULL: it has not started */
+    struct runbook *runbook;                 /* NULL: that command is none */
+    const struct pod_delegate *pod_delegate; /* set together with `pods` */
+    const struct runbook_delegate *runbook_delegate;
     bool awaits_application;
     bool failpoints_ended;
     enum reach *reaches; /* for each item of `reaches` */

@@ -1,4 +1,5 @@
 /* Which last words the exemptions of an exit accept, and reports of data races. */
+#include "journal/runbook.h"
 #include "support/changed.h"
 
 #define SHORT           "version: 1\nscenario: t\nmembers: 1\nuntil: 1s\n"
@@ -24,7 +25,7 @@ static void report_exit(struct engine_event *event)
     ended.spec = journal->members[0].spec;
     ended.ended_as = ended.ended_as != 0 ? ended.ended_as : journal->members[0].id;
     if (follows_runbook) {
-        struct runbook_command *command = PUSH(journal, journal->runbook.commands);
+        struct runbook_command *command = PUSH(journal, journal->runbook->commands);
         *PUSH(journal, command->changes) =
             (struct runbook_change){.kind = CHANGE_FILE, .time_ns = journal_now(journal)};
     }

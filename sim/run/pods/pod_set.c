@@ -1,10 +1,9 @@
 /* What a StatefulSet and its headless service give to pods: replicas, variables and names. */
 #include "base/each.h"
 #include "base/macros.h"
-#include "impl.h"
 #include "platform/agent.h"
+#include "pods/pods.h"
 #include "target/target.h"
-#include "timeline/pods.h"
 
 static bool has_flags(const struct scenario *s)
 {
@@ -46,6 +45,7 @@ void pods_make(struct timeline *t)
         return;
     }
     t->pods = mem_zalloc(t->mem, 1, sizeof(*t->pods));
+    t->pod_delegate = &pod_steps;
     t->pods->revision = 1;
     t->cluster.follows_others = true;
     t->pods->volumes = t->journal->options.apps.member.volumes;
@@ -66,26 +66,6 @@ void pods_make(struct timeline *t)
         }
     }
     pods_publish(t);
-}
-
-uint64_t members_up(const struct timeline *t)
-{
-    uint64_t set = journal_running(t->journal);
-    for (size_t i = 0; t->pods != NULL && i < t->member_count; i++) {
-        const enum pod_state state = t->pods->all[i].state;
-        set |= state == POD_RUNS || state == POD_STOPS || state == POD_WAITS ? bit(i) : 0;
-    }
-    return set;
-}
-
-void pods_scale(struct timeline *t, uint64_t set, bool adds)
-{
-    if (t->pods == NULL || (!adds && t->s->pod_domain == NULL)) {
-        return;
-    }
-    const uint64_t replicas = adds ? t->pods->replicas | set : t->pods->replicas & ~set;
-    t->pods->revision += replicas != t->pods->replicas;
-    t->pods->replicas = replicas;
 }
 
 /* Variables -------------------------------------------------------------------------------------*/

@@ -3,11 +3,11 @@
  * The container of a pod is an external task on the member's machine, and etcd is its stand-in
  * (stand_in.h). A step that stops a member deletes its pod, and one that starts it creates the pod.
  * After a crash or a power failure the same pod continues. */
-#ifndef TIMELINE_PODS_H
-#define TIMELINE_PODS_H
+#ifndef PODS_PODS_H
+#define PODS_PODS_H
 
 #include "journal/app_requests.h"
-#include "timeline/timeline.h"
+#include "timeline/delegates.h"
 
 enum pod_state {
     POD_ABSENT,
@@ -51,12 +51,6 @@ struct pods {
     unsigned revision;        /* 1, plus the number of changes of `replicas` */
 };
 
-/* Returns NULL if Quorate starts the member itself. */
-static inline struct pod *pod_of(const struct timeline *t, const struct member *m)
-{
-    return t->pods != NULL && m->host != NULL ? &t->pods->all[m->index] : NULL;
-}
-
 static inline bool pod_is_wanted(const struct pod *pod)
 {
     return pod->t != NULL && (pod->t->pods->replicas & bit(pod->m->index)) != 0;
@@ -78,16 +72,15 @@ const char *pod_tail(struct pod *pod);
 
 /* pod_set.c */
 void pods_make(struct timeline *t);
-/* Returns the members that run, or whose pod is at work on that. */
-uint64_t members_up(const struct timeline *t);
-/* Adds replicas, or removes them if the scenario has `pods`. */
-void pods_scale(struct timeline *t, uint64_t set, bool adds);
 /* Gives a pod its variables for the present replicas. */
 void pod_configure(struct pod *pod);
 /* Adds the variable by which the command before a stop tells a restart from a scale-down. */
 void pod_add_present_replicas(struct pod *pod);
 /* Lets DNS show the pods that exist. */
 void pods_publish(struct timeline *t);
+
+/* pod_steps.c */
+extern const struct pod_delegate pod_steps;
 
 /* pod_health.c */
 /* True if it runs a voter of the current cluster, which has a leader and serves clients. */

@@ -1,7 +1,7 @@
 /* The attempts of a runbook, and the steps that wait for its commands. */
 #include "base/duration.h"
 #include "base/each.h"
-#include "runbook_impl.h"
+#include "impl.h"
 #include "timeline/instances.h"
 
 /* The timeline goes on for this long after the runbook and the steps, to show what they have left.
@@ -11,7 +11,7 @@
 
 static struct runbook_attempt *last_attempt(const struct timeline *t)
 {
-    return &t->journal->runbook.attempts.items[t->journal->runbook.attempts.count - 1];
+    return &t->journal->runbook->attempts.items[t->journal->runbook->attempts.count - 1];
 }
 
 static bool runs(const struct timeline *t)
@@ -21,7 +21,7 @@ static bool runs(const struct timeline *t)
 
 static void begin_attempt(struct timeline *t)
 {
-    *PUSH(t->journal, t->journal->runbook.attempts) =
+    *PUSH(t->journal, t->journal->runbook->attempts) =
         (struct runbook_attempt){.from_ns = journal_now(t->journal), .to_ns = INT64_MAX};
     engine_cancel(t->engine, &t->runbook->look);
     application_start(t);
@@ -55,7 +55,7 @@ static void on_look(struct engine_event *event)
     }
 }
 
-void runbook_note_exit(struct timeline *t, int code)
+static void on_exited(struct timeline *t, int code)
 {
     end_attempt(t, ATTEMPT_EXITED, code);
 }
@@ -79,7 +79,7 @@ static const struct runbook_action *waiting_action(const struct timeline *t, siz
 
 static bool has_hit(const struct journal *journal, enum runbook_fault fault, size_t command)
 {
-    ARRAY_EACH (hit, journal->runbook.hits) {
+    ARRAY_EACH (hit, journal->runbook->hits) {
         if (hit->fault == fault && hit->command == command) {
             return true;
         }
@@ -103,7 +103,7 @@ void runbook_note_hit(struct runbook *r, enum runbook_fault fault, size_t comman
 {
     struct timeline *t = r->timeline;
     struct journal *journal = t->journal;
-    *PUSH(journal, journal->runbook.hits) =
+    *PUSH(journal, journal->runbook->hits) =
         (struct runbook_hit){fault, command, journal_now(journal)};
     for (size_t i = 0; i < t->s->step_count; i++) {
         const struct runbook_action *a = waiting_action(t, i);
@@ -125,7 +125,7 @@ void runbook_note_hit(struct runbook *r, enum runbook_fault fault, size_t comman
 static bool carry_out(struct runbook *r, const struct runbook_action *a)
 {
     struct timeline *t = r->timeline;
-    const struct runbook_record *record = &t->journal->runbook;
+    const struct runbook_record *record = t->journal->runbook;
     const size_t command = (size_t)a->command - 1;
     if (a->fault == RUNBOOK_LOSE_RESPONSE || a->fault == RUNBOOK_FAIL_START) {
         return has_hit(t->journal, a->fault, command);
@@ -161,7 +161,7 @@ void runbook_wake_steps(struct runbook *r)
     engine_set(r->timeline->engine, &r->steps_due, journal_now(r->timeline->journal));
 }
 
-void runbook_step_begin(struct timeline *t, size_t index)
+static void begin_step(struct timeline *t, size_t index)
 {
     (void)index;
     if (t->runbook != NULL) {
@@ -169,7 +169,7 @@ void runbook_step_begin(struct timeline *t, size_t index)
     }
 }
 
-void runbook_step_end(struct timeline *t, size_t index)
+static void end_step(struct timeline *t, size_t index)
 {
     if (t->journal->phase == RUN_TIMELINE && t->journal->steps[index].finished_ns != NEVER_NS &&
         !runs(t)) {
@@ -180,7 +180,7 @@ void runbook_step_end(struct timeline *t, size_t index)
 
 /* The beginning and the end ---------------------------------------------------------------------*/
 
-void runbook_begin(struct timeline *t)
+static void begin(struct timeline *t)
 {
     struct runbook *r = mem_alloc(t->mem, sizeof(*r));
     *r = (struct runbook){.timeline = t,
@@ -189,6 +189,13 @@ void runbook_begin(struct timeline *t)
     t->runbook = r;
     runbook_watch_commands(r);
     begin_attempt(t);
+}
+
+void runbook_attach(struct timeline *t)
+{
+    static const struct runbook_delegate delegate = {
+        .begin = begin, .exited = on_exited, .step_begin = begin_step, .step_end = end_step};
+    t->runbook_delegate = &delegate;
 }
 
 void runbook_end(struct timeline *t)
@@ -206,7 +213,7 @@ void runbook_end(struct timeline *t)
     for (size_t i = 0; i < t->s->step_count; i++) {
         const struct runbook_action *a = waiting_action(t, i);
         if (a != NULL) {
-            t->journal->steps[i].got = a->command > t->journal->runbook.commands.count
+            t->journal->steps[i].got = a->command > t->journal->runbook->commands.count
                                            ? "the runbook had fewer commands that changed something"
                                            : "that fault does not fit the command";
         }

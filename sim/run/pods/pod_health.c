@@ -1,8 +1,7 @@
 /* Whether pods serve, and what is wrong with one that does not. */
-#include "impl.h"
 #include "journal/exit_output.h"
 #include "journal/rule_results.h"
-#include "timeline/pods.h"
+#include "pods/pods.h"
 
 bool pod_serves(const struct pod *pod)
 {

@@ -1,10 +1,11 @@
-/* What the files runbook*.c share. */
-#ifndef TIMELINE_RUNBOOK_IMPL_H
-#define TIMELINE_RUNBOOK_IMPL_H
+/* What the files of sim/run/operator share. */
+#ifndef OPERATOR_IMPL_H
+#define OPERATOR_IMPL_H
 
-#include "impl.h"
+#include "journal/runbook.h"
+#include "operator/runbook.h"
 #include "platform/program_watch.h"
-#include "timeline/runbook.h"
+#include "timeline/delegates.h"
 
 #define NO_COMMAND SIZE_MAX
 
@@ -42,19 +43,19 @@ struct runbook {
     int64_t busy_ns;                      /* when an attempt or a step was last in progress */
 };
 
-/* runbook.c */
+/* attempts.c */
 /* True if a step waits to inject this fault at the command with this index. */
 bool runbook_is_due(const struct runbook *r, enum runbook_fault fault, size_t command);
 void runbook_note_hit(struct runbook *r, enum runbook_fault fault, size_t command);
 /* Lets the steps go on that have waited, after the present event. */
 void runbook_wake_steps(struct runbook *r);
 
-/* runbook_commands.c */
+/* commands.c */
 void runbook_watch_commands(struct runbook *r);
 /* Ends the commands that are still in progress, because their attempt has ended. */
 void runbook_end_commands(struct runbook *r);
 
-/* runbook_requests.c */
+/* requests.c */
 /* Returns false if the request changes nothing. `event` is its CLIENT_QUEUED. */
 bool request_change(struct timeline *t, const struct watched_connection *c,
                     const struct client_event *event, struct runbook_change *change);

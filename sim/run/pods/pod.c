@@ -3,10 +3,9 @@
 
 #include "base/duration.h"
 #include "base/macros.h"
-#include "impl.h"
 #include "journal/exit_output.h"
+#include "pods/pods.h"
 #include "timeline/instances.h"
-#include "timeline/pods.h"
 #include "timeline/stand_in.h"
 
 /* As with a kubelet: the first restart follows at once, and later ones after twice the time. */

@@ -7,7 +7,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "client/event.h"
-#include "runbook_impl.h"
+#include "impl.h"
 #include "timeline/instances.h"
 
 #define COMMANDS_KEPT  100000
@@ -18,7 +18,7 @@
 
 static struct runbook_record *record_of(const struct runbook *r)
 {
-    return &r->timeline->journal->runbook;
+    return r->timeline->journal->runbook;
 }
 
 static bool is_recording(const struct runbook *r)

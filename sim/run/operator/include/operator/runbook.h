@@ -1,20 +1,16 @@
-/* The command after `--` as a runbook: a script that operates the cluster. The timeline records its
+/* The command after `--` as a runbook: a script that operates the cluster. This module records its
  * commands in journal.runbook, and injects faults at them. */
-#ifndef TIMELINE_RUNBOOK_H
-#define TIMELINE_RUNBOOK_H
+#ifndef OPERATOR_RUNBOOK_H
+#define OPERATOR_RUNBOOK_H
 
 #include "timeline/timeline.h"
 
-/* runbook.c */
-/* Starts the first attempt. */
-void runbook_begin(struct timeline *t);
-void runbook_note_exit(struct timeline *t, int code);
+/* attempts.c */
+void runbook_attach(struct timeline *t);
 /* Kills a runbook that still runs. To be called at the end of any timeline. */
 void runbook_end(struct timeline *t);
-void runbook_step_begin(struct timeline *t, size_t index);
-void runbook_step_end(struct timeline *t, size_t index);
 
-/* runbook_commands.c. These do nothing in a run without a runbook. */
+/* commands.c. These do nothing in a run without a runbook. */
 /* To be called right before a start that a command asks for. Returns false if a fault makes it
  * fail: the caller then acts as if etcd had exited with 1 at once. */
 bool runbook_note_start(struct timeline *t, size_t member);

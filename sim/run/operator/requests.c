@@ -2,9 +2,9 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "client/event.h"
+#include "impl.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
-#include "runbook_impl.h"
 #include "timeline/instances.h"
 
 #define V2_MEMBERS "/v2/members"

@@ -1,0 +1,1 @@
+quorate_module(pods DEPS timeline LIBS target)

@@ -171,6 +171,7 @@ struct call_log {
     ARRAY(struct call_client *) clients;
     ARRAY(const char *) proxies;   /* the endpoints of gRPC proxies; the caller adds them */
     ARRAY(const char *) certified; /* see call_log_certify */
+    struct root_login *root_login; /* journal/root_login.h; NULL: the run has no scripts */
     /* Called when the call with this index has ended. May be NULL. */
     void (*ended)(void *data, uint32_t index);
 

@@ -83,6 +83,8 @@ struct member_view {
     bool deaf_to_clients;                  /* its process does not listen at its client URL */
     bool lost_directory;                   /* a script has taken files from its running process */
     index_t last;                          /* of its log */
+    /* Why clients or peers reject its TLS, as a clause that follows its name; NULL: none does. */
+    const char *tls_problem;
     /* etcd: the highest index that any of its processes has acknowledged to a leader */
     index_t acknowledged;
     /* What is known of the member's disk. */

@@ -166,6 +166,8 @@ struct app_commands {
     struct app_image images[APP_COMMANDS_MAX]; /* --image */
     size_t image_count;
     struct text_list host_files;
+    const char *root_password; /* of etcd's user root; NULL: not given */
+    const char *date;          /* at which the simulated clocks begin; NULL: the usual one */
     /* The names of the caller's variables that mention etcd, each followed by a blank; may be NULL.
      */
     const char *etcd_variables;

@@ -89,6 +89,7 @@ struct hosts_spec {
     struct text_list ca_files;
     struct text_list cert_files;
     struct text_list key_files;
+    struct text_list ca_key_files;
 };
 
 /* A place with members or clients. Machines that the file does not place are in the first site. */
@@ -180,6 +181,7 @@ struct scenario {
     /* Set for a run: applications use TLS, although the built-in clients cannot. So one of the two
      * has a further port: in a runbook the built-in clients, and otherwise the applications. */
     bool has_tls_port;
+    bool has_start_command; /* set for a run whose members are pods */
     /* number of members that find each other through a discovery service; 0: there is none, and
      * the members know each other from the start */
     uint64_t discovery;
@@ -234,6 +236,7 @@ struct scenario {
     struct position runbook_at;
     struct hosts_spec hosts;
     uint64_t runbook_voters;    /* that the cluster has when that script succeeds; 0: not stated */
+    bool splits_logins;         /* each process that changes a server is a command of its own */
     bool grades_applications;   /* `outcome: applications` */
     bool warns_of_known_stalls; /* `known-stalls: warn` */
     bool settle;

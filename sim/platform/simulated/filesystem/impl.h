@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <sys/stat.h>
 
+#include "base/map.h"
 #include "base/array.h"
 #include "base/map.h"
 #include "disk/kernel.h"
@@ -132,6 +133,13 @@ struct call {
     int64_t again_ns;
 };
 
+/* Maps the hashes of paths to numbers in options.installed, from 1. */
+struct installed_index {
+    struct map files;
+    struct map parents; /* for each directory above a file */
+    size_t count;       /* of the files that it covers */
+};
+
 struct filesystem {
     struct filesystem_options options;
     struct mem *mem;
@@ -139,6 +147,7 @@ struct filesystem {
     char *first_dir; /* the working directory of a process that has not changed it */
     ARRAY(struct open_file *) files; /* the file with number n is at n - 1; NULL: closed */
     ARRAY(char *) real_paths;        /* of the real files that were seen, to number them */
+    struct installed_index installed_index;
     struct list calls;
     uint32_t user; /* for whom it is working on a call; between calls 0, which is root */
     struct filesystem_answer answer;
@@ -293,9 +302,9 @@ extern const uint8_t agent_image[], agent_image_end[];
 /* installed.c */
 #define NOT_INSTALLED 1 /* the installed files say nothing about the path */
 /* Returns 0, a negative errno or NOT_INSTALLED. */
-int installed_file_find(const struct filesystem *fs, const char *origin, struct object *object);
+int installed_file_find(struct filesystem *fs, const char *origin, struct object *object);
 /* Finds a directory that exists only because installed files lie below it. */
-int installed_find_parent(const struct filesystem *fs, const char *origin, struct object *object);
+int installed_find_parent(struct filesystem *fs, const char *origin, struct object *object);
 /* Replaces the object if a member is to read another text at this path. */
 void installed_apply_edit(const struct filesystem *fs, const char *path, struct object *object);
 /* Calls `each` for the installed names in a directory, some of them more than once. */

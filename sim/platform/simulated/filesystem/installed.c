@@ -54,30 +54,62 @@ static int describe(const struct installed_file *file, struct object *object)
     return 0;
 }
 
-int installed_file_find(const struct filesystem *fs, const char *origin, struct object *object)
+/* An interpreter looks up thousands of paths when it starts. The list only grows. */
+static void update_index(struct filesystem *fs)
 {
-    int err = NOT_INSTALLED;
-    for (size_t i = count_of(fs); i-- > 0;) {
-        const struct installed_file *file = file_at(fs, i);
-        if (strcmp(origin, file->path) == 0) {
-            return describe(file, object);
-        }
-        if (path_is_within(origin, file->path)) {
-            err = file->kind == INSTALLED_DIRECTORY ? -ENOENT : -ENOTDIR;
+    struct installed_index *index = &fs->installed_index;
+    index->files.mem = index->parents.mem = fs->mem;
+    while (index->count < count_of(fs)) {
+        const char *path = file_at(fs, index->count)->path;
+        void *number = (void *)(uintptr_t)++index->count;
+        (void)map_put(&index->files, hash64(path, strlen(path), 0), number);
+        for (const char *end = path; (end = strchr(end + 1, '/')) != NULL;) {
+            (void)map_put(&index->parents, hash64(path, (size_t)(end - path), 0), number);
         }
     }
-    return err;
 }
 
-int installed_find_parent(const struct filesystem *fs, const char *origin, struct object *object)
+/* Returns the file that a map of the index has for the first bytes of the path; NULL: none. */
+static const struct installed_file *look_up(const struct filesystem *fs, const struct map *map,
+                                            const char *path, size_t len)
 {
-    for (size_t i = 0; i < count_of(fs); i++) {
-        if (path_is_within(file_at(fs, i)->path, origin)) {
-            *object = directory_at(origin);
-            return 0;
+    const size_t number = (uintptr_t)map_get(map, hash64(path, len, 0));
+    const struct installed_file *file = number != 0 ? file_at(fs, number - 1) : NULL;
+    return file != NULL && strncmp(file->path, path, len) == 0 ? file : NULL;
+}
+
+int installed_file_find(struct filesystem *fs, const char *origin, struct object *object)
+{
+    const struct map *files = &fs->installed_index.files;
+    if (count_of(fs) == 0) {
+        return NOT_INSTALLED;
+    }
+    update_index(fs);
+    const struct installed_file *file = look_up(fs, files, origin, strlen(origin));
+    if (file != NULL) {
+        return describe(file, object);
+    }
+    for (const char *end = origin; (end = strchr(end + 1, '/')) != NULL;) {
+        const size_t len = (size_t)(end - origin);
+        file = look_up(fs, files, origin, len);
+        if (file != NULL) {
+            return file->kind == INSTALLED_DIRECTORY ? -ENOENT : -ENOTDIR;
+        }
+        if (look_up(fs, &fs->installed_index.parents, origin, len) == NULL) {
+            break;
         }
     }
-    return -ENOENT;
+    return NOT_INSTALLED;
+}
+
+int installed_find_parent(struct filesystem *fs, const char *origin, struct object *object)
+{
+    update_index(fs);
+    if (look_up(fs, &fs->installed_index.parents, origin, strlen(origin)) == NULL) {
+        return -ENOENT;
+    }
+    *object = directory_at(origin);
+    return 0;
 }
 
 void installed_files_list(struct open_file *dir,

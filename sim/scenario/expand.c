@@ -2,10 +2,12 @@
 
 #include "base/array.h"
 #include "base/fmt.h"
+#include "base/hash.h"
 
-#define ROUNDS_MAX 1000
+#define ROUNDS_MAX           1000
+#define CONDITIONS_BYTES_MAX (UINT64_C(1) << 30)
 
-#define NAMES_MAX  64 /* that a message lists */
+#define NAMES_MAX            64 /* that a message lists */
 
 /* Replacement of ${NAME} by values --------------------------------------------------------------*/
 
@@ -169,7 +171,7 @@ static bool term_holds(struct expansion *e, const struct tree *at, const char *t
         return true;
     }
     const struct table *table = table_named(e, name);
-    if (table != NULL && tree_get(table->cases, word) == NULL) {
+    if (table != NULL && map_get(&table->texts, hash64(word, strlen(word), 0)) == NULL) {
         const char *names[NAMES_MAX];
         size_t count = table->cases->count < NAMES_MAX ? table->cases->count : NAMES_MAX;
         for (size_t i = 0; i < count; i++) {
@@ -219,14 +221,14 @@ static bool condition_holds(struct expansion *e, const struct tree *t)
 
 static void note_condition(struct conditions *all, struct condition c)
 {
-    for (size_t i = 0; i < all->list.count; i++) {
-        struct condition *known = &all->list.items[i];
-        if (known->at.line == c.at.line && known->at.column == c.at.column) {
-            known->held = known->held || c.held;
-            return;
-        }
+    const uint64_t place = (uint64_t)c.at.line << 32 | (uint32_t)c.at.column;
+    const size_t number = (uintptr_t)map_get(&all->numbers, place);
+    if (number != 0) {
+        all->list.items[number - 1].held |= c.held;
+        return;
     }
     *ARRAY_PUSH(all->mem, all->list) = c;
+    (void)map_put(&all->numbers, place, (void *)(uintptr_t)all->list.count);
 }
 
 /* Lists of steps and expectations, with `repeat` ------------------------------------------------*/
@@ -237,6 +239,7 @@ struct gathering {
     size_t count;
     size_t cap;
     struct position repeats;
+    struct expansion conditions; /* like `e`, with memory that is freed after the list */
 };
 
 static void gather(struct gathering *g, const struct tree *t)
@@ -348,7 +351,8 @@ static void gather_list(struct gathering *g, const struct tree *list, bool steps
         const struct tree *item = list->items[i];
         const struct tree *condition = tree_get(item, "if");
         if (condition != NULL) {
-            bool holds = condition_holds(e, condition);
+            g->conditions.round = e->round;
+            bool holds = condition_holds(&g->conditions, condition);
             note_condition(
                 e->p->conditions,
                 (struct condition){item->at, !steps || tree_get(item, "expect") != NULL, holds});
@@ -371,8 +375,13 @@ static void gather_list(struct gathering *g, const struct tree *list, bool steps
 size_t expand_list(struct expansion *e, const struct tree *list, bool steps,
                    struct expanded **items)
 {
-    struct gathering g = {.e = e};
+    struct gathering g = {.e = e, .conditions = *e};
+    struct mem_pool *pool = mem_pool_new(CONDITIONS_BYTES_MAX, -1);
+    struct parser scratch = *e->p;
+    scratch.mem = mem_pool_mem(pool);
+    g.conditions.p = &scratch;
     gather_list(&g, list, steps);
+    mem_pool_free(pool);
     *items = g.items;
     return g.count;
 }

@@ -5,14 +5,16 @@
 #define SCENARIO_EXPAND_H
 
 #include "parser.h"
+#include "scenario/cases.h"
 
-#define CASES_MAX  256
+#define CASES_MAX  SCENARIO_CASES_MAX
 #define TABLES_MAX 4
 
 /* An entry of `vary`. */
 struct table {
     const char *variable;
     const struct tree *cases; /* maps the text of ${variable} to the other values of the case */
+    struct map texts;         /* has their hashes */
     size_t chosen;
 };
 

@@ -229,7 +229,7 @@ static void read_weight(struct parser *p, void *into, const struct tree *t)
 }
 
 static const struct key_rule rounds_keys[] = {
-    {"cases", NUMBER(IN(struct rounds_spec, cases), 1, CASES_MAX), "1..256",
+    {"cases", NUMBER(IN(struct rounds_spec, cases), 1, CASES_MAX), "1..1024",
      "Number of cases that run in each round of a campaign; default: 1"},
     {"from", NUMBER(IN(struct rounds_spec, from), 1, 100), "1..100",
      "Latest round in which the first cases run; default: 1"},
@@ -548,7 +548,7 @@ int scenario_parse(struct slice text, const char *path, struct scenario **out, s
     struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
     struct diagnostics *m = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*m));
     struct scenario **last = out;
-    struct conditions conditions = {.mem = mem_pool_mem(pool)};
+    struct conditions conditions = {.mem = mem_pool_mem(pool), .numbers.mem = mem_pool_mem(pool)};
     size_t cases = 1;
     struct text_place place;
     struct buf decoded;

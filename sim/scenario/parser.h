@@ -7,6 +7,7 @@
 #define SCENARIO_PARSER_H
 
 #include "base/array.h"
+#include "base/map.h"
 #include "scenario/tree.h"
 
 /* An `if` of the file. */
@@ -19,6 +20,7 @@ struct condition {
 struct conditions {
     struct mem *mem;
     ARRAY(struct condition) list;
+    struct map numbers; /* in `list`, from 1, by line and column */
 };
 
 /* What the cases of a file have in common. It is freed with the last of them. */
@@ -27,6 +29,7 @@ struct parsed_file {
     size_t users;
     struct slice text;
     const struct tree *root;
+    const struct expansion *vary; /* its valid tables; NULL: they have not been read */
     struct shared_relay {
         struct slice text;
         const struct tree *steps;

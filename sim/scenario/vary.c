@@ -2,6 +2,7 @@
 #include "expand.h"
 
 #include "base/fmt.h"
+#include "base/hash.h"
 #include "scenario/name.h"
 #include "scenario/turns.h"
 
@@ -124,15 +125,16 @@ static const struct tree *range_cases(struct parser *p, const struct tree *t)
 static const struct tree *list_cases(struct parser *p, const struct tree *t)
 {
     struct tree *table = table_new(p, t, t->count);
+    const char *names[CASES_MAX + 1];
     for (size_t i = 0; i < t->count && i <= CASES_MAX; i++) {
         const struct tree *item = t->items[i];
         if (item->kind != TREE_SCALAR || item->len == 0) {
             return NULL;
         }
+        names[i] = name_of(p, item->text);
         for (size_t k = 0; k < i; k++) {
-            if (strcmp(name_of(p, t->items[k]->text), name_of(p, item->text)) == 0) {
-                diagnostic_add(p->m, item->at, "two cases would have the name \"%s\"",
-                               name_of(p, item->text));
+            if (strcmp(names[k], names[i]) == 0) {
+                diagnostic_add(p->m, item->at, "two cases would have the name \"%s\"", names[i]);
             }
         }
         add_case(p, table, item->at, item->text);
@@ -161,6 +163,26 @@ static bool read_table(struct parser *p, const struct tree *name, const struct t
     for (size_t i = 0; i < t->count && i < CASES_MAX && t->kind == TREE_MAP; i++) {
         check_case(p, t, i);
     }
+    map_init(&table->texts, p->mem);
+    for (size_t i = 0; i < table->cases->count; i++) {
+        struct tree *text = table->cases->keys[i];
+        (void)map_put(&table->texts, hash64(text->text, text->len, 0), text);
+    }
+    return true;
+}
+
+/* Reads the tables once for all cases of the file. Returns false after a mistake. */
+static bool read_tables(struct parser *p, const struct tree *vary)
+{
+    struct parser shared = *p;
+    shared.mem = mem_pool_mem(p->file->pool);
+    struct expansion *e = mem_zalloc(shared.mem, 1, sizeof(*e));
+    for (size_t i = 0; i < vary->count; i++) {
+        if (!read_table(&shared, vary->keys[i], vary->items[i], &e->tables[i])) {
+            return false;
+        }
+    }
+    p->file->vary = e;
     return true;
 }
 
@@ -179,10 +201,11 @@ size_t expand_begin(struct expansion *e, struct parser *p, const struct tree *ro
                        TABLES_MAX);
         return 1;
     }
+    if (p->file->vary == NULL && !read_tables(p, vary)) {
+        return 1;
+    }
     for (size_t i = 0; i < vary->count; i++) {
-        if (!read_table(p, vary->keys[i], vary->items[i], &e->tables[i])) {
-            return 1;
-        }
+        e->tables[i] = p->file->vary->tables[i];
         total *= e->tables[i].cases->count;
     }
     e->table_count = vary->count;

@@ -4,6 +4,7 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "rules/triggers.h"
+#include "scenario/cases.h"
 
 void write_duration(struct buf *out, int64_t ns)
 {
@@ -522,7 +523,7 @@ static void write_hosts(const struct hosts_spec *hosts, struct buf *out)
     buf_add_str(out, hosts->plaintext_loopback ? ", plaintext-loopback: true}\n" : "}\n");
 }
 
-void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct buf *out)
+static void write_before_steps(const struct scenario *s, struct buf *out)
 {
     size_t placed = s->listed_count;
     buf_printf(out, "version: %u\nscenario: %s\n", s->version, s->name);
@@ -546,7 +547,10 @@ void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct bu
     for (size_t i = 0; i < s->load_count; i++) {
         add_load(s, &s->loads[i], out);
     }
-    write_steps(s, fired_ns, out);
+}
+
+static void write_after_steps(const struct scenario *s, const int64_t *fired_ns, struct buf *out)
+{
     if (s->until_given) {
         buf_add_str(out, "until: ");
         write_duration(out, s->until_ns);
@@ -584,4 +588,20 @@ void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct bu
         buf_add_str(out, "]\n");
     }
     add_expects(s, fired_ns, out);
+}
+
+void scenario_write(const struct scenario *s, const int64_t *fired_ns, struct buf *out)
+{
+    write_before_steps(s, out);
+    write_steps(s, fired_ns, out);
+    write_after_steps(s, fired_ns, out);
+}
+
+void scenario_write_extended(const struct scenario *s, struct slice steps, struct buf *out)
+{
+    write_before_steps(s, out);
+    write_after_steps(s, NULL, out);
+    write_steps(s, NULL, out);
+    buf_add_str(out, s->step_count == 0 && steps.len > 0 ? "timeline:\n" : "");
+    buf_add_slice(out, steps);
 }

@@ -1,4 +1,5 @@
 /* Chooses the cases from the commands of the run without faults, and writes them as a scenario. */
+#include "scenario/cases.h"
 #include "base/text.h"
 #include "impl.h"
 #include "journal/runbook.h"
@@ -6,7 +7,6 @@
 #include "runner/moments.h"
 #include "scenario/printed_command.h"
 
-#define CASES_MAX     256 /* of one scenario file */
 #define CHANGES_SHOWN 3
 /* The time until the operator runs an interrupted script again. */
 #define RERUN_AFTER "10s"
@@ -134,12 +134,12 @@ static void add_fault_cases(struct runbook_table *table, const struct run *run)
     for (size_t number = 1; number <= table->rows.count; number++) {
         const size_t before = table->cases.count;
         add_cases_of(table, journal, number);
-        if (table->cases.count > CASES_MAX || number > RUNBOOK_COMMANDS_MAX) {
+        if (table->cases.count > SCENARIO_CASES_MAX || number > RUNBOOK_COMMANDS_MAX) {
             struct buf gap = {.mem = table->mem};
             buf_printf(&gap,
                        "The commands from %zu on are not tested, because a table has at most %d "
                        "cases. Choose fewer --faults, or test the runbook in parts.",
-                       number, CASES_MAX);
+                       number, SCENARIO_CASES_MAX);
             table->gap = buf_cstr(&gap);
             table->cases.count = before;
             return;
@@ -222,30 +222,18 @@ void table_write_scenario(const struct runbook_table *table, const struct scenar
                           struct buf *out)
 {
     struct scenario base = *s;
-    struct buf text = {.mem = table->mem};
     struct buf steps = {.mem = table->mem};
-    bool is_in_timeline = false;
     base.runbook_voters = s->runbook_voters != 0 ? s->runbook_voters : table->voters;
-    scenario_write(&base, NULL, &text);
-    for (struct slice rest = buf_slice(&text); rest.len > 0;) {
-        const struct slice line = slice_cut(&rest, '\n');
-        is_in_timeline &= slice_starts_with(line, " ");
-        if (slice_eq_str(line, "timeline:")) {
-            is_in_timeline = true;
-            continue;
-        }
-        buf_add_slice(is_in_timeline ? &steps : out, line);
-        buf_add_u8(is_in_timeline ? &steps : out, '\n');
-    }
-    buf_add_str(out, "vary:\n  case:\n");
     ARRAY_EACH (c, table->cases) {
-        buf_printf(out, "    - %s\n", c->name);
         if (c->column != FAULT_COLUMNS) {
             write_steps(c, &steps);
         }
     }
-    buf_add_str(out, steps.len > 0 ? "timeline:\n" : "");
-    buf_add_slice(out, buf_slice(&steps));
+    scenario_write_extended(&base, buf_slice(&steps), out);
+    buf_add_str(out, "vary:\n  case:\n");
+    ARRAY_EACH (c, table->cases) {
+        buf_printf(out, "    - %s\n", c->name);
+    }
 }
 
 /* Finding and naming cases ----------------------------------------------------------------------*/

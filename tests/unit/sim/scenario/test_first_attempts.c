@@ -96,7 +96,7 @@ static void test_message_shows_the_right_form(void **state)
         {"flags: {pre-vote: true, --pre-vote: false}\n", "given twice"},
         {"flags: {name: a}\n", "only the `flags` of a `start`"},
         {"vary: {t: [1/s, 1_s]}\n", "two cases would have the name"},
-        {"vary: {a: 1..20, b: 1..20}\n", "more than 256 cases"},
+        {"vary: {a: 1..40, b: 1..40}\n", "more than 1024 cases"},
         {"timeline:\n  - crash: n1, n2\n", "several are a list: [n1, n2]"},
         {STEP("crash: folower"), "did you mean \"follower\""},
         {STEP("restart: n1, for: 5s"), "restart: {member: n1, down: 5s}"},

@@ -1,6 +1,6 @@
-# 6:12: 1..1000 is not a range of up to 256 cases, the lower number first
+# 6:12: 1..2000 is not a range of up to 1024 cases, the lower number first
 version: 1
 scenario: t
 members: [n1, n2, n3]
 until: 10s
-vary: {op: 1..1000}
+vary: {op: 1..2000}

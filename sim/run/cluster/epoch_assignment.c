@@ -296,6 +296,23 @@ static void look_for_founders(struct member *m)
     }
 }
 
+/* Returns the epoch that a script's member joins: that of the peers which it asks, if possible the
+ * current one. Its ID does not tell, because no poll may have shown its `member add` yet. */
+static size_t epoch_of_peers(const struct member *m, const char *initial_cluster)
+{
+    const struct journal *journal = m->cluster->journal;
+    size_t found = SIZE_MAX;
+    for (struct slice rest = slice_str(initial_cluster); rest.len > 0 && found != journal->epoch;) {
+        struct slice url = slice_cut(&rest, ',');
+        (void)slice_cut(&url, '=');
+        const size_t peer = cluster_member_of_urls(m->cluster, url);
+        if (peer != SIZE_MAX && peer != m->index && journal->members[peer].running) {
+            found = journal->members[peer].epoch;
+        }
+    }
+    return found != SIZE_MAX ? found : journal->epoch;
+}
+
 void epoch_guess(struct member *m, const char *state, const char *token,
                  const char *initial_cluster)
 {
@@ -306,6 +323,10 @@ void epoch_guess(struct member *m, const char *state, const char *token,
     size_t used_in = epoch_of_log(m, boot.boot.log);
     size_t decreed = recovery_epoch(m, used_in);
     m->founds = strcmp(state, "existing") != 0 && used_in == SIZE_MAX && decreed == SIZE_MAX;
+    if (decreed == SIZE_MAX && m->scripted != NULL && m->data_id == 0 &&
+        strcmp(state, "existing") == 0) {
+        decreed = epoch_of_peers(m, initial_cluster);
+    }
     if (decreed != SIZE_MAX) {
         epoch_enter(m, m->view->id, boot.boot.log, decreed);
         return;

@@ -5,6 +5,9 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/macros.h"
+#include "journal/incident.h"
+#include "journal/servers.h"
+#include "rules/bug.h"
 #include "scenario/target.h"
 #include "systems/system.h"
 
@@ -165,10 +168,21 @@ static const char *given_text(struct start start, const struct flag_row *row)
                : member_flag(start.spec, start.flags, row->name);
 }
 
+/* `version` may be NULL for that of --on. */
+static int minor_of(const struct journal *journal, const char *version)
+{
+    const struct target *target = journal->options.target;
+    return version != NULL && target->etcd ? MAX((int)etcd_minor(version), 4)
+                                           : target_api_minor(target);
+}
+
 struct flag_value flag_of_member(const struct journal *journal, size_t member, const char *name)
 {
     const struct flag_row *row = row_of(name);
-    return effective(journal, row, target_api_minor(journal->options.target),
+    const char *version = journal->members[member].scripted
+                              ? incident_version(journal->incidents, member, INT64_MAX)
+                              : NULL;
+    return effective(journal, row, minor_of(journal, version),
                      given_text(start_at(journal, member), row));
 }
 
@@ -183,15 +197,17 @@ uint64_t flag_default(const struct journal *journal, const char *name)
 static bool next_in_version(const struct journal *journal, const struct flag_row *row, int minor,
                             size_t *cursor, struct flag_value *value)
 {
-    const struct target *target = journal->options.target;
-    size_t servers = 1 + (target != NULL ? target->program_count : 0);
+    size_t servers = 1;
+    while (journal_server_version(journal, servers) != NULL) {
+        servers++;
+    }
     for (struct start start; (start = start_at(journal, *cursor / servers)).flags != NULL;) {
         size_t server = (*cursor)++ % servers;
         const char *text = given_text(start, row);
         if (text == NULL && start.is_partial) {
             continue;
         }
-        int own = target_api_minor(server == 0 ? target : &target->programs[server - 1]);
+        int own = minor_of(journal, journal_server_version(journal, server));
         if (minor == 0 || own == minor) {
             *value = effective(journal, row, own, text);
             return true;

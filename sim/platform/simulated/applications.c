@@ -87,9 +87,9 @@ static struct stand_in *stand_in_of(const struct simulated *sim, const struct no
 static void on_server_executed(struct node *node, const struct native_server_exec *exec, void *data)
 {
     struct stand_in *stand_in = stand_in_of(data, node);
-    stand_in->executed(stand_in,
-                       &(struct server_exec){exec->process, exec->user, exec->text, exec->arg_count,
-                                             exec->directory, exec->other_binary, exec->wants_log});
+    stand_in->executed(stand_in, &(struct server_exec){exec->process, exec->user, exec->text,
+                                                       exec->arg_count, exec->directory, exec->path,
+                                                       exec->other_binary, exec->wants_log});
 }
 
 static void on_server_signaled(struct node *node, uint32_t process, int signal, void *data)

@@ -9,8 +9,10 @@
 #include "scenario/driver.h"
 #include "scenario/name.h"
 #include "target/arch_variable.h"
+#include "target/installed_server.h"
 
 #define SIMULATED "sim:"
+#define ETCD_MARK "etcd Version: "
 #define ANSWER_NS (30 * SEC_NS) /* time limit for --version */
 
 const char *program_in(struct mem *mem, struct slice dir, const char *name)
@@ -65,10 +67,22 @@ int ask_server(const struct target *target, const char *first, const char *secon
     return code;
 }
 
+/* `number` points into `text`, the output of --version. */
+static void set_version(struct target *target, const char *text, const char *number,
+                        struct mem *mem)
+{
+    struct buf version = {.mem = mem};
+    if (strstr(text, ARCH_VARIABLE) != NULL) {
+        variables_set(target, ARCH_VARIABLE, ARCH_VARIABLE_VALUE, mem);
+    }
+    buf_printf(&version, "simulated %s %.*s", kind_of(target), (int)strcspn(number, "\n"), number);
+    target->version = strchr(buf_cstr(&version), ' ') + 1;
+    target->title = target->simulated ? buf_cstr(&version) : target->version;
+}
+
 static int read_version(struct target *target, const char *kind, struct buf *why)
 {
-    const char *mark = target->etcd ? "etcd Version: " : "quorated (Quorate) ";
-    struct buf version = {.mem = why->mem};
+    const char *mark = target->etcd ? ETCD_MARK : "quorated (Quorate) ";
     const char *text = NULL;
     struct buf files = {.mem = why->mem};
     int code = ask_server(target, "--version", NULL, &files, why->mem, &text);
@@ -86,13 +100,7 @@ static int read_version(struct target *target, const char *kind, struct buf *why
                              : "");
         return ERR_NOT_FOUND;
     }
-    if (strstr(text, ARCH_VARIABLE) != NULL) {
-        variables_set(target, ARCH_VARIABLE, ARCH_VARIABLE_VALUE, why->mem);
-    }
-    number += strlen(mark);
-    buf_printf(&version, "simulated %s %.*s", kind, (int)strcspn(number, "\n"), number);
-    target->version = strchr(buf_cstr(&version), ' ') + 1;
-    target->title = target->simulated ? buf_cstr(&version) : target->version;
+    set_version(target, text, number + strlen(mark), why->mem);
     tools_list(target, &files);
     target->checksums = checksums_of(buf_slice(&files), why->mem);
     if (target->etcd && strverscmp(target->version, "etcd 3.7") >= 0) {
@@ -104,6 +112,24 @@ static int read_version(struct target *target, const char *kind, struct buf *why
         return ERR_NOT_FOUND;
     }
     return 0;
+}
+
+const struct target *target_installed_server(const struct target *tested, const char *path,
+                                             struct buf *why)
+{
+    struct target *server = mem_alloc(why->mem, sizeof(*server));
+    const char *text = NULL;
+    *server = (struct target){
+        .name = tested->name, .path = path, .etcd = true, .simulated = true, .ask = tested->ask};
+    const int code = ask_server(server, "--version", NULL, NULL, why->mem, &text);
+    const char *number = strstr(text, ETCD_MARK);
+    if (code != 0 || number == NULL) {
+        buf_printf(why, "%s%.200s",
+                   code == TARGET_CANNOT_RUN ? "" : "--version prints no version of etcd: ", text);
+        return NULL;
+    }
+    set_version(server, text, number + strlen(ETCD_MARK), why->mem);
+    return server;
 }
 
 bool target_names_simulator(const char *name)

@@ -151,7 +151,7 @@ static void add_defaults(struct reading *r)
 {
     const struct member *m = r->member;
     const struct journal *journal = m->cluster->journal;
-    const struct target *server = m->server != NULL ? m->server : journal->options.target;
+    const struct target *server = member_server(m);
     const char *name = set_default(r, "name", "default");
     const char *url = set_default(r, "initial-advertise-peer-urls", DEFAULT_PEER_URL);
     struct buf directory = {.mem = r->mem};

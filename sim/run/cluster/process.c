@@ -259,10 +259,10 @@ bool member_run(struct member *m, const struct flag_list *flags, struct task_sta
 {
     struct journal *journal = m->cluster->journal;
     const struct system *system = journal->system;
-    const struct target *server = m->server != NULL ? m->server : journal->options.target;
+    const struct target *server = member_server(m);
     const char *members = flag_value_or(flags, "initial-cluster", "");
     prepare(m, flags);
-    start.server = m->server;
+    start.server = server;
     start.epoch = &m->view->epoch;
     start.observer = &m->observer;
     start.message = member_message;

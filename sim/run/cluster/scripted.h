@@ -9,8 +9,9 @@
 struct scripted {
     void (*start)(struct member *m, void *data);
     void *data;
-    struct member_launch launch;   /* only its callbacks and its directory are valid */
-    struct installed_files *files; /* of its machine; NULL: it has none */
+    struct member_launch launch;    /* only its callbacks and its directory are valid */
+    struct installed_files *files;  /* of its machine; NULL: it has none */
+    const struct target *installed; /* the etcd of its last process; NULL: that of the run */
     const char *wal_dir;
     struct wal_summary left; /* the durable WAL at the end of its last process */
     const char *segment;     /* the path of a segment that the process has; NULL: none was seen */
@@ -31,6 +32,14 @@ void scripted_served(struct member *m);
 /* The first comes before cluster.ended, and the second after it. */
 void scripted_note_end(struct member *m);
 void scripted_tell_end(struct member *m);
+
+/* given_binary.c */
+/* Returns the server of the member's last or next process; NULL: the built-in one. */
+const struct target *member_server(const struct member *m);
+/* Returns false, and ends the run as unsupported, if the executed binary cannot be a member. */
+bool given_binary_select(struct member *m, const struct member_launch *launch);
+/* Ends the run if the member is too old to be checked. Until it serves, it may fail by itself. */
+void given_binary_check_served(const struct member *m);
 
 /* given_flags.c: returns the flags that etcd takes from the launch, each once. Those that place the
  * member are always there, and its directories are paths on the disk. */

@@ -84,15 +84,16 @@ bool member_launch(struct member *m, const struct member_launch *launch)
 {
     const struct journal *journal = m->cluster->journal;
     if (m->view->running || m->cluster->detached ||
-        !machine_link_is(m->host, m->host, LINK_IS_OPEN)) {
+        !machine_link_is(m->host, m->host, LINK_IS_OPEN) || !given_binary_select(m, launch)) {
         return false;
     }
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);
     const char **args =
         mem_zalloc(mem, launch->arg_count + ADDED_ARGUMENTS_MAX + 1, sizeof(args[0]));
-    struct env_var *vars = mem_zalloc(
-        mem, launch->var_count + TARGET_VARIABLES_MAX + COLLECTOR_VARIABLES, sizeof(vars[0]));
+    struct env_var *vars =
+        mem_zalloc(mem, launch->var_count + (size_t)2 * TARGET_VARIABLES_MAX + COLLECTOR_VARIABLES,
+                   sizeof(vars[0]));
     for (size_t i = 0; i < launch->arg_count; i++) {
         args[i] = launch->args[i];
     }
@@ -100,6 +101,7 @@ bool member_launch(struct member *m, const struct member_launch *launch)
         vars[i] = launch->vars[i];
     }
     size_t var_count = add_target_variables(journal->options.target, vars, launch->var_count);
+    var_count = add_target_variables(m->scripted->installed, vars, var_count);
     var_count = add_collector_variables(journal, vars, var_count);
     struct flag_list given = given_flags(m, launch, mem);
     keep_flags(m, &given);
@@ -143,6 +145,7 @@ void scripted_logged(struct member *m, struct slice text)
 void scripted_served(struct member *m)
 {
     const struct member_launch *launch = &m->scripted->launch;
+    given_binary_check_served(m);
     given_certificates_check(m);
     if (launch->served != NULL) {
         launch->served(m, launch->data);

@@ -45,19 +45,41 @@ const char *files_login_shell(struct agent *agent)
     return has_bash ? "/bin/bash" : "/bin/sh";
 }
 
-static void add_tool(struct host *host, const char *name, enum installed_kind kind,
-                     const char *real)
+static const char *bin_dir_of(const struct host *host)
 {
-    files_add_program(host, name, kind, real);
-    if (host->hosts->spec.bin_dir != NULL && host->member != NULL) {
-        add_in(host, host->hosts->spec.bin_dir, name, kind, real);
-    }
+    const char *given = host->member != NULL ? host->hosts->spec.bin_dir : NULL;
+    return given != NULL ? given : "/usr/bin";
 }
 
+/* A real machine has the binary only once, so an upgrade of that file counts for all its names. */
 static void add_binary(struct host *host, const char *name, const char *real)
 {
-    if (real != NULL) {
-        add_tool(host, name, INSTALLED_BINARY, real);
+    const char *own = journal_text(host->journal, "%s/%s", bin_dir_of(host), name);
+    const size_t first = host->files.list.count;
+    if (real == NULL) {
+        return;
+    }
+    files_add_program(host, name, INSTALLED_BINARY, real);
+    for (size_t i = first; i < host->files.list.count; i++) {
+        host->files.list.items[i].follows = own;
+    }
+    files_add(host, own, INSTALLED_BINARY, real);
+}
+
+void files_note_binary(struct host *host, const struct member_launch *launch)
+{
+    static const char *const usual[] = {"/usr/local/bin", "/usr/bin"};
+    for (size_t i = 0; i < COUNT(usual) && launch->other_binary == NULL; i++) {
+        const char *path = journal_text(host->journal, "%s/etcd", usual[i]);
+        if (strcmp(usual[i], bin_dir_of(host)) != 0 &&
+            machine_disk_inode(host->machine, path + 1) != 0) {
+            journal_add_caveat(host->journal, CAVEAT_UNTESTED,
+                               journal_text(host->journal,
+                                            "the runbook has written %s, but members ran the old "
+                                            "%s; if your unit runs the former, use --bin-dir %s",
+                                            path, launch->path, usual[i]),
+                               1);
+        }
     }
 }
 
@@ -65,13 +87,7 @@ static void add_binaries(struct host *host)
 {
     const struct target *target = host->journal->options.target;
     add_binary(host, "etcd", target->path);
-    const char *etcdctl = target_etcdctl(target, host->mem);
-    if (host->member == NULL && etcdctl != NULL) {
-        files_add(host, REAL_ETCDCTL_PATH, INSTALLED_BINARY, etcdctl);
-        add_tool(host, "etcdctl", INSTALLED_AGENT, NULL);
-    } else {
-        add_binary(host, "etcdctl", etcdctl);
-    }
+    add_binary(host, "etcdctl", target_etcdctl(target, host->mem));
     if (target_api_minor(target) >= 5) {
         const char *tool = target_tool(target, TOOL_RESTORE, host->mem);
         const bool is_etcdutl = tool != NULL && strcmp(strrchr(tool, '/'), "/etcdutl") == 0;
@@ -186,14 +202,14 @@ static const char *unit_text(struct host *host)
                         "Type=notify\n"
                         "User=%s\n"
                         "PermissionsStartOnly=true\n"
-                        "ExecStart=" ETCD_PATH "%s $DAEMON_ARGS\n"
+                        "ExecStart=%s/etcd%s $DAEMON_ARGS\n"
                         "Restart=on-abnormal\n"
                         "LimitNOFILE=65536\n"
                         "\n"
                         "[Install]\n"
                         "WantedBy=multi-user.target\n"
                         "Alias=etcd2.service\n",
-                        spec->data_dir, spec->env_file, spec->user, config);
+                        spec->data_dir, spec->env_file, spec->user, bin_dir_of(host), config);
 }
 
 /* Without this file, Ansible's facts have no addresses. As for netlink, the hardware address ends
@@ -260,6 +276,7 @@ static void add_server_files(struct host *host)
 void files_install(struct host *host)
 {
     host->files.has_root_user = true;
+    host->files.has_default_endpoints = host->member == NULL;
     programs_install(host);
     if (host->member != NULL) {
         add_server_files(host);

@@ -26,7 +26,7 @@ static struct agent_command command_of(struct host *host, const struct member_la
 {
     struct words args = {0};
     struct words vars = {0};
-    words_add(host->mem, &args, ETCD_PATH);
+    words_add(host->mem, &args, launch->path);
     for (size_t i = 1; i < launch->arg_count; i++) {
         words_add(host->mem, &args, launch->args[i]);
     }
@@ -48,6 +48,7 @@ static bool may_start(struct member *m, const struct member_launch *launch, void
         m->view->kept_down = true;
         return false;
     }
+    files_note_binary(host, launch);
     host->member_unit = u;
     host->files.member_user = launch->user;
     if (u != NULL) {

@@ -14,10 +14,9 @@
 #include "journal/app_requests.h"
 #include "platform/agent.h"
 
-#define ETCD_PATH         "/usr/bin/etcd"
-#define ETCD_HOME         "/var/lib/etcd"
-#define REAL_ETCDCTL_PATH "/usr/libexec/etcdctl" /* on the operator's machine */
-#define INIT_PATH         "/usr/lib/systemd/systemd"
+#define ETCD_PATH "/usr/bin/etcd"
+#define ETCD_HOME "/var/lib/etcd"
+#define INIT_PATH "/usr/lib/systemd/systemd"
 
 /* A list that ends with NULL once it has a word. */
 struct words {
@@ -118,6 +117,9 @@ struct installed_file *files_add(struct host *host, const char *path, enum insta
 /* Installs a program under this name in each directory in which scripts may look for it. */
 void files_add_program(struct host *host, const char *name, enum installed_kind kind,
                        const char *real);
+/* Warns if the package's etcd starts although the runbook has installed one in another place. */
+struct member_launch;
+void files_note_binary(struct host *host, const struct member_launch *launch);
 /* Returns bash, or sh on a machine without it. */
 const char *files_login_shell(struct agent *agent);
 

@@ -2,7 +2,6 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
-#include "timeline/instances.h"
 
 #define SHOWN_BYTES 300
 #define APT_FAILED  100
@@ -55,27 +54,6 @@ static void run_logger(struct program *p)
     } else {
         agent_exit(p->agent, 0);
     }
-}
-
-/* etcdctl refuses a flag whose variable is set too. So the endpoints that Quorate has given the
- * runbook yield to the flag. */
-static void run_etcdctl(struct program *p)
-{
-    struct timeline *t = p->host->hosts->timeline;
-    const char *given = journal_text(t->journal, "ETCDCTL_ENDPOINTS=%s", app_endpoints(t, NULL));
-    struct agent_command command = p->agent->command;
-    struct words vars = {0};
-    bool has_flag = false;
-    for (const char *const *arg = p->args; *arg != NULL; arg++) {
-        has_flag |= word_is_in(*arg, "--endpoints --endpoints=*");
-    }
-    for (const char *const *var = command.vars; *var != NULL; var++) {
-        if (!has_flag || strcmp(*var, given) != 0) {
-            words_add(t->mem, &vars, *var);
-        }
-    }
-    command.vars = vars.count > 0 ? vars.items : (const char *const[]){NULL};
-    agent_exec(p->agent, REAL_ETCDCTL_PATH, &command);
 }
 
 /* The server of logins executes this when a client greets it in the real protocol. */
@@ -153,10 +131,6 @@ void program_begin(struct host *host, struct agent *agent)
     if (slice_starts_with(slice_str(agent->program), "/etc/init.d/")) {
         p.args = (const char *[]){p.name, *p.args, NULL};
         run_service(&p);
-        return;
-    }
-    if (strcmp(p.name, "etcdctl") == 0) {
-        run_etcdctl(&p);
         return;
     }
     for (size_t i = 0; i < COUNT(programs); i++) {

@@ -7,6 +7,7 @@
 #include "impl.h"
 #include "journal/incident.h"
 #include "journal/rule_results.h"
+#include "journal/servers.h"
 #include "rules/triggers.h"
 
 /* Returns true if the command has succeeded; otherwise keeps its error. */
@@ -70,12 +71,14 @@ static void command(struct timeline *t, const char *name, const char *const *wor
 }
 
 /* True if a server of the run is known to answer a read with keys_only wrongly. */
-static bool omits_leases(const struct system *system, const struct target *target)
+static bool omits_leases(const struct journal *journal)
 {
-    bool omits = target != NULL && system->known_triggers != NULL &&
-                 (system->known_triggers(target->version) & AVOIDING(KEYS_ONLY)) != 0;
-    for (size_t i = 0; target != NULL && i < target->program_count; i++) {
-        omits = omits || omits_leases(system, &target->programs[i]);
+    const struct system *system = journal->system;
+    bool omits = false;
+    for (size_t i = 0; system->known_triggers != NULL && journal_server_version(journal, i) != NULL;
+         i++) {
+        omits |=
+            (system->known_triggers(journal_server_version(journal, i)) & AVOIDING(KEYS_ONLY)) != 0;
     }
     return omits;
 }
@@ -84,7 +87,7 @@ size_t settle_read_command(const struct timeline *t, const char **words)
 {
     const char *all[SETTLE_READ_WORDS] = {"get", "", "--prefix", "--write-out=json", "--keys-only"};
     memcpy(words, all, sizeof(all));
-    return SETTLE_READ_WORDS - omits_leases(t->journal->system, t->journal->options.target);
+    return SETTLE_READ_WORDS - omits_leases(t->journal);
 }
 
 static void read_all(struct timeline *t)

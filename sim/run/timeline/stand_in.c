@@ -114,7 +114,11 @@ static struct member_launch launch_of(struct hand_over *h, const struct server_e
             *PUSH(h->t, vars) = (struct env_var){name, journal_shared(journal, word)};
         }
     }
-    return (struct member_launch){.args = args.items,
+    const char *binary =
+        exec->other_binary != NULL ? journal_shared(journal, slice_str(exec->other_binary)) : NULL;
+    return (struct member_launch){.path = journal_shared(journal, slice_str(exec->path)),
+                                  .other_binary = binary,
+                                  .args = args.items,
                                   .arg_count = args.count,
                                   .vars = vars.items,
                                   .var_count = vars.count,
@@ -129,12 +133,6 @@ static struct member_launch launch_of(struct hand_over *h, const struct server_e
 static void on_executed(struct stand_in *stand_in, const struct server_exec *exec)
 {
     struct hand_over *h = container_of(stand_in, struct hand_over, stand_in);
-    struct journal *journal = h->t->journal;
-    if (exec->other_binary != NULL) {
-        const char *text = journal_text(journal, "%s of --on ran in place of %s",
-                                        journal->options.target->version, exec->other_binary);
-        journal_not_done(journal, NOT_DONE_RENAMED, 0, text)->count = 1;
-    }
     add_order(h, (struct order){.process = exec->process,
                                 .starts = true,
                                 .launch = launch_of(h, exec),

@@ -14,7 +14,8 @@ struct server_exec {
     struct slice text; /* the arguments, then NAME=VALUE of each variable; each ends in NUL */
     size_t arg_count;
     const char *directory;
-    const char *other_binary; /* the path that it has executed; NULL: the server under test */
+    const char *path;         /* of the executed file, without links */
+    const char *other_binary; /* a real file with its content; NULL: it is the server under test */
     bool wants_log;           /* false: its stderr is that of the task */
 };
 

@@ -44,6 +44,7 @@ static int describe(const struct installed_file *file, struct object *object)
             return -ENOENT;
         }
         object->source = SOURCE_REAL;
+        object->follows = file->follows;
         object->text = file->text;
         object->size = (uint64_t)status.st_size;
     } else if (file->kind != INSTALLED_DIRECTORY) {

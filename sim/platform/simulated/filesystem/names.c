@@ -71,10 +71,11 @@ static int open_error(const struct filesystem *fs, const struct object *object, 
     if (writes && object->type == S_IFREG && !object_can_change(object)) {
         return -EROFS;
     }
-    return object_allows(fs, object,
-                         (writes ? W_OK : 0) | ((flags & O_ACCMODE) != O_WRONLY ? R_OK : 0))
-               ? 0
-               : -EACCES;
+    if (!object_allows(fs, object,
+                       (writes ? W_OK : 0) | ((flags & O_ACCMODE) != O_WRONLY ? R_OK : 0))) {
+        return -EACCES;
+    }
+    return writes && object_is_running(fs, object) ? -ETXTBSY : 0;
 }
 
 static int64_t open_without_handle(struct call *call, int flags)

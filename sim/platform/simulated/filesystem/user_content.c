@@ -132,6 +132,13 @@ void user_files_checksums(const struct user_files *files, struct buf *out)
                (unsigned long long)hash64(files->search_path, strlen(files->search_path), 0));
 }
 
+/* False for an installed file that a script has renamed, such as the backup of a binary. */
+static bool is_as_installed(const struct filesystem *fs, const char *path)
+{
+    struct object object;
+    return installed_file_find(fs, path, &object) == 0;
+}
+
 static int find_program(struct filesystem *fs, int64_t dir, const char *name, bool is_noted,
                         struct filesystem_program *program)
 {
@@ -164,6 +171,7 @@ static int find_program(struct filesystem *fs, int64_t dir, const char *name, bo
         return err;
     }
     if (object.is_installed_program) {
+        program->follows = is_as_installed(fs, program->disk_path) ? object.follows : NULL;
         program->real = object.text;
         return object.source == SOURCE_TEXT ? code_file_find_agent(fs, &program->real) : 0;
     }
@@ -189,10 +197,19 @@ static int find_program(struct filesystem *fs, int64_t dir, const char *name, bo
     return err;
 }
 
-int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name,
+int filesystem_find_program(struct filesystem *fs, uint32_t user, int64_t dir, const char *name,
                             struct filesystem_program *program)
 {
-    return find_program(fs, dir, name, true, program);
+    struct filesystem_program followed;
+    fs->user = has_root_user(fs) ? user : 0;
+    const int err = find_program(fs, dir, name, true, program);
+    /* A script in place of the followed binary may be a wrapper that executes this one. */
+    if (err == 0 && program->follows != NULL &&
+        find_program(fs, 0, program->follows, true, &followed) == 0 && followed.start[0] != '#') {
+        *program = followed;
+    }
+    fs->user = 0;
+    return err;
 }
 
 /* The loader of the real machine changes only with its C library, which is among the checksums.

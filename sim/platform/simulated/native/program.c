@@ -145,6 +145,10 @@ const struct stub_program *program_file(struct native_program *program, const ch
         file->cpu_reads.count =
             symbols_find_cpu_reads(path, file->cpu_reads.offsets, STUB_CPU_READS_MAX);
     }
+    if (program->user_files != NULL && file->is_go) { /* each release has another module path */
+        file->is_server = symbols_have_suffix(symbols_of(path), "/etcdmain.Main");
+        file->is_etcdctl = symbols_have_suffix(symbols_of(path), "/ctlv3/command.NewPutCommand");
+    }
     *ARRAY_PUSH(program->mem, program->files) = file;
     return file;
 }

@@ -1,6 +1,7 @@
 /* The supervisor's side of the processes that stand in for etcd (platform/stand_in.h). */
 #define _DEFAULT_SOURCE
 #include <limits.h>
+#include <signal.h>
 #include <stdlib.h>
 
 #include "base/turn.h"
@@ -31,8 +32,8 @@ bool stand_in_recognises(const struct native *native, const char *path,
                          const struct stub_program *program)
 {
     return native->server_path != NULL && program->is_go &&
-           (has_server_name(path) || has_server_name(program_title(program)) ||
-            is_tested_server(native, program));
+           (program->is_server || has_server_name(path) ||
+            has_server_name(program_title(program)) || is_tested_server(native, program));
 }
 
 static void report_exec(struct native *native, const struct stub_message *message)
@@ -41,16 +42,20 @@ static void report_exec(struct native *native, const struct stub_message *messag
     const struct stub_program *program = program_running(
         native->program, &(struct stub_running){.program = (uint32_t)message->args[3]});
     const char *first = native->directory != NULL ? native->directory : USER_FOLDER;
+    struct slice text = slice_of(message->payload, message->len);
+    const char *path = (const char *)slice_cut(&text, '\0').ptr;
     const struct native_server_exec exec = {
         .process = (uint32_t)message->args[0],
         .user = (uint32_t)message->args[5],
-        .text = slice_of(message->payload, message->len),
+        .text = text,
         .arg_count = (size_t)message->args[1],
         .directory = message->args[2] != 0
                          ? filesystem_path(native_filesystem(native), message->args[2])
                          : first,
-        .other_binary = is_tested_server(native, program) ? NULL : program_title(program),
+        .path = path,
+        .other_binary = is_tested_server(native, program) ? NULL : program->path,
         .wants_log = message->args[4] != 0};
+    filesystem_hold_program(native_filesystem(native), exec.process, path);
     options->server_executed(native->node, &exec, options->data);
 }
 
@@ -61,6 +66,9 @@ void stand_in_report(struct native *native, const struct stub_message *message)
     if (native->server_path != NULL && message->kind == STUB_SERVER_EXEC) {
         report_exec(native, message);
     } else if (native->server_path != NULL) {
+        if (message->args[1] == SIGKILL) {
+            filesystem_release_program(native_filesystem(native), (uint32_t)message->args[0]);
+        }
         options->server_signaled(native->node, (uint32_t)message->args[0], (int)message->args[1],
                                  options->data);
     }

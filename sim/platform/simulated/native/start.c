@@ -86,6 +86,16 @@ static void set_text(struct native *native, const struct exec *exec, struct stub
     buf_fini(&text);
 }
 
+static void set_default_endpoints(const struct native *native, struct stub_start *start)
+{
+    const char *urls = env_var(native->env, "ETCDCTL_ENDPOINTS");
+    if (urls != NULL && native->installation != NULL &&
+        native->installation->files->has_default_endpoints) {
+        fmt(start->default_endpoints, sizeof(start->default_endpoints), "ETCDCTL_ENDPOINTS=%s",
+            urls);
+    }
+}
+
 static void describe(struct native *native, const struct exec *exec, struct stub_start *start)
 {
     const struct native_program *program = native->program;
@@ -100,6 +110,7 @@ static void describe(struct native *native, const struct exec *exec, struct stub
     start->variable_value = native->variable_value;
     fmt(start->host_name, sizeof(start->host_name), "%s", host_name(host));
     set_text(native, exec, start);
+    set_default_endpoints(native, start);
     start->address = address_number(native, host_address(host));
     start->clock_ns = env_now_ns(native->env);
     start->schedule_key = env_random(native->env, "native.schedule").key;

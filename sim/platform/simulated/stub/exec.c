@@ -53,8 +53,32 @@ static uint64_t load(void)
     return code_bytes;
 }
 
+/* etcdctl refuses a flag whose variable is set too. So the endpoints that Quorate has given a
+ * runbook yield to the flag. */
+static void drop_default_endpoints(struct stub_start *start)
+{
+    static const char flag[] = "--endpoints";
+    char *word = start->text;
+    bool has_flag = false;
+    for (uint32_t i = 0; i < start->arg_count + start->var_count; i++) {
+        const size_t size = strlen(word) + 1;
+        if (i < start->arg_count) {
+            has_flag |= size >= sizeof(flag) && memcmp(word, flag, sizeof(flag) - 1) == 0;
+        } else if (has_flag && strcmp(word, start->default_endpoints) == 0) {
+            start->text_len -= (uint32_t)size;
+            start->var_count--;
+            memmove(word, word + size, (size_t)(start->text + start->text_len - word));
+            return;
+        }
+        word += size;
+    }
+}
+
 void exec_begin(void)
 {
+    if (SHARED->start.program.is_etcdctl) {
+        drop_default_endpoints(&SHARED->start);
+    }
     note_command(&SHARED->start);
     uint64_t code_bytes = stand_in_begin() ? 0 : load();
     if (SHARED->start.is_application) {

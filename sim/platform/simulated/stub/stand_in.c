@@ -68,14 +68,16 @@ bool stand_in_begin(void)
     process->is_stand_in = true;
     current->blocked = 0;
     const struct file *errors = file_in(process, 2);
-    struct stub_message *message = mail_post(STUB_SERVER_EXEC, start->text_len);
+    const size_t path_size = strlen(start->program.name) + 1;
+    struct stub_message *message = mail_post(STUB_SERVER_EXEC, path_size + start->text_len);
     message->args[0] = process->id;
     message->args[1] = start->arg_count;
     message->args[2] = working_dir_number();
     message->args[3] = start->program.number;
     message->args[4] = errors != NULL && !console_is_output(errors);
     message->args[5] = process->heritage.user;
-    memcpy(message->payload, start->text, start->text_len);
+    memcpy(message->payload, start->program.name, path_size);
+    memcpy(message->payload + path_size, start->text, start->text_len);
     return true;
 }
 

@@ -130,6 +130,19 @@ uint64_t symbols_address(const struct symbols *symbols, const char *name)
     return 0;
 }
 
+bool symbols_have_suffix(const struct symbols *symbols, const char *suffix)
+{
+    const size_t wanted = strlen(suffix);
+    for (size_t i = 0; i < symbols->functions.count; i++) {
+        const char *name = symbols->functions.items[i].name;
+        const size_t len = strlen(name);
+        if (len >= wanted && memcmp(name + len - wanted, suffix, wanted) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const struct function *symbols_find(const struct symbols *symbols, uint64_t address)
 {
     const struct function *all = symbols->functions.items;

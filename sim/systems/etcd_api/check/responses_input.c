@@ -3,6 +3,7 @@
 #include "base/macros.h"
 #include "etcd_bugs/table.h"
 #include "impl.h"
+#include "journal/servers.h"
 #include "responses/known.h"
 #include "responses/minimal_history.h"
 #include "responses/responses.h"
@@ -230,10 +231,9 @@ static bool is_stock_etcd(const struct journal *journal)
 static bool is_auth_strict(const struct journal *journal)
 {
     if (is_stock_etcd(journal)) {
-        const struct target *target = journal->options.target;
-        bool strict = etcd_is_strict(target->version);
-        for (size_t i = 0; i < target->program_count; i++) {
-            strict = strict && etcd_is_strict(target->programs[i].version);
+        bool strict = true;
+        for (size_t i = 0; journal_server_version(journal, i) != NULL; i++) {
+            strict = strict && etcd_is_strict(journal_server_version(journal, i));
         }
         return strict;
     }

@@ -10,7 +10,9 @@
 
 /* How a script starts etcd. The texts are copied, and each callback may be NULL. */
 struct member_launch {
-    const char *const *args; /* args[0] is the name of the program */
+    const char *path;         /* of the executed file, on the member's machine */
+    const char *other_binary; /* a real file with its content; NULL: it is the etcd of the run */
+    const char *const *args;  /* args[0] is the name of the program */
     size_t arg_count;
     const struct env_var *vars;
     size_t var_count;

@@ -24,8 +24,10 @@ struct installed_file {
     const char *path; /* its parent directories exist too */
     enum installed_kind kind;
     const char *text; /* the content, the link's target, or the real path of the binary */
-    bool is_on_disk;  /* it is copied there when the first application starts, so members see it */
-    uint32_t owner;   /* the ID of its user and of its group */
+    /* Of a binary: the path whose binary runs in its place until it is changed; NULL: none. */
+    const char *follows;
+    bool is_on_disk; /* it is copied there when the first application starts, so members see it */
+    uint32_t owner;  /* the ID of its user and of its group */
     uint32_t permissions; /* 0: 0644, or 0755 for a directory or a program */
 };
 
@@ -34,8 +36,9 @@ struct installed_files {
     /* Applications start as root and may become any user, and files have owners. Each user is in
      * only one group, which has the same ID. */
     bool has_root_user;
-    uint32_t member_user; /* as which the next member starts */
-    uint32_t data_user;   /* owns the files that the run itself has put on the disk */
+    uint32_t member_user;       /* as which the next member starts */
+    uint32_t data_user;         /* owns the files that the run itself has put on the disk */
+    bool has_default_endpoints; /* the first ETCDCTL_ENDPOINTS yields to etcdctl's --endpoints */
     /* A member that may open the file at this path reads this text instead. NULL: there is none. */
     const char *edited_path;
     const char *edited_text;

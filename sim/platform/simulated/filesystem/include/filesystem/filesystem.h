@@ -91,17 +91,21 @@ struct filesystem_program {
     const char *real;
     const char *name; /* the path that the application sees, without links; NULL: see below */
     char disk_path[STUB_PATH_MAX]; /* likewise for a file on the disk; else empty */
+    const char *follows;           /* as in struct installed_file */
     char start[256];               /* its first bytes, as many as Linux reads, and a NUL */
 };
 /* Finds the file at a path, which starts from the open directory with this number as in
- * stub/files.h. Returns 0 or a negative errno. */
-int filesystem_find_program(struct filesystem *fs, int64_t dir, const char *name,
+ * stub/files.h, for the user with this ID. Returns 0 or a negative errno. */
+int filesystem_find_program(struct filesystem *fs, uint32_t user, int64_t dir, const char *name,
                             struct filesystem_program *program);
 /* The same for the dynamic linker that a program names. */
 int filesystem_find_loader(struct filesystem *fs, int64_t dir, const char *name,
                            struct filesystem_program *program);
 /* Appends a file of at most 1 MiB, without a request to the disk. Returns 0 or a negative errno. */
 int filesystem_read_now(struct filesystem *fs, const char *name, struct buf *out);
+/* Between these calls, opening the file for writing fails with ETXTBSY. */
+void filesystem_hold_program(struct filesystem *fs, uint32_t process, const char *path);
+void filesystem_release_program(struct filesystem *fs, uint32_t process);
 /* Returns what the real machine lacks or has refused, so that the process cannot go on; or NULL. */
 const char *filesystem_trouble(const struct filesystem *fs);
 

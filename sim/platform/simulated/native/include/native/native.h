@@ -88,6 +88,7 @@ struct native_server_exec {
     struct slice text;
     size_t arg_count;
     const char *directory;
+    const char *path;
     const char *other_binary;
     bool wants_log;
 };

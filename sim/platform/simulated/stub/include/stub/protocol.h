@@ -94,7 +94,7 @@ enum stub_kind {
     STUB_FAILED,    /* socket, error */
     /* About a process that stands in for etcd, whose ID is the first argument. From the stub: */
     /* number of arguments, working directory, number of the program, whether the log is wanted,
-     * user; the payload is as stub_start.text */
+     * user; the payload is the path with its NUL, and then as stub_start.text */
     STUB_SERVER_EXEC,
     STUB_SERVER_SIGNAL, /* SIGTERM, SIGKILL, SIGSTOP or SIGCONT */
     /* From the supervisor: */
@@ -144,7 +144,8 @@ struct stub_program {
     uint32_t point_count;
     uint32_t points_needed; /* with fewer that work, the program must not run */
     bool is_go;
-    bool is_server;   /* a process that would run it as a server becomes a stand-in */
+    bool is_server; /* a process that would run it as a server becomes a stand-in */
+    bool is_etcdctl;
     uint64_t go_code; /* where the functions of its table begin and end, as addresses of the file */
     uint64_t go_code_end;
     uint64_t go_ticks;   /* address of runtime.cputicks in the ELF file; 0: none */
@@ -200,6 +201,8 @@ struct stub_start {
      */
     uint64_t variable_address;
     uint64_t variable_value;
+    /* NAME=VALUE of a variable that etcdctl does not get beside --endpoints; or empty. */
+    char default_endpoints[STUB_PATH_MAX];
     bool allows_ptrace;  /* to the children of the supervisor */
     bool has_open_input; /* standard input is a pipe that never ends */
     bool shares_sockets; /* its UDP and Unix sockets reach those of other nodes on its host */

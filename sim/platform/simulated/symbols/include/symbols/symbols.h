@@ -7,6 +7,7 @@
 #ifndef SYMBOLS_SYMBOLS_H
 #define SYMBOLS_SYMBOLS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct symbols;
@@ -20,6 +21,8 @@ void symbols_forget(int fd);
 /* Returns the address of a function such as "runtime.selectgo"; 0 if there is none. This compares
  * the names of all functions. */
 uint64_t symbols_address(const struct symbols *symbols, const char *name);
+/* True if the name of a function ends so. */
+bool symbols_have_suffix(const struct symbols *symbols, const char *suffix);
 /* Returns the name of the function that contains the address; NULL if there is none. */
 const char *symbols_name(const struct symbols *symbols, uint64_t address);
 /* Returns the first minor version of Go that writes the program's function table: 2, 16, 18 or 20.

@@ -133,7 +133,7 @@ void user_files_checksums(const struct user_files *files, struct buf *out)
 }
 
 /* False for an installed file that a script has renamed, such as the backup of a binary. */
-static bool is_as_installed(const struct filesystem *fs, const char *path)
+static bool is_as_installed(struct filesystem *fs, const char *path)
 {
     struct object object;
     return installed_file_find(fs, path, &object) == 0;

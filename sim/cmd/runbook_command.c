@@ -102,6 +102,11 @@ static bool wants(struct campaign_sink *sink, const struct scenario *s)
     return c->line.options.db != NULL || table_awaits(c->table, s);
 }
 
+static int64_t shared_ns(struct campaign_sink *sink, const struct scenario *s)
+{
+    return table_shared_ns(container_of(sink, struct runbook_command, meter.sink)->table, s);
+}
+
 static void on_counted(struct campaign_sink *sink, const struct campaign_run *run)
 {
     table_add_run(container_of(sink, struct runbook_command, meter.sink)->table, run);
@@ -125,6 +130,7 @@ static void run_cases(struct runbook_command *c)
     c->show_progress = c->meter.sink.progress;
     c->meter.sink.progress = on_progress;
     c->meter.sink.wants = wants;
+    c->meter.sink.shared_ns = shared_ns;
     c->meter.sink.describe = table_describe_run;
     c->meter.sink.counted = on_counted;
     options->sink = &c->meter.sink;

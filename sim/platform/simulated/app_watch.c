@@ -41,6 +41,7 @@ static void lose_response(struct watched_connection *connection, const void *cal
     struct watched *w = container_of(connection, struct watched, connection);
     if (w->traffic != NULL) {
         traffic_lose_response(w->traffic, call);
+        w->native->is_withheld = traffic_loss(w->traffic) == TRAFFIC_WITHHOLDS;
     } else {
         w->native->is_withheld = w->native->is_lost_at_end = true;
     }

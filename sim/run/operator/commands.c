@@ -10,11 +10,10 @@
 #include "impl.h"
 #include "timeline/instances.h"
 
-#define COMMANDS_KEPT  100000
-#define FILES_KEPT     8  /* of one command */
-#define OVERTAKING_MAX 16 /* commands that are expected to pass one request */
-#define LOGINS_NAMED   4  /* in the text of one command */
-#define ROWS_SHOWN     200
+#define COMMANDS_KEPT 100000
+#define FILES_KEPT    8 /* of one command */
+#define LOGINS_NAMED  4 /* in the text of one command */
+#define ROWS_SHOWN    200
 
 static struct runbook_record *record_of(const struct runbook *r)
 {
@@ -66,6 +65,26 @@ static struct command_source source_of(struct timeline *t, const struct watched_
     return source;
 }
 
+/* The number of a request is known only with its response, because other commands may come first.
+ * So all open requests are withheld as soon as one of them can get a number that loses its
+ * response. */
+static void look_ahead(struct runbook *r)
+{
+    struct runbook_record *record = record_of(r);
+    const size_t end = record->commands.count + r->requests.count;
+    bool is_loss_due = false;
+    while (record->reached_ns.count < end) {
+        *PUSH(r->timeline, record->reached_ns) = journal_now(r->timeline->journal);
+    }
+    for (size_t i = record->commands.count; i < end; i++) {
+        is_loss_due |= runbook_is_due(r, RUNBOOK_LOSE_RESPONSE, i);
+    }
+    for (size_t i = 0; i < r->requests.count && is_loss_due; i++) {
+        const struct open_request *request = &r->requests.items[i];
+        request->connection->lose_response(request->connection, request->call);
+    }
+}
+
 /* Returns the index of the new command, or NO_COMMAND if there are too many. */
 static size_t add_command(struct runbook *r, const struct command_source *source, size_t attempt,
                           int64_t from_ns)
@@ -83,6 +102,7 @@ static size_t add_command(struct runbook *r, const struct command_source *source
                                  .to_ns = INT64_MAX,
                                  .exit_code = -1,
                                  .leader = SIZE_MAX};
+    look_ahead(r);
     return record->commands.count - 1;
 }
 
@@ -330,14 +350,8 @@ static void begin_request(struct runbook *r, struct watched_connection *c,
     if (!request_change(r->timeline, c, event, &change)) {
         return;
     }
-    *PUSH(r->timeline, r->requests) = (struct open_request){event->call, change};
-    /* Its number is known only with its response, because other commands may come first. */
-    for (size_t ahead = 0; ahead < OVERTAKING_MAX; ahead++) {
-        if (runbook_is_due(r, RUNBOOK_LOSE_RESPONSE, record_of(r)->commands.count + ahead)) {
-            c->lose_response(c, event->call);
-            return;
-        }
-    }
+    *PUSH(r->timeline, r->requests) = (struct open_request){c, event->call, change};
+    look_ahead(r);
 }
 
 static bool confirms_loss(struct program_watch *watch)

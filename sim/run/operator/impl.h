@@ -28,6 +28,7 @@ struct login {
 
 /* A request that changes something if it succeeds. */
 struct open_request {
+    struct watched_connection *connection;
     const void *call;
     struct runbook_change change;
 };

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "native/checkpoint.h"
+#include "operator/runbook.h"
 #include "run.h"
 
 /* Requests and responses: a length, and that many bytes -----------------------------------------*/
@@ -63,22 +64,39 @@ static bool receive_message(int fd, struct buf *out)
 struct serving {
     const struct checkpoint_options *options;
     int fd;
+    int64_t at_ns; /* of the checkpoint, or of the one to which it advances */
     struct buf request;
+    bool has_request; /* that waits for the next checkpoint */
     bool is_fork;
 };
 
-/* Returns only in a fork, which then continues the run. */
+static bool receive_request(struct serving *serving)
+{
+    buf_clear(&serving->request);
+    return receive_all(serving->fd, &serving->at_ns, sizeof(serving->at_ns)) &&
+           receive_message(serving->fd, &serving->request);
+}
+
+/* Returns in a fork, which then continues the run, or to advance to a later checkpoint. */
 static void serve(struct run *run, void *data)
 {
     struct serving *serving = data;
-    struct native_checkpoint *world = native_checkpoint_take(serving->request.mem);
+    const int64_t at_ns = serving->at_ns;
+    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
+    struct native_checkpoint *world = native_checkpoint_take(mem_pool_mem(pool));
     enum native_fork result = world != NULL ? NATIVE_FORK_EXITED : NATIVE_FORK_FAILED;
-    while (result == NATIVE_FORK_EXITED) {
-        buf_clear(&serving->request);
-        if (!receive_message(serving->fd, &serving->request)) {
-            break;
+    while (result == NATIVE_FORK_EXITED && (serving->has_request || receive_request(serving))) {
+        serving->has_request = serving->at_ns > at_ns;
+        if (!serving->has_request) {
+            result = native_checkpoint_fork(world);
+        } else if (native_checkpoint_resume(world)) {
+            mem_pool_free(pool);
+            serving->options->adapt(run, buf_slice(&serving->request), serving->options->data);
+            run_pause_at(run, serving->at_ns - 1, serve, serving);
+            return;
+        } else {
+            result = NATIVE_FORK_FAILED;
         }
-        result = native_checkpoint_fork(world);
     }
     if (result != NATIVE_FORK_INSIDE) {
         native_end_all();
@@ -92,7 +110,8 @@ static void serve(struct run *run, void *data)
 static _Noreturn void run_process(const struct checkpoint_options *options, int fd)
 {
     struct mem *mem = mem_pool_mem(mem_pool_new(UINT64_MAX, -1));
-    struct serving serving = {.options = options, .fd = fd, .request = {.mem = mem}};
+    struct serving serving = {
+        .options = options, .fd = fd, .at_ns = options->at_ns, .request = {.mem = mem}};
     struct buf response = {.mem = mem};
     struct run *run = run_new(options->s, &options->run);
     run_pause_at(run, options->at_ns - 1, serve, &serving);
@@ -112,12 +131,25 @@ void run_adopt_seed(struct run *run, uint64_t seed)
     run->journal->options.seed = seed;
 }
 
-void run_adopt_case(struct run *run, const struct scenario *other)
+static bool adopt_point(struct run *run, struct scenario *own, const struct scenario *other)
+{
+    const size_t swept = scenario_swept_step(other);
+    own->steps[swept] = other->steps[swept];
+    return run->journal->steps[swept].firings == 0;
+}
+
+static bool adopt_fault(struct run *run, struct scenario *own, const struct scenario *other)
+{
+    return runbook_adopt_fault(run->timeline, own, other);
+}
+
+static void adopt(struct run *run, const struct scenario *other,
+                  bool (*adopt_steps)(struct run *run, struct scenario *own,
+                                      const struct scenario *other))
 {
     struct scenario *own =
         (struct scenario *)(uintptr_t)run->s; /* only this fork sees the change */
-    size_t swept = scenario_swept_step(other);
-    if (run->journal->steps[swept].firings != 0) {
+    if (!adopt_steps(run, own, other)) {
         _exit(1);
     }
     run->journal->given = other;
@@ -125,7 +157,16 @@ void run_adopt_case(struct run *run, const struct scenario *other)
     own->case_name = other->case_name;
     own->root = other->root;
     own->sweep = other->sweep;
-    own->steps[swept] = other->steps[swept];
+}
+
+void run_adopt_case(struct run *run, const struct scenario *other)
+{
+    adopt(run, other, adopt_point);
+}
+
+void run_adopt_runbook_case(struct run *run, const struct scenario *other)
+{
+    adopt(run, other, adopt_fault);
 }
 
 /* The caller's side -----------------------------------------------------------------------------*/
@@ -135,7 +176,7 @@ void checkpoint_open(struct checkpoint *checkpoint, const struct checkpoint_opti
     const char *no_fork = getenv("QUORATE_NO_FORK");
     pid_t parent = getpid();
     int ends[2];
-    *checkpoint = (struct checkpoint){.is_open = true};
+    *checkpoint = (struct checkpoint){.is_open = true, .at_ns = options->at_ns};
     if ((no_fork != NULL && strcmp(no_fork, "1") == 0) ||
         !target_can(options->run.target, HAS_VIRTUAL_TIME) ||
         socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
@@ -171,8 +212,9 @@ static void end_process(struct checkpoint *checkpoint)
 
 bool checkpoint_fork(struct checkpoint *checkpoint, struct slice request, struct buf *response)
 {
-    if (checkpoint->pid != 0 && send_message(checkpoint->fd, request) &&
-        receive_message(checkpoint->fd, response)) {
+    if (checkpoint->pid != 0 &&
+        send_all(checkpoint->fd, slice_of(&checkpoint->at_ns, sizeof(checkpoint->at_ns))) &&
+        send_message(checkpoint->fd, request) && receive_message(checkpoint->fd, response)) {
         return true;
     }
     end_process(checkpoint);

@@ -356,7 +356,9 @@ void steps_begin(struct timeline *t)
 static void trace_step(struct timeline *t, size_t index)
 {
     struct buf title;
-    if (!engine_traced(t->engine)) {
+    /* A step that waits for a command has its row when it hits. Until then, a fork may replace it.
+     */
+    if (!engine_traced(t->engine) || t->s->steps[index].action.kind == ACTION_RUNBOOK) {
         return;
     }
     buf_init(&title, t->mem);

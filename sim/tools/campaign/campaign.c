@@ -119,7 +119,8 @@ void campaign_count(struct campaign *c, struct pending *p)
                                          result_is_stored(&p->result) ? p->result.stored_id : NULL,
                                          &p->result.outcome,
                                          p->result.all_serve_ns,
-                                         buf_slice(&p->result.description)};
+                                         buf_slice(&p->result.description),
+                                         p->result.is_forked};
         c->options.sink->counted(c->options.sink, &run);
     }
     c->forked += p->result.is_forked;

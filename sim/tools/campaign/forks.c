@@ -1,6 +1,6 @@
 /* The checkpoints of a worker. It keeps one for the present group of seeds of each scenario, and
- * one for the present cases of a sweep. Which worker gets a run, and whether it forks, changes no
- * result.
+ * one for the present cases of a sweep or of a runbook. Which worker gets a run, and whether it
+ * forks, changes no result.
  */
 #include "base/macros.h"
 #include "impl.h"
@@ -11,6 +11,8 @@
 #define CHECKPOINTS_MAX 4
 /* Another seed than that of the count may arm a sweep's failpoint earlier, by up to this part. */
 #define ARMED_EARLY_PARTS 8
+/* A checkpoint that fails has wasted the run up to it, and the next one may fail as well. */
+#define RUNBOOK_OPENINGS_MAX 3
 
 struct slot {
     const struct scenario *s; /* NULL: the slot is free */
@@ -21,7 +23,8 @@ struct slot {
 
 struct forks {
     struct slot slots[CHECKPOINTS_MAX];
-    struct slot sweep;
+    struct slot sweep; /* or runbook */
+    size_t runbook_openings;
 };
 
 /* A fork has to know and to update which failures its worker has stored. */
@@ -54,6 +57,13 @@ static void adopt_case(struct run *run, struct slice request, void *data)
     const struct campaign *c = data;
     struct reader r = reader_of(request);
     run_adopt_case(run, c->parts.items[read_job(&r).part].s);
+}
+
+static void adopt_runbook_case(struct run *run, struct slice request, void *data)
+{
+    const struct campaign *c = data;
+    struct reader r = reader_of(request);
+    run_adopt_runbook_case(run, c->parts.items[read_job(&r).part].s);
 }
 
 static void adopt_seed(struct run *run, struct slice request, void *data)
@@ -109,9 +119,17 @@ static bool has_followers(const struct campaign *c, uint64_t number)
     return followers == c->options.jobs;
 }
 
+static bool is_runbook_table(const struct campaign *c)
+{
+    return c->options.sink != NULL && c->options.sink->shared_ns != NULL;
+}
+
 int64_t forks_shared_ns(const struct campaign *c, uint64_t number)
 {
     const struct scenario *s = c->parts.items[number_part(c, number)].s;
+    if (number < REPEAT_NUMBER && is_runbook_table(c)) {
+        return c->options.sink->shared_ns(c->options.sink, s);
+    }
     if (number >= REPEAT_NUMBER || !has_followers(c, number)) {
         return -1;
     }
@@ -150,6 +168,24 @@ static struct slot *sweep_slot(struct campaign *c, const struct job *job,
     return slot->checkpoint.is_open ? slot : NULL;
 }
 
+/* Likewise for a runbook. Its cases come row by row, so one checkpoint advances through them. */
+static struct slot *runbook_slot(struct campaign *c, const struct job *job,
+                                 const struct run_options *options)
+{
+    struct slot *slot = &c->forks->sweep;
+    if (job->shared_ns <= 0 || job->shared_ns < slot->checkpoint.at_ns) {
+        return NULL;
+    }
+    if (slot->checkpoint.pid == 0 && job->shared_ns > slot->checkpoint.at_ns &&
+        c->forks->runbook_openings++ < RUNBOOK_OPENINGS_MAX) {
+        open_slot(slot,
+                  &(struct checkpoint_options){c->parts.items[job->part].s, *options,
+                                               job->shared_ns, adopt_runbook_case, report, c});
+    }
+    slot->checkpoint.at_ns = job->shared_ns;
+    return slot;
+}
+
 /* Likewise for the job's group of seeds, if this worker can expect a later one of them. */
 static struct slot *group_slot(struct campaign *c, const struct job *job,
                                const struct run_options *options)
@@ -178,7 +214,8 @@ bool forks_run(struct campaign *c, const struct job *job, struct run_options *op
     if (c->forks == NULL) {
         c->forks = mem_zalloc(c->mem, 1, sizeof(*c->forks));
     }
-    struct slot *slot = sweep_slot(c, job, options);
+    struct slot *slot =
+        is_runbook_table(c) ? runbook_slot(c, job, options) : sweep_slot(c, job, options);
     slot = slot != NULL ? slot : group_slot(c, job, options);
     if (slot == NULL) {
         return false;

@@ -27,6 +27,7 @@ static void add_row(struct runbook_table *table, const struct journal *journal,
                     const struct runbook_command *command)
 {
     struct buf changes = {.mem = table->mem};
+    const int64_t reached_ns = journal->runbook->reached_ns.items[table->rows.count];
     size_t files = 0;
     ARRAY_EACH (change, command->changes) {
         if (change->kind != CHANGE_FILE || ++files <= CHANGES_SHOWN) {
@@ -40,7 +41,8 @@ static void add_row(struct runbook_table *table, const struct journal *journal,
                            .host = command->host != SIZE_MAX
                                        ? copy(table->mem, journal->s->members[command->host].name)
                                        : NULL,
-                           .changes = buf_cstr(&changes)};
+                           .changes = buf_cstr(&changes),
+                           .shared_ns = journal_time(journal, reached_ns)};
 }
 
 /* `victim` is the number of a member from 1, which makes a short name; 0: none. */

@@ -13,6 +13,7 @@ struct table_row {
     const char *text;
     const char *host;    /* NULL: the operator's machine */
     const char *changes; /* in words */
+    int64_t shared_ns;   /* before this time of the timeline, its faults have no effect */
 };
 
 /* What a case says about the runbook, from best to worst. Known bugs of etcd have no part in it. */
@@ -44,6 +45,7 @@ struct table_case {
     int64_t outage_ns;        /* the longest one of writes, or NOT_MEASURED */
     bool stays_down;          /* the cluster took no writes at the end of the timeline */
     uint64_t trace_hash;
+    bool is_forked;
 };
 
 /* A known bug of etcd that some cases have shown. */

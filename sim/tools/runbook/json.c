@@ -54,6 +54,7 @@ static void add_case(const struct runbook_table *table, const struct table_case 
     add_number(j, "outage_ns", c->outage_ns);
     json_key_bool(j, "stays_down", c->stays_down);
     add_text(j, "trace_hash", has_run ? hash : NULL);
+    json_key_bool(j, "forked", c->is_forked);
     json_key_cstr(j, "replay", buf_cstr(&replay));
     json_object_end(j);
 }

@@ -190,11 +190,18 @@ bool table_awaits(const struct runbook_table *table, const struct scenario *s)
     return c != NULL && c->rating == RATING_NOT_RUN;
 }
 
+int64_t table_shared_ns(const struct runbook_table *table, const struct scenario *s)
+{
+    const struct table_case *c = case_of(table, s);
+    return c != NULL && c->command > 0 ? table->rows.items[c->command - 1].shared_ns : -1;
+}
+
 void table_add_run(struct runbook_table *table, const struct campaign_run *run)
 {
     struct table_case *c = case_of(table, run->s);
     if (c != NULL) {
         case_take_result(table, c, run);
+        c->is_forked = run->is_forked;
     }
 }
 

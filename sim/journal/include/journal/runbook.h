@@ -75,6 +75,9 @@ struct runbook_record {
     /* In the order of their first changes. Steps and output number them from 1. */
     ARRAY(struct runbook_command) commands;
     ARRAY(struct runbook_hit) hits;
+    /* For each command, and maybe for some that never came: before this time, a fault at it would
+     * have had no effect on the run. */
+    ARRAY(int64_t) reached_ns;
     size_t refused_count;     /* of requests that would have changed something */
     const char *last_refusal; /* such as "adds n2 as a voter: etcdserver: unhealthy cluster" */
 

@@ -18,8 +18,8 @@ struct watched_connection {
     uint32_t process;
     struct slice arguments; /* the start of those of the process, each with its NUL */
     const struct machine *server;
-    /* Resets the connection in place of a response. For a call, this is the `call` of the event
-     * CLIENT_QUEUED that is being reported, and nothing is lost if that call fails. For a login it
+    /* Resets the connection in place of a response. For a call, this is the `call` of its event
+     * CLIENT_QUEUED. It must not have ended, and nothing is lost if it fails. For a login it
      * is NULL: the process gets no more bytes, and the reset comes when the server has finished. */
     void (*lose_response)(struct watched_connection *connection, const void *call);
     bool has_lost_response;

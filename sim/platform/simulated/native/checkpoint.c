@@ -284,3 +284,21 @@ enum native_fork native_checkpoint_fork(struct native_checkpoint *checkpoint)
     }
     return has_exited ? NATIVE_FORK_EXITED : NATIVE_FORK_FAILED;
 }
+
+bool native_checkpoint_resume(struct native_checkpoint *checkpoint)
+{
+    if (checkpoint->is_used && !restore(checkpoint)) {
+        return false;
+    }
+    for (size_t i = 0; i < checkpoint->stubs.count; i++) {
+        const struct parked_stub *stub = &checkpoint->stubs.items[i];
+        struct stub_checkpoint *shared = &stub->child->shared->checkpoint;
+        if (!order_all(stub, STUB_ORDER_RESUME)) {
+            return false;
+        }
+        memset(shared->keeps_fd, 0, sizeof(shared->keeps_fd));
+        stub->child->core = -1;
+    }
+    saved_files_close(&checkpoint->files);
+    return munmap(checkpoint->is_released, checkpoint->stubs.count + 1) == 0;
+}

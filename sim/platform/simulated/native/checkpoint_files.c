@@ -128,6 +128,13 @@ bool saved_files_restore(const struct saved_files *files)
     return restored;
 }
 
+void saved_files_close(const struct saved_files *files)
+{
+    for (size_t i = 0; i < files->list.count; i++) {
+        (void)close(files->list.items[i].fd);
+    }
+}
+
 /* An entry of /proc/PID/smaps. */
 struct mapped {
     bool is_shared;

@@ -110,6 +110,7 @@ struct saved_files {
  * NULL. Returns false if they are too large or too many, or a disk has spilled into a file. */
 bool saved_files_add(struct saved_files *files, pid_t pid, bool is_open[STUB_CHECKPOINT_FDS]);
 bool saved_files_restore(const struct saved_files *files);
+void saved_files_close(const struct saved_files *files);
 /* Returns one more than the highest descriptor of a process; -1 after an error. */
 int process_descriptors_end(pid_t pid);
 /* False if the process has memory that a fork would lack, or that cannot be restored. */

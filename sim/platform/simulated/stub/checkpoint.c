@@ -1,5 +1,5 @@
 /* The stub's side of a checkpoint; native/checkpoint.h has the whole picture. Each real process is
- * parked for good, and forks a copy of itself for every continuation of the run.
+ * parked, and forks a copy of itself for every continuation of the run.
  *
  * Copies write to the same shared memory, which includes the variables of an application's stub. So
  * a parked process keeps its state on its stack, and restores that memory before the next fork. */
@@ -80,6 +80,16 @@ static void restore_all(const struct saved *list)
     }
 }
 
+static void drop_all(const struct saved *list)
+{
+    while (list != NULL) {
+        const struct saved *saved = list;
+        list = saved->next;
+        REAL(munmap, saved->alias, saved->len);
+        REAL(munmap, saved, saved->bytes + saved->page_count * PAGE - (const uint8_t *)saved);
+    }
+}
+
 void checkpoint_close(long fd)
 {
     if (fd >= STUB_CHECKPOINT_FDS || !CHECKPOINT->keeps_fd[fd]) {
@@ -94,11 +104,16 @@ void checkpoint_await_parked(size_t index)
     }
 }
 
-/* Reports that the last order is done, and returns the next one. */
-static enum stub_order next_order(uint32_t *order)
+static void report_done(uint32_t *order)
 {
     __atomic_store_n(order, STUB_ORDER_DONE, __ATOMIC_SEQ_CST);
     REAL(futex, order, FUTEX_WAKE, INT32_MAX);
+}
+
+/* Reports that the last order is done, and returns the next one. */
+static enum stub_order next_order(uint32_t *order)
+{
+    report_done(order);
     while (__atomic_load_n(order, __ATOMIC_SEQ_CST) == STUB_ORDER_DONE) {
         REAL(futex, order, FUTEX_WAIT, STUB_ORDER_DONE);
     }
@@ -110,7 +125,13 @@ void checkpoint_park(struct space *own, size_t index)
     const struct saved *saved = save_all(own);
     const struct space_program program = own->program;
     for (;;) {
-        if (next_order(&CHECKPOINT->orders[index]) == STUB_ORDER_RESTORE) {
+        const enum stub_order order = next_order(&CHECKPOINT->orders[index]);
+        if (order == STUB_ORDER_RESUME) {
+            drop_all(saved);
+            report_done(&CHECKPOINT->orders[index]);
+            return;
+        }
+        if (order == STUB_ORDER_RESTORE) {
             restore_all(saved);
             continue;
         }

@@ -46,7 +46,7 @@ void mail_end_turn(int64_t wake_ns)
     __atomic_store_n(&SHARED->turn, 0, __ATOMIC_SEQ_CST);
     REAL(futex, &SHARED->turn, FUTEX_WAKE, 1);
     await_turn();
-    if (SHARED->checkpoint.is_wanted) {
+    while (SHARED->checkpoint.is_wanted) {
         spaces_park();
         await_turn();
     }

@@ -153,13 +153,13 @@ struct space *space_copy(void);
 void space_renew(void);
 /* Takes one user from a space. It ends with the last one. */
 void space_leave(struct space *left);
-/* Parks all real processes. Like checkpoint_park, it returns only in a copy. */
+/* Parks all real processes. It returns when checkpoint_park does. */
 void spaces_park(void);
 /* Lets the copy of a parked process take its place. */
 void space_set_copy(struct space *owner, int32_t real_id);
 
 /* checkpoint.c. `index` is that of the space, and of its entry in real_ids. */
-/* Carries out the supervisor's orders for ever, and returns in each copy of this process. */
+/* Carries out the supervisor's orders. Returns in each copy, and after STUB_ORDER_RESUME. */
 void checkpoint_park(struct space *own, size_t index);
 void checkpoint_await_parked(size_t index);
 /* Closes a real descriptor, unless a parked process needs it. */

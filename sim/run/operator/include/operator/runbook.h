@@ -10,6 +10,12 @@ void runbook_attach(struct timeline *t);
 /* Kills a runbook that still runs. To be called at the end of any timeline. */
 void runbook_end(struct timeline *t);
 
+/* adoption.c */
+/* Replaces the fault with which the timeline ends by that of `other`, which is otherwise the same
+ * scenario as `own`, that of the run. Such a fault is a step that waits for a command, and at most
+ * one step after it. Returns false if a run of `other` could have differed by now. */
+bool runbook_adopt_fault(struct timeline *t, struct scenario *own, const struct scenario *other);
+
 /* commands.c. These do nothing in a run without a runbook. */
 /* To be called right before a start that a command asks for. Returns false if a fault makes it
  * fail: the caller then acts as if etcd had exited with 1 at once. */

@@ -24,6 +24,9 @@ struct checkpoint {
     bool is_open;
     int pid; /* 0: it cannot fork */
     int fd;
+    /* The caller may raise this. With the next request, the checkpoint then calls `adapt` on its
+     * own run, and advances to this time before it forks. */
+    int64_t at_ns;
 };
 
 /* No other run may be in progress in this process. With QUORATE_NO_FORK=1, it never forks. */
@@ -38,5 +41,7 @@ void run_adopt_seed(struct run *run, uint64_t seed);
 /* Makes it the run of another case, which differs only in `nth` of scenario_swept_step. If that
  * step has fired already, the fork fails. */
 void run_adopt_case(struct run *run, const struct scenario *other);
+/* Likewise for another cell of a runbook's table; see runbook_adopt_fault. */
+void run_adopt_runbook_case(struct run *run, const struct scenario *other);
 
 #endif

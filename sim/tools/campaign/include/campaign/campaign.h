@@ -65,6 +65,7 @@ struct campaign_run {
     const struct run_outcome *outcome;
     int64_t all_serve_ns;     /* see figures/all_serve.h */
     struct slice description; /* from campaign_sink.describe; empty if the run has crashed */
+    bool is_forked;           /* from a checkpoint */
 };
 
 struct campaign_sink {
@@ -75,6 +76,9 @@ struct campaign_sink {
     void (*describe)(const struct run *run, struct buf *out);
     /* Chooses among the scenarios and cases that are added. NULL: all run. */
     bool (*wants)(struct campaign_sink *sink, const struct scenario *s);
+    /* For the cells of a runbook's table: returns until when the case is the same run as all later
+     * ones; -1: it shares nothing. May be NULL. */
+    int64_t (*shared_ns)(struct campaign_sink *sink, const struct scenario *s);
 };
 
 struct campaign_options {

@@ -42,6 +42,8 @@ void table_write_scenario(const struct runbook_table *table, const struct scenar
 size_t table_fault_cases(const struct runbook_table *table);
 /* True for a case of that file that has yet to run. */
 bool table_awaits(const struct runbook_table *table, const struct scenario *s);
+/* As campaign_sink.shared_ns. */
+int64_t table_shared_ns(const struct runbook_table *table, const struct scenario *s);
 /* Appends what table_add_run needs as campaign_run.description. */
 void table_describe_run(const struct run *run, struct buf *out);
 void table_add_run(struct runbook_table *table, const struct campaign_run *run);

@@ -1,6 +1,6 @@
 /* Forks a simulated world together with the real processes of its programs.
  *
- * A process that has taken a checkpoint never continues its world. Its stubs are parked, and each
+ * While a process has a checkpoint, its own world stands still. Its stubs are parked, and each
  * fork gets copies of them. Linux copies private memory. Shared memory stays shared: mailboxes,
  * mapped files, and what the processes of an application have in common. It is saved once and
  * restored before each further fork, so only one fork runs at a time.
@@ -10,6 +10,7 @@
 #ifndef NATIVE_CHECKPOINT_H
 #define NATIVE_CHECKPOINT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/mem.h"
@@ -27,6 +28,9 @@ enum native_fork {
 };
 /* Like fork and then waitpid. */
 enum native_fork native_checkpoint_fork(struct native_checkpoint *checkpoint);
+/* Gives the checkpoint up, so that this process can continue its world, and take a later one. After
+ * false it cannot. */
+bool native_checkpoint_resume(struct native_checkpoint *checkpoint);
 /* In a fork: returns the CPU time of the copies that it has ended, which getrusage does not count.
  */
 int64_t native_copies_cpu_ns(void);

@@ -227,7 +227,8 @@ enum stub_order {
     STUB_ORDER_DONE,
     STUB_ORDER_PARK,    /* the process saves its shared memory, and waits for orders */
     STUB_ORDER_RESTORE, /* that memory */
-    STUB_ORDER_FORK
+    STUB_ORDER_FORK,
+    STUB_ORDER_RESUME /* the process drops what it has saved, and continues itself */
 };
 
 #define STUB_CHECKPOINT_FDS 1024

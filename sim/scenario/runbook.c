@@ -16,6 +16,8 @@ const char *const runbook_fault_keys[RUNBOOK_FAULTS] = {
 static const struct key_rule keys[] = {
     {"voters", NUMBER(IN(struct scenario, runbook_voters), 1, SCENARIO_MEMBERS_MAX), "1..64",
      "Number of voters when the script reports success; default: any"},
+    {"split-logins", IN(struct scenario, splits_logins), "bool",
+     "Counts each process that changes a server as a command, not each `ssh`; default: false"},
 };
 
 void runbook_read(struct parser *p, void *into, const struct tree *t)

@@ -523,6 +523,21 @@ static void write_hosts(const struct hosts_spec *hosts, struct buf *out)
     buf_add_str(out, hosts->plaintext_loopback ? ", plaintext-loopback: true}\n" : "}\n");
 }
 
+static void write_runbook(const struct scenario *s, struct buf *out)
+{
+    struct buf keys = {.mem = out->mem};
+    if (s->runbook_voters != 0) {
+        buf_printf(&keys, ", voters: %llu", (unsigned long long)s->runbook_voters);
+    }
+    buf_add_str(&keys, s->splits_logins ? ", split-logins: true" : "");
+    if (keys.len > 0) {
+        buf_printf(out, "runbook: {%s}\n", buf_cstr(&keys) + strlen(", "));
+    } else if (s->runbook) {
+        buf_add_str(out, "runbook: true\n");
+    }
+    buf_fini(&keys);
+}
+
 static void write_before_steps(const struct scenario *s, struct buf *out)
 {
     size_t placed = s->listed_count;
@@ -562,11 +577,7 @@ static void write_after_steps(const struct scenario *s, const int64_t *fired_ns,
         buf_printf(out, ", seeds: %llu}\n", (unsigned long long)s->checkpoint.seeds);
     }
     buf_add_str(out, s->control ? "control: true\n" : "");
-    if (s->runbook_voters != 0) {
-        buf_printf(out, "runbook: {voters: %llu}\n", (unsigned long long)s->runbook_voters);
-    } else if (s->runbook) {
-        buf_add_str(out, "runbook: true\n");
-    }
+    write_runbook(s, out);
     write_hosts(&s->hosts, out);
     buf_add_str(out, s->localhost ? "localhost: true\n" : "");
     buf_add_str(out, s->grades_applications ? "outcome: applications\n" : "");

@@ -31,8 +31,9 @@ void cause_blame(struct journal *journal, enum rule_name rule, struct cause caus
         return;
     }
     const size_t number = cause_number(journal, cause);
-    const char *command = failure_wrapped(
-        journal, journal_text(journal, "command %zu: %s", number, cause.command->text));
+    const char *command =
+        failure_wrapped(journal, journal_text(journal, "command %zu: %s", number,
+                                              runbook_command_title(journal, cause.command)));
     breach.details =
         breach.details != NULL ? journal_text(journal, "%s\n%s", command, breach.details) : command;
     breach.origin.from_ns = cause.change->time_ns;

@@ -46,6 +46,9 @@ struct observer *watch_calls(struct simulated *sim, struct native_connection *c,
 /* To be called after the calls of the connection have ended. */
 void watch_note_end(struct simulated *sim, struct native_connection *c);
 void watch_note_exit(struct simulated *sim, struct node *node, uint32_t process, int code);
-void watch_note_file(struct native_tap *tap, struct node *node, const char *path, bool is_removed);
+void watch_note_file(struct native_tap *tap, struct node *node, uint32_t process, const char *path,
+                     bool is_removed);
+void watch_note_process(struct native_tap *tap, struct node *node, uint32_t process, int kind,
+                        uint64_t number, struct slice text);
 
 #endif

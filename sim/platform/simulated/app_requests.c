@@ -274,6 +274,7 @@ struct native_tap *app_requests_tap(struct simulated *sim)
                                                 .ended = on_ended,
                                                 .client_ended = on_client_ended,
                                                 .changed_file = watch_note_file,
+                                                .process_event = watch_note_process,
                                                 .sent_datagram = on_sent_datagram};
     return &sim->applications_tap;
 }

@@ -1,5 +1,7 @@
 /* Tells platform.watch what applications do. */
 #include "app_connection.h"
+#include "child/process_events.h"
+#include "native/channel.h"
 #include "platform/program_watch.h"
 #include "traffic/traffic.h"
 
@@ -47,14 +49,23 @@ static void lose_response(struct watched_connection *connection, const void *cal
     }
 }
 
+static void hang_up(const struct task *task, uint32_t process)
+{
+    if (task->state == TASK_RUNNING) {
+        native_hang_up(((const struct simulated_task *)task)->node, process);
+    }
+}
+
 static struct watched *watched_new(struct simulated *sim, struct native_connection *c)
 {
     struct watched *w = mem_alloc(sim->platform.mem, sizeof(*w));
     *w = (struct watched){.connection = {.task = &app_task_of(sim, c)->task,
                                          .process = c->process,
-                                         .arguments = buf_slice(&c->arguments),
+
                                          .server = watch_server_of(sim, c),
-                                         .lose_response = lose_response},
+                                         .number = c->number,
+                                         .lose_response = lose_response,
+                                         .hang_up = hang_up},
                           .sim = sim,
                           .native = c};
     app_connection_of(sim, c)->watched = w;
@@ -63,6 +74,10 @@ static struct watched *watched_new(struct simulated *sim, struct native_connecti
 
 bool watch_begin_login(struct simulated *sim, struct native_connection *c)
 {
+    if (c->accepted && c->local_port == LOGIN_PORT) {
+        watch_note_process(&sim->applications_tap, c->node, c->process, PROCESS_SERVES_LOGIN,
+                           c->number, slice_str(""));
+    }
     if (c->remote_port != LOGIN_PORT || watch_server_of(sim, c) == NULL) {
         return false;
     }
@@ -125,11 +140,22 @@ void watch_note_exit(struct simulated *sim, struct node *node, uint32_t process,
     }
 }
 
-void watch_note_file(struct native_tap *tap, struct node *node, const char *path, bool is_removed)
+void watch_note_file(struct native_tap *tap, struct node *node, uint32_t process, const char *path,
+                     bool is_removed)
 {
     struct simulated *sim = container_of(tap, struct simulated, applications_tap);
     if (sim->platform.watch != NULL && !sim->detached) {
-        sim->platform.watch->changed_file(sim->platform.watch, task_of(sim, node), path,
+        sim->platform.watch->changed_file(sim->platform.watch, task_of(sim, node), process, path,
                                           is_removed);
+    }
+}
+
+void watch_note_process(struct native_tap *tap, struct node *node, uint32_t process, int kind,
+                        uint64_t number, struct slice text)
+{
+    struct simulated *sim = container_of(tap, struct simulated, applications_tap);
+    if (sim->platform.watch != NULL && !sim->detached) {
+        const struct process_event event = {task_of(sim, node), process, kind, number, text};
+        sim->platform.watch->process_event(sim->platform.watch, &event);
     }
 }

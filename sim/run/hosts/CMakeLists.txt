@@ -1,1 +1,2 @@
-quorate_module(hosts DEPS timeline LIBS operator target)
+embed(${CMAKE_CURRENT_SOURCE_DIR}/ansible_plugin.py ansible_plugin)
+quorate_module(hosts DEPS timeline LIBS operator target SOURCES ${embedded})

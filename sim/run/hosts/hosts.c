@@ -212,6 +212,7 @@ static struct host *host_new(struct hosts *hosts, struct machine *machine, struc
     *host = (struct host){
         .hosts = hosts, .mem = t->mem, .journal = t->journal, .member = m, .machine = machine};
     files_install(host);
+    observation_install(host);
     machine_install(machine, &host->files, on_agent, host);
     return host;
 }

@@ -93,6 +93,9 @@ static inline bool option_is(const struct program *p, const char *list)
     return word_is_in(p->option, list);
 }
 
+/* observation.c */
+void observation_install(struct host *host);
+
 /* programs.c */
 void programs_install(struct host *host);
 void program_begin(struct host *host, struct agent *agent);

@@ -4,6 +4,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "operator/runbook.h"
 #include "unit.h"
 
 #define WITH_VALUE \
@@ -87,6 +88,7 @@ static void add_job(struct systemctl *c, struct unit *u, enum unit_job job)
                  journal_text(u->host->journal, "Failed to %s %s: Unit %s %s.\n", c->verb, u->name,
                               u->name, problem));
     } else {
+        runbook_note_order(u->host->hosts->timeline, c->p->agent->task, c->p->agent->process);
         unit_add_job(u, job, true, c->is_blocking ? c->waiter : NULL);
     }
 }
@@ -155,6 +157,7 @@ static void do_kill(struct systemctl *c, struct unit *u)
                    {"SIGINT INT 2", SIGINT},     {"SIGHUP HUP 1", SIGHUP},
                    {"SIGSTOP STOP", SIGSTOP},    {"SIGCONT CONT", SIGCONT}};
     size_t i = 0;
+    runbook_note_order(u->host->hosts->timeline, c->p->agent->task, c->p->agent->process);
     while (i < COUNT(signals) && !word_is_in(c->signal, signals[i].names)) {
         i++;
     }

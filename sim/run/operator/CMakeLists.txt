@@ -1,1 +1,1 @@
-quorate_module(operator DEPS timeline)
+quorate_module(operator DEPS timeline LIBS child)

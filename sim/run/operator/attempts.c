@@ -135,6 +135,7 @@ static bool carry_out(struct runbook *r, const struct runbook_action *a)
     }
     if (a->fault == RUNBOOK_INTERRUPT) {
         runbook_note_hit(r, RUNBOOK_INTERRUPT, command);
+        logins_hang_up(r, command);
         /* A script may end in the same instant as its last command. It is run again even so. */
         if (runs(t)) {
             kill_script(t);

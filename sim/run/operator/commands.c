@@ -1,8 +1,7 @@
 /* Records the commands of a runbook that change something.
  *
  * Each request that writes is a command of its own, wherever it is sent from. Whatever else happens
- * on a member's machine belongs to the process that has logged in there last. If others are logged
- * in too, the command names them all, and all of them lose its response. */
+ * on a member's machine belongs to a login, which logins.c divides into commands. */
 #include "base/each.h"
 #include "base/macros.h"
 #include "base/text.h"
@@ -12,7 +11,6 @@
 
 #define COMMANDS_KEPT 100000
 #define FILES_KEPT    8 /* of one command */
-#define LOGINS_NAMED  4 /* in the text of one command */
 #define ROWS_SHOWN    200
 
 static struct runbook_record *record_of(const struct runbook *r)
@@ -20,13 +18,12 @@ static struct runbook_record *record_of(const struct runbook *r)
     return r->timeline->journal->runbook;
 }
 
-static bool is_recording(const struct runbook *r)
+bool runbook_is_recording(const struct runbook *r)
 {
     return r != NULL && r->timeline->journal->phase == RUN_TIMELINE;
 }
 
-/* Returns SIZE_MAX if the machine is not that of a member. */
-static size_t member_on(const struct timeline *t, const struct machine *machine)
+size_t runbook_member_on(const struct timeline *t, const struct machine *machine)
 {
     for (size_t i = 0; i < t->member_count; i++) {
         if (t->members[i].host == machine) {
@@ -34,35 +31,6 @@ static size_t member_on(const struct timeline *t, const struct machine *machine)
         }
     }
     return SIZE_MAX;
-}
-
-/* Leaves out the directory of the program, and the options -o of ssh, which tools pass by the
- * dozen. */
-static struct command_source source_of(struct timeline *t, const struct watched_connection *c,
-                                       bool is_login)
-{
-    struct buf line = {.mem = t->mem};
-    struct slice rest = c->arguments;
-    struct slice program = slice_cut(&rest, '\0');
-    while (slice_find(program, '/') >= 0) {
-        (void)slice_cut(&program, '/');
-    }
-    buf_add_slice(&line, program);
-    while (rest.len > 0) {
-        const struct slice word = slice_cut(&rest, '\0');
-        if (is_login && slice_eq_str(word, "-o")) {
-            (void)slice_cut(&rest, '\0');
-        } else {
-            buf_add_u8(&line, ' ');
-            buf_add_slice(&line, word);
-        }
-    }
-    for (size_t i = 0; i < line.len; i++) {
-        line.ptr[i] = line.ptr[i] == '\n' ? ' ' : line.ptr[i];
-    }
-    const struct command_source source = {c->task, c->process, app_shown(t, buf_slice(&line))};
-    buf_fini(&line);
-    return source;
 }
 
 /* The number of a request is known only with its response, because other commands may come first.
@@ -85,23 +53,23 @@ static void look_ahead(struct runbook *r)
     }
 }
 
-/* Returns the index of the new command, or NO_COMMAND if there are too many. */
-static size_t add_command(struct runbook *r, const struct command_source *source, size_t attempt,
-                          int64_t from_ns)
+size_t command_add(struct runbook *r, struct command_source source, size_t attempt, int64_t from_ns)
 {
     struct runbook_record *record = record_of(r);
     if (record->commands.count == COMMANDS_KEPT) {
         return NO_COMMAND;
     }
-    *PUSH(r->timeline, r->sources) = *source;
-    *PUSH(r->timeline, record->commands) =
-        (struct runbook_command){.text = source->text,
-                                 .attempt = attempt,
-                                 .host = member_on(r->timeline, source->task->machine),
-                                 .from_ns = from_ns,
-                                 .to_ns = INT64_MAX,
-                                 .exit_code = -1,
-                                 .leader = SIZE_MAX};
+    *PUSH(r->timeline, r->sources) = source;
+    logins_count_command(r, source.login != NULL ? source.login : source.client->login);
+    *PUSH(r->timeline, record->commands) = (struct runbook_command){
+        .text = source.client->text,
+        .task = source.client->ansible_task,
+        .attempt = attempt,
+        .host = runbook_member_on(r->timeline, source.client->task->machine),
+        .from_ns = from_ns,
+        .to_ns = INT64_MAX,
+        .exit_code = -1,
+        .leader = SIZE_MAX};
     look_ahead(r);
     return record->commands.count - 1;
 }
@@ -116,17 +84,17 @@ static void add_change(struct runbook *r, size_t index, struct runbook_change ch
             journal, ROW_PLAIN, COMMAND_NAME,
             journal_text(journal, "command %zu %s%s", index + 1, change.what,
                          change.is_uncertain ? ", or fails to: it gets no result" : ""));
-        row->detail = command->changes.count == 1 ? command->text : NULL;
+        row->detail = command->changes.count == 1 ? runbook_command_title(journal, command) : NULL;
     }
 }
 
-static void end_command(struct runbook *r, size_t index)
+void command_end(struct runbook *r, size_t index)
 {
     const struct journal *journal = r->timeline->journal;
-    struct runbook_command *command = &record_of(r)->commands.items[index];
-    if (command->to_ns != INT64_MAX) {
+    if (index == NO_COMMAND || record_of(r)->commands.items[index].to_ns != INT64_MAX) {
         return;
     }
+    struct runbook_command *command = &record_of(r)->commands.items[index];
     command->to_ns = journal_now(journal);
     command->leader = journal_leader(journal);
     for (size_t i = 0; i < journal->member_count; i++) {
@@ -136,94 +104,14 @@ static void end_command(struct runbook *r, size_t index)
     runbook_wake_steps(r);
 }
 
-/* Logins ----------------------------------------------------------------------------------------*/
+/* Changes on servers ----------------------------------------------------------------------------*/
 
-static void on_logged_in(struct program_watch *watch, struct watched_connection *c)
+/* What systemd and its children do belongs to the process that has asked for it. `p` may be NULL.
+ */
+static size_t command_of(struct runbook *r, size_t member, struct process *p, enum change_kind kind)
 {
-    struct runbook *r = container_of(watch, struct runbook, watch);
-    struct timeline *t = r->timeline;
-    const size_t member = member_on(t, c->server);
-    size_t kept = 0;
-    if (!is_recording(r) || member == SIZE_MAX) {
-        return;
-    }
-    ARRAY_EACH (login, r->logins) {
-        if (login->connection != NULL || login->member != member) {
-            r->logins.items[kept++] = *login;
-        }
-    }
-    r->logins.count = kept;
-    *PUSH(t, r->logins) = (struct login){.source = source_of(t, c, true),
-                                         .connection = c,
-                                         .member = member,
-                                         .attempt = record_of(r)->attempts.count - 1,
-                                         .from_ns = journal_now(t->journal),
-                                         .command = NO_COMMAND};
-}
-
-static void on_logged_out(struct program_watch *watch, struct watched_connection *c)
-{
-    struct runbook *r = container_of(watch, struct runbook, watch);
-    for (size_t i = 0; i < r->logins.count; i++) {
-        struct login *login = &r->logins.items[i];
-        if (login->connection != c) {
-            continue;
-        }
-        login->connection = NULL;
-        if (login->command != NO_COMMAND && is_recording(r)) {
-            end_command(r, login->command);
-            if (c->has_lost_response && runbook_is_due(r, RUNBOOK_LOSE_RESPONSE, login->command)) {
-                runbook_note_hit(r, RUNBOOK_LOSE_RESPONSE, login->command);
-            }
-        }
-    }
-}
-
-/* Returns the newest open login on the member's machine, or else the last one; NULL: none. */
-static struct login *login_on(const struct runbook *r, size_t member)
-{
-    struct login *found = NULL;
-    for (size_t i = 0; i < r->logins.count; i++) {
-        struct login *login = &r->logins.items[i];
-        if (login->member == member &&
-            (found == NULL || found->connection == NULL || login->connection != NULL)) {
-            found = login;
-        }
-    }
-    return found;
-}
-
-/* Returns the command of the login, which has now changed something. */
-static size_t command_of(struct runbook *r, struct login *login)
-{
-    if (login->command != NO_COMMAND) {
-        return login->command;
-    }
-    login->command = add_command(r, &login->source, login->attempt, login->from_ns);
-    if (login->command == NO_COMMAND) {
-        return NO_COMMAND;
-    }
-    if (login->connection == NULL) { /* it has left a process behind */
-        end_command(r, login->command);
-        return login->command;
-    }
-    struct runbook_command *command = &record_of(r)->commands.items[login->command];
-    const bool loses = runbook_is_due(r, RUNBOOK_LOSE_RESPONSE, login->command);
-    size_t named = 1;
-    command->has_response = true;
-    ARRAY_EACH (other, r->logins) {
-        if (other->member != login->member || other->connection == NULL) {
-            continue;
-        }
-        if (other != login && named++ < LOGINS_NAMED) {
-            command->text = journal_text(r->timeline->journal, "%s (or: %s)", command->text,
-                                         other->source.text);
-        }
-        if (loses) {
-            other->connection->lose_response(other->connection, NULL);
-        }
-    }
-    return login->command;
+    p = p != NULL && p->login != NULL ? p : r->controllers[member];
+    return p != NULL ? logins_command_of(r, p, kind) : NO_COMMAND;
 }
 
 /* Returns the command that has started or stopped the member, or NO_COMMAND. */
@@ -231,12 +119,13 @@ static size_t note_process(struct timeline *t, size_t member, enum change_kind k
                            const char *verb)
 {
     struct runbook *r = t->runbook;
-    struct login *login = is_recording(r) ? login_on(r, member) : NULL;
-    const size_t command = login != NULL ? command_of(r, login) : NO_COMMAND;
+    const size_t command = runbook_is_recording(r) ? command_of(r, member, NULL, kind) : NO_COMMAND;
     if (command != NO_COMMAND) {
         const char *what = journal_text(t->journal, "%s %s", verb, t->members[member].spec->name);
-        add_change(r, command,
-                   (struct runbook_change){kind, journal_now(t->journal), member, false, what});
+        add_change(
+            r, command,
+            (struct runbook_change){
+                .kind = kind, .time_ns = journal_now(t->journal), .member = member, .what = what});
     }
     return command;
 }
@@ -298,35 +187,35 @@ static bool is_scratch(const char *path)
            strstr(path, "/__pycache__") != NULL;
 }
 
-static void on_changed_file(struct program_watch *watch, const struct task *task, const char *path,
-                            bool is_removed)
+static void on_changed_file(struct program_watch *watch, const struct task *task, uint32_t process,
+                            const char *path, bool is_removed)
 {
     struct runbook *r = container_of(watch, struct runbook, watch);
     struct timeline *t = r->timeline;
-    const size_t member = member_on(t, task->machine);
-    if (!is_recording(r) || member == SIZE_MAX ||
+    const size_t member = runbook_member_on(t, task->machine);
+    if (!runbook_is_recording(r) || member == SIZE_MAX ||
         (is_scratch(path) && !concerns_etcd(t, member, path, is_removed))) {
         return;
     }
-    struct login *login = login_on(r, member);
-    const size_t index = login != NULL ? command_of(r, login) : NO_COMMAND;
+    const size_t index = command_of(r, member, runbook_process_of(r, task, process), CHANGE_FILE);
     if (index == NO_COMMAND) {
         return;
     }
     struct runbook_command *command = &record_of(r)->commands.items[index];
-    struct runbook_change change = {
-        .kind = CHANGE_FILE, .time_ns = journal_now(t->journal), .member = member};
+    struct runbook_change change = {.kind = CHANGE_FILE,
+                                    .time_ns = journal_now(t->journal),
+                                    .member = member,
+                                    .path = journal_shared(t->journal, slice_str(path)),
+                                    .is_removal = is_removed};
     struct buf text = {.mem = t->mem};
     buf_printf(&text, "%s %s on %s", is_removed ? "removes" : "writes", path,
                t->members[member].spec->name);
     change.what = app_shown(t, buf_slice(&text));
     buf_fini(&text);
     /* The removal of a directory stands for those of its files. */
-    const size_t prefix = strlen("removes ") + strlen(path);
     while (is_removed && command->changes.count > 0) {
         const struct runbook_change *last = &command->changes.items[command->changes.count - 1];
-        if (strncmp(last->what, change.what, prefix) != 0 || strlen(last->what) < prefix ||
-            last->what[prefix] != '/') {
+        if (!last->is_removal || !is_within(last->path, path)) {
             break;
         }
         change.time_ns = last->time_ns;
@@ -374,15 +263,15 @@ static void end_request(struct runbook *r, const struct watched_connection *c,
     const bool has_succeeded =
         c->has_lost_response || (event->kind == CLIENT_FINISHED && event->status == GRPC_OK &&
                                  !slice_starts_with(c->status, "5"));
-    const struct command_source source = source_of(t, c, false);
-    const size_t index = add_command(r, &source, record->attempts.count - 1, change.time_ns);
+    const struct command_source source = {.client = runbook_process_of(r, c->task, c->process)};
+    const size_t index = command_add(r, source, record->attempts.count - 1, change.time_ns);
     if (index == NO_COMMAND) {
         return;
     }
     change.is_uncertain = !has_succeeded;
     record->commands.items[index].has_response = has_succeeded;
     add_change(r, index, change);
-    end_command(r, index);
+    command_end(r, index);
     if (c->has_lost_response) {
         runbook_note_hit(r, RUNBOOK_LOSE_RESPONSE, index);
     }
@@ -393,8 +282,8 @@ static void on_call(struct program_watch *watch, struct watched_connection *c,
 {
     struct runbook *r = container_of(watch, struct runbook, watch);
     struct timeline *t = r->timeline;
-    if (!is_recording(r) ||
-        (c->task != t->application->task && member_on(t, c->task->machine) == SIZE_MAX)) {
+    if (!runbook_is_recording(r) ||
+        (c->task != t->application->task && runbook_member_on(t, c->task->machine) == SIZE_MAX)) {
         return;
     }
     if (event->kind == CLIENT_QUEUED) {
@@ -425,7 +314,7 @@ static void on_exited(struct program_watch *watch, const struct task *task, uint
         if (command->attempt + 1 != record->attempts.count) {
             return;
         }
-        if (r->sources.items[i].task == task && r->sources.items[i].process == process) {
+        if (r->sources.items[i].client->task == task && r->sources.items[i].client->id == process) {
             command->exit_code = code >= 0 ? code : SIGNALED - code;
             return;
         }
@@ -435,7 +324,7 @@ static void on_exited(struct program_watch *watch, const struct task *task, uint
 void runbook_end_commands(struct runbook *r)
 {
     for (size_t i = 0; i < record_of(r)->commands.count; i++) {
-        end_command(r, i);
+        command_end(r, i);
     }
 }
 
@@ -443,9 +332,11 @@ void runbook_watch_commands(struct runbook *r)
 {
     r->watch = (struct program_watch){.call = on_call,
                                       .confirms_loss = confirms_loss,
-                                      .logged_in = on_logged_in,
-                                      .logged_out = on_logged_out,
+                                      .logged_in = logins_on_begin,
+                                      .logged_out = logins_on_end,
                                       .changed_file = on_changed_file,
+                                      .process_event = runbook_on_process,
                                       .exited = on_exited};
+    map_init(&r->processes, r->timeline->mem);
     r->timeline->platform->watch = &r->watch;
 }

@@ -2,6 +2,7 @@
 #ifndef OPERATOR_IMPL_H
 #define OPERATOR_IMPL_H
 
+#include "base/map.h"
 #include "journal/runbook.h"
 #include "operator/runbook.h"
 #include "platform/program_watch.h"
@@ -9,21 +10,44 @@
 
 #define NO_COMMAND SIZE_MAX
 
-/* A process of the runbook, or one that it has started on a member's machine. */
-struct command_source {
+/* A process on any machine. It is kept after its end. */
+struct process {
     const struct task *task;
-    uint32_t process;
+    uint32_t id;
+    struct process *parent; /* NULL: not known */
+    /* A child inherits these five. */
     const char *text;
+    const struct runbook_task *ansible_task; /* NULL: none */
+    struct login *login;                     /* that has started it on this machine; NULL: none */
+    struct process *tool;                    /* such as the scp of which it is a part; NULL: none */
+    bool is_module;                          /* of Ansible */
+    int64_t from_ns;
+    size_t command; /* its last one, or NO_COMMAND */
+    bool has_forked;
+    bool redirects; /* its stdout is a file that this command has opened */
+    bool has_ended; /* or has become etcd, which outlives its command */
 };
 
 /* The use of a member's machine by ssh or scp. */
 struct login {
-    struct command_source source;
+    struct process *client;
     struct watched_connection *connection; /* NULL: it has ended */
     size_t member;
     size_t attempt;
     int64_t from_ns;
-    size_t command; /* index in journal.runbook.commands, or NO_COMMAND */
+    ARRAY(struct process *) processes;
+    /* Indexes in journal.runbook.commands, or NO_COMMAND. */
+    size_t last_command;
+    size_t losing_command;
+    size_t command_count; /* with its requests, and the commands of its own logins */
+    size_t file_commands;
+};
+
+/* Who has made a command. */
+struct command_source {
+    const struct process *client; /* has sent the request, or has logged in */
+    struct login *login;          /* NULL: it is a request */
+    const char *remote_text;      /* of the process that has made the change in that login */
 };
 
 /* A request that changes something if it succeeds. */
@@ -36,7 +60,11 @@ struct open_request {
 struct runbook {
     struct timeline *timeline;
     struct program_watch watch;
-    ARRAY(struct login) logins; /* those that are open, and the newest of each machine */
+    struct map processes;         /* by the number of the task, and the ID */
+    ARRAY(struct login *) logins; /* those that are open */
+    /* For each member: the process of a login that has last started or signaled etcd, itself or
+     * through systemd. */
+    struct process *controllers[SCENARIO_MEMBERS_MAX];
     ARRAY(struct open_request) requests;
     ARRAY(struct command_source) sources; /* for each command */
     struct engine_event steps_due;        /* a command has ended or was hit */
@@ -55,6 +83,32 @@ void runbook_wake_steps(struct runbook *r);
 void runbook_watch_commands(struct runbook *r);
 /* Ends the commands that are still in progress, because their attempt has ended. */
 void runbook_end_commands(struct runbook *r);
+
+/* Returns the index of the new command, or NO_COMMAND if there are too many. */
+size_t command_add(struct runbook *r, struct command_source source, size_t attempt,
+                   int64_t from_ns);
+/* Does nothing if the command has ended already, or is NO_COMMAND. */
+void command_end(struct runbook *r, size_t index);
+bool runbook_is_recording(const struct runbook *r);
+/* Returns SIZE_MAX if the machine is not that of a member. */
+size_t runbook_member_on(const struct timeline *t, const struct machine *machine);
+
+/* processes.c */
+struct process *runbook_process_of(struct runbook *r, const struct task *task, uint32_t id);
+void runbook_on_process(struct program_watch *watch, const struct process_event *event);
+
+/* logins.c */
+void logins_on_begin(struct program_watch *watch, struct watched_connection *c);
+void logins_on_end(struct program_watch *watch, struct watched_connection *c);
+/* Returns the command to which a change by this process belongs; NO_COMMAND: none. */
+size_t logins_command_of(struct runbook *r, struct process *p, enum change_kind kind);
+/* Counts a new command in this login, and in those that have led to it. It may be NULL. */
+void logins_count_command(struct runbook *r, struct login *login);
+/* `output` is the path of its stdout. */
+void logins_note_branch(struct runbook *r, struct process *p, struct slice output);
+void logins_note_exec(struct runbook *r, const struct process *p);
+/* Ends the scripts on servers of which this command is a part, as a closed terminal would. */
+void logins_hang_up(const struct runbook *r, size_t command);
 
 /* requests.c */
 /* Returns false if the request changes nothing. `event` is its CLIENT_QUEUED. */

@@ -112,7 +112,9 @@ static void add_cases_of(struct runbook_table *table, const struct journal *jour
     const struct runbook_command *command = &journal->runbook->commands.items[number - 1];
     uint64_t voters = command->voters;
     bool starts = false;
+    bool only_files = true;
     ARRAY_EACH (change, command->changes) {
+        only_files &= change->kind == CHANGE_FILE;
         starts |= change->kind == CHANGE_START;
         /* Polling has not shown the removal yet. */
         voters &= change->kind == CHANGE_REMOVE && change->member != SIZE_MAX ? ~bit(change->member)
@@ -125,7 +127,10 @@ static void add_cases_of(struct runbook_table *table, const struct journal *jour
     if (starts) {
         add_case(table, journal, number, COLUMN_FAIL_START, 0);
     }
-    add_crashes(table, journal, number, voters, command->leader);
+    /* For the cluster, an edit and the change that follows it at once are one step. */
+    if (!only_files || !command->is_continued) {
+        add_crashes(table, journal, number, voters, command->leader);
+    }
 }
 
 static void add_fault_cases(struct runbook_table *table, const struct run *run)

@@ -119,7 +119,7 @@ class Faults(Case):
             ssh n1 'sleep 1; touch /etc/a' & writer=$!
             sleep 0.5; ssh n1 sleep 1; wait $writer; echo code $?""")
         self.assertIn("code 255", said)
-        self.assertIn("ssh n1 sleep 1 (or: ssh n1 sleep 1; touch /etc/a)", said)
+        self.assertRegex(said, r"command 1 writes /etc/a.*\n +ssh n1 sleep 1; touch /etc/a\n")
 
     def test_an_interrupted_runbook_runs_again_with_its_files(self):
         said = self.run_steps("{interrupt: 1, for: 1s}", """
@@ -143,10 +143,10 @@ class Table(Case):
         said = self.table("""mkdir /data/begun || exit 0
             ssh n2 systemctl stop etcd; ssh n2 systemctl start etcd""", "--faults=interrupt", "--db=r.db",
                           code=UNMET)
-        self.assertRegex(said, r"\n 1  ssh n2 systemctl stop etcd +FAIL \S+ +- +- +-\n +-> stops n2\n")
+        self.assertRegex(said, r"\n 1  ssh n2 systemctl stop etcd +FAIL \S+\n +-> stops n2\n")
         self.assertRegex(said, r"\n 2  ssh n2 systemctl start etcd +ok ")
         self.assertIn("3 cases: 2 ok, 1 failed", said)
-        self.assertEqual("\nFAIL 0s: the probe's writes saw no outage" in said, " FAIL 0s " in said)
+        self.assertEqual("\nFAIL 0s: the probe's writes saw no outage" in said, " FAIL 0s\n" in said)
         self.assertEqual([line for line in said.splitlines() if len(line) > 100 and "quorate run " not in line], [])
         page = (self.dir / "quorate-runbook/t.html").read_text()
         self.assertIn('<a href="#interrupt-1"><span class="badge bad">', page)
@@ -200,6 +200,7 @@ class Replay(Case):
             "interrupt-2": "ok", "lose-response-2": "warning", "fail-start-2": "warning", "crash-2": "ok"})
         for case in table["cases"]:
             self.assertNotEqual(case["member"], "n2")
+            self.assertEqual(case["forked"], bool(case["command"]), case["case"])
             words = shlex.split(case["replay"])
             run = json.loads(self.quorate("run", "--json", *words[2:], code=UNMET * (case["result"] == "failed")))
             self.assertEqual(run["trace_hash"], case["trace_hash"], case["case"])

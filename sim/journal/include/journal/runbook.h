@@ -32,18 +32,30 @@ struct runbook_change {
     size_t member;
     bool is_uncertain; /* a request without a response, or with an error that leaves it open */
     const char *what;  /* such as "adds n2 as a voter" */
+    const char *path;  /* of CHANGE_FILE; else NULL */
+    bool is_removal;   /* of that file */
+};
+
+/* A task or handler of Ansible, as it runs for one host of the inventory. */
+struct runbook_task {
+    const char *name;
+    const char *host;
+    const char *module;
 };
 
 /* A process of the runbook with all that it has caused, also through ssh. A program that sends
- * several requests that write, one after the other, has a command for each. */
+ * several requests that write, one after the other, has a command for each. With
+ * scenario.splits_logins, so has each process that changes a server. */
 struct runbook_command {
-    const char *text; /* its arguments, on one printable line */
-    size_t attempt;   /* index in runbook_record.attempts */
-    size_t host;      /* the member on whose machine it has run; SIZE_MAX: the operator's */
+    const char *text;                /* its arguments, on one printable line */
+    const struct runbook_task *task; /* NULL: it is part of none */
+    size_t attempt;                  /* index in runbook_record.attempts */
+    size_t host; /* the member on whose machine it has run; SIZE_MAX: the operator's */
     int64_t from_ns;
     int64_t to_ns;     /* INT64_MAX: it has not ended */
     int exit_code;     /* as a shell has it; -1: its process has not exited */
     bool has_response; /* that a fault could lose: it has come after the first change */
+    bool is_continued; /* the same login has made its next change right afterwards */
     uint64_t voters;   /* the members that were running voters when it ended */
     size_t leader;     /* at that time; SIZE_MAX: none */
     ARRAY(struct runbook_change) changes; /* by time; at least one */
@@ -60,7 +72,8 @@ struct runbook_attempt {
     int64_t from_ns;
     int64_t to_ns; /* INT64_MAX while it runs */
     enum attempt_end end;
-    int exit_code; /* of ATTEMPT_EXITED, as a shell has it */
+    int exit_code;          /* of ATTEMPT_EXITED, as a shell has it */
+    const char *task_error; /* the task with which its last playbook failed, and why; NULL: none */
 };
 
 /* A fault that has hit the runbook itself. Faults of members are only in journal.faults. */
@@ -86,5 +99,11 @@ struct runbook_record {
         *unfinished; /* what a runbook that has failed has left, on one line; NULL: nothing */
     size_t culprit;  /* the number of the command that has broken a rule; 0: none */
 };
+
+struct journal;
+
+/* Returns the command as findings name it, with its task and machine. */
+const char *runbook_command_title(const struct journal *journal,
+                                  const struct runbook_command *command);
 
 #endif

@@ -264,20 +264,26 @@ static void note_change(const struct call *call)
     switch (message->kind) {
     case STUB_FILE_OPEN:
         if ((message->args[1] & (O_CREAT | O_TRUNC | O_APPEND | O_WRONLY)) != 0) {
-            options->changed(options->data, call->path, false);
+            options->changed(options->data, message->process, call->path, false);
         }
         break;
     case STUB_FILE_CHANGE:
     case STUB_FILE_CHANGE_OWNER:
     case STUB_FILE_CUT:
     case STUB_FILE_MAKE_DIR:
-    case STUB_FILE_MAKE_NODE: options->changed(options->data, call->path, false); break;
-    case STUB_FILE_REMOVE: options->changed(options->data, call->path, true); break;
-    case STUB_FILE_RENAME:
-        options->changed(options->data, call->path, true);
-        options->changed(options->data, call->path_to, false);
+    case STUB_FILE_MAKE_NODE:
+        options->changed(options->data, message->process, call->path, false);
         break;
-    case STUB_FILE_LINK: options->changed(options->data, call->path_to, false); break;
+    case STUB_FILE_REMOVE:
+        options->changed(options->data, message->process, call->path, true);
+        break;
+    case STUB_FILE_RENAME:
+        options->changed(options->data, message->process, call->path, true);
+        options->changed(options->data, message->process, call->path_to, false);
+        break;
+    case STUB_FILE_LINK:
+        options->changed(options->data, message->process, call->path_to, false);
+        break;
     default: break;
     }
 }

@@ -308,7 +308,6 @@ static void on_closed(struct env_stream *stream)
     struct connection *connection = stream->data;
     buf_fini(&connection->received);
     buf_fini(&connection->queries);
-    buf_fini(&connection->tapped.arguments);
     control_free(connection);
     contents_free(connection);
     mem_free(connection->native->env->mem, connection);
@@ -327,7 +326,6 @@ struct connection *connection_new(struct native *native)
     list_init(&connection->link);
     buf_init(&connection->received, native->env->mem);
     buf_init(&connection->queries, native->env->mem);
-    buf_init(&connection->tapped.arguments, native->env->mem);
     buf_init(&connection->plaintext, native->env->mem);
     return connection;
 }

@@ -74,12 +74,12 @@ static void refused(void *data, enum stub_refusal_kind kind, const char *name)
     refusals_add(native->program, kind, name);
 }
 
-static void changed(void *data, const char *path, bool is_removed)
+static void changed(void *data, uint32_t process, const char *path, bool is_removed)
 {
     const struct native *native = data;
     struct native_tap *tap = native->program->options.tap;
     if (tap != NULL && tap->changed_file != NULL) {
-        tap->changed_file(tap, native->node, path, is_removed);
+        tap->changed_file(tap, native->node, process, path, is_removed);
     }
 }
 

@@ -100,6 +100,10 @@ enum turn_result child_await(struct child *child, int64_t stuck_ns);
 void child_end(struct child *child);
 struct list *children_all(void);
 
+/* process_events.c: takes STUB_PROCESS_EVENT, and the messages about a stand-in. */
+struct native;
+void process_events_receive(struct native *native, const struct stub_message *message);
+
 /* checkpoint_files.c. A checkpoint has to restore the files in memory that processes map. */
 struct saved_files {
     struct mem *mem;

@@ -112,11 +112,7 @@ static void connect_to(struct native *native, const struct stub_message *message
     memcpy(args, message->args, sizeof(args));
     address_forward(native, args);
     struct connection *connection = connection_new(native);
-    if (message->len >= sizeof(connection->tapped.process)) {
-        memcpy(&connection->tapped.process, message->payload, sizeof(uint32_t));
-        buf_add_slice(&connection->tapped.arguments,
-                      slice_from(slice_of(message->payload, message->len), sizeof(uint32_t)));
-    }
+    connection->tapped.process = message->process;
     connection->tapped.dialed_ns = world_engine(host_world(node_host(native->node)))->now_ns;
     connection->tapped.local_port = (uint16_t)args[3];
     set_remote(connection, (uint32_t)args[1], (uint16_t)args[2]);
@@ -128,7 +124,12 @@ static void use_connection(struct connection *connection, const struct stub_mess
 {
     switch (message->kind) {
     case STUB_WRITE: connection_write(connection, slice_of(message->payload, message->len)); break;
-    case STUB_READ: connection_read(connection, (size_t)message->args[1]); break;
+    case STUB_READ:
+        if (connection->tapped.accepted) {
+            connection->tapped.process = message->process;
+        }
+        connection_read(connection, (size_t)message->args[1]);
+        break;
     case STUB_SHUTDOWN: connection_shut(connection); break;
     case STUB_TCP_OPTIONS: connection_set_options(connection, message->args); break;
     case STUB_CLOSE: connection_close(connection); break;

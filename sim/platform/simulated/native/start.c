@@ -106,6 +106,8 @@ static void describe(struct native *native, const struct exec *exec, struct stub
     start->is_application = program->user_files != NULL;
     start->is_root = native->user_files != NULL && native->installation != NULL &&
                      native->installation->files->has_root_user;
+    start->reports_processes = start->is_application && native->installation != NULL &&
+                               native->installation->files->reports_processes;
     start->variable_address = native->variable_address;
     start->variable_value = native->variable_value;
     fmt(start->host_name, sizeof(start->host_name), "%s", host_name(host));

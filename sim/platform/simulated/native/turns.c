@@ -108,7 +108,10 @@ static void empty_outbox(struct native *native)
         } else if (message->kind == STUB_EXEC) {
             exec_answer(native, message);
         } else if (message->kind == STUB_SERVER_EXEC || message->kind == STUB_SERVER_SIGNAL) {
+            process_events_receive(native, message);
             stand_in_report(native, message);
+        } else if (message->kind == STUB_PROCESS_EVENT) {
+            process_events_receive(native, message);
         } else if (message->kind == STUB_INPUT) {
             program_note_input(native->program, payload);
         } else {

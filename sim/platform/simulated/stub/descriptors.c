@@ -327,7 +327,11 @@ static long duplicate_to(long fd, int to, int flags)
         return to;
     }
     file_close(to);
-    return attach(to, file, (flags & O_CLOEXEC) != 0);
+    const long result = attach(to, file, (flags & O_CLOEXEC) != 0);
+    if (to == 1) {
+        process_events_redirect(current->process);
+    }
+    return result;
 }
 
 static long set_owner(struct file *file, int owner)

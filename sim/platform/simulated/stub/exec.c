@@ -80,6 +80,7 @@ void exec_begin(void)
         drop_default_endpoints(&SHARED->start);
     }
     note_command(&SHARED->start);
+    process_events_exec(current->process);
     uint64_t code_bytes = stand_in_begin() ? 0 : load();
     if (SHARED->start.is_application) {
         current->state = THREAD_WAITS;

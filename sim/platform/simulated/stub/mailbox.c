@@ -13,6 +13,7 @@ struct stub_message *mail_post(uint32_t kind, size_t len)
     }
     struct stub_message *message = (struct stub_message *)(SHARED->outbox + SHARED->outbox_len);
     *message = (struct stub_message){.kind = kind, .len = len};
+    message->process = current != NULL && current->process != NULL ? current->process->id : 0;
     SHARED->outbox_len += stub_message_size(len);
     SHARED->sent_ns = SHARED->clock_ns;
     return message;
@@ -95,6 +96,8 @@ void mail_receive(void)
             failpoints_release(message->args[0]);
         } else if (message->kind == STUB_TYPED) {
             console_receive(message);
+        } else if (message->kind == STUB_HANG_UP) {
+            process_events_hang_up((int)message->args[0]);
         } else if (message->kind == STUB_SIGNAL) {
             stopping_signal((int)message->args[0]);
         } else if (message->kind == STUB_SERVER_LOG || message->kind == STUB_SERVER_EXIT) {

@@ -196,6 +196,15 @@ void crash_note_end(const struct process *process, int code);
 /* Called when `current` has written so many bytes of these parts to stdout or stderr. */
 void crash_note_output(const struct iovec *parts, size_t len);
 
+/* process_events.c: these report nothing without stub_start.reports_processes. */
+void process_events_fork(const struct process *child);
+void process_events_exec(const struct process *process);
+void process_events_redirect(const struct process *process);
+void process_events_exit(const struct process *process);
+void process_events_hang_up(int id);
+/* Opens STUB_TASK. */
+long process_events_open_task(int flags);
+
 /* exec.c */
 /* Loads SHARED->start.program into the running space, and lets `current` begin it. */
 void exec_begin(void);

@@ -111,6 +111,7 @@ long process_clone(long flags, long stack, uint32_t *parent_id, uint32_t *child_
         child->lender = current->id;
         current->state = THREAD_LENDS;
     }
+    process_events_fork(child);
     SHARED->clock_ns += FORK_NS;
     return id;
 }
@@ -226,6 +227,7 @@ void process_end(struct process *process, int code)
     }
     file_release(process->heritage.working_dir);
     space_leave(process->space);
+    process_events_exit(process);
     process_release_lender(process);
     signals_discard(process, UINT64_MAX);
     pass_children_on(process);

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "parts.h"
+#include "process.h"
 
 static long write_report(struct file *file, const struct iovec *parts, int count)
 {
@@ -39,6 +40,9 @@ static const struct file_ops ops = {
 
 static long open_report(long path, long flags)
 {
+    if (strcmp((const char *)path, STUB_TASK) == 0) {
+        return process_events_open_task((int)flags);
+    }
     bool is_history = strcmp((const char *)path, STUB_HISTORY) == 0;
     if (!is_history && strcmp((const char *)path, STUB_ASSERTIONS) != 0) {
         return CALL_UNKNOWN;

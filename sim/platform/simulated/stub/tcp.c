@@ -311,13 +311,7 @@ long tcp_begin_connect(struct socket *socket, const struct address *address)
     socket->owes_result = true;
     port_choose(socket);
     give_id(socket);
-    const struct process_heritage *own = &current->process->heritage;
-    const size_t command_len =
-        SHARED->start.is_application ? MIN(own->command_len, STUB_COMMAND_MAX) : 0;
-    struct stub_message *message = post(socket, STUB_CONNECT, sizeof(uint32_t) + command_len);
-    const uint32_t process = current->process->id;
-    memcpy(message->payload, &process, sizeof(process));
-    memcpy(message->payload + sizeof(process), own->command, command_len);
+    struct stub_message *message = post(socket, STUB_CONNECT, 0);
     current->process->has_dialed = true;
     message->args[1] = socket->remote.address;
     message->args[2] = socket->remote.port;

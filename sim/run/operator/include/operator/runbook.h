@@ -23,4 +23,9 @@ bool runbook_note_start(struct timeline *t, size_t member);
 /* To be called right before a command's signal ends a running member. */
 void runbook_note_stop(struct timeline *t, size_t member);
 
+/* processes.c */
+/* To be called when a process asks systemd to start, stop or signal a unit. What systemd then does
+ * belongs to the command of that process. */
+void runbook_note_order(struct timeline *t, const struct task *task, int process);
+
 #endif

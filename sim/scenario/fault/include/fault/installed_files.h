@@ -39,6 +39,7 @@ struct installed_files {
     uint32_t member_user;       /* as which the next member starts */
     uint32_t data_user;         /* owns the files that the run itself has put on the disk */
     bool has_default_endpoints; /* the first ETCDCTL_ENDPOINTS yields to etcdctl's --endpoints */
+    bool reports_processes;     /* to platform.watch */
     /* A member that may open the file at this path reads this text instead. NULL: there is none. */
     const char *edited_path;
     const char *edited_text;

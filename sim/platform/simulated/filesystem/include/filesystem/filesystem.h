@@ -63,7 +63,7 @@ struct filesystem_options {
     void (*refused)(void *data, enum stub_refusal_kind kind, const char *name);
     /* Receives each path that a call has opened to write it, or whose name or mode it has changed.
      * May be NULL. */
-    void (*changed)(void *data, const char *path, bool is_removed);
+    void (*changed)(void *data, uint32_t process, const char *path, bool is_removed);
     void *data;
 };
 

@@ -19,6 +19,8 @@ struct native_installation {
 /* To be called right after native_start, for an application. */
 void native_install(struct node *node, const struct native_installation *installation);
 void native_channel_wake(struct native_connection *channel);
+/* Sends SIGHUP to a process of a running node. To be called between turns. */
+void native_hang_up(struct node *node, uint32_t process);
 /* Appends a file as the node's processes would read it now. Returns 0 or a negative errno. */
 int native_read_file(struct node *node, const char *path, struct buf *out);
 /* Sets *address to the number by which the node's processes reach a host; false: DNS lacks it. */

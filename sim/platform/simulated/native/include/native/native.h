@@ -27,12 +27,11 @@ struct tls_keyring;
 /* One end of a TCP connection of a process. */
 struct native_connection {
     struct node *node;
-    uint64_t id;          /* unique among the processes of one native_program */
-    uint64_t number;      /* in traces, the same at both ends; 0 until it is open */
-    bool accepted;        /* false: this process has connected */
-    int64_t dialed_ns;    /* then: when, in the engine's time */
-    uint32_t process;     /* and the ID of the process */
-    struct buf arguments; /* and for an application the start of those, each with its NUL */
+    uint64_t id;       /* unique among the processes of one native_program */
+    uint64_t number;   /* in traces, the same at both ends; 0 until it is open */
+    bool accepted;     /* false: this process has connected */
+    int64_t dialed_ns; /* then: when, in the engine's time */
+    uint32_t process;  /* and the ID of the process; else that of the last reader */
     uint16_t local_port;
     uint16_t remote_port;
     char remote_address[16];
@@ -71,8 +70,11 @@ struct native_tap {
      * signal. */
     void (*client_ended)(struct native_tap *tap, struct node *node, uint32_t process, int code);
     /* An application has created, emptied, removed or renamed a file, or has changed its mode. */
-    void (*changed_file)(struct native_tap *tap, struct node *node, const char *path,
-                         bool is_removed);
+    void (*changed_file)(struct native_tap *tap, struct node *node, uint32_t process,
+                         const char *path, bool is_removed);
+    /* `kind` and the rest are as in child/process_events.h. */
+    void (*process_event)(struct native_tap *tap, struct node *node, uint32_t process, int kind,
+                          uint64_t number, struct slice text);
     void (*sent_datagram)(struct native_tap *tap, struct node *node, const char *address);
     /* An fsync of a file or directory has completed, and the program does not know that yet. */
     void (*synced)(struct native_tap *tap, struct node *node);

@@ -24,7 +24,6 @@
 #define STUB_REFUSALS_MAX  32 /* of each kind */
 #define STUB_CPU_READS_MAX 256
 #define STUB_PATH_MAX      4096
-#define STUB_COMMAND_MAX   1024      /* bytes of the arguments in STUB_CONNECT */
 #define STUB_TEXT_MAX      (2 << 20) /* bytes of all arguments and environment variables */
 /* Bytes of a connection that the stub holds unread, and that it may write ahead of STUB_CREDIT. */
 #define STUB_SOCKET_BYTES (256 << 10)
@@ -46,8 +45,7 @@ enum stub_kind {
     STUB_INPUT,  /* the payload is the path of a file of the real machine that was opened */
     STUB_BIND,   /* 0, port; is answered with 0, or with an error if the port is in TIME_WAIT */
     STUB_LISTEN, /* socket, address, port; is answered with 0 or an error, and the socket */
-    /* socket, address, port, own port, own address, nanoseconds until it fails; the payload is the
-     * ID of the process, as a uint32_t, and the start of an application's arguments */
+    /* socket, address, port, own port, own address, nanoseconds until it fails */
     STUB_CONNECT,
     STUB_ACCEPT, /* new socket (0: resets the connection), listener, serial of a STUB_INCOMING */
     STUB_WRITE,  /* socket; the payload is the bytes */
@@ -100,14 +98,19 @@ enum stub_kind {
     /* From the supervisor: */
     STUB_SERVER_LOG,  /* the payload is for its stderr */
     STUB_SERVER_EXIT, /* the code, as for STUB_EXITED */
+    /* With reports_processes, from the stub: a kind of child/process_events.h, and its number; for
+     * PROCESS_BRANCHES that of the open file. The payload is the text. */
+    STUB_PROCESS_EVENT,
+    STUB_HANG_UP, /* from the supervisor: the ID of a process that gets SIGHUP */
     /* This and all higher numbers are about files, in both directions. */
     STUB_FILES = 64
 };
 
 struct stub_message {
     uint32_t kind;
-    uint32_t thread; /* ID of the thread that waits for the answer; 0: none does */
-    uint64_t len;    /* of the payload */
+    uint32_t thread;  /* ID of the thread that waits for the answer; 0: none does */
+    uint32_t process; /* from the stub: ID of the process that ran */
+    uint64_t len;     /* of the payload */
     int64_t args[6];
     uint8_t payload[];
 };
@@ -179,6 +182,7 @@ struct stub_refusal {
 
 /* Files of applications whose bytes go to the supervisor, and not to the disk. */
 #define STUB_ASSERTIONS "/dev/quorate-assertions"
+#define STUB_TASK       "/dev/quorate-task"
 #define STUB_HISTORY    "/dev/quorate-history"
 
 struct stub_crash {
@@ -203,7 +207,8 @@ struct stub_start {
     uint64_t variable_value;
     /* NAME=VALUE of a variable that etcdctl does not get beside --endpoints; or empty. */
     char default_endpoints[STUB_PATH_MAX];
-    bool allows_ptrace;  /* to the children of the supervisor */
+    bool allows_ptrace; /* to the children of the supervisor */
+    bool reports_processes;
     bool has_open_input; /* standard input is a pipe that never ends */
     bool shares_sockets; /* its UDP and Unix sockets reach those of other nodes on its host */
     int32_t supervisor;  /* its process ID */

@@ -1,0 +1,76 @@
+"""Tells Quorate which task of Ansible runs, and with which one a playbook has failed. It prints and changes nothing.
+
+A record is one write of four fields with NULs between them: its kind, the task, the host, and the module or error.
+This file is installed as a callback plugin and as a become plugin, because ansible.cfg may replace either search path.
+"""
+import os
+
+from ansible.plugins.become import BecomeBase
+from ansible.plugins.callback import CallbackBase
+from ansible.plugins.loader import callback_loader
+
+FIELD_BYTES = 1000
+
+
+def report(*fields):
+    device = os.open("/dev/quorate-task", os.O_WRONLY)
+    os.write(device, b"\0".join(" ".join(str(field).split()).encode(errors="replace")[:FIELD_BYTES] for field in fields))
+    os.close(device)
+
+
+def error_of(result):
+    for item in result.get("results") or ():
+        if isinstance(item, dict) and (item.get("failed") or item.get("unreachable")):
+            return error_of(item)
+    output = next((result[key] for key in ("stderr", "stdout", "module_stdout", "module_stderr") if result.get(key)), "")
+    # etcdctl logs each of its retries as JSON, before the error.
+    lines = [line for line in str(output).splitlines() if line.strip() and not line.startswith('{"level":"warn"')]
+    parts = [result.get("msg") or result.get("censored")] + lines[-2:]
+    return "; ".join(str(part) for part in parts if part) or "failed"
+
+
+class CallbackModule(CallbackBase):
+    CALLBACK_VERSION = 2.0
+    CALLBACK_TYPE = "aggregate"
+    CALLBACK_NAME = "quorate"
+
+    def __init__(self):
+        super().__init__()
+        self.names = {}
+        self.failures = {}
+
+    def name_of(self, task):
+        return self.names.get(task._uuid) or task.get_name()
+
+    def v2_playbook_on_task_start(self, task, is_conditional):
+        self.names[task._uuid] = task.get_name()  # only now are its variables filled in
+
+    def v2_playbook_on_handler_task_start(self, task):
+        self.v2_playbook_on_task_start(task, False)
+
+    def v2_runner_on_start(self, host, task):
+        """Ansible forks the worker right after this call, so the worker inherits the task."""
+        report("start", self.name_of(task), host.get_name(), task.action)
+
+    def v2_runner_on_failed(self, result, ignore_errors=False):
+        if not ignore_errors:
+            self.failures[result._host.get_name()] = self.name_of(result._task), error_of(result._result)
+
+    def v2_runner_on_unreachable(self, result):
+        self.v2_runner_on_failed(result, result._task.ignore_unreachable)
+
+    def v2_playbook_on_stats(self, stats):
+        for host, (name, error) in self.failures.items():
+            if stats.failures.get(host) or stats.dark.get(host):
+                report("failure", name, host, error)
+                return
+        report("success", "", "", "")
+
+
+class BecomeModule(BecomeBase):
+    """Nothing uses it. ansible-playbook imports all become plugins before it looks for callbacks."""
+    name = "quorate"
+
+
+if os.path.basename(os.path.dirname(__file__)) == "become":
+    callback_loader.add_directory("/usr/share/ansible/plugins/callback")

@@ -1,0 +1,13 @@
+/* What a machine needs so that the operator module can tell who has made a change. */
+#include "impl.h"
+
+#define PLUGINS "/usr/share/ansible/plugins"
+
+extern const char ansible_plugin[];
+
+void observation_install(struct host *host)
+{
+    host->files.reports_processes = true;
+    files_add(host, PLUGINS "/callback/quorate.py", INSTALLED_TEXT, ansible_plugin);
+    files_add(host, PLUGINS "/become/quorate.py", INSTALLED_TEXT, ansible_plugin);
+}

@@ -133,6 +133,32 @@ static void on_progress(struct campaign_sink *sink, const struct campaign_progre
     c->show_progress(sink, &rated);
 }
 
+/* Returns false after a message. */
+static bool store_table(const struct runbook_command *c, const struct campaign *campaign)
+{
+    struct buf text = {.mem = c->mem};
+    struct buf why = {.mem = c->mem};
+    struct resultdb *store = NULL;
+    table_text(c->table, NULL, &text);
+    int err = resultdb_open(c->line.options.db, c->mem, &store, &why);
+    if (err == 0) {
+        err = resultdb_runbook_table_write(store, c->cases.path, c->cases.seed, buf_slice(&text));
+        const struct scenario *s;
+        for (size_t i = 0; err == 0 && (s = campaign_scenario(campaign, i)) != NULL; i++) {
+            const char *fingerprint = table_accepted_fingerprint(c->table, s);
+            if (fingerprint != NULL) {
+                err = resultdb_runbook_case_accept(store, s->name, c->cases.seed, fingerprint);
+            }
+        }
+        buf_add_str(&why, resultdb_error(store));
+        resultdb_close(store);
+    }
+    if (err != 0) {
+        cmd_say(stderr, "quorate: the table was not stored: %s\n", buf_cstr(&why));
+    }
+    return err == 0;
+}
+
 /* Cases that an error or a signal keeps from running stay so in the table. */
 static void run_cases(struct runbook_command *c)
 {
@@ -156,26 +182,8 @@ static void run_cases(struct runbook_command *c)
         cmd_say(stderr, "quorate: %s\n", buf_cstr(&why));
     }
     c->is_interrupted = campaign_totals(campaign).is_interrupted;
+    c->is_stored = options->db == NULL || store_table(c, campaign);
     campaign_free(campaign);
-}
-
-/* Returns false after a message. */
-static bool store_table(const struct runbook_command *c)
-{
-    struct buf text = {.mem = c->mem};
-    struct buf why = {.mem = c->mem};
-    struct resultdb *store = NULL;
-    table_text(c->table, NULL, &text);
-    int err = resultdb_open(c->line.options.db, c->mem, &store, &why);
-    if (err == 0) {
-        err = resultdb_runbook_table_write(store, c->cases.path, c->cases.seed, buf_slice(&text));
-        buf_add_str(&why, resultdb_error(store));
-        resultdb_close(store);
-    }
-    if (err != 0) {
-        cmd_say(stderr, "quorate: the table was not stored: %s\n", buf_cstr(&why));
-    }
-    return err == 0;
 }
 
 int runbook_command_run(struct runbook_command *c)
@@ -197,6 +205,7 @@ int runbook_command_run(struct runbook_command *c)
     if (cmd_write_output(c->cases.path, OUTFILE_RUNBOOK_CASES, &text) != 0) {
         return ERR_IO;
     }
+    c->is_stored = true;
     if (table_fault_cases(c->table) > 0 || c->line.options.db != NULL) {
         run_cases(c);
     }
@@ -205,6 +214,5 @@ int runbook_command_run(struct runbook_command *c)
     if (cmd_write_output(buf_cstr(&page), OUTFILE_PAGE, &text) == 0) {
         c->page = buf_cstr(&page);
     }
-    c->is_stored = c->line.options.db == NULL || store_table(c);
     return 0;
 }

@@ -10,3 +10,13 @@ int resultdb_runbook_table_write(struct resultdb *store, const char *path, uint6
                             "WHERE path = ? AND seed = ? ORDER BY run DESC LIMIT 1",
                             resultdb_slice(text), resultdb_text(path), resultdb_int((int64_t)seed));
 }
+
+int resultdb_runbook_case_accept(struct resultdb *store, const char *scenario, uint64_t seed,
+                                 const char *fingerprint)
+{
+    return RESULTDB_EXECUTE(
+        store,
+        "UPDATE failure SET status = 'accepted' WHERE fingerprint = ? AND run = "
+        "(SELECT max(run) FROM run WHERE scenario = ? AND seed = ?)",
+        resultdb_text(fingerprint), resultdb_text(scenario), resultdb_int((int64_t)seed));
+}

@@ -95,6 +95,7 @@ static inline bool option_is(const struct program *p, const char *list)
 
 /* observation.c */
 void observation_install(struct host *host);
+extern const char ansible_plugin[]; /* the text of ansible_plugin.py */
 
 /* programs.c */
 void programs_install(struct host *host);

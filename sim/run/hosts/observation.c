@@ -3,8 +3,6 @@
 
 #define PLUGINS "/usr/share/ansible/plugins"
 
-extern const char ansible_plugin[];
-
 void observation_install(struct host *host)
 {
     host->files.reports_processes = true;

@@ -36,13 +36,15 @@ static void add_row(struct runbook_table *table, const struct journal *journal,
         }
     }
     buf_add_str(&changes, files > CHANGES_SHOWN ? ", and changes further files" : "");
-    *ARRAY_PUSH(table->mem, table->rows) =
-        (struct table_row){.text = copy(table->mem, command->text),
-                           .host = command->host != SIZE_MAX
-                                       ? copy(table->mem, journal->s->members[command->host].name)
-                                       : NULL,
-                           .changes = buf_cstr(&changes),
-                           .shared_ns = journal_time(journal, reached_ns)};
+    *ARRAY_PUSH(table->mem, table->rows) = (struct table_row){
+        .text = copy(table->mem, command->text),
+        .host = command->host != SIZE_MAX
+                    ? copy(table->mem, journal->s->members[command->host].name)
+                    : NULL,
+        .task = command->task != NULL ? copy(table->mem, command->task->name) : NULL,
+        .task_host = command->task != NULL ? copy(table->mem, command->task->host) : NULL,
+        .changes = buf_cstr(&changes),
+        .shared_ns = journal_time(journal, reached_ns)};
 }
 
 /* `victim` is the number of a member from 1, which makes a short name; 0: none. */
@@ -50,7 +52,7 @@ static void add_case(struct runbook_table *table, const struct journal *journal,
                      enum fault_column column, size_t victim)
 {
     struct buf name = {.mem = table->mem};
-    if ((table->options.columns & 1U << column) == 0) {
+    if (!table_has_column(table, column)) {
         return;
     }
     buf_printf(&name, "%s-%zu", fault_column_names[column], command);
@@ -66,6 +68,7 @@ static void add_case(struct runbook_table *table, const struct journal *journal,
         .fingerprint = "",
         .text = "",
         .culprit = "",
+        .down = "",
         .exit_code = -1,
         .outage_ns = NOT_MEASURED};
 }
@@ -248,6 +251,31 @@ void table_write_scenario(const struct runbook_table *table, const struct scenar
 size_t table_fault_cases(const struct runbook_table *table)
 {
     return table->cases.count - 1;
+}
+
+bool table_has_column(const struct runbook_table *table, enum fault_column column)
+{
+    return (table->options.columns & 1U << column) != 0;
+}
+
+const char *row_command(const struct runbook_table *table, const struct table_row *row)
+{
+    struct buf text = {.mem = table->mem};
+    if (row->host != NULL && (row->task == NULL || strcmp(row->host, row->task_host) != 0)) {
+        buf_printf(&text, "on %s: ", row->host);
+    }
+    buf_add_str(&text, row->text);
+    return buf_cstr(&text);
+}
+
+const char *row_title(const struct runbook_table *table, const struct table_row *row)
+{
+    struct buf text = {.mem = table->mem};
+    if (row->task == NULL) {
+        return row_command(table, row);
+    }
+    buf_printf(&text, "[%s] %s", row->task_host, row->task);
+    return buf_cstr(&text);
 }
 
 const struct table_case *table_find(const struct runbook_table *table, size_t command,

@@ -11,9 +11,11 @@
 /* A command that has changed something in the run without faults. */
 struct table_row {
     const char *text;
-    const char *host;    /* NULL: the operator's machine */
-    const char *changes; /* in words */
-    int64_t shared_ns;   /* before this time of the timeline, its faults have no effect */
+    const char *host;      /* NULL: the operator's machine */
+    const char *task;      /* of Ansible; NULL: it is part of none */
+    const char *task_host; /* for which that runs */
+    const char *changes;   /* in words */
+    int64_t shared_ns;     /* before this time of the timeline, its faults have no effect */
 };
 
 /* What a case says about the runbook, from best to worst. Known bugs of etcd have no part in it. */
@@ -41,9 +43,13 @@ struct table_case {
     const char *text;         /* the failure or the warning, in lines; "": there is none */
     const char *culprit;      /* the text of the command at fault; "": none */
     const char *last_line;    /* that the last attempt printed, on stdout or stderr; "": none */
-    int exit_code;            /* of the last attempt; -1: it has not exited */
-    int64_t outage_ns;        /* the longest one of writes, or NOT_MEASURED */
-    bool stays_down;          /* the cluster took no writes at the end of the timeline */
+    const char *error;        /* of that attempt, if it has failed; "": none was found */
+    const char *down; /* a line for each member that does not run at the end, with the reason */
+    ARRAY(size_t) caveats; /* indexes in runbook_table.caveats */
+    bool has_declined;     /* to begin, which fails the run but not the cell */
+    int exit_code;         /* of the last attempt; -1: it has not exited */
+    int64_t outage_ns;     /* the longest one of writes, or NOT_MEASURED */
+    bool stays_down;       /* the cluster took no writes at the end of the timeline */
     uint64_t trace_hash;
     bool is_forked;
 };
@@ -62,6 +68,7 @@ struct runbook_table {
     ARRAY(struct table_row) rows;   /* items[n - 1] is command n */
     ARRAY(struct table_case) cases; /* the one without faults, and then the others by their rows */
     ARRAY(struct table_bug) bugs;
+    ARRAY(const char *) caveats;
     uint64_t voters; /* that the runbook leaves without faults; 0: it has failed */
     const char *gap; /* a sentence that says which cases are missing, and why; NULL: none is */
 };
@@ -73,6 +80,28 @@ const struct table_case *table_find(const struct runbook_table *table, size_t co
 /* Appends what the case does, such as "crash n2 after command 3". */
 void case_write_fault(const struct table_case *c, struct buf *out);
 void case_write_replay(const struct runbook_table *table, const char *name, struct buf *out);
+
+bool table_has_column(const struct runbook_table *table, enum fault_column column);
+/* Returns what the operator has written: the task with its host, or else the command. */
+const char *row_title(const struct runbook_table *table, const struct table_row *row);
+/* Returns the command, with its machine unless that is the operator's or that of its task. */
+const char *row_command(const struct runbook_table *table, const struct table_row *row);
+
+/* explanations.c */
+/* Appends the runbook's error, why members are down, and the caveats, for case_take_explanation. */
+void explanation_write(const struct journal *journal, struct buf *out);
+void case_take_explanation(struct runbook_table *table, struct table_case *c, struct slice *rest);
+/* Appends lines about the members that are down, and about the runbook's exit. */
+void case_write_explanation(const struct table_case *c, struct buf *out);
+/* Returns the names of the cases that have the caveat, except as their warning; "": none has. */
+const char *table_caveat_cases(const struct runbook_table *table, size_t caveat);
+
+/* grid.c */
+#define TABLE_COLUMNS 100
+extern const char *const cell_words[RATINGS];
+/* Appends the rows for a terminal, with their cells if the table has faults. */
+void table_write_grid(const struct runbook_table *table, struct buf *out);
+void table_write_indented(const char *text, size_t indent, struct buf *out);
 
 /* results.c */
 void case_take_result(struct runbook_table *table, struct table_case *c,

@@ -51,6 +51,17 @@ static void add_case(const struct runbook_table *table, const struct table_case 
     }
     json_array_end(j);
     add_number(j, "exit_code", c->exit_code);
+    add_text(j, "error", c->error);
+    json_key_array(j, "members_down");
+    for (struct slice rest = slice_str(c->down); rest.len > 0;) {
+        json_str(j, slice_cut(&rest, '\n'));
+    }
+    json_array_end(j);
+    json_key_array(j, "caveats");
+    ARRAY_EACH (caveat, c->caveats) {
+        json_cstr(j, table->caveats.items[*caveat]);
+    }
+    json_array_end(j);
     add_number(j, "outage_ns", c->outage_ns);
     json_key_bool(j, "stays_down", c->stays_down);
     add_text(j, "trace_hash", has_run ? hash : NULL);
@@ -77,6 +88,8 @@ void table_json(const struct runbook_table *table, struct buf *out)
         json_key_u64(&j, "number", i + 1);
         json_key_cstr(&j, "text", row->text);
         add_text(&j, "host", row->host);
+        add_text(&j, "task", row->task);
+        add_text(&j, "task_host", row->task_host);
         json_key_cstr(&j, "changes", row->changes);
         json_object_end(&j);
     }

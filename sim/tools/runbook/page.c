@@ -35,6 +35,9 @@ static void write_link(const struct table_case *c, struct buf *out)
 static void write_cells(const struct runbook_table *table, size_t number, struct buf *out)
 {
     for (enum fault_column column = 0; column < FAULT_COLUMNS; column++) {
+        if (!table_has_column(table, column)) {
+            continue;
+        }
         buf_add_str(out, "<td class=\"w\">");
         for (const struct table_case *c = table_find(table, number, column, NULL); c != NULL;
              c = table_find(table, number, column, c + 1)) {
@@ -53,7 +56,9 @@ static void write_grid(const struct runbook_table *table, struct buf *out)
                      "that the runbook failed, and left a cluster that serves.</p>\n"
                      "<div class=\"wide\"><table>\n<tr><th class=\"n\"></th><th>command");
     for (enum fault_column column = 0; column < FAULT_COLUMNS; column++) {
-        say(out, "</th><th>", fault_column_names[column]);
+        if (table_has_column(table, column)) {
+            say(out, "</th><th>", fault_column_names[column]);
+        }
     }
     buf_add_str(out, "</th></tr>\n");
     if (table_find(table, 0, COLUMN_CRASH, NULL) != NULL) {
@@ -64,11 +69,11 @@ static void write_grid(const struct runbook_table *table, struct buf *out)
     for (size_t i = 0; i < table->rows.count; i++) {
         const struct table_row *row = &table->rows.items[i];
         buf_printf(out, "<tr><td class=\"n\">%zu</td><td>", i + 1);
-        if (row->host != NULL) {
-            say(out, "on ", row->host);
-            buf_add_str(out, ": ");
+        if (row->task != NULL) {
+            say(out, "<strong>", row_title(table, row));
+            buf_add_str(out, "</strong><br>");
         }
-        say(out, "<code>", row->text);
+        say(out, "<code>", row_command(table, row));
         say(out, "</code><br><span class=\"quiet\">", row->changes);
         buf_add_str(out, "</span></td>");
         write_cells(table, i + 1, out);
@@ -80,7 +85,8 @@ static void write_finding(const struct runbook_table *table, const struct table_
                           struct buf *out)
 {
     struct buf fault = {.mem = table->mem};
-    const char *joint = "\nalso in: ";
+    struct buf explanation = {.mem = table->mem};
+    const char *joint = "also in: ";
     case_write_fault(first, &fault);
     buf_printf(out, "<div class=\"why%s\"><strong><a href=\"#%s\">",
                first->rating == RATING_FAILED ? "" : " tolerated", first->name);
@@ -88,6 +94,8 @@ static void write_finding(const struct runbook_table *table, const struct table_
     say(out,
         "</a>: ", *first->fingerprint != '\0' ? first->fingerprint : rating_names[first->rating]);
     say(out, "</strong>\n", first->text);
+    case_write_explanation(first, &explanation);
+    say(out, "\n", buf_cstr(&explanation));
     ARRAY_EACH (c, table->cases) {
         if (c != first && cases_are_alike(c, first)) {
             buf_printf(out, "%s<a href=\"#%s\">%s</a>", joint, c->name, c->name);
@@ -109,6 +117,21 @@ static void write_bug(const struct runbook_table *table, size_t index, struct bu
         buf_add_str(out, "\nthe verdict leaves it out");
     }
     buf_add_str(out, "</div>\n");
+}
+
+static void write_caveats(const struct runbook_table *table, struct buf *out)
+{
+    const char *heading = "<h2>Caveats</h2>\n";
+    for (size_t i = 0; i < table->caveats.count; i++) {
+        const char *cases = table_caveat_cases(table, i);
+        if (*cases != '\0') {
+            buf_add_str(out, heading);
+            say(out, "<p>", table->caveats.items[i]);
+            say(out, "<br><span class=\"quiet\">in: ", cases);
+            buf_add_str(out, "</span></p>\n");
+            heading = "";
+        }
+    }
 }
 
 static void write_case(const struct runbook_table *table, const struct table_case *c,
@@ -165,6 +188,7 @@ void table_page(const struct runbook_table *table, struct buf *out)
     for (size_t i = 0; i < table->bugs.count; i++) {
         write_bug(table, i, out);
     }
+    write_caveats(table, out);
     buf_add_str(out, "<h2>Cases</h2>\n<div class=\"wide\"><table>\n<tr><th>case</th><th>result and "
                      "outage</th><th class=\"n\">exit code</th><th>replay</th></tr>\n");
     ARRAY_EACH (c, table->cases) {

@@ -12,7 +12,7 @@ const char *const rating_names[RATINGS] = {
     [RATING_NOT_RUN] = "not run", [RATING_UNDECIDED] = "undecided", [RATING_FAILED] = "failed"};
 
 /* The exit code plus 1; whether the run has lasted until its result could be checked; and then the
- * warning, the command at fault and the last line of output, each with its NUL. */
+ * warning and the command at fault, each with its NUL, and the explanation. */
 void table_describe_run(const struct run *run, struct buf *out)
 {
     const struct runbook_record *record = run_journal(run)->runbook;
@@ -23,12 +23,12 @@ void table_describe_run(const struct run *run, struct buf *out)
     buf_add_u8(out, run_journal(run)->survey.is_taken);
     buf_add_str(out, record->unfinished != NULL ? record->unfinished : "");
     buf_add_u8(out, '\0');
-    buf_add_str(out, record->culprit != 0 ? record->commands.items[record->culprit - 1].text : "");
+    if (record->culprit != 0) {
+        buf_add_str(out, runbook_command_title(run_journal(run),
+                                               &record->commands.items[record->culprit - 1]));
+    }
     buf_add_u8(out, '\0');
-    const struct journal *journal = run_journal(run);
-    const char *tail = has_exited ? journal->instances[journal->s->instance_count].tail : NULL;
-    buf_add_slice(out, last_lines_of(slice_str(tail != NULL ? tail : ""), 1));
-    buf_add_u8(out, '\0');
+    explanation_write(run_journal(run), out);
 }
 
 static const char *copy(struct mem *mem, struct slice text)
@@ -115,6 +115,7 @@ static void take_failures(struct runbook_table *table, struct table_case *c,
     for (size_t i = 0; i < count; i++) {
         const struct run_failure *failure = i == 0 ? &worst : &sum->further[i - 1];
         if (has_declined(c, failure)) {
+            c->has_declined = true;
             c->text = *c->text != '\0' ? c->text
                                        : "the runbook declined to begin, as a careful one may (a "
                                          "replay tests no change, and says undecided)";
@@ -157,7 +158,7 @@ void case_take_result(struct runbook_table *table, struct table_case *c,
     struct slice rest = read_bytes(&r, r.len);
     c->text = copy(table->mem, slice_cut(&rest, '\0'));
     c->culprit = copy(table->mem, slice_cut(&rest, '\0'));
-    c->last_line = copy(table->mem, slice_cut(&rest, '\0'));
+    case_take_explanation(table, c, &rest);
     c->verdict = c->own_verdict = VERDICT_PASS;
     c->fingerprint = "";
     c->outage_ns = run->outcome->outage_ns;
@@ -203,6 +204,12 @@ void table_add_run(struct runbook_table *table, const struct campaign_run *run)
         case_take_result(table, c, run);
         c->is_forked = run->is_forked;
     }
+}
+
+const char *table_accepted_fingerprint(const struct runbook_table *table, const struct scenario *s)
+{
+    const struct table_case *c = case_of(table, s);
+    return c != NULL && c->has_declined ? rule_at(RULE_RUNBOOK_CHANGES)->id : NULL;
 }
 
 uint64_t table_failing(const struct runbook_table *table, size_t *kinds)

@@ -8,6 +8,7 @@ quorate_python_tests(calls.py quick INTEGRATION Metrics Bounds Credentials SLOW 
 quorate_python_tests(control.py quick INTEGRATION Suite Coverage SilentLinks)
 quorate_python_tests(blame.py quick INTEGRATION Acceptance)
 quorate_python_tests(runbook_table.py integration SLOW Crashes Examples Replay)
+quorate_python_tests(runbook_rows.py integration)
 quorate_python_tests(hosts.py integration SLOW Ansible TlsSettings Units)
 quorate_python_tests(drivers.py integration)
 quorate_python_tests(inputs.py integration)

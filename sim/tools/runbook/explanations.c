@@ -1,0 +1,209 @@
+/* What a case says beside its rating: the runbook's error, why members are down, and its caveats.
+ */
+#define _GNU_SOURCE /* for strcasestr */
+#include "base/macros.h"
+#include "base/text.h"
+#include "impl.h"
+#include "journal/runbook.h"
+#include "output/output.h"
+
+static bool reads_as_error(struct slice line, struct mem *mem)
+{
+    static const char *const words[] = {"error",     "fatal",    "failed",    "cannot",
+                                        "denied",    "refused",  "not found", "no such",
+                                        "timed out", "closed by"};
+    const char *text = mem_strdup(mem, (const char *)line.ptr, line.len);
+    for (size_t i = 0; i < COUNT(words); i++) {
+        if (strcasestr(text, words[i]) != NULL) {
+            return strstr(text, " unreachable=") == NULL; /* as in Ansible's PLAY RECAP */
+        }
+    }
+    return false;
+}
+
+/* Appends the error and the last line, each with its NUL. Scripts and tools often print advice or
+ * clean up after the error. */
+static void write_error(const struct journal *journal, struct buf *out)
+{
+    const struct runbook_record *record = journal->runbook;
+    const struct runbook_attempt *attempt =
+        record->attempts.count > 0 ? &record->attempts.items[record->attempts.count - 1] : NULL;
+    const bool has_failed =
+        attempt != NULL && attempt->end == ATTEMPT_EXITED && attempt->exit_code != 0;
+    const char *tail = has_failed ? journal->instances[journal->s->instance_count].tail : NULL;
+    struct slice error = slice_str("");
+    struct slice last = slice_str("");
+    if (has_failed && attempt->task_error != NULL) {
+        error = slice_str(attempt->task_error);
+        tail = NULL;
+    }
+    for (struct slice rest = slice_str(tail != NULL ? tail : ""); rest.len > 0;) {
+        const struct slice line = text_trim(slice_cut(&rest, '\n'));
+        if (line.len > 0) {
+            last = line;
+            error = reads_as_error(line, journal->mem) ? line : error;
+        }
+    }
+    buf_add_slice(out, error.len > 0 ? error : last);
+    buf_add_u8(out, '\0');
+    buf_add_slice(out, last);
+    buf_add_u8(out, '\0');
+}
+
+/* The last time that the runbook has started or stopped a member. */
+struct last_order {
+    const struct runbook_change *change; /* NULL: never */
+    size_t command;                      /* its index */
+};
+
+static struct last_order last_order_for(const struct runbook_record *record, size_t member)
+{
+    struct last_order last = {0};
+    for (size_t i = 0; i < record->commands.count; i++) {
+        ARRAY_EACH (change, record->commands.items[i].changes) {
+            if (change->member == member &&
+                (change->kind == CHANGE_START || change->kind == CHANGE_STOP) &&
+                (last.change == NULL || change->time_ns >= last.change->time_ns)) {
+                last = (struct last_order){change, i};
+            }
+        }
+    }
+    return last;
+}
+
+static bool was_made_to_fail(const struct runbook_record *record, struct last_order start)
+{
+    ARRAY_EACH (hit, record->hits) {
+        if (hit->fault == RUNBOOK_FAIL_START && hit->command == start.command &&
+            hit->time_ns == start.change->time_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void write_why_down(const struct journal *journal, const struct member_view *m,
+                           struct last_order last, struct buf *out)
+{
+    buf_printf(out, "%s is down: ", m->spec->name);
+    if (last.change != NULL && last.change->kind == CHANGE_STOP) {
+        buf_printf(out, "command %zu stopped it, and none started it again", last.command + 1);
+    } else if (last.change != NULL && was_made_to_fail(journal->runbook, last)) {
+        buf_printf(out, "the fault failed its start by command %zu, and none tried again",
+                   last.command + 1);
+    } else if (m->exit_code > 0 && m->last_lines != NULL) {
+        buf_printf(out, "it exited with code %d: ", m->exit_code);
+        text_printable(out, reason_line(logged_last(journal->mem, m, 1), 0));
+    } else if (last.change != NULL) {
+        buf_printf(out, "it ended after its start by command %zu", last.command + 1);
+    } else {
+        buf_add_str(out, "no command started it");
+    }
+    buf_add_u8(out, '\n');
+}
+
+static void write_down_members(const struct journal *journal, struct buf *out)
+{
+    const struct member_survey *survey = &journal->survey;
+    for (size_t i = 0; i < journal->member_count && survey->is_taken; i++) {
+        const struct member_view *m = &journal->members[i];
+        const struct last_order last = last_order_for(journal->runbook, i);
+        const bool has_failed =
+            last.change != NULL && last.change->kind == CHANGE_START && m->exit_code > 0;
+        if ((survey->running & bit(i)) == 0 &&
+            (has_failed || config_has(&survey->config, survey->ids[i]))) {
+            write_why_down(journal, m, last, out);
+        }
+    }
+    buf_add_u8(out, '\0');
+}
+
+static void write_caveat(const char *text, struct buf *out)
+{
+    for (struct slice rest = slice_str(text); rest.len > 0;) {
+        text_printable(out, slice_cut(&rest, '\n'));
+        buf_add_u8(out, rest.len > 0 ? ' ' : '\n');
+    }
+}
+
+void explanation_write(const struct journal *journal, struct buf *out)
+{
+    write_error(journal, out);
+    write_down_members(journal, out);
+    ARRAY_EACH (caveat, journal->caveats) {
+        if (!caveat->is_routine && !caveat_is_not_done(caveat->kind)) {
+            write_caveat(caveat->text, out);
+        }
+    }
+    ARRAY_EACH (entry, journal->not_done) {
+        write_caveat(entry->text, out);
+    }
+    output_campaign_notes(journal, slice_str(""), out);
+    buf_add_u8(out, '\0');
+}
+
+static const char *cut_text(struct mem *mem, struct slice *rest, char end)
+{
+    const struct slice text = slice_cut(rest, end);
+    return text.len > 0 ? mem_strdup(mem, (const char *)text.ptr, text.len) : "";
+}
+
+void case_take_explanation(struct runbook_table *table, struct table_case *c, struct slice *rest)
+{
+    c->error = cut_text(table->mem, rest, '\0');
+    c->last_line = cut_text(table->mem, rest, '\0');
+    c->down = cut_text(table->mem, rest, '\0');
+    c->caveats.count = 0;
+    for (struct slice lines = slice_cut(rest, '\0'); lines.len > 0;) {
+        const char *text = cut_text(table->mem, &lines, '\n');
+        size_t i = 0;
+        while (i < table->caveats.count && strcmp(table->caveats.items[i], text) != 0) {
+            i++;
+        }
+        if (i == table->caveats.count) {
+            *ARRAY_PUSH(table->mem, table->caveats) = text;
+        }
+        *ARRAY_PUSH(table->mem, c->caveats) = i;
+    }
+}
+
+void case_write_explanation(const struct table_case *c, struct buf *out)
+{
+    buf_add_str(out, c->down);
+    if (c->exit_code <= 0) {
+        return;
+    }
+    buf_printf(out, "the runbook exited with %d", c->exit_code);
+    const bool differs = strcmp(c->error, c->last_line) != 0;
+    if (differs) {
+        buf_printf(out, ": %s", c->error);
+    }
+    if (*c->last_line != '\0') {
+        buf_printf(out, "%sits last line: %s", differs ? "\n" : "; ", c->last_line);
+    }
+    buf_add_u8(out, '\n');
+}
+
+static bool has_caveat(const struct table_case *c, size_t caveat)
+{
+    ARRAY_EACH (index, c->caveats) {
+        if (*index == caveat) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *table_caveat_cases(const struct runbook_table *table, size_t caveat)
+{
+    struct buf names = {.mem = table->mem};
+    size_t count = 0;
+    ARRAY_EACH (c, table->cases) {
+        const bool is_warning =
+            c->rating == RATING_WARNING && strstr(table->caveats.items[caveat], c->text) != NULL;
+        if (has_caveat(c, caveat) && !is_warning) {
+            buf_printf(&names, "%s%s", count++ > 0 ? ", " : "", c->name);
+        }
+    }
+    return count == table->cases.count ? "all cases" : buf_cstr(&names);
+}

@@ -9,7 +9,7 @@ void platform_init(struct platform *platform, const struct platform_ops *driver,
 {
     *platform = (struct platform){.driver = driver, .mem = mem, .engine = engine};
     platform->refusals =
-        (struct kernel_refusals){{.mem = mem}, {.mem = mem}, {.mem = mem}, {.mem = mem}};
+        (struct kernel_refusals){{.mem = mem}, {.mem = mem}, {.mem = mem}, {.mem = mem}, NULL};
     platform->probe_hits = mem_zalloc(mem, probe_count() + 1, sizeof(platform->probe_hits[0]));
 }
 

@@ -128,6 +128,8 @@ struct app_command {
     const char *line; /* a command line for a shell */
 };
 
+#define IMAGE_USER 1000 /* the user and group of an image that names none */
+
 /* The root directory of a program, and what an OCI bundle says about its start. */
 struct app_image {
     struct slice name; /* of the application; empty: the command after `--` */
@@ -138,6 +140,8 @@ struct app_image {
     const char *directory;   /* the working directory, within the root */
     const char *const *args; /* they end with NULL; NULL: it has no command */
     struct flag_list env;
+    uint32_t user; /* the IDs with which its command starts */
+    uint32_t group;
 };
 
 /* In the order of the choices of --restart. */

@@ -10,6 +10,7 @@ struct kernel_refusals {
     struct buf features;
     struct buf probes; /* features that common libraries ask for, and then do without */
     struct hidden_files hidden_files;
+    struct lacks *lacks; /* see fault/lacks.h */
 };
 
 #endif

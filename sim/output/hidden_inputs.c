@@ -6,6 +6,7 @@
 #include "base/macros.h"
 #include "base/text.h"
 #include "fault/kernel_refusals.h"
+#include "fault/lacks.h"
 #include "impl.h"
 
 #define CONCISE_FILES 3
@@ -15,27 +16,6 @@ struct ranking {
     const struct hidden_file *files[RANKED_MAX];
     size_t count;
 };
-
-/* True for the files that libc, shells and the runtimes of languages try, and do without. */
-static bool is_usual(const struct hidden_file *file)
-{
-    static const char *const beginnings[] = {
-        "/etc/ld.so.",     "/etc/ld-musl-",        "/etc/localtime",
-        "/etc/timezone",   "/etc/locale.",         "/etc/gai.conf",
-        "/etc/host.conf",  "/etc/hostname",        "/etc/selinux",
-        "/etc/machine-id", "/var/lib/dbus",        "/run/systemd",
-        "/etc/os-release", "/etc/lsb-release",     "/etc/debian_version",
-        "/etc/mime.types", "/etc/python",          "/etc/perl",
-        "/etc/inputrc",    "/etc/terminfo",        "/etc/bash.bashrc",
-        "/etc/profile",    "/data/.bash",          "/data/.profile",
-        "/data/.inputrc",  "/data/.python_history"};
-    for (size_t i = 0; i < COUNT(beginnings); i++) {
-        if (slice_starts_with(slice_str(file->seen), beginnings[i])) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static bool has_text(const char *text, const char *part)
 {
@@ -66,7 +46,7 @@ static struct ranking ranking_of(const struct journal *journal)
         for (size_t i = all->list.count; i > 0 && ranking.count < RANKED_MAX; i--) {
             const struct hidden_file *file = &all->list.items[i - 1];
             const bool is_named = is_in_output(journal, file->seen);
-            if (group == 0 ? is_named : !is_named && !is_usual(file)) {
+            if (group == 0 ? is_named : !is_named && !is_usual_probe(file->seen)) {
                 ranking.files[ranking.count++] = file;
             }
         }

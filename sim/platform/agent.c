@@ -1,4 +1,5 @@
 /* Encodes the orders for agents. */
+#include "fault/lacks.h"
 #include "platform/agent_ops.h"
 #include "platform/ops.h"
 
@@ -29,6 +30,13 @@ void machine_refuse(struct machine *machine, const char *text)
         platform->is_application_trouble = true;
         engine_stop(platform->engine);
     }
+}
+
+void machine_note_lack(struct machine *machine, const char *text)
+{
+    const struct platform *platform = machine->platform;
+    const struct lack lack = lack_of(LACK_OTHER, text, 0);
+    lacks_meet(platform->refusals.lacks, &lack, NULL, platform->engine->now_ns)->is_lasting = true;
 }
 
 static void add_text(struct buf *payload, const char *text)

@@ -2,14 +2,15 @@
 #include "platform/ops.h"
 
 #include "base/probe.h"
+#include "fault/lacks.h"
 #include "platform/stand_in.h"
 
 void platform_init(struct platform *platform, const struct platform_ops *driver, struct mem *mem,
                    struct engine *engine)
 {
     *platform = (struct platform){.driver = driver, .mem = mem, .engine = engine};
-    platform->refusals =
-        (struct kernel_refusals){{.mem = mem}, {.mem = mem}, {.mem = mem}, {.mem = mem}, NULL};
+    platform->refusals = (struct kernel_refusals){
+        {.mem = mem}, {.mem = mem}, {.mem = mem}, {.mem = mem}, lacks_new(mem)};
     platform->probe_hits = mem_zalloc(mem, probe_count() + 1, sizeof(platform->probe_hits[0]));
 }
 

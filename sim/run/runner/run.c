@@ -495,6 +495,7 @@ void run_go(struct run *run)
         run->journal->system->review_failures(run->journal, run->platform);
     }
     unmodified_check(run);
+    lacks_check(run);
     real_check(run);
     count_soundness(run);
     journal_accept_failures(run->journal);

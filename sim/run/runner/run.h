@@ -99,6 +99,11 @@ const struct scenario *unmodified_scenario(struct run *run, const struct scenari
 void unmodified_keep_stacks(struct run *run);
 /* Replaces all failures if the platform could not go on. To be called after all checkers. */
 void unmodified_check(struct run *run);
+
+/* lacks.c */
+/* To be called after all checkers. */
+void lacks_check(struct run *run);
+void run_drop_failure(struct run *run, size_t index);
 /* Lists the flags that servers do not get as written. `asked`: how many of the scenario's flags
  * were not drawn. */
 void unmodified_try_flags(struct run *run, size_t asked);

@@ -216,11 +216,15 @@ void unmodified_check(struct run *run)
     if (platform->trouble == NULL || platform->is_driver_trouble) {
         return;
     }
-    /* All failures may be its consequences. */
+    /* Failures may be its consequences, but no application excuses an earlier violation of safety.
+     */
     journal->settle.timed_out = false;
-    for (; journal->failures.count > 0; journal->failures.count--) {
-        const struct failure *f = &journal->failures.items[journal->failures.count - 1];
-        journal->tally.rules[rule_number(f->row)].broken--;
+    for (size_t i = journal->failures.count; i-- > 0;) {
+        const struct failure *f = &journal->failures.items[i];
+        if (!platform->is_application_trouble || f->verdict != VERDICT_UNSAFE ||
+            f->time_ns >= journal_now(journal)) {
+            run_drop_failure(run, i);
+        }
     }
     if (platform->trouble_kind == NULL) {
         const char *text =
@@ -228,13 +232,18 @@ void unmodified_check(struct run *run)
         rule_broken(journal, RULE_MACHINE_WORKS, (struct breach){.text = text});
         return;
     }
-    const char *subject = journal->s->runbook
-                              ? "the runbook"
-                              : "the application; run it on real processes, with --on etcd or --on "
-                                "quorated";
+    const char *subject = "the application; run it on real processes, with --on etcd or --on "
+                          "quorated, where it changes your real files";
+    if (journal->s->runbook) {
+        subject = "the runbook";
+    } else if (run->timeline->pods != NULL || journal->options.apps.image_count > 0) {
+        subject = "your program"; /* real processes have neither pods nor images */
+    }
     if (!platform->is_application_trouble) {
-        subject = journal_text(journal, "%s; real processes do not have it",
-                               journal->options.target->version);
+        subject = journal_text(
+            journal,
+            "%s; real processes do not have it, but there a command changes your real files",
+            journal->options.target->version);
     }
     const char *text =
         journal_text(journal, "%s\nthis is a limit of the simulator and says nothing about %s",

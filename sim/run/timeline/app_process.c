@@ -161,7 +161,8 @@ static void on_slowed(struct task *task, void *data)
         buf_add_str(&text,
                     ": it never sleeps, as in a loop of retries. The run continues, but takes "
                     "longer, and the instance is slowed down until it sleeps. Add a pause "
-                    "to that loop, or run it on real processes with --on etcd.");
+                    "to that loop, or run it on real processes with --on etcd, where it changes "
+                    "your real files.");
         journal->options.warn(buf_cstr(&text));
         buf_fini(&text);
     }

@@ -51,6 +51,8 @@ void machine_install(struct machine *machine, const struct installed_files *file
 /* Ends the run with platform.trouble, because a program of the machine needs what the text names.
  */
 void machine_refuse(struct machine *machine, const char *text);
+/* Lets the program go on. If it fails, the run is undecided and shows the text. */
+void machine_note_lack(struct machine *machine, const char *text);
 
 /* Orders, which the agent carries out one after another. The arguments are copied. */
 void agent_print(struct agent *agent, enum env_output to, struct slice text);

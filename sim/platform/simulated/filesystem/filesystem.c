@@ -226,7 +226,12 @@ int64_t call_refuse(const struct call *call, int error, enum stub_refusal_kind k
 {
     const struct filesystem_options *options = &call->fs->options;
     if (options->refused != NULL) {
-        options->refused(options->data, kind, name);
+        const uint32_t asked = call->message->kind;
+        const struct stub_refusal refusal = {.kind = kind,
+                                             .error = -error,
+                                             .only_tests = asked == STUB_FILE_STAT ||
+                                                           asked == STUB_FILE_ACCESS};
+        options->refused(options->data, &refusal, name);
     }
     return error;
 }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/fmt.h"
+#include "base/macros.h"
 #include "impl.h"
 
 #define NOTED_MAX 64 /* a further file replaces the one that was looked for longest ago */
@@ -44,17 +45,53 @@ static uint32_t real_type(const char *path)
                : 0;
 }
 
+static void note_lack(struct filesystem *fs, enum lack_kind kind, const char *name)
+{
+    if (fs->options.lacks != NULL) {
+        const struct lack lack = lack_of(kind, name, 0);
+        fs->options.lacked(fs->options.data, &lack);
+    }
+}
+
+/* A command that is missing in an image is missing in production, too. One that the program has
+ * removed still lies below the disk. */
+static void note_command(struct filesystem *fs, const char *path)
+{
+    static const char *const directories[] = {USER_PROGRAMS,    "/usr/bin", "/usr/sbin",
+                                              "/bin",           "/sbin",    "/usr/local/bin",
+                                              "/usr/local/sbin"};
+    const char *slash = strrchr(path, '/');
+    char in_path[PATH_MAX];
+    struct object object;
+    for (size_t i = 0; i < COUNT(directories) && slash != NULL && !has_root(fs); i++) {
+        if (!slice_eq_str(slice_of(path, (size_t)(slash - path)), directories[i])) {
+            continue;
+        }
+        fmt(in_path, sizeof(in_path), USER_PROGRAMS "%s", slash);
+        if (!user_files_have_program(fs->options.user_files, slash + 1) &&
+            installed_file_find(fs, in_path, &object) != 0) {
+            const bool is_tool = installed_files_refuse(fs->options.installed, slash + 1);
+            note_lack(fs, is_tool ? LACK_TOOL : LACK_COMMAND, slash + 1);
+        }
+    }
+}
+
 void hidden_files_note(struct filesystem *fs, const char *path)
 {
     struct hidden_files *noted = fs->options.hidden_files;
     char real[PATH_MAX];
-    if (noted == NULL || !is_application(fs) || !is_hidden_path(fs, path)) {
+    if (noted == NULL || !is_application(fs)) {
+        return;
+    }
+    if (!is_hidden_path(fs, path)) {
+        note_command(fs, path);
         return;
     }
     const size_t at = index_of(noted, path);
     if (at < noted->list.count) {
         const struct hidden_file file = take_out(noted, at);
         *ARRAY_PUSH(noted->mem, noted->list) = file;
+        note_lack(fs, LACK_HIDDEN_FILE, path);
         return;
     }
     const char *home = fs->options.user_files->home;
@@ -77,6 +114,7 @@ void hidden_files_note(struct filesystem *fs, const char *path)
     file->seen = mem_strdup(noted->mem, path, strlen(path));
     file->real = mem_strdup(noted->mem, real, strlen(real));
     file->home_len = home_len;
+    note_lack(fs, LACK_HIDDEN_FILE, path);
 }
 
 void hidden_files_note_call(const struct call *call, int64_t result)
@@ -87,10 +125,14 @@ void hidden_files_note_call(const struct call *call, int64_t result)
     }
     if (result >= 0) { /* the program has made a file of its own */
         const size_t at = index_of(noted, call->path_to != NULL ? call->path_to : call->path);
+        if (at < noted->list.count && call->fs->options.lacks != NULL) {
+            const struct lack lack = lack_of(LACK_HIDDEN_FILE, noted->list.items[at].seen, 0);
+            lacks_forget(call->fs->options.lacks, &lack);
+        }
         if (at < noted->list.count) {
             forget(noted, at);
         }
-    } else if (result == -ENOENT) {
+    } else if (result == -ENOENT && call->message->kind != STUB_FILE_REMOVE) {
         char path[PATH_MAX];
         fmt(path, sizeof(path), "%s", call->path);
         if (call->message->kind == STUB_FILE_OPEN && (call->message->args[1] & O_CREAT) != 0) {

@@ -347,6 +347,8 @@ struct user_file *user_file_spelled(struct user_files *files, struct user_file *
                                     const char *spelled);
 /* Sets the type, size and permissions. */
 void user_file_describe(struct user_file *file, const struct stat *status);
+/* True if the user's PATH has it. Unlike a lookup, this shows no hidden directory. */
+bool user_files_have_program(const struct user_files *files, const char *name);
 struct user_files *user_files_empty(struct mem *mem);
 /* Appends the name of the file for people, which is the same in every folder. */
 void user_file_title(const struct user_files *files, const struct user_file *file, struct buf *out);

@@ -149,6 +149,13 @@ static void search(const struct user_files *files, const char *name, char real[P
     real[0] = '\0';
 }
 
+bool user_files_have_program(const struct user_files *files, const char *name)
+{
+    char real[PATH_MAX];
+    search(files, name, real);
+    return real[0] != '\0';
+}
+
 struct user_files *user_files_empty(struct mem *mem)
 {
     struct user_files *files = mem_zalloc(mem, 1, sizeof(*files));
@@ -174,6 +181,7 @@ struct user_files *user_files_new(void)
     read_search_path(files, search_path != NULL ? search_path : "/usr/local/bin:/usr/bin:/bin");
     show(files, "/etc/protocols");
     show(files, "/etc/services");
+    *ARRAY_PUSH(files->mem, files->shown) = "/etc/ssl/openssl.cnf";
     return files;
 }
 

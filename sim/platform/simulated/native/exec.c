@@ -86,6 +86,7 @@ static int find(struct native *native, int64_t dir, const char *path, int script
     if (err != 0) {
         return err;
     }
+    refusals_note_exec(native, path);
     char *interpreter = read_interpreter(found.start);
     if (interpreter == NULL && found.real == NULL) {
         return -ENOEXEC;

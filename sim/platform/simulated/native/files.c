@@ -68,10 +68,14 @@ static void noticed(void *data, uint64_t inode, uint32_t mask, uint32_t cookie, 
     memcpy(message->payload, name, message->len);
 }
 
-static void refused(void *data, enum stub_refusal_kind kind, const char *name)
+static void refused(void *data, const struct stub_refusal *refusal, const char *name)
 {
-    const struct native *native = data;
-    refusals_add(native->program, kind, name);
+    refusals_add(data, refusal, name);
+}
+
+static void lacked(void *data, const struct lack *lack)
+{
+    refusals_note_request(data, lack, true);
 }
 
 static void changed(void *data, uint32_t process, const char *path, bool is_removed)
@@ -110,6 +114,8 @@ void native_files_start(struct native *native)
         .wall_ns = wall_ns,
         .noticed = noticed,
         .refused = refused,
+        .lacks = native_lacks(native),
+        .lacked = lacked,
         .changed = changed,
         .data = native};
     native->files = mem_zalloc(native->env->mem, 1, sizeof(*native->files));

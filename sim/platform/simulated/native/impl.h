@@ -72,7 +72,9 @@ struct native {
     struct files *files;
     struct node_traps *traps; /* NULL: the run has no failpoints */
     size_t refusal_count;     /* of the stub's refusals that have been noted */
-    bool was_slowed;          /* options.slowed has been called */
+    struct lack last_lack;
+    bool is_after_lack; /* it has used no other path and no socket since it has asked for that */
+    bool was_slowed;    /* options.slowed has been called */
 };
 
 static inline bool native_is_application(const struct native *native)
@@ -129,8 +131,16 @@ void core_release(void);
 void core_note_turn(const struct child *child);
 
 /* refusals.c */
-void refusals_add(const struct native_program *program, enum stub_refusal_kind kind,
-                  const char *name);
+void refusals_add(struct native *native, const struct stub_refusal *refusal, const char *name);
+/* Returns NULL unless the program is an application. */
+struct lacks *native_lacks(const struct native *native);
+/* A deliberate request also explains an exit without a message that follows at once. */
+void refusals_note_request(struct native *native, const struct lack *lack, bool is_deliberate);
+void refusals_note_exec(struct native *native, const char *path);
+/* To be called before the message is carried out. */
+void refusals_note_message(struct native *native, const struct stub_message *message);
+void refusals_note_line(struct native *native, struct slice line);
+void refusals_note_exit(struct native *native, int code);
 /* Adds those that the stub has noted since the last call. */
 void refusals_collect(struct native *native);
 

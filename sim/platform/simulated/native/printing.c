@@ -10,6 +10,7 @@ static void end_line(struct native *native, struct buf *line)
     struct engine *engine = world_engine(host_world(node_host(native->node)));
     struct turn *turn = turn_enter(NULL);
     engine_trace(engine, node_number(native->node), "log", "%s", buf_cstr(line));
+    refusals_note_line(native, buf_slice(line));
     turn_leave(turn);
     if (native->program->user_files != NULL) {
         buf_add_u8(line, '\n');

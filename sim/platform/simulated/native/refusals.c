@@ -1,6 +1,7 @@
-/* Lists what the simulated kernel has refused, for the notes of the run. */
+/* Lists what the simulated kernel has refused, for the notes of the run and for fault/lacks.h. */
 #include "base/macros.h"
 #include "base/text.h"
+#include "base/turn.h"
 #include "impl.h"
 
 #define LIST_BYTES 1024 /* further names are left out */
@@ -16,8 +17,8 @@ static bool is_listed(struct slice list, const char *name)
     return false;
 }
 
-void refusals_add(const struct native_program *program, enum stub_refusal_kind kind,
-                  const char *name)
+static void add_to_list(const struct native_program *program, enum stub_refusal_kind kind,
+                        const char *name)
 {
     struct kernel_refusals *all = program->options.refusals;
     if (all == NULL) {
@@ -34,6 +35,86 @@ void refusals_add(const struct native_program *program, enum stub_refusal_kind k
                    list->len < LIST_BYTES ? buf_cstr(&shown) : MORE);
     }
     buf_fini(&shown);
+}
+
+struct lacks *native_lacks(const struct native *native)
+{
+    const struct kernel_refusals *all = native->program->options.refusals;
+    return all != NULL && native_is_application(native) ? all->lacks : NULL;
+}
+
+static int64_t now_ns(const struct native *native)
+{
+    return world_engine(host_world(node_host(native->node)))->now_ns;
+}
+
+void refusals_note_request(struct native *native, const struct lack *lack, bool is_deliberate)
+{
+    if (native_lacks(native) != NULL) {
+        lacks_ask(native_lacks(native), lack);
+        native->last_lack = *lack;
+        native->is_after_lack = is_deliberate && !is_usual_probe(lack->name);
+    }
+}
+
+void refusals_note_exec(struct native *native, const char *path)
+{
+    struct lacks *lacks = native_lacks(native);
+    const char *slash = strrchr(path, '/');
+    if (lacks != NULL && !lacks->has_server && slash != NULL && native->installation != NULL &&
+        installed_files_refuse(native->installation->files, slash + 1)) {
+        const struct lack lack = lack_of(LACK_TOOL, slash + 1, 0);
+        (void)lacks_meet(lacks, &lack, node_name(native->node), now_ns(native));
+    }
+}
+
+void refusals_note_message(struct native *native, const struct stub_message *message)
+{
+    switch (message->kind) {
+    case STUB_LISTEN:
+        if (native_lacks(native) != NULL) {
+            native_lacks(native)->has_server = true;
+        }
+        break;
+    case STUB_CONNECT:
+    case STUB_WRITE:
+    case STUB_DATAGRAM:
+    case STUB_EXEC:
+    case STUB_FILE_OPEN:
+    case STUB_FILE_ACCESS: native->is_after_lack = false; break;
+    case STUB_FILE_STAT: native->is_after_lack &= message->len <= 1; break; /* fstat has no path */
+    default: break;
+    }
+}
+
+void refusals_note_line(struct native *native, struct slice line)
+{
+    if (native_lacks(native) != NULL) {
+        lacks_read_line(native_lacks(native), line, node_name(native->node), now_ns(native));
+    }
+}
+
+void refusals_note_exit(struct native *native, int code)
+{
+    struct lacks *lacks = native_lacks(native);
+    if (lacks == NULL) {
+        return;
+    }
+    struct turn *turn = turn_enter(NULL);
+    if (code > 0 && native->is_after_lack) {
+        (void)lacks_meet(lacks, &native->last_lack, node_name(native->node), now_ns(native));
+    }
+    lacks_note_exit(lacks, node_name(native->node), now_ns(native));
+    turn_leave(turn);
+}
+
+void refusals_add(struct native *native, const struct stub_refusal *refusal, const char *name)
+{
+    const enum lack_kind of_call = refusal->kind == STUB_REFUSED_PROBE ? LACK_PROBE : LACK_FEATURE;
+    const bool is_file = *name == '/';
+    const struct lack lack = lack_of(is_file ? LACK_KERNEL_FILE : of_call, name, refusal->error);
+    add_to_list(native->program, refusal->kind % STUB_REFUSAL_KINDS, name);
+    refusals_note_request(native, &lack, is_file && refusal->only_tests);
 }
 
 void refusals_collect(struct native *native)
@@ -54,7 +135,7 @@ void refusals_collect(struct native *native)
                 buf_printf(&name, " (%.*s)", most, one->variant);
             }
         }
-        refusals_add(native->program, one->kind % STUB_REFUSAL_KINDS, buf_cstr(&name));
+        refusals_add(native, one, buf_cstr(&name));
         buf_fini(&name);
     }
 }

@@ -187,6 +187,7 @@ static bool find_program(struct native *native, struct exec *exec)
     turn_leave(turn);
     if (err != 0) {
         printing_add(native, ENV_STDERR, buf_slice(&text));
+        refusals_note_exit(native, NOT_FOUND);
         env_exit(native->env, err == -ENOENT ? NOT_FOUND : NOT_EXECUTABLE, false);
     }
     return err == 0;

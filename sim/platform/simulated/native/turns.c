@@ -96,6 +96,7 @@ static void empty_outbox(struct native *native)
         if (native->traps != NULL && failpoints_take(native, message)) {
             continue;
         }
+        refusals_note_message(native, message);
         if (message->kind >= STUB_FILES) {
             native_files_receive(native, message);
         } else if (message->kind == STUB_PRINT) {
@@ -218,6 +219,7 @@ void native_advance(void *data)
             run_stub(native, now_ns);
         } else if (shared->state == STUB_EXITED) {
             printing_end(native);
+            refusals_note_exit(native, (int)shared->code);
             env_exit(native->env, (int)shared->code, false);
             return;
         } else {

@@ -54,10 +54,12 @@ static bool is_optional(long number)
     }
 }
 
-static void remember(enum stub_refusal_kind kind, const char *format, long value)
+static void remember(enum stub_refusal_kind kind, long error, const char *format, long value)
 {
     struct stub_refusal new = {.kind = kind, .call = (int32_t)current->registers[REG_NUMBER]};
     size_t alike = 0;
+    new.error = (int32_t)-error;
+    new.only_tests = new.call != SYS_open &&new.call != SYS_openat;
     text_format(new.variant, sizeof(new.variant), format, value);
     for (size_t i = 0; i < SHARED->refusal_count; i++) {
         const struct stub_refusal *old = &SHARED->refusals[i];
@@ -76,13 +78,13 @@ static void remember(enum stub_refusal_kind kind, const char *format, long value
 
 long call_refuse(long error, const char *format, long value)
 {
-    remember(STUB_REFUSED_FEATURE, format, value);
+    remember(STUB_REFUSED_FEATURE, error, format, value);
     return error;
 }
 
 long call_refuse_probe(long error, const char *format, long value)
 {
-    remember(STUB_REFUSED_PROBE, format, value);
+    remember(STUB_REFUSED_PROBE, error, format, value);
     return error;
 }
 
@@ -94,6 +96,6 @@ long call_absent(long number)
     if (!is_optional(number)) {
         call_missing("");
     }
-    remember(STUB_REFUSED_CALL, "", 0);
+    remember(STUB_REFUSED_CALL, -ENOSYS, "", 0);
     return -ENOSYS;
 }

@@ -49,10 +49,10 @@ static void test_the_printed_option_provides_the_file(void **state)
     char option[256];
     (void)state;
     write_script("cat \"$D/my key\" || exit 3\ntest -e $D/a || exit 4");
-    assert_int_equal(quorate(RUN "-- sh s.sh"), 7);
+    assert_int_equal(quorate(RUN "-- sh s.sh"), 6);
     assert_silent_on("ld.so");
     take_after("add --host-file ", option, sizeof(option));
-    assert_int_equal(shell("%s " RUN "--twice --host-file %s -- sh s.sh", QUORATE_BIN, option), 7);
+    assert_int_equal(shell("%s " RUN "--twice --host-file %s -- sh s.sh", QUORATE_BIN, option), 6);
     assert_says("exited with code 4");
     assert_says("the same in another process");
     assert_names("add --host-file ", "a\n");
@@ -76,14 +76,14 @@ static void test_files_in_the_output_come_first_and_then_the_newest(void **state
     char expected[1024];
     (void)state;
     write_script("cat $D/b; test -e $D/a; test -e $D/absent; test -e $D/c; exit 3");
-    assert_int_equal(quorate(RUN "--json -- sh s.sh"), 7);
+    assert_int_equal(quorate(RUN "--json -- sh s.sh"), 6);
     fmt(expected, sizeof(expected),
         "\"hidden_files\":[{\"path\":\"%s/b\",\"remedy\":\"add --host-file %s/b\"},"
         "{\"path\":\"%s/c\",\"remedy\":\"add --host-file %s/c\"},"
         "{\"path\":\"%s/a\",\"remedy\":\"add --host-file %s/a\"}]",
         hidden, hidden, hidden, hidden, hidden, hidden);
     assert_says(expected);
-    assert_int_equal(quorate("campaign t.yaml --seeds 1..2 --jobs 1 -- sh s.sh"), 7);
+    assert_int_equal(quorate("campaign t.yaml --seeds 1..2 --jobs 1 -- sh s.sh"), 6);
     assert_names("", "b");
 }
 
@@ -91,7 +91,7 @@ static void test_a_missing_directory_is_named_for_a_new_file(void **state)
 {
     (void)state;
     write_script("echo up >$D/logs/today || exit 3\nexit 4");
-    assert_int_equal(quorate(RUN "-- sh s.sh"), 7);
+    assert_int_equal(quorate(RUN "-- sh s.sh"), 6);
     assert_names("add --host-file ", "logs\n");
 }
 
@@ -116,7 +116,7 @@ static void test_a_file_in_the_users_home_is_named(void **state)
 {
     (void)state;
     write_script("cat ~/d || exit 3\nexit 4");
-    assert_int_equal(shell("HOME=%s %s " RUN "-- sh s.sh", hidden, QUORATE_BIN), 7);
+    assert_int_equal(shell("HOME=%s %s " RUN "-- sh s.sh", hidden, QUORATE_BIN), 6);
     assert_says("start the command with env HOME=");
     assert_names("for ", "d\n");
     assert_int_equal(shell("%s " RUN "-- env HOME=%s sh s.sh", QUORATE_BIN, hidden), 7);
@@ -131,7 +131,7 @@ static void test_a_hidden_file_does_not_change_the_trace_hash(void **state)
     assert_int_equal(quorate(RUN "-- sh s.sh"), 7);
     assert_silent_on("--host-file");
     take_after("trace-hash: ", hash, sizeof(hash));
-    assert_int_equal(shell("touch %s/later && %s " RUN "-- sh s.sh", hidden, QUORATE_BIN), 7);
+    assert_int_equal(shell("touch %s/later && %s " RUN "-- sh s.sh", hidden, QUORATE_BIN), 6);
     assert_names("add --host-file ", "later");
     assert_says(hash);
 }

@@ -40,11 +40,19 @@ struct installed_files {
     uint32_t data_user;         /* owns the files that the run itself has put on the disk */
     bool has_default_endpoints; /* the first ETCDCTL_ENDPOINTS yields to etcdctl's --endpoints */
     bool reports_processes;     /* to platform.watch */
+    /* True for a command that cannot work here, although it is not replaced. May be NULL. */
+    bool (*refuses)(const char *name);
     /* A member that may open the file at this path reads this text instead. NULL: there is none. */
     const char *edited_path;
     const char *edited_text;
     /* Receives each path that a program has tried to read and has not found. May be NULL. */
     void (*missed)(const struct installed_files *files, const char *path);
 };
+
+/* `files` may be NULL. */
+static inline bool installed_files_refuse(const struct installed_files *files, const char *name)
+{
+    return files != NULL && files->refuses != NULL && files->refuses(name);
+}
 
 #endif

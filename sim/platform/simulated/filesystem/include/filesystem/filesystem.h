@@ -27,6 +27,7 @@
 #include "disk/given_file.h"
 #include "fault/hidden_files.h"
 #include "fault/installed_files.h"
+#include "fault/lacks.h"
 #include "filesystem/user_files.h"
 #include "stub/files.h"
 
@@ -60,7 +61,10 @@ struct filesystem_options {
     /* Receives what STUB_FILE_NOTICE tells the stub. */
     void (*noticed)(void *data, uint64_t inode, uint32_t mask, uint32_t cookie, const char *name);
     /* Receives the name of what a call has failed for, although Linux can grant it. May be NULL. */
-    void (*refused)(void *data, enum stub_refusal_kind kind, const char *name);
+    void (*refused)(void *data, const struct stub_refusal *refusal, const char *name);
+    /* With `lacks`, receives each hidden file or missing command that the program asks for. */
+    void (*lacked)(void *data, const struct lack *lack);
+    struct lacks *lacks;
     /* Receives each path that a call has opened to write it, or whose name or mode it has changed.
      * May be NULL. */
     void (*changed)(void *data, uint32_t process, const char *path, bool is_removed);

@@ -176,6 +176,8 @@ enum stub_refusal_kind {
 struct stub_refusal {
     enum stub_refusal_kind kind;
     int32_t call;
+    int32_t error;   /* the errno with which it has failed; 0: not known */
+    bool only_tests; /* whether a file exists */
     /* Such as "for IPv6", or the path of a missing file. Empty: the whole call is missing. */
     char variant[64];
 };

@@ -1,0 +1,125 @@
+/* Makes a run undecided if a program has failed for want of something that Quorate lacks. */
+#include "fault/lacks.h"
+
+#include "journal/rule_results.h"
+#include "journal/runbook.h"
+#include "run.h"
+
+#define NAMED_MAX 3
+
+static bool is_about_safety(const struct failure *f)
+{
+    const size_t rule = rule_number(f->row);
+    return f->verdict >= VERDICT_UNSAFE || slice_eq_str(rule_parts(f->row).group, "epoch") ||
+           rule == RULE_RUNBOOK_QUORUM || rule == RULE_RUNBOOK_ONE_CLUSTER ||
+           rule == RULE_APPLICATION_NEVER || rule == RULE_APPLICATION_ASSERTION;
+}
+
+static bool blames_program(const struct failure *f)
+{
+    const struct slice group = rule_parts(f->row).group;
+    return !is_about_safety(f) && (slice_eq_str(group, "application") ||
+                                   slice_eq_str(group, "pod") || slice_eq_str(group, "runbook"));
+}
+
+/* The failure of an instance has its exact time. Pods and runbooks are checked long after they have
+ * exited. A NULL failure stands for the error of a runbook that breaks no rule. */
+static bool explains(const struct met_lack *met, const struct failure *f)
+{
+    if (f == NULL) {
+        return met->is_final;
+    }
+    if (f->instance != NULL && met->program != NULL && strcmp(f->instance, met->program) != 0) {
+        return false;
+    }
+    return met->first_ns <= f->time_ns && (met->is_lasting || lack_is_recent(met, f->time_ns) ||
+                                           (met->is_final && f->instance == NULL));
+}
+
+/* Returns the text of the failure that replaces `f`, or NULL if no lack explains it. Lowers
+ * *since_ns to the time of those lacks. */
+static const char *explanation(struct run *run, const struct failure *f, int64_t *since_ns)
+{
+    const struct lacks *lacks = run->platform->refusals.lacks;
+    const char *named[NAMED_MAX];
+    struct buf text = {.mem = run->mem};
+    size_t count = 0;
+    for (size_t i = lacks->met.count; i-- > 0 && count < NAMED_MAX;) {
+        const struct met_lack *met = &lacks->met.items[i];
+        bool is_new = explains(met, f);
+        for (size_t k = 0; k < count; k++) {
+            is_new &= strcmp(named[k], met->lack.name) != 0;
+        }
+        if (is_new) {
+            named[count++] = met->lack.name;
+            *since_ns = met->first_ns < *since_ns ? met->first_ns : *since_ns;
+            lack_describe(&met->lack, &text);
+            buf_add_u8(&text, '\n');
+        }
+    }
+    buf_add_str(&text,
+                "the program failed after it had asked for that, so neither it nor etcd is blamed");
+    return count > 0 ? buf_cstr(&text) : NULL;
+}
+
+/* Only a script that operates the members can stall the cluster. */
+static bool is_consequence(const struct run *run, const struct failure *f, int64_t since_ns)
+{
+    const size_t rule = rule_number(f->row);
+    if (rule == RULE_SIMULATOR_LACKS || is_about_safety(f) || f->time_ns < since_ns ||
+        f->instance != NULL || f->match.bug != NULL) {
+        return false;
+    }
+    return run->s->runbook || run->timeline->pods != NULL || f->verdict <= VERDICT_UNDECIDED ||
+           rule == RULE_STEP || rule == RULE_EXPECT_END || rule == RULE_EXPECT_KEY;
+}
+
+void run_drop_failure(struct run *run, size_t index)
+{
+    struct journal *journal = run->journal;
+    struct failure *f = &journal->failures.items[index];
+    journal->tally.rules[rule_number(f->row)].broken--;
+    memmove(f, f + 1, (--journal->failures.count - index) * sizeof(*f));
+}
+
+static bool has_failed_runbook(const struct journal *journal)
+{
+    const struct runbook_record *record = journal->runbook;
+    if (record == NULL || record->attempts.count == 0) {
+        return false;
+    }
+    const struct runbook_attempt *last = &record->attempts.items[record->attempts.count - 1];
+    return last->end == ATTEMPT_EXITED && last->exit_code != 0;
+}
+
+void lacks_check(struct run *run)
+{
+    struct journal *journal = run->journal;
+    int64_t since_ns = INT64_MAX;
+    if (run->platform->trouble != NULL || run->platform->refusals.lacks->met.count == 0) {
+        return;
+    }
+    for (size_t i = 0; i < journal->failures.count; i++) {
+        struct failure *f = &journal->failures.items[i];
+        const bool is_further = since_ns != INT64_MAX && f->instance == NULL;
+        const char *text = blames_program(f) && !is_further ? explanation(run, f, &since_ns) : NULL;
+        if (text != NULL) {
+            rule_broken_instead(journal, f, RULE_SIMULATOR_LACKS, text);
+            f->cause = (struct failure_cause){0};
+            f->origin = (struct failure_origin){0};
+            f->instance = NULL;
+            f->members = 0;
+        }
+    }
+    if (since_ns == INT64_MAX && has_failed_runbook(journal)) {
+        const char *text = explanation(run, NULL, &since_ns);
+        if (text != NULL) {
+            rule_broken(journal, RULE_SIMULATOR_LACKS, (struct breach){.text = text});
+        }
+    }
+    for (size_t i = journal->failures.count; i-- > 0;) {
+        if (is_consequence(run, &journal->failures.items[i], since_ns)) {
+            run_drop_failure(run, i);
+        }
+    }
+}

@@ -59,6 +59,17 @@ bool disk_take_over(struct disk *disk, const char *path, bool is_directory, cons
     return true;
 }
 
+void disk_take_over_link(const struct disk_status *file, const char *path)
+{
+    char name[NAME_BYTES_MAX + 1];
+    struct inode *dir;
+    if (names_parent(file->inode->disk, path, &dir, name) == 0 &&
+        names_entry(dir, name, false) == NULL) {
+        names_entry(dir, name, true)->hides_original = true;
+        names_add_durable(dir, name, file->inode);
+    }
+}
+
 bool disk_has_room(const struct disk_status *file, uint64_t len)
 {
     return blocks_fitting(file->inode, 0, len, false) == len;

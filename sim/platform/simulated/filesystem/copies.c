@@ -85,7 +85,7 @@ static int copy_one(struct filesystem *fs, const char *path, enum copy_depth dep
     if (err == 0 && disk_take_over(fs->disk, path, object->type == S_IFDIR, origin, &status)) {
         struct disk_attributes *own = status.attributes;
         own->mode = object->type | object_permissions(object);
-        own->access_ns = own->modify_ns = own->change_ns = FILE_SECONDS * SEC_NS;
+        own->access_ns = own->modify_ns = own->change_ns = object_seconds(fs, object) * SEC_NS;
         own->user = object->installed.user;
         own->group = object->installed.group;
         own->original_inode = object->inode;

@@ -50,7 +50,17 @@ struct user_file {
     uint32_t permissions;
     const char *target; /* of a link; NULL: it is none */
     bool is_used;
+    uint32_t user; /* in a root directory, if it has another owner than that; else 0 */
+    uint32_t group;
+    int64_t seconds;             /* its mtime; 0: no program has asked for it yet */
+    struct user_file *next_name; /* the known hard links of a file form a ring; NULL: it has none */
     uint64_t listing; /* hash of the names that an application has got; 0: it was not listed */
+};
+
+/* One of the paths that lead to a parent of the working folder. */
+struct parent_path {
+    const char *seen;
+    size_t level; /* 1: the folder's own parent */
 };
 
 struct user_files {
@@ -66,6 +76,10 @@ struct user_files {
     ARRAY(const char *) shown;    /* within hidden directories */
     struct map known;             /* struct user_file, by the hash of `seen` */
     ARRAY(struct user_file *) used;
+    struct map newest_of_size; /* struct user_file, see object_seconds */
+    struct map linked;         /* a struct user_file of each ring, by its real device and inode */
+    ARRAY(struct parent_path) parent_paths;
+    uint32_t root_owner; /* on the real machine */
     ARRAY(struct code_file *) code_files;
     const char *agent_path; /* of the code file with the agent; NULL: there is none yet */
     /* Hashes of the paths of listed directories and their entries, as keys; see user_listings.c. */
@@ -345,13 +359,28 @@ struct user_file *user_file_at(struct user_files *files, const char *seen);
  * have that name, which does not depend on the versions that links lead to. */
 struct user_file *user_file_spelled(struct user_files *files, struct user_file *file,
                                     const char *spelled);
-/* Sets the type, size and permissions. */
-void user_file_describe(struct user_file *file, const struct stat *status);
 /* True if the user's PATH has it. Unlike a lookup, this shows no hidden directory. */
 bool user_files_have_program(const struct user_files *files, const char *name);
 struct user_files *user_files_empty(struct mem *mem);
 /* Appends the name of the file for people, which is the same in every folder. */
 void user_file_title(const struct user_files *files, const struct user_file *file, struct buf *out);
+
+/* user_status.c */
+/* Sets the type, size and permissions. */
+void user_file_describe(struct user_file *file, const struct stat *status);
+/* Returns the mtime of a file that is not on the disk. */
+int64_t object_seconds(struct filesystem *fs, const struct object *object);
+/* False for installed software, whose modes, times and hard links do not show. */
+bool is_users_own(const struct user_file *file);
+
+/* user_aliases.c */
+void aliases_start(struct user_files *files);
+void aliases_note_hard_link(struct user_files *files, struct user_file *file,
+                            const struct stat *status);
+/* Replaces the path if the disk has its file under another path of the same directory. */
+void aliases_redirect(const struct filesystem *fs, struct buf *path);
+/* Gives the path the copy of the file, if that was changed under another name. */
+void aliases_link_copy(struct filesystem *fs, const char *path, const struct user_file *file);
 
 /* user_root.c */
 /* Looks at a file of a root directory for the first time. */
@@ -400,6 +429,8 @@ int64_t call_space(struct call *call);
 int64_t call_access(struct call *call);
 int64_t call_read_link(struct call *call);
 
+/* True for /tmp, /etc and the other directories whose real files are hidden. */
+bool is_hidden_top(const char *path);
 /* True if an application is not shown what the real machine has at this path. */
 bool is_hidden_path(const struct filesystem *fs, const char *path);
 

@@ -148,6 +148,9 @@ static bool is_working_folder(const struct filesystem *fs, const struct object *
 static int find_component(struct walk *walk, struct object *object)
 {
     int err = path_find(walk->fs, buf_cstr(&walk->path), object);
+    if (err == 0 && object->user_file != NULL) {
+        aliases_link_copy(walk->fs, buf_cstr(&walk->path), object->user_file);
+    }
     if (err == 0 && object->user_file != NULL && has_root(walk->fs)) {
         user_file_use(walk->fs->options.user_files, object->user_file);
     }
@@ -203,6 +206,9 @@ static int walk_along(struct walk *walk, struct slice name, bool keeps_link)
             err = require_directory(walk, part.len == 1);
         }
         err = err != 0 ? err : walk_add(walk, part);
+        if (err == 0 && walk->resolve == 0) {
+            aliases_redirect(walk->fs, &walk->path);
+        }
         if (err == 0 && part.len > 0 && walk->path.len > 0 && (is_inner || !keeps_link)) {
             err = pass(walk, is_inner, name.len > 0);
         }
@@ -247,7 +253,7 @@ int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slic
     walk.is_on_disk = slice_starts_with(name, "/") || !is_kernel_path(fs, start);
     int err = dir != NULL && name.len > 0 && name.ptr[0] != '/' ? check_start(dir, name) : 0;
     err = err != 0 ? err : walk_along(&walk, name, keeps_link);
-    if (err == 0 && keeps_link && walk.path.len > 0 && has_root(fs)) {
+    if (err == 0 && keeps_link && walk.path.len > 0 && is_application(fs)) {
         (void)find_component(&walk, &(struct object){0});
     }
     *path = take_text(&walk.path);

@@ -67,7 +67,7 @@ static int64_t describe(struct call *call, struct disk_req *req)
     status.st_size = object.type == S_IFDIR ? BLOCK_BYTES : (off_t)object.size;
     status.st_blksize = BLOCK_BYTES;
     status.st_blocks = (status.st_size + DISK_SECTOR - 1) / DISK_SECTOR;
-    status.st_atime = status.st_mtime = status.st_ctime = FILE_SECONDS;
+    status.st_atime = status.st_mtime = status.st_ctime = object_seconds(call->fs, &object);
     if (object.modified_ns != 0) {
         status.st_atim = status.st_mtim = status.st_ctim = time_of(object.modified_ns);
     }

@@ -1,7 +1,7 @@
 /* The content of the user's files: which of them applications have used, and their checksums.
  *
  * A compiled module of Python holds the time of its source, and is compiled again if the source has
- * another one. All files have one time here, so a module that is up to date shows that time, too.
+ * another one. All sources have one time here, so a module that is up to date shows that time, too.
  */
 #include <fcntl.h>
 #include <limits.h>
@@ -110,7 +110,9 @@ static void add_used(const struct user_files *files, struct buf *out)
         if (file->type == S_IFLNK) {
             checksum = hash64(file->target, strlen(file->target), S_IFLNK);
         } else if (file->type == S_IFREG) {
-            checksum = checksum_of(file) + (files->root != NULL ? file->permissions : 0);
+            const bool is_usual = file->permissions == 0644 || file->permissions == 0755;
+            checksum = checksum_of(file) + file->user +
+                       (files->root != NULL || !is_usual ? file->permissions : 0);
         }
         buf_printf(out, "%016llx ", (unsigned long long)checksum);
         user_file_title(files, file, out);

@@ -161,6 +161,8 @@ struct user_files *user_files_empty(struct mem *mem)
     struct user_files *files = mem_zalloc(mem, 1, sizeof(*files));
     files->mem = mem;
     map_init(&files->known, mem);
+    map_init(&files->newest_of_size, mem);
+    map_init(&files->linked, mem);
     map_init(&files->listed, mem);
     map_init(&files->listed_then, mem);
     buf_init(&files->listed_text, mem);
@@ -179,6 +181,7 @@ struct user_files *user_files_new(void)
     files->folder = copy(files, !has_folder ? NO_DIRECTORY : folder[1] != '\0' ? folder : "");
     files->home = copy(files, home != NULL ? home : NO_DIRECTORY);
     read_search_path(files, search_path != NULL ? search_path : "/usr/local/bin:/usr/bin:/bin");
+    aliases_start(files);
     show(files, "/etc/protocols");
     show(files, "/etc/services");
     *ARRAY_PUSH(files->mem, files->shown) = "/etc/ssl/openssl.cnf";
@@ -229,15 +232,6 @@ static bool is_leftover(const char *seen)
            strstr(seen, "-packages/") == NULL;
 }
 
-/* The user's umask does not show. */
-void user_file_describe(struct user_file *file, const struct stat *status)
-{
-    bool is_executable = (status->st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0;
-    file->type = status->st_mode & S_IFMT;
-    file->size = S_ISREG(status->st_mode) ? (uint64_t)status->st_size : 0;
-    file->permissions = is_executable || S_ISDIR(status->st_mode) ? 0755 : 0644;
-}
-
 /* A relative link within the working folder keeps its text, so it can be moved with its target. Any
  * other link leads straight to the file at which the real one ends. */
 static const char *target_of(struct user_files *files, const struct user_file *link,
@@ -258,6 +252,18 @@ static const char *target_of(struct user_files *files, const struct user_file *l
     return depth >= 0 ? copy(files, text) : link->name;
 }
 
+/* A link whose target does not exist, or is a file such as /dev/stdout, keeps its text. */
+static void examine_loose_link(struct user_files *files, struct user_file *file, const char *path)
+{
+    char text[PATH_MAX] = "";
+    if (is_users_own(file) && readlink(path, text, sizeof(text) - 1) > 0) {
+        file->real = copy(files, path);
+        file->name = file->seen;
+        file->type = S_IFLNK;
+        file->target = seen_name(files, text);
+    }
+}
+
 static void examine(struct user_files *files, struct user_file *file)
 {
     char path[PATH_MAX];
@@ -265,9 +271,16 @@ static void examine(struct user_files *files, struct user_file *file)
     struct stat link;
     struct stat status;
     real_path(files, file->seen, path);
-    if (is_leftover(file->seen) || lstat(path, &link) != 0 || realpath(path, real) == NULL ||
-        is_within_any(real, forbidden, COUNT(forbidden)) || stat(real, &status) != 0 ||
-        !(S_ISREG(status.st_mode) || S_ISDIR(status.st_mode))) {
+    if (is_leftover(file->seen) || lstat(path, &link) != 0) {
+        return;
+    }
+    if (realpath(path, real) == NULL || is_within_any(real, forbidden, COUNT(forbidden))) {
+        if (!is_within_any(path, forbidden, COUNT(forbidden))) {
+            examine_loose_link(files, file, path);
+        }
+        return;
+    }
+    if (stat(real, &status) != 0 || !(S_ISREG(status.st_mode) || S_ISDIR(status.st_mode))) {
         return;
     }
     bool is_program = path_is_within(file->seen, USER_PROGRAMS) && S_ISREG(status.st_mode);
@@ -278,6 +291,8 @@ static void examine(struct user_files *files, struct user_file *file)
     user_file_describe(file, &status);
     if (S_ISLNK(link.st_mode) || is_program) {
         file->target = target_of(files, file, path);
+    } else {
+        aliases_note_hard_link(files, file, &status);
     }
 }
 
@@ -303,7 +318,11 @@ struct user_file *user_file_spelled(struct user_files *files, struct user_file *
 {
     struct user_file *named =
         files->root == NULL && strlen(spelled) < PATH_MAX ? user_file_at(files, spelled) : NULL;
-    return named != NULL && strcmp(named->real, file->real) == 0 ? named : file;
+    if (named == NULL || strcmp(named->real, file->real) != 0) {
+        return file;
+    }
+    named->permissions = file->permissions; /* which depend on where the file really is */
+    return named;
 }
 
 static bool is_shown(const struct user_files *files, const char *path)
@@ -315,6 +334,11 @@ static bool is_shown(const struct user_files *files, const char *path)
         }
     }
     return false;
+}
+
+bool is_hidden_top(const char *path)
+{
+    return is_within_any(path, hidden, COUNT(hidden)) && strchr(path + 1, '/') == NULL;
 }
 
 bool is_hidden_path(const struct filesystem *fs, const char *path)

@@ -61,6 +61,12 @@ void root_examine(struct user_files *files, struct user_file *file)
         file->real = mem_strdup(files->mem, buf_cstr(&path), path.len);
         file->name = file->seen;
         user_file_describe(file, &status);
+        aliases_note_hard_link(files, file, &status);
+        files->root_owner = file->seen[1] == '\0' ? status.st_uid : files->root_owner;
+        if (status.st_uid != files->root_owner) {
+            file->user = status.st_uid;
+            file->group = status.st_gid;
+        }
         if ((status.st_mode & (S_IRWXG | S_IRWXO)) == 0) { /* ssh and PostgreSQL insist on that */
             file->permissions &= S_IRWXU;
         }

@@ -84,6 +84,8 @@ const char *disk_find_nearest(const struct disk *disk, const char *path,
  * no origin. Returns false if the name is taken or its parent is missing. */
 bool disk_take_over(struct disk *disk, const char *path, bool is_directory, const char *origin,
                     struct disk_status *status);
+/* Likewise for a further name of a file that was taken over. */
+void disk_take_over_link(const struct disk_status *file, const char *path);
 /* These give a file with an origin its content, which is durable. At the end it loses the origin.
  */
 bool disk_has_room(const struct disk_status *file, uint64_t len);

@@ -218,6 +218,7 @@ static int open_image(struct app_commands *apps, struct app_image *image, struct
 {
     image->root = image->path;
     image->directory = "/";
+    image->user = image->group = IMAGE_USER;
     if (check_unpacked(image, mem) != 0 ||
         (oci_bundle_is_at(image->path, mem) && oci_bundle_read(image, mem, warnings) != 0) ||
         check_root(image, mem) != 0 || check_command(apps, image, mem) != 0) {

@@ -13,7 +13,6 @@
 
 #define CONFIG_BYTES_MAX (1 << 20)
 #define VARIABLES_MAX    1024
-#define SIMULATED_USER   1000
 
 struct config {
     const char *path;
@@ -175,16 +174,15 @@ static void read_env(struct config *c, struct json_object *process, struct app_i
     }
 }
 
-static void warn_of_user(struct config *c, struct json_object *process)
+static uint32_t read_id(struct config *c, struct json_object *user, const char *key, uint32_t usual)
 {
-    struct json_object *user = member(c, process, "process.user", json_type_object);
-    struct json_object *id = json_object_object_get(user, "uid");
-    if (json_object_is_type(id, json_type_int) && json_object_get_int64(id) != SIMULATED_USER) {
-        buf_printf(c->warnings,
-                   "%s: process.user is ignored: the program has the user ID %d instead of %lld, "
-                   "and owns every file\n",
-                   c->path, SIMULATED_USER, (long long)json_object_get_int64(id));
+    struct json_object *id = json_object_object_get(user, strrchr(key, '.') + 1);
+    const int64_t number = json_object_get_int64(id);
+    if (id != NULL &&
+        (!json_object_is_type(id, json_type_int) || number < 0 || number > INT32_MAX)) {
+        refuse(c, key, "must be a number from 0 to 2147483647");
     }
+    return id != NULL ? (uint32_t)number : usual;
 }
 
 static void read_process(struct config *c, struct app_image *image)
@@ -197,7 +195,9 @@ static void read_process(struct config *c, struct app_image *image)
     image->directory = *directory != '\0' ? directory : "/";
     read_args(c, process, image);
     read_env(c, process, image);
-    warn_of_user(c, process);
+    struct json_object *user = member(c, process, "process.user", json_type_object);
+    image->user = read_id(c, user, "process.user.uid", IMAGE_USER);
+    image->group = read_id(c, user, "process.user.gid", image->user);
 }
 
 /* True for the places at which the simulator has its own files, like a container runtime. */

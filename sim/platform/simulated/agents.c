@@ -24,7 +24,7 @@ static struct simulated_agent *own_of(struct agent *agent)
     return container_of(agent, struct simulated_agent, agent);
 }
 
-static const struct installation *installation_of(const struct machine *machine)
+static struct installation *installation_of(const struct machine *machine)
 {
     return ((const struct simulated_machine *)machine)->installation;
 }
@@ -157,21 +157,20 @@ static void install(struct machine *machine, const struct installed_files *files
                     void (*began)(struct agent *agent, void *data), void *data)
 {
     struct installation *installation = mem_alloc(machine->platform->mem, sizeof(*installation));
-    *installation =
-        (struct installation){{files, on_wrote, on_take, on_ended, machine->platform}, began, data};
+    *installation = (struct installation){
+        {files, on_wrote, on_take, on_ended, machine->platform, NULL}, began, data};
     ((struct simulated_machine *)machine)->installation = installation;
 }
 
-bool machine_has_users(const struct machine *machine)
+bool machine_is_operated(const struct machine *machine)
 {
     const struct installation *installation = installation_of(machine);
-    return installation != NULL && installation->native.files->has_root_user;
+    return installation != NULL && !installation->native.files->is_container;
 }
 
 void agents_note_start(struct simulated_task *t)
 {
-    if (t->is_application ? installation_of(t->task.machine) != NULL
-                          : machine_has_users(t->task.machine)) {
+    if (installation_of(t->task.machine) != NULL) {
         native_install(t->node, &installation_of(t->task.machine)->native);
     }
 }

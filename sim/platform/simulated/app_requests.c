@@ -84,7 +84,7 @@ static bool is_to_client_port(const struct simulated *sim, const struct native_c
 static void refuse_own_port(const struct simulated *sim, const struct native_connection *c)
 {
     struct machine *machine = app_task_of(sim, c)->task.machine;
-    if (c->remote_port == PLAINTEXT_CLIENT_PORT && machine_has_users(machine) &&
+    if (c->remote_port == PLAINTEXT_CLIENT_PORT && machine_is_operated(machine) &&
         is_to_client_port(sim, c)) {
         char text[256];
         fmt(text, sizeof(text),
@@ -229,7 +229,7 @@ static void on_ended(struct native_tap *tap, struct native_connection *c)
     struct simulated *sim = container_of(tap, struct simulated, applications_tap);
     struct app_connection *own = app_connection_of(sim, c);
     struct machine *machine = app_task_of(sim, c)->task.machine;
-    if (!sim->detached && c->is_encrypted && machine_has_users(machine) &&
+    if (!sim->detached && c->is_encrypted && machine_is_operated(machine) &&
         is_to_client_port(sim, c)) {
         char text[256];
         fmt(text, sizeof(text),

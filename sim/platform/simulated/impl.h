@@ -42,7 +42,7 @@ struct simulated {
 struct simulated_machine {
     struct machine machine;
     struct host *host;
-    const struct installation *installation; /* see agents.c; NULL: none */
+    struct installation *installation; /* see agents.c; NULL: none */
 };
 
 /* What shows that the state of a member may have changed; see idle_polls.c. Each sign counts until
@@ -101,7 +101,7 @@ extern const struct agent_ops simulated_agents;
 /* To be called right after the start of an application. */
 void agents_note_start(struct simulated_task *t);
 /* True for the machines of a runbook. */
-bool machine_has_users(const struct machine *machine);
+bool machine_is_operated(const struct machine *machine);
 
 /* app_requests.c */
 struct native_tap *app_requests_tap(struct simulated *sim);

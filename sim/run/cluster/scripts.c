@@ -1,5 +1,6 @@
 #include "scripted.h"
 
+#include "fault/installed_files.h"
 #include "target/target.h"
 
 #define COLLECTOR_VARIABLES 2
@@ -109,6 +110,9 @@ bool member_launch(struct member *m, const struct member_launch *launch)
     given_listeners_add(m, launch, &given, vars, args + launch->arg_count);
     given_data_examine(m, &m->view->flags);
     m->scripted->launch = *launch;
+    if (m->scripted->files != NULL) {
+        m->scripted->files->member_user = launch->user;
+    }
     if (launch->directory != NULL) {
         m->scripted->launch.directory =
             journal_shared(m->cluster->journal, slice_str(launch->directory));

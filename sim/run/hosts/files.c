@@ -83,7 +83,7 @@ void files_note_binary(struct host *host, const struct member_launch *launch)
     }
 }
 
-static void add_binaries(struct host *host)
+void files_add_binaries(struct host *host)
 {
     const struct target *target = host->journal->options.target;
     add_binary(host, "etcd", target->path);
@@ -254,9 +254,6 @@ static void add_server_files(struct host *host)
     if (!slice_starts_with(slice_str(host->hosts->spec.data_dir), ETCD_HOME "/")) {
         add_data_directory(host, host->hosts->spec.data_dir);
     }
-    add_hardware_address(host);
-    files_add(host, "/etc/hostname", INSTALLED_TEXT,
-              journal_text(host->journal, "%s\n", host->machine->name));
     files_add(host, "/etc/debian_version", INSTALLED_TEXT, "12.0\n");
     files_add(
         host, "/etc/os-release", INSTALLED_TEXT,
@@ -273,9 +270,18 @@ static void add_server_files(struct host *host)
     add_settings(host);
 }
 
-void files_install(struct host *host)
+void files_install_base(struct host *host)
 {
     host->files.has_root_user = true;
+    host->files.starts_as_init = host->member != NULL || host->files.is_container;
+    add_hardware_address(host);
+    files_add(host, "/etc/hostname", INSTALLED_TEXT,
+              journal_text(host->journal, "%s\n", host->machine->name));
+}
+
+void files_install(struct host *host)
+{
+    files_install_base(host);
     host->files.has_default_endpoints = host->member == NULL;
     programs_install(host);
     if (host->member != NULL) {
@@ -284,6 +290,6 @@ void files_install(struct host *host)
     certificates_install(host);
     if (host->member != NULL ||
         app_commands_image(&host->journal->options.apps, slice_str("")) == NULL) {
-        add_binaries(host);
+        files_add_binaries(host);
     }
 }

@@ -50,7 +50,6 @@ static bool may_start(struct member *m, const struct member_launch *launch, void
     }
     files_note_binary(host, launch);
     host->member_unit = u;
-    host->files.member_user = launch->user;
     if (u != NULL) {
         u->has_member = true;
     } else {

@@ -31,7 +31,7 @@ struct host {
     struct hosts *hosts;
     struct mem *mem;
     struct journal *journal;
-    struct member *member; /* NULL: this is the operator's machine */
+    struct member *member; /* NULL: the operator's machine, or one of containers.c */
     struct machine *machine;
     struct installed_files files;
     struct words users; /* that logins have named */
@@ -99,6 +99,8 @@ extern const char ansible_plugin[]; /* the text of ansible_plugin.py */
 
 /* programs.c */
 void programs_install(struct host *host);
+/* True for the tools of containers, clouds and firewalls. */
+bool programs_is_refused(const char *name);
 void program_begin(struct host *host, struct agent *agent);
 /* Ends the run as undecided. The text names what is not supported, and may say what to do. */
 void host_refuse(const struct host *host, const char *text);
@@ -115,6 +117,10 @@ void program_exec(struct program *p, const char *const *args);
 
 /* files.c */
 void files_install(struct host *host);
+/* What the machines of runbooks, pods and images all have. */
+void files_install_base(struct host *host);
+/* Installs etcd, etcdctl and etcdutl of the tested version. */
+void files_add_binaries(struct host *host);
 /* The result is valid until the next file is added. */
 struct installed_file *files_add(struct host *host, const char *path, enum installed_kind kind,
                                  const char *text);

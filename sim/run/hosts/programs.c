@@ -121,6 +121,17 @@ void programs_install(struct host *host)
     }
 }
 
+bool programs_is_refused(const char *name)
+{
+    for (size_t i = 0; i < COUNT(programs); i++) {
+        if (word_is_in(name, programs[i].names)) {
+            return programs[i].run == run_container_tool || programs[i].run == run_firewall ||
+                   programs[i].run == run_unsupported;
+        }
+    }
+    return false;
+}
+
 void program_begin(struct host *host, struct agent *agent)
 {
     const char *slash = strrchr(agent->program, '/');
@@ -146,7 +157,8 @@ void host_refuse(const struct host *host, const char *text)
 {
     struct buf shown = {.mem = host->mem};
     buf_printf(&shown, "on %s, ",
-               host->member != NULL ? host->member->spec->name : "the operator's machine");
+               host->member != NULL || host->files.is_container ? host->machine->name
+                                                                : "the operator's machine");
     text_printable(&shown, slice_str(text));
     machine_refuse(host->machine, buf_cstr(&shown));
 }

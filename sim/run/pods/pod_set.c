@@ -1,7 +1,5 @@
 /* What a StatefulSet and its headless service give to pods: replicas, variables and names. */
 #include "base/each.h"
-#include "base/macros.h"
-#include "platform/agent.h"
 #include "pods/pods.h"
 #include "target/target.h"
 
@@ -15,28 +13,6 @@ static bool has_flags(const struct scenario *s)
         count += s->steps[i].action.flags.count;
     }
     return count > 0;
-}
-
-/* Puts the etcd under test and its tools into the PATH of pods that have no image. */
-static const struct installed_files *list_binaries(struct timeline *t)
-{
-    const struct target *target = t->journal->options.target;
-    const char *const paths[] = {target->path, target_etcdctl(target, t->mem),
-                                 target_tool(target, TOOL_RESTORE, t->mem)};
-    struct installed_files *files = mem_zalloc(t->mem, 1, sizeof(*files));
-    if (app_commands_image(&t->journal->options.apps, slice_str(POD_IMAGE_NAME)) != NULL) {
-        return NULL;
-    }
-    for (size_t i = 0; i < COUNT(paths); i++) {
-        if (paths[i] != NULL) {
-            const char *name = i == 0 ? "/etcd" : strrchr(paths[i], '/');
-            *PUSH(t, files->list) =
-                (struct installed_file){.path = journal_text(t->journal, "/path%s", name),
-                                        .kind = INSTALLED_BINARY,
-                                        .text = paths[i]};
-        }
-    }
-    return files;
 }
 
 void pods_make(struct timeline *t)
@@ -54,15 +30,11 @@ void pods_make(struct timeline *t)
             t->journal, NOT_DONE_DROPPED, 0,
             "members run without the scenario's `flags`; only --start-command configures them");
     }
-    const struct installed_files *binaries = list_binaries(t);
     for (size_t i = 0; i < t->member_count; i++) {
         struct member *m = &t->members[i];
         t->pods->replicas |= m->spec->listed ? bit(i) : 0;
         if (m->host != NULL) {
             pod_init(&t->pods->all[i], t, m);
-        }
-        if (m->host != NULL && binaries != NULL) {
-            machine_install(m->host, binaries, NULL, NULL);
         }
     }
     pods_publish(t);
@@ -118,6 +90,9 @@ void pod_configure(struct pod *pod)
         set_default(pod, "QUORATE_DOMAIN", t->s->pod_domain);
     }
     set_default(pod, "PYTHONUNBUFFERED", "1");
+    ARRAY_EACH (variable, journal->options.target->variables) {
+        set_default(pod, variable->name, variable->value);
+    }
     for (size_t i = 0; image != NULL && i < image->env.count; i++) {
         set_default(pod, image->env.items[i].name, image->env.items[i].value);
     }

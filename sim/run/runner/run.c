@@ -194,6 +194,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     run->hosts = run->s->runbook && journal_can(run->journal, RUNS_RUNBOOKS)
                      ? hosts_new(run->timeline)
                      : NULL;
+    containers_install(run->timeline);
     run->checkers = checkers_new(run->journal, checker_table);
     if (run->nemesis != NULL) {
         nemesis_attach(run->nemesis, run->timeline);

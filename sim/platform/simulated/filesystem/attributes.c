@@ -48,7 +48,8 @@ void object_begin(struct filesystem *fs, const struct object *object, uint32_t m
 {
     struct disk_attributes *own = object->on_disk.attributes;
     own->mode = mode;
-    own->user = own->group = fs->user;
+    own->user = fs->user;
+    own->group = group_of(fs, fs->user);
     own->access_ns = own->modify_ns = own->change_ns = now_ns(fs);
 }
 

@@ -86,8 +86,8 @@ static int copy_one(struct filesystem *fs, const char *path, enum copy_depth dep
         struct disk_attributes *own = status.attributes;
         own->mode = object->type | object_permissions(object);
         own->access_ns = own->modify_ns = own->change_ns = object_seconds(fs, object) * SEC_NS;
-        own->user = object->installed.user;
-        own->group = object->installed.group;
+        own->user = object_ownership(fs, object).user;
+        own->group = object_ownership(fs, object).group;
         own->original_inode = object->inode;
     }
     if (err == 0 && (object->type == S_IFLNK || (object->type == S_IFREG && depth == COPY_WHOLE))) {

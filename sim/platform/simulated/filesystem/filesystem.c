@@ -53,6 +53,13 @@ static const struct {
 #undef KIND
 };
 
+static void begin_directory(struct filesystem *fs, const struct object *object, uint32_t mode)
+{
+    fs->user = first_user(fs);
+    object_begin(fs, object, S_IFDIR | mode);
+    fs->user = 0;
+}
+
 /* What lies below the disk at this path still shows in the directory. A link of a root directory
  * stays. */
 static void add_directory(struct filesystem *fs, const char *path, uint32_t mode)
@@ -67,7 +74,7 @@ static void add_directory(struct filesystem *fs, const char *path, uint32_t mode
     if (disk_status(fs->disk, path, &status) && status.is_directory &&
         status.attributes->mode == 0) {
         object = object_on_disk(status);
-        object_begin(fs, &object, S_IFDIR | mode);
+        begin_directory(fs, &object, mode);
         status.attributes->is_in_memory = stub_device_of(path) != STUB_DEVICE_DISK;
     }
 }
@@ -107,7 +114,7 @@ struct filesystem *filesystem_new(const struct filesystem_options *options)
     struct disk_status root;
     if (has_root_user(fs) && disk_status(fs->disk, "/", &root)) {
         const struct object object = object_on_disk(root);
-        object_begin(fs, &object, S_IFDIR | 0755);
+        begin_directory(fs, &object, 0755);
     }
     if (options->user_files != NULL) {
         add_directory(fs, USER_HOME, has_root_user(fs) ? 0755 : 0700);

@@ -8,6 +8,7 @@
  *   lower.c       the tree below the disk       copies.c   copy on write
  *   given.c       certificates                  installed.c  files that the run supplies
  *   owners.c      users and their permissions
+ *   named_files.c  the files below the disk that a member needs
  */
 #ifndef FILESYSTEM_IMPL_H
 #define FILESYSTEM_IMPL_H
@@ -196,6 +197,16 @@ static inline bool has_root(const struct filesystem *fs)
 static inline bool has_root_user(const struct filesystem *fs)
 {
     return fs->options.installed != NULL && fs->options.installed->has_root_user;
+}
+
+static inline uint32_t first_user(const struct filesystem *fs)
+{
+    return has_root_user(fs) ? fs->options.installed->first_user : 0;
+}
+
+static inline uint32_t group_of(const struct filesystem *fs, uint32_t user)
+{
+    return has_root_user(fs) && user == first_user(fs) ? fs->options.installed->first_group : user;
 }
 
 /* filesystem.c */

@@ -1,5 +1,5 @@
-/* Who owns a file, and who may use it. Only the machines of a runbook have several users. On all
- * others, each program has the permissions of the owner. */
+/* Who owns a file, and who may use it. Only the machines of runbooks, pods and images have several
+ * users. On all others, each program has the permissions of the owner. */
 #include <sys/inotify.h>
 #include <unistd.h>
 
@@ -15,6 +15,16 @@ struct ownership object_ownership(const struct filesystem *fs, const struct obje
         result.group = own->group;
     } else if (object->source == SOURCE_DISK && has_root_user(fs)) {
         result.user = result.group = fs->options.installed->data_user;
+        if (object->type == S_IFDIR && fs->options.installed->is_container) {
+            result.permissions = 0755; /* a volume, or a directory above one */
+        }
+    } else if (object->can_be_copied && first_user(fs) != 0) {
+        /* Unpacking an image without root loses its owners. */
+        result.user = first_user(fs);
+        result.group = group_of(fs, result.user);
+    } else if (object->user_file != NULL) {
+        result.user = object->user_file->user;
+        result.group = object->user_file->group;
     }
     return result;
 }
@@ -29,10 +39,10 @@ bool object_allows(const struct filesystem *fs, const struct object *object, uin
     if (fs->user == 0) {
         const bool can_run = object->type == S_IFDIR || (own.permissions & 0111) != 0;
         granted = (can_run ? X_OK : 0) | R_OK | (object_can_change(object) ? W_OK : granted);
-    } else if (object->user_file != NULL) {
-        granted &= ~(uint32_t)W_OK; /* the modes on the real machine must not matter */
+    } else if (object->user_file != NULL && !has_root(fs)) {
+        granted &= ~(uint32_t)W_OK; /* the owners on the real machine must not matter */
     } else if (fs->user != own.user) {
-        granted = fs->user == own.group ? own.permissions >> 3 : own.permissions;
+        granted = group_of(fs, fs->user) == own.group ? own.permissions >> 3 : own.permissions;
     }
     return (wanted & ~granted) == 0;
 }
@@ -54,7 +64,8 @@ int64_t call_change_owner(struct call *call)
     const struct ownership before = object_ownership(fs, &object);
     const uint32_t user = args[1] != -1 ? (uint32_t)args[1] : before.user;
     const uint32_t group = args[2] != -1 ? (uint32_t)args[2] : before.group;
-    const bool gives_away = user != before.user || (group != before.group && group != fs->user);
+    const bool gives_away =
+        user != before.user || (group != before.group && group != group_of(fs, fs->user));
     if (!caller_owns(fs, &object) || (fs->user != 0 && gives_away)) {
         return -EPERM;
     }

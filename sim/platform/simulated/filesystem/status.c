@@ -61,6 +61,7 @@ static int64_t describe(struct call *call, struct disk_req *req)
     status.st_uid = status.st_gid = object_can_change(&object) ? OWNER : 0;
     if (has_root_user(call->fs)) {
         const struct ownership own = object_ownership(call->fs, &object);
+        status.st_mode = object.type | own.permissions;
         status.st_uid = own.user;
         status.st_gid = own.group;
     }

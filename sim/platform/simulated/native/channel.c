@@ -3,7 +3,7 @@
 #include "base/turn.h"
 #include "socket.h"
 
-void native_install(struct node *node, const struct native_installation *installation)
+void native_install(struct node *node, struct native_installation *installation)
 {
     ((struct native *)node_attached(node))->installation = installation;
 }

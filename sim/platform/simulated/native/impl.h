@@ -67,8 +67,8 @@ struct native {
     uint64_t variable_value;
     struct user_files *user_files; /* those of the program, or of its root directory */
     const char *directory;         /* the first working directory in a root; NULL: it has none */
-    const struct native_installation *installation; /* NULL: none */
-    const char *server_path;                        /* see native_expect_server; NULL: none */
+    struct native_installation *installation; /* NULL: none */
+    const char *server_path;                  /* see native_expect_server; NULL: none */
     struct files *files;
     struct node_traps *traps; /* NULL: the run has no failpoints */
     size_t refusal_count;     /* of the stub's refusals that have been noted */
@@ -183,6 +183,9 @@ bool stand_in_recognises(const struct native *native, const char *path,
                          const struct stub_program *program);
 /* Receives STUB_SERVER_EXEC and STUB_SERVER_SIGNAL. */
 void stand_in_report(struct native *native, const struct stub_message *message);
+
+/* Tells the stand-in of a member that this has opened or closed a listener. */
+void stand_in_note_port(const struct native *member, uint32_t address, uint16_t port, bool listens);
 
 /* failpoints.c */
 /* To be called before the stub loads a program. */

@@ -12,6 +12,7 @@
 struct listener {
     struct native *native;
     int64_t id;
+    uint32_t address;
     uint16_t port;
     struct env_listener handle;
     struct list waiting;
@@ -66,6 +67,7 @@ static int open_listener(struct native *native, int64_t id, uint32_t address, ui
     *listener = (struct listener){
         .native = native,
         .id = id,
+        .address = address,
         .port = port,
         .handle = {.incoming = on_incoming, .closed = on_listener_closed, .data = listener}};
     list_init(&listener->waiting);
@@ -77,6 +79,7 @@ static int open_listener(struct native *native, int64_t id, uint32_t address, ui
     }
     map_put(&native->listeners, (uint64_t)id, listener);
     address_note_listener(native, address, port);
+    stand_in_note_port(native, address, port, true);
     return 0;
 }
 
@@ -103,6 +106,7 @@ static void close_listener(struct listener *listener)
     list_each_safe (it, &listener->waiting) {
         connection_close(container_of(it, struct connection, link));
     }
+    stand_in_note_port(listener->native, listener->address, listener->port, false);
     env_listener_close(listener->native->env, &listener->handle);
 }
 

@@ -8,6 +8,9 @@
 #include "impl.h"
 
 #define SERVER_NAME "etcd"
+/* The listeners that Quorate adds for its own clients, which a real member lacks. */
+#define OWN_PORT_FIRST 61379
+#define OWN_PORT_LAST  61380
 
 void native_expect_server(struct node *node, const char *path)
 {
@@ -56,6 +59,10 @@ static void report_exec(struct native *native, const struct stub_message *messag
         .other_binary = is_tested_server(native, program) ? NULL : program->path,
         .wants_log = message->args[4] != 0};
     filesystem_hold_program(native_filesystem(native), exec.process, path);
+    if (native->installation != NULL) {
+        native->installation->starter = native->node;
+    }
+    filesystem_share_named(native_filesystem(native), message->args[2], exec.text);
     options->server_executed(native->node, &exec, options->data);
 }
 
@@ -92,4 +99,19 @@ void native_stand_in_log(struct node *node, uint32_t process, struct slice text)
 void native_stand_in_exit(struct node *node, uint32_t process, int code)
 {
     post(node, STUB_SERVER_EXIT, process, 0)->args[1] = code;
+}
+
+void stand_in_note_port(const struct native *member, uint32_t address, uint16_t port, bool listens)
+{
+    struct node *starter = member->installation != NULL ? member->installation->starter : NULL;
+    if (starter == NULL || node_attached(starter) == NULL || native_is_application(member) ||
+        (port >= OWN_PORT_FIRST && port <= OWN_PORT_LAST)) {
+        return;
+    }
+    struct turn *turn = turn_enter(NULL);
+    struct stub_message *message = post(starter, STUB_SERVER_PORT, 0, 0);
+    message->args[1] = address;
+    message->args[2] = port;
+    message->args[3] = listens;
+    turn_leave(turn);
 }

@@ -104,10 +104,15 @@ static void describe(struct native *native, const struct exec *exec, struct stub
     failpoints_load(native, exec->program);
     start->has_open_input = native->reader != NULL || native->keeps_input_open;
     start->is_application = program->user_files != NULL;
-    start->is_root = native->user_files != NULL && native->installation != NULL &&
-                     native->installation->files->has_root_user;
-    start->reports_processes = start->is_application && native->installation != NULL &&
-                               native->installation->files->reports_processes;
+    if (native->user_files != NULL && native->installation != NULL) {
+        const struct installed_files *files = native->installation->files;
+        start->has_users = files->has_root_user;
+        start->user = files->first_user;
+        start->group = files->first_group;
+        start->has_sudo = !files->is_container || native->user_files == program->user_files;
+        start->reports_processes = files->reports_processes;
+        start->is_init = files->starts_as_init;
+    }
     start->variable_address = native->variable_address;
     start->variable_value = native->variable_value;
     fmt(start->host_name, sizeof(start->host_name), "%s", host_name(host));

@@ -81,6 +81,7 @@ bool is_proc_file(const struct file *file);
 uint32_t proc_type(uint64_t found);
 /* Returns the type with the permissions. */
 uint32_t proc_mode(uint64_t found);
+int proc_owner(uint64_t found);
 /* Returns the path for which a link of /proc stands. */
 struct path proc_follow(uint64_t found);
 long proc_open(uint64_t found, int flags);

@@ -9,7 +9,8 @@
 #include "thread.h"
 
 /* Describes a file that the supervisor does not know. */
-static long give_status(long to, uint64_t inode, uint32_t mode, bool is_on_disk, uint32_t device)
+static long give_status(long to, uint64_t inode, uint32_t mode, bool is_on_disk, uint32_t device,
+                        int user)
 {
     struct stat status;
     memset(&status, 0, sizeof(status));
@@ -18,7 +19,8 @@ static long give_status(long to, uint64_t inode, uint32_t mode, bool is_on_disk,
     status.st_nlink = 1;
     status.st_rdev = device;
     status.st_mode = mode;
-    status.st_uid = status.st_gid = USER;
+    status.st_uid = (uid_t)user;
+    status.st_gid = (gid_t)group_of(user);
     status.st_blksize = PAGE;
     file_give(to, &status, sizeof(status));
     return 0;
@@ -38,13 +40,15 @@ static long get_status(struct path path, long to)
     const struct file *file = path.file;
     const uint32_t terminal = terminals_find(&path);
     if (terminal != 0) {
-        return give_status(to, terminal, S_IFCHR | 0620, false, terminal);
+        return give_status(to, terminal, S_IFCHR | 0620, false, terminal, USER);
     }
     if (path.in_proc != 0) {
-        return give_status(to, 2 * path.in_proc, proc_mode(path.in_proc), false, 0);
+        return give_status(to, 2 * path.in_proc, proc_mode(path.in_proc), false, 0,
+                           proc_owner(path.in_proc));
     }
     if (file != NULL && path.dir == 0) {
-        return give_status(to, file_inode(file), file->type | 0600, file->inode % 2 != 0, 0);
+        return give_status(to, file_inode(file), file->type | 0600, file->inode % 2 != 0, 0,
+                           proc_owner(proc_number(file)));
     }
     return path_ask(STUB_FILE_STAT, file != NULL ? path_of_file(path.file) : path, NULL, ARGS(to),
                     got_status);
@@ -179,10 +183,10 @@ static long refuse(const long *args, const struct stub_message *answer)
 /* `ids` are the user and the group. */
 static long change_owner(struct path path, const long *ids)
 {
-    if (SHARED->start.is_root && !is_in_stub_only(&path)) {
+    if (SHARED->start.has_users && !is_in_stub_only(&path)) {
         return path_ask(STUB_FILE_CHANGE_OWNER, path, NULL, ARGS((int)ids[0], (int)ids[1]), NULL);
     }
-    for (int i = 0; i < 2 && !SHARED->start.is_root; i++) {
+    for (int i = 0; i < 2 && !SHARED->start.has_users; i++) {
         if ((int)ids[i] != USER && (int)ids[i] != -1) {
             return is_in_stub_only(&path)
                        ? -EPERM

@@ -138,8 +138,8 @@ static uint64_t write_stack(const struct image *program, const struct image *lin
         CPU_AUXILIARY,
         {AT_UID, USER},
         {AT_EUID, USER},
-        {AT_GID, USER},
-        {AT_EGID, USER},
+        {AT_GID, GROUP},
+        {AT_EGID, GROUP},
         {AT_SECURE, 0},
         {AT_NULL, 0},
     };

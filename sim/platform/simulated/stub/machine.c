@@ -10,12 +10,27 @@
 
 #define ONLY_USER 1000
 
-int user_id(void)
+int user_of(const struct process *process)
 {
-    if (!SHARED->start.is_root) {
+    if (!SHARED->start.has_users) {
         return ONLY_USER;
     }
-    return current != NULL && current->process != NULL ? (int)current->process->heritage.user : 0;
+    return (int)(process != NULL ? process->heritage.user : SHARED->start.user);
+}
+
+int user_id(void)
+{
+    return user_of(current != NULL ? current->process : NULL);
+}
+
+int group_of(int user)
+{
+    return user == (int)SHARED->start.user ? (int)SHARED->start.group : user;
+}
+
+static bool may_change_groups(void)
+{
+    return SHARED->start.has_users && (SHARED->start.has_sudo || SHARED->start.user == 0);
 }
 
 static long get_names(struct utsname *names)
@@ -52,34 +67,53 @@ static long get_random(void *bytes, size_t len, int flags)
     return (long)len;
 }
 
-static long get_users(const long *places)
+static long get_users(const long *places, int id)
 {
     for (int i = 0; i < 3; i++) {
-        *(uint32_t *)places[i] = USER;
+        *(uint32_t *)places[i] = (uint32_t)id;
     }
     return 0;
 }
 
-/* A process can only keep its user and its group; -1 keeps them, too. On a machine that has users,
- * it may ask for any. */
-static long set_users(const long *ids, int count)
+/* -1 keeps an ID, too. */
+static bool keeps_id(const long *ids, int count, int own)
 {
-    for (int i = 0; i < count && !SHARED->start.is_root; i++) {
-        if ((int)ids[i] != USER && (int)ids[i] != -1) {
-            return -EPERM;
+    for (int i = 0; i < count; i++) {
+        if ((int)ids[i] != own && (int)ids[i] != -1) {
+            return false;
         }
     }
+    return true;
+}
+
+/* The group follows from the user. */
+static long set_groups(const long *ids, int count)
+{
+    return may_change_groups() || keeps_id(ids, count, GROUP) ? 0 : -EPERM;
+}
+
+/* Of the real, the effective and the saved user, only the effective one shows. */
+static long become_user(const long *ids, int count)
+{
+    struct process_heritage *own = &current->process->heritage;
+    const int effective = (int)ids[count > 1 ? 1 : 0];
+    if (!SHARED->start.has_users || (own->has_left_root && !SHARED->start.has_sudo)) {
+        return keeps_id(ids, count, USER) ? 0 : -EPERM;
+    }
+    if (effective != -1) {
+        own->user = (uint32_t)effective;
+        own->has_left_root = effective > 0 && (int)ids[0] > 0 && (int)ids[count - 1] > 0;
+    }
     return 0;
 }
 
-/* Of the real, the effective and the saved user, only the effective one counts. */
-static long become_user(const long *ids, int count)
+/* Entry scripts drop their user with `chroot --userspec=USER /`. */
+static long change_root(const char *path)
 {
-    const int effective = (int)ids[count > 1 ? 1 : 0];
-    if (SHARED->start.is_root && effective != -1) {
-        current->process->heritage.user = (uint32_t)effective;
+    if (USER != 0) {
+        return -EPERM;
     }
-    return set_users(ids, count);
+    return strcmp(path, "/") == 0 ? 0 : call_refuse(-EPERM, "to another directory than /", 0);
 }
 
 static long get_capabilities(struct __user_cap_header_struct *header,
@@ -111,21 +145,21 @@ long machine_call(long number, const long *args)
     case SYS_getrandom: return get_random((void *)args[0], (size_t)args[1], (int)args[2]);
     case SYS_getuid:
     case SYS_geteuid:
+    case SYS_setfsuid: return USER;
     case SYS_getgid:
-    case SYS_setfsuid:
     case SYS_setfsgid:
-    case SYS_getegid: return USER;
-    case SYS_getresuid:
-    case SYS_getresgid: return get_users(args);
+    case SYS_getegid: return GROUP;
+    case SYS_getresuid: return get_users(args, USER);
+    case SYS_getresgid: return get_users(args, GROUP);
     case SYS_setuid: return become_user(args, 1);
-    case SYS_setgid: return set_users(args, 1);
+    case SYS_setgid: return set_groups(args, 1);
     case SYS_setreuid: return become_user(args, 2);
-    case SYS_setregid: return set_users(args, 2);
+    case SYS_setregid: return set_groups(args, 2);
     case SYS_setresuid: return become_user(args, 3);
-    case SYS_setresgid: return set_users(args, 3);
-    case SYS_chroot:
+    case SYS_setresgid: return set_groups(args, 3);
+    case SYS_chroot: return change_root((const char *)args[0]);
     case SYS_sethostname: return -EPERM;
-    case SYS_setgroups: return SHARED->start.is_root ? 0 : -EPERM;
+    case SYS_setgroups: return may_change_groups() ? 0 : -EPERM;
     case SYS_capget: return get_capabilities((void *)args[0], (void *)args[1]);
     case SYS_capset: return set_capabilities((void *)args[0], (void *)args[1]);
     case SYS_uname: return get_names((void *)args[0]);

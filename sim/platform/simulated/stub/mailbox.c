@@ -102,6 +102,8 @@ void mail_receive(void)
             stopping_signal((int)message->args[0]);
         } else if (message->kind == STUB_SERVER_LOG || message->kind == STUB_SERVER_EXIT) {
             stand_in_receive(message);
+        } else if (message->kind == STUB_SERVER_PORT) {
+            stand_in_mirror_port(message);
         } else if (message->kind >= STUB_FILES) {
             files_receive(message);
         } else if (message->kind == STUB_DATAGRAM) {

@@ -38,6 +38,11 @@ uint32_t proc_type(uint64_t found)
     return proc_entries[place_of(found)].type;
 }
 
+int proc_owner(uint64_t found)
+{
+    return user_of(process_of(found));
+}
+
 uint32_t proc_mode(uint64_t found)
 {
     uint32_t type = proc_type(found);

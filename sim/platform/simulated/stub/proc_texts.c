@@ -40,11 +40,6 @@ static const char *state_of(const struct process *process)
                                          : "S (sleeping)";
 }
 
-static long parent_of(const struct process *process)
-{
-    return process->parent != NULL ? process->parent->id : 1;
-}
-
 static long count_threads(const struct process *process)
 {
     long count = 0;
@@ -64,7 +59,7 @@ static size_t write_stat(char *out, const struct process *process)
     terminals_describe(process, &terminal, &foreground);
     return WRITE("%d (%s) %s %d %d %d %d %d 0 0 0 0 0 %d 0 %d 0 %d %d %d 0 %d 268435456 8192 "
                  "18446744073709551615 0 0 %d 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n",
-                 (long)process->id, name_of(process), state, parent_of(process),
+                 (long)process->id, name_of(process), state, process_parent_id(process),
                  (long)process->group, (long)process->session, terminal, foreground,
                  process->cpu_ns / TICK_NS, process->children_cpu_ns / TICK_NS, 20 + nice, nice,
                  count_threads(process), process->start_ns / TICK_NS, STACK_END - PAGE);
@@ -100,11 +95,14 @@ static size_t write_signal_states(char *out, const struct process *process)
 
 static size_t write_status(char *out, const struct process *process)
 {
+    const long user = user_of(process);
+    const long group = group_of((int)user);
     size_t len = WRITE("Name:\t%s\nState:\t%s\nTgid:\t%d\nPid:\t%d\nPPid:\t%d\nTracerPid:\t0\n"
-                       "Uid:\t1000\t1000\t1000\t1000\nGid:\t1000\t1000\t1000\t1000\n"
+                       "Uid:\t%d\t%d\t%d\t%d\nGid:\t%d\t%d\t%d\t%d\n"
                        "VmSize:\t262144 kB\nVmRSS:\t32768 kB\nThreads:\t%d\n",
                        name_of(process), state_of(process), (long)process->id, (long)process->id,
-                       parent_of(process), count_threads(process));
+                       process_parent_id(process), user, user, user, user, group, group, group,
+                       group, count_threads(process));
     len += write_signal_states(out + len, process);
     return len + text_format(out + len, PROC_TEXT_MAX - len,
                              "voluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n");

@@ -116,7 +116,8 @@ struct process {
     struct origin origins[SIGNALS + 1];
     /* A child gets copies of the rest. */
     struct process_heritage {
-        uint32_t user; /* on a machine that has users; elsewhere 0 */
+        uint32_t user;      /* on a machine that has users; elsewhere 0 */
+        bool has_left_root; /* also as its real and its saved user */
         struct action actions[SIGNALS + 1];
         struct file *working_dir;  /* NULL: the first one */
         uint64_t proc_dir;         /* replaces it if it is in /proc (see proc_find); else 0 */
@@ -184,6 +185,7 @@ bool process_group_is_orphaned(uint32_t group);
 void processes_lose_creator(uint32_t thread);
 /* An ID of 0 stands for the calling process. Returns NULL if there is none. */
 struct process *process_find(int id);
+long process_parent_id(const struct process *process);
 /* Lets the parent go on that has lent the process its memory by vfork. */
 void process_release_lender(struct process *process);
 /* True if a `pid` of kill or wait4 stands for the process. */
@@ -219,6 +221,8 @@ void stand_in_continue(void);
 bool stand_in_takes_signal(const struct process *process, int signal);
 void stand_in_end(const struct process *process);
 void stand_in_receive(const struct stub_message *message);
+/* Gives the stand-in a socket for a listener of its etcd, which ss and lsof then list. */
+void stand_in_mirror_port(const struct stub_message *message);
 
 /* descriptors.c */
 void descriptors_inherit(struct process *child, const struct process *parent);

@@ -48,6 +48,8 @@ void processes_start(void)
     struct process *first = process_new(space);
     current = thread_new(first);
     first->id = first->group = first->session = current->id;
+    first->heritage.user = SHARED->start.user;
+    first->heritage.has_left_root = SHARED->start.user != 0;
     first->heritage.umask = UMASK_DEFAULT;
     limits_start(first);
 }
@@ -350,6 +352,14 @@ struct process *process_find(int id)
     return id == 0 ? current->process : NULL;
 }
 
+long process_parent_id(const struct process *process)
+{
+    if (process->parent != NULL) {
+        return process->parent->id;
+    }
+    return process->id != INIT_PID ? INIT_PID : 0;
+}
+
 static bool has_group(uint32_t session, int group)
 {
     for (const struct process *one = processes; one < processes_end; one++) {
@@ -408,7 +418,7 @@ long processes_call(long number, const long *args)
         return wait_for_info((int)args[0], (int)args[1], (void *)args[2], (int)args[3],
                              (void *)args[4]);
     case SYS_getpid: return own->id;
-    case SYS_getppid: return own->parent != NULL ? own->parent->id : INIT_PID;
+    case SYS_getppid: return process_parent_id(own);
     case SYS_getpgrp: return own->group;
     case SYS_getpgid:
     case SYS_getsid:

@@ -26,7 +26,7 @@ static long exchange_priority(const long *args, bool sets)
     if ((uint32_t)args[0] > PRIO_USER) {
         return -EINVAL;
     }
-    if ((uint32_t)args[0] == PRIO_PROCESS && (int)args[1] == INIT_PID) {
+    if ((uint32_t)args[0] == PRIO_PROCESS && (int)args[1] == INIT_PID && !SHARED->start.is_init) {
         return sets ? -EPERM : NICE_MAX + 1;
     }
     for (struct thread *thread = threads; thread < threads_end; thread++) {

@@ -104,6 +104,18 @@ static long kill_thread(int process, int id, int signal, const siginfo_t *info)
     return 0;
 }
 
+/* Linux gives init only the signals that it handles or waits for. */
+static bool is_immune(const struct process *process, int signal)
+{
+    const struct thread *first = thread_find(process->id);
+    if (process->id != INIT_PID || signal == SIGKILL || signal == SIGSTOP) {
+        return process->id == INIT_PID;
+    }
+    return !process->is_stand_in &&
+           process->heritage.actions[signal].handler == (uint64_t)SIG_DFL &&
+           (first == NULL || (first->blocked & SIGNAL_BIT(signal)) == 0);
+}
+
 static long kill_processes(int pid, int signal, const siginfo_t *info)
 {
     struct process *own = current->process;
@@ -127,7 +139,7 @@ static long kill_processes(int pid, int signal, const siginfo_t *info)
             result = result == 0 ? 0 : -EPERM;
         } else {
             result = 0;
-            if (signal != 0) {
+            if (signal != 0 && !is_immune(other, signal)) {
                 signal_send_process(other, signal, origin);
             }
         }

@@ -2,6 +2,7 @@
  * only thread waits, and makes the calls to `write` that are set up here. */
 #include "file.h"
 #include "parts.h"
+#include "socket.h"
 #include "thread.h"
 
 #define STAND_INS_MAX 16
@@ -119,6 +120,53 @@ void stand_in_receive(const struct stub_message *message)
     if (own->thread->state == THREAD_WAITS) {
         own->thread->state = THREAD_READY;
     }
+}
+
+/* A second etcd on a machine exits at once, so the oldest one is the member. */
+static const struct stand_in *find_running(void)
+{
+    const struct stand_in *oldest = NULL;
+    for (const struct stand_in *one = stand_ins; one < stand_ins + STAND_INS_MAX; one++) {
+        if (one->process != NULL && !one->has_exited &&
+            (oldest == NULL || one->process->id < oldest->process->id)) {
+            oldest = one;
+        }
+    }
+    return oldest;
+}
+
+static void close_mirror(struct endpoint local)
+{
+    for (long fd = 0; fd < current->process->descriptors_end; fd++) {
+        const struct file *file = file_of(fd);
+        const struct socket *socket = file != NULL ? &sockets[file->index] : NULL;
+        if (socket != NULL && socket->file == file && socket->local.port == local.port &&
+            socket->local.address == local.address) {
+            (void)file_close(fd);
+        }
+    }
+}
+
+/* The socket has no ID, so the supervisor hears nothing of it. */
+void stand_in_mirror_port(const struct stub_message *message)
+{
+    const struct stand_in *own = find_running();
+    const struct endpoint local = {(uint32_t)message->args[1], (uint16_t)message->args[2]};
+    struct thread *before = current;
+    if (own == NULL) {
+        return;
+    }
+    current = own->thread;
+    if (message->args[3] != 0) {
+        struct socket *socket = socket_new(&tcp_ops, SOCK_STREAM);
+        socket->state = SOCKET_LISTENS;
+        socket->local = socket->bound = local;
+        socket->backlog = BACKLOG_MAX;
+        (void)socket_attach(socket, 0);
+    } else {
+        close_mirror(local);
+    }
+    current = before;
 }
 
 void stand_in_continue(void)

@@ -17,11 +17,14 @@
 #include "layout.h"
 #include "stub/protocol.h"
 
-#define SHARED       ((struct stub_shared *)SHARED_AT)
-#define PAGE         4096
-#define PID          100       /* of the first process */
-#define INIT_PID     1         /* its parent, which belongs to root and only sleeps */
-#define USER         user_id() /* the ID of its user and of its group */
+#define SHARED   ((struct stub_shared *)SHARED_AT)
+#define PAGE     4096
+#define INIT_PID 1
+/* Of the first process. Unless that is init, its parent belongs to root and only sleeps. */
+#define PID          (SHARED->start.is_init ? (uint32_t)INIT_PID : USUAL_PID)
+#define USUAL_PID    100U
+#define USER         user_id()
+#define GROUP        group_of(USER)
 #define PROCESSORS   2 /* with one, Go would hardly ever change the order of its goroutines */
 #define MEMORY_BYTES (UINT64_C(8) << 30)
 
@@ -188,5 +191,8 @@ void files_discard(const struct stub_message *answer);
 
 /* machine.c */
 int user_id(void);
+struct process;
+int user_of(const struct process *process);
+int group_of(int user);
 
 #endif

@@ -17,7 +17,7 @@
 struct thread threads[THREADS_MAX];
 struct thread *threads_end = threads;
 struct thread *current;
-static uint32_t next_id = PID;
+static uint32_t next_id = USUAL_PID;
 
 uint32_t thread_next_id(void)
 {
@@ -45,7 +45,8 @@ struct thread *thread_new(struct process *process)
     threads_end = MAX(threads_end, thread + 1);
     memset(thread, 0, sizeof(*thread));
     thread->state = THREAD_READY;
-    thread->id = next_id++;
+    thread->id = next_id == USUAL_PID ? PID : next_id;
+    next_id++;
     thread->process = process;
     return thread;
 }
@@ -284,7 +285,7 @@ static long order_memory(int command, int flags)
 static long call_on_thread(long number, const long *args)
 {
     struct thread *thread = (int)args[0] != 0 ? thread_find((int)args[0]) : current;
-    if ((int)args[0] == INIT_PID) {
+    if ((int)args[0] == INIT_PID && !SHARED->start.is_init) {
         static struct thread init;
         thread = &init;
         if (number == SYS_sched_setaffinity || number == SYS_sched_setparam ||

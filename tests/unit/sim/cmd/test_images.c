@@ -136,7 +136,6 @@ static void test_settings_that_are_not_applied_get_one_warning(void **state)
                 "\"annotations\": {\"org.opencontainers.image.stopSignal\": \"SIGINT\"}}");
     assert_int_equal(quorate("run t.yaml --twice --image b 2>&1 | grep warning: | cut -d: -f4"), 0);
     assert_string_equal(output, " root.readonly is ignored\n"
-                                " process.user is ignored\n"
                                 " the mount at /system is ignored; copy its files into the root\n"
                                 " hooks.prestart is ignored\n"
                                 " the stop signal SIGINT is ignored\n");

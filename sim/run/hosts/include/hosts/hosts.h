@@ -13,5 +13,7 @@
 struct hosts *hosts_new(struct timeline *t);
 /* Boots the machines that have got their power back. To be called after each event. */
 void hosts_look(struct hosts *hosts);
+/* Sets up the machines of pods and images, also in a run without a runbook. */
+void containers_install(struct timeline *t);
 
 #endif

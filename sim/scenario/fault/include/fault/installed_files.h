@@ -36,6 +36,11 @@ struct installed_files {
     /* Applications start as root and may become any user, and files have owners. Each user is in
      * only one group, which has the same ID. */
     bool has_root_user;
+    /* They start with these IDs instead. That user owns an image, and is in that group. */
+    uint32_t first_user;
+    uint32_t first_group;
+    bool is_container;          /* of a pod or an image; no runbook operates it */
+    bool starts_as_init;        /* the first process has the ID 1 */
     uint32_t member_user;       /* as which the next member starts */
     uint32_t data_user;         /* owns the files that the run itself has put on the disk */
     bool has_default_endpoints; /* the first ETCDCTL_ENDPOINTS yields to etcdctl's --endpoints */

@@ -15,8 +15,8 @@
  * a root directory in their place, and of the list above only /dev, /proc, /sys and the files of
  * /etc about its network. When it changes any file outside of the first three, it gets a copy on
  * the disk. Nothing else of the real machine can be seen, and nothing is written to it. Owners are
- * constants except on the machines of a runbook, inodes are numbered by the run, and the seed
- * decides the order of names in a directory.
+ * constants except on the machines of runbooks, pods and images, inodes are numbered by the run,
+ * and the seed decides the order of names in a directory.
  *
  * Only applications have /dev/shm, and shared mappings that can be written. Their locks are in the
  * stub. The module knows the disk and the engine, not nodes. It makes real system calls. */
@@ -110,6 +110,9 @@ int filesystem_read_now(struct filesystem *fs, const char *name, struct buf *out
 /* Between these calls, opening the file for writing fails with ETXTBSY. */
 void filesystem_hold_program(struct filesystem *fs, uint32_t process, const char *path);
 void filesystem_release_program(struct filesystem *fs, uint32_t process);
+/* Copies to the disk what the arguments and variables of etcd name, each of which ends in NUL.
+ * Relative paths start from the open directory `dir`. */
+void filesystem_share_named(struct filesystem *fs, int64_t dir, struct slice text);
 /* Returns what the real machine lacks or has refused, so that the process cannot go on; or NULL. */
 const char *filesystem_trouble(const struct filesystem *fs);
 

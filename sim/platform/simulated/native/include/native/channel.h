@@ -14,10 +14,11 @@ struct native_installation {
     void (*take)(struct native_connection *channel, struct buf *out);
     void (*ended)(struct native_connection *channel);
     void *data;
+    struct node *starter; /* whose process has last executed etcd; NULL: none has */
 };
 
 /* To be called right after native_start, for an application. */
-void native_install(struct node *node, const struct native_installation *installation);
+void native_install(struct node *node, struct native_installation *installation);
 void native_channel_wake(struct native_connection *channel);
 /* Sends SIGHUP to a process of a running node. To be called between turns. */
 void native_hang_up(struct node *node, uint32_t process);

@@ -98,6 +98,7 @@ enum stub_kind {
     /* From the supervisor: */
     STUB_SERVER_LOG,  /* the payload is for its stderr */
     STUB_SERVER_EXIT, /* the code, as for STUB_EXITED */
+    STUB_SERVER_PORT, /* 0, address, port, and 1 if etcd listens there now or else 0 */
     /* With reports_processes, from the stub: a kind of child/process_events.h, and its number; for
      * PROCESS_BRANCHES that of the open file. The payload is the text. */
     STUB_PROCESS_EVENT,
@@ -202,7 +203,11 @@ struct stub_start {
     /* With an empty path the stub only tests whether it can run here, and exits. */
     struct stub_program program;
     bool is_application; /* it may start processes, and reads the user's files */
-    bool is_root;        /* it has the user ID 0 */
+    bool has_users;      /* it starts with the next two IDs; otherwise it has the only user */
+    uint32_t user;
+    uint32_t group;
+    bool has_sudo; /* so any process can become root */
+    bool is_init;  /* the first process has the ID 1 */
     /* A variable of the first program that gets another value: its address in the ELF file, or 0.
      */
     uint64_t variable_address;

@@ -335,6 +335,13 @@ static void fail_exit(struct journal *journal, const struct member_view *m, cons
     failure->exited = memcpy(mem_alloc(journal->mem, sizeof(*m)), m, sizeof(*m));
 }
 
+/* The start command has chosen etcd's user and the owners of its files. */
+static bool is_denied_in_pod(const struct journal *journal, const struct member_view *m)
+{
+    return journal->options.apps.member.start != NULL && m->exit_code == 1 &&
+           text_find(last_words_error(slice_str(m->last_lines)), ": permission denied") >= 0;
+}
+
 void check_exit(struct journal *journal, const struct member_view *m, bool expected)
 {
     int code = m->exit_code;
@@ -381,6 +388,14 @@ void check_exit(struct journal *journal, const struct member_view *m, bool expec
                                         "changed its settings or files",
                                         m->spec->name);
         rule_exempted_as(journal, RULE_NODE_EXIT, EXEMPTION_CHANGED_BY_RUNBOOK, text, 1);
+    } else if (!defect && is_denied_in_pod(journal, m)) {
+        const char *text = journal_text(
+            journal, "%s starts etcd as a user who may not use its files", m->spec->name);
+        rule_broken(journal, RULE_POD_SERVES,
+                    (struct breach){.text = text,
+                                    .details = logged_last(journal->mem, m, 1),
+                                    .place = "permissions",
+                                    .members = bit(m->index)});
     } else {
         fail_exit(journal, m, why);
     }

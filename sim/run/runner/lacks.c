@@ -7,18 +7,26 @@
 
 #define NAMED_MAX 3
 
+/* True if etcd has rejected what a script has started it with. */
+static bool is_refused_start(const struct failure *f)
+{
+    const struct member_view *m = f->exited;
+    return m != NULL && m->scripted && !m->ever_booted && m->exit_code == 1;
+}
+
 static bool is_about_safety(const struct failure *f)
 {
     const size_t rule = rule_number(f->row);
-    return f->verdict >= VERDICT_UNSAFE || slice_eq_str(rule_parts(f->row).group, "epoch") ||
-           rule == RULE_RUNBOOK_QUORUM || rule == RULE_RUNBOOK_ONE_CLUSTER ||
-           rule == RULE_APPLICATION_NEVER || rule == RULE_APPLICATION_ASSERTION;
+    return (f->verdict >= VERDICT_UNSAFE && !is_refused_start(f)) ||
+           slice_eq_str(rule_parts(f->row).group, "epoch") || rule == RULE_RUNBOOK_QUORUM ||
+           rule == RULE_RUNBOOK_ONE_CLUSTER || rule == RULE_APPLICATION_NEVER ||
+           rule == RULE_APPLICATION_ASSERTION;
 }
 
 static bool blames_program(const struct failure *f)
 {
     const struct slice group = rule_parts(f->row).group;
-    return !is_about_safety(f) && (slice_eq_str(group, "application") ||
+    return !is_about_safety(f) && (is_refused_start(f) || slice_eq_str(group, "application") ||
                                    slice_eq_str(group, "pod") || slice_eq_str(group, "runbook"));
 }
 
@@ -109,6 +117,7 @@ void lacks_check(struct run *run)
             f->origin = (struct failure_origin){0};
             f->instance = NULL;
             f->members = 0;
+            f->exited = NULL;
         }
     }
     if (since_ns == INT64_MAX && has_failed_runbook(journal)) {

@@ -115,6 +115,11 @@ void refusals_add(struct native *native, const struct stub_refusal *refusal, con
     const struct lack lack = lack_of(is_file ? LACK_KERNEL_FILE : of_call, name, refusal->error);
     add_to_list(native->program, refusal->kind % STUB_REFUSAL_KINDS, name);
     refusals_note_request(native, &lack, is_file && refusal->only_tests);
+    /* The program has got an empty list, and no error that it could print. */
+    if (lack.kind == LACK_FEATURE && lack.error == 0 && refusal->call != STUB_FURTHER_CALLS &&
+        native_lacks(native) != NULL) {
+        (void)lacks_meet(native_lacks(native), &lack, NULL, now_ns(native));
+    }
 }
 
 void refusals_collect(struct native *native)

@@ -303,7 +303,9 @@ static long netlink_send(struct socket *socket, struct transfer *transfer)
     /* Of each four types, one asks and the others change something. */
     bool asks = type % 4 == RTM_GETLINK % 4;
     if (!asks || !lists) {
-        long error = asks ? call_refuse(-EOPNOTSUPP, "with the netlink request %d", type) : -EPERM;
+        const long error = asks || USER == 0
+                               ? call_refuse(-EOPNOTSUPP, "with the netlink request %d", type)
+                               : -EPERM;
         answer(socket, &request.head, NLMSG_ERROR, (int)error);
         return (long)len;
     }

@@ -158,7 +158,7 @@ long machine_call(long number, const long *args)
     case SYS_setresuid: return become_user(args, 3);
     case SYS_setresgid: return set_groups(args, 3);
     case SYS_chroot: return change_root((const char *)args[0]);
-    case SYS_sethostname: return -EPERM;
+    case SYS_sethostname: return USER == 0 ? call_refuse(-EPERM, "", 0) : -EPERM;
     case SYS_setgroups: return may_change_groups() ? 0 : -EPERM;
     case SYS_capget: return get_capabilities((void *)args[0], (void *)args[1]);
     case SYS_capset: return set_capabilities((void *)args[0], (void *)args[1]);

@@ -4,6 +4,7 @@
 #include "base/probe.h"
 #include "pb/rpc.pb-c.h"
 #include "private.h"
+#include "client/login.h"
 
 void login_init(struct client *client, const struct client_config *config)
 {
@@ -24,6 +25,23 @@ void login_fini(struct client *client)
     buf_fini(&client->login.token);
     mem_free(client->mem, client->login.user);
     mem_free(client->mem, client->login.password);
+}
+
+void client_set_login(struct client *client, const struct client_config *config, struct slice token)
+{
+    struct login *login = &client->login;
+    buf_fini(&login->token);
+    mem_free(client->mem, login->user);
+    mem_free(client->mem, login->password);
+    login->user = login->password = NULL;
+    login->needless = false;
+    login_init(client, config);
+    buf_add_slice(&login->token, token);
+}
+
+struct slice client_token(const struct client *client)
+{
+    return buf_slice(&client->login.token);
 }
 
 static void logged_in(struct client_call *call)

@@ -20,10 +20,10 @@ add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c
                cmd_checkup.c checkup_inputs.c checkup_outputs.c log_files.c log_symptoms.c cmd_bugs.c bug_survey.c
                campaign_command.c runbook_command.c ci_reports.c
                cmd_test.c suite_file.c suite_open.c suite_run.c suite_outputs.c suite_entry.c working_directory.c
-               cmd_completion.c candidates.c ${embedded}
+               cmd_completion.c candidates.c certificate_date.c ${embedded}
                cmd_self_check.c self_checks.c cmd_runbook.c runbook_scenario.c)
 add_dependencies(quorate build_id)
 quorate_optimise(quorate)
 target_include_directories(quorate PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(quorate PRIVATE etcd_bugs responses campaign comparison runbook plan checkup settings clients shrink runner report scenario resultdb cmd_wal server simulated ctl base
-                      PkgConfig::JSON_C)
+                      certificates PkgConfig::JSON_C)

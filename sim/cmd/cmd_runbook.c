@@ -101,6 +101,12 @@ static const struct option options[] = {
      .list = true,
      .at = CLUSTER(key_files),
      .text = "likewise for its private key (default: /etc/tls/key.pem)"},
+    {.name = "--ca-key-file",
+     .value = "PATHS",
+     .list = true,
+     .at = CLUSTER(ca_key_files),
+     .text = "likewise for the CA's private key, with which a runbook can issue certificates "
+             "(default: /etc/tls/ca-key.pem)"},
     {.name = "--plaintext-loopback",
      .at = CLUSTER(plaintext_loopback),
      .text = "with --tls, let members serve clients on 127.0.0.1 without TLS"},

@@ -2,9 +2,11 @@
 
 #include "app_checksum.h"
 #include "base/each.h"
+#include "certificate_date.h"
 #include "cmd.h"
 #include "etcd_config.h"
 #include "runner/runner.h"
+#include "scenario/date.h"
 #include "server/flags.h"
 
 static const char *copy(struct mem *mem, struct slice text)
@@ -92,14 +94,30 @@ static bool accepts_member_command(const struct platforms *platforms)
             return false;
         }
     }
-    if (given->flags.count > 0 || given->config_file != NULL || given->tls ||
-        given->programs.count > 0) {
+    if (given->flags.count > 0 || given->config_file != NULL || given->programs.count > 0) {
         cmd_say(stderr,
                 "quorate: with --start-command, only that command configures etcd; leave out "
-                "--flag, --config-file, --program and --tls\n");
+                "--flag, --config-file and --program\n");
         return false;
     }
     return true;
+}
+
+/* Returns false after a message. */
+static bool accepts_date(const struct platforms *platforms, const char *date)
+{
+    for (size_t i = 0; i < platforms->count; i++) {
+        if (!target_can(platforms->targets[i], HAS_VIRTUAL_TIME)) {
+            cmd_say(stderr,
+                    "quorate: --date needs the simulator; real processes have the real clock\n");
+            return false;
+        }
+    }
+    if (date_seconds(date) == 0) {
+        (void)option_refuse("--date", "YYYY-MM-DD or YYYY-MM-DDTHH:MM:SSZ, from 2002 to 2098",
+                            date);
+    }
+    return date_seconds(date) != 0;
 }
 
 static int open_apps(struct platforms *platforms, struct mem *mem)
@@ -107,6 +125,12 @@ static int open_apps(struct platforms *platforms, struct mem *mem)
     struct app_commands *apps = &platforms->given.apps;
     if (apps->member.start != NULL && !accepts_member_command(platforms)) {
         return ERR_USAGE;
+    }
+    if (apps->date != NULL && !accepts_date(platforms, apps->date)) {
+        return ERR_USAGE;
+    }
+    if (apps->member.start != NULL) {
+        certificate_date_choose(apps, mem);
     }
     for (size_t i = 0; i < platforms->count && apps->image_count > 0; i++) {
         if (!target_can(platforms->targets[i], HAS_VIRTUAL_TIME)) {

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "certificate_date.h"
 #include "cmd.h"
 #include "output_files.h"
 #include "progress.h"
@@ -63,6 +64,7 @@ static bool open_platform(struct runbook_command *c)
                         "  quorate runbook -- ./rolling-restart.sh\n");
         return false;
     }
+    certificate_date_choose(&given->apps, c->mem);
     c->cases.target = c->line.options.target = c->platforms.targets[0];
     c->cases.apps = &given->apps;
     c->line.options.apps = given->apps;

@@ -129,6 +129,7 @@ static void add_hosts(const struct cluster_options *o, struct buf *out)
                 {"ca-file", o->ca_files, add_list},
                 {"cert-file", o->cert_files, add_list},
                 {"key-file", o->key_files, add_list},
+                {"ca-key-file", o->ca_key_files, add_list},
                 {"plaintext-loopback", o->plaintext_loopback ? "true" : NULL, add_word}};
     const char *start = "hosts:\n";
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {

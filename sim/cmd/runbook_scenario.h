@@ -23,6 +23,7 @@ struct cluster_options {
     const char *ca_files;
     const char *cert_files;
     const char *key_files;
+    const char *ca_key_files;
 };
 
 /* `path` is the user's file, or NULL. The words of the runbook's command, which end with NULL, give

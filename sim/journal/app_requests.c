@@ -7,6 +7,7 @@
 #include "journal/call_parts.h"
 #include "journal/journal.h"
 #include "pb/rpc.pb-c.h"
+#include "journal/root_login.h"
 
 #define ERROR_BYTES 160
 
@@ -330,7 +331,7 @@ static enum call_method method_of(const struct client_event *event)
     return method;
 }
 
-/* The calls of Auth come without their content, so a list of calls would misrepresent them. */
+/* The requests of Auth have passwords, and its responses come without their content. */
 static bool is_logged(const struct app_decoder *d, const struct client_event *event)
 {
     return d->log != NULL && event->kind != CLIENT_NOTE && !is_of_auth(method_of(event));
@@ -465,6 +466,9 @@ static void on_call(struct observer *observer, const struct client_event *event)
     if (event->kind != CLIENT_NOTE && event->method == NULL) {
         return; /* the request is outside of the v3 API */
     }
+    if (d->journal->calls.root_login != NULL) {
+ root_login_note_script(d->journal->calls.root_login, event);
+}
     if (is_logged(d, event)) {
         d->log->observer.call(&d->log->observer, event);
     }

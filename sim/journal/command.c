@@ -1,5 +1,7 @@
 #include "journal/command.h"
 
+#include "journal/root_login.h"
+
 #define PASSWORDS_MAX 16
 
 struct command_calls command_calls(const struct call_client *client)
@@ -77,6 +79,10 @@ const char *root_password(const struct call_log *log, size_t attempt, struct mem
     char *passwords[PASSWORDS_MAX];
     size_t count = 0;
     bool enabled = false;
+    const char *of_script = root_login_password(log->root_login);
+    if (of_script != NULL) {
+ return mem_strdup(mem, of_script, strlen(of_script));
+}
     for (size_t i = log->calls.count; i > 0; i--) {
         const struct call *call = &log->calls.items[i - 1];
         if (!may_have_succeeded(call)) {

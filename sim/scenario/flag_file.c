@@ -48,6 +48,17 @@ static void add_flags(const struct tree *map, bool of_client_tls, struct flag_li
     }
 }
 
+static void add_peer_flags(const struct tree *map, struct flag_list *flags, struct mem *mem)
+{
+    for (size_t i = 0; i < key_count(map); i++) {
+        struct buf name = {.mem = mem};
+        if (map->items[i]->kind == TREE_SCALAR) {
+            buf_printf(&name, "peer-%s", map->keys[i]->text);
+            flags->items[flags->count++] = flag_of(buf_cstr(&name), map->items[i]->text, mem);
+        }
+    }
+}
+
 struct flag_list flag_file_read(struct slice text, struct mem *mem)
 {
     struct diagnostics *mistakes = mem_zalloc(mem, 1, sizeof(*mistakes));
@@ -55,9 +66,12 @@ struct flag_list flag_file_read(struct slice text, struct mem *mem)
     const struct tree *root = tree_read(text, mistakes, mem);
     const struct tree *tls =
         key_count(root) > 0 ? tree_get(root, "client-transport-security") : NULL;
-    const size_t count = key_count(root) + key_count(tls);
+    const struct tree *peers =
+        key_count(root) > 0 ? tree_get(root, "peer-transport-security") : NULL;
+    const size_t count = key_count(root) + key_count(tls) + key_count(peers);
     struct flag_list flags = {mem_zalloc(mem, count + 1, sizeof(struct flag)), 0};
     add_flags(root, false, &flags, mem);
     add_flags(tls, true, &flags, mem);
+    add_peer_flags(peers, &flags, mem);
     return flags;
 }

@@ -27,6 +27,8 @@ static const struct key_rule keys[] = {
      "With TLS, the paths of a machine's own certificate; default: /etc/tls/cert.pem"},
     {"key-file", IN(struct hosts_spec, key_files), "texts",
      "With TLS, the paths of its private key; default: /etc/tls/key.pem"},
+    {"ca-key-file", IN(struct hosts_spec, ca_key_files), "texts",
+     "With TLS, the paths of the CA's private key; default: /etc/tls/ca-key.pem"},
     {"plaintext-loopback", IN(struct hosts_spec, plaintext_loopback), "bool",
      "With TLS, members serve clients on 127.0.0.1 without it; default: false"},
 };
@@ -113,6 +115,7 @@ void hosts_read(struct parser *p, void *into, const struct tree *t)
         check_files(p, t, "ca-file", &hosts->ca_files);
         check_files(p, t, "cert-file", &hosts->cert_files);
         check_files(p, t, "key-file", &hosts->key_files);
+        check_files(p, t, "ca-key-file", &hosts->ca_key_files);
     }
 }
 

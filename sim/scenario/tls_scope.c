@@ -129,7 +129,7 @@ void scenario_set_tls(struct scenario *s, enum tls_scope scope, struct mem *mem)
 
 bool scenario_hides_plaintext(const struct scenario *s)
 {
-    return s->runbook && s->has_tls_port;
+    return (s->runbook || s->has_start_command) && s->has_tls_port;
 }
 
 void scenario_move_plaintext(struct scenario *s, struct mem *mem)

@@ -520,6 +520,7 @@ static void write_hosts(const struct hosts_spec *hosts, struct buf *out)
     write_hosts_list("ca-file", &hosts->ca_files, out);
     write_hosts_list("cert-file", &hosts->cert_files, out);
     write_hosts_list("key-file", &hosts->key_files, out);
+    write_hosts_list("ca-key-file", &hosts->ca_key_files, out);
     buf_add_str(out, hosts->plaintext_loopback ? ", plaintext-loopback: true}\n" : "}\n");
 }
 

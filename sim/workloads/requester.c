@@ -1,5 +1,6 @@
 #include "requester.h"
 
+#include "client/login.h"
 #include "base/assert.h"
 
 #define BACK_MAX 64 /* reads of earlier revisions go back by less than this */
@@ -178,6 +179,11 @@ static void call_done(struct client_call *call)
         env_timer_set(env, &r->retry, env_now_ns(env) + self->retry_pause_ns);
         return;
     }
+    if (self->asks_login) {
+        buf_clear(&self->token);
+        buf_add_slice(&self->token,
+                      outcome != LOAD_REFUSED ? client_token(r->client) : slice_str(""));
+    }
     if (response == NULL) {
         /* After a retry, an earlier attempt may have taken effect. */
         say_done(r, r->retries > 0 ? LOAD_UNKNOWN : outcome, 0, buf_slice(&call->text));
@@ -244,7 +250,30 @@ static struct client *connect_client(const struct requester *self)
     struct client *client = NULL;
     int err = client_new(self->actor.env, &self->actor.config, &client);
     ASSERT(err == 0);
+    if (self->token.len > 0) {
+        client_set_login(client, &self->actor.config, buf_slice(&self->token));
+    }
     return client;
+}
+
+bool requester_update_login(struct requester *self)
+{
+    struct client_config *config = &self->actor.config;
+    struct load_login login = {0};
+    if (self->asks_login) {
+        note_send(self->actor.env, (struct load_note){.kind = LOAD_NOTE_LOGIN, .login = &login});
+    }
+    if (login.password != NULL &&
+        (config->password == NULL || strcmp(login.password, config->password) != 0)) {
+        config->user = "root";
+        config->password = login.password;
+        config->login_timeout_ns = self->actor.timeout_ns;
+        buf_clear(&self->token);
+        if (self->lasting != NULL) {
+            client_set_login(self->lasting, config, slice_str(""));
+        }
+    }
+    return !login.is_changing;
 }
 
 void requester_send(struct requester *self, const struct load_wanted *wanted)
@@ -269,6 +298,7 @@ void requester_send(struct requester *self, const struct load_wanted *wanted)
                                       .text = buf_slice(&r->value),
                                       .bytes = workload_has(r->kind, WORK_SEEDED) ? wanted->bytes
                                                                                   : r->value.len});
+    (void)requester_update_login(self);
     r->client = self->fresh ? connect_client(self) : self->lasting;
     if (first_steps[r->kind] != NULL) {
         begin_activity(r, wanted);
@@ -280,7 +310,7 @@ void requester_send(struct requester *self, const struct load_wanted *wanted)
 void requester_init(struct requester *self)
 {
     struct mem *mem = self->actor.env->mem;
-    self->end.mem = mem;
+    self->end.mem = self->token.mem = mem;
     self->seen = mem_zalloc(mem, self->actor.keys, sizeof(self->seen[0]));
     for (uint64_t i = 0; i < self->actor.keys; i++) {
         buf_init(&self->seen[i].value, mem);

@@ -35,6 +35,9 @@ static const char *why_not_serving(const struct journal *journal, size_t member)
 {
     const struct member_survey *survey = &journal->survey;
     const struct member_view *m = &journal->members[member];
+    if (m->tls_problem != NULL) {
+        return m->tls_problem;
+    }
     if ((survey->running & bit(member)) == 0) {
         return "does not run";
     }

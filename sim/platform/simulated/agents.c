@@ -198,4 +198,15 @@ static bool resolve(struct agent *agent, const char *host, uint32_t *address)
     return channel != NULL && native_resolve(channel->node, host, address);
 }
 
-const struct agent_ops simulated_agents = {install, order, read_file, resolve};
+static int read_as_member(struct task *member, const char *path, struct buf *out)
+{
+    return native_read_file(simulated_node(member), path, out);
+}
+
+static void divert_clients(struct machine *machine, uint16_t from, uint16_t to)
+{
+    host_divert_clients(simulated_host(machine), from, to);
+}
+
+const struct agent_ops simulated_agents = {install, order,          read_file,
+                                           resolve, read_as_member, divert_clients};

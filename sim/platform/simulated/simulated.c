@@ -543,6 +543,9 @@ struct platform *simulated_new(struct mem *mem, const struct simulated_options *
     if (options->sync_min_ns != 0 && options->sync_min_ns <= options->sync_max_ns) {
         world.disk.sync_min_ns = options->sync_min_ns;
     }
+    if (options->wall_start_ns != 0) {
+        world.wall_start_ns = options->wall_start_ns;
+    }
     world.net.kind_of_record = quorated_message_kind;
     struct platform *platform = simulated_with(mem, &world);
     net_observe(net_of(platform), options->tcp_observer);

@@ -16,7 +16,6 @@ static const char *find_key(const struct scenario *s)
         bool is_there;
         const char *words;
     } keys[] = {
-        {s->tls != TLS_NOWHERE, "`tls`"},
         {s->discovery > 0, "`discovery`"},
         {s->data.given, "`data`"},
         {s->configuration.options != 0, "`configuration`"},

@@ -459,15 +459,17 @@ static void check_configuration(struct checking *c)
 static void check_tls_of_hosts(struct checking *c)
 {
     const struct hosts_spec *hosts = &c->s->hosts;
-    if (hosts->ca_files.count + hosts->cert_files.count + hosts->key_files.count == 0) {
+    if (hosts->ca_files.count + hosts->cert_files.count + hosts->key_files.count +
+            hosts->ca_key_files.count ==
+        0) {
         return;
     }
     if (target_tls_scope(c->target, c->s) == TLS_NOWHERE) {
-        refuse(c, hosts->at, "`ca-file`, `cert-file` and `key-file` need --tls or `tls: true`");
+        refuse(c, hosts->at, "`ca-file`, `cert-file` and the key files need --tls or `tls: true`");
     } else if (changes_certificates(c->s)) {
         refuse(c, hosts->at,
                "`tls` steps change only the files in /etc/tls; leave out `ca-file`, `cert-file` "
-               "and `key-file`");
+               "and the key files");
     }
 }
 

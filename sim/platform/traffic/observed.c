@@ -216,8 +216,8 @@ void observed_message(struct traffic *t, struct observed_call *call, bool answer
         observed_open_other(t, call);
         return;
     }
-    if (t->listens && is_of_auth(call->method)) {
-        bytes.len = 0; /* they have passwords and tokens */
+    if (t->listens && answer && is_of_auth(call->method)) {
+        bytes.len = 0; /* it may have a token */
     }
     if (!call->is_open) {
         call->is_open = true;
@@ -305,9 +305,8 @@ void observed_json(struct traffic *t, struct exchange *x, bool answer, bool is_e
         observed_message(t, call, answer, body);
         return;
     }
-    bool is_message =
-        !is_error && (is_of_auth(call->method) || (answer && is_content_unneeded(t, call, body)) ||
-                      message_of_json(x->call.types[answer], body, JSON_VALUES_MAX, &bytes));
+    const bool is_skipped = answer && (is_of_auth(call->method) || is_content_unneeded(t, call, body));
+    const bool is_message = !is_error && (is_skipped || message_of_json(answer ? call->method->response : call->method->request, body, JSON_VALUES_MAX, &bytes));
     if (is_message || !answer) {
         observed_message(t, call, answer, is_message ? buf_slice(&bytes) : slice_str(""));
     } else {

@@ -1,83 +1,182 @@
-/* Quorate's clients bypass the TLS of a runbook's members. So their calls say nothing about real
- * clients unless the member has the files that were issued for it. */
+/* Follows the files of TLS that scripts give to members.
+ *
+ * Quorate's clients bypass TLS, and peers keep their connections when a certificate changes. So a
+ * wrong file need not show in a run. This module reads the files when etcd does: the CAs at its
+ * start, and certificates and keys at any time. While a real client would be rejected, the built-in
+ * ones are too. */
+#include <errno.h>
+
+#include "base/duration.h"
+#include "base/hash.h"
 #include "cluster/tls.h"
-#include "platform/agent.h"
-#include "scripted.h"
+#include "given_tls.h"
+#include "platform/scripted_member.h"
 
-#define CERTIFICATE_BEGIN "-----BEGIN CERTIFICATE-----"
+#define LOOK_NS       (100 * MS_NS)
+#define FIRST_LOOK_NS MS_NS
+#define CHECK_SECONDS 20 /* unchanged files are checked this often, because they may expire */
+#define CLOSED_PORT   1
 
-static void refuse(const struct member *m, const char *flag, const char *wanted)
+static struct given_tls *state_of(const struct cluster *cluster)
 {
-    const char *value = flag_value_or(&m->view->flags, flag, "");
-    machine_refuse(m->host,
-                   journal_text(m->cluster->journal,
-                                "Quorate cannot tell whether clients can connect to %s: "
-                                "its %s is %s\nuse %s",
-                                m->spec->name, flag, *value != '\0' ? value : "not set", wanted));
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        const struct scripted *scripted = cluster->members[i].scripted;
+        if (scripted != NULL && scripted->tls != NULL) {
+            return scripted->tls;
+        }
+    }
+    return NULL;
 }
 
-/* True if the flag names the issued file, or one with its text. Unless `begin` is NULL, the text
- * has to be the first block that begins so. */
-static bool has_issued(struct member *m, const char *flag, const char *issued_path,
-                       const char *issued, const char *begin)
+static bool has_tls(const struct member *m, enum tls_end end)
 {
-    const char *name = flag_value_or(&m->view->flags, flag, "");
-    if (*name == '\0') {
+    const char *flag = end == END_CLIENT_PORT ? "listen-client-urls" : "listen-peer-urls";
+    return strstr(flag_value_or(&m->view->flags, flag, ""), "https://") != NULL;
+}
+
+static void name_file(const struct member *m, enum tls_end end, const char *flag,
+                      struct named_file *file)
+{
+    const char *path = flag_value_or(&m->view->flags, flag, "");
+    file->path = *path != '\0' && has_tls(m, end) ? path : NULL;
+    file->text.mem = m->cluster->mem;
+}
+
+static void name_files(const struct member *m, struct member_tls *own)
+{
+    static const char *const flags[TLS_ENDS][3] = {
+        [END_CLIENT_PORT] = {"cert-file", "key-file", "trusted-ca-file"},
+        [END_PEER_PORT] = {"peer-cert-file", "peer-key-file", "peer-trusted-ca-file"},
+        [END_DIALER] = {"peer-client-cert-file", "peer-client-key-file", ""}};
+    for (enum tls_end end = 0; end < TLS_ENDS; end++) {
+        name_file(m, end, flags[end][0], &own->ends[end].certificate);
+        name_file(m, end, flags[end][1], &own->ends[end].key);
+        name_file(m, end, flags[end][2], &own->ends[end].trusted);
+    }
+}
+
+/* Continues the hash with the result. Returns false if the process cannot read files yet. */
+static bool read_file(const struct member *m, struct named_file *file, uint64_t *hash)
+{
+    buf_clear(&file->text);
+    file->error = file->path != NULL ? task_read_file(m->node, file->path, &file->text) : 0;
+    *hash = hash64(buf_cstr(&file->text), file->text.len, *hash + (uint64_t)file->error);
+    return file->error != -ESRCH;
+}
+
+/* tls_links.c follows the files that the steps of a scenario change. */
+static bool has_files_of_steps(const struct member *m, const struct member_tls *own)
+{
+    if (m->cluster->tls == NULL || !cluster_tls_may_change(m->cluster)) {
         return false;
     }
-    struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
-    struct buf file = {.mem = mem_pool_mem(pool)};
-    const char *path = given_file_read(m, &m->scripted->launch, name, &file);
-    const char *text = buf_cstr(&file);
-    const char *found = strstr(text, mem_strdup(file.mem, issued, strlen(issued) - strlen("\n")));
-    const bool has = strcmp(path, issued_path + 1) == 0 || /* that file is read-only */
-                     (found != NULL && (begin == NULL || strstr(text, begin) == found));
-    mem_pool_free(pool);
+    const struct tls_files *issued = tls_member_files(m);
+    bool has = true;
+    for (const struct end_files *end = own->ends; end < own->ends + TLS_ENDS; end++) {
+        has &= end->certificate.path == NULL ||
+               strcmp(end->certificate.path, issued->certificate) == 0;
+        has &= end->trusted.path == NULL || strcmp(end->trusted.path, issued->authorities) == 0;
+    }
     return has;
 }
 
-static bool is_set(const struct member *m, const char *flag)
+static void read_files(const struct member *m, struct member_tls *own, uint64_t *hash)
 {
-    return *flag_value_or(&m->view->flags, flag, "") != '\0';
+    const bool is_first = !own->is_read;
+    uint64_t unused = 0;
+    own->is_read = m->view->running && m->scripted->tls != NULL && !has_files_of_steps(m, own);
+    for (struct end_files *end = own->ends; end < own->ends + TLS_ENDS && own->is_read; end++) {
+        own->is_read = read_file(m, &end->certificate, hash) && read_file(m, &end->key, hash) &&
+                       (!is_first || read_file(m, &end->trusted, &unused));
+    }
+    const char *urls = m->view->peer_urls != NULL ? m->view->peer_urls : "";
+    *hash = hash64(urls, strlen(urls), hash64_mix(*hash, m->view->epoch));
+    *hash = hash64_mix(*hash, own->is_read ? (uint64_t)m->started_ns + 1 : 0);
 }
 
-static bool is_bypassed(const struct member *m)
+static void lead_clients(const struct member *m, bool are_rejected)
 {
-    return m->scripted != NULL && scenario_hides_plaintext(m->cluster->journal->s) &&
-           m->view->running && m->view->published && !m->view->deaf_to_clients;
+    const bool is_moved = scenario_hides_plaintext(m->cluster->journal->s);
+    const uint16_t from = is_moved ? PLAINTEXT_CLIENT_PORT : m->spec->client_port;
+    uint16_t to = from;
+    if (member_serves_only_tls(m, flag_value_or(&m->view->flags, "listen-client-urls", ""))) {
+        to = are_rejected ? CLOSED_PORT : PLAINTEXT_CLIENT_PORT;
+    }
+    machine_divert_clients(m->host, from, to);
 }
 
-void given_certificates_check_own(struct member *m)
+static void set_problem(struct member *m, const struct member_tls *own)
 {
-    if (!is_bypassed(m)) {
+    struct member_view *view = m->view;
+    const char *problem = own->client_problem != NULL ? own->client_problem : own->peer_problem;
+    const char *before = view->tls_problem;
+    const bool was_deaf = view->deaf_to_clients;
+    const bool is_same =
+        problem != NULL && before != NULL ? strcmp(problem, before) == 0 : problem == before;
+    if (!is_same) {
+        journal_add_member_row(m->cluster->journal, ROW_PLAIN, ROW_SAYS_OTHER, m->index,
+                               problem != NULL ? problem
+                                               : "is no longer rejected for its certificates");
+    }
+    view->tls_problem = problem;
+    member_note_listeners(m);
+    lead_clients(m, own->client_problem != NULL);
+    m->cluster->changed |= !is_same || view->deaf_to_clients != was_deaf;
+}
+
+void given_certificates_look(struct cluster *cluster)
+{
+    struct given_tls *tls = state_of(cluster);
+    if (tls == NULL) {
         return;
     }
-    const struct tls_files *paths = tls_member_files(m);
-    const struct tls_files texts = cluster_tls_texts(m->cluster, m);
-    if (!has_issued(m, "cert-file", paths->certificate, texts.certificate, CERTIFICATE_BEGIN)) {
-        refuse(m, "cert-file", "the certificate that this machine had at first (--cert-file)");
-    } else if (!has_issued(m, "key-file", paths->key, texts.key, NULL)) {
-        refuse(m, "key-file", "the key that this machine had at first (--key-file)");
+    struct journal *journal = cluster->journal;
+    const int64_t now = (cluster->platform->wall_start_ns + cluster_now(cluster)) / SEC_NS;
+    uint64_t hash = hash64_mix((uint64_t)now / CHECK_SECONDS, journal->phase);
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        read_files(&cluster->members[i], &tls->members[i], &hash);
+    }
+    if (hash == tls->checked) {
+        return;
+    }
+    tls->checked = hash;
+    given_handshakes_check(tls, now);
+    journal->bad_link_count -= tls->is_doubtful;
+    tls->is_doubtful = false;
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        if (tls->members[i].is_read) {
+            set_problem(&cluster->members[i], &tls->members[i]);
+            tls->is_doubtful |= cluster->members[i].view->tls_problem != NULL;
+        }
+    }
+    journal->bad_link_count += tls->is_doubtful;
+    cluster->changed = true;
+}
+
+static void on_due(struct engine_event *event)
+{
+    struct cluster *cluster = container_of(event, struct given_tls, due)->cluster;
+    if (!cluster->detached && cluster->journal->phase != RUN_OVER) {
+        given_certificates_look(cluster);
+        engine_set(cluster->platform->engine, event, cluster_now(cluster) + LOOK_NS);
     }
 }
 
-void given_certificates_check(struct member *m)
+void given_certificates_note_start(struct member *m)
 {
-    if (!is_bypassed(m)) {
+    struct cluster *cluster = m->cluster;
+    struct given_tls *tls = state_of(cluster);
+    if (tls == NULL && !has_tls(m, END_CLIENT_PORT) && !has_tls(m, END_PEER_PORT)) {
         return;
     }
-    given_certificates_check_own(m);
-    const char *own_list = tls_revocation_list(m);
-    const char *list = flag_value_or(&m->view->flags, "client-crl-file", "");
-    const bool verifies =
-        is_set(m, "trusted-ca-file") ||
-        strcmp(flag_value_or(&m->view->flags, "client-cert-auth", "false"), "true") == 0;
-    if (verifies && !has_issued(m, "trusted-ca-file", tls_member_files(m)->authorities,
-                                cluster_tls_texts(m->cluster, m).authorities, NULL)) {
-        refuse(m, "trusted-ca-file", "the CA that the machines had at first (--ca-file)");
-    } else if (*list != '\0' && (own_list == NULL || strcmp(list, own_list) != 0)) {
-        refuse(m, "client-crl-file", "settings without it");
-    } else if (is_set(m, "client-cert-allowed-hostname")) {
-        refuse(m, "client-cert-allowed-hostname", "settings without it");
+    if (tls == NULL) {
+        tls = mem_zalloc(cluster->mem, 1, sizeof(*tls));
+        tls->cluster = cluster;
+        tls->due = (struct engine_event){.run = on_due, .kind = ENGINE_STEP};
     }
+    m->scripted->tls = tls;
+    tls->members[m->index].is_read = false;
+    name_files(m, &tls->members[m->index]);
+    lead_clients(m, false);
+    engine_set(cluster->platform->engine, &tls->due, cluster_now(cluster) + FIRST_LOOK_NS);
 }

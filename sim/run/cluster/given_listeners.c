@@ -1,7 +1,7 @@
 /* Copes with the listeners of a scripted member that use TLS, which polls and the built-in clients
  * lack. */
 #include "base/url.h"
-#include "platform/agent.h"
+#include "fault/installed_files.h"
 #include "scripted.h"
 
 #define PEER_FLAG   "listen-peer-urls"
@@ -16,32 +16,6 @@ struct settings {
     const char **added;
     const char *file_text; /* NULL: there is no configuration file */
 };
-
-void given_listeners_check(const struct member *m, const struct flag_list *flags)
-{
-    struct url needed;
-    struct url url;
-    if (url_parse(slice_str(m->spec->client_url), &needed) != 0 || needed.secure) {
-        return;
-    }
-    bool has_tls = false;
-    bool has_plaintext = false;
-    for (struct slice rest = slice_str(flag_value_or(flags, CLIENT_FLAG, "")); rest.len > 0;) {
-        if (url_parse(url_trim(slice_cut(&rest, ',')), &url) == 0 && url.port == needed.port &&
-            (strcmp(url.host, needed.host) == 0 || is_any_address(url.host))) {
-            has_tls |= url.secure;
-            has_plaintext |= !url.secure;
-        }
-    }
-    if (has_tls && !has_plaintext) {
-        machine_refuse(m->host,
-                       journal_text(m->cluster->journal,
-                                    "%s: Quorate's clients need a listener without TLS "
-                                    "at %s; change --listen-client-urls%s",
-                                    m->spec->name, m->spec->client_url,
-                                    m->cluster->journal->s->runbook ? ", or use --tls" : ""));
-    }
-}
 
 static bool ends_with_tls(const char *urls)
 {
@@ -104,6 +78,12 @@ static const char *loopback_url(const struct member *m, int port)
     return journal_text(m->cluster->journal, "http://127.0.0.1:%d", port);
 }
 
+static const char *hidden_url(const struct member *m)
+{
+    return journal_text(m->cluster->journal, "http://%s:%d",
+                        scenario_url_host(m->spec->host, m->cluster->mem), PLAINTEXT_CLIENT_PORT);
+}
+
 void given_listeners_add(struct member *m, const struct member_launch *launch,
                          struct flag_list *flags, struct env_var *vars, const char **added)
 {
@@ -113,8 +93,8 @@ void given_listeners_add(struct member *m, const struct member_launch *launch,
     const char *file = flag_value_or(flags, "config-file", "");
     const char *clients = flag_value_or(flags, CLIENT_FLAG, "");
     const bool for_peers = ends_with_tls(flag_value_or(flags, PEER_FLAG, ""));
-    const bool for_clients =
-        scenario_hides_plaintext(journal->s) && strstr(clients, "https://") != NULL;
+    const bool for_clients = strstr(clients, "https://") != NULL &&
+                             (member_serves_only_tls(m, clients) || !member_serves_at(m, clients));
     const char *path = NULL;
     if (*file != '\0' && files == NULL) {
         return;
@@ -132,7 +112,7 @@ void given_listeners_add(struct member *m, const struct member_launch *launch,
     /* Only polls reach a member that its users cannot reach. */
     if (for_clients) {
         add_listener(&s, CLIENT_FLAG, "ETCD_LISTEN_CLIENT_URLS",
-                     member_serves_at(m, clients) ? m->spec->client_url
+                     member_serves_at(m, clients) ? hidden_url(m)
                                                   : loopback_url(m, PLAINTEXT_CLIENT_PORT));
     }
     if (files != NULL) {

@@ -44,6 +44,8 @@ void member_listed(struct observer *observer, struct slice members);
 size_t cluster_member_of_urls(const struct cluster *cluster, struct slice urls);
 /* True if one of these URLs is a listener at which the cluster's users expect the member. */
 bool member_serves_at(const struct member *m, const char *listeners);
+/* True if its clients have to use TLS there. */
+bool member_serves_only_tls(const struct member *m, const char *listeners);
 /* Sets view->misaddressed and view->deaf_to_clients. */
 void member_note_listeners(struct member *m);
 

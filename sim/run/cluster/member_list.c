@@ -64,11 +64,23 @@ static bool listens_at(const struct member *m, const char *listeners, const char
     return false;
 }
 
-bool member_serves_at(const struct member *m, const char *listeners)
+static bool serves_plaintext(const struct member *m, const char *listeners)
 {
     const struct scenario *s = m->cluster->journal->s;
-    const bool has_tls = s != NULL && scenario_hides_plaintext(s);
-    return listens_at(m, listeners, has_tls ? tls_application_url(m) : m->spec->client_url);
+    return !(s != NULL && scenario_hides_plaintext(s)) &&
+           listens_at(m, listeners, m->spec->client_url);
+}
+
+bool member_serves_only_tls(const struct member *m, const char *listeners)
+{
+    char url[HOST_PORT_MAX + sizeof("https://")] = "https://";
+    host_port_format(url + strlen(url), HOST_PORT_MAX, m->spec->host, m->spec->client_port);
+    return !serves_plaintext(m, listeners) && listens_at(m, listeners, url);
+}
+
+bool member_serves_at(const struct member *m, const char *listeners)
+{
+    return serves_plaintext(m, listeners) || member_serves_only_tls(m, listeners);
 }
 
 /* The checkers follow the URLs that only steps have set by the calls of those steps. */
@@ -92,6 +104,9 @@ void member_note_listeners(struct member *m)
     view->misaddressed =
         view->running && has_urls_of_others(m) && !listens_at(m, peers, view->peer_urls);
     view->deaf_to_clients = view->running && clients != NULL && !member_serves_at(m, clients);
+    /* Until the timeline ends, a script may be between the certificate and its key. */
+    view->deaf_to_clients |=
+        view->running && view->tls_problem != NULL && m->cluster->journal->phase >= RUN_SETTLING;
 }
 
 /* The list --------------------------------------------------------------------------------------*/

@@ -12,6 +12,7 @@ struct scripted {
     struct member_launch launch;    /* only its callbacks and its directory are valid */
     struct installed_files *files;  /* of its machine; NULL: it has none */
     const struct target *installed; /* the etcd of its last process; NULL: that of the run */
+    struct given_tls *tls;          /* of all members; NULL: this one has never had TLS */
     const char *wal_dir;
     struct wal_summary left; /* the durable WAL at the end of its last process */
     const char *segment;     /* the path of a segment that the process has; NULL: none was seen */
@@ -50,8 +51,6 @@ const char *given_file_read(struct member *m, const struct member_launch *launch
                             struct buf *text);
 
 /* given_listeners.c */
-/* Ends the run as unsupported if the member has TLS where the built-in clients connect. */
-void given_listeners_check(const struct member *m, const struct flag_list *flags);
 #define ADDED_ARGUMENTS_MAX 2
 /* Adds the listeners without TLS that Quorate needs to the flags. Each also goes where etcd reads
  * the others: into the configuration file, into one of the variables, or else into `added`, the
@@ -59,10 +58,10 @@ void given_listeners_check(const struct member *m, const struct flag_list *flags
 void given_listeners_add(struct member *m, const struct member_launch *launch,
                          struct flag_list *flags, struct env_var *vars, const char **added);
 
-/* given_certificates.c: each ends the run as unsupported if real clients might refuse a member that
- * serves, or be refused by it. The second is for the files that etcd reads at every handshake. */
-void given_certificates_check(struct member *m);
-void given_certificates_check_own(struct member *m);
+/* given_certificates.c */
+void given_certificates_note_start(struct member *m);
+/* Sets view->tls_problem of all members by their present files. A timer does so too. */
+void given_certificates_look(struct cluster *cluster);
 
 /* given_data.c */
 /* Notes what scripts have done to the data on which a process is about to start. */

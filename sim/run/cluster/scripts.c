@@ -2,6 +2,7 @@
 
 #include "fault/installed_files.h"
 #include "target/target.h"
+#include "journal/root_login.h"
 
 #define COLLECTOR_VARIABLES 2
 
@@ -25,6 +26,10 @@ void member_hand_to_scripts(struct member *m, void (*start)(struct member *m, vo
     m->view->scripted = true;
     m->view->kept_down = !m->spec->listed && !m->spec->learner;
     m->cluster->follows_others = true;
+    struct journal *journal = m->cluster->journal;
+    if (journal->calls.root_login == NULL) {
+ journal->calls.root_login = root_login_new(journal->mem, journal->options.apps.root_password);
+}
     publish(m, m->spec->name);
     publish(m, m->spec->dns_name);
 }
@@ -106,7 +111,6 @@ bool member_launch(struct member *m, const struct member_launch *launch)
     var_count = add_collector_variables(journal, vars, var_count);
     struct flag_list given = given_flags(m, launch, mem);
     keep_flags(m, &given);
-    given_listeners_check(m, &given);
     given_listeners_add(m, launch, &given, vars, args + launch->arg_count);
     given_data_examine(m, &m->view->flags);
     m->scripted->launch = *launch;
@@ -124,6 +128,9 @@ bool member_launch(struct member *m, const struct member_launch *launch)
                                                         .vars = vars,
                                                         .var_count = var_count,
                                                         .directory = launch->directory});
+    if (started) {
+        given_certificates_note_start(m);
+    }
     mem_pool_free(pool);
     return started;
 }
@@ -150,7 +157,6 @@ void scripted_served(struct member *m)
 {
     const struct member_launch *launch = &m->scripted->launch;
     given_binary_check_served(m);
-    given_certificates_check(m);
     if (launch->served != NULL) {
         launch->served(m, launch->data);
     }

@@ -413,9 +413,7 @@ static void end_later_epochs(struct cluster *cluster)
 
 bool settle_start(struct settle *s)
 {
-    for (size_t i = 0; i < s->cluster->member_count; i++) {
-        given_certificates_check_own(&s->cluster->members[i]);
-    }
+    given_certificates_look(s->cluster);
     if (!choose(s)) {
         return false;
     }

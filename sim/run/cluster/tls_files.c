@@ -42,10 +42,10 @@ static struct hosts hosts_of(const struct member *m)
     struct hosts hosts = {0};
     *PUSH(m->cluster, hosts) = m->spec->host;
     *PUSH(m->cluster, hosts) = "127.0.0.1";
-    if (s->localhost || s->runbook) {
+    if (s->localhost || s->runbook || s->has_start_command) {
         *PUSH(m->cluster, hosts) = "localhost";
     }
-    if (s->runbook) {
+    if (s->runbook || s->has_start_command) {
         *PUSH(m->cluster, hosts) = m->spec->name;
     }
     if (m->spec->dns_name != NULL) {
@@ -173,6 +173,28 @@ struct tls_files cluster_tls_texts(const struct cluster *cluster, const struct m
         return (struct tls_files){0};
     }
     return m != NULL ? cluster->tls->members[m->index].texts : cluster->tls->clients.texts;
+}
+
+const char *cluster_tls_ca_key(const struct cluster *cluster)
+{
+    if (cluster->tls == NULL) {
+        return NULL;
+    }
+    const struct key_owner owner = tls_authority(cluster, AUTHORITY_OLD);
+    struct buf text = {.mem = cluster->mem};
+    key_write(&owner, &text);
+    return buf_cstr(&text);
+}
+
+bool cluster_tls_may_change(const struct cluster *cluster)
+{
+    const struct journal *journal = cluster->journal;
+    for (size_t i = 0; i < journal->s->step_count; i++) {
+        if (journal->s->steps[i].action.kind == ACTION_TLS) {
+            return true;
+        }
+    }
+    return journal->s->control || journal->options.console != NULL;
 }
 
 const struct tls_files *cluster_tls_proxy_files(struct cluster *cluster)

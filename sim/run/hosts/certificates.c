@@ -3,6 +3,8 @@
 #include "cluster/tls.h"
 #include "impl.h"
 
+#define TLS_DIRECTORY "/etc/tls"
+
 /* A path that is named for several kinds of file holds all of them. */
 static void add_file(struct host *host, size_t first, const char *path, const char *text)
 {
@@ -56,14 +58,32 @@ static void on_missed(const struct installed_files *files, const char *path)
     }
 }
 
+/* These hide the read-only files that the platform gives to all programs, so that a script can
+ * renew them. */
+static void add_usual_files(struct host *host, const struct tls_files *texts)
+{
+    files_add(host, TLS_DIRECTORY, INSTALLED_DIRECTORY, NULL);
+    const size_t first = host->files.list.count;
+    add_file(host, first, TLS_DIRECTORY "/ca.pem", texts->authorities);
+    add_file(host, first, TLS_DIRECTORY "/cert.pem", texts->certificate);
+    add_file(host, first, TLS_DIRECTORY "/key.pem", texts->key);
+    add_file(host, first, TLS_DIRECTORY "/ca-key.pem",
+             cluster_tls_ca_key(&host->hosts->timeline->cluster));
+}
+
 void certificates_install(struct host *host)
 {
     const struct hosts_spec *spec = &host->hosts->spec;
-    const struct tls_files texts = cluster_tls_texts(&host->hosts->timeline->cluster, host->member);
+    const struct cluster *cluster = &host->hosts->timeline->cluster;
+    const struct tls_files texts = cluster_tls_texts(cluster, host->member);
+    if (texts.key != NULL && !cluster_tls_may_change(cluster)) {
+        add_usual_files(host, &texts);
+    }
     const size_t first = host->files.list.count;
     add_files(host, first, &spec->cert_files, texts.certificate);
     add_files(host, first, &spec->ca_files, texts.authorities);
     add_files(host, first, &spec->key_files, texts.key);
+    add_files(host, first, &spec->ca_key_files, cluster_tls_ca_key(cluster));
     host->files.missed = on_missed;
 }
 

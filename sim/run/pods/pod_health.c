@@ -19,6 +19,7 @@ enum defect {
     DEFECT_CRASH_LOOP,
     DEFECT_EXITED,
     DEFECT_NO_ETCD,
+    DEFECT_TLS,
     DEFECT_UNREACHABLE,
     DEFECT_NO_VOTER,
     DEFECT_NOT_SERVING,
@@ -32,6 +33,7 @@ static const struct {
     [DEFECT_CRASH_LOOP] = {"crash-loop", "is in a crash loop"},
     [DEFECT_EXITED] = {"exited", "has exited for good"},
     [DEFECT_NO_ETCD] = {"no-etcd", "runs its command but no etcd"},
+    [DEFECT_TLS] = {"tls", "has a wrong setup of TLS"},
     [DEFECT_UNREACHABLE] = {"unreachable", "does not listen at its URLs"},
     [DEFECT_NO_VOTER] = {"no-voter", "runs etcd but is no voter of the cluster"},
     [DEFECT_NOT_SERVING] = {"not-serving", "runs etcd but has no leader or does not serve"},
@@ -52,6 +54,9 @@ static enum defect defect_of(const struct pod *pod)
     }
     if (!m->running) {
         return DEFECT_NO_ETCD;
+    }
+    if (m->tls_problem != NULL) {
+        return DEFECT_TLS;
     }
     if (m->deaf_to_clients || m->misaddressed) {
         return DEFECT_UNREACHABLE;
@@ -77,6 +82,9 @@ static void fail(struct pod *pod, enum defect defect, const char *when)
         last_words_name(slice_str(pod->etcd_exit), pod->etcd_code, &place);
     } else if (defect <= DEFECT_EXITED) {
         buf_printf(&text, "\nits command has exited with code %d", pod->container.task->exit_code);
+    }
+    if (defect == DEFECT_TLS) {
+        buf_printf(&text, "\nit %s", pod->m->view->tls_problem);
     }
     if (*tail != '\0') {
         buf_printf(&text, "\nthe last lines of its command:\n%s", tail);

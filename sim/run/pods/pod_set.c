@@ -82,7 +82,9 @@ void pod_configure(struct pod *pod)
     set_default(pod, "QUORATE_DIR", TASK_OWN_DIR);
     set_default(pod, "QUORATE_PEER_URL", spec->peer_url);
     set_default(pod, "QUORATE_CLIENT_URL",
-                journal_text(journal, "http://%s:%d", host, (int)spec->client_port));
+                journal_text(journal, "%s://%s:%d",
+                             journal_clients_have_tls(journal) ? "https" : "http", host,
+                             (int)spec->client_port));
     set_default(pod, "QUORATE_PEERS", list_peers(t));
     set_default(pod, "QUORATE_REPLICAS", count_replicas(t));
     set_default(pod, "QUORATE_REVISION", journal_text(journal, "%u", t->pods->revision));
@@ -144,5 +146,6 @@ void pods_publish(struct timeline *t)
         count += exists;
     }
     set_servers(t, domain, peers, count);
-    set_servers(t, journal_text(t->journal, "_etcd-server._tcp.%s", domain), peers, count);
+    const char *service = t->s->tls != TLS_NOWHERE ? "_etcd-server-ssl" : "_etcd-server";
+    set_servers(t, journal_text(t->journal, "%s._tcp.%s", service, domain), peers, count);
 }

@@ -16,10 +16,13 @@
 #include "journal/rule_results.h"
 #include "operator/runbook.h"
 #include "runner/moments.h"
+#include "scenario/date.h"
 #include "simulated/simulated.h"
 #include "systems/systems.h"
 #include "timeline/failpoints.h"
 #include "timeline/instances.h"
+#include "journal/root_login.h"
+#include "platform/agent.h"
 
 #define RUN_MEMORY_MAX    (UINT64_C(8) << 30)
 #define GRACE_MAX_NS      (150 * SEC_NS) /* more than the longest back-off of gRPC */
@@ -43,6 +46,14 @@ uint64_t run_events_limit(const struct scenario *s)
 
 /* What the world and the engine report to the run -----------------------------------------------*/
 
+static void check_login(const struct run *run)
+{
+    const struct root_login *login = run->journal->calls.root_login;
+    if (login != NULL && login->is_locked_out) {
+        machine_refuse(run->timeline->client_host, "authentication is enabled, and Quorate's clients have no valid password\ngive the user root a password, and pass it with --root-password PASSWORD");
+    }
+}
+
 /* Called after each event. Updates the oracle, and checks the predicates of steps if the event has
  * changed something. */
 static void after_event(struct engine_watch *watch)
@@ -54,6 +65,7 @@ static void after_event(struct engine_watch *watch)
     if (run->hosts != NULL) {
         hosts_look(run->hosts);
     }
+    check_login(run);
     if (run->timeline->cluster.changed) {
         run->timeline->cluster.changed = false;
         cluster_survey(&run->timeline->cluster, run->timeline->client_host);
@@ -142,6 +154,8 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     tcp_waits_init(run);
     const struct simulated_options simulated = {.target = options->target,
                                                 .seed = run->journal->options.seed,
+                                                .wall_start_ns =
+                                                    date_seconds(options->apps.date) * SEC_NS,
                                                 .memory_fill = options->memory_fill,
                                                 .latency_max_ns = run->s->latency_max_ns,
                                                 .sync_max_ns = run->s->sync_max_ns,

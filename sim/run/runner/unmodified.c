@@ -111,7 +111,8 @@ static void choose_tls(struct run *run, struct scenario *own)
         scenario_set_tls(own, wanted, run->mem);
         return;
     }
-    own->has_tls_port = options->apps.beside != NULL || own->app_count > 0;
+    own->has_tls_port =
+        options->apps.beside != NULL || own->app_count > 0 || own->has_start_command;
     if (own->tls == TLS_ALL && !own->has_tls_port) {
         journal_not_done(
             run->journal, NOT_DONE_DROPPED, own->tls_at.line,
@@ -177,6 +178,7 @@ const struct scenario *unmodified_scenario(struct run *run, const struct scenari
         own->members[i] = s->members[i]; /* a store changes their client URLs */
     }
 
+    own->has_start_command = run->journal->options.apps.member.start != NULL;
     merge_flags(run, s, own);
     choose_tls(run, own);
     target_limit_nemesis(target, own, &removed);

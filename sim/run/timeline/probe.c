@@ -6,6 +6,8 @@
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "load/note.h"
+#include "journal/root_login.h"
+#include "base/macros.h"
 
 static void probe_make(struct timeline *t, const char *kind, enum service service,
                        int64_t interval_ns)
@@ -67,10 +69,11 @@ void probe_begin(struct timeline *t, struct load_client *probe)
         client_timeout_flag(t, 0),
         journal_text(t->journal, "--interval-ns=%lld", (long long)probe->interval_ns),
         endpoints_flag(t, probe->service),
+        "--asks-login=1",
     };
     struct task_start start = {.program = &load_program,
                                .args = args,
-                               .arg_count = sizeof(args) / sizeof(args[0]),
+                               .arg_count = t->journal->calls.root_login != NULL ? COUNT(args) : COUNT(args) - 1,
                                .observer = client_observer(probe)};
     bool started = task_start(probe->node, &start);
     ASSERT(started);
@@ -147,6 +150,10 @@ static void on_note(void *data, const void *told)
     case LOAD_NOTE_BEGIN: called(t, client, note); break;
     case LOAD_NOTE_END: ended(t->journal, client, note); break;
     case LOAD_NOTE_HOLD: holder_changed(t, client, note->held, note->text); break;
+    case LOAD_NOTE_LOGIN:
+ note->login->password = root_login_password(t->journal->calls.root_login);
+ note->login->is_changing = t->journal->calls.root_login->open_changes > 0;
+ break;
     case LOAD_NOTE_CHECK:
         *PUSH(t, t->journal->client_checks) = (struct client_check){
             .time_ns = journal_now(t->journal),

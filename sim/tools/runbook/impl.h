@@ -29,6 +29,11 @@ enum case_rating {
     RATINGS
 };
 
+struct member_version {
+    const char *member;
+    const char *version; /* such as "3.5.30" */
+};
+
 struct table_case {
     const char *name;
     size_t command;           /* its row, from 1; 0: before the runbook begins */
@@ -50,6 +55,7 @@ struct table_case {
     int exit_code;         /* of the last attempt; -1: it has not exited */
     int64_t outage_ns;     /* the longest one of writes, or NOT_MEASURED */
     bool stays_down;       /* the cluster took no writes at the end of the timeline */
+    ARRAY(struct member_version) versions; /* of the members that run at the end */
     uint64_t trace_hash;
     bool is_forked;
 };
@@ -102,6 +108,13 @@ extern const char *const cell_words[RATINGS];
 /* Appends the rows for a terminal, with their cells if the table has faults. */
 void table_write_grid(const struct runbook_table *table, struct buf *out);
 void table_write_indented(const char *text, size_t indent, struct buf *out);
+
+/* versions.c */
+/* The second reads what the first has appended to the description of a run. */
+void versions_describe(const struct journal *journal, struct buf *out);
+void case_take_versions(struct runbook_table *table, struct table_case *c, struct slice *rest);
+/* Returns a text such as "etcd 3.5.30 on n1, n2; 3.4.23 on n3". */
+const char *case_versions(const struct runbook_table *table, const struct table_case *c);
 
 /* results.c */
 void case_take_result(struct runbook_table *table, struct table_case *c,

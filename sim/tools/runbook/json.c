@@ -50,6 +50,12 @@ static void add_case(const struct runbook_table *table, const struct table_case 
         json_cstr(j, table->bugs.items[*bug].name);
     }
     json_array_end(j);
+    json_key(j, "versions");
+    json_object(j);
+    ARRAY_EACH (one, c->versions) {
+        json_key_cstr(j, one->member, one->version);
+    }
+    json_object_end(j);
     add_number(j, "exit_code", c->exit_code);
     add_text(j, "error", c->error);
     json_key_array(j, "members_down");

@@ -128,6 +128,9 @@ void table_text(const struct runbook_table *table, const char *page, struct buf 
     buf_printf(out, "%-*s%s, seed %llu\n", LABEL_COLUMNS, "on",
                output_server(table->options.target), (unsigned long long)table->options.seed);
     add_first_case(&table->cases.items[0], out);
+    buf_printf(out, "%-*s", LABEL_COLUMNS, "at the end");
+    text_wrap(out, case_versions(table, &table->cases.items[0]), LABEL_COLUMNS,
+              TABLE_COLUMNS - LABEL_COLUMNS);
     table_write_grid(table, out);
     table_write_findings(table, out);
     if (table_fault_cases(table) > 0) {

@@ -12,7 +12,7 @@ const char *const rating_names[RATINGS] = {
     [RATING_NOT_RUN] = "not run", [RATING_UNDECIDED] = "undecided", [RATING_FAILED] = "failed"};
 
 /* The exit code plus 1; whether the run has lasted until its result could be checked; and then the
- * warning and the command at fault, each with its NUL, and the explanation. */
+ * warning and the command at fault, each with its NUL, the versions and the explanation. */
 void table_describe_run(const struct run *run, struct buf *out)
 {
     const struct runbook_record *record = run_journal(run)->runbook;
@@ -28,6 +28,7 @@ void table_describe_run(const struct run *run, struct buf *out)
                                                &record->commands.items[record->culprit - 1]));
     }
     buf_add_u8(out, '\0');
+    versions_describe(run_journal(run), out);
     explanation_write(run_journal(run), out);
 }
 
@@ -158,6 +159,7 @@ void case_take_result(struct runbook_table *table, struct table_case *c,
     struct slice rest = read_bytes(&r, r.len);
     c->text = copy(table->mem, slice_cut(&rest, '\0'));
     c->culprit = copy(table->mem, slice_cut(&rest, '\0'));
+    case_take_versions(table, c, &rest);
     case_take_explanation(table, c, &rest);
     c->verdict = c->own_verdict = VERDICT_PASS;
     c->fingerprint = "";

@@ -275,9 +275,9 @@ class Tls(Case):
         self.assertIn("it exits with 0", said)
         self.assertIn("on n1: etcdctl", said)
 
-    def test_a_member_with_the_certificate_of_another_is_undecided(self):
-        said = run_with_tls(self, "scp /pki/own.crt /pki/own.key n1:/pki/", "--members=1", code=UNDECIDED)
-        self.assertIn("connect to n1: its cert-file is /pki/own.crt", said)
+    def test_a_member_with_the_certificate_of_another_fails(self):
+        said = run_with_tls(self, "scp /pki/own.crt /pki/own.key n1:/pki/", "--members=1", code=UNMET)
+        self.assertIn("/pki/own.crt has no SAN for 10.0.0.1", said)
 
     def test_the_port_of_the_built_in_clients_is_refused(self):
         said = run_with_tls(self, "ssh n1 etcdctl --endpoints 10.0.0.1:61379 put a 1", "--members=1", code=UNDECIDED)
@@ -305,14 +305,14 @@ END
         self.assertIn("it exits with 0", said)
         self.assertIn("1 case: 1 ok", said)
 
-    def test_a_member_that_may_refuse_its_clients_is_undecided(self):
-        for edit, words, flag in (
-                ("sed -i /^ETCD_TRUSTED_CA/s/ca.crt/own.crt/ /etc/default/etcd", (), "trusted-ca-file is /pki/own.crt"),
+    def test_a_member_that_refuses_its_clients_fails(self):
+        for edit, words, text in (
+                ("sed -i /^ETCD_TRUSTED_CA/s/ca.crt/own.crt/ /etc/default/etcd", (), "trusted-ca-file holds no CA"),
                 ("sed -i /^ETCD_TRUSTED_CA/d /etc/default/etcd; echo ETCD_CLIENT_CERT_AUTH=1 >>/etc/default/etcd", (),
-                 "trusted-ca-file is not set"),
-                ("sed -i s/ca.crt/own.crt/ /etc/etcd.yml", ("--etcd-config=/etc/etcd.yml",), "trusted-ca-file is /pki/own.crt")):
-            said = run_with_tls(self, f"ssh n1 '{edit}; systemctl restart etcd'", "--members=1", *words, code=UNDECIDED)
-            self.assertIn(f"connect to n1: its {flag}", said)
+                 "but no trusted-ca-file"),
+                ("sed -i s/ca.crt/own.crt/ /etc/etcd.yml", ("--etcd-config=/etc/etcd.yml",), "trusted-ca-file holds no CA")):
+            said = run_with_tls(self, f"ssh n1 '{edit}; systemctl restart etcd'", "--members=1", *OUTAGE, *words, code=UNMET)
+            self.assertIn(text, said)
 
     def test_copies_of_the_files_will_do(self):
         said = run_with_tls(self, r"""

@@ -93,7 +93,7 @@ class Rows(Case):
                  "--advertise-client-urls http://10.0.0.1:2379")
         stored = self.repeat(ONE.replace("boot: quick\n", ""), ON, [
             "--start-command", start, "--pre-stop", f"echo {ODD}", "--volume", f"/{ODD}", "--volume", "/b/",
-            "--restart", "never", "--grace", "1500ms"])
+            "--restart", "never", "--grace", "1500ms", "--root-password", ODD, "--date", "2030-05-06"])
         self.assertEqual(stored["member"], {
             "start": start, "pre_stop": f"echo {ODD}", "volumes": f"/{ODD},/b", "volume_list": [f"/{ODD}", "/b"],
             "restart": "never", "grace_ns": 1500000000})

@@ -83,11 +83,11 @@ class Listeners(Case):
                        members=3)
         self.assertIn("reports success, but n2 does not listen at its peer URL http://10.0.0.2:2380", said)
 
-    def test_tls_where_the_clients_connect_is_unsupported(self):
+    def test_tls_where_the_clients_expect_none_fails(self):
         said = self.on("n1", """printf '%s\\n' ETCD_AUTO_TLS=true \\
             ETCD_LISTEN_CLIENT_URLS=https://10.0.0.1:2379,http://127.0.0.1:2379 >>/etc/default/etcd
-            systemctl restart etcd""", code=6)
-        self.assertIn("need a listener without TLS at http://10.0.0.1:2379", said)
+            systemctl restart etcd""", code=7)
+        self.assertIn("advertise-client-urls lack https://", said)
 
 
 class Data(Case):

@@ -140,7 +140,7 @@ class Refusals(Case):
     def test_what_cannot_work_is_refused(self):
         one = "members: [n1]\nuntil: 1s\n"
         self.assertIn("use --on sim:etcd", self.run_pods(one, "", platform="sim", code=INVALID))
-        self.assertIn("leave out `tls`", self.run_pods(one + "tls: members", "", code=INVALID))
+        self.assertIn("leave out `configuration`", self.run_pods(one + "configuration: [environment]", "", code=INVALID))
         self.assertIn("leave out --flag", self.run_pods(one, "", "--flag", "pre-vote=true", code=INVALID))
         self.assertIn("on-failure or never", self.run_pods(one, "", "--restart", "often", code=INVALID))
         for path in "data", "/", "/a/../b", "/a//b":

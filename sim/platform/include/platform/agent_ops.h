@@ -12,6 +12,9 @@ struct agent_ops {
     void (*order)(struct agent *agent, struct frame frame, struct slice payload);
     int (*read_file)(struct agent *agent, const char *path, struct buf *out);
     bool (*resolve)(struct agent *agent, const char *host, uint32_t *address);
+    /* See scripted_member.h. */
+    int (*read_as_member)(struct task *member, const char *path, struct buf *out);
+    void (*divert_clients)(struct machine *machine, uint16_t from, uint16_t to);
 };
 
 #endif

@@ -136,10 +136,27 @@ static void connect_channel(struct process *process, struct channel *channel, co
                                host, port, channel->record_link != NULL, &channel_events, channel);
 }
 
+void host_divert_clients(struct host *host, uint16_t from, uint16_t to)
+{
+    host->diverted_from = from;
+    host->diverted_to = to;
+    host->world->has_diversion |= from != to;
+}
+
+static uint16_t diverted_port(const struct process *process, const char *address, uint16_t port)
+{
+    if (!process->world->has_diversion || node_attached(process->node) != NULL) {
+        return port;
+    }
+    const struct host *to = host_by_address(process->world, address);
+    return to != NULL && to != process->host && port == to->diverted_from ? to->diverted_to : port;
+}
+
 void sim_stream_connect(struct env *env, struct env_stream *stream, const char *host, uint16_t port)
 {
     struct process *process = env_enter(env);
-    connect_channel(process, channel_new(process, stream, NULL), host, port);
+    connect_channel(process, channel_new(process, stream, NULL), host,
+                    diverted_port(process, host, port));
 }
 
 void sim_link_connect(struct env *env, struct env_link *link, const char *host, uint16_t port)

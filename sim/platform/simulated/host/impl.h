@@ -15,6 +15,7 @@
 #include "host/host.h"
 
 struct world {
+    bool has_diversion; /* on some host */
     struct mem_pool *pool;
     struct mem *mem;
     struct world_options options;
@@ -56,6 +57,8 @@ struct host {
     int64_t wall_offset_ns;
     struct cpu cpu;
     struct given_file given[GIVEN_FILES_MAX];
+    uint16_t diverted_from; /* see host_divert_clients */
+    uint16_t diverted_to;
 };
 
 struct node {

@@ -1,4 +1,6 @@
 /* Passes bytes between an agent and the run. */
+#include <errno.h>
+
 #include "base/macros.h"
 #include "base/turn.h"
 #include "socket.h"
@@ -43,7 +45,10 @@ void native_channel_wake(struct native_connection *channel)
 
 int native_read_file(struct node *node, const char *path, struct buf *out)
 {
-    return filesystem_read_now(native_filesystem(node_attached(node)), path, out);
+    const struct native *native = node_attached(node);
+    return native != NULL && native->files != NULL
+               ? filesystem_read_now(native_filesystem(native), path, out)
+               : -ESRCH;
 }
 
 bool native_resolve(struct node *node, const char *host, uint32_t *address)

@@ -7,6 +7,7 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/macros.h"
+#include "journal/member_sets.h"
 #include "journal/member_state.h"
 #include "journal/rule_results.h"
 #include "load/audit_client.h"
@@ -35,18 +36,6 @@ struct auditing {
     const struct member_state *served[SCENARIO_MEMBERS_MAX];
     const char *metrics[SCENARIO_MEMBERS_MAX];
 };
-
-/* Runs `i` through the indexes of a set of members. */
-#define EACH_MEMBER(i, set) \
-    for (size_t i = next_member(set, 0); i < SCENARIO_MEMBERS_MAX; i = next_member(set, i + 1))
-
-static inline size_t next_member(uint64_t set, size_t from)
-{
-    while (from < SCENARIO_MEMBERS_MAX && (set & bit(from)) == 0) {
-        from++;
-    }
-    return from;
-}
 
 static inline const char *name_of(const struct auditing *a, size_t member)
 {

@@ -11,7 +11,14 @@ enum load_note_kind {
     LOAD_NOTE_BEGIN, /* of a request; `text` is the value that it writes, if it has only one */
     LOAD_NOTE_END,   /* `text` is the result (load/load.h), or the error */
     LOAD_NOTE_CHECK, /* the client has compared what no call shows; `text` says what is wrong */
+    LOAD_NOTE_LOGIN, /* with --asks-login, before each request: the observer fills in `login` */
     LOAD_NOTE_HOLD   /* see load/holder.h; `text` is the reason for a loss */
+};
+
+/* How to log in as root, whose password a script may set at any time. Only in the simulator. */
+struct load_login {
+ const char *password; /* lives as long as the run; NULL: there is none */
+ bool is_changing;
 };
 
 /* All pointers are borrowed until the observer returns. */
@@ -26,6 +33,7 @@ struct load_note {
     int64_t revision;          /* END: of the answer; 0: none */
     enum load_check subject;   /* CHECK */
     bool held;                 /* CHECK, HOLD */
+    struct load_login *login; /* LOGIN */
 };
 
 #endif

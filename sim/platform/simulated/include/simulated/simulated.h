@@ -15,6 +15,7 @@ struct simulated_options {
     /* what members run; it must live longer than the platform. NULL: the built-in server */
     const struct target *target;
     uint64_t seed;
+    int64_t wall_start_ns;  /* 0: the default */
     int memory_fill;        /* value of each byte in new memory of processes; -1: not set */
     int64_t latency_max_ns; /* 0: the default */
     int64_t sync_min_ns;    /* 0, or above the maximum: the default */

@@ -22,7 +22,7 @@ struct traffic *traffic_new(struct mem *mem, struct engine *engine, uint32_t nod
  * more is reported. */
 void traffic_observe(struct traffic *traffic, struct observer *observer, const char *endpoint);
 /* Like traffic_observe, for the calls that the trace shows: with the JSON API and all services, but
- * without tokens, and with empty messages for Auth. Any other response with an HTTP status of 2xx
+ * without tokens, and with empty responses for Auth. Any other response with an HTTP status of 2xx
  * or 4xx is a CLIENT_NOTE whose `bytes` is the path, and whose `status` is GRPC_OK for the former.
  * Without a trace, a unary response of the JSON API may be reported as an empty message, except
  * that of LeaseGrant. */

@@ -19,6 +19,10 @@ void cluster_tls_change(struct cluster *cluster, struct tls_owners owners,
 /* Returns the contents of a member's files, or of the clients' for NULL. Without TLS they are NULL.
  */
 struct tls_files cluster_tls_texts(const struct cluster *cluster, const struct member *m);
+/* Returns the private key of the CA that has signed the first certificates; NULL without TLS. */
+const char *cluster_tls_ca_key(const struct cluster *cluster);
+/* True if steps can change the files of TLS in this run. */
+bool cluster_tls_may_change(const struct cluster *cluster);
 /* Returns the port at which applications get TLS from the member at this address. */
 int cluster_tls_port(const struct cluster *cluster, const char *host);
 /* Returns the files with which etcd's gRPC proxies serve and connect. Clients have to use TLS. */

@@ -107,6 +107,8 @@ const char *host_address(const struct host *host);
 /* Returns the machine's number in the simulated network, for net_is_open and similar functions. */
 uint32_t host_machine(const struct host *host);
 struct disk *host_disk(struct host *host);
+/* Leads the streams that built-in programs of other hosts open to one port to another. */
+void host_divert_clients(struct host *host, uint16_t from, uint16_t to);
 
 /* Adds or replaces a file that unmodified programs see; for `is_update`, see platform_give_file.
  * The name and the bytes have to live as long as the world. */

@@ -21,7 +21,7 @@ add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c
                campaign_command.c runbook_command.c ci_reports.c
                cmd_test.c suite_file.c suite_open.c suite_run.c suite_outputs.c suite_entry.c working_directory.c
                cmd_completion.c candidates.c certificate_date.c ${embedded}
-               cmd_self_check.c self_checks.c cmd_runbook.c runbook_scenario.c)
+               cmd_self_check.c self_checks.c cmd_runbook.c runbook_scenario.c runbook_states.c)
 add_dependencies(quorate build_id)
 quorate_optimise(quorate)
 target_include_directories(quorate PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -2,6 +2,7 @@
 #include "cmd.h"
 #include "command.h"
 #include "runbook_command.h"
+#include "runbook_states.h"
 
 static int take_seed(void *into, const char *value)
 {
@@ -41,6 +42,13 @@ static int run(const struct command *command, int count, char **words)
 #define CLUSTER(field) offsetof(struct runbook_command, cluster.field)
 
 static const struct option options[] = {
+    {.name = "--from",
+     .value = "STATE",
+     .choices = START_STATE_NAMES,
+     .take = start_state_take,
+     .at = CLUSTER(state),
+     .text = "begin from one of the states above, which only the runbook can repair (default: a "
+             "healthy cluster)"},
     {.name = "--members",
      .value = "N|LIST",
      .at = CLUSTER(members),
@@ -113,10 +121,11 @@ static const struct option options[] = {
     {.name = "--faults",
      .value = "LIST",
      .list = true,
-     .choices = "interrupt lose-response fail-start crash none",
+     .choices = "interrupt lose-response fail-start slow-start crash none",
      .at = offsetof(struct runbook_command, faults),
-     .text = "inject only these of interrupt, lose-response, fail-start and crash, or none "
-             "(default: all)"},
+     .text =
+         "inject only these of interrupt, lose-response, fail-start, slow-start and crash, or none "
+         "(default: all)"},
     {.name = "--crash-each",
      .at = offsetof(struct runbook_command, cases.crashes_all),
      .text = "crash each running voter in turn, not only one that the next command relies on"},
@@ -163,13 +172,23 @@ const struct command command_runbook = {
             "  interrupt      kills the script after the command, and runs it again 10s later\n"
             "  lose-response  lets the command take effect, and resets its connection\n"
             "  fail-start     fails the start of etcd that the command asks for\n"
+            "  slow-start     lets that start take 10s, as with a large database\n"
             "  crash          kills a voter after the command, for 15s\n\n"
+            "Without a fault the script has to exit with 0. After a success, each voter has to\n"
+            "accept a put, and each member has to return from a reboot. --from takes:\n\n"
+            "  empty          no machine has settings or data\n"
+            "  lost-member    the last member is down, and its data is gone\n"
+            "  lost-machine   the machine of the last member is unreachable; there is a spare\n"
+            "  lost-quorum    all members but the first are down, and their data is gone\n"
+            "  stall          a single member has added the first spare, which never started\n"
+            "  full-quota     old revisions fill the database, and the alarm NOSPACE is active\n\n"
             "The result is a table of commands against faults, and the worst verdict sets the\n"
             "exit code. The platform is sim:etcd. SCENARIO describes the cluster in place of\n"
             "--members and --spares, and may have steps of its own.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate runbook -- ./rolling-restart.sh\n"
+                "quorate runbook --from lost-quorum -- ./recover.sh\n"
                 "quorate runbook --members 1 --spares 2 -- ./grow.sh\n"
                 "quorate runbook --members a=10.1.0.5,b=10.1.0.6,c=10.1.0.7 -- ./replace.sh c",
     .run = run};

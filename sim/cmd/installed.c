@@ -23,9 +23,9 @@
 
 /* The subdirectories in which a name is looked up. */
 static const char *const groups[] = {
-    "questions/",      "etcd/",         "remedies/",     "races/",        "raft/",
-    "raft/any-store/", "raft/sweeps/",  "raft/long/",    "store-sweeps/", "hunt/",
-    "regress/",        "applications/", "start-scripts/"};
+    "questions/",      "etcd/",         "remedies/",      "races/",         "raft/",
+    "raft/any-store/", "raft/sweeps/",  "raft/long/",     "store-sweeps/",  "hunt/",
+    "regress/",        "applications/", "start-scripts/", "runbook-states/"};
 #define GROUP_COUNT (sizeof(groups) / sizeof(groups[0]))
 
 const char *installed_group(size_t index)

@@ -38,9 +38,10 @@ static bool read_faults(struct runbook_command *c)
             column++;
         }
         if (column == FAULT_COLUMNS) {
-            (void)option_refuse("--faults",
-                                "none, or a list of interrupt, lose-response, fail-start and crash",
-                                c->faults);
+            (void)option_refuse(
+                "--faults",
+                "none, or a list of interrupt, lose-response, fail-start, slow-start and crash",
+                c->faults);
             return false;
         }
         c->cases.columns |= 1U << column;

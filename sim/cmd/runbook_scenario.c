@@ -9,6 +9,8 @@
 #include "cmd.h"
 #include "command.h"
 #include "installed.h"
+#include "runbook_states.h"
+#include "scenario/amendment.h"
 
 #define NAME_BYTES   48
 #define OPTIONS_PATH "the options"
@@ -142,40 +144,82 @@ static void add_hosts(const struct cluster_options *o, struct buf *out)
     }
 }
 
-static bool has_key(struct slice text, const char *key)
+/* Writes the scenario that the options describe by themselves. Returns false after a message. */
+static bool write_options(const struct cluster_options *o, const struct start_state *state,
+                          const char *const *command, struct buf *text)
 {
-    while (text.len > 0) {
-        if (slice_starts_with(slice_cut(&text, '\n'), key)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool write_options(const struct cluster_options *o, const char *const *command,
-                          struct buf *text)
-{
+    const char *members = state != NULL ? state->members : "3";
+    const char *spares = o->spares == NULL && state != NULL ? state->spares : o->spares;
     uint64_t count = 0;
     buf_add_str(text, "version: 2\n");
     add_name(command, text);
-    buf_add_str(text, "known-stalls: warn\ngc: rare\n");
-    return add_machines("--members", o->members != NULL ? o->members : "3", &count, text) &&
-           (o->spares == NULL || add_machines("--spares", o->spares, &count, text));
+    buf_add_str(text, "known-stalls: warn\ngc: rare\nrunbook: true\n" PROBE_KEY);
+    add_hosts(o, text);
+    return add_machines("--members", o->members != NULL ? o->members : members, &count, text) &&
+           (spares == NULL || add_machines("--spares", spares, &count, text));
 }
 
-static bool read_file(const struct cluster_options *o, const char *path, struct buf *found,
-                      struct buf *text)
+/* What a file or a start state gets from the options. */
+struct merge {
+    struct amendment amendment;
+    const struct scenario *options;
+    bool is_state;
+};
+
+static bool takes_key(const struct merge *merge, const struct tree *root, const char *key)
 {
-    if (o->members != NULL || o->spares != NULL) {
-        cmd_say(stderr, "quorate: %s has the machines; leave out --members and --spares\n", path);
-        return false;
+    if (merge->is_state || strcmp(key, "hosts") == 0) {
+        return true;
     }
-    if (installed_find_file(path, found) != 0 ||
-        cmd_read_file(buf_cstr(found), SCENARIO_BYTES_MAX, text) != 0) {
-        return false;
+    const bool is_needed = strcmp(key, "runbook") == 0 ||
+                           (strcmp(key, "probe") == 0 && tree_get(root, "load") == NULL);
+    return is_needed && tree_get(root, key) == NULL;
+}
+
+/* Adds the keys of the file's `hosts` that no option replaces. */
+static void keep_own_hosts(struct tree *hosts, const struct tree *own, struct mem *mem)
+{
+    for (size_t i = 0; own != NULL && own->kind == TREE_MAP && i < own->count; i++) {
+        if (tree_get(hosts, own->keys[i]->text) == NULL) {
+            amendment_take(hosts, own, i, mem);
+        }
     }
-    buf_add_u8(text, '\n');
-    return true;
+}
+
+static void apply_options(const struct amendment *amendment, struct tree *root,
+                          struct diagnostics *m, struct mem *mem)
+{
+    const struct merge *merge = (const struct merge *)amendment;
+    const struct tree *options = tree_read(merge->options->text, m, mem);
+    if (merge->is_state) {
+        start_state_rename(root, merge->options, mem);
+    }
+    for (size_t i = 0; i < options->count; i++) {
+        const char *key = options->keys[i]->text;
+        if (strcmp(key, "hosts") == 0) {
+            keep_own_hosts(options->items[i], tree_get(root, key), mem);
+        }
+        if (takes_key(merge, root, key)) {
+            amendment_take(root, options, i, mem);
+        }
+    }
+}
+
+/* Returns NULL after a message. */
+static struct scenario *read_file(const char *path, const struct merge *merge, struct mem *mem)
+{
+    struct buf found = {.mem = mem};
+    struct buf text = {.mem = mem};
+    struct buf mistakes = {.mem = mem};
+    struct scenario *s = NULL;
+    size_t count = 0;
+    if (installed_find_file(path, &found) == 0 &&
+        cmd_read_file(buf_cstr(&found), SCENARIO_BYTES_MAX, &text) == 0 &&
+        scenario_parse_amended(buf_slice(&text), buf_cstr(&found), &merge->amendment, &s, &mistakes,
+                               &count) != 0) {
+        cmd_show(stderr, &mistakes);
+    }
+    return s;
 }
 
 /* Shows the mistakes in a text that the user has not seen, so without their places. */
@@ -201,32 +245,45 @@ static const char *why_unfit(const struct scenario *s)
     return s->runbook ? NULL : "has `runbook: false`";
 }
 
-struct scenario *runbook_scenario(const struct cluster_options *options, const char *path,
-                                  const char *const *command, struct mem *mem)
+/* Returns NULL after a message. */
+static struct scenario *read_options(const struct cluster_options *options,
+                                     const struct start_state *state, const char *const *command,
+                                     struct mem *mem)
 {
     struct buf text = {.mem = mem};
-    struct buf found = {.mem = mem};
     struct buf mistakes = {.mem = mem};
     struct scenario *s = NULL;
     size_t count = 0;
-    if (path != NULL ? !read_file(options, path, &found, &text)
-                     : !write_options(options, command, &text)) {
+    if (write_options(options, state, command, &text) &&
+        scenario_parse(buf_slice(&text), OPTIONS_PATH, &s, &mistakes, &count) != 0) {
+        show_plain(buf_slice(&mistakes));
+    }
+    if (s != NULL && state != NULL && !start_state_fits(state, s)) {
+        scenario_free(s);
         return NULL;
     }
-    add_hosts(options, &text);
-    if (!has_key(buf_slice(&text), "runbook:")) {
-        buf_add_str(&text, "runbook: true\n");
+    return s;
+}
+
+struct scenario *runbook_scenario(const struct cluster_options *options, const char *path,
+                                  const char *const *command, struct mem *mem)
+{
+    const struct start_state *state = options->state;
+    if (path != NULL && (options->members != NULL || options->spares != NULL || state != NULL)) {
+        cmd_say(stderr,
+                "quorate: %s has the machines and their state; leave out --members, --spares and "
+                "--from\n",
+                path);
+        return NULL;
     }
-    if (!has_key(buf_slice(&text), "probe:") && !has_key(buf_slice(&text), "load:")) {
-        buf_add_str(&text, PROBE_KEY);
+    struct scenario *s = read_options(options, state, command, mem);
+    path = state != NULL ? start_state_path(state, mem) : path;
+    if (s != NULL && path != NULL) {
+        struct scenario *of_options = s;
+        s = read_file(path, &(struct merge){{apply_options}, of_options, state != NULL}, mem);
+        scenario_free(of_options);
     }
-    if (scenario_parse(buf_slice(&text), path != NULL ? buf_cstr(&found) : OPTIONS_PATH, &s,
-                       &mistakes, &count) != 0) {
-        if (path != NULL) {
-            cmd_show(stderr, &mistakes);
-        } else {
-            show_plain(buf_slice(&mistakes));
-        }
+    if (s == NULL) {
         return NULL;
     }
     if (why_unfit(s) != NULL) {

@@ -6,6 +6,7 @@
 
 /* Each text is NULL if its option is not given. */
 struct cluster_options {
+    const struct start_state *state; /* NULL: a healthy cluster */
     const char *members;
     const char *spares;
     int64_t until_ns; /* 0: not given */

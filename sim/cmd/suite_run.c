@@ -104,12 +104,6 @@ static bool run_runbook(struct suite *suite, struct suite_test *test, struct tur
     test->runs = table_runs(c->table);
     table_write_totals(c->table, &test->summary);
     suite->has_output_error |= !c->is_stored || c->page == NULL;
-    if (table_stops_without_fault(c->table)) {
-        test->verdict = MAX(test->verdict, VERDICT_UNDECIDED);
-        buf_add_str(
-            &test->details,
-            "NOT TESTED  the runbook fails without any fault, so the rest of it has not run\n");
-    }
     if (suite->verbose) {
         table_text(c->table, NULL, &test->details);
     } else if (test->verdict != VERDICT_PASS) {

@@ -138,6 +138,11 @@ void machine_slow_cpu(struct machine *machine, int64_t busy_ns)
     }
 }
 
+size_t task_listener_count(const struct task *task)
+{
+    return task->machine->platform->driver->listener_count(task);
+}
+
 void task_signal(struct task *task, enum task_signal signal)
 {
     if (task->state == TASK_RUNNING) {

@@ -17,6 +17,8 @@ static const struct key_rule keys[] = {
      "User as which the unit runs etcd, and who owns its data; default: etcd"},
     {"bin-dir", IN(struct hosts_spec, bin_dir), "text",
      "Directory of the servers with etcd and its tools, besides /usr/bin and /usr/local/bin"},
+    {"unconfigured", IN(struct hosts_spec, is_unconfigured), "bool",
+     "Gives the members' machines no settings, like spares; needs `boot: cold`; default: false"},
     {"provisioned", IN(struct hosts_spec, provisioned), "bool",
      "Gives each machine a drop-in with its own name, data directory and URLs; default: false"},
     {"other-units", IN(struct hosts_spec, other_units), "texts",

@@ -1,4 +1,5 @@
 #include "expand.h"
+#include "scenario/amendment.h"
 #include "schema.h"
 
 #include "base/duration.h"
@@ -474,7 +475,8 @@ struct parsed_case {
 };
 
 /* Returns the file with one user. Its `root` is NULL if it is not valid YAML. */
-static struct parsed_file *read_file(struct slice text, struct diagnostics *m)
+static struct parsed_file *read_file(struct slice text, const struct amendment *amendment,
+                                     struct diagnostics *m)
 {
     struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);
@@ -482,7 +484,11 @@ static struct parsed_file *read_file(struct slice text, struct diagnostics *m)
     file->pool = pool;
     file->users = 1;
     file->text = slice_of(mem_strdup(mem, (const char *)text.ptr, text.len), text.len);
-    file->root = tree_read(text, m, mem);
+    struct tree *root = tree_read(text, m, mem);
+    if (amendment != NULL && root != NULL && root->kind == TREE_MAP) {
+        amendment->apply(amendment, root, m, mem);
+    }
+    file->root = root;
     return file;
 }
 
@@ -545,6 +551,12 @@ static void note_unused(struct scenario *cases, const struct conditions *conditi
 int scenario_parse(struct slice text, const char *path, struct scenario **out, struct buf *mistakes,
                    size_t *count)
 {
+    return scenario_parse_amended(text, path, NULL, out, mistakes, count);
+}
+
+int scenario_parse_amended(struct slice text, const char *path, const struct amendment *amendment,
+                           struct scenario **out, struct buf *mistakes, size_t *count)
+{
     struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
     struct diagnostics *m = mem_zalloc(mem_pool_mem(pool), 1, sizeof(*m));
     struct scenario **last = out;
@@ -567,7 +579,7 @@ int scenario_parse(struct slice text, const char *path, struct scenario **out, s
         text = buf_slice(&decoded);
     }
     if (cases > 0) {
-        struct parsed_file *file = read_file(text, m);
+        struct parsed_file *file = read_file(text, amendment, m);
         for (size_t i = 0; file->root != NULL && i < cases; i++) {
             *last = parse_case(file, path, m, &conditions, i, &cases);
             last = &(*last)->next;

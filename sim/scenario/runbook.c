@@ -7,10 +7,9 @@
 #define UNTIL_NS (10 * MIN_NS)
 
 const char *const runbook_fault_keys[RUNBOOK_FAULTS] = {
-    [RUNBOOK_NO_FAULT] = "await-command",
-    [RUNBOOK_INTERRUPT] = "interrupt",
-    [RUNBOOK_LOSE_RESPONSE] = "lose-response",
-    [RUNBOOK_FAIL_START] = "fail-start",
+    [RUNBOOK_NO_FAULT] = "await-command",      [RUNBOOK_INTERRUPT] = "interrupt",
+    [RUNBOOK_LOSE_RESPONSE] = "lose-response", [RUNBOOK_FAIL_START] = "fail-start",
+    [RUNBOOK_SLOW_START] = "slow-start",       [RUNBOOK_BEGIN] = "runbook",
 };
 
 static const struct key_rule keys[] = {
@@ -37,6 +36,9 @@ void runbook_complete(struct parser *p)
     if (p->s->hosts.given && !p->s->runbook) {
         diagnostic_add(p->m, p->s->hosts.at, "`hosts` needs `runbook: true`");
     }
+    if (p->s->hosts.is_unconfigured && !p->s->cold) {
+        diagnostic_add(p->m, p->s->hosts.at, "`unconfigured` needs `boot: cold`");
+    }
     if (p->s->runbook && !p->s->until_given) {
         p->s->until_given = true;
         p->s->until_ns = UNTIL_NS;
@@ -48,6 +50,44 @@ void runbook_schema(struct json *j)
     SCHEMA_TABLE(j, "runbook", "", keys);
 }
 
+static bool is_begin(const struct action *a)
+{
+    return a->kind == ACTION_RUNBOOK && a->runbook.fault == RUNBOOK_BEGIN;
+}
+
+size_t runbook_begin_step(const struct scenario *s)
+{
+    for (size_t i = 0; i < s->step_count; i++) {
+        if (is_begin(&s->steps[i].action)) {
+            return i;
+        }
+    }
+    return SIZE_MAX;
+}
+
+/* True for the faults that the recovery phase ends, which would do the runbook's work. */
+static bool is_healed_at_the_end(const struct action *a)
+{
+    return a->kind == ACTION_PARTITION || a->kind == ACTION_LINK || a->kind == ACTION_PAUSE ||
+           (a->kind == ACTION_DISK && !a->disk.wipe && !a->disk.clone);
+}
+
+static void check_begin(struct parser *p, const struct tree *t)
+{
+    if (t->kind != TREE_SCALAR || strcmp(t->text, "begin") != 0) {
+        diagnostic_add(p->m, t->at, "the step `runbook` takes only `begin`");
+    }
+    for (const struct step *step = p->s->steps; step < p->s->steps + p->step; step++) {
+        if (is_begin(&step->action)) {
+            diagnostic_add(p->m, t->at, "the runbook begins only once; remove one of these steps");
+        } else if (is_healed_at_the_end(&step->action) && !step->duration.present) {
+            diagnostic_add(p->m, step->at,
+                           "this fault would be healed after the runbook, so it cannot be part of "
+                           "a start state; give it `for`, or move it after `runbook: begin`");
+        }
+    }
+}
+
 static void read_action(struct parser *p, struct step_reading *r, const struct tree *t,
                         enum runbook_fault fault)
 {
@@ -56,7 +96,12 @@ static void read_action(struct parser *p, struct step_reading *r, const struct t
         return;
     }
     a->fault = fault;
-    value_number(p, t, "the number of a command", 1, RUNBOOK_COMMANDS_MAX, &a->command);
+    if (fault == RUNBOOK_BEGIN) {
+        check_begin(p, t);
+    } else {
+        value_number(p, t, "the number of a command", fault == RUNBOOK_NO_FAULT ? 0 : 1,
+                     RUNBOOK_COMMANDS_MAX, &a->command);
+    }
     if (!p->s->runbook) {
         diagnostic_add(p->m, t->at, "`%s` needs `runbook: true` at the top of the file",
                        runbook_fault_keys[fault]);
@@ -83,6 +128,16 @@ void action_fail_start(struct parser *p, void *into, const struct tree *t)
     read_action(p, into, t, RUNBOOK_FAIL_START);
 }
 
+void action_slow_start(struct parser *p, void *into, const struct tree *t)
+{
+    read_action(p, into, t, RUNBOOK_SLOW_START);
+}
+
+void action_runbook(struct parser *p, void *into, const struct tree *t)
+{
+    read_action(p, into, t, RUNBOOK_BEGIN);
+}
+
 void runbook_title(const struct runbook_action *a, struct buf *title)
 {
     static const char *const words[RUNBOOK_FAULTS] = {
@@ -90,6 +145,12 @@ void runbook_title(const struct runbook_action *a, struct buf *title)
         [RUNBOOK_INTERRUPT] = "interrupt the runbook after",
         [RUNBOOK_LOSE_RESPONSE] = "lose the response to",
         [RUNBOOK_FAIL_START] = "fail the start by",
+        [RUNBOOK_SLOW_START] = "slow down the start by",
     };
+    if (a->command == 0) {
+        buf_add_str(title, a->fault == RUNBOOK_BEGIN ? "begin the runbook"
+                                                     : "wait for the runbook to begin");
+        return;
+    }
     buf_printf(title, "%s command %llu", words[a->fault], (unsigned long long)a->command);
 }

@@ -71,6 +71,8 @@ void action_await_command(struct parser *p, void *into, const struct tree *t);
 void action_interrupt(struct parser *p, void *into, const struct tree *t);
 void action_lose_response(struct parser *p, void *into, const struct tree *t);
 void action_fail_start(struct parser *p, void *into, const struct tree *t);
+void action_slow_start(struct parser *p, void *into, const struct tree *t);
+void action_runbook(struct parser *p, void *into, const struct tree *t);
 
 /* programs.c */
 void action_program(struct parser *p, void *into, const struct tree *t);

@@ -516,6 +516,7 @@ static void write_hosts(const struct hosts_spec *hosts, struct buf *out)
             buf_printf(out, ", %s: \"%s\"", texts[i][0], texts[i][1]);
         }
     }
+    buf_add_str(out, hosts->is_unconfigured ? ", unconfigured: true" : "");
     write_hosts_list("other-units", &hosts->other_units, out);
     write_hosts_list("ca-file", &hosts->ca_files, out);
     write_hosts_list("cert-file", &hosts->cert_files, out);

@@ -128,6 +128,7 @@ static struct oracle_sample sample_of(const struct facts *facts, const struct or
         sample.running |= view->members[i].running ? mask : 0;
         sample.paused |=
             facts->journal->members[i].running && facts->journal->members[i].paused ? mask : 0;
+        sample.stopping |= facts->journal->members[i].stopping ? mask : 0;
         sample.published |= view->members[i].published ? mask : 0;
         sample.reached |= view->members[i].reached ? mask : 0;
         sample.disk_works |= view->members[i].disk_works ? mask : 0;

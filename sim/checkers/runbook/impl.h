@@ -33,4 +33,12 @@ size_t member_with_id(const struct journal *journal, const member_id_t *ids, mem
 /* Returns the names of a set of members, such as "n1, n3". */
 const char *names_of(struct journal *journal, uint64_t members);
 
+/* trial.c */
+/* Breaks the rule because of trial.put_error. */
+void fail_put(struct journal *journal, enum rule_name rule, const char *what);
+/* Applies the exemption, and adds the text to what the table shows as unfinished. */
+void warn_of_unfinished(struct journal *journal, enum rule_name rule, enum exemption_name exemption,
+                        const char *text);
+void check_reboots(struct journal *journal);
+
 #endif

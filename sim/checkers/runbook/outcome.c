@@ -50,8 +50,8 @@ static const char *why_not_serving(const struct journal *journal, size_t member)
     return m->deaf_to_clients ? "does not listen at its client URL" : "runs but does not serve";
 }
 
-/* Returns the members and started machines that do not serve. */
-static struct remains absent_members(struct journal *journal)
+/* Returns the members and started machines that do not serve, except those of `omitted`. */
+static struct remains absent_members(struct journal *journal, uint64_t omitted)
 {
     const struct member_survey *survey = &journal->survey;
     struct remains remains = {.words.mem = journal->mem};
@@ -59,13 +59,16 @@ static struct remains absent_members(struct journal *journal)
     for (size_t i = 0; i < journal->member_count; i++) {
         const char *name = journal->members[i].spec->name;
         machines += is_listed(survey, i);
-        if ((survey->serving & bit(i)) != 0) {
+        if (((survey->serving | omitted) & bit(i)) != 0) {
             continue;
         }
         if (is_listed(survey, i)) {
             add_clause(&remains,
                        journal_text(journal, "the %s %s %s", votes(survey, i) ? "voter" : "learner",
                                     name, why_not_serving(journal, i)));
+            remains.members |= bit(i);
+        } else if (survey->config.voter_count == 0 && journal->members[i].spec->listed) {
+            add_clause(&remains, journal_text(journal, "%s %s", name, why_not_serving(journal, i)));
             remains.members |= bit(i);
         } else if (was_left_started(journal, i)) {
             add_clause(&remains, journal_text(journal, "%s was started, but is no member", name));
@@ -197,11 +200,16 @@ static bool accepts_writes(const struct journal *journal)
 
 static bool check_serves(struct journal *journal)
 {
+    const struct runbook_trial *trial = &journal->runbook->trial;
+    if (trial->put_error != NULL && !trial->has_rebooted) {
+        fail_put(journal, RULE_RUNBOOK_SERVES, "the runbook leaves a cluster that refuses writes");
+        return false;
+    }
     if (accepts_writes(journal)) {
         rule_held(journal, RULE_RUNBOOK_SERVES);
         return true;
     }
-    struct remains remains = absent_members(journal);
+    struct remains remains = absent_members(journal, 0);
     if (remains.words.len == 0) {
         add_clause(&remains, "no quorum of the voters has the cluster's data");
     }
@@ -226,9 +234,22 @@ static bool failed_to_add(const struct journal *journal)
     return has_tried && cause_before(journal, adds, SIZE_MAX, INT64_MAX).change == NULL;
 }
 
+/* Returns the members for EXEMPTION_DOWN_BEFORE. */
+static uint64_t down_before(const struct journal *journal)
+{
+    const struct runbook_start *start = &journal->runbook->start;
+    uint64_t set = 0;
+    for (size_t i = 0; i < journal->member_count && !start->is_declared; i++) {
+        const bool is_untouched = cause_before(journal, ANY_KIND, i, INT64_MAX).change == NULL;
+        set |= is_untouched && is_listed(&journal->survey, i) ? bit(i) : 0;
+    }
+    return set & start->down & ~journal->survey.running;
+}
+
 static void check_success(struct journal *journal)
 {
-    struct remains remains = absent_members(journal);
+    const uint64_t down = down_before(journal);
+    struct remains remains = absent_members(journal, down);
     add_voter_count(journal, &remains);
     const bool is_complete = remains.words.len == 0;
     add_flaws(journal, &remains);
@@ -248,12 +269,18 @@ static void check_success(struct journal *journal)
                                         journal->runbook->unfinished),
                            1);
     }
+    if (down != 0) {
+        warn_of_unfinished(journal, RULE_RUNBOOK_COMPLETE, EXEMPTION_DOWN_BEFORE,
+                           journal_text(journal, "the runbook leaves %s down, as it found it",
+                                        names_of(journal, down)));
+    }
+    check_reboots(journal);
 }
 
 static void warn_of_error(struct journal *journal, int exit_code)
 {
     const struct runbook_record *record = journal->runbook;
-    struct remains remains = absent_members(journal);
+    struct remains remains = absent_members(journal, 0);
     add_flaws(journal, &remains);
     add_removed(journal, &remains);
     add_voter_count(journal, &remains);
@@ -292,6 +319,30 @@ static bool check_ends_in_time(struct journal *journal, const struct runbook_att
     return false;
 }
 
+static bool check_succeeds(struct journal *journal, const struct runbook_attempt *last)
+{
+    const struct runbook_record *record = journal->runbook;
+    if (record->met_fault) {
+        return true;
+    }
+    if (last->exit_code == 0) {
+        rule_held(journal, RULE_RUNBOOK_SUCCEEDS);
+        return true;
+    }
+    struct remains remains = absent_members(journal, 0);
+    rule_broken(
+        journal, RULE_RUNBOOK_SUCCEEDS,
+        (struct breach){
+            .what = journal_text(
+                journal, "the runbook exits with code %d after command %zu, without any fault",
+                last->exit_code, record->commands.count),
+            .details = remains.words.len > 0 ? buf_cstr(&remains.words) : last_refusal(journal),
+            .why = error_of(journal, remains.members),
+            .tail = tail_of(journal),
+            .origin.why = "the runbook failed by itself"});
+    return false;
+}
+
 static bool check_changes(struct journal *journal, const struct runbook_attempt *last)
 {
     ARRAY_EACH (command, journal->runbook->commands) {
@@ -322,12 +373,15 @@ void check_runbook_outcome(const struct facts *facts)
         return; /* the run has no runbook, or was cut short */
     }
     const struct runbook_attempt *last = &record->attempts.items[record->attempts.count - 1];
+    const bool has_ended = check_ends_in_time(journal, last);
     if (record->commands.count == 0) {
-        (void)check_changes(journal, last);
+        if (has_ended) {
+            (void)check_changes(journal, last);
+        }
         return;
     }
-    const bool is_sound = check_one_cluster(journal) && check_serves(journal);
-    if (!check_ends_in_time(journal, last) || !is_sound) {
+    const bool is_regular = has_ended && check_succeeds(journal, last);
+    if (!check_one_cluster(journal) || !check_serves(journal) || !is_regular) {
         return;
     }
     if (last->exit_code == 0) {

@@ -19,7 +19,7 @@ struct walk {
     const struct facts *facts;
     struct journal *journal;
     struct state now;
-    uint64_t kept_down;                      /* the members that are not up because of a command */
+    uint64_t kept_down; /* the members that are not up because of a command or the start state */
     struct cause causes[ORACLE_MEMBERS_MAX]; /* of those */
     int64_t started_ns[ORACLE_MEMBERS_MAX];  /* when each member last began to run */
 };
@@ -53,11 +53,16 @@ static uint64_t still_starting(const struct journal *journal, int64_t from_ns, i
     return members;
 }
 
+/* A member is down from the moment that it is told to stop, however long its shutdown takes. */
+static uint64_t working(const struct oracle_sample *sample)
+{
+    return sample->running & sample->disk_works & ~sample->stopping;
+}
+
 /* Returns the state as far as polls had shown it at the time of the sample. */
 static struct state state_as_polled(const struct oracle_sample *sample)
 {
-    return (struct state){sample, &sample->newest,
-                          sample->running & sample->disk_works & sample->published};
+    return (struct state){sample, &sample->newest, working(sample) & sample->published};
 }
 
 /* Polls show late that a member serves, or that a removal is committed. The runbook may know both
@@ -67,7 +72,7 @@ static struct state state_of(const struct facts *facts, const struct oracle_samp
     const struct journal *journal = facts->journal;
     const int64_t until_ns = sample->time_ns + facts_view_lag_ns(facts);
     struct state state = state_as_polled(sample);
-    uint64_t running = sample->running & sample->disk_works;
+    uint64_t running = working(sample);
     for (const struct oracle_sample *later = sample;
          later < samples_end(journal) && later->time_ns <= until_ns; later++) {
         running &= later->running;
@@ -261,6 +266,14 @@ static const char *outage_words(const struct walk *w, int64_t from_ns)
     return buf_cstr(&text);
 }
 
+static const char *absence_words(const struct oracle_sample *sample, size_t member)
+{
+    if (((sample->running | sample->paused) & bit(member)) == 0) {
+        return "does not run";
+    }
+    return (sample->stopping & bit(member)) != 0 ? "was told to stop" : "does not serve yet";
+}
+
 /* Says how many voters a quorum needs, and why the others do not count. */
 static const char *why_no_quorum(const struct walk *w)
 {
@@ -281,8 +294,10 @@ static const char *why_no_quorum(const struct walk *w)
             continue;
         }
         buf_printf(&text, "\n%s %s", journal->members[i].spec->name,
-                   (w->now.sample->running & bit(i)) != 0 ? "does not serve yet" : "does not run");
-        if ((w->kept_down & bit(i)) != 0) {
+                   absence_words(w->now.sample, i));
+        if ((w->kept_down & bit(i)) != 0 && w->causes[i].change == NULL) {
+            buf_add_str(&text, ", since before the runbook");
+        } else if ((w->kept_down & bit(i)) != 0) {
             buf_printf(&text, ", after command %zu", cause_number(journal, w->causes[i]));
         } else if (facts_hit(w->facts, i, FAULTS_OF_MEMBERS, 0, w->now.sample->time_ns)) {
             buf_add_str(&text, ", after a fault");
@@ -344,6 +359,7 @@ void check_runbook_quorum(const struct facts *facts)
         return; /* the run has no runbook */
     }
     struct walk w = {.facts = facts, .journal = journal, .now = state_of(facts, first)};
+    w.kept_down = journal->runbook->start.is_declared ? journal->runbook->start.down : 0;
     unsigned blamed = 0; /* the kinds of changes */
     while (w.now.sample + 1 < samples_end(journal)) {
         const bool had_quorum = has_quorum(journal, &w.now);

@@ -45,5 +45,8 @@ bool runbook_explains_exit(const struct journal *journal, const struct member_vi
     if (is_defect && !misses_its_log(m)) {
         return false;
     }
+    if (journal->runbook->trial.is_rebooting && !m->has_reported) {
+        return true; /* runbook/reboot reports it */
+    }
     return (m->lost_directory || m->wiped || !m->has_reported) && has_untried_change(journal, m);
 }

@@ -434,6 +434,12 @@ static void sim_disk_randomize(struct machine *machine)
     }
 }
 
+static size_t sim_listener_count(const struct task *task)
+{
+    return net_listener_count(net_of(task->machine->platform), number_of(task->machine),
+                              task->number);
+}
+
 static void sim_disk_flush(struct machine *machine)
 {
     disk_flush(disk_of(machine));
@@ -512,6 +518,7 @@ static const struct platform_ops driver = {
     .disk_keep_only = sim_disk_keep_only,
     .disk_spare = sim_disk_spare,
     .disk_randomize = sim_disk_randomize,
+    .listener_count = sim_listener_count,
     .disk_flush = sim_disk_flush,
     .disk_save = sim_disk_save,
     .disk_put = sim_disk_put,

@@ -164,7 +164,8 @@ static const char *as_yaml(struct host *host, const struct flag_list *vars, cons
 static void add_settings(struct host *host)
 {
     const struct hosts_spec *spec = &host->hosts->spec;
-    const bool is_initial = host->member->spec->listed || host->member->spec->learner;
+    const bool is_initial =
+        (host->member->spec->listed || host->member->spec->learner) && !spec->is_unconfigured;
     const struct flag_list vars = settings_of(host);
     const bool in_variables = is_initial && spec->etcd_config == NULL;
     const char *lines =

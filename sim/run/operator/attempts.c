@@ -27,6 +27,12 @@ static void begin_attempt(struct timeline *t)
     application_start(t);
 }
 
+static void run_again(struct timeline *t)
+{
+    journal_add_step_row(t->journal, ROW_SAYS_HARMLESS, 0, "run the runbook again");
+    begin_attempt(t);
+}
+
 static void end_attempt(struct timeline *t, enum attempt_end end, int code)
 {
     struct runbook_attempt *attempt = last_attempt(t);
@@ -48,15 +54,23 @@ static void on_look(struct engine_event *event)
     if (steps_are_due(t) || t->watched > 0) {
         r->busy_ns = now_ns + LOOK_NS;
     }
-    if (now_ns >= r->busy_ns + AFTERMATH_NS) {
-        t->journal->stopping = true;
-    } else {
+    if (now_ns < r->busy_ns + AFTERMATH_NS) {
         engine_set(t->engine, event, now_ns + LOOK_NS);
+    } else if (r->retries) {
+        run_again(t);
+    } else {
+        t->journal->stopping = true;
     }
 }
 
+/* An operator cannot leave a repair half done, and so tries it once more. */
 static void on_exited(struct timeline *t, int code)
 {
+    struct runbook *r = t->runbook;
+    struct runbook_record *record = t->journal->runbook;
+    record->met_fault = start_state_is_disturbed(r);
+    r->retries =
+        code != 0 && record->met_fault && record->start.is_declared && record->attempts.count == 1;
     end_attempt(t, ATTEMPT_EXITED, code);
 }
 
@@ -127,7 +141,15 @@ static bool carry_out(struct runbook *r, const struct runbook_action *a)
     struct timeline *t = r->timeline;
     const struct runbook_record *record = t->journal->runbook;
     const size_t command = (size_t)a->command - 1;
-    if (a->fault == RUNBOOK_LOSE_RESPONSE || a->fault == RUNBOOK_FAIL_START) {
+    if (a->fault == RUNBOOK_BEGIN && record->attempts.count == 0) {
+        start_state_declare(r);
+        begin_attempt(t);
+        runbook_wake_steps(r);
+    }
+    if (a->command == 0) {
+        return record->attempts.count > 0;
+    }
+    if (a->fault != RUNBOOK_NO_FAULT && a->fault != RUNBOOK_INTERRUPT) {
         return has_hit(t->journal, a->fault, command);
     }
     if (command >= record->commands.count || record->commands.items[command].to_ns == INT64_MAX) {
@@ -174,8 +196,7 @@ static void end_step(struct timeline *t, size_t index)
 {
     if (t->journal->phase == RUN_TIMELINE && t->journal->steps[index].finished_ns != NEVER_NS &&
         !runs(t)) {
-        journal_add_step_row(t->journal, ROW_SAYS_HARMLESS, 0, "run the runbook again");
-        begin_attempt(t);
+        run_again(t);
     }
 }
 
@@ -189,7 +210,10 @@ static void begin(struct timeline *t)
                           .look = {.run = on_look, .kind = ENGINE_STEP}};
     t->runbook = r;
     runbook_watch_commands(r);
-    begin_attempt(t);
+    if (runbook_begin_step(t->s) == SIZE_MAX) {
+        begin_attempt(t);
+    }
+    runbook_wake_steps(r);
 }
 
 void runbook_attach(struct timeline *t)
@@ -204,6 +228,7 @@ void runbook_end(struct timeline *t)
     if (t->runbook == NULL) {
         return;
     }
+    start_state_keep(t->runbook);
     if (runs(t)) {
         kill_script(t);
         struct row *row =

@@ -70,6 +70,9 @@ struct runbook {
     struct engine_event steps_due;        /* a command has ended or was hit */
     struct engine_event look;             /* whether the timeline can end */
     int64_t busy_ns;                      /* when an attempt or a step was last in progress */
+    bool retries;                         /* the script runs again when the faults have ended */
+    size_t state_faults; /* how many of journal.faults have made a declared start state */
+    ARRAY(struct slow_start *) slow_starts;
 };
 
 /* attempts.c */
@@ -78,6 +81,19 @@ bool runbook_is_due(const struct runbook *r, enum runbook_fault fault, size_t co
 void runbook_note_hit(struct runbook *r, enum runbook_fault fault, size_t command);
 /* Lets the steps go on that have waited, after the present event. */
 void runbook_wake_steps(struct runbook *r);
+
+/* start_state.c */
+/* Takes the present state of the cluster as the start state. */
+void start_state_declare(struct runbook *r);
+/* Without a declared state, keeps the members down that steps took down for good before the
+ * runbook's first change. To be called at the end of the timeline. */
+void start_state_keep(struct runbook *r);
+/* True if a fault has begun that is no part of the start state. */
+bool start_state_is_disturbed(const struct runbook *r);
+
+/* slow_starts.c */
+/* Slows down the process that is about to start. To be called right after runbook_note_hit. */
+void slow_start_begin(struct runbook *r, size_t member);
 
 /* commands.c */
 void runbook_watch_commands(struct runbook *r);

@@ -1,1 +1,1 @@
-quorate_module(phases DEPS timeline LIBS pods)
+quorate_module(phases DEPS timeline LIBS hosts pods)

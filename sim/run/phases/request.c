@@ -30,12 +30,14 @@ static size_t write_command(const struct final_request *request, const char **wo
     struct timeline *t = request->timeline;
     struct journal *journal = t->journal;
     const struct member_view *m = &journal->members[request->member];
+    const bool is_put = request->kind == FINAL_PUT || journal->system->has_only_keys;
     size_t count = 0;
     switch (request->kind) {
     case FINAL_WRITE:
-        words[count++] = journal->system->has_only_keys ? "put" : "del";
+    case FINAL_PUT:
+        words[count++] = is_put ? "put" : "del";
         words[count++] = request->key;
-        if (journal->system->has_only_keys) {
+        if (is_put) {
             words[count++] = journal_text(journal, "%zu", request->attempts);
         }
         break;

@@ -4,8 +4,7 @@
 
 #define LOOK_AGAIN_NS (250 * MS_NS)
 
-/* `committed` is the index up to which a member has to have caught up. */
-static struct member_survey survey_of(const struct journal *journal, index_t committed)
+struct member_survey survey_of(const struct journal *journal, index_t committed)
 {
     struct member_survey survey = {.is_taken = true,
                                    .time_ns = journal_now(journal),

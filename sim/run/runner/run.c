@@ -62,8 +62,9 @@ static void after_event(struct engine_watch *watch)
     if (run->journal->record != NULL) {
         record_ran(run->journal);
     }
-    if (run->hosts != NULL) {
-        hosts_look(run->hosts);
+    if (run->timeline->hosts != NULL) {
+        hosts_look(run->timeline->hosts);
+        runbook_look(run->timeline);
     }
     check_login(run);
     if (run->timeline->cluster.changed) {
@@ -205,9 +206,9 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
     run->watch.after = after_event;
     run->engine->watch = &run->watch;
     run->timeline = timeline_new(run->journal, run->platform, &run_listener, run);
-    run->hosts = run->s->runbook && journal_can(run->journal, RUNS_RUNBOOKS)
-                     ? hosts_new(run->timeline)
-                     : NULL;
+    run->timeline->hosts = run->s->runbook && journal_can(run->journal, RUNS_RUNBOOKS)
+                               ? hosts_new(run->timeline)
+                               : NULL;
     containers_install(run->timeline);
     run->checkers = checkers_new(run->journal, checker_table);
     if (run->nemesis != NULL) {

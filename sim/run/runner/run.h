@@ -32,7 +32,6 @@ struct run {
     struct engine *engine;
     struct journal *journal;
     struct timeline *timeline;
-    struct hosts *hosts;     /* NULL: the run has no runbook */
     struct nemesis *nemesis; /* NULL: the seed draws nothing */
     struct checkers *checkers;
     struct added_steps *added_steps; /* NULL: there are none */

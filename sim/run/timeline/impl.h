@@ -292,7 +292,6 @@ const char *client_timeout_flag(struct timeline *t, int64_t given_ns);
 void probes_make(struct timeline *t);
 void probe_begin(struct timeline *t, struct load_client *probe);
 void probes_begin(struct timeline *t);
-void probes_end(struct timeline *t);
 void metrics_begin(struct timeline *t); /* metrics.c */
 /* Returns the observer with which the program of a client has to be started. */
 struct observer *client_observer(struct load_client *client);

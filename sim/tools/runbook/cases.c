@@ -16,6 +16,7 @@
 const char *const fault_column_names[FAULT_COLUMNS] = {[COLUMN_INTERRUPT] = "interrupt",
                                                        [COLUMN_LOSE_RESPONSE] = "lose-response",
                                                        [COLUMN_FAIL_START] = "fail-start",
+                                                       [COLUMN_SLOW_START] = "slow-start",
                                                        [COLUMN_CRASH] = "crash"};
 
 static const char *copy(struct mem *mem, const char *text)
@@ -129,6 +130,7 @@ static void add_cases_of(struct runbook_table *table, const struct journal *jour
     }
     if (starts) {
         add_case(table, journal, number, COLUMN_FAIL_START, 0);
+        add_case(table, journal, number, COLUMN_SLOW_START, 0);
     }
     /* For the cluster, an edit and the change that follows it at once are one step. */
     if (!only_files || !command->is_continued) {
@@ -139,8 +141,12 @@ static void add_cases_of(struct runbook_table *table, const struct journal *jour
 static void add_fault_cases(struct runbook_table *table, const struct run *run)
 {
     const struct journal *journal = run_journal(run);
-    const struct run_past start = run_past(run, 0);
-    add_crashes(table, journal, 0, start.voters, start.leader);
+    if (journal->runbook->attempts.count == 0) {
+        return;
+    }
+    const struct run_past start =
+        run_past(run, journal_time(journal, journal->runbook->attempts.items[0].from_ns));
+    add_crashes(table, journal, 0, start.voters & ~journal->runbook->start.down, start.leader);
     for (size_t number = 1; number <= table->rows.count; number++) {
         const size_t before = table->cases.count;
         add_cases_of(table, journal, number);
@@ -222,9 +228,7 @@ static void write_steps(const struct table_case *c, struct buf *out)
                    c->column == COLUMN_INTERRUPT ? ", for: " RERUN_AFTER : "");
         return;
     }
-    if (c->command > 0) {
-        buf_printf(out, "await-command: %zu}\n  - {if: case == %s, ", c->command, c->name);
-    }
+    buf_printf(out, "await-command: %zu}\n  - {if: case == %s, ", c->command, c->name);
     buf_printf(out, "crash: \"%s\", for: " DOWN_FOR "}\n", c->victim);
 }
 
@@ -300,6 +304,9 @@ void case_write_fault(const struct table_case *c, struct buf *out)
         buf_printf(out, "the response to command %zu is lost", c->command);
         break;
     case COLUMN_FAIL_START: buf_printf(out, "the start by command %zu fails", c->command); break;
+    case COLUMN_SLOW_START:
+        buf_printf(out, "the start by command %zu takes 10s", c->command);
+        break;
     case COLUMN_CRASH:
         if (c->command == 0) {
             buf_printf(out, "%s crashes before the runbook begins", c->victim);

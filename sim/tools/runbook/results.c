@@ -20,7 +20,7 @@ void table_describe_run(const struct run *run, struct buf *out)
         record->attempts.count > 0 ? &record->attempts.items[record->attempts.count - 1] : NULL;
     const bool has_exited = last != NULL && last->end == ATTEMPT_EXITED;
     buf_add_u32(out, has_exited ? (uint32_t)last->exit_code + 1 : 0);
-    buf_add_u8(out, run_journal(run)->survey.is_taken);
+    buf_add_u8(out, run_journal(run)->survey.is_taken && !record->trial.is_cut);
     buf_add_str(out, record->unfinished != NULL ? record->unfinished : "");
     buf_add_u8(out, '\0');
     if (record->culprit != 0) {
@@ -225,11 +225,6 @@ uint64_t table_failing(const struct runbook_table *table, size_t *kinds)
         }
     }
     return count;
-}
-
-bool table_stops_without_fault(const struct runbook_table *table)
-{
-    return table->cases.items[0].rating == RATING_WARNING;
 }
 
 uint64_t table_runs(const struct runbook_table *table)

@@ -21,6 +21,7 @@ struct oracle_sample {
     struct oracle_config newest;
     uint64_t running; /* without paused members */
     uint64_t paused;
+    uint64_t stopping; /* they were told to stop, and may still run */
     uint64_t published;
     uint64_t ever_started;
     uint64_t reached;

@@ -67,7 +67,8 @@ enum attempt_end {
     ATTEMPT_INTERRUPTED
 };
 
-/* One execution of the runbook. Only an interrupted one is followed by another. */
+/* One execution of the runbook. Another follows if it was interrupted, or if a fault has made it
+ * give up the repair of a declared start state. */
 struct runbook_attempt {
     int64_t from_ns;
     int64_t to_ns; /* INT64_MAX while it runs */
@@ -83,7 +84,46 @@ struct runbook_hit {
     int64_t time_ns;
 };
 
+/* What the runbook finds, and Quorate never heals. Without the step `runbook: begin`, that is the
+ * members that steps have taken down for good before its first change. */
+struct runbook_start {
+    bool is_declared;
+    uint64_t down;
+};
+
+enum reboot_result {
+    REBOOT_RETURNED,
+    REBOOT_NO_UNIT, /* a command has started its etcd, so the machine is not rebooted */
+    REBOOT_NOT_ENABLED,
+    REBOOT_DOWN,
+    REBOOT_FORCED, /* it has started with force-new-cluster */
+    REBOOT_FOREIGN,
+    REBOOT_NOT_SERVING
+};
+
+struct member_reboot {
+    size_t member;
+    enum reboot_result result;
+    const char *unit;
+    const char *error;        /* of an etcd that has exited, or of its unit; NULL: none */
+    const char *new_settings; /* those that only the reboot has loaded, on one line; NULL: none */
+};
+
+/* The tests of the cluster that the runbook has left. */
+struct runbook_trial {
+    size_t refusing;       /* the voter that has accepted no put */
+    const char *put_error; /* NULL: all have */
+    bool has_rebooted;     /* it has come to the reboots */
+    bool is_rebooting;
+    bool is_cut;     /* another failure has ended the run during a reboot */
+    bool has_failed; /* a member has not returned, which ends the reboots */
+    ARRAY(struct member_reboot) reboots;
+};
+
 struct runbook_record {
+    struct runbook_start start;
+    struct runbook_trial trial;
+    bool met_fault; /* before its last exit, and other than the start state */
     ARRAY(struct runbook_attempt) attempts;
     /* In the order of their first changes. Steps and output number them from 1. */
     ARRAY(struct runbook_command) commands;

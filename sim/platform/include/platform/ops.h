@@ -38,6 +38,7 @@ struct platform_ops {
     bool (*disk_is)(const struct machine *machine, enum disk_quality quality);
     struct disk_totals (*disk_totals)(const struct machine *machine);
     int (*read_own_files)(struct machine *machine, file_visitor *visit, void *data);
+    size_t (*listener_count)(const struct task *task);
     void (*disk_flush)(struct machine *machine);
     struct image *(*disk_save)(struct machine *machine);
     void (*disk_put)(struct machine *machine, const char *name, struct slice bytes);

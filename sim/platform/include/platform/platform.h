@@ -327,6 +327,8 @@ enum task_signal {
 struct task *task_new(struct machine *machine, const char *name);
 /* Starts a process; the texts are copied. Returns false if one runs or there is no power. */
 bool task_start(struct task *task, const struct task_start *start);
+/* Returns on how many sockets its processes listen. Only in the simulator. */
+size_t task_listener_count(const struct task *task);
 /* Does nothing if no process runs. */
 void task_signal(struct task *task, enum task_signal signal);
 /* Kills the process when it reaches the PROBE for the n-th time, or with NULL at its n-th call into

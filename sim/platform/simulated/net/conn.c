@@ -392,6 +392,15 @@ static void incoming_event(struct engine_event *event)
     conn_drop(conn);
 }
 
+size_t net_listener_count(struct net *net, uint32_t machine, uint32_t node)
+{
+    size_t count = 0;
+    list_each (it, &net->machines[machine].listeners) {
+        count += container_of(it, struct net_listener, link)->node == node;
+    }
+    return count;
+}
+
 static struct net_listener *find_listener(struct net *net, const struct conn *conn)
 {
     list_each (it, &net->machines[conn->end[1].machine].listeners) {

@@ -82,6 +82,7 @@ struct hosts_spec {
     const char *unit;
     const char *user;
     const char *bin_dir;
+    bool is_unconfigured; /* the members' machines are like spares */
     bool provisioned;
     bool plaintext_loopback;
     struct text_list other_units;

@@ -1,5 +1,6 @@
 /* What the final audit can see of etcd beside its API. */
 #include "audit/audit.h"
+#include "journal/runbook.h"
 
 #include "base/text.h"
 #include "database.h"
@@ -22,5 +23,7 @@ void etcd_audit(const struct phase_host *host)
         .stray_files = etcd_stray_files,
         .metrics_flags = {"listen-metrics-urls", "listen-client-http-urls"},
     };
-    final_audit(host, &inspector);
+    if (!host->timeline->journal->runbook->trial.has_failed) {
+        final_audit(host, &inspector);
+    }
 }

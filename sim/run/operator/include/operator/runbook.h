@@ -16,6 +16,10 @@ void runbook_end(struct timeline *t);
  * one step after it. Returns false if a run of `other` could have differed by now. */
 bool runbook_adopt_fault(struct timeline *t, struct scenario *own, const struct scenario *other);
 
+/* slow_starts.c */
+/* To be called after each event. */
+void runbook_look(struct timeline *t);
+
 /* commands.c. These do nothing in a run without a runbook. */
 /* To be called right before a start that a command asks for. Returns false if a fault makes it
  * fail: the caller then acts as if etcd had exited with 1 at once. */

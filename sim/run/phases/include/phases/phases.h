@@ -31,5 +31,11 @@ void phase_finish_applications(const struct phase_host *host);
 /* survey.c */
 /* Waits until the members of a run with a runbook serve, and records those that do. */
 void phase_survey_members(const struct phase_host *host);
+/* `committed` is the index up to which a member has to have caught up. */
+struct member_survey survey_of(const struct journal *journal, index_t committed);
+
+/* runbook_trial.c */
+/* Sends a put to each voter that a runbook has left, and after a success reboots the members. */
+void phase_try_runbook_result(const struct phase_host *host);
 
 #endif

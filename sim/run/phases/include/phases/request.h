@@ -7,6 +7,7 @@
 
 enum final_kind {
     FINAL_WRITE, /* where the system has deletions, it deletes a key that does not exist */
+    FINAL_PUT,
     FINAL_READ,
     FINAL_READ_ALL,
     FINAL_CHANGE, /* gives the member that receives it the peer URL that it has */

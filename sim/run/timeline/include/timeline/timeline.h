@@ -216,6 +216,7 @@ struct timeline {
     struct runbook *runbook;                 /* NULL: that command is none */
     const struct pod_delegate *pod_delegate; /* set together with `pods` */
     const struct runbook_delegate *runbook_delegate;
+    struct hosts *hosts; /* the machines of a runbook; NULL: there is none */
     bool awaits_application;
     bool failpoints_ended;
     enum reach *reaches; /* for each item of `reaches` */
@@ -316,6 +317,9 @@ void commands_end(struct timeline *t);
 void predicates_look(struct timeline *t);
 /* True if each of them follows the leader, has caught up and serves clients. */
 bool members_have_joined(const struct timeline *t, uint64_t set);
+
+/* probe.c */
+void probes_end(struct timeline *t);
 
 /* final_keys.c */
 /* Begins to read the keys for which the scenario has expectations at the end. Returns false

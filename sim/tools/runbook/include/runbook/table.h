@@ -12,6 +12,7 @@ enum fault_column {
     COLUMN_INTERRUPT,
     COLUMN_LOSE_RESPONSE,
     COLUMN_FAIL_START,
+    COLUMN_SLOW_START,
     COLUMN_CRASH,
     FAULT_COLUMNS
 };
@@ -51,8 +52,6 @@ void table_add_run(struct runbook_table *table, const struct campaign_run *run);
 const char *table_accepted_fingerprint(const struct runbook_table *table, const struct scenario *s);
 /* Returns the number of failed or undecided cases so far, and sets that of their kinds. */
 uint64_t table_failing(const struct runbook_table *table, size_t *kinds);
-/* True if the runbook has left its work unfinished in the run without faults. */
-bool table_stops_without_fault(const struct runbook_table *table);
 /* Returns the number of cases that have run. */
 uint64_t table_runs(const struct runbook_table *table);
 /* Returns the worst verdict, without the failures of `known`. It is no pass if a case has not run,

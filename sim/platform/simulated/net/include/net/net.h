@@ -146,6 +146,7 @@ int net_listen(struct net *net, uint32_t machine, uint32_t node, const char *nam
                bool links, const struct net_listener_events *events, void *owner,
                struct net_listener **listener) MUST_CHECK;
 void net_listener_close(struct net_listener *listener);
+size_t net_listener_count(struct net *net, uint32_t machine, uint32_t node);
 
 /* Begins to connect. `opened` is called with the result, or never if the other machine does not
  * answer. The returned end is valid until net_close. */

@@ -1,0 +1,103 @@
+/* Checks the puts and reboots with which the cluster is tested after a runbook. */
+#include "impl.h"
+
+void fail_put(struct journal *journal, enum rule_name rule, const char *what)
+{
+    const struct runbook_trial *trial = &journal->runbook->trial;
+    const bool lacks_space = strstr(trial->put_error, err_text(ERR_ETCD_NO_SPACE)) != NULL;
+    const char *why = journal_text(journal, "a put at %s: %s",
+                                   journal->members[trial->refusing].spec->name, trial->put_error);
+    rule_broken(journal, rule,
+                (struct breach){.what = what,
+                                .details = lacks_space
+                                               ? "the alarm NOSPACE is active: compact, defragment "
+                                                 "every member, and then disarm it"
+                                               : NULL,
+                                .why = failure_wrapped(journal, why),
+                                .place = "put",
+                                .members = bit(trial->refusing),
+                                .origin.why = "the put after the runbook failed"});
+}
+
+void warn_of_unfinished(struct journal *journal, enum rule_name rule, enum exemption_name exemption,
+                        const char *text)
+{
+    const char *before = journal->runbook->unfinished;
+    journal->runbook->unfinished =
+        before != NULL ? journal_text(journal, "%s; %s", before, text) : text;
+    rule_exempted_as(journal, rule, exemption, text, 1);
+}
+
+static void fail_reboot(struct journal *journal, const struct member_reboot *reboot)
+{
+    static const struct {
+        const char *place;
+        const char *what;
+        const char *advice;
+    } kinds[] = {
+        [REBOOT_RETURNED] = {"not-loaded", "has other settings than after the runbook's start",
+                             "a changed unit takes effect only after `systemctl daemon-reload`"},
+        [REBOOT_NOT_ENABLED] = {"not-enabled", "stays down, because its unit is not enabled",
+                                "`systemctl enable` lets a unit start at boot"},
+        [REBOOT_DOWN] = {"down", "does not start", NULL},
+        [REBOOT_FORCED] =
+            {"forced", "forces a new cluster",
+             "remove force-new-cluster from its settings once it has started with it"},
+        [REBOOT_FOREIGN] = {"other-cluster", "runs in another cluster", NULL},
+        [REBOOT_NOT_SERVING] = {"not-serving", "runs but does not serve", NULL}};
+    struct buf why = {.mem = journal->mem};
+    buf_printf(&why, "its unit is %s", reboot->unit);
+    if (reboot->error != NULL) {
+        buf_printf(&why, "\n%s", failure_wrapped(journal, reboot->error));
+    }
+    if (reboot->new_settings != NULL) {
+        buf_printf(&why, "\n%s",
+                   failure_wrapped(journal, journal_text(journal, "the reboot has loaded %s",
+                                                         reboot->new_settings)));
+    }
+    rule_broken(journal, RULE_RUNBOOK_REBOOT,
+                (struct breach){.what = journal_text(journal, "after a reboot, %s %s",
+                                                     journal->members[reboot->member].spec->name,
+                                                     kinds[reboot->result].what),
+                                .details = kinds[reboot->result].advice,
+                                .why = buf_cstr(&why),
+                                .place = kinds[reboot->result].place,
+                                .members = bit(reboot->member),
+                                .origin.why = "the machine was rebooted after the runbook"});
+}
+
+static bool was_started_after_its_changes(const struct journal *journal, size_t member)
+{
+    const struct cause last =
+        cause_before(journal, KIND(CHANGE_FILE) | KIND(CHANGE_START), member, INT64_MAX);
+    return last.change != NULL && last.change->kind == CHANGE_START;
+}
+
+void check_reboots(struct journal *journal)
+{
+    const struct runbook_trial *trial = &journal->runbook->trial;
+    unsigned reported = 0; /* the results */
+    ARRAY_EACH (reboot, trial->reboots) {
+        const char *name = journal->members[reboot->member].spec->name;
+        const bool has_returned = reboot->result == REBOOT_RETURNED;
+        if (reboot->result == REBOOT_NO_UNIT) {
+            warn_of_unfinished(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NO_UNIT,
+                               journal_text(journal,
+                                            "no unit has started %s, so a reboot may leave it down",
+                                            name));
+        } else if (has_returned && reboot->new_settings == NULL) {
+            rule_held(journal, RULE_RUNBOOK_REBOOT);
+        } else if (has_returned && !was_started_after_its_changes(journal, reboot->member)) {
+            warn_of_unfinished(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NOT_RESTARTED,
+                               journal_text(journal, "only a reboot of %s has loaded %s", name,
+                                            reboot->new_settings));
+        } else if ((reported & KIND(reboot->result)) == 0) {
+            reported |= KIND(reboot->result);
+            fail_reboot(journal, reboot);
+        }
+    }
+    if (trial->put_error != NULL) {
+        fail_put(journal, RULE_RUNBOOK_REBOOT,
+                 "after a reboot of its members, the cluster refuses writes");
+    }
+}

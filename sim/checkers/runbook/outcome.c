@@ -311,11 +311,13 @@ static bool check_ends_in_time(struct journal *journal, const struct runbook_att
     }
     const char *what = journal_text(journal, "the runbook had not exited after %ss",
                                     failure_time(journal, journal->end_ns));
-    rule_broken(journal, RULE_RUNBOOK_ENDS,
-                (struct breach){.what = what,
-                                .details = "if it needs longer, raise `until`",
-                                .tail = tail_of(journal),
-                                .origin.why = "the runbook still waited"});
+    rule_broken(
+        journal, RULE_RUNBOOK_ENDS,
+        (struct breach){.what = what,
+                        .details = "if it needs longer, raise `until`",
+                        .why = last->waits != NULL ? failure_wrapped(journal, last->waits) : NULL,
+                        .tail = tail_of(journal),
+                        .origin.why = "the runbook still waited"});
     return false;
 }
 

@@ -230,6 +230,7 @@ void runbook_end(struct timeline *t)
     }
     start_state_keep(t->runbook);
     if (runs(t)) {
+        last_attempt(t)->waits = waits_describe(t->runbook);
         kill_script(t);
         struct row *row =
             journal_add_row(t->journal, ROW_PLAIN, COMMAND_NAME, "still runs, and is killed");

@@ -60,8 +60,9 @@ struct open_request {
 struct runbook {
     struct timeline *timeline;
     struct program_watch watch;
-    struct map processes;         /* by the number of the task, and the ID */
-    ARRAY(struct login *) logins; /* those that are open */
+    struct map processes;             /* by the number of the task, and the ID */
+    ARRAY(struct process *) programs; /* those of the script, in the order of their last exec */
+    ARRAY(struct login *) logins;     /* those that are open */
     /* For each member: the process of a login that has last started or signaled etcd, itself or
      * through systemd. */
     struct process *controllers[SCENARIO_MEMBERS_MAX];
@@ -90,6 +91,11 @@ void start_state_declare(struct runbook *r);
 void start_state_keep(struct runbook *r);
 /* True if a fault has begun that is no part of the start state. */
 bool start_state_is_disturbed(const struct runbook *r);
+
+/* waits.c */
+void waits_note_exec(struct runbook *r, struct process *p);
+/* Says what the running script repeats or is blocked in; NULL: it has started no program. */
+const char *waits_describe(const struct runbook *r);
 
 /* slow_starts.c */
 /* Slows down the process that is about to start. To be called right after runbook_note_hit. */

@@ -50,6 +50,9 @@ class Exit(Case):
     def test_a_script_that_waits_before_its_first_change_is_unfinished(self):
         case = self.once("until etcdctl get ready | grep -q yes; do sleep 2; done", *ALONE, "--until=7s", code=UNFINISHED)
         self.assertEqual(case["fingerprint"], "runbook/ends")
+        self.assertRegex(" ".join(case["reason"].split()), "waits for `sleep 2`.* repeats .*`etcdctl get ready`")
+        case = self.once("ssh n1 'touch /etc/a; sleep 99; true'", *ALONE, "--until=7s", code=UNFINISHED)
+        self.assertIn("waits for `sleep 99` on n1", case["reason"])
 
 
 class Reboot(Case):

@@ -73,6 +73,7 @@ struct runbook_attempt {
     int64_t from_ns;
     int64_t to_ns; /* INT64_MAX while it runs */
     enum attempt_end end;
+    const char *waits;      /* for what it waited when its time was over; NULL: not known */
     int exit_code;          /* of ATTEMPT_EXITED, as a shell has it */
     const char *task_error; /* the task with which its last playbook failed, and why; NULL: none */
 };

@@ -79,6 +79,8 @@ class Explanations(Case):
         self.assertRegex(said, r"(?s)declined to begin.*\ncaveat .*no quorum")
         with sqlite3.connect(self.dir / "r.db") as db:
             self.assertEqual(db.execute("SELECT * FROM tested_failure WHERE status <> 'accepted'").fetchall(), [])
+        self.quorate("report", "--db=r.db", "--campaign", "-o", "all")
+        self.assertNotIn("<h2>Failures", (self.dir / "all/index.html").read_text())
 
     def test_a_long_table_is_read_with_little_memory(self):
         numbers = range(1, 1001)

@@ -109,11 +109,6 @@ static void place_cell(const struct grid *grid, enum fault_column column,
         return;
     }
     add_cell(c, out);
-    if (c->victim != NULL && strlen(c->victim) > VICTIM_INLINE_MAX) {
-        buf_add_u8(out, '\n');
-        pad_to(out, grid->cell_at[column]);
-        buf_printf(out, "(%.*s)", VICTIM_MAX, c->victim);
-    }
 }
 
 /* A row has further lines for a long command, and for further crashes. */
@@ -123,8 +118,9 @@ static void add_row(const struct grid *grid, size_t number, const char *text, st
                    "only the last column may have several lines");
     const struct runbook_table *table = grid->table;
     const struct table_case *crash = table_find(table, number, COLUMN_CRASH, NULL);
+    const char *victim = NULL; /* for the next line */
     buf_printf(out, "%*zu", NUMBER_COLUMNS - 2, number);
-    for (size_t line = 1; text != NULL || crash != NULL; line++) {
+    for (size_t line = 1; text != NULL || crash != NULL || victim != NULL; line++) {
         pad_to(out, NUMBER_COLUMNS);
         if (text != NULL) {
             text = add_command_line(text, grid->command_columns, line == COMMAND_LINES, out);
@@ -132,10 +128,17 @@ static void add_row(const struct grid *grid, size_t number, const char *text, st
         for (enum fault_column column = 0; column < COLUMN_CRASH && line == 1; column++) {
             place_cell(grid, column, table_find(table, number, column, NULL), out);
         }
-        if (crash != NULL || line == 1) {
+        if (victim != NULL) {
+            pad_to(out, grid->cell_at[COLUMN_CRASH]);
+            buf_printf(out, "(%.*s)", VICTIM_MAX, victim);
+            victim = NULL;
+        } else if (crash != NULL) {
             place_cell(grid, COLUMN_CRASH, crash, out);
+            victim = strlen(crash->victim) > VICTIM_INLINE_MAX ? crash->victim : NULL;
+            crash = table_find(table, number, COLUMN_CRASH, crash + 1);
+        } else if (line == 1) {
+            place_cell(grid, COLUMN_CRASH, NULL, out);
         }
-        crash = crash != NULL ? table_find(table, number, COLUMN_CRASH, crash + 1) : NULL;
         buf_add_u8(out, '\n');
     }
 }

@@ -170,7 +170,7 @@ class Crashes(Case):
                                   cwd=self.dir, env=self.env, user=self.user, text=True, stdout=subprocess.PIPE,
                                   stderr=stderr, check=True).stdout
             self.assertEqual(set(re.findall(rb"(\d+) failing", progress.read(1 << 16))), {b"0"})
-        self.assertRegex(said, r"(?s)declined to begin.*exited with 3; its last line: unhealthy\n")
+        self.assertRegex(said, r"(?s)declined to begin.*exited with 3: Error: unhealthy cluster\n +its last line: unhealthy\n")
 
 
 class Known(Case):

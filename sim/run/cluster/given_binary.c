@@ -2,6 +2,7 @@
 #define _GNU_SOURCE /* for strverscmp */
 #include "base/text.h"
 #include "platform/agent.h"
+#include "rules/bug.h"
 #include "scripted.h"
 #include "target/installed_server.h"
 
@@ -67,6 +68,14 @@ bool given_binary_select(struct member *m, const struct member_launch *launch)
     }
     m->scripted->installed = server;
     const char *version = member_server(m)->version;
+    if (m->view->ever_started && etcd_minor(version) > etcd_minor(before) + 1) {
+        journal_add_caveat(journal, CAVEAT_UNTESTED,
+                           journal_text(journal,
+                                        "a member went from %s to %s; etcd supports only upgrades "
+                                        "to the next minor version",
+                                        before, version),
+                           1);
+    }
     if (strcmp(version, before) != 0) {
         m->view->ever_booted = false; /* it may rightly refuse the data or the flags */
         journal_add_member_row(journal, ROW_PLAIN, ROW_SAYS_OTHER, m->index,

@@ -36,39 +36,24 @@ static void add_files(struct host *host, size_t first, const struct text_list *p
     }
 }
 
-/* The machines lack the certificates of the user's cluster, which is not the runbook's fault. TLS
- * libraries try several paths for the system's CA bundle. */
-static void on_missed(const struct installed_files *files, const char *path)
+/* These hide the read-only files that the platform gives to all programs. */
+void certificates_install_usual(struct host *host, const struct member *m)
 {
-    const struct host *host = (const void *)((const char *)files - offsetof(struct host, files));
-    const char *suffix = strrchr(path, '.');
-    for (size_t i = 0; i < files->list.count; i++) {
-        if (strcmp(files->list.items[i].path, path) == 0) {
-            return; /* the runbook has removed it */
-        }
+    const struct cluster *cluster = &host->hosts->timeline->cluster;
+    const struct tls_files texts = cluster_tls_texts(cluster, m);
+    if (texts.key == NULL || cluster_tls_may_change(cluster)) {
+        return;
     }
-    if (suffix != NULL && word_is_in(suffix, ".pem .crt .cert .key") &&
-        !word_is_in(path, "/usr/* /etc/ssl/cert.pem /etc/ssl/ca-bundle.pem "
-                          "/etc/ssl/certs/ca-certificates.crt /etc/pki/tls/cert.pem "
-                          "/etc/pki/tls/cacert.pem /etc/pki/tls/certs/ca-* /etc/pki/ca-trust/*")) {
-        host_refuse(host, journal_text(host->journal,
-                                       "there is no %s\nuse --tls, and name the path with "
-                                       "--ca-file, --cert-file or --key-file",
-                                       path));
-    }
-}
-
-/* These hide the read-only files that the platform gives to all programs, so that a script can
- * renew them. */
-static void add_usual_files(struct host *host, const struct tls_files *texts)
-{
+    const char *const files[][2] = {{TLS_DIRECTORY "/ca.pem", texts.authorities},
+                                    {TLS_DIRECTORY "/cert.pem", texts.certificate},
+                                    {TLS_DIRECTORY "/key.pem", texts.key},
+                                    {TLS_DIRECTORY "/ca-key.pem", cluster_tls_ca_key(cluster)}};
     files_add(host, TLS_DIRECTORY, INSTALLED_DIRECTORY, NULL);
-    const size_t first = host->files.list.count;
-    add_file(host, first, TLS_DIRECTORY "/ca.pem", texts->authorities);
-    add_file(host, first, TLS_DIRECTORY "/cert.pem", texts->certificate);
-    add_file(host, first, TLS_DIRECTORY "/key.pem", texts->key);
-    add_file(host, first, TLS_DIRECTORY "/ca-key.pem",
-             cluster_tls_ca_key(&host->hosts->timeline->cluster));
+    for (size_t i = 0; i < COUNT(files); i++) {
+        struct installed_file *file = files_add(host, files[i][0], INSTALLED_TEXT, files[i][1]);
+        file->is_on_disk = m != NULL;
+        file->owner = host->files.data_user;
+    }
 }
 
 void certificates_install(struct host *host)
@@ -76,15 +61,13 @@ void certificates_install(struct host *host)
     const struct hosts_spec *spec = &host->hosts->spec;
     const struct cluster *cluster = &host->hosts->timeline->cluster;
     const struct tls_files texts = cluster_tls_texts(cluster, host->member);
-    if (texts.key != NULL && !cluster_tls_may_change(cluster)) {
-        add_usual_files(host, &texts);
-    }
+    certificates_install_usual(host, host->member);
     const size_t first = host->files.list.count;
     add_files(host, first, &spec->cert_files, texts.certificate);
     add_files(host, first, &spec->ca_files, texts.authorities);
     add_files(host, first, &spec->key_files, texts.key);
     add_files(host, first, &spec->ca_key_files, cluster_tls_ca_key(cluster));
-    host->files.missed = on_missed;
+    host->files.missed = certificates_note_missing;
 }
 
 const char *certificates_setting(const struct host *host, const struct flag *var)

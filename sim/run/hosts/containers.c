@@ -46,7 +46,9 @@ void containers_install(struct timeline *t)
     const struct app_image *image = app_commands_image(apps, slice_str(POD_IMAGE_NAME));
     for (struct member *m = t->members; m < t->members + t->member_count && t->pods != NULL; m++) {
         if (m->host != NULL) {
-            member_use_installed_files(m, &container_new(hosts, m->host, image)->files);
+            struct host *host = container_new(hosts, m->host, image);
+            certificates_install_usual(host, m);
+            member_use_installed_files(m, &host->files);
         }
     }
     for (size_t i = 0; i < t->s->instance_count; i++) {

@@ -34,7 +34,8 @@ struct host {
     struct member *member; /* NULL: the operator's machine, or one of containers.c */
     struct machine *machine;
     struct installed_files files;
-    struct words users; /* that logins have named */
+    struct words users;                /* that logins have named */
+    struct words missing_certificates; /* the paths that programs have not found */
     struct task *task;
     struct app_decoder decoder; /* of the calls that its programs send to members */
     struct agent *init;         /* the first process of `task`; NULL: the machine has not booted */
@@ -133,8 +134,14 @@ void files_note_binary(struct host *host, const struct member_launch *launch);
 /* Returns bash, or sh on a machine without it. */
 const char *files_login_shell(struct agent *agent);
 
+/* missing_certificates.c: for installed_files.missed. */
+void certificates_note_missing(const struct installed_files *files, const char *path);
+
 /* certificates.c */
 void certificates_install(struct host *host);
+/* Installs only /etc/tls, where a script can renew the files of this member, or of clients for
+ * NULL. */
+void certificates_install_usual(struct host *host, const struct member *m);
 /* Returns the value of one of etcd's variables, with the user's path for a file of TLS. */
 const char *certificates_setting(const struct host *host, const struct flag *var);
 

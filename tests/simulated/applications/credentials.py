@@ -51,8 +51,8 @@ def pods(case, script, *words, members="etcd-0", code=0):
 
 class Certificates(Case):
     def test_ours_are_renewed_with_the_key_of_the_ca(self):
-        runbook(self, f"cp /etc/tls/ca.pem ca/; issue ca {ALL}; scp cert.pem key.pem n1:/etc/tls/", "--tls", "--members=1",
-                "--ca-key-file=ca/ca-key.pem")
+        runbook(self, f"cp /etc/tls/ca.pem ca/; cat cert.pem || issue ca {ALL}; scp cert.pem key.pem n1:/etc/tls/",
+                "--tls", "--members=1", "--ca-key-file=ca/ca-key.pem")
 
     def test_a_missing_san_fails(self):
         said = runbook(self, "issue /etc/tls IP:10.0.0.9; scp cert.pem key.pem n1:/etc/tls/", "--tls", "--members=1", code=UNMET)
@@ -105,7 +105,13 @@ class Clusters(Case):
     def test_pods_get_our_certificates(self):
         files = " ".join(f"--{side}{flag}-file /etc/tls/{name}.pem" for side in ("", "peer-")
                          for flag, name in (("trusted-ca", "ca"), ("cert", "cert"), ("key", "key")))
-        pods(self, f"{POD} {files}", "--tls", "--twice", members="etcd-0, etcd-1, etcd-2")
+        renew = "cd /etc/tls; [ $QUORATE_NAME != etcd-1 ] || issue . IP:$QUORATE_HOST,DNS:$QUORATE_NAME.$QUORATE_DOMAIN"
+        pods(self, f"{renew}\n{POD} {files}", "--tls", "--twice", members="etcd-0, etcd-1, etcd-2")
+
+    def test_a_pod_brings_its_files(self):
+        self.start(["bash", "-c", f"{OPENSSL}new_ca ca; issue ca {ALL}"], 0)
+        pods(self, f"QUORATE_CLIENT_URL=https://10.0.0.1:2379\n{POD} --cert-file cert.pem --key-file key.pem "
+                   "--trusted-ca-file ca/ca.pem")
 
     def test_the_password_changes_before_a_rolling_restart(self):
         runbook(self, f"""etcdctl user add root:a; {ENABLE} sleep 1

@@ -231,7 +231,7 @@ class Refusals(Case):
                              ("ssh n1 systemctl stop kubelet", "declare it with --other-units"),
                              ("ssh n1 systemctl isolate rescue", "`systemctl isolate`"),
                              ("ssh n1 sudo -u postgres true", "the user postgres"),
-                             ("etcdctl --cacert /etc/etcd/ca.pem member list", "there is no /etc/etcd/ca.pem"),
+                             ("etcdctl --cacert /etc/etcd/ca.pem member list || exit", "there is no /etc/etcd/ca.pem"),
                              ("curl -sk https://10.0.0.1:2379/health; sleep 1", "TLS at 10.0.0.1:2379"),
                              ("systemctl stop etcd", "on the operator's machine"),
                              ("echo SSH-2.0-of-a-library >/dev/tcp/10.0.0.1/22; sleep 1", "the SSH protocol"),

@@ -252,7 +252,10 @@ static void add_server_files(struct host *host)
     files_add(host, "/run/lock", INSTALLED_DIRECTORY, NULL)->permissions = 01777;
     users_install(host);
     add_data_directory(host, ETCD_HOME);
-    if (!slice_starts_with(slice_str(host->hosts->spec.data_dir), ETCD_HOME "/")) {
+    /* etcd's tool refuses to restore into a directory that exists. */
+    host->files.restores_data = host->journal->s->data.given && host->member->spec->listed;
+    if (!host->files.restores_data &&
+        !slice_starts_with(slice_str(host->hosts->spec.data_dir), ETCD_HOME "/")) {
         add_data_directory(host, host->hosts->spec.data_dir);
     }
     files_add(host, "/etc/debian_version", INSTALLED_TEXT, "12.0\n");

@@ -45,7 +45,6 @@ static void write_accounts(struct host *host)
 void users_install(struct host *host)
 {
     host->files.data_user = strcmp(host->hosts->spec.user, "root") != 0 ? SERVICE_ID : 0;
-    host->files.member_user = host->files.data_user; /* for the tool that restores `data` */
     write_accounts(host);
 }
 

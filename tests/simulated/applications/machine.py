@@ -7,7 +7,7 @@ import subprocess
 import unittest
 
 import hosts
-from runs import Case
+import runs
 
 INVALID, STALLED, UNDECIDED, UNMET = 2, 3, 6, 7
 ETCD = ("etcd --name $QUORATE_NAME --listen-peer-urls http://0.0.0.0:2380 --listen-client-urls http://0.0.0.0:2379 "
@@ -15,7 +15,7 @@ ETCD = ("etcd --name $QUORATE_NAME --listen-peer-urls http://0.0.0.0:2380 --list
         "--initial-cluster $QUORATE_PEERS")
 
 
-class Machine(Case):
+class Case(runs.Case):
     def write(self, path, text, mode=0o644):
         (self.dir / path).parent.mkdir(parents=True, exist_ok=True)
         (self.dir / path).write_text(text)
@@ -48,7 +48,7 @@ class Machine(Case):
         self.write("b/config.json", json.dumps({"root": {"path": "rootfs"}, "process": process}))
 
 
-class Files(Machine):
+class Files(Case):
     def test_a_change_shows_under_every_name_of_a_file(self):
         top = self.dir / "p"
         self.dir = top / "work"
@@ -78,7 +78,7 @@ class Files(Machine):
         self.script("mkdir -p /etc/ssl/etcd; openssl req -x509 -newkey ed25519 -nodes -subj /CN=a -keyout k -out c")
 
 
-class Images(Machine):
+class Images(Case):
     def test_the_program_is_init_and_has_the_user_of_its_image(self):
         self.bundle({"uid": 10001, "gid": 0}, """test $(id -un):$(id -g):$$ = app:0:1; echo a >/state/a
             echo a >/proc/1/fd/1; read name </etc/hostname; test $name = t.1
@@ -101,7 +101,7 @@ class Images(Machine):
         self.assertIn("process.user.uid", self.application("--image", "t=b", code=INVALID))
 
 
-class Pods(Machine):
+class Pods(Case):
     def test_etcd_runs_as_the_user_that_the_script_chooses(self):
         start = f"test $MINE:$(cat /etc/hostname) = 1:e-0; exec runuser -u etcd -- {ETCD} --data-dir /srv/v/data"
         options = "--env", "MINE=1", "--volume", "/srv/v"
@@ -117,7 +117,7 @@ class Pods(Machine):
         self.pod("exec etcd --config-file /etc/etcd.yml", "--image", "member=b", root="b/rootfs")
 
 
-class Servers(Machine):
+class Servers(Case):
     def test_etcd_has_ports_and_a_user(self):
         hosts.check(self, r"""
             is 0 '*10.0.0.1:2380*"etcd"*' ssh n1 ss -ltnp
@@ -134,7 +134,7 @@ class Servers(Machine):
             hosts.check(self, "", more=f"data: {{size: 1MiB}}\nhosts: {layout}")
 
 
-class Lacks(Machine):
+class Lacks(Case):
     def test_a_failure_after_a_lack_is_undecided(self):
         for script, named in (("absent-tool", "command absent-tool"),
                               ("a=$(absent-tool | cat); sleep 20; test -n \"$a\"", "command absent-tool"),

@@ -48,8 +48,10 @@ void object_begin(struct filesystem *fs, const struct object *object, uint32_t m
 {
     struct disk_attributes *own = object->on_disk.attributes;
     own->mode = mode;
-    own->user = fs->user;
-    own->group = group_of(fs, fs->user);
+    const bool is_restored =
+        has_root_user(fs) && !is_application(fs) && fs->options.installed->restores_data;
+    own->user = is_restored ? fs->options.installed->data_user : fs->user;
+    own->group = group_of(fs, own->user);
     own->access_ns = own->modify_ns = own->change_ns = now_ns(fs);
 }
 

@@ -55,9 +55,9 @@ static const struct {
 
 static void begin_directory(struct filesystem *fs, const struct object *object, uint32_t mode)
 {
-    fs->user = first_user(fs);
     object_begin(fs, object, S_IFDIR | mode);
-    fs->user = 0;
+    object->on_disk.attributes->user = first_user(fs);
+    object->on_disk.attributes->group = group_of(fs, first_user(fs));
 }
 
 /* What lies below the disk at this path still shows in the directory. A link of a root directory

@@ -39,10 +39,11 @@ struct installed_files {
     /* They start with these IDs instead. That user owns an image, and is in that group. */
     uint32_t first_user;
     uint32_t first_group;
-    bool is_container;          /* of a pod or an image; no runbook operates it */
-    bool starts_as_init;        /* the first process has the ID 1 */
-    uint32_t member_user;       /* as which the next member starts */
-    uint32_t data_user;         /* owns the files that the run itself has put on the disk */
+    bool is_container;    /* of a pod or an image; no runbook operates it */
+    bool starts_as_init;  /* the first process has the ID 1 */
+    uint32_t member_user; /* as which the next member starts */
+    uint32_t data_user;   /* owns the files that the run itself has put on the disk */
+    bool restores_data;   /* no member has started yet, so that includes the files of etcd's tool */
     bool has_default_endpoints; /* the first ETCDCTL_ENDPOINTS yields to etcdctl's --endpoints */
     bool reports_processes;     /* to platform.watch */
     /* True for a command that cannot work here, although it is not replaced. May be NULL. */

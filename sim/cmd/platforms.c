@@ -165,7 +165,9 @@ static bool accepts_options(const char *platform, const struct run_inputs *given
         return false;
     }
     if (given->tls && (is_store || strcmp(platform, "sim") == 0)) {
-        cmd_say(stderr, "quorate: --tls: %s; use --on sim:etcd, --on etcd or --on quorated\n",
+        cmd_say(stderr,
+                "quorate: --tls: %s; use --on sim:etcd, --on etcd or --on quorated\nwith the last "
+                "two, a command changes your real files\n",
                 is_store ? "only its driver can configure TLS for a store"
                          : "the platform sim has no TLS");
         return false;

@@ -88,7 +88,9 @@ static int read_version(struct target *target, const char *kind, struct buf *why
     int code = ask_server(target, "--version", NULL, &files, why->mem, &text);
     const char *number = strstr(text, mark);
     if (code == TARGET_CANNOT_RUN) {
-        buf_printf(why, "%s cannot run in the simulator: %s\n--on %s runs it on real processes",
+        buf_printf(why,
+                   "%s cannot run in the simulator: %s\n--on %s runs it on real processes, where a "
+                   "command changes your real files",
                    target->path, text, target->name + strlen(SIMULATED));
         return ERR_NOT_FOUND;
     }

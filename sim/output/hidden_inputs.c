@@ -8,6 +8,7 @@
 #include "fault/kernel_refusals.h"
 #include "fault/lacks.h"
 #include "impl.h"
+#include "rules/table.h"
 
 #define CONCISE_FILES 3
 #define RANKED_MAX    20
@@ -30,7 +31,19 @@ static bool is_in_output(const struct journal *journal, const char *path)
             return true;
         }
     }
-    return has_text(journal_worst_failure(journal)->text, path);
+    const struct failure *f = journal_worst_failure(journal);
+    return has_text(f->row == rule_at(RULE_SIMULATOR_LACKS) ? f->details : f->text, path);
+}
+
+/* True if the failure names another cause, so that advice about hidden files would mislead. */
+static bool lacks_something_else(const struct journal *journal)
+{
+    ARRAY_EACH (met, journal->platform.refusals->lacks->met) {
+        if (met->lack.kind == LACK_HIDDEN_FILE) {
+            return false;
+        }
+    }
+    return journal_worst_failure(journal)->row == rule_at(RULE_SIMULATOR_LACKS);
 }
 
 /* The files that a program names in its output come first, and then the others that are not usual.
@@ -38,7 +51,8 @@ static bool is_in_output(const struct journal *journal, const char *path)
 static struct ranking ranking_of(const struct journal *journal)
 {
     struct ranking ranking = {.count = 0};
-    if (journal->platform.refusals == NULL || journal_worst_failure(journal) == NULL) {
+    if (journal->platform.refusals == NULL || journal_worst_failure(journal) == NULL ||
+        lacks_something_else(journal)) {
         return ranking;
     }
     const struct hidden_files *all = &journal->platform.refusals->hidden_files;

@@ -116,7 +116,8 @@ bool is_usual_probe(const char *path)
                                              "/etc/bash.bashrc",     "/etc/profile",
                                              "/data/.bash",          "/data/.profile",
                                              "/data/.inputrc",       "/data/.python_history",
-                                             "/etc/gnutls",          "/etc/gcrypt",
+                                             "/etc/gnutls",          "/etc/mtab",
+                                             "/etc/ssh/ssh_host_",   "/etc/gcrypt",
                                              "/etc/crypto-policies", "/proc/PID/",
                                              "/sys/fs/selinux",      "/dev/"};
     for (size_t i = 0; i < COUNT(beginnings); i++) {

@@ -2,8 +2,10 @@
 #include "platform_table.h"
 
 #include "base/json.h"
+#include "base/text.h"
 
 #define WHAT_COLUMNS 53
+#define ITEM_COLUMNS 118 /* of a list in the manual */
 
 void platform_table_text(struct buf *out)
 {
@@ -54,7 +56,8 @@ void platform_table_markdown(struct buf *out)
         "Other features are rejected with these messages:\n\n");
     for (enum ability a = 0; a < ABILITY_COUNT; a++) {
         if (abilities[a].refusal != NULL) {
-            buf_printf(out, "* %s\n", abilities[a].refusal);
+            buf_add_str(out, "* ");
+            text_wrap(out, abilities[a].refusal, 2, ITEM_COLUMNS);
         }
     }
 }

@@ -1,4 +1,5 @@
 /* Encodes the orders for agents. */
+#include "base/fmt.h"
 #include "fault/lacks.h"
 #include "platform/agent_ops.h"
 #include "platform/ops.h"
@@ -92,6 +93,22 @@ void agent_spawn(struct agent *agent, const struct agent_command *command)
     order_command(agent, FRAME_SPAWN, command->args[0], command);
 }
 
+void agent_spawn_service(struct agent *agent, const struct agent_command *command,
+                         const struct agent_setup *setup)
+{
+    struct frame_setup sent = {.open_files = {setup->open_files[0], setup->open_files[1]},
+                               .umask = setup->umask,
+                               .nice = setup->nice,
+                               .sandbox = setup->sandbox,
+                               .has_one_output = strcmp(setup->outputs[0], setup->outputs[1]) == 0};
+    for (int i = 0; i < 2; i++) {
+        fmt(sent.outputs[i], sizeof(sent.outputs[i]), "%s", setup->outputs[i]);
+        sent.output_flags[i] = setup->output_flags[i];
+    }
+    ops_of(agent)->order(agent, (struct frame){.kind = FRAME_SETUP}, slice_of(&sent, sizeof(sent)));
+    agent_spawn(agent, command);
+}
+
 void agent_kill(struct agent *agent, int process, int signal)
 {
     const struct frame frame = {.kind = FRAME_KILL, .number = signal, .process = process};
@@ -110,11 +127,13 @@ void agent_connect(struct agent *agent, const struct agent_session *session)
                                        .connect_seconds = session->connect_seconds,
                                        .alive_seconds = session->alive_seconds,
                                        .has_no_input = session->has_no_input,
-                                       .merges_output = session->merges_output,
+                                       .retries = session->retries,
+                                       .has_terminal = session->has_terminal,
                                        .is_quiet = session->is_quiet};
     struct buf payload = {.mem = platform_of(agent)->mem};
     buf_add(&payload, &head, sizeof(head));
     add_text(&payload, session->host);
+    add_text(&payload, session->log_path != NULL ? session->log_path : "");
     buf_add_str(&payload, session->line);
     ops_of(agent)->order(agent, (struct frame){.kind = FRAME_CONNECT}, buf_slice(&payload));
     buf_fini(&payload);
@@ -123,6 +142,11 @@ void agent_connect(struct agent *agent, const struct agent_session *session)
 int agent_read_file(struct agent *agent, const char *path, struct buf *out)
 {
     return ops_of(agent)->read_file(agent, path, out);
+}
+
+int agent_find_file(struct agent *agent, const char *path, bool keeps_link, struct buf *resolved)
+{
+    return ops_of(agent)->find_file(agent, path, keeps_link, resolved);
 }
 
 bool agent_resolve(struct agent *agent, const char *host, uint32_t *address)

@@ -79,7 +79,9 @@ static void take_frame(struct agent *agent, const struct frame *frame, struct sl
         begin(agent, frame, payload);
         return;
     }
-    if (frame->kind != FRAME_INPUT) {
+    if (frame->kind == FRAME_CHILD_WROTE) {
+        event.kind = AGENT_CHILD_WROTE;
+    } else if (frame->kind != FRAME_INPUT) {
         event.kind = frame->kind == FRAME_SPAWNED ? AGENT_SPAWNED : AGENT_CHILD_ENDED;
     }
     tell(agent, event);
@@ -192,6 +194,12 @@ static int read_file(struct agent *agent, const char *path, struct buf *out)
     return channel != NULL ? native_read_file(channel->node, path, out) : -ESRCH;
 }
 
+static int find_file(struct agent *agent, const char *path, bool keeps_link, struct buf *resolved)
+{
+    const struct native_connection *channel = own_of(agent)->channel;
+    return channel != NULL ? native_find_file(channel->node, path, keeps_link, resolved) : -ESRCH;
+}
+
 static bool resolve(struct agent *agent, const char *host, uint32_t *address)
 {
     const struct native_connection *channel = own_of(agent)->channel;
@@ -208,5 +216,5 @@ static void divert_clients(struct machine *machine, uint16_t from, uint16_t to)
     host_divert_clients(simulated_host(machine), from, to);
 }
 
-const struct agent_ops simulated_agents = {install, order,          read_file,
+const struct agent_ops simulated_agents = {install, order,          read_file,     find_file,
                                            resolve, read_as_member, divert_clients};

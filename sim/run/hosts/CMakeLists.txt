@@ -1,2 +1,3 @@
 embed(${CMAKE_CURRENT_SOURCE_DIR}/ansible_plugin.py ansible_plugin)
 quorate_module(hosts DEPS timeline LIBS operator target SOURCES ${embedded})
+target_compile_definitions(hosts PRIVATE _GNU_SOURCE)

@@ -1,8 +1,13 @@
 /* Lists of words and variables, and the options of programs. */
+#include <stdlib.h>
+
+#include "base/duration.h"
+#include "base/macros.h"
 #include "base/text.h"
 #include "impl.h"
 
-#define BLANKS " \t\r\n"
+#define TIME_SPAN_MAX_NS (INT64_MAX / 8)
+#define BLANKS           " \t\r\n"
 
 void words_add(struct mem *mem, struct words *words, const char *word)
 {
@@ -32,6 +37,24 @@ void vars_set(struct mem *mem, struct words *vars, const char *assignment)
         }
     }
     words_add(mem, vars, assignment);
+}
+
+void vars_put(struct mem *mem, struct words *vars, const char *name, const char *value)
+{
+    struct buf text = {.mem = mem};
+    buf_printf(&text, "%s=%s", name, value);
+    vars_set(mem, vars, buf_cstr(&text));
+}
+
+void vars_copy(struct mem *mem, struct words *vars, const char *const *from, const char *names)
+{
+    for (; from != NULL && *from != NULL; from++) {
+        char *name = mem_strdup(mem, *from, strcspn(*from, "="));
+        if (word_is_in(name, names)) {
+            vars_set(mem, vars, *from);
+        }
+        mem_free(mem, name);
+    }
 }
 
 const char *vars_get(const char *const *vars, struct slice name)
@@ -75,6 +98,23 @@ const char *words_join(struct mem *mem, const char *const *list)
     return buf_cstr(&text);
 }
 
+bool words_have(const struct words *words, const char *word)
+{
+    for (size_t i = 0; i < words->count; i++) {
+        if (strcmp(words->items[i], word) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *word_quoted(struct mem *mem, const char *word)
+{
+    struct buf text = {.mem = mem};
+    text_shell_word(&text, word);
+    return buf_cstr(&text);
+}
+
 bool word_is_in(const char *word, const char *list)
 {
     for (struct slice rest = slice_str(list); rest.len > 0;) {
@@ -86,6 +126,67 @@ bool word_is_in(const char *word, const char *list)
         }
     }
     return false;
+}
+
+bool word_ends_with(const char *word, const char *suffix)
+{
+    return strlen(word) >= strlen(suffix) &&
+           strcmp(word + strlen(word) - strlen(suffix), suffix) == 0;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+void words_sort(struct words *words)
+{
+    size_t kept = 1;
+    if (words->count == 0) {
+        return;
+    }
+    qsort(words->items, words->count, sizeof(words->items[0]), by_name);
+    for (size_t i = 1; i < words->count; i++) {
+        if (strcmp(words->items[i], words->items[kept - 1]) != 0) {
+            words->items[kept++] = words->items[i];
+        }
+    }
+    words->count = kept;
+    words->items[kept] = NULL;
+}
+
+bool time_span_read(const char *text, int64_t *time_ns)
+{
+    static const struct {
+        const char *names;
+        int64_t ns;
+    } units[] = {{"us usec", MS_NS / 1000},
+                 {"ms msec", MS_NS},
+                 {" s sec second seconds", SEC_NS},
+                 {"m min minute minutes", MIN_NS},
+                 {"h hr hour hours", 60 * MIN_NS},
+                 {"d day days", MIN_NS * 60 * 24},
+                 {"w week weeks", MIN_NS * 60 * 24 * 7}};
+    *time_ns = strcmp(text, "infinity") == 0 ? INT64_MAX : 0;
+    while (*time_ns < TIME_SPAN_MAX_NS && *text != '\0') {
+        char *end;
+        char unit[16] = "";
+        const double count = strtod(text, &end);
+        const char *name = end + strspn(end, " ");
+        const size_t len = strcspn(name, " 0123456789");
+        size_t i = 0;
+        memcpy(unit, name, MIN(len, sizeof(unit) - 1));
+        while (i < COUNT(units) && !word_is_in(unit, units[i].names)) {
+            i++;
+        }
+        if (end == text || i == COUNT(units) ||
+            !(count >= 0 && count * (double)units[i].ns <= (double)TIME_SPAN_MAX_NS)) {
+            return false;
+        }
+        *time_ns += (int64_t)(count * (double)units[i].ns);
+        text = name + len;
+    }
+    return true;
 }
 
 /* Options ---------------------------------------------------------------------------------------*/

@@ -1,13 +1,12 @@
 /* The files of the machines: etcd's binaries, and what Debian's package and its administrator would
  * have put on a server. */
 #include <ctype.h>
-#include <errno.h>
 
 #include "base/each.h"
 #include "base/macros.h"
 #include "cluster/scripts.h"
-#include "impl.h"
 #include "target/target.h"
+#include "unit.h"
 
 #define OWN_VARIABLES                                                                          \
     "ETCD_NAME ETCD_DATA_DIR ETCD_LISTEN_* ETCD_ADVERTISE_* ETCD_INITIAL_ADVERTISE_PEER_URLS " \
@@ -31,7 +30,9 @@ static void add_in(struct host *host, const char *directory, const char *name,
 void files_add_program(struct host *host, const char *name, enum installed_kind kind,
                        const char *real)
 {
-    const bool is_for_root = word_is_in(name, "service runuser sshd reboot shutdown iptables");
+    const bool is_for_root = word_is_in(
+        name,
+        "service runuser sshd reboot shutdown poweroff halt telinit runlevel policy-rc.d iptables");
     add_in(host, "/path", name, kind, real);
     add_in(host, "/usr/local/bin", name, kind, real);
     add_in(host, is_for_root ? "/usr/sbin" : "/usr/bin", name, kind, real);
@@ -39,10 +40,7 @@ void files_add_program(struct host *host, const char *name, enum installed_kind 
 
 const char *files_login_shell(struct agent *agent)
 {
-    struct buf text = {.mem = agent->task->machine->platform->mem};
-    const bool has_bash = agent_read_file(agent, "/bin/bash", &text) != -ENOENT;
-    buf_fini(&text);
-    return has_bash ? "/bin/bash" : "/bin/sh";
+    return agent_find_file(agent, BASH_PATH, false, NULL) > 0 ? BASH_PATH : "/bin/sh";
 }
 
 static const char *bin_dir_of(const struct host *host)
@@ -251,6 +249,8 @@ static void add_server_files(struct host *host)
     }
     files_add(host, "/run/lock", INSTALLED_DIRECTORY, NULL)->permissions = 01777;
     users_install(host);
+    logins_install(host);
+    unit_links_install(host);
     add_data_directory(host, ETCD_HOME);
     /* etcd's tool refuses to restore into a directory that exists. */
     host->files.restores_data = host->journal->s->data.given && host->member->spec->listed;
@@ -288,6 +288,8 @@ void files_install(struct host *host)
     files_install_base(host);
     host->files.has_default_endpoints = host->member == NULL;
     programs_install(host);
+    packages_install(host);
+    file_checks_install(host);
     if (host->member != NULL) {
         add_server_files(host);
     }

@@ -50,8 +50,12 @@ static bool may_start(struct member *m, const struct member_launch *launch, void
     }
     files_note_binary(host, launch);
     host->member_unit = u;
+    host->has_paused_member = false;
+    host->files.member_umask = u != NULL ? unit_umask(u) : 0;
     if (u != NULL) {
         u->has_member = true;
+        u->accepts_readiness = u->main == PROCESS_PENDING || u->main == (int)launch->process ||
+                               unit_setting_is(&u->file, "NotifyAccess", "all");
     } else {
         host->member_command = command_of(host, launch);
     }
@@ -64,6 +68,9 @@ static void on_signaled(struct member *m, enum task_signal signal, void *data)
     const struct unit *u = host->member_unit;
     const bool is_by_systemd =
         u != NULL && u->phase >= UNIT_SIGTERM && (u->job == JOB_NONE || u->job == JOB_START);
+    if (signal == SIGNAL_PAUSE || signal == SIGNAL_RESUME) {
+        host->has_paused_member = signal == SIGNAL_PAUSE;
+    }
     if (signal == SIGNAL_RESUME || !m->view->running) {
         return;
     }
@@ -143,8 +150,8 @@ static void finish_boot(struct host *host, struct agent *init)
     vars_set(host->mem, &host->login_vars, "USER=root");
     vars_set(host->mem, &host->login_vars, "LOGNAME=root");
     vars_set(host->mem, &host->login_vars, journal_text(host->journal, "SHELL=%s", shell));
-    agent_serve(init, &(struct agent_command){(const char *[]){shell, NULL}, host->login_vars.items,
-                                              LOGIN_HOME, 0});
+    agent_serve(init, &(struct agent_command){(const char *[]){SSHD_PATH, NULL},
+                                              host->login_vars.items, LOGIN_HOME, 0});
     if (host->is_wanted) {
         host->is_wanted = false;
         restore_member(host, true);
@@ -177,9 +184,7 @@ static void on_task_ended(struct task *task, void *data)
 static void boot(struct host *host)
 {
     static const char *const args[] = {INIT_PATH, NULL};
-    static const struct env_var vars[] = {
-        {"HOME", LOGIN_HOME},
-        {"PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/path"}};
+    static const struct env_var vars[] = {{"HOME", LOGIN_HOME}, {"PATH", SYSTEM_PATH ":/path"}};
     struct task_start start = {.external = true,
                                .args = args,
                                .arg_count = 1,

@@ -3,8 +3,10 @@
  *   hosts.c      machines, and the start of members   programs.c   which program does what
  *   files.c      the installed files                  arguments.c  options and lists of words
  *   ssh.c, scp.c, sudo.c, systemctl.c                 those programs, and their relatives
- *   unit_file.c  reads units and environment files    unit.c       the states of a unit
- *   unit_status.c  what systemctl and journalctl print     users.c   accounts and their homes
+ *   ssh_options.c  ssh_config(5)                      logins.c     the variables of a session
+ *   unit*.c      systemd (unit.h)                     users.c      accounts and their homes
+ *   system_log.c  the journal and its programs        lookup.c     finds files and programs
+ *   file_checks.c  sees each use of a path            packages.c   apt, dpkg and their database
  *   certificates.c  the files of TLS
  */
 #ifndef HOSTS_IMPL_H
@@ -14,9 +16,13 @@
 #include "journal/app_requests.h"
 #include "platform/agent.h"
 
-#define ETCD_PATH "/usr/bin/etcd"
-#define ETCD_HOME "/var/lib/etcd"
-#define INIT_PATH "/usr/lib/systemd/systemd"
+#define ETCD_PATH   "/usr/bin/etcd"
+#define ETCD_HOME   "/var/lib/etcd"
+#define BASH_PATH   "/bin/bash"
+#define SSHD_PATH   "/usr/sbin/sshd"
+#define SYSTEM_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+#define SSH_FAILED  255
+#define INIT_PATH   "/usr/lib/systemd/systemd"
 
 /* A list that ends with NULL once it has a word. */
 struct words {
@@ -26,6 +32,7 @@ struct words {
 };
 
 struct unit;
+struct system_log;
 
 struct host {
     struct hosts *hosts;
@@ -40,6 +47,9 @@ struct host {
     struct app_decoder decoder; /* of the calls that its programs send to members */
     struct agent *init;         /* the first process of `task`; NULL: the machine has not booted */
     struct words login_vars;
+    struct system_log *log; /* NULL: it is empty */
+    bool has_package_database;
+    bool has_paused_member; /* by SIGSTOP, and not by a fault */
     ARRAY(struct unit *) units;
     ARRAY(struct unit *) spawners; /* that wait for AGENT_SPAWNED, oldest first; NULL: no unit */
     /* What has last started the member: a unit, or else this command. */
@@ -54,6 +64,7 @@ struct hosts {
     struct timeline *timeline;
     struct hosts_spec spec; /* with the defaults */
     ARRAY(struct host *) members;
+    const char *package_status; /* dpkg's first database; NULL: no program has read it yet */
 };
 
 /* A running program that is an agent. */
@@ -74,15 +85,26 @@ void words_add(struct mem *mem, struct words *words, const char *word);
 void words_add_all(struct mem *mem, struct words *words, const char *const *list);
 /* Replaces or adds NAME=VALUE. */
 void vars_set(struct mem *mem, struct words *vars, const char *assignment);
+void vars_put(struct mem *mem, struct words *vars, const char *name, const char *value);
+/* Sets those variables of `from` whose names are in the list, as for word_is_in. */
+void vars_copy(struct mem *mem, struct words *vars, const char *const *from, const char *names);
 /* Returns NULL if the variable is not set. */
 const char *vars_get(const char *const *vars, struct slice name);
 /* Splits at blanks outside of quotes, and removes quotes and backslashes. Returns false if a quote
  * is not closed. */
 bool words_add_split(struct mem *mem, struct slice text, struct words *words);
 const char *words_join(struct mem *mem, const char *const *list);
+bool words_have(const struct words *words, const char *word);
+/* Sorts the words, and removes repetitions. */
+void words_sort(struct words *words);
+bool word_ends_with(const char *word, const char *suffix);
+/* Returns the word as a shell has to get it. */
+const char *word_quoted(struct mem *mem, const char *word);
 /* True if the word is one of those between the blanks of the list. One there that ends in `*`
  * stands for all that begin like it. */
 bool word_is_in(const char *word, const char *list);
+/* Reads a time span of systemd.time(7), such as `90` or `1min 30s`. `infinity` is INT64_MAX. */
+bool time_span_read(const char *text, int64_t *time_ns);
 /* Reads the next option into p->option and p->value. `with_value` lists those that take one.
  * Returns false at an operand, at the end, and once the program has ended. */
 bool program_next_option(struct program *p, const char *with_value);
@@ -115,6 +137,9 @@ void program_fail(struct program *p, int code, const char *format, ...)
 void program_finish(struct program *p, int code, struct buf *out);
 /* Replaces the program by a command with the same variables and directory. */
 void program_exec(struct program *p, const char *const *args);
+void program_exec_script(struct program *p, const char *script);
+/* Returns the absolute form of a path that the program has got. */
+const char *program_path(const struct program *p, const char *path);
 
 /* files.c */
 void files_install(struct host *host);
@@ -150,6 +175,7 @@ struct account {
     uint32_t id;
     const char *name;
     const char *home;
+    const char *shell;
 };
 /* Installs the accounts that a server has from the start, and sets files.data_user. */
 void users_install(struct host *host);
@@ -157,22 +183,46 @@ void users_install(struct host *host);
 void users_add(struct host *host, const char *name);
 /* Looks for a name or an ID in /etc/passwd. Returns false if there is no such user. */
 bool users_find(struct host *host, struct agent *agent, const char *name, struct account *account);
+/* Likewise in /etc/group. */
+bool users_find_group(struct host *host, struct agent *agent, const char *name, uint32_t *id);
+/* Returns the account that runs the program. */
+struct account users_caller(const struct program *p);
 
-/* ssh.c */
+/* ssh_options.c */
 /* What the options of ssh, scp and sftp say about a connection. */
 struct login {
-    struct agent_session session;
-    const char *host_name; /* of -o HostName; NULL: none */
-    const char *user;      /* NULL: none is named */
-    int alive_interval;
-    int alive_count;
-    struct words settings; /* the options -o, as they were given */
+    struct words settings;   /* of ssh_config(5), as key=VALUE with the key in lower case */
+    struct words sent_names; /* of SendEnv */
+    const char *config_path; /* of -F; NULL: none */
+    struct words options;    /* -o and -F, as they were given */
 };
 /* Takes an option that all three have. Returns false if it is another one. */
 bool login_take_option(struct program *p, struct login *login);
+/* Sets a key unless it has a value, because the first one counts. */
+void login_set(struct program *p, struct login *login, const char *key, const char *value);
+const char *login_get(const struct login *login, const char *key, const char *otherwise);
+/* Adds what the configuration file says about this host. */
+void login_read_config(struct program *p, struct login *login, const char *host);
+
+/* logins.c */
+void logins_install(struct host *host);
+/* Returns the variables that a new session of the account has without those of its caller. */
+struct words login_vars(const struct program *p, struct account account);
+/* Sets HOME, USER, LOGNAME and SHELL. */
+void login_name_account(struct mem *mem, struct words *vars, struct account account);
+/* Adds the variables of /etc/environment. */
+void login_add_environment(const struct program *p, struct words *vars);
+/* Executes a shell with the arguments of the command, which lack its name. */
+void login_exec_shell(struct program *p, const char *shell, bool reads_profile,
+                      struct agent_command command);
+void run_sshd(struct program *p);
+
+/* ssh.c */
 void run_ssh(struct program *p);
 void run_sshpass(struct program *p);
 void run_ssh_keyscan(struct program *p);
+void run_ssh_add(struct program *p);
+void run_ssh_copy_id(struct program *p);
 void run_ping(struct program *p);
 
 /* scp.c */
@@ -183,11 +233,45 @@ void run_sftp(struct program *p);
 void run_sudo(struct program *p);
 void run_su(struct program *p);
 
-/* systemctl.c */
+/* systemctl.c, systemctl_options.c */
 void run_systemctl(struct program *p);
 void run_service(struct program *p);
 
-/* unit_status.c */
+/* system_log.c */
+struct log_source {
+    const char *unit; /* "": none */
+    const char *identifier;
+    int process;
+};
+/* Adds output to the machine's journal. It need not end with a line. */
+void system_log_add(struct host *host, struct log_source source, struct slice text);
+void system_log_note_power_off(struct host *host);
+void system_log_print_unit(struct host *host, const char *unit, uint64_t lines, struct buf *out);
+/* Formats a time of the engine as the machine's clock shows it, with strftime(3). */
+const char *system_log_date(const struct host *host, const char *format, int64_t time_ns);
 void run_journalctl(struct program *p);
+void run_logger(struct program *p);
+
+/* lookup.c */
+const char *path_last_name(const char *path);
+bool path_is_in(const char *path, const char *directory);
+/* Returns the path of an executable file, or NULL. A name without a slash is searched for. */
+const char *files_find_program(struct host *host, struct agent *agent, const char *name,
+                               const char *search_path);
+/* These three need a machine that has booted. */
+bool files_have(struct host *host, const char *path, bool keeps_link);
+const char *files_resolve(struct host *host, const char *path);
+/* Adds the names in a directory that the real machine does not show through, and sorts them. */
+void files_list(struct host *host, const char *directory, struct words *names);
+
+/* file_checks.c */
+void file_checks_install(struct host *host);
+
+/* packages.c */
+void packages_install(struct host *host);
+/* Installs a part of dpkg's database when a program first looks for it. */
+void packages_note_access(struct host *host, struct file_access *access);
+void run_apt(struct program *p);
+void run_dpkg(struct program *p);
 
 #endif

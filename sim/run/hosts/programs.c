@@ -4,63 +4,15 @@
 #include "impl.h"
 
 #define SHOWN_BYTES 300
-#define APT_FAILED  100
 
 static void run_nothing(struct program *p)
 {
     agent_exit(p->agent, 0);
 }
 
-/* etcd is installed already, and there is no newer version. */
-static void run_apt(struct program *p)
+static void run_runlevel(struct program *p)
 {
-    struct words words = {0};
-    while (program_next_permuted(p, "-o -t", &words)) {
-    }
-    const char *verb = words.count > 0 ? words.items[0] : "";
-    bool is_known = word_is_in(verb, "update install");
-    struct buf out = {.mem = p->host->mem};
-    for (size_t i = 1; i < words.count; i++) {
-        is_known = is_known && word_is_in(words.items[i], "etcd etcd-server etcd-client");
-        buf_printf(&out, "%s is already the newest version.\n", words.items[i]);
-    }
-    if (is_known && p->agent->command.user != 0) {
-        program_fail(p, APT_FAILED, "E: Unable to acquire the dpkg frontend lock, are you root?");
-    } else if (is_known) {
-        program_finish(p, 0, &out);
-    } else {
-        program_refuse(p, "%s for anything but `update`, and `install` of etcd's packages",
-                       p->name);
-    }
-}
-
-/* The machines have no system log. */
-static void run_logger(struct program *p)
-{
-    struct words message = {0};
-    bool also_prints = false;
-    while (program_next_permuted(p, "-t --tag -p --priority", &message)) {
-        also_prints |= option_is(p, "-s --stderr");
-        if (!option_is(p, "-t --tag -p --priority -s --stderr -i --id")) {
-            program_refuse_option(p);
-        }
-    }
-    if (message.count == 0) {
-        program_exec(p,
-                     (const char *[]){"/bin/sh", "-c",
-                                      also_prints ? "exec cat >&2" : "exec cat >/dev/null", NULL});
-    } else if (also_prints) {
-        program_fail(p, 0, "%s", words_join(p->host->mem, message.items));
-    } else {
-        agent_exit(p->agent, 0);
-    }
-}
-
-/* The server of logins executes this when a client greets it in the real protocol. */
-static void run_sshd(struct program *p)
-{
-    host_refuse(p->host, "a library such as paramiko has connected to port 22, but the SSH "
-                         "protocol is not supported; use the `ssh` command");
+    program_exec_script(p, "echo N 5");
 }
 
 static void run_container_tool(struct program *p)
@@ -94,7 +46,11 @@ static const struct {
     {"sftp", run_sftp},
     {"sshpass", run_sshpass},
     {"ssh-keyscan", run_ssh_keyscan},
-    {"ssh-add ssh-copy-id restorecon", run_nothing},
+    {"ssh-add", run_ssh_add},
+    {"ssh-copy-id", run_ssh_copy_id},
+    {"restorecon", run_nothing},  /* as without SELinux */
+    {"policy-rc.d", run_nothing}, /* as on a server, packages may start their services */
+    {"runlevel", run_runlevel},
     {"sshd", run_sshd},
     {"ping", run_ping},
     {"logger", run_logger},
@@ -104,8 +60,9 @@ static const struct {
     {"service", run_service},
     {"journalctl", run_journalctl},
     {"apt apt-get", run_apt},
+    {"dpkg", run_dpkg},
     {"docker docker-compose podman crictl ctr nerdctl kubectl kubeadm helm oc", run_container_tool},
-    {"reboot shutdown poweroff halt", run_power_tool},
+    {"reboot shutdown poweroff halt telinit", run_power_tool},
     {"iptables nft ufw firewall-cmd", run_firewall},
     {"yum dnf snap systemd-run hostnamectl supervisorctl monit aws gcloud gsutil az terraform",
      run_unsupported},
@@ -217,4 +174,16 @@ void program_exec(struct program *p, const char *const *args)
     if (!p->has_ended) {
         agent_exec(p->agent, args[0], &command);
     }
+}
+
+void program_exec_script(struct program *p, const char *script)
+{
+    program_exec(p, (const char *[]){"/bin/sh", "-c", script, p->name, NULL});
+}
+
+const char *program_path(const struct program *p, const char *path)
+{
+    return *path == '/'
+               ? path
+               : journal_text(p->host->journal, "%s/%s", p->agent->command.directory, path);
 }

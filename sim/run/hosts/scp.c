@@ -6,16 +6,27 @@
 
 #define WITH_VALUE "-B -b -c -D -F -i -J -l -o -P -R -S -s -X"
 
-/* $1 is the target, $2 the name of the source, and $3 is `x` if that can be executed. */
-static const char receive_file[] =
-    "t=$1; [ -d \"$t\" ] && t=$t/$2; [ -e \"$t\" ] && set -- \"$t\"\n"
-    "[ -z \"$3\" ] && exec cat >\"$t\"\n"
-    "cat >\"$t\" && exec chmod +x -- \"$t\"";
+/* For both, $1 is the target, and $2 has the letters of the options -p and -d. A new file gets the
+ * mode of its source without the bits of the umask. An existing one keeps its own, except with -p.
+ */
+#define CHECK_TARGET                                                                             \
+    "t=$1; case $2 in *d*) [ -d \"$t\" ] || { echo \"scp: $t: Not a directory\" >&2; exit 255; " \
+    "}; "                                                                                        \
+    "esac\n"
 
-static const char receive_archive[] =
-    "d=$(mktemp -d -p /tmp) || exit; t=$1; set --; tar -xf - -C \"$d\" &&\n"
+/* $3 is the name of the source. A line with its mode and time precedes its content. */
+static const char receive_file[] = CHECK_TARGET
+    "[ -d \"$t\" ] && t=$t/$3; read -r m s || exit 1; m=$((0$m & 0777)); old=\n"
+    "[ -e \"$t\" ] && old=1; cat >\"$t\" || exit 1\n"
+    "case $2 in *p*) touch -d @$s -- \"$t\" || exit 1 ;;\n"
+    "*) u=$(umask); m=$((m & ~u)); [ -z \"$old\" ] && [ $m != $((0666 & ~u)) ] || exit 0; esac\n"
+    "exec chmod $((m / 64))$((m / 8 % 8))$((m % 8)) -- \"$t\"";
+
+static const char receive_archive[] = CHECK_TARGET
+    "p=; case $2 in *p*) p=--preserve=mode,timestamps; esac\n"
+    "d=$(mktemp -d -p /tmp) || exit; set --; tar -xpf - -C \"$d\" &&\n"
     "for f in \"$d\"/* \"$d\"/.[!.]*; do [ ! -e \"$f\" ] || set -- \"$@\" \"$f\"; done &&\n"
-    "cp -r -- \"$@\" \"$t\"; e=$?; rm -rf \"$d\"; exit $e";
+    "cp -r $p -- \"$@\" \"$t\"; e=$?; rm -rf \"$d\"; exit $e";
 
 /* $1 is `r` if directories may be sent. The others are the sources. */
 static const char send_archive[] =
@@ -30,6 +41,8 @@ struct copying {
     struct program *p;
     struct login login;
     bool is_recursive;
+    bool preserves;       /* modes and times */
+    bool needs_directory; /* as the target */
     struct buf script;
 };
 
@@ -37,13 +50,6 @@ struct place {
     const char *host; /* NULL: this machine */
     const char *path; /* on another machine, as its shell reads it */
 };
-
-static const char *quoted(struct mem *mem, const char *word)
-{
-    struct buf text = {.mem = mem};
-    text_shell_word(&text, word);
-    return buf_cstr(&text);
-}
 
 /* Reads PATH, [USER@]HOST:PATH or [USER@][HOST]:PATH. */
 static struct place place_of(struct journal *journal, const char *word)
@@ -64,16 +70,24 @@ static void add_end(struct copying *c, struct place place, const char *options)
 {
     struct journal *journal = c->p->host->journal;
     if (place.host == NULL) {
-        buf_printf(&c->script, "/usr/bin/scp %s -- %s", options, quoted(journal->mem, place.path));
+        buf_printf(&c->script, "/usr/bin/scp %s -- %s", options,
+                   word_quoted(journal->mem, place.path));
         return;
     }
     buf_add_str(&c->script, "/usr/bin/ssh");
-    ARRAY_EACH (word, c->login.settings) {
-        buf_printf(&c->script, " %s", quoted(journal->mem, *word));
+    ARRAY_EACH (word, c->login.options) {
+        buf_printf(&c->script, " %s", word_quoted(journal->mem, *word));
     }
     const char *line = journal_text(journal, "scp %s%s %s", options,
                                     place.path[0] == '-' ? " --" : "", place.path);
-    buf_printf(&c->script, " %s %s", quoted(journal->mem, place.host), quoted(journal->mem, line));
+    buf_printf(&c->script, " %s %s", word_quoted(journal->mem, place.host),
+               word_quoted(journal->mem, line));
+}
+
+static const char *receiver_options(const struct copying *c)
+{
+    return journal_text(c->p->host->journal, "%s%s-t", c->preserves ? "-p " : "",
+                        c->needs_directory ? "-d " : "");
 }
 
 /* Appends a command that sets `e` if the copy fails. */
@@ -84,21 +98,20 @@ static void add_copy(struct copying *c, struct place from, struct place to)
         buf_add_str(&c->script, "a=$(mktemp -p /tmp); ");
         add_end(c, from, c->is_recursive ? "-r -f" : "-f");
         buf_add_str(&c->script, " </dev/null >$a || e=$?; [ ! -s $a ] || ");
-        add_end(c, to, "-r -t");
+        add_end(c, to, journal_text(journal, "-r %s", receiver_options(c)));
         buf_add_str(&c->script, " <$a || e=$?; rm $a\n");
         return;
     }
     const char *slash = strrchr(from.path, '/');
-    const char *name = quoted(journal->mem, slash != NULL ? slash + 1 : from.path);
+    const char *name = word_quoted(journal->mem, slash != NULL ? slash + 1 : from.path);
     buf_printf(&c->script,
                "f=%s; if [ ! -e \"$f\" ]; then echo \"scp: $f: No such file or directory\" >&2; "
                "e=1\nelif [ -d \"$f\" ]; then echo \"scp: $f: not a regular file\" >&2; e=1\n"
-               "elif [ -x \"$f\" ]; then ",
-               quoted(journal->mem, from.path));
-    add_end(c, to, journal_text(journal, "--executable --name=%s -t", name));
-    buf_add_str(&c->script, " <\"$f\"\nelse ");
-    add_end(c, to, journal_text(journal, "--name=%s -t", name));
-    buf_add_str(&c->script, " <\"$f\"; fi || e=$?\n");
+               "elif [ ! -r \"$f\" ]; then echo \"scp: $f: Permission denied\" >&2; e=1\n"
+               "else { stat -Lc '%%a %%Y' -- \"$f\" && exec cat <\"$f\"; } | ",
+               word_quoted(journal->mem, from.path));
+    add_end(c, to, journal_text(journal, "--name=%s %s", name, receiver_options(c)));
+    buf_add_str(&c->script, "; fi || e=$?\n");
 }
 
 static void run_script(struct program *p, const char *script, const char *first,
@@ -113,8 +126,8 @@ static void run_script(struct program *p, const char *script, const char *first,
 
 static void run_copies(struct copying *c)
 {
-    run_script(c->p, journal_text(c->p->host->journal, "e=0\n%sexit $e", buf_cstr(&c->script)),
-               NULL, NULL);
+    program_exec_script(c->p,
+                        journal_text(c->p->host->journal, "e=0\n%sexit $e", buf_cstr(&c->script)));
     buf_fini(&c->script);
 }
 
@@ -125,14 +138,14 @@ void run_scp(struct program *p)
     struct words paths = {0};
     const char *end = "";
     const char *name = "";
-    bool is_executable = false;
     while (program_next_permuted(p, "-c -D -F -i -J -l -o -P -S -X --name", &paths)) {
         c.is_recursive |= option_is(p, "-r");
-        is_executable |= option_is(p, "--executable");
+        c.preserves |= option_is(p, "-p");
+        c.needs_directory |= option_is(p, "-d");
         end = option_is(p, "-t -f") ? p->option : end;
         name = option_is(p, "--name") ? p->value : name;
         if (!login_take_option(p, &c.login) &&
-            !option_is(p, "-r -t -f --name --executable -3 -B -l -O -P -p -q -T")) {
+            !option_is(p, "-r -t -f --name -d -3 -B -l -O -P -p -q -T")) {
             program_refuse_option(p);
         }
     }
@@ -142,8 +155,9 @@ void run_scp(struct program *p)
         run_script(p, send_archive, c.is_recursive ? "r" : "", paths.items);
     } else if (*end != '\0') {
         run_script(p, c.is_recursive ? receive_archive : receive_file, paths.items[0],
-                   (const char *[]){name, is_executable ? "x" : "", NULL});
+                   (const char *[]){receiver_options(&c), name, NULL});
     } else {
+        c.needs_directory |= paths.count > 2;
         for (size_t i = 0; i + 1 < paths.count; i++) {
             add_copy(&c, place_of(journal, paths.items[i]),
                      place_of(journal, paths.items[paths.count - 1]));
@@ -158,6 +172,7 @@ struct batch {
     struct program program;
     struct copying copying;
     const char *host;
+    bool stops_at_error;
 };
 
 static void run_batch(struct batch *b, struct slice text)
@@ -167,8 +182,11 @@ static void run_batch(struct batch *b, struct slice text)
     while (text.len > 0) {
         struct words words = {0};
         (void)words_add_split(mem, text_line(&text), &words);
-        if (words.count == 0 || word_is_in(words.items[0], "#* bye exit quit")) {
+        if (words.count == 0 || word_is_in(words.items[0], "#*")) {
             continue;
+        }
+        if (word_is_in(words.items[0], "bye exit quit")) {
+            break;
         }
         if (!word_is_in(words.items[0], "put get") || words.count < 2 || words.count > 3 ||
             words.items[1][0] == '-' || strpbrk(words.items[1], "*?") != NULL) {
@@ -179,11 +197,12 @@ static void run_batch(struct batch *b, struct slice text)
         const char *from = words.items[1];
         const char *to = words.count == 3 ? words.items[2] : ".";
         if (strcmp(words.items[0], "put") == 0) {
-            add_copy(c, (struct place){NULL, from}, (struct place){b->host, quoted(mem, to)});
+            add_copy(c, (struct place){NULL, from}, (struct place){b->host, word_quoted(mem, to)});
         } else {
-            add_copy(c, (struct place){b->host, quoted(mem, from)}, (struct place){NULL, to});
+            add_copy(c, (struct place){b->host, word_quoted(mem, from)}, (struct place){NULL, to});
         }
-        buf_add_str(&c->script, "[ $e = 0 ] || exit $e\n");
+        buf_add_str(&c->script, b->stops_at_error ? "[ $e = 0 ] || exit $e\n"
+                                                  : "[ $e != 255 ] || exit $e; e=0\n");
     }
     run_copies(c);
 }
@@ -204,6 +223,8 @@ void run_sftp(struct program *p)
     const char *file = "-";
     while (program_next_permuted(p, WITH_VALUE, &operands)) {
         file = option_is(p, "-b") ? p->value : file;
+        b->copying.preserves |= option_is(p, "-p");
+        b->stops_at_error |= option_is(p, "-b");
         if (!login_take_option(p, &b->copying.login) && !option_is(p, "-b -B -l -P -p -q -R")) {
             program_refuse_option(p);
         }
@@ -222,10 +243,7 @@ void run_sftp(struct program *p)
         agent_read_input(p->agent);
         return;
     }
-    const char *path =
-        *file == '/' ? file
-                     : journal_text(host->journal, "%s/%s", p->agent->command.directory, file);
-    if (agent_read_file(p->agent, path, &text) != 0) {
+    if (agent_read_file(p->agent, program_path(p, file), &text) != 0) {
         program_fail(p, 1, "No such file or directory (%s).", file);
     } else {
         run_batch(b, buf_slice(&text));

@@ -1,38 +1,19 @@
-/* systemctl and service, with the output and exit codes of systemd 252. */
+/* The verbs of systemctl, with the output and exit codes of systemd 252. */
 #include <fnmatch.h>
 #include <signal.h>
 
 #include "base/each.h"
 #include "base/macros.h"
 #include "operator/runbook.h"
-#include "unit.h"
+#include "systemctl.h"
 
-#define WITH_VALUE \
-    "-p -P --property -s --signal -n --lines -t --type --state --kill-who --kill-whom"
 #define ROOT_VERBS                                                                                 \
     "start stop restart reload* force-reload try-* condrestart kill enable reenable disable mask " \
     "unmask reset-failed daemon-*"
+#define LINK_VERBS   "enable reenable disable mask unmask"
 #define NOT_RUNNING  3
 #define NO_SUCH_UNIT 4
 #define NOT_FOUND    5
-
-struct systemctl {
-    struct program *p;
-    const char *verb;
-    struct words operands;
-    struct buf out;
-    struct buf properties;
-    const char *signal;
-    const char *state; /* of --state; NULL: any */
-    uint64_t lines;
-    bool is_quiet;
-    bool is_now;
-    bool is_blocking;
-    bool only_values;
-    bool shows_all;
-    bool any_holds; /* for is-active and its relatives */
-    struct unit_waiter *waiter;
-};
 
 static void complain(struct systemctl *c, int code, const char *text)
 {
@@ -45,7 +26,9 @@ static void complain(struct systemctl *c, int code, const char *text)
 static bool require_file(struct systemctl *c, const struct unit *u)
 {
     const char *package = u->host->hosts->spec.unit;
-    if (u->file.path == NULL && strcmp(u->name, package) != 0) {
+    if (!word_ends_with(u->name, ".service")) {
+        program_refuse(c->p, "the unit %s, because the machines have only services", u->name);
+    } else if (u->file.path == NULL && strcmp(u->name, package) != 0) {
         program_refuse(c->p,
                        "the unit %s, which the machine lacks\ndeclare it with --other-units, or "
                        "with --unit if it runs etcd",
@@ -55,7 +38,7 @@ static bool require_file(struct systemctl *c, const struct unit *u)
                  journal_text(u->host->journal, "Failed to %s %s: Unit %s not found.\n", c->verb,
                               u->name, u->name));
     }
-    return u->file.path != NULL;
+    return u->file.path != NULL && !c->p->has_ended;
 }
 
 static void warn_of_changes(struct systemctl *c, const struct unit *u)
@@ -73,20 +56,15 @@ static void warn_of_changes(struct systemctl *c, const struct unit *u)
 
 static void add_job(struct systemctl *c, struct unit *u, enum unit_job job)
 {
-    const char *problem = NULL;
     if (!require_file(c, u)) {
         return;
     }
     warn_of_changes(c, u);
-    if (u->is_masked) {
-        problem = "is masked";
-    } else if (u->file.commands[UNIT_START].count != 1 && u->file.unsupported == NULL) {
-        problem = "has a bad unit file setting";
-    }
-    if (problem != NULL && job != JOB_STOP) {
-        complain(c, 1,
-                 journal_text(u->host->journal, "Failed to %s %s: Unit %s %s.\n", c->verb, u->name,
-                              u->name, problem));
+    const char *problem = job != JOB_STOP ? unit_start_problem(u) : NULL;
+    if (problem != NULL) {
+        complain(
+            c, 1,
+            journal_text(u->host->journal, "Failed to %s %s: %s\n", c->verb, u->name, problem));
     } else {
         runbook_note_order(u->host->hosts->timeline, c->p->agent->task, c->p->agent->process);
         unit_add_job(u, job, true, c->is_blocking ? c->waiter : NULL);
@@ -104,6 +82,7 @@ static void reload_files(struct host *host)
             (*u)->is_loaded = (*u)->phase != UNIT_DEAD;
         }
     }
+    units_find_all(host);
 }
 
 /* The verbs for one unit ------------------------------------------------------------------------*/
@@ -120,13 +99,27 @@ static void do_stop(struct systemctl *c, struct unit *u)
 
 static void do_restart(struct systemctl *c, struct unit *u)
 {
+    const bool may_reload =
+        strstr(c->verb, "reload") != NULL && u->phase == UNIT_RUNNING && !u->is_other;
+    if (may_reload && unit_setting(&u->file, "ExecReload", NULL) != NULL) {
+        program_refuse(c->p, "`ExecReload` in %s", u->name);
+    }
     add_job(c, u, JOB_RESTART);
 }
 
 static void do_try_restart(struct systemctl *c, struct unit *u)
 {
-    if (u->phase != UNIT_DEAD) {
-        add_job(c, u, JOB_RESTART);
+    struct journal *journal = u->host->journal;
+    if (u->file.path == NULL && !u->is_other) { /* scripts use this verb for optional services */
+        machine_note_lack(
+            u->host->machine,
+            journal_text(journal, "the machines lack the unit %s; declare it with --other-units",
+                         u->name));
+        complain(c, NOT_FOUND,
+                 journal_text(journal, "Failed to %s %s: Unit %s not found.\n", c->verb, u->name,
+                              u->name));
+    } else if (u->phase != UNIT_DEAD) {
+        do_restart(c, u);
     }
 }
 
@@ -137,7 +130,7 @@ static void do_reload(struct systemctl *c, struct unit *u)
             complain(c, 1,
                      journal_text(u->host->journal, "%s is not active, cannot reload.\n", u->name));
         }
-    } else if (strstr(u->file.text, "\nExecReload") != NULL) {
+    } else if (unit_setting(&u->file, "ExecReload", NULL) != NULL) {
         program_refuse(c->p, "`ExecReload` in %s", u->name);
     } else if (require_file(c, u)) {
         complain(
@@ -167,31 +160,12 @@ static void do_kill(struct systemctl *c, struct unit *u)
                word_is_in(c->signal, "SIGTERM TERM 15 SIGKILL KILL 9 SIGINT INT 2")) {
         add_job(c, u, JOB_STOP);
     } else if (require_file(c, u) && u->main > 0) {
-        agent_kill(u->host->init, -u->group, signals[i].number);
-    }
-}
-
-static void do_enable(struct systemctl *c, struct unit *u)
-{
-    const bool enables = strcmp(c->verb, "disable") != 0;
-    reload_files(u->host);
-    if (u->is_masked && enables) {
+        agent_kill(u->host->init, strcmp(c->victims, "main") == 0 ? u->main : -u->group,
+                   signals[i].number);
+    } else if (strcmp(c->victims, "main") == 0 && !u->is_other) {
         complain(c, 1,
-                 journal_text(u->host->journal, "Failed to enable unit: Unit file %s is masked.\n",
+                 journal_text(u->host->journal, "Failed to kill unit %s: No main process to kill\n",
                               u->name));
-    } else if (require_file(c, u)) {
-        u->is_enabled = enables;
-        if (c->is_now) {
-            add_job(c, u, enables ? JOB_START : JOB_STOP);
-        }
-    }
-}
-
-static void do_mask(struct systemctl *c, struct unit *u)
-{
-    u->is_masked = strcmp(c->verb, "mask") == 0;
-    if (u->is_masked && c->is_now) {
-        add_job(c, u, JOB_STOP);
     }
 }
 
@@ -207,7 +181,9 @@ static void do_test(struct systemctl *c, struct unit *u)
 {
     const char *wanted = c->verb + strlen("is-");
     const bool is_of_file = strcmp(wanted, "enabled") == 0;
-    const char *state = is_of_file ? unit_file_state(u) : unit_active_state(u);
+    const char *state =
+        is_of_file ? unit_file_state(u->host, unit_name_with_type(u->host->journal, c->operand))
+                   : unit_active_state(u);
     if (*state == '\0') {
         complain(c, 0,
                  journal_text(u->host->journal,
@@ -216,7 +192,7 @@ static void do_test(struct systemctl *c, struct unit *u)
     } else if (!c->is_quiet) {
         buf_printf(&c->out, "%s\n", state);
     }
-    c->any_holds |= strcmp(state, wanted) == 0;
+    c->any_holds |= word_is_in(state, is_of_file ? "enabled static alias indirect" : wanted);
     c->waiter->code = strcmp(wanted, "active") == 0 ? NOT_RUNNING : 1;
     c->waiter->code = c->any_holds ? 0 : c->waiter->code;
 }
@@ -234,6 +210,7 @@ static void do_status(struct systemctl *c, struct unit *u)
 
 static void do_show(struct systemctl *c, struct unit *u)
 {
+    buf_add_str(&c->out, c->out.len > 0 ? "\n" : "");
     const char *unknown = unit_add_properties(u, buf_cstr(&c->properties), c->only_values, &c->out);
     if (unknown != NULL) {
         program_refuse(c->p, "the property %s of units", unknown);
@@ -255,12 +232,10 @@ static const struct {
     void (*run)(struct systemctl *c, struct unit *u);
 } verbs[] = {{"start", do_start},
              {"stop", do_stop},
-             {"restart reload-or-restart force-reload", do_restart},
-             {"try-restart condrestart try-reload-or-restart", do_try_restart},
+             {"restart reload-or-restart", do_restart},
+             {"try-restart condrestart try-reload-or-restart force-reload", do_try_restart},
              {"reload", do_reload},
              {"kill", do_kill},
-             {"enable reenable disable", do_enable},
-             {"mask unmask", do_mask},
              {"reset-failed", do_reset_failed},
              {"is-active is-failed is-enabled", do_test},
              {"status", do_status},
@@ -269,40 +244,72 @@ static const struct {
 
 /* The verbs for all units -----------------------------------------------------------------------*/
 
-static bool is_listed(const struct systemctl *c, const struct unit *u)
-{
-    bool matches = c->operands.count <= 1;
-    for (size_t i = 1; i < c->operands.count; i++) {
-        matches |= fnmatch(c->operands.items[i], u->name, 0) == 0;
-    }
-    return matches && u->file.path != NULL;
-}
-
 static void list_units(struct systemctl *c)
 {
+    const bool of_files = strcmp(c->verb, "list-unit-files") == 0;
+    const struct unit_selection selection = {
+        .patterns = c->operands.count > 1 ? c->operands.items + 1 : NULL,
+        .types = buf_cstr(&c->types),
+        .states = buf_cstr(&c->states),
+        .has_inactive = c->shows_all,
+        .has_legend = !c->has_no_legend && !c->is_quiet,
+        .has_marks = !c->is_plain};
+    if (units_add_table(c->p->host, of_files, &selection, &c->out) == 0 && of_files) {
+        c->waiter->code = 1;
+    }
+}
+
+static const char *system_state(const struct host *host)
+{
+    ARRAY_EACH (u, host->units) {
+        if (strcmp(unit_active_state(*u), "failed") == 0) {
+            return "degraded";
+        }
+    }
+    return "running";
+}
+
+/* A script changes the links, and runs systemctl again for what follows. */
+static void change_links(struct systemctl *c)
+{
     struct host *host = c->p->host;
-    const bool lists_files = strcmp(c->verb, "list-unit-files") == 0;
-    (void)unit_named(host, host->hosts->spec.unit);
-    for (size_t i = 0; i < host->hosts->spec.other_units.count; i++) {
-        (void)unit_named(host, host->hosts->spec.other_units.items[i]);
-    }
-    ARRAY_EACH (each, host->units) {
-        const struct unit *u = *each;
-        struct buf row = {.mem = host->mem};
-        if (lists_files) {
-            buf_printf(&row, "%s %s enabled\n", u->name, unit_file_state(u));
-        } else if (c->shows_all || c->state != NULL ||
-                   strcmp(unit_active_state(u), "inactive") != 0) {
-            unit_add_row(u, &row);
+    struct buf script = {.mem = host->mem};
+    struct buf names = {.mem = host->mem};
+    const bool masks = word_is_in(c->verb, "mask unmask");
+    const size_t given = c->operands.count;
+    buf_printf(&script, "set -e; PATH=/usr/bin:/bin; say() { %s \"$@\" >&2; }\n",
+               c->is_quiet ? ":" : "echo");
+    for (size_t i = 1; i < c->operands.count; i++) {
+        const char *operand = c->operands.items[i];
+        const struct unit *u = unit_named(host, path_last_name(operand));
+        struct unit_file now;
+        unit_file_read(host, u->name, &now);
+        if (strpbrk(operand, "*?[") != NULL ||
+            (*operand == '/' && strstr(operand, "/systemd/system/") == NULL)) {
+            program_refuse(
+                c->p,
+                "`systemctl %s` with a pattern, or with a file outside of systemd's directories",
+                c->verb);
+        } else if (!masks && (!require_file(c, u) || now.path == NULL)) {
+            program_fail(c->p, 1, "Failed to %s unit: Unit file %s does not exist.", c->verb,
+                         u->name);
+        } else {
+            unit_links_change(host, c->verb, u->name, c->is_forced, &script);
         }
-        if (is_listed(c, u) &&
-            (c->state == NULL ||
-             strstr(buf_cstr(&row), journal_text(host->journal, " %s ", c->state)) != NULL)) {
-            buf_add_slice(&c->out, buf_slice(&row));
+        if (i < given) {
+            buf_printf(&names, " %s", word_quoted(host->mem, u->name));
+            words_add_all(host->mem, &c->operands,
+                          masks ? NULL : unit_setting_words(host->mem, &now, "Also").items);
         }
-        buf_fini(&row);
     }
-    c->waiter->code = lists_files && c->out.len == 0;
+    buf_add_str(&script, c->skips_reload ? "" : "systemctl daemon-reload\n");
+    if (c->is_now && word_is_in(c->verb, "enable disable mask")) {
+        buf_printf(&script, "exec systemctl %s%s%s", c->is_blocking ? "" : "--no-block ",
+                   strcmp(c->verb, "enable") == 0 ? "start" : "stop", buf_cstr(&names));
+    }
+    program_exec_script(c->p, buf_cstr(&script));
+    buf_fini(&script);
+    buf_fini(&names);
 }
 
 /* Returns false if the verb is not one of these. */
@@ -314,7 +321,11 @@ static bool run_for_all(struct systemctl *c)
     } else if (word_is_in(c->verb, "list-units list-unit-files")) {
         list_units(c);
     } else if (strcmp(c->verb, "is-system-running") == 0) {
-        buf_add_str(&c->out, "running\n");
+        buf_add_str(&c->out,
+                    c->is_quiet ? "" : journal_text(host->journal, "%s\n", system_state(host)));
+        c->waiter->code = strcmp(system_state(host), "running") == 0 ? 0 : 1;
+    } else if (word_is_in(c->verb, LINK_VERBS) && c->operands.count > 1) {
+        change_links(c);
     } else if (strcmp(c->verb, "reset-failed") == 0 && c->operands.count == 1) {
         ARRAY_EACH (u, host->units) {
             do_reset_failed(c, *u);
@@ -327,41 +338,34 @@ static bool run_for_all(struct systemctl *c)
 
 /* The command line ------------------------------------------------------------------------------*/
 
-static void take_option(struct systemctl *c)
-{
-    struct program *p = c->p;
-    c->is_quiet |= option_is(p, "-q --quiet");
-    c->is_now |= option_is(p, "--now");
-    c->is_blocking &= !option_is(p, "--no-block");
-    c->only_values |= option_is(p, "--value -P");
-    c->shows_all |= option_is(p, "-a --all");
-    if (option_is(p, "-p -P --property")) {
-        for (struct slice rest = slice_str(p->value); rest.len > 0;) {
-            buf_add_slice(&c->properties, slice_cut(&rest, ','));
-            buf_add_u8(&c->properties, ' ');
-        }
-    } else if (option_is(p, "-s --signal")) {
-        c->signal = p->value;
-    } else if (option_is(p, "--state --failed")) {
-        c->state = p->value != NULL ? p->value : "failed";
-    } else if (option_is(p, "-n --lines")) {
-        c->lines = slice_to_u64(slice_str(p->value), &c->lines) == 0 ? c->lines : 0;
-    } else if (option_is(p, "--version")) {
-        buf_add_str(&c->out, "systemd 252 (252)\n");
-        program_finish(p, 0, &c->out);
-        p->has_ended = true;
-    } else if (!option_is(p, "-q --quiet --now --no-block --value -a --all -l --full --no-pager "
-                             "--no-legend --plain --no-ask-password --system -f --force -t --type "
-                             "--kill-who --kill-whom")) {
-        program_refuse_option(p);
-    }
-}
-
 static void on_waiter_event(struct agent *agent, const struct agent_event *event)
 {
     if (event->kind == AGENT_GONE) {
         ((struct unit_waiter *)agent->data)->agent = NULL;
     }
+}
+
+/* Returns the operands, with the units in systemd's memory in place of each pattern. */
+static struct words expand_patterns(const struct systemctl *c)
+{
+    struct host *host = c->p->host;
+    struct words names = {0};
+    for (size_t i = 1; i < c->operands.count; i++) {
+        const char *operand = c->operands.items[i];
+        if (strpbrk(operand, "*?[") == NULL || strcmp(c->verb, "is-enabled") == 0) {
+            words_add(host->mem, &names, operand);
+            continue;
+        }
+        units_find_all(host);
+        ARRAY_EACH (u, host->units) {
+            const bool is_idle = strcmp(unit_active_state(*u), "inactive") == 0;
+            if (fnmatch(operand, (*u)->name, 0) == 0 &&
+                (!is_idle || (c->shows_all && (*u)->is_enabled))) {
+                words_add(host->mem, &names, (*u)->name);
+            }
+        }
+    }
+    return names;
 }
 
 static void run_verb(struct systemctl *c)
@@ -376,25 +380,24 @@ static void run_verb(struct systemctl *c)
     } else if (c->operands.count == 1) {
         program_fail(c->p, 1, "Too few arguments.");
     }
-    for (size_t i = 1; i < c->operands.count && !c->p->has_ended; i++) {
-        const char *name = c->operands.items[i];
-        const char *slash = strrchr(name, '/'); /* `enable` also takes the path of a file */
-        verbs[v].run(c, unit_named(c->p->host, slash != NULL ? slash + 1 : name));
+    const struct words names = expand_patterns(c);
+    if (names.count == 0 && word_is_in(c->verb, "is-*")) {
+        c->waiter->code = strcmp(c->verb, "is-active") == 0 ? NOT_RUNNING : 1;
+    }
+    for (size_t i = 0; i < names.count && !c->p->has_ended; i++) {
+        c->operand = names.items[i];
+        if (strchr(c->operand, '/') != NULL) {
+            program_refuse(c->p, "`systemctl %s` with a path, which stands for a mount", c->verb);
+        } else {
+            verbs[v].run(c, unit_named(c->p->host, c->operand));
+        }
     }
 }
 
 void run_systemctl(struct program *p)
 {
     struct mem *mem = p->host->mem;
-    struct systemctl c = {.p = p,
-                          .out.mem = mem,
-                          .properties.mem = mem,
-                          .signal = "SIGTERM",
-                          .lines = 10,
-                          .is_blocking = true};
-    while (program_next_permuted(p, WITH_VALUE, &c.operands)) {
-        take_option(&c);
-    }
+    struct systemctl c = systemctl_read(p);
     if (p->host->member == NULL) {
         program_refuse(p,
                        "%s here, where no etcd runs; run a script that is meant for a server with "
@@ -405,6 +408,7 @@ void run_systemctl(struct program *p)
         return;
     }
     c.verb = c.operands.count > 0 ? c.operands.items[0] : "list-units";
+    c.verb = strcmp(c.verb, "preset") == 0 ? "enable" : c.verb; /* as with Debian's presets */
     if (p->agent->command.user != 0 && word_is_in(c.verb, ROOT_VERBS)) {
         program_fail(p, 1, "Failed to %s: Interactive authentication required.",
                      words_join(mem, c.operands.items));
@@ -420,15 +424,6 @@ void run_systemctl(struct program *p)
     unit_waiter_release(c.waiter);
     buf_fini(&c.out);
     buf_fini(&c.properties);
-}
-
-void run_service(struct program *p)
-{
-    if (p->args[0] == NULL || p->args[1] == NULL || p->args[0][0] == '-') {
-        program_refuse(p, "service without a name and an action");
-        return;
-    }
-    const char *const args[] = {p->args[1], p->args[0], NULL};
-    p->args = args;
-    run_systemctl(p);
+    buf_fini(&c.states);
+    buf_fini(&c.types);
 }

@@ -2,6 +2,7 @@
 #include "unit.h"
 
 #include <signal.h>
+#include <stdlib.h>
 
 #include "base/each.h"
 
@@ -20,16 +21,13 @@ static bool is_other(const struct host *host, const char *name)
             return true;
         }
     }
-    return false;
+    return word_ends_with(name, ".target") && unit_is_of_system(name);
 }
 
 struct unit *unit_named(struct host *host, const char *name)
 {
-    const char *package = host->hosts->spec.unit;
     struct unit *u = NULL;
-    name =
-        strstr(name, ".service") != NULL ? name : journal_text(host->journal, "%s.service", name);
-    name = strcmp(name, "etcd2.service") == 0 ? package : name;
+    name = unit_real_name(host, name);
     ARRAY_EACH (known, host->units) {
         u = strcmp((*known)->name, name) == 0 ? *known : u;
     }
@@ -37,7 +35,6 @@ struct unit *unit_named(struct host *host, const char *name)
         u = mem_alloc(host->mem, sizeof(*u));
         *u = (struct unit){.host = host,
                            .name = name,
-                           .is_enabled = strcmp(name, package) == 0 || is_other(host, name),
                            .is_other = is_other(host, name),
                            .phase = is_other(host, name) ? UNIT_RUNNING : UNIT_DEAD,
                            .timer = {.run = on_timer, .kind = ENGINE_STEP}};
@@ -46,7 +43,19 @@ struct unit *unit_named(struct host *host, const char *name)
     if (!u->is_loaded) {
         unit_file_read(host, name, &u->file);
     }
+    u->is_masked = u->file.is_masked;
+    u->is_enabled = unit_starts_at_boot(host, name) || (u->is_other && u->file.path == NULL);
     return u;
+}
+
+void units_find_all(struct host *host)
+{
+    const struct words names = unit_files_list(host, "");
+    ARRAY_EACH (name, names) {
+        if (word_ends_with(*name, ".service")) {
+            (void)unit_named(host, *name);
+        }
+    }
 }
 
 /* True if the member's start depends on this unit. */
@@ -114,13 +123,25 @@ static void fail(struct unit *u, enum unit_result result)
     u->result = u->result != RESULT_SUCCESS ? u->result : result;
 }
 
+/* With KillMode=process, and with `mixed` before SIGKILL, children get no signal. */
 static void signal_processes(struct unit *u, int signal)
 {
+    const bool spares_children =
+        unit_setting_is(&u->file, "KillMode", signal == SIGKILL ? "process" : "process mixed");
     if (u->control > 0) {
-        agent_kill(u->host->init, -u->control, signal);
+        agent_kill(u->host->init, spares_children ? u->control : -u->control, signal);
     }
-    if (u->main > 0 || u->has_member) {
-        agent_kill(u->host->init, -u->group, signal);
+    if (spares_children ? u->main > 0 : u->group > 0) {
+        agent_kill(u->host->init, spares_children ? u->main : -u->group, signal);
+    }
+}
+
+/* SIGCONT lets a suspended process exit. It would also end a pause that is a fault. */
+static void ask_to_exit(struct unit *u)
+{
+    signal_processes(u, unit_setting_is(&u->file, "KillSignal", "SIGINT") ? SIGINT : SIGTERM);
+    if (!u->has_member || u->host->has_paused_member) {
+        signal_processes(u, SIGCONT);
     }
 }
 
@@ -130,8 +151,10 @@ static void enter(struct unit *u, enum unit_phase phase)
     u->phase = phase;
     u->next_command = 0;
     set_timer(u, starts ? u->file.start_ns : u->file.stop_ns);
-    if (phase == UNIT_SIGTERM || phase == UNIT_SIGKILL) {
-        signal_processes(u, phase == UNIT_SIGTERM ? SIGTERM : SIGKILL);
+    if (phase == UNIT_SIGTERM) {
+        ask_to_exit(u);
+    } else if (phase == UNIT_SIGKILL) {
+        signal_processes(u, SIGKILL);
     } else if (phase == UNIT_AUTO_RESTART) {
         set_timer(u, u->file.restart_ns);
     } else if (phase == UNIT_RUNNING || phase == UNIT_DEAD) {
@@ -140,54 +163,23 @@ static void enter(struct unit *u, enum unit_phase phase)
     }
 }
 
-/* Returns the ID of the user who runs this command of the current phase. */
-static uint32_t user_of(const struct unit *u, const char *line)
+/* Starts the next command of the phase. Returns false if there is none, or if it has failed. */
+static bool spawn_next(struct unit *u)
 {
-    struct host *host = u->host;
-    struct account account = {0};
-    const bool is_privileged = strcspn(line, "+!") < strspn(line, "-+!") ||
-                               (u->file.helpers_are_root && u->phase != UNIT_START);
-    if (!users_find(host, host->init, u->file.user, &account)) {
-        host_refuse(host, journal_text(host->journal,
-                                       "Quorate does not support `User=%s` in %s: the machine has "
-                                       "no such account; `user` renames that of etcd",
-                                       u->file.user, u->name));
+    if (u->phase == UNIT_START_PRE && !u->is_prepared) {
+        u->is_prepared = true;
+        if (unit_spawn_preparation(u)) {
+            return true;
+        }
     }
-    return is_privileged ? 0 : account.id;
-}
-
-/* Starts the next command of the phase. Returns false if there is none. */
-static bool spawn_next(struct unit *u, int *process)
-{
-    struct host *host = u->host;
-    struct words vars = {0};
-    struct words args = {0};
-    if (u->next_command == u->file.commands[u->phase].count) {
+    if (u->next_command >= u->file.commands[u->phase].count) {
+        fail(u, u->phase == UNIT_START ? RESULT_RESOURCES : RESULT_SUCCESS);
         return false;
     }
-    const char *invocation = journal_text(host->journal, "INVOCATION_ID=%s", u->invocation);
-    words_add_all(host->mem, &vars, host->login_vars.items);
-    vars_set(host->mem, &vars, invocation);
-    if (u->main > 0) {
-        vars_set(host->mem, &vars, journal_text(host->journal, "MAINPID=%d", u->main));
-    }
-    if (!unit_file_add_vars(host, &u->file, &vars)) {
-        fail(u, RESULT_RESOURCES);
-        return false;
-    }
-    const char *line = u->file.commands[u->phase].items[u->next_command++];
-    unit_command_split(host->mem, line, vars.items, &args, &u->control_may_fail);
-    if (strcmp(args.items[0], ETCD_PATH) == 0) {
-        /* The simulator gives a member its own variables, such as GODEBUG for `gc: rare`. */
-        vars = (struct words){0};
-        vars_set(host->mem, &vars, invocation);
-        (void)unit_file_add_vars(host, &u->file, &vars);
-    }
-    *process = PROCESS_PENDING;
-    *ARRAY_PUSH(host->mem, host->spawners) = u;
-    agent_spawn(host->init, &(struct agent_command){args.items, vars.items, u->file.directory,
-                                                    user_of(u, line)});
-    return true;
+    const enum unit_result result =
+        unit_spawn(u, u->file.commands[u->phase].items[u->next_command++]);
+    fail(u, result);
+    return result == RESULT_SUCCESS;
 }
 
 static void begin_start(struct unit *u)
@@ -197,6 +189,7 @@ static void begin_start(struct unit *u)
         u->limit_from_ns = journal_now(journal);
         u->limit_count = 0;
     }
+    unit_log(u, "Starting %s - %s...", u->name, u->file.description);
     u->is_loaded = true;
     u->is_kept_down = false;
     u->result = RESULT_SUCCESS;
@@ -222,20 +215,65 @@ static bool restarts(const struct unit *u)
            word_is_in(u->file.restart, policies[u->result]);
 }
 
+/* Ends the units that cannot run without this one, which has ended by itself or failed to start. */
+static void fail_dependents(const struct unit *u)
+{
+    ARRAY_EACH (each, u->host->units) {
+        struct unit *other = *each;
+        if (other->phase != UNIT_DEAD && unit_refers_to(other, "BindsTo", u) &&
+            other->job == JOB_NONE) {
+            other->job = JOB_STOP;
+        } else if (other->phase == UNIT_DEAD && other->job == JOB_START && u->job == JOB_START &&
+                   unit_refers_to(other, "Requires BindsTo", u)) {
+            u->host->member->view->kept_down |= is_of_member(other);
+            end_job(other, journal_text(u->host->journal, "A dependency job for %s failed.\n",
+                                        other->name));
+        }
+    }
+}
+
 /* To be called when the last process has ended. */
 static void finish(struct unit *u)
 {
     struct member_view *view = u->host->member->view;
     if (u->job == JOB_RESTART) {
         u->job = JOB_START;
-        begin_start(u);
+        enter(u, UNIT_DEAD);
         return;
     }
+    fail_dependents(u);
     enter(u, restarts(u) ? UNIT_AUTO_RESTART : UNIT_DEAD);
     if (is_of_member(u) && !view->running && (!u->is_kept_down || u->job == JOB_STOP)) {
         view->kept_down = u->phase == UNIT_DEAD;
     }
     end_job(u, u->job == JOB_START && u->result != RESULT_SUCCESS ? start_error(u) : NULL);
+}
+
+/* The step of a unit whose processes have got a signal. */
+static bool await_exits(struct unit *u)
+{
+    if (u->main != 0 || u->control != 0) {
+        return false;
+    }
+    if (u->phase == UNIT_SIGTERM && unit_setting_is(&u->file, "KillMode", "mixed")) {
+        enter(u, UNIT_SIGKILL);
+    }
+    if (u->has_member && !unit_setting_is(&u->file, "KillMode", "process")) {
+        return false;
+    }
+    if (u->is_prepared) {
+        u->is_prepared = false;
+        return !unit_spawn_cleanup(u, u->job == JOB_RESTART || restarts(u));
+    }
+    if (u->result != RESULT_SUCCESS) {
+        unit_log(u, "%s: Failed with result '%s'.", u->name, unit_result_name(u));
+    }
+    if (u->job != JOB_NONE) {
+        unit_log(u, "%s %s - %s.", u->job == JOB_START ? "Failed to start" : "Stopped", u->name,
+                 u->file.description);
+    }
+    finish(u);
+    return true;
 }
 
 /* Goes on to the next command or phase. Returns false if the unit has to wait. */
@@ -253,7 +291,7 @@ static bool step(struct unit *u)
     case UNIT_START_PRE:
     case UNIT_START_POST:
     case UNIT_STOP:
-        if (u->control != 0 || spawn_next(u, &u->control)) {
+        if (u->control != 0 || spawn_next(u)) {
             return false;
         }
         if (u->phase == UNIT_STOP || u->result != RESULT_SUCCESS) {
@@ -262,12 +300,13 @@ static bool step(struct unit *u)
             enter(u, UNIT_START);
         } else {
             enter(u, UNIT_RUNNING);
+            unit_log(u, "Started %s - %s.", u->name, u->file.description);
             end_job(u, NULL);
         }
         return true;
     case UNIT_START:
         if (u->next_command == 0) {
-            return !spawn_next(u, &u->main);
+            return !spawn_next(u);
         }
         if (strcmp(u->file.type, "notify") != 0) {
             enter(u, UNIT_START_POST);
@@ -276,19 +315,14 @@ static bool step(struct unit *u)
         }
         return u->phase != UNIT_START || u->main == 0;
     case UNIT_RUNNING:
-        if (stops || u->main == 0) {
+        if ((stops && !unit_must_wait(u, false)) || u->main == 0) {
             enter(u, UNIT_STOP);
         }
         return u->phase != UNIT_RUNNING;
     case UNIT_SIGTERM:
-    case UNIT_SIGKILL:
-        if (u->main != 0 || u->control != 0 || u->has_member) {
-            return false;
-        }
-        finish(u);
-        return true;
+    case UNIT_SIGKILL: return await_exits(u);
     default:
-        if (u->job == JOB_NONE) {
+        if (u->job == JOB_NONE || (u->job == JOB_START && unit_must_wait(u, true))) {
             return false;
         }
         if (u->job == JOB_START) {
@@ -300,26 +334,58 @@ static bool step(struct unit *u)
     }
 }
 
-static void advance(struct unit *u)
+static bool step_without_processes(struct unit *u)
 {
-    while (u->host->init != NULL && !u->is_other && step(u)) {
+    if (u->job == JOB_NONE) {
+        return false;
+    }
+    enter(u, u->job == JOB_STOP ? UNIT_DEAD : UNIT_RUNNING);
+    end_job(u, NULL);
+    return true;
+}
+
+/* Advances all units of the machine, because others may wait for this one. */
+static void advance(const struct unit *changed)
+{
+    const struct host *host = changed->host;
+    bool goes_on = host->init != NULL;
+    ARRAY_EACH (u, host->units) {
+        goes_on &= !(*u)->is_propagating;
+    }
+    while (goes_on) {
+        goes_on = false;
+        ARRAY_EACH (u, host->units) {
+            goes_on |= (*u)->is_other ? step_without_processes(*u) : step(*u);
+        }
     }
 }
 
+/* Returns false if systemd or Quorate would not start the unit. */
+static bool may_start(struct unit *u)
+{
+    if (u->file.unsupported != NULL) {
+        host_refuse(u->host, journal_text(u->host->journal, "Quorate does not support `%s` in %s",
+                                          u->file.unsupported, u->name));
+        return false;
+    }
+    if (unit_start_problem(u) != NULL) {
+        u->host->member->view->kept_down |= is_of_member(u) && !u->has_member;
+        return false;
+    }
+    return true;
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): each unit passes a job on only once
 void unit_add_job(struct unit *u, enum unit_job job, bool is_commanded, struct unit_waiter *waiter)
 {
     const bool is_stopping =
         u->phase == UNIT_STOP || u->phase == UNIT_SIGTERM || u->phase == UNIT_SIGKILL;
-    if (u->is_other) {
-        enter(u, job == JOB_STOP ? UNIT_DEAD : UNIT_RUNNING);
+    if (u->is_propagating || (job != JOB_STOP && !u->is_other && !may_start(u))) {
         return;
     }
-    if (job != JOB_STOP && u->file.unsupported != NULL) {
-        host_refuse(u->host, journal_text(u->host->journal, "Quorate does not support `%s` in %s",
-                                          u->file.unsupported, u->name));
-        return;
-    }
+    unit_propagate_job(u, job, is_commanded);
     if (job == JOB_START && u->phase == UNIT_RUNNING) {
+        advance(u);
         return;
     }
     if (u->job != JOB_NONE && (u->job == JOB_STOP) != (job == JOB_STOP)) {
@@ -354,7 +420,7 @@ static void on_timer(struct engine_event *event)
 
 void unit_note_served(struct unit *u)
 {
-    if (u->phase == UNIT_START && u->main > 0) {
+    if (u->phase == UNIT_START && u->main > 0 && u->accepts_readiness) {
         enter(u, UNIT_START_POST);
         advance(u);
     }
@@ -386,9 +452,9 @@ static void note_spawned(struct host *host, int process)
         return;
     }
     if (u->main == PROCESS_PENDING) {
-        u->main = u->group = process;
+        u->main = u->group = u->sources[0].process = process;
     } else {
-        u->control = process;
+        u->control = u->sources[1].process = process;
     }
     advance(u);
 }
@@ -401,10 +467,19 @@ void units_hear(struct host *host, const struct agent_event *event)
     }
     ARRAY_EACH (each, host->units) {
         struct unit *u = *each;
-        if (u->main == event->process) {
+        if (event->kind == AGENT_CHILD_WROTE) {
+            const struct log_source source = u->sources[u->group == event->process ? 0 : 1];
+            if (source.process == event->process && source.unit != NULL) {
+                system_log_add(host, source, event->text);
+            }
+        } else if (u->main == event->process) {
             u->main = 0;
             u->main_code = event->number;
-            fail(u, result_of(event->number, true));
+            if (result_of(event->number, true) != RESULT_SUCCESS && !u->main_may_fail) {
+                unit_log(u, "%s: Main process exited, code=%s, status=%d", u->name,
+                         event->number > 0 ? "exited" : "killed", abs(event->number));
+                fail(u, result_of(event->number, true));
+            }
         } else if (u->control == event->process) {
             const bool is_excused = u->control_may_fail || u->phase >= UNIT_SIGTERM;
             u->control = 0;
@@ -417,14 +492,15 @@ void units_hear(struct host *host, const struct agent_event *event)
 void units_power_off(struct host *host)
 {
     host->spawners.count = 0;
+    system_log_note_power_off(host);
     ARRAY_EACH (each, host->units) {
         struct unit *u = *each;
         enter(u, u->is_other && u->is_enabled && !u->is_masked ? UNIT_RUNNING : UNIT_DEAD);
         u->result = RESULT_SUCCESS;
         u->job = JOB_NONE;
         u->waiters.count = 0;
-        u->main = u->control = u->main_code = 0;
-        u->is_loaded = u->has_member = false;
+        u->main = u->control = u->group = u->main_code = u->sources[1].process = 0;
+        u->is_loaded = u->is_prepared = u->has_member = false;
         u->limit_count = u->restarts = 0;
     }
 }

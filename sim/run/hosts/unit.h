@@ -1,8 +1,17 @@
-/* The services of systemd (systemd.service(5)) on one machine. */
+/* The services of systemd (systemd.service(5)) on one machine.
+ *
+ *   unit.c               states and jobs           unit_file.c       finds and reads the files
+ *   unit_dependencies.c  jobs of related units     unit_keys.c       what each key means
+ *   unit_process.c       sets up a command         unit_variables.c  environment files
+ *   unit_sandbox.c       the paths it may use      unit_links.c      names, and enabled units
+ *   unit_status.c        what systemctl prints
+ */
 #ifndef HOSTS_UNIT_H
 #define HOSTS_UNIT_H
 
 #include "impl.h"
+
+#define UNIT_ADMIN_DIRECTORY "/etc/systemd/system"
 
 /* The first four run the commands of ExecStartPre, ExecStart, ExecStartPost and ExecStop. */
 enum unit_phase {
@@ -41,10 +50,10 @@ struct unit_file {
     const char *description;
     const char *type;
     const char *restart;
-    const char *directory;
     const char *user;
-    bool helpers_are_root; /* PermissionsStartOnly */
-    struct words state_directories;
+    struct words settings; /* KEY=VALUE, for unit_setting */
+    bool is_masked;
+    bool is_bad;             /* systemd would not load it */
     const char *unsupported; /* the first line that is; NULL: none */
     struct words commands[UNIT_COMMAND_PHASES];
     struct words vars;
@@ -65,12 +74,23 @@ struct unit_waiter {
 
 #define PROCESS_PENDING (-1) /* its ID is not known yet */
 
+/* What the processes of a unit may do within a directory. */
+struct path_rule {
+    const char *path;
+    enum path_right {
+        PATH_WRITABLE,
+        PATH_READ_ONLY,
+        PATH_PRIVATE,
+        PATH_HIDDEN
+    } right;
+};
+
 struct unit {
     struct host *host;
     const char *name; /* such as etcd.service */
     struct unit_file file;
-    bool is_loaded; /* changes of its files need daemon-reload */
-    bool is_enabled;
+    bool is_loaded;  /* changes of its files need daemon-reload */
+    bool is_enabled; /* it starts when the machine boots */
     bool is_masked;
     bool is_other; /* one of `other-units`: it has a state, but no processes */
     enum unit_phase phase;
@@ -85,6 +105,12 @@ struct unit {
     int control;
     int group; /* that of the last main process */
     bool control_may_fail;
+    bool main_may_fail;
+    bool is_prepared;       /* its directories were made for this start, and are not removed yet */
+    bool accepts_readiness; /* NotifyAccess allows the member's process to report it */
+    bool is_propagating;    /* its job is being passed to related units */
+    ARRAY(struct path_rule) sandbox; /* of its last start */
+    struct log_source sources[2];    /* of its last main and control process */
     int main_code;
     const char *invocation; /* tells the processes of this start from all others */
     struct engine_event timer;
@@ -97,16 +123,86 @@ struct unit {
 
 /* unit_file.c */
 void unit_file_read(struct host *host, const char *name, struct unit_file *file);
+extern const char *const unit_directories[]; /* in the order of their priority, up to a NULL */
+/* Returns the names in all of these directories, or in their subdirectory such as
+ * "/etcd.service.d". */
+struct words unit_files_list(struct host *host, const char *below);
+
+/* unit_keys.c */
+/* Takes a line. `value` is NULL if it cannot be read. Returns false if the line is not supported.
+ */
+bool unit_key_read(struct journal *journal, struct unit_file *file, const char *section,
+                   const char *name, const char *value);
+/* To be called after the last line. */
+void unit_keys_finish(struct journal *journal, struct unit_file *file);
+const char *unit_setting(const struct unit_file *file, const char *key, const char *otherwise);
+bool unit_setting_is(const struct unit_file *file, const char *key, const char *values);
+struct words unit_setting_words(struct mem *mem, const struct unit_file *file, const char *key);
+/* Reads SOFT[:HARD]. */
+bool unit_limit_read(const char *text, uint64_t limits[2]);
+
+/* unit_variables.c */
 /* Adds the variables of the unit. Returns false if a file that it requires is missing. */
 bool unit_file_add_vars(struct host *host, const struct unit_file *file, struct words *vars);
+/* Splits a value with quotes and the escapes of C. Returns false for an open quote or a numeric
+ * escape. */
+bool unit_words_split(struct mem *mem, const char *text, struct words *words);
 /* Splits a line such as that of ExecStart, and substitutes its variables. */
 void unit_command_split(struct mem *mem, const char *line, const char *const *vars,
                         struct words *args, bool *may_fail);
+
+/* unit_process.c */
+/* Starts a command as u->main in UNIT_START, and otherwise as u->control. Returns the result with
+ * which it fails at once. */
+enum unit_result unit_spawn(struct unit *u, const char *line);
+/* Start a control process that makes the unit's directories, or removes its runtime files. They
+ * return false if there is nothing to do. */
+bool unit_spawn_preparation(struct unit *u);
+bool unit_spawn_cleanup(struct unit *u, bool restarts);
+/* Returns those of StateDirectory and its relatives. */
+struct words unit_own_directories(const struct unit *u);
+uint32_t unit_umask(const struct unit *u);
+/* True if the program belongs to a unit with NoNewPrivileges. */
+bool unit_forbids_privileges(const struct program *p);
+
+/* unit_sandbox.c */
+/* Sets u->sandbox. Returns a path that the unit requires and the machine lacks, or NULL. */
+const char *unit_sandbox_build(struct unit *u);
+/* Returns 0, or the negative errno of a call that the sandbox denies. */
+int unit_sandbox_check(const struct unit *u, const char *path, bool writes);
+
+/* unit_links.c */
+void unit_links_install(struct host *host);
+/* Adds `.service` unless the name has a type. */
+const char *unit_name_with_type(struct journal *journal, const char *name);
+/* Likewise, and follows an alias. */
+const char *unit_real_name(struct host *host, const char *name);
+/* True for the targets, mounts and services that are active on any server. */
+bool unit_is_of_system(const char *name);
+bool unit_starts_at_boot(struct host *host, const char *name);
+/* Returns what `systemctl is-enabled` prints for a unit or an alias; "": there is no file. */
+const char *unit_file_state(struct host *host, const char *name);
+/* Appends the shell commands for `enable`, `reenable`, `disable`, `mask` or `unmask`. They print
+ * with `say`. */
+void unit_links_change(struct host *host, const char *verb, const char *name, bool is_forced,
+                       struct buf *script);
+
+/* unit_dependencies.c */
+/* Returns why systemd would not queue a start, such as "Unit etcd.service is masked."; or NULL. */
+const char *unit_start_problem(struct unit *u);
+/* Gives related units the jobs that follow from this one. */
+void unit_propagate_job(struct unit *u, enum unit_job job, bool is_commanded);
+/* True while the unit's next start or stop is ordered after the job of another. */
+bool unit_must_wait(const struct unit *u, bool to_start);
+/* True if one of these keys of `u` names the other unit. */
+bool unit_refers_to(const struct unit *u, const char *keys, const struct unit *other);
 
 /* unit.c */
 /* Returns the unit with this name or alias, even if it has no file. The machine must have booted.
  */
 struct unit *unit_named(struct host *host, const char *name);
+/* Makes host->units have each service that has a file. */
+void units_find_all(struct host *host);
 /* `waiter` may be NULL. */
 void unit_add_job(struct unit *u, enum unit_job job, bool is_commanded, struct unit_waiter *waiter);
 /* Ends one of the waiter's jobs, and its process after the last. */
@@ -119,12 +215,26 @@ void units_power_off(struct host *host);
 
 /* unit_status.c */
 const char *unit_active_state(const struct unit *u);
-const char *unit_file_state(const struct unit *u);
+const char *unit_result_name(const struct unit *u);
+/* Adds a message of systemd about the unit to the journal. */
+void unit_log(const struct unit *u, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void unit_add_status(const struct unit *u, uint64_t lines, struct buf *out);
 /* `wanted` has the names of properties between blanks; empty: all. Returns the first one that is
  * not supported, or NULL. */
 const char *unit_add_properties(const struct unit *u, const char *wanted, bool only_values,
                                 struct buf *out);
-void unit_add_row(const struct unit *u, struct buf *out);
+/* What `systemctl list-units` and `list-unit-files` show. The lists have blanks between their
+ * words; empty: any. */
+struct unit_selection {
+    const char *const *patterns; /* NULL: any */
+    const char *types;
+    const char *states;
+    bool has_inactive;
+    bool has_legend;
+    bool has_marks;
+};
+/* Returns the number of rows. */
+size_t units_add_table(struct host *host, bool of_files, const struct unit_selection *selection,
+                       struct buf *out);
 
 #endif

@@ -1,10 +1,13 @@
-/* What systemctl and journalctl print about a unit. */
+/* What systemctl prints about units. */
+#include <fnmatch.h>
+
 #include "base/duration.h"
+#include "base/each.h"
 #include "base/macros.h"
-#include "journal/exit_output.h"
 #include "unit.h"
 
-#define JOURNAL_OPTIONS "-u --unit -n --lines -o --output -S --since -p --priority -t --identifier"
+#define COLUMNS_MAX 5
+#define DATE        "%a %Y-%m-%d %H:%M:%S UTC"
 
 static const struct {
     const char *active;
@@ -39,39 +42,29 @@ static const char *load_state(const struct unit *u)
     if (u->is_masked) {
         return "masked";
     }
-    return u->file.path != NULL ? "loaded" : "not-found";
-}
-
-const char *unit_file_state(const struct unit *u)
-{
-    if (u->is_masked || u->file.path == NULL) {
-        return u->is_masked ? "masked" : "";
+    if (u->file.path == NULL) {
+        return u->is_other ? "loaded" : "not-found";
     }
-    return u->is_enabled ? "enabled" : "disabled";
+    return u->file.is_bad ? "bad-setting" : "loaded";
 }
 
-static const char *result_name(const struct unit *u)
+const char *unit_result_name(const struct unit *u)
 {
     static const char *const names[] = {"success",  "exit-code", "signal",         "timeout",
                                         "protocol", "resources", "start-limit-hit"};
     return names[u->result];
 }
 
-/* The journal has the output of the member's newest process. */
-static void add_log(const struct unit *u, uint64_t lines, bool has_prefix, struct buf *out)
+void unit_log(const struct unit *u, const char *format, ...)
 {
-    const struct host *host = u->host;
-    if (host->member_unit != u || lines == 0) {
-        return;
-    }
-    struct slice rest = last_lines_of(task_output(host->member->node, ENV_STDERR), (size_t)lines);
-    while (rest.len > 0) {
-        if (has_prefix) {
-            buf_printf(out, "%s etcd[%d]: ", host->machine->name, u->group);
-        }
-        buf_add_slice(out, slice_cut(&rest, '\n'));
-        buf_add_u8(out, '\n');
-    }
+    struct buf text = {.mem = u->host->mem};
+    va_list args;
+    va_start(args, format);
+    buf_vprintf(&text, format, args);
+    va_end(args);
+    buf_add_u8(&text, '\n');
+    system_log_add(u->host, (struct log_source){u->name, "systemd", 1}, buf_slice(&text));
+    buf_fini(&text);
 }
 
 void unit_add_status(const struct unit *u, uint64_t lines, struct buf *out)
@@ -79,38 +72,71 @@ void unit_add_status(const struct unit *u, uint64_t lines, struct buf *out)
     const char *mark = u->phase == UNIT_DEAD ? "○" : "●";
     buf_printf(out, "%s %s - %s\n", has_failed(u) ? "×" : mark, u->name, u->file.description);
     buf_printf(out, "     Loaded: %s (%s; %s; preset: enabled)\n", load_state(u),
-               u->file.path != NULL ? u->file.path : "", unit_file_state(u));
+               u->file.path != NULL ? u->file.path : "", unit_file_state(u->host, u->name));
     buf_printf(out, "     Active: %s (%s%s)", unit_active_state(u), has_failed(u) ? "Result: " : "",
-               has_failed(u) ? result_name(u) : sub_state(u));
+               has_failed(u) ? unit_result_name(u) : sub_state(u));
     if (u->starts > 0 && (u->phase == UNIT_RUNNING || u->phase == UNIT_DEAD)) {
-        buf_printf(out, " since %llds ago",
+        buf_printf(out, " since %s; %llds ago", system_log_date(u->host, DATE, u->since_ns),
                    (long long)((journal_now(u->host->journal) - u->since_ns) / SEC_NS));
     }
     buf_add_u8(out, '\n');
     if (u->main > 0) {
-        buf_printf(out, "   Main PID: %d (etcd)\n", u->main);
+        buf_printf(out, "   Main PID: %d (%s)\n", u->main, u->sources[0].identifier);
     }
     buf_add_u8(out, '\n');
-    add_log(u, lines, true, out);
+    system_log_print_unit(u->host, u->name, lines, out);
+}
+
+static const char *start_property(const struct unit *u)
+{
+    struct journal *journal = u->host->journal;
+    const char *line = words_join(journal->mem, u->file.commands[UNIT_START].items);
+    struct words args = {0};
+    (void)words_add_split(journal->mem, slice_str(line + strspn(line, "-+!")), &args);
+    return args.count == 0
+               ? ""
+               : journal_text(journal, "{ path=%s ; argv[]=%s ; ignore_errors=%s ; pid=%d }",
+                              args.items[0], words_join(journal->mem, args.items),
+                              *line == '-' ? "yes" : "no", u->group);
+}
+
+/* Each file has a line of its own. */
+static const char *files_property(const struct unit *u, bool only_values)
+{
+    struct buf text = {.mem = u->host->mem};
+    const char *between = only_values ? "\n" : "\nEnvironmentFiles=";
+    ARRAY_EACH (path, u->file.var_files) {
+        buf_printf(&text, "%s%s (ignore_errors=%s)", text.len > 0 ? between : "",
+                   *path + strspn(*path, "-"), **path == '-' ? "yes" : "no");
+    }
+    return buf_cstr(&text);
 }
 
 const char *unit_add_properties(const struct unit *u, const char *wanted, bool only_values,
                                 struct buf *out)
 {
     struct journal *journal = u->host->journal;
-    const struct words *start = &u->file.commands[UNIT_START];
     const char *const properties[][2] = {
         {"Type", u->file.type},
         {"Restart", u->file.restart},
         {"MainPID", journal_text(journal, "%d", MAX(u->main, 0))},
-        {"Result", result_name(u)},
+        {"Result", unit_result_name(u)},
         {"NRestarts", journal_text(journal, "%llu", (unsigned long long)u->restarts)},
         {"ExecMainPID", journal_text(journal, "%d", u->group)},
         {"ExecMainStatus", journal_text(journal, "%d", MAX(u->main_code, -u->main_code))},
-        {"ExecStart",
-         journal_text(journal, "{ argv[]=%s }", words_join(journal->mem, start->items))},
+        {"ExecStart", start_property(u)},
         {"Environment", words_join(journal->mem, u->file.vars.items)},
-        {"EnvironmentFiles", words_join(journal->mem, u->file.var_files.items)},
+        {"EnvironmentFiles", files_property(u, only_values)},
+        {"UMask", journal_text(journal, "%04o", unit_umask(u))},
+        {"WorkingDirectory", unit_setting(&u->file, "WorkingDirectory", "")},
+        {"OOMScoreAdjust", unit_setting(&u->file, "OOMScoreAdjust", "0")},
+        {"Nice", unit_setting(&u->file, "Nice", "0")},
+        {"User", unit_setting(&u->file, "User", "")},
+        {"Group", unit_setting(&u->file, "Group", "")},
+        {"PrivateTmp", unit_setting(&u->file, "PrivateTmp", "no")},
+        {"ProtectHome", unit_setting(&u->file, "ProtectHome", "no")},
+        {"ProtectSystem", unit_setting(&u->file, "ProtectSystem", "no")},
+        {"KillMode", unit_setting(&u->file, "KillMode", "control-group")},
         {"Id", u->name},
         {"Names", u->name},
         {"Description", u->file.description},
@@ -118,7 +144,8 @@ const char *unit_add_properties(const struct unit *u, const char *wanted, bool o
         {"ActiveState", unit_active_state(u)},
         {"SubState", sub_state(u)},
         {"FragmentPath", u->file.path != NULL ? u->file.path : ""},
-        {"UnitFileState", unit_file_state(u)}};
+        {"SourcePath", ""},
+        {"UnitFileState", unit_file_state(u->host, u->name)}};
     for (struct slice rest = slice_str(wanted); rest.len > 0;) {
         const struct slice name = slice_cut(&rest, ' ');
         size_t i = 0;
@@ -138,41 +165,86 @@ const char *unit_add_properties(const struct unit *u, const char *wanted, bool o
     return NULL;
 }
 
-void unit_add_row(const struct unit *u, struct buf *out)
+/* Tables ----------------------------------------------------------------------------------------*/
+
+struct unit_row {
+    const char *cells[COLUMNS_MAX]; /* the name, the states, and a last one; the rest is NULL */
+    bool has_failed;
+};
+
+static bool is_selected(const struct unit_selection *selection, const struct unit_row *row,
+                        size_t columns)
 {
-    buf_printf(out, "  %s %s %s %s %s\n", u->name, load_state(u), unit_active_state(u),
-               sub_state(u), u->file.description);
+    bool has_name = selection->patterns == NULL;
+    bool has_state = *selection->states == '\0' &&
+                     (selection->has_inactive || strcmp(row->cells[2], "inactive") != 0);
+    for (const char *const *pattern = selection->patterns; !has_name && *pattern != NULL;
+         pattern++) {
+        has_name = fnmatch(*pattern, row->cells[0], 0) == 0;
+    }
+    for (size_t i = 1; i + 1 < columns; i++) {
+        has_state |= word_is_in(row->cells[i], selection->states);
+    }
+    return has_name && has_state &&
+           (*selection->types == '\0' ||
+            word_is_in(strrchr(row->cells[0], '.') + 1, selection->types));
 }
 
-void run_journalctl(struct program *p)
+/* The row has no name if the table lacks this entry of the units' directories. */
+static struct unit_row row_of(struct host *host, const char *name, bool of_file)
 {
-    struct host *host = p->host;
-    struct words matches = {0};
-    struct buf out = {.mem = host->mem};
-    const struct unit *u = host->member_unit;
-    uint64_t lines = UINT32_MAX;
-    bool has_prefix = true;
-    if (host->member == NULL) {
-        program_refuse(p, "journalctl here, where no etcd runs; use it through ssh");
+    const char *state =
+        unit_name_with_type(host->journal, name) == name ? unit_file_state(host, name) : "";
+    if (*state == '\0' || (!of_file && strcmp(state, "alias") == 0)) {
+        return (struct unit_row){0};
     }
-    while (program_next_permuted(p, JOURNAL_OPTIONS, &matches)) {
-        if (option_is(p, "-u --unit -t --identifier")) {
-            u = unit_named(host, p->value);
-        } else if (option_is(p, "-n --lines")) {
-            lines = slice_to_u64(slice_str(p->value), &lines) == 0 ? lines : UINT32_MAX;
-        } else if (option_is(p, "-o --output") && word_is_in(p->value, "cat short*")) {
-            has_prefix = strcmp(p->value, "cat") != 0;
-        } else if (!option_is(p, "-x -e -b -l -a -q -S --since --no-pager --full --all --quiet "
-                                 "--boot --utc --catalog --pager-end --no-hostname")) {
-            program_refuse_option(p);
+    if (of_file) {
+        return (struct unit_row){{name, state, word_is_in(state, "alias static") ? "-" : "enabled"},
+                                 false};
+    }
+    const struct unit *u = unit_named(host, name);
+    return (struct unit_row){
+        {name, load_state(u), unit_active_state(u), sub_state(u), u->file.description},
+        has_failed(u)};
+}
+
+size_t units_add_table(struct host *host, bool of_files, const struct unit_selection *selection,
+                       struct buf *out)
+{
+    static const struct unit_row file_titles = {{"UNIT FILE", "STATE", "PRESET"}, false};
+    static const struct unit_row unit_titles = {{"UNIT", "LOAD", "ACTIVE", "SUB", "DESCRIPTION"},
+                                                false};
+    const size_t columns = of_files ? 3 : COLUMNS_MAX;
+    const struct words names = unit_files_list(host, "");
+    ARRAY(struct unit_row) rows = {0};
+    int widths[COLUMNS_MAX] = {0};
+    size_t count = 0;
+    if (selection->has_legend) {
+        *ARRAY_PUSH(host->mem, rows) = of_files ? file_titles : unit_titles;
+    }
+    ARRAY_EACH (name, names) {
+        const struct unit_row row = row_of(host, *name, of_files);
+        if (row.cells[0] != NULL && is_selected(selection, &row, columns)) {
+            *ARRAY_PUSH(host->mem, rows) = row;
+            count++;
         }
     }
-    if (matches.count > 0) {
-        program_refuse(p, "the argument %s of journalctl", matches.items[0]);
+    ARRAY_EACH (row, rows) {
+        for (size_t i = 0; i + 1 < columns; i++) {
+            widths[i] = MAX(widths[i], (int)strlen(row->cells[i]));
+        }
     }
-    if (u != NULL) {
-        add_log(u, lines, has_prefix, &out);
+    ARRAY_EACH (row, rows) {
+        if (selection->has_marks && !of_files) {
+            buf_add_str(out, row->has_failed ? "● " : "  ");
+        }
+        for (size_t i = 0; i < columns; i++) {
+            buf_printf(out, "%-*s%c", widths[i], row->cells[i], i + 1 < columns ? ' ' : '\n');
+        }
     }
-    buf_add_str(&out, out.len == 0 && has_prefix ? "-- No entries --\n" : "");
-    program_finish(p, 0, &out);
+    if (selection->has_legend) {
+        buf_printf(out, "\n%zu %s listed.\n", count, of_files ? "unit files" : "loaded units");
+    }
+    mem_free(host->mem, rows.items);
+    return count;
 }

@@ -10,8 +10,8 @@
 
 static void add_account(struct buf *users, struct buf *groups, struct account account)
 {
-    buf_printf(users, "%s:x:%u:%u::%s:/bin/bash\n", account.name, account.id, account.id,
-               account.home);
+    buf_printf(users, "%s:x:%u:%u::%s:%s\n", account.name, account.id, account.id, account.home,
+               account.shell);
     buf_printf(groups, "%s:x:%u:\n", account.name, account.id);
 }
 
@@ -24,15 +24,18 @@ static struct account login_at(const struct host *host, size_t index)
 {
     const char *name = host->users.items[index];
     return (struct account){FIRST_LOGIN_ID + (uint32_t)index, name,
-                            journal_text(host->journal, "/home/%s", name)};
+                            journal_text(host->journal, "/home/%s", name), BASH_PATH};
 }
 
 static void write_accounts(struct host *host)
 {
     struct buf users = {.mem = host->mem};
     struct buf groups = {.mem = host->mem};
-    add_account(&users, &groups, (struct account){0, "root", "/root"});
-    add_account(&users, &groups, (struct account){SERVICE_ID, service_name(host), ETCD_HOME});
+    add_account(&users, &groups, (struct account){0, "root", "/root", BASH_PATH});
+    /* An account with another name is not that of the package, and may be the operator's own. */
+    const char *shell = strcmp(service_name(host), "etcd") == 0 ? "/usr/sbin/nologin" : BASH_PATH;
+    add_account(&users, &groups,
+                (struct account){SERVICE_ID, service_name(host), ETCD_HOME, shell});
     buf_add_str(&users, "nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n");
     buf_add_str(&groups, "nogroup:x:65534:\n");
     for (size_t i = 0; i < host->users.count; i++) {
@@ -75,20 +78,54 @@ bool users_find(struct host *host, struct agent *agent, const char *name, struct
         enum {
             NAME,
             ID = 2,
-            HOME = 5
+            HOME = 5,
+            SHELL
         };
         struct slice line = text_line(&rest);
-        struct slice fields[HOME + 1];
+        struct slice fields[SHELL + 1];
         uint64_t id = 0;
-        for (int i = 0; i <= HOME; i++) {
+        for (int i = 0; i <= SHELL; i++) {
             fields[i] = slice_cut(&line, ':');
         }
         is_found = (slice_eq_str(fields[NAME], name) || slice_eq_str(fields[ID], name)) &&
                    slice_to_u64(fields[ID], &id) == 0;
         if (is_found) {
             *account = (struct account){(uint32_t)id, journal_shared(host->journal, fields[NAME]),
-                                        journal_shared(host->journal, fields[HOME])};
+                                        journal_shared(host->journal, fields[HOME]),
+                                        journal_shared(host->journal, fields[SHELL])};
+            if (word_is_in(account->shell, BASH_PATH) || *account->shell == '\0') {
+                account->shell = files_login_shell(agent);
+            }
         }
+    }
+    buf_fini(&text);
+    return is_found;
+}
+
+struct account users_caller(const struct program *p)
+{
+    const char *id = journal_text(p->host->journal, "%u", p->agent->command.user);
+    struct account account = {
+        .id = p->agent->command.user, .name = id, .home = "/", .shell = "/bin/sh"};
+    (void)users_find(p->host, p->agent, id, &account);
+    return account;
+}
+
+bool users_find_group(struct host *host, struct agent *agent, const char *name, uint32_t *id)
+{
+    struct buf text = {.mem = host->mem};
+    bool is_found = false;
+    (void)agent_read_file(agent, "/etc/group", &text);
+    buf_add_str(&text, "\nroot:x:0:\n");
+    for (struct slice rest = buf_slice(&text); rest.len > 0 && !is_found;) {
+        struct slice line = text_line(&rest);
+        const struct slice own_name = slice_cut(&line, ':');
+        (void)slice_cut(&line, ':');
+        const struct slice own_id = slice_cut(&line, ':');
+        uint64_t number = 0;
+        is_found = (slice_eq_str(own_name, name) || slice_eq_str(own_id, name)) &&
+                   slice_to_u64(own_id, &number) == 0;
+        *id = (uint32_t)number;
     }
     buf_fini(&text);
     return is_found;

@@ -179,8 +179,9 @@ static bool concerns_etcd(const struct timeline *t, size_t member, const char *p
 /* True for the places at which tools keep their own temporary files, caches and logs. */
 static bool is_scratch(const char *path)
 {
-    static const char *const directories[] = {"/tmp", "/var/tmp", "/run",    "/var/run",
-                                              "/dev", "/proc",    "/var/log"};
+    static const char *const directories[] = {
+        "/tmp",  "/var/tmp", "/run",           "/var/run",     "/dev",
+        "/proc", "/var/log", "/var/cache/apt", "/var/lib/apt", "/var/lib/dpkg"};
     for (size_t i = 0; i < COUNT(directories); i++) {
         if (is_within(path, directories[i])) {
             return true;

@@ -124,6 +124,7 @@ static struct member_launch launch_of(struct hand_over *h, const struct server_e
                                   .var_count = vars.count,
                                   .directory = journal_shared(journal, slice_str(exec->directory)),
                                   .user = exec->user,
+                                  .process = exec->process,
                                   .logged = on_logged,
                                   .served = on_served,
                                   .ended = on_member_ended,

@@ -89,6 +89,27 @@ static bool has_feature_error(const char *line, const struct lack *lack)
            strstr(line, strerror(lack->error) + 1) != NULL;
 }
 
+/* Ansible's apt module finds no candidate for a package by itself, so only its message shows that.
+ */
+static void read_package_error(struct lacks *lacks, const char *plain, const char *program,
+                               int64_t now_ns)
+{
+    static const char *const beginnings[] = {"No package matching ",
+                                             "no available installation candidate for ",
+                                             "Dependency is not satisfiable: "};
+    for (size_t i = 0; i < COUNT(beginnings); i++) {
+        const char *name = strstr(plain, beginnings[i]);
+        if (name != NULL) {
+            struct lack lack = {.kind = LACK_OTHER};
+            name += strlen(beginnings[i]);
+            fmt(lack.name, sizeof(lack.name),
+                "Quorate does not support the download of %.*s" LACK_PACKAGE_ADVICE,
+                (int)strcspn(name, " ,}"), name);
+            lacks_meet(lacks, &lack, program, now_ns)->is_lasting = true;
+        }
+    }
+}
+
 void lacks_read_line(struct lacks *lacks, struct slice line, const char *program, int64_t now_ns)
 {
     char *plain = mem_zalloc(lacks->mem, 1, line.len + 1);
@@ -116,5 +137,6 @@ void lacks_read_line(struct lacks *lacks, struct slice line, const char *program
     if (feature != NULL) {
         (void)lacks_meet(lacks, feature, program, now_ns);
     }
+    read_package_error(lacks, plain, program, now_ns);
     mem_free(lacks->mem, plain);
 }

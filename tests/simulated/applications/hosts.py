@@ -45,12 +45,12 @@ class Logins(Case):
             is 0 'n1' ssh n2 ssh n1 hostname
             is 0 'root /root' ssh n1 'echo $(whoami) $PWD'
             is 0 'admin' ssh -l admin n1 <<<'touch ~/own; stat -c %U own'
-            is 0 'a b' ssh n1 'echo c | logger -t x && logger -s a b'
+            is 0 '<13>* root: a b' ssh n1 'echo c | logger -t x && logger -s a b'
             is 0 '' ssh n2 'ip link show eth0 | grep -qFf /sys/class/net/eth0/address'
             is 3 '' ssh n1 exit 3
             is 255 '' ssh n1 'kill -9 $$'
             is 0 'out' sh -c "ssh n1 'echo out; echo err >&2' 2>/dev/null"
-            is 0 'err' sh -c "ssh -tt n1 'echo err >&2' 2>/dev/null"
+            is 0 'err?' sh -c "ssh -tt n1 'echo err >&2' 2>/dev/null"
             is 0 '2' ssh n1 <<<'echo $((1 + 1))'
             is 0 'a' sh -c 'printf "a\nb\n" | while read -r x; do ssh n1 echo $x; done'
             is 0 'a?b' sh -c 'printf "a\nb\n" | while read -r x; do ssh -n n1 echo $x; done'
@@ -79,7 +79,7 @@ class Logins(Case):
             is 0 '1' ssh n1 'sudo -H -u etcd A=1 printenv A'
             is 0 '/root' ssh n1 'cd /tmp; sudo -i pwd'
             is 0 'x' ssh n1 "sudo su - etcd -s /bin/sh -c 'echo x'"
-            is 127 '*not found' ssh n1 sudo nothing
+            is 1 '*not found' ssh n1 sudo nothing
             is 0 '' ssh n2 sudo chown -R etcd:etcd /var/lib/etcd
             """)
 
@@ -118,11 +118,11 @@ class Logins(Case):
             step() { curl -s $QUORATE_CONTROL -d "$1" >/dev/null; }
             ssh n3 'echo kept >/etc/mine; sync'
             step 'power-off: n3, for: 5s'
-            is 1 '*100% packet loss' ping -c 1 n3
+            is 1 '*100% packet loss*' ping -c 1 -W 1 n3
             is 255 'ssh: connect to host n3 port 22: *' ssh -o ConnectTimeout=2 n3 true
             is 255 'ssh: connect to host n3 port 22: *' scp -o ConnectTimeout=2 t.sh n3:
             sleep 6
-            is 0 '* 0% packet loss' ping -c 1 n3
+            is 0 '* 0% packet loss*' ping -c 1 n3
             is 0 'kept?active' ssh n3 'cat /etc/mine; systemctl is-active etcd'
             (sleep 1; step 'partition: {isolate: app}, for: 9s') &
             is 255 'Connection to n3 closed*' ssh -o ServerAliveInterval=1 n3 'sleep 5; touch /tmp/went-on'
@@ -147,8 +147,8 @@ class Units(Case):
             ssh n1 pkill etcd; sleep 4
             is 3 'inactive' ssh n1 systemctl is-active etcd
             is 1 '*is masked.' ssh n1 'systemctl mask etcd; systemctl start etcd'
-            is 1 'disabled' ssh n1 'systemctl unmask etcd; systemctl disable etcd; systemctl is-enabled etcd'
-            is 0 'active' ssh n1 'systemctl enable --now etcd; systemctl is-active etcd'
+            is 1 'Removed*disabled' ssh n1 'systemctl unmask etcd; systemctl disable etcd; systemctl is-enabled etcd'
+            is 0 'Created*.?active' ssh n1 'systemctl enable --now etcd; systemctl is-active etcd'
             """, *OUTAGE)
 
     def test_a_start_takes_the_settings_from_the_files(self):

@@ -26,6 +26,7 @@ struct agent_event {
         AGENT_READ,        /* `text` is its whole standard input */
         AGENT_SPAWNED,     /* `process` is the child that the oldest open agent_spawn has made */
         AGENT_CHILD_ENDED, /* `process` has ended; `number` is its code, or minus a signal */
+        AGENT_CHILD_WROTE, /* `process` or one of its children has printed `text` */
         AGENT_GONE         /* it has exited, was killed or has executed another program */
     } kind;
     int number;
@@ -63,6 +64,21 @@ void agent_exec(struct agent *agent, const char *path, const struct agent_comman
 void agent_read_input(struct agent *agent);
 /* Starts args[0] as a child in a new session, with /dev/null as its standard files. */
 void agent_spawn(struct agent *agent, const struct agent_command *command);
+
+/* What a service manager sets for a process. */
+struct agent_setup {
+    uint32_t umask;
+    int nice;
+    uint64_t open_files[2]; /* the soft and the hard limit */
+    uint32_t sandbox;       /* marks its file calls and those of its children; 0: none */
+    /* Files for stdout and stderr, with the flags of open(2). "": AGENT_CHILD_WROTE reports the
+     * output. */
+    const char *outputs[2];
+    int output_flags[2];
+};
+/* Like agent_spawn. The child exits with systemd's code for a step of the setup that fails. */
+void agent_spawn_service(struct agent *agent, const struct agent_command *command,
+                         const struct agent_setup *setup);
 void agent_kill(struct agent *agent, int process, int signal); /* as kill(2) */
 
 /* Accepts connections on AGENT_SSH_PORT from now on. Each runs one command, whose args are `shell`,
@@ -75,10 +91,12 @@ struct agent_session {
     uint16_t port;
     int connect_seconds; /* 0: as long as TCP tries */
     int alive_seconds;   /* how long the server may be unreachable; 0: as with TCP keepalive */
+    int retries;         /* further attempts to connect, a second apart */
     bool has_no_input;
-    bool merges_output; /* stderr goes to stdout, as through a terminal */
+    bool has_terminal; /* the command runs in a pseudoterminal */
     bool is_quiet;
-    const char *line; /* for the shell; empty: that reads its commands from the input */
+    const char *log_path; /* gets the messages in place of stderr; NULL: none */
+    const char *line;     /* for the shell */
 };
 /* Runs a command on a machine that serves, and exits with its code, or with 255 like ssh. */
 void agent_connect(struct agent *agent, const struct agent_session *session);
@@ -86,6 +104,9 @@ void agent_connect(struct agent *agent, const struct agent_session *session);
 /* These look at the agent's machine, at once and without its faults. */
 /* Appends a file of at most 1 MiB. Returns 0 or a negative errno. */
 int agent_read_file(struct agent *agent, const char *path, struct buf *out);
+/* Returns the type and permissions of a file as in st_mode, or a negative errno. Appends its path
+ * after links to `resolved`, unless that is NULL. */
+int agent_find_file(struct agent *agent, const char *path, bool keeps_link, struct buf *resolved);
 /* Sets *address to the IPv4 address of a name in DNS or of a number; false: there is none. */
 bool agent_resolve(struct agent *agent, const char *host, uint32_t *address);
 

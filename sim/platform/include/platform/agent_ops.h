@@ -11,6 +11,7 @@ struct agent_ops {
     /* Sends an order, and sets its `len`. */
     void (*order)(struct agent *agent, struct frame frame, struct slice payload);
     int (*read_file)(struct agent *agent, const char *path, struct buf *out);
+    int (*find_file)(struct agent *agent, const char *path, bool keeps_link, struct buf *resolved);
     bool (*resolve)(struct agent *agent, const char *host, uint32_t *address);
     /* See scripted_member.h. */
     int (*read_as_member)(struct task *member, const char *path, struct buf *out);

@@ -53,6 +53,10 @@ void command_parse(struct command *command, const struct frame *frame, const cha
 long command_exec(const struct command *command);
 /* Like fork. The child has a new session, these standard files and no blocked signals. */
 int child_fork(const int files[3]);
+/* Applies the setup to this process, or exits. `journal` gets the output that no file does. */
+void child_set_up(const struct frame_setup *setup, const char *directory, int journal);
+/* Returns a file that can be read when a child has ended. */
+int children_watch(void);
 /* Waits like wait4, and sets *code to the exit code or minus a signal. */
 int child_wait(int process, int options, int *code);
 _Noreturn void process_exit(int code);

@@ -1,11 +1,18 @@
 /* Executes commands, and starts and awaits child processes. */
+#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
 #include <sys/wait.h>
 
 #include "agent.h"
 
 #define PATH_BYTES 4096
+/* Exit codes of systemd.exec(5). */
+#define EXIT_CHDIR  200
+#define EXIT_STDOUT 209
+#define EXIT_STDERR 222
 
 void command_parse(struct command *command, const struct frame *frame, const char *payload)
 {
@@ -89,6 +96,37 @@ int child_fork(const int files[3])
         unblock_signals();
     }
     return child;
+}
+
+void child_set_up(const struct frame_setup *setup, const char *directory, int journal)
+{
+    (void)CALL(umask, setup->umask);
+    for (int i = 0; i < 2; i++) {
+        long file = journal;
+        if (i == 1 && setup->has_one_output) {
+            file = 1;
+        } else if (setup->outputs[i][0] != '\0') {
+            file =
+                CALL(openat, AT_FDCWD, setup->outputs[i], setup->output_flags[i] | O_CLOEXEC, 0666);
+            if (file < 0) {
+                process_exit(i == 0 ? EXIT_STDOUT : EXIT_STDERR);
+            }
+        }
+        (void)CALL(dup3, file, i + 1, 0);
+    }
+    (void)CALL(setpriority, PRIO_PROCESS, 0, setup->nice);
+    (void)CALL(prlimit64, 0, RLIMIT_NOFILE, setup->open_files, NULL);
+    (void)CALL(prctl, AGENT_SET_SANDBOX, setup->sandbox);
+    if (CALL(chdir, directory) != 0) {
+        process_exit(EXIT_CHDIR);
+    }
+}
+
+int children_watch(void)
+{
+    const uint64_t signals = UINT64_C(1) << (SIGCHLD - 1);
+    (void)CALL(rt_sigprocmask, SIG_BLOCK, &signals, NULL, sizeof(signals));
+    return (int)CALL(signalfd4, -1, &signals, sizeof(signals), SFD_CLOEXEC);
 }
 
 int child_wait(int process, int options, int *code)

@@ -10,6 +10,7 @@
 #include "agent.h"
 
 #define PATH_BYTES     4096
+#define OUTPUTS_MAX    32
 #define BACKLOG        128
 #define NOT_FOUND      127
 #define NOT_EXECUTABLE 126
@@ -18,7 +19,8 @@ enum awaited {
     CHANNEL,
     CHILDREN,
     LISTENER,
-    AWAITED_COUNT
+    OUTPUTS, /* the first of the pipes to which services print */
+    AWAITED_COUNT = OUTPUTS + OUTPUTS_MAX
 };
 
 static struct pollfd awaited[AWAITED_COUNT];
@@ -26,6 +28,9 @@ static char payload[AGENT_PAYLOAD_MAX + 1];
 static struct command command;
 static char shell_text[AGENT_PAYLOAD_MAX + 1];
 static struct command shell;
+static struct frame_setup setup;
+static bool has_setup;
+static int writers[AWAITED_COUNT]; /* the child that has got each pipe */
 
 static void report(enum frame_kind kind, int number, int process, size_t len)
 {
@@ -49,12 +54,15 @@ static void report_start(int arg_count, const char *const *words)
     report(FRAME_BEGIN, arg_count, (int)CALL(getpid, 0), len);
 }
 
-static void watch_children(void)
+static void report_output(int index)
 {
-    const uint64_t signals = UINT64_C(1) << (SIGCHLD - 1);
-    if (awaited[CHILDREN].fd < 0) {
-        (void)CALL(rt_sigprocmask, SIG_BLOCK, &signals, NULL, sizeof(signals));
-        awaited[CHILDREN].fd = (int)CALL(signalfd4, -1, &signals, sizeof(signals), SFD_CLOEXEC);
+    long len;
+    while ((len = CALL(read, awaited[index].fd, payload, AGENT_PAYLOAD_MAX)) > 0) {
+        report(FRAME_CHILD_WROTE, 0, writers[index], (size_t)len);
+    }
+    if (len == 0) {
+        (void)CALL(close, awaited[index].fd);
+        awaited[index].fd = -1;
     }
 }
 
@@ -80,24 +88,44 @@ static void report_input(void)
 /* Forks a child that has none of the agent's own files. */
 static int fork_detached(void)
 {
-    watch_children();
+    if (awaited[CHILDREN].fd < 0) {
+        awaited[CHILDREN].fd = children_watch();
+    }
     const int null = (int)CALL(openat, AT_FDCWD, "/dev/null", O_RDWR | O_CLOEXEC);
     const int child = child_fork((const int[]){null, null, null});
     (void)CALL(close, null);
     for (int i = 0; i < AWAITED_COUNT && child == 0; i++) {
-        (void)CALL(close, awaited[i].fd);
+        if (awaited[i].fd >= 0) {
+            (void)CALL(close, awaited[i].fd);
+        }
     }
     return child;
 }
 
 static void spawn(const struct frame *frame)
 {
+    int ends[2] = {-1, -1};
+    int slot = OUTPUTS;
+    while (slot < AWAITED_COUNT && awaited[slot].fd >= 0) {
+        slot++;
+    }
+    const bool has_pipe = has_setup && slot < AWAITED_COUNT && CALL(pipe2, ends, O_CLOEXEC) == 0;
     command_parse(&command, frame, payload);
     const int child = fork_detached();
     if (child == 0) {
+        if (has_setup) {
+            child_set_up(&setup, command.directory, ends[1]);
+        }
         (void)command_exec(&command);
         process_exit(AGENT_SPAWN_FAILED);
     }
+    if (has_pipe) {
+        (void)CALL(close, ends[1]);
+        (void)CALL(fcntl, ends[0], F_SETFL, O_NONBLOCK);
+        awaited[slot].fd = ends[0];
+        writers[slot] = child;
+    }
+    has_setup = false;
     report(FRAME_SPAWNED, 0, child, 0);
 }
 
@@ -141,6 +169,10 @@ static void obey(void)
     case FRAME_EXIT: process_exit(frame.number);
     case FRAME_EXEC: exec(&frame);
     case FRAME_READ_INPUT: report_input(); break;
+    case FRAME_SETUP:
+        memcpy(&setup, payload, sizeof(setup));
+        has_setup = true;
+        break;
     case FRAME_SPAWN: spawn(&frame); break;
     case FRAME_KILL: (void)CALL(kill, frame.process, frame.number); break;
     case FRAME_SERVE: serve(&frame); break;
@@ -171,6 +203,11 @@ _Noreturn void agent_main(const long *stack)
     for (;;) {
         if (CALL(ppoll, awaited, AWAITED_COUNT, NULL) <= 0) {
             continue;
+        }
+        for (int i = OUTPUTS; i < AWAITED_COUNT; i++) {
+            if (awaited[i].revents != 0) {
+                report_output(i);
+            }
         }
         if (awaited[CHILDREN].revents != 0) {
             report_children();

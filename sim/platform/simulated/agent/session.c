@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/wait.h>
 #include <time.h>
 
@@ -27,6 +28,7 @@ struct pump {
 };
 
 static struct pump pump;
+static long log_file; /* if positive, it gets the client's errors in place of stderr */
 static char received[AGENT_PAYLOAD_MAX + 1];
 
 static void pump_end(void)
@@ -100,6 +102,9 @@ static long dial(int socket, const struct frame_session *session)
 
 static _Noreturn void give_up(const struct frame_session *session, const char *const *texts)
 {
+    if (log_file > 0) {
+        (void)CALL(dup3, log_file, 2, 0);
+    }
     if (!session->is_quiet) {
         complain(texts);
     }
@@ -129,15 +134,25 @@ _Noreturn void session_connect(const struct frame *frame, const char *payload)
     struct frame_session session;
     memcpy(&session, payload, sizeof(session));
     const char *host = payload + sizeof(session);
-    const char *line = host + text_length(host) + 1;
-    const int socket = socket_open(SOCK_NONBLOCK);
+    const char *log_path = host + text_length(host) + 1;
+    const char *line = log_path + text_length(log_path) + 1;
+    int socket = socket_open(SOCK_NONBLOCK);
     block_broken_pipes();
+    if (*log_path != '\0') {
+        log_file = CALL(openat, AT_FDCWD, log_path, O_WRONLY | O_CREAT | O_APPEND, 0600);
+    }
     long err = dial(socket, &session);
+    for (int i = 0; i < session.retries && err != 0; i++) {
+        (void)CALL(close, socket);
+        (void)CALL(ppoll, NULL, 0, &(struct timespec){.tv_sec = 1});
+        socket = socket_open(SOCK_NONBLOCK);
+        err = dial(socket, &session);
+    }
     if (err != 0) {
         fail_to_connect(&session, host, err);
     }
     struct frame next = {.kind = FRAME_LINE,
-                         .number = (int32_t)session.merges_output,
+                         .number = (int32_t)session.has_terminal,
                          .len = (uint32_t)(payload + frame->len - line)};
     bool is_open = frame_send(socket, next, line);
     pump.to = socket;
@@ -156,6 +171,9 @@ _Noreturn void session_connect(const struct frame *frame, const char *payload)
         }
         is_open = frame_receive(socket, &next, received);
         if (is_open && next.kind == FRAME_EXIT) {
+            if (session.has_terminal && !session.is_quiet) {
+                complain((const char *[]){"Connection to ", host, " closed.\r", NULL});
+            }
             process_exit(next.number >= 0 ? next.number : SSH_FAILED);
         }
         is_open = is_open && (write_all(next.number, received, next.len) || next.number != 1);
@@ -165,22 +183,41 @@ _Noreturn void session_connect(const struct frame *frame, const char *payload)
 
 /* The server ------------------------------------------------------------------------------------*/
 
-/* Returns the child's ID, and sets `ours` to the other ends of its standard files. */
-static int start_shell(struct command *shell, bool merges_output, int ours[3])
+static void open_pipes(int ours[3], int theirs[3])
 {
-    int theirs[3];
     for (int fd = 0; fd < 3; fd++) {
         int ends[2] = {-1, -1};
         (void)CALL(pipe2, ends, O_CLOEXEC);
         theirs[fd] = ends[fd != 0];
         ours[fd] = ends[fd == 0];
     }
-    if (received[0] != '\0') {
-        shell->words[1] = "-c";
-        shell->words[2] = received;
+}
+
+static void open_terminal(int ours[3], int theirs[3])
+{
+    const int flags = O_RDWR | O_NOCTTY | O_CLOEXEC;
+    const int is_locked = 0;
+    ours[0] = (int)CALL(openat, AT_FDCWD, "/dev/ptmx", flags);
+    ours[1] = (int)CALL(fcntl, ours[0], F_DUPFD_CLOEXEC, 3);
+    ours[2] = -1;
+    (void)CALL(ioctl, ours[0], TIOCSPTLCK, &is_locked);
+    for (int fd = 0; fd < 3; fd++) {
+        theirs[fd] = (int)CALL(ioctl, ours[0], TIOCGPTPEER, flags);
     }
-    int child = child_fork((const int[]){theirs[0], theirs[1], theirs[merges_output ? 1 : 2]});
+}
+
+/* Returns the child's ID, and sets `ours` to the other ends of its standard files. */
+static int start_shell(struct command *shell, bool has_terminal, int ours[3])
+{
+    int theirs[3];
+    (has_terminal ? open_terminal : open_pipes)(ours, theirs);
+    shell->words[1] = "-c";
+    shell->words[2] = received;
+    int child = child_fork(theirs);
     if (child == 0) {
+        if (has_terminal) {
+            (void)CALL(ioctl, 0, TIOCSCTTY, 0);
+        }
         (void)command_exec(shell);
         complain((const char *[]){shell->path, ": cannot be executed in ", shell->directory, NULL});
         process_exit(1);
@@ -192,8 +229,8 @@ static int start_shell(struct command *shell, bool merges_output, int ours[3])
     return child;
 }
 
-/* The session lasts until no process has the output open. If the client goes away, the command
- * runs on until it prints. */
+/* The session lasts until no process has the output open, or with a terminal until the shell exits.
+ * If the client goes away, the command runs on until it prints. */
 _Noreturn void session_serve(int socket, struct command *shell)
 {
     struct frame line = {0};
@@ -206,12 +243,17 @@ _Noreturn void session_serve(int socket, struct command *shell)
         }
         process_exit(0);
     }
+    const int exits = line.number != 0 ? children_watch() : -1;
     const int child = start_shell(shell, line.number != 0, files);
     pump.from = socket;
     pump.to = files[0];
     while (files[1] >= 0 || files[2] >= 0) {
-        struct pollfd awaited[] = {pump_awaited(), {files[1], POLLIN, 0}, {files[2], POLLIN, 0}};
-        (void)CALL(ppoll, awaited, 3, NULL);
+        struct pollfd awaited[] = {
+            pump_awaited(), {files[1], POLLIN, 0}, {files[2], POLLIN, 0}, {exits, POLLIN, 0}};
+        (void)CALL(ppoll, awaited, 4, NULL);
+        if (awaited[3].revents != 0 && awaited[1].revents == 0) {
+            break;
+        }
         if (awaited[0].revents != 0) {
             pump_advance();
         }
@@ -222,8 +264,7 @@ _Noreturn void session_serve(int socket, struct command *shell)
             const long len = CALL(read, files[fd], received, PIECE_BYTES);
             const struct frame printed = {.kind = FRAME_PRINT, .number = fd, .len = (uint32_t)len};
             if (len <= 0) {
-                (void)CALL(close, files[fd]);
-                files[fd] = -1;
+                files[fd] = -1; /* it stays open, because to close a terminal sends SIGHUP */
             } else if (!frame_send(socket, printed, received)) {
                 process_exit(0);
             }

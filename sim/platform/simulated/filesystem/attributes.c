@@ -47,11 +47,12 @@ static int64_t now_ns(const struct filesystem *fs)
 void object_begin(struct filesystem *fs, const struct object *object, uint32_t mode)
 {
     struct disk_attributes *own = object->on_disk.attributes;
-    own->mode = mode;
     const bool is_restored =
         has_root_user(fs) && !is_application(fs) && fs->options.installed->restores_data;
     own->user = is_restored ? fs->options.installed->data_user : fs->user;
     own->group = group_of(fs, own->user);
+    const bool has_umask = has_root_user(fs) && !is_application(fs) && fs->naming != NULL;
+    own->mode = has_umask ? mode & ~fs->options.installed->member_umask : mode;
     own->access_ns = own->modify_ns = own->change_ns = now_ns(fs);
 }
 

@@ -246,7 +246,7 @@ int64_t call_refuse(const struct call *call, int error, enum stub_refusal_kind k
 /* Notes the errors that come from the simulator's small tree of files. */
 static void note_tree_error(const struct call *call, int64_t result)
 {
-    if (result == -EROFS) {
+    if (result == -EROFS && !call->is_denied) {
         (void)call_refuse(call, 0, STUB_REFUSED_PROBE, "writing outside of the simulated disk");
     }
     if (result == -ENOENT && call->path != NULL && stub_device_of(call->path) == STUB_DEVICE_DISK &&
@@ -461,6 +461,7 @@ static int64_t begin(struct call *call)
     if (kinds[kind].paths == 0 && call->file == NULL) {
         return -EBADF;
     }
+    const uint32_t sandbox = (uint8_t)(message->args[STUB_KEEPS_LINK] >> STUB_SANDBOX_SHIFT);
     if (kinds[kind].paths > 0 && has_root_user(fs)) {
         int64_t *both = &call->message->args[STUB_KEEPS_LINK];
         fs->user = call->user = is_application(fs) ? (uint32_t)((uint64_t)*both >> STUB_USER_SHIFT)
@@ -479,6 +480,7 @@ static int64_t begin(struct call *call)
         err = path_resolve(fs, open_file_numbered(fs, message->args[1]), take_path(call, &rest),
                            true, 0, &call->path_to, NULL);
     }
+    err = err != 0 ? err : call_check_access(call, sandbox);
     return err != 0 ? err : run(call);
 }
 

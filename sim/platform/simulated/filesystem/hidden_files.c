@@ -87,6 +87,9 @@ void hidden_files_note(struct filesystem *fs, const char *path)
         note_command(fs, path);
         return;
     }
+    if (installed_file_find(fs, path, &(struct object){0}) != NOT_INSTALLED) {
+        return; /* --host-file would not show it */
+    }
     const size_t at = index_of(noted, path);
     if (at < noted->list.count) {
         const struct hidden_file file = take_out(noted, at);

@@ -140,6 +140,7 @@ struct call {
     char *spelled;        /* see path_resolve */
     struct buf payload;   /* of the answer */
     struct object object; /* that the answer describes, or that the call removes or replaces */
+    bool is_denied;       /* by call_check_access */
     bool wants_directory; /* a path that it removes or renames ends in a slash */
     bool moves;           /* it has set `is_moving` of its file */
     /* Returns the result after a request has succeeded. NULL: the result is 0. */
@@ -449,5 +450,9 @@ bool is_hidden_path(const struct filesystem *fs, const char *path);
 /* Notes that the program has not found this absolute path. */
 void hidden_files_note(struct filesystem *fs, const char *path);
 void hidden_files_note_call(const struct call *call, int64_t result);
+
+/* access_check.c */
+/* Returns 0, or the negative errno with which the run denies the call. */
+int call_check_access(struct call *call, uint32_t sandbox);
 
 #endif

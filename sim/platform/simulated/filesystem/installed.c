@@ -152,6 +152,20 @@ void installed_copy_to_disk(struct filesystem *fs)
     }
 }
 
+int filesystem_find_now(struct filesystem *fs, const char *name, bool keeps_link,
+                        struct buf *resolved)
+{
+    struct object object;
+    char *path;
+    int err = path_resolve(fs, NULL, slice_str(name), keeps_link, 0, &path, NULL);
+    err = err != 0 ? err : path_find(fs, path, &object);
+    if (resolved != NULL) {
+        buf_add_str(resolved, path);
+    }
+    mem_free(fs->mem, path);
+    return err != 0 ? err : (int)(object.type | object_permissions(&object));
+}
+
 int filesystem_read_now(struct filesystem *fs, const char *name, struct buf *out)
 {
     struct object object;

@@ -38,6 +38,17 @@ void channel_end(struct connection *connection)
     turn_leave(turn);
 }
 
+void channel_note_missed_host(struct native *native, const char *name, uint16_t port)
+{
+    const struct installed_files *files =
+        native->installation != NULL ? native->installation->files : NULL;
+    if (files != NULL && files->missed_host != NULL && native_is_application(native)) {
+        struct turn *turn = turn_enter(NULL);
+        files->missed_host(files->check_data, name, port);
+        turn_leave(turn);
+    }
+}
+
 void native_channel_wake(struct native_connection *channel)
 {
     node_fire(channel->node, &container_of(channel, struct connection, tapped)->timer);
@@ -49,6 +60,11 @@ int native_read_file(struct node *node, const char *path, struct buf *out)
     return native != NULL && native->files != NULL
                ? filesystem_read_now(native_filesystem(native), path, out)
                : -ESRCH;
+}
+
+int native_find_file(struct node *node, const char *path, bool keeps_link, struct buf *resolved)
+{
+    return filesystem_find_now(native_filesystem(node_attached(node)), path, keeps_link, resolved);
 }
 
 bool native_resolve(struct node *node, const char *host, uint32_t *address)

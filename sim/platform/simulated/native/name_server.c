@@ -4,7 +4,7 @@
  * A name with servers also has their addresses, as a headless service of Kubernetes does, unless it
  * begins with an underscore. One below in-addr.arpa points to its server. */
 #include "base/fmt.h"
-#include "impl.h"
+#include "socket.h"
 
 #define HEADER_BYTES 12
 #define NAME_BYTES   256
@@ -183,6 +183,9 @@ void name_server_answer(struct native *native, struct slice query, struct buf *a
     const bool exists = find_address(native, question.name) != NULL ||
                         net_dns_find(net_of(native), question.name, &servers) > 0;
     const unsigned error = exists ? 0 : NO_SUCH_NAME;
+    if (!exists && question.type == TYPE_A) {
+        channel_note_missed_host(native, question.name, 0);
+    }
     add_u16(answer, query.len >= 2 ? (size_t)query.ptr[0] << 8 | query.ptr[1] : 0);
     add_u16(answer, ANSWER_FLAGS | (question.bytes.len == 0 ? MALFORMED : error));
     add_u16(answer, question.bytes.len > 0);

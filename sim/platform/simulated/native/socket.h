@@ -71,6 +71,7 @@ void contents_take_secret(struct native *native, const struct stub_message *mess
 /* channel.c */
 void channel_open(struct connection *connection);
 void channel_write(struct connection *connection, struct slice bytes);
+void channel_note_missed_host(struct native *native, const char *name, uint16_t port);
 void channel_end(struct connection *connection);
 
 /* control.c */

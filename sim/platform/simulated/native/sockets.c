@@ -120,6 +120,11 @@ static void connect_to(struct native *native, const struct stub_message *message
     connection->tapped.dialed_ns = world_engine(host_world(node_host(native->node)))->now_ns;
     connection->tapped.local_port = (uint16_t)args[3];
     set_remote(connection, (uint32_t)args[1], (uint16_t)args[2]);
+    const char *address = connection->tapped.remote_address;
+    if (native->installation != NULL &&
+        net_resolve(world_net(host_world(node_host(native->node))), address) == 0) {
+        channel_note_missed_host(native, address, connection->tapped.remote_port);
+    }
     connection_adopt(connection, args[0]);
     connection_open(connection, args);
 }

@@ -9,7 +9,7 @@ endif()
 # protectors either, and it leaves the vector registers to the program that it loads.
 file(GLOB sources CONFIGURE_DEPENDS *.c ${QUORATE_ARCH}/*.c ${QUORATE_ARCH}/*.S)
 add_executable(quorate-stub ${sources})
-target_link_libraries(quorate-stub PRIVATE stub)
+target_link_libraries(quorate-stub PRIVATE stub agent)
 target_include_directories(quorate-stub PRIVATE . ${QUORATE_ARCH} ${CMAKE_SOURCE_DIR}/core/base/include
                            ${CMAKE_SOURCE_DIR}/sim/platform/child/include)
 get_target_property(options quorate-stub COMPILE_OPTIONS)

@@ -110,6 +110,7 @@ long path_ask(uint32_t kind, struct path path, const char *second, const int64_t
     memcpy(request->args + 1, args, 3 * sizeof(args[0]));
     request->args[STUB_KEEPS_LINK] = path.keeps_link | (int64_t)current->process->heritage.user
                                                            << STUB_USER_SHIFT;
+    request->args[STUB_KEEPS_LINK] |= current->process->heritage.sandbox << STUB_SANDBOX_SHIFT;
     request->args[STUB_ECHO] = args[0];
     memcpy(request->payload, path.text, path.size);
     if (second != NULL) {

@@ -2,6 +2,7 @@
 #include <sys/prctl.h>
 #include <sys/times.h>
 
+#include "agent/protocol.h"
 #include "parts.h"
 #include "thread.h"
 
@@ -106,6 +107,7 @@ static long control(int option, long value)
     case PR_GET_DUMPABLE: return !own->heritage.is_undumpable;
     case PR_SET_NO_NEW_PRIVS:
         return value != 0 ? set_flag(&own->heritage.gains_no_privileges, value, true) : -EINVAL;
+    case AGENT_SET_SANDBOX: own->heritage.sandbox = (uint8_t)value; return 0;
     case PR_GET_NO_NEW_PRIVS: return own->heritage.gains_no_privileges;
     case PR_SET_TIMERSLACK: current->priority.slack_ns = value; return 0;
     case PR_GET_TIMERSLACK:

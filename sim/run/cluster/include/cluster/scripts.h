@@ -18,6 +18,7 @@ struct member_launch {
     size_t var_count;
     const char *directory; /* the working directory; NULL: `/` */
     uint32_t user;         /* the ID of the user who has executed it */
+    uint32_t process;      /* that stands in for it on the machine */
     /* Appends a file that the member sees although it is not on its disk; false: there is none. */
     bool (*read_file)(struct member *m, const char *path, struct buf *out, void *data);
     void (*logged)(struct member *m, struct slice text, void *data);

@@ -31,6 +31,23 @@ struct installed_file {
     uint32_t permissions; /* 0: 0644, or 0755 for a directory or a program */
 };
 
+/* What a process is about to do with a path. */
+struct file_access {
+    const char *path; /* after links */
+    enum file_access_kind {
+        ACCESS_LOOK, /* at its status */
+        ACCESS_READ,
+        ACCESS_WRITE,  /* also its creation, and a change of its mode or owner */
+        ACCESS_RENAME, /* from or to this path */
+        ACCESS_REMOVE
+    } kind;
+    bool is_by_member;
+    uint32_t sandbox; /* of any other process, as in struct agent_setup */
+    /* The receiver sets this if it has read a file of the real machine, on which the run depends.
+     */
+    const char *used_real_path;
+};
+
 struct installed_files {
     ARRAY(struct installed_file) list; /* a later one replaces an earlier one */
     /* Applications start as root and may become any user, and files have owners. Each user is in
@@ -48,6 +65,13 @@ struct installed_files {
     bool reports_processes;     /* to platform.watch */
     /* True for a command that cannot work here, although it is not replaced. May be NULL. */
     bool (*refuses)(const char *name);
+    uint32_t member_umask;
+    /* Returns 0, or the negative errno with which the call fails. It may add files. May be NULL. */
+    int (*check)(void *data, struct file_access *access);
+    /* Receives each name or address that a program has tried and that no machine has. `port` is 0
+     * for a lookup in DNS. May be NULL. */
+    void (*missed_host)(void *data, const char *name, uint16_t port);
+    void *check_data; /* for these two */
     /* A member that may open the file at this path reads this text instead. NULL: there is none. */
     const char *edited_path;
     const char *edited_text;

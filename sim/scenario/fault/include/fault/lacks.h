@@ -9,6 +9,10 @@
 #include "base/array.h"
 #include "base/slice.h"
 
+#define LACK_PACKAGE_ADVICE                                                                  \
+    "\ninstall the package on your own machine, or copy its file with scp and run `apt-get " \
+    "install ./FILE.deb`"
+
 enum lack_kind {
     LACK_COMMAND,     /* it is not installed on the real machine */
     LACK_TOOL,        /* a command that needs a daemon or a cloud */

@@ -10,6 +10,7 @@
 #define AGENT_PAYLOAD_MAX     (3 << 20) /* more than exec accepts */
 #define AGENT_SERVER_PORT     22
 #define AGENT_SPAWN_FAILED    203
+#define AGENT_SET_SANDBOX     0x51530000 /* an option of prctl that only the simulator has */
 
 /* The payload of a command is its directory, its path, `number` arguments and its variables. Each
  * ends in a NUL. */
@@ -19,16 +20,18 @@ enum frame_kind {
     FRAME_INPUT,
     FRAME_SPAWNED,
     FRAME_CHILD_ENDED,
+    FRAME_CHILD_WROTE,
     /* To the agent. The first two also go from the server of a session to its client. */
     FRAME_PRINT, /* to the descriptor `number` */
     FRAME_EXIT,
     FRAME_EXEC,
     FRAME_READ_INPUT,
+    FRAME_SETUP, /* struct frame_setup, for the next FRAME_SPAWN */
     FRAME_SPAWN,
     FRAME_KILL,
     FRAME_SERVE,
-    FRAME_CONNECT, /* struct frame_session, the host's name with a NUL, and the line */
-    /* From the client of a session: the line. `number` is merges_output. Its input follows. */
+    FRAME_CONNECT, /* struct frame_session, host and log_path with their NULs, and the line */
+    /* From the client of a session: the line. `number` is has_terminal. Its input follows. */
     FRAME_LINE
 };
 
@@ -40,6 +43,17 @@ struct frame {
     uint32_t len;  /* of the payload that follows */
 };
 
+/* As in struct agent_setup. */
+struct frame_setup {
+    uint64_t open_files[2];
+    uint32_t umask;
+    int32_t nice;
+    uint32_t sandbox;
+    uint32_t has_one_output;
+    int32_t output_flags[2];
+    char outputs[2][4096];
+};
+
 /* As in struct agent_session. */
 struct frame_session {
     uint32_t address;
@@ -47,7 +61,8 @@ struct frame_session {
     int32_t connect_seconds;
     int32_t alive_seconds;
     uint32_t has_no_input;
-    uint32_t merges_output;
+    int32_t retries;
+    uint32_t has_terminal;
     uint32_t is_quiet;
 };
 

@@ -113,6 +113,9 @@ void filesystem_release_program(struct filesystem *fs, uint32_t process);
 /* Copies to the disk what the arguments and variables of etcd name, each of which ends in NUL.
  * Relative paths start from the open directory `dir`. */
 void filesystem_share_named(struct filesystem *fs, int64_t dir, struct slice text);
+/* As agent_find_file. */
+int filesystem_find_now(struct filesystem *fs, const char *name, bool keeps_link,
+                        struct buf *resolved);
 /* Returns what the real machine lacks or has refused, so that the process cannot go on; or NULL. */
 const char *filesystem_trouble(const struct filesystem *fs);
 

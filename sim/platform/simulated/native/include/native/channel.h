@@ -24,6 +24,8 @@ void native_channel_wake(struct native_connection *channel);
 void native_hang_up(struct node *node, uint32_t process);
 /* Appends a file as the node's processes would read it now. Returns 0 or a negative errno. */
 int native_read_file(struct node *node, const char *path, struct buf *out);
+/* As agent_find_file. */
+int native_find_file(struct node *node, const char *path, bool keeps_link, struct buf *resolved);
 /* Sets *address to the number by which the node's processes reach a host; false: DNS lacks it. */
 bool native_resolve(struct node *node, const char *host, uint32_t *address);
 

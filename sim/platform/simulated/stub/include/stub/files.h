@@ -17,6 +17,8 @@
        */
 /* From this bit on, that argument has the ID of the caller's user, on a machine that has users. */
 #define STUB_USER_SHIFT 32
+/* From this bit on, it has a byte with the caller's sandbox (AGENT_SET_SANDBOX). */
+#define STUB_SANDBOX_SHIFT 1
 /* Further indexes in an answer: the kind of its request, and the file that it has opened, made or
  * found. That inode is unique among all files, and odd for those that were created on the disk. */
 #define STUB_ASKED      4

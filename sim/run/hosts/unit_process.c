@@ -1,0 +1,315 @@
+/* Starts one command of a unit, with its user, variables, directories and output (systemd.exec(5)).
+ */
+#include <fcntl.h>
+#include <stdlib.h>
+
+#include "base/each.h"
+#include "base/macros.h"
+#include "unit.h"
+
+#define EXIT_NAMESPACE 226
+#define OPEN_FILES_MAX (1 << 20) /* fs.nr_open */
+
+static const struct directory_kind {
+    const char *key;
+    const char *parent;
+    const char *variable;
+} directory_kinds[] = {{"RuntimeDirectory", "/run", "RUNTIME_DIRECTORY"},
+                       {"StateDirectory", "/var/lib", "STATE_DIRECTORY"},
+                       {"CacheDirectory", "/var/cache", "CACHE_DIRECTORY"},
+                       {"LogsDirectory", "/var/log", "LOGS_DIRECTORY"},
+                       {"ConfigurationDirectory", "/etc", "CONFIGURATION_DIRECTORY"}};
+
+/* Accounts --------------------------------------------------------------------------------------*/
+
+static struct account account_of(const struct unit *u)
+{
+    struct host *host = u->host;
+    struct account account = {.name = "root", .home = "/root", .shell = BASH_PATH};
+    if (!users_find(host, host->init, u->file.user, &account)) {
+        host_refuse(host, journal_text(host->journal,
+                                       "Quorate does not support `User=%s` in %s: the machine has "
+                                       "no such account; `user` renames that of etcd",
+                                       u->file.user, u->name));
+    }
+    return account;
+}
+
+/* A process is only in the group that has the ID of its user. */
+static void check_groups(const struct unit *u, const char *key, struct account account)
+{
+    struct host *host = u->host;
+    const struct words groups = unit_setting_words(host->mem, &u->file, key);
+    ARRAY_EACH (group, groups) {
+        uint32_t id = 0;
+        if (!users_find_group(host, host->init, *group, &id)) {
+            host_refuse(host, journal_text(host->journal,
+                                           "Quorate does not support `%s=%s` in %s: the machine "
+                                           "has no such group; create it with groupadd",
+                                           key, *group, u->name));
+        } else if (id != account.id && account.id != 0) {
+            machine_note_lack(
+                host->machine,
+                journal_text(host->journal,
+                             "`%s=%s` in %s gives no access to files; let the user %s own them",
+                             key, *group, u->name, account.name));
+        }
+    }
+}
+
+bool unit_forbids_privileges(const struct program *p)
+{
+    const char *invocation = vars_get(p->agent->command.vars, slice_str("INVOCATION_ID"));
+    ARRAY_EACH (u, p->host->units) {
+        if (invocation != NULL && (*u)->invocation != NULL &&
+            strcmp(invocation, (*u)->invocation) == 0) {
+            return unit_setting_is(&(*u)->file, "NoNewPrivileges", "yes");
+        }
+    }
+    return false;
+}
+
+/* Directories -----------------------------------------------------------------------------------*/
+
+static struct words directories_of(const struct unit *u, const struct directory_kind *kind)
+{
+    const struct words names = unit_setting_words(u->host->mem, &u->file, kind->key);
+    struct words paths = {0};
+    ARRAY_EACH (name, names) {
+        if (**name != '/' && strstr(*name, "..") == NULL) { /* systemd ignores the others */
+            words_add(u->host->mem, &paths,
+                      journal_text(u->host->journal, "%s/%s", kind->parent, *name));
+        }
+    }
+    return paths;
+}
+
+struct words unit_own_directories(const struct unit *u)
+{
+    struct words paths = {0};
+    for (size_t i = 0; i < COUNT(directory_kinds); i++) {
+        words_add_all(u->host->mem, &paths, directories_of(u, &directory_kinds[i]).items);
+    }
+    return paths;
+}
+
+/* Runs the script as root unless it is empty, and frees it. */
+static bool spawn_script(struct unit *u, struct buf *script)
+{
+    struct host *host = u->host;
+    if (script->len == 0) {
+        return false;
+    }
+    u->control = PROCESS_PENDING;
+    u->control_may_fail = false;
+    *ARRAY_PUSH(host->mem, host->spawners) = u;
+    agent_spawn(host->init, &(struct agent_command){
+                                .args = (const char *[]){"/bin/sh", "-ec", buf_cstr(script), NULL},
+                                .vars = host->login_vars.items,
+                                .directory = "/"});
+    buf_fini(script);
+    return true;
+}
+
+/* systemd gives a directory to the unit's user with all of its files, unless that user owns it
+ * already. A ConfigurationDirectory is only created. */
+bool unit_spawn_preparation(struct unit *u)
+{
+    struct mem *mem = u->host->mem;
+    struct buf script = {.mem = mem};
+    const struct account account = account_of(u);
+    check_groups(u, "Group", account);
+    check_groups(u, "SupplementaryGroups", account);
+    for (const struct directory_kind *kind = directory_kinds;
+         kind < directory_kinds + COUNT(directory_kinds); kind++) {
+        const struct words paths = directories_of(u, kind);
+        ARRAY_EACH (path, paths) {
+            const char *mode =
+                unit_setting(&u->file, journal_text(u->host->journal, "%sMode", kind->key), "755");
+            buf_printf(&script, "d=%s; mkdir -p -m %s \"$d\"\n", word_quoted(mem, *path), mode);
+            if (strcmp(kind->parent, "/etc") != 0) {
+                buf_printf(
+                    &script,
+                    "chmod %s \"$d\"; [ $(stat -Lc %%u \"$d\") = %u ] || chown -R %s:%s \"$d\"\n",
+                    mode, account.id, word_quoted(mem, account.name),
+                    word_quoted(mem, unit_setting(&u->file, "Group", "")));
+            }
+        }
+    }
+    return spawn_script(u, &script);
+}
+
+bool unit_spawn_cleanup(struct unit *u, bool restarts)
+{
+    struct mem *mem = u->host->mem;
+    struct buf script = {.mem = mem};
+    const char *pid_file = unit_setting(&u->file, "PIDFile", NULL);
+    if (!unit_setting_is(&u->file, "RuntimeDirectoryPreserve", restarts ? "yes restart" : "yes")) {
+        const struct words paths = directories_of(u, &directory_kinds[0]);
+        ARRAY_EACH (path, paths) {
+            buf_printf(&script, "rm -rf %s\n", word_quoted(mem, *path));
+        }
+    }
+    if (pid_file != NULL) {
+        buf_printf(&script, "cd /run; rm -f -- %s\n", word_quoted(mem, pid_file));
+    }
+    return spawn_script(u, &script);
+}
+
+/* A command -------------------------------------------------------------------------------------*/
+
+/* Returns false if an environment file is missing. */
+static bool add_vars(const struct unit *u, struct account account, struct words *vars)
+{
+    struct mem *mem = u->host->mem;
+    if (unit_setting(&u->file, "User", NULL) != NULL) {
+        login_name_account(mem, vars, account);
+    }
+    vars_put(mem, vars, "INVOCATION_ID", u->invocation);
+    if (u->main > 0) {
+        vars_set(mem, vars, journal_text(u->host->journal, "MAINPID=%d", u->main));
+    }
+    for (size_t i = 0; i < COUNT(directory_kinds); i++) {
+        const struct words paths = directories_of(u, &directory_kinds[i]);
+        if (paths.count > 0) {
+            vars_put(mem, vars, directory_kinds[i].variable,
+                     scenario_replace(mem, words_join(mem, paths.items), " /", ":/"));
+        }
+    }
+    return unit_file_add_vars(u->host, &u->file, vars);
+}
+
+/* Returns the variables with PATH and those that programs need in the simulator. */
+static struct words with_machine_vars(const struct host *host, const struct words *own)
+{
+    struct words vars = {0};
+    ARRAY_EACH (var, host->login_vars) {
+        if (!word_is_in(*var, "HOME=* USER=* LOGNAME=* SHELL=*")) {
+            words_add(host->mem, &vars, *var);
+        }
+    }
+    vars_copy(host->mem, &vars, own->items, "*");
+    return vars;
+}
+
+static const char *working_directory(const struct unit *u, struct account account)
+{
+    const char *value = unit_setting(&u->file, "WorkingDirectory", "/");
+    const bool is_optional = *value == '-';
+    const char *path = is_optional ? value + 1 : value;
+    path = strcmp(path, "~") == 0 ? account.home : path;
+    return is_optional && (*path != '/' || !files_have(u->host, path, false)) ? "/" : path;
+}
+
+uint32_t unit_umask(const struct unit *u)
+{
+    return (uint32_t)strtoul(unit_setting(&u->file, "UMask", "022"), NULL, 8) & 0777;
+}
+
+static void set_output(struct agent_setup *setup, int index, const char *value)
+{
+    const char *colon = strchr(value, ':');
+    setup->outputs[index] = colon != NULL ? colon + 1 : "";
+    setup->output_flags[index] = O_WRONLY | O_CREAT;
+    if (word_is_in(value, "null inherit")) {
+        setup->outputs[index] = "/dev/null";
+    } else if (word_is_in(value, "append:*")) {
+        setup->output_flags[index] |= O_APPEND;
+    } else if (word_is_in(value, "truncate:*")) {
+        setup->output_flags[index] |= O_TRUNC;
+    }
+}
+
+static struct agent_setup setup_of(const struct unit *u, bool has_sandbox)
+{
+    const struct host *host = u->host;
+    const char *output = unit_setting(&u->file, "StandardOutput", "journal");
+    const char *errors = unit_setting(&u->file, "StandardError", "inherit");
+    const long nice = strtol(unit_setting(&u->file, "Nice", "0"), NULL, 10);
+    struct agent_setup setup = {.umask = unit_umask(u),
+                                .nice = nice >= -20 && nice <= 19 ? (int)nice : 0};
+    (void)unit_limit_read(unit_setting(&u->file, "LimitNOFILE", "1024:524288"), setup.open_files);
+    for (int i = 0; i < 2; i++) {
+        setup.open_files[i] = MIN(setup.open_files[i], OPEN_FILES_MAX);
+    }
+    set_output(&setup, 0, output);
+    set_output(&setup, 1, strcmp(errors, "inherit") == 0 ? output : errors);
+    for (size_t i = 0; i < host->units.count && has_sandbox && u->sandbox.count > 0; i++) {
+        setup.sandbox = host->units.items[i] == u ? (uint32_t)i + 1 : setup.sandbox;
+    }
+    if (setup.sandbox > UINT8_MAX) {
+        host_refuse(host, "Quorate does not support a sandbox on a machine with over 255 units");
+    }
+    return setup;
+}
+
+/* The journal has no socket, so etcd's log reaches it through stderr. */
+static void redirect_log(struct mem *mem, struct words *words)
+{
+    for (size_t i = 0; i < words->count; i++) {
+        if (word_is_in(words->items[i], "--log-output* ETCD_LOG_OUTPUT*") ||
+            (i > 0 && word_is_in(words->items[i - 1], "--log-output --log-outputs"))) {
+            words->items[i] = scenario_replace(mem, words->items[i], "systemd/journal", "stderr");
+        }
+    }
+}
+
+/* Returns the code with which the command exits before its program runs, or 0. */
+static int early_exit_code(struct unit *u, const char *program, bool has_sandbox)
+{
+    struct host *host = u->host;
+    const char *missing = u->main > 0 ? NULL : unit_sandbox_build(u);
+    if (missing != NULL && has_sandbox) {
+        unit_log(u, "%s: Failed to set up mount namespacing: %s: No such file or directory",
+                 u->name, missing);
+        return EXIT_NAMESPACE;
+    }
+    const char *path = files_find_program(host, host->init, program, SYSTEM_PATH ":/path");
+    if (path == NULL || (has_sandbox && unit_sandbox_check(u, path, false) != 0)) {
+        unit_log(u, "%s: Failed to locate executable %s", u->name, program);
+        return AGENT_NO_EXEC;
+    }
+    return 0;
+}
+
+enum unit_result unit_spawn(struct unit *u, const char *line)
+{
+    struct host *host = u->host;
+    const bool is_main = u->phase == UNIT_START;
+    const size_t prefix = strspn(line, "-+!");
+    const bool has_sandbox = memchr(line, '+', prefix) == NULL &&
+                             (is_main || !unit_setting_is(&u->file, "PermissionsStartOnly", "yes"));
+    const struct account account = account_of(u);
+    struct words own = {0};
+    struct words args = {0};
+    if (!add_vars(u, account, &own)) {
+        unit_log(u, "%s: Failed to load environment files: No such file or directory", u->name);
+        return RESULT_RESOURCES;
+    }
+    redirect_log(host->mem, &own);
+    const struct words vars = with_machine_vars(host, &own);
+    unit_command_split(host->mem, line, vars.items, &args,
+                       is_main ? &u->main_may_fail : &u->control_may_fail);
+    redirect_log(host->mem, &args);
+    const char *name = path_last_name(args.items[0]);
+    const int code = early_exit_code(u, args.items[0], has_sandbox);
+    if (code != 0 && is_main && strcmp(u->file.type, "exec") == 0) {
+        u->main_code = code;
+        return RESULT_EXIT_CODE;
+    }
+    const char *const exits[] = {"/bin/sh", "-c", journal_text(host->journal, "exit %d", code),
+                                 NULL};
+    const struct agent_setup setup = setup_of(u, has_sandbox);
+    /* The simulator gives a member its own variables, such as GODEBUG for `gc: rare`. */
+    const struct agent_command command = {
+        .args = code != 0 ? exits : args.items,
+        .vars = strcmp(args.items[0], ETCD_PATH) == 0 ? own.items : vars.items,
+        .directory = working_directory(u, account),
+        .user = has_sandbox && memchr(line, '!', prefix) == NULL ? account.id : 0};
+    u->sources[is_main ? 0 : 1] =
+        (struct log_source){u->name, unit_setting(&u->file, "SyslogIdentifier", name), 0};
+    *(is_main ? &u->main : &u->control) = PROCESS_PENDING;
+    *ARRAY_PUSH(host->mem, host->spawners) = u;
+    agent_spawn_service(host->init, &command, &setup);
+    return RESULT_SUCCESS;
+}

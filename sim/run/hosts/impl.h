@@ -49,6 +49,7 @@ struct host {
     struct words login_vars;
     struct system_log *log; /* NULL: it is empty */
     bool has_package_database;
+    bool is_package_wanted; /* a script has installed etcd's package, or enabled the unit of that */
     bool has_paused_member; /* by SIGSTOP, and not by a fault */
     ARRAY(struct unit *) units;
     ARRAY(struct unit *) spawners; /* that wait for AGENT_SPAWNED, oldest first; NULL: no unit */

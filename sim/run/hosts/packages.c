@@ -43,7 +43,7 @@ void packages_install(struct host *host)
                                               "/var/log/apt",
                                               "/etc/apt/sources.list.d",
                                               "/etc/apt/preferences.d"};
-    static const char *const programs[] = {"apt", "apt-get", "dpkg"};
+    static const char *const programs[] = {"apt", "apt-get", "apt-mark", "dpkg"};
     for (size_t i = 0; i < COUNT(directories); i++) {
         files_add(host, directories[i], INSTALLED_DIRECTORY, NULL);
     }
@@ -198,6 +198,8 @@ void packages_note_access(struct host *host, struct file_access *access)
     if (access->kind == ACCESS_READ && word_ends_with(access->path, ".list")) {
         install_list(host, access->path);
     }
+    host->is_package_wanted |=
+        access->kind == ACCESS_RENAME && word_ends_with(access->path, "/etcd-server.list");
 }
 
 /* The programs ----------------------------------------------------------------------------------*/
@@ -276,6 +278,10 @@ void run_apt(struct program *p)
         program_refuse(p, "the downloads of `%s`" LACK_PACKAGE_ADVICE, verb);
     } else if (word_is_in(verb, "install reinstall download")) {
         changes_nothing = check_packages(p, words.items + 1, needs_archive || *verb != 'i');
+    }
+    /* For an installed package, Ansible runs only `apt-mark manual`. */
+    for (size_t i = 1; i < words.count && word_is_in(verb, "install manual"); i++) {
+        p->host->is_package_wanted |= word_is_in(words.items[i], "etcd etcd=* etcd-server*");
     }
     if (exec_real(p)) {
         return;

@@ -59,7 +59,7 @@ static const struct {
     {"systemctl", run_systemctl},
     {"service", run_service},
     {"journalctl", run_journalctl},
-    {"apt apt-get", run_apt},
+    {"apt apt-get apt-mark", run_apt},
     {"dpkg", run_dpkg},
     {"docker docker-compose podman crictl ctr nerdctl kubectl kubeadm helm oc", run_container_tool},
     {"reboot shutdown poweroff halt telinit", run_power_tool},

@@ -71,20 +71,42 @@ static bool is_link(struct host *host, const char *name)
     return mode > 0 && S_ISLNK((unsigned)mode);
 }
 
+static bool is_on_disk(struct host *host, const char *name)
+{
+    return machine_disk_inode(host->machine, admin_path(host, name) + 1) != 0;
+}
+
+/* A script that brings its own unit to an empty machine cannot count on the links of a package that
+ * it has not asked for. */
+static bool lacks_package_links(struct host *host, const char *name)
+{
+    const struct hosts_spec *spec = &host->hosts->spec;
+    bool has_own_file = false;
+    if (!spec->is_unconfigured || host->is_package_wanted || strcmp(name, spec->unit) != 0) {
+        return false;
+    }
+    for (const char *const *directory = unit_directories; *directory != NULL; directory++) {
+        has_own_file |= machine_disk_inode(host->machine, journal_text(host->journal, "%s/%s",
+                                                                       *directory + 1, name)) != 0;
+    }
+    return has_own_file;
+}
+
 /* Returns the links that enable the unit, relative to their directory. */
 static struct words links_of(struct host *host, const char *name)
 {
     struct words entries = {0};
     struct words links = {0};
+    const bool needs_own = lacks_package_links(host, name);
     files_list(host, UNIT_ADMIN_DIRECTORY, &entries);
     ARRAY_EACH (entry, entries) {
         if (word_ends_with(*entry, ".wants") || word_ends_with(*entry, ".requires")) {
             const char *link = journal_text(host->journal, "%s/%s", *entry, name);
-            if (is_link(host, link)) {
+            if (is_link(host, link) && (!needs_own || is_on_disk(host, link))) {
                 words_add(host->mem, &links, link);
             }
-        } else if (strcmp(*entry, name) != 0 && is_link(host, *entry) &&
-                   strcmp(unit_real_name(host, *entry), name) == 0) {
+        } else if (strcmp(*entry, name) != 0 && (!needs_own || is_on_disk(host, *entry)) &&
+                   is_link(host, *entry) && strcmp(unit_real_name(host, *entry), name) == 0) {
             words_add(host->mem, &links, *entry);
         }
     }
@@ -183,7 +205,8 @@ static void add_enabling(struct host *host, const struct unit_file *file, const 
         if (strcmp(*link, name) == 0 || (is_own && !words_have(removed, *link))) {
             continue;
         }
-        if (!is_own && files_have(host, admin_path(host, *link), false) &&
+        if (!is_own && is_on_disk(host, *link) &&
+            files_have(host, admin_path(host, *link), false) &&
             !(is_forced && is_link(host, *link))) {
             add_failure(host, "enable", *link, "already exists", script);
         }
@@ -222,6 +245,8 @@ void unit_links_change(struct host *host, const char *verb, const char *name, bo
         add_removal(host, *link, script);
     }
     if (word_is_in(verb, "enable reenable")) {
+        host->is_package_wanted |=
+            strcmp(name, host->hosts->spec.unit) == 0 && !lacks_package_links(host, name);
         add_enabling(host, &file, name, &removed, is_forced, script);
     }
 }

@@ -1,5 +1,5 @@
 /* What cluster epochs share with each other, and what they have lost. */
-#include "journal/journal.h"
+#include "journal/backups.h"
 
 size_t epoch_of_answer(const struct journal *journal, member_id_t member, int64_t time_ns)
 {
@@ -48,18 +48,23 @@ size_t epoch_rival(const struct journal *journal, size_t epoch)
         }
         size_t by = epoch_of_machine(journal, journal_find_endpoint(journal, call->route->endpoint),
                                      call->sent_ns);
-        bool is_news = by == epoch ? !answered : by < epoch && rival == SIZE_MAX;
+        bool is_news = by == epoch
+                           ? !answered
+                           : by < epoch && rival == SIZE_MAX && !epoch_is_trial(journal, by);
         if (is_news && !call_is_serializable_range(call, journal->mem)) {
             answered = answered || by == epoch;
             rival = by < epoch ? by : rival;
         }
     }
-    return answered ? rival : SIZE_MAX;
+    return answered && !epoch_is_trial(journal, epoch) ? rival : SIZE_MAX;
 }
 
 revision_t epoch_shared(const struct journal *journal, size_t epoch)
 {
     const struct epoch *e = &journal->epochs.items[epoch];
+    if (e->backup != NULL && e->backup->epoch == SIZE_MAX) {
+        return 0;
+    }
     if (e->polled) {
         return e->first > e->bump ? e->first - e->bump : 0;
     }
@@ -82,7 +87,8 @@ static revision_t written(const struct journal *journal, size_t epoch)
 
 uint64_t epoch_lost(const struct journal *journal, size_t epoch)
 {
-    if (journal->epochs.items[epoch].polled && journal->epochs.items[epoch].first == 0) {
+    if ((journal->epochs.items[epoch].polled && journal->epochs.items[epoch].first == 0) ||
+        epoch_is_trial(journal, epoch)) {
         return 0;
     }
     revision_t kept = shared(journal, epoch);
@@ -101,6 +107,8 @@ void epoch_words_start(const struct journal *journal, size_t epoch, struct buf *
     const struct epoch *e = &journal->epochs.items[epoch];
     if (!e->polled) {
         buf_printf(out, " after entry %llu", (unsigned long long)e->kept);
+    } else if (e->backup != NULL && e->backup->epoch == SIZE_MAX) {
+        buf_add_str(out, " from a backup of another cluster");
     } else if (e->first != 0) {
         buf_printf(out, " after revision %lld%s", (long long)epoch_shared(journal, epoch),
                    e->first_in_doubt ? " or earlier" : "");

@@ -5,6 +5,7 @@
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/macros.h"
+#include "journal/backups.h"
 #include "journal/incident.h"
 #include "journal/runbook.h"
 
@@ -173,6 +174,7 @@ struct journal *journal_new(struct mem *mem, const struct system *system)
     journal->tcp.waiting_since_ns = TCP_STILL_WAITS_NS;
     journal->incidents = mem_zalloc(mem, 1, sizeof(*journal->incidents));
     journal->runbook = mem_zalloc(mem, 1, sizeof(*journal->runbook));
+    journal->runbook->backups = mem_zalloc(mem, 1, sizeof(*journal->runbook->backups));
     call_log_init(&journal->calls, mem, call_time_ns, journal);
     call_log_init(&journal->instance_calls, mem, call_time_ns, journal);
     map_init(&journal->texts, mem);

@@ -1,6 +1,6 @@
 /* Polls show revisions only now and then. The answers to clients fill in what lies between them: at
  * which revision a forced or restored cluster has begun, and how far the one before it had got. */
-#include "journal/journal.h"
+#include "journal/backups.h"
 #include "pb/rpc.pb-c.h"
 
 enum writes {
@@ -58,6 +58,24 @@ static revision_t revision_of(const ProtobufCMessage *answer)
     const Etcdserverpb__ResponseHeader *const *header =
         (const void *)((const char *)answer + type->fields[0].offset);
     return *header != NULL ? (*header)->revision : 0;
+}
+
+revision_t epoch_acknowledged(const struct journal *journal, size_t epoch, int64_t time_ns)
+{
+    revision_t last = 0;
+    for (size_t i = 0; i < journal->calls.calls.count; i++) {
+        const struct call *call = &journal->calls.calls.items[i];
+        if (call->end != CALL_END_OK || call->end_ns >= time_ns ||
+            epoch_of_machine(journal, journal_find_endpoint(journal, call->route->endpoint),
+                             call->sent_ns) != epoch ||
+            writes_of(call, NULL) == WRITES_NEVER) {
+            continue;
+        }
+        ProtobufCMessage *answer = call_response(call, journal->mem);
+        last = revision_of(answer) > last ? revision_of(answer) : last;
+        pb_free(journal->mem, answer);
+    }
+    return last;
 }
 
 /* A client learns only after a while that the process at the end of its connection has ended. */

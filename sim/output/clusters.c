@@ -1,6 +1,7 @@
 /* The cluster epochs of a run. Tells clusters apart that ran side by side, which the figures of a
  * run do not. */
 #include "impl.h"
+#include "journal/backups.h"
 
 /* Returns those of `members` that belonged to the epoch at an engine time. */
 static uint64_t members_in(const struct journal *journal, size_t epoch, uint64_t members,
@@ -137,7 +138,9 @@ void print_epochs(const struct journal *journal, struct buf *out)
             epoch_words_start(journal, i, &line);
         }
         buf_add_str(&line, "; ");
-        if (epoch->served || epoch->origin == EPOCH_RECOVERED) {
+        if (epoch_is_trial(journal, i)) {
+            buf_add_str(&line, "a trial restore, which loses nothing");
+        } else if (epoch->served || epoch->origin == EPOCH_RECOVERED) {
             write_lack(journal, i, &line);
         } else {
             buf_add_str(&line, "it never served clients");

@@ -116,6 +116,7 @@ const struct action_row action_rows[] = {
                              .failure = "power",
                              .end = ENDS_AFTER_FOR,
                              .effects = ENDS_PROCESS | SILENCES_HOST},
+    [ACTION_BACKUP] = {.key = "backup"},
     [ACTION_RUNBOOK] = {.key = "runbook", .end = ENDS_AFTER_FOR, .lasts = runbook_lasts},
 };
 _Static_assert(sizeof(action_rows) / sizeof(action_rows[0]) == ACTION_KINDS,

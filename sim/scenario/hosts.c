@@ -1,5 +1,6 @@
 /* Reads `hosts`: how etcd is installed on the machines of a runbook. */
 #include "schema.h"
+#include "steps.h"
 
 #define PLAIN_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 #define TEXT_MAX    200
@@ -124,4 +125,20 @@ void hosts_read(struct parser *p, void *into, const struct tree *t)
 void hosts_schema(struct json *j)
 {
     SCHEMA_TABLE(j, "hosts", "", keys);
+}
+
+void action_backup(struct parser *p, void *into, const struct tree *t)
+{
+    struct step_reading *r = into;
+    const char **path = &r->step->action.backup_path;
+    if (!action_begin(p, r, t, ACTION_BACKUP, "backup") || !value_text(p, t, "`backup`", path)) {
+        return;
+    }
+    if (**path != '/' || !is_plain_path(*path)) {
+        diagnostic_add(p->m, t->at,
+                       "`backup` must be an absolute path of letters, digits, `-`, `_` and `.`");
+    }
+    if (!p->s->runbook) {
+        diagnostic_add(p->m, t->at, "`backup` needs `runbook: true` at the top of the file");
+    }
 }

@@ -17,6 +17,8 @@ static const struct key_rule keys[] = {
      "Number of voters when the script reports success; default: any"},
     {"split-logins", IN(struct scenario, splits_logins), "bool",
      "Counts each process that changes a server as a command, not each `ssh`; default: false"},
+    {"backup", IN(struct scenario, runbook_backup), "bool",
+     "Requires a usable backup when the script reports success; default: only if it takes one"},
 };
 
 void runbook_read(struct parser *p, void *into, const struct tree *t)

@@ -368,6 +368,8 @@ static const struct key_rule own_keys[] = {
      "Injects a network fault, such as `loss` or `delay`, on these links"},
     {"save-dir", action_save_dir, "text",
      "Saves a copy of this member's data directory, for `dir` in a later start"},
+    {"backup", action_backup, "text",
+     "Takes a snapshot, and puts it at this path on all machines of a runbook"},
     {"transfer", action_transfer, "text", "Transfers leadership to this member"},
     {"disk", action_disk, "disk", "Injects a disk fault"},
     {"dns", action_dns, "dns", "Changes DNS records"},

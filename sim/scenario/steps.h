@@ -67,6 +67,7 @@ void link_check_port(struct parser *p, const struct step_reading *r);
 void relay_part_read(struct parser *p, void *into, const struct tree *t);
 
 /* runbook.c */
+void action_backup(struct parser *p, void *into, const struct tree *t);
 void action_await_command(struct parser *p, void *into, const struct tree *t);
 void action_interrupt(struct parser *p, void *into, const struct tree *t);
 void action_lose_response(struct parser *p, void *into, const struct tree *t);

@@ -1,5 +1,7 @@
 /* Checks further cluster epochs: the writes that they lack, and whether two serve side by side. */
 #include "impl.h"
+#include "journal/backups.h"
+#include "journal/runbook.h"
 
 /* Returns the next other epoch that the member entered after the step had started it; SIZE_MAX:
  * none. */
@@ -96,6 +98,17 @@ static void fail_runbook(struct journal *journal, size_t epoch)
         (struct breach){.text = buf_cstr(&text), .origin = origin_of_epoch(journal, epoch)});
 }
 
+static void report_restore(struct journal *journal, size_t epoch)
+{
+    struct buf text = {.mem = journal->mem};
+    buf_add_str(&text, "the restore drops ");
+    epoch_words_lost(journal, epoch, &text);
+    buf_add_str(&text, journal->epochs.items[epoch].backup->epoch != SIZE_MAX
+                           ? " from after its backup"
+                           : ", because its backup is of another cluster");
+    rule_exempted_as(journal, RULE_EPOCH_LOST, EXEMPTION_AFTER_BACKUP, buf_cstr(&text), 1);
+}
+
 static bool accepts_any(const struct compare *lost)
 {
     return lost->value == 0 && scenario_compare(lost, 0) && scenario_compare(lost, INT64_MAX);
@@ -145,9 +158,8 @@ static bool may_become_expected(const struct journal *journal)
 
 /* Compares the writes that each new epoch lacks with `expect: {lost: …}`. Without this expectation
  * no write may be lost. */
-void check_lost_writes(const struct facts *facts)
+static void check_epochs(struct journal *journal)
 {
-    struct journal *journal = facts->journal;
     for (size_t i = 0; i < journal->s->step_count; i++) {
         if (journal->s->steps[i].expect.lost.op != COMPARE_NONE) {
             check_lost(journal, i);
@@ -168,12 +180,29 @@ void check_lost_writes(const struct facts *facts)
         }
         if (epoch_lost(journal, i) == 0) {
             rule_held(journal, RULE_EPOCH_LOST);
+        } else if (epoch->backup != NULL) {
+            report_restore(journal, i);
         } else if (journal->s->runbook && epoch->member != SIZE_MAX) {
             fail_runbook(journal, i);
         } else {
             fail(journal, i, (struct position){0},
                  "no lost writes, because no `start` step has `expect: {lost: ...}`");
         }
+    }
+}
+
+void check_lost_writes(const struct facts *facts)
+{
+    if (facts->journal->runbook->backups->snapshots.count == 0) {
+        check_epochs(facts->journal);
+    }
+}
+
+/* With a backup the same check comes last, because the comparison with that names the cause. */
+void check_lost_writes_after_backup(const struct facts *facts)
+{
+    if (facts->journal->runbook->backups->snapshots.count > 0) {
+        check_epochs(facts->journal);
     }
 }
 

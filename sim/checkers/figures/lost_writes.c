@@ -3,6 +3,7 @@
 #include "impl.h"
 #include "rules/table.h"
 
+#include "journal/backups.h"
 #include "journal/call_parts.h"
 #include "pb/rpc.pb-c.h"
 
@@ -51,7 +52,7 @@ static struct writes acknowledged_writes(const struct journal *journal)
         w.epoch = epoch_of_machine(journal, w.member, call->sent_ns);
         message_visit(response, &w.visitor);
         pb_free(journal->mem, response);
-        if ((w.puts || w.deletes) && w.member != SIZE_MAX) {
+        if ((w.puts || w.deletes) && w.member != SIZE_MAX && !epoch_is_trial(journal, w.epoch)) {
             *ARRAY_PUSH(journal->mem, writes) = w;
         }
     }

@@ -1,4 +1,5 @@
 /* Finds the command of a runbook that has led to a failure, and names it. */
+#include "base/text.h"
 #include "impl.h"
 
 struct cause cause_before(const struct journal *journal, unsigned kinds, size_t member,
@@ -61,4 +62,24 @@ const char *names_of(struct journal *journal, uint64_t members)
     struct buf names = {.mem = journal->mem};
     format_members(journal, members, &names);
     return buf_cstr(&names);
+}
+
+const char *printable(struct journal *journal, const char *text)
+{
+    struct buf shown = {.mem = journal->mem};
+    text_printable(&shown, slice_str(text));
+    return buf_cstr(&shown);
+}
+
+bool reports_success(const struct journal *journal)
+{
+    const struct runbook_record *record = journal->runbook;
+    const struct runbook_attempt *last = &record->attempts.items[record->attempts.count - 1];
+    return last->end == ATTEMPT_EXITED && last->exit_code == 0;
+}
+
+void warn_of(struct journal *journal, const char *text)
+{
+    journal->runbook->unfinished = text;
+    journal_add_caveat(journal, CAVEAT_UNFINISHED, text, 1);
 }

@@ -32,6 +32,19 @@ void cause_blame(struct journal *journal, enum rule_name rule, struct cause caus
 size_t member_with_id(const struct journal *journal, const member_id_t *ids, member_id_t id);
 /* Returns the names of a set of members, such as "n1, n3". */
 const char *names_of(struct journal *journal, uint64_t members);
+/* Returns a text that the runbook has chosen, such as a path, without control characters. */
+const char *printable(struct journal *journal, const char *text);
+/* True if the last attempt has exited with 0. */
+bool reports_success(const struct journal *journal);
+/* Adds a warning to the run, and to its cell of the table. */
+void warn_of(struct journal *journal, const char *text);
+
+/* backups.c: returns "PATH on MACHINE". */
+struct left_file;
+const char *left_file_name(struct journal *journal, const struct left_file *file);
+
+/* restores.c: true if a restore of the whole cluster has ended the outage between these times. */
+bool restore_ends_outage(const struct facts *facts, int64_t from_ns, int64_t to_ns);
 
 /* trial.c */
 /* Breaks the rule because of trial.put_error. */

@@ -374,6 +374,11 @@ void check_runbook_quorum(const struct facts *facts)
             }
         } else if (was_gone) {
             rule_exempted(journal, RULE_RUNBOOK_QUORUM, EXEMPTION_FAULT_OUTAGE);
+        } else if (cause.change->kind == CHANGE_STOP && !has_quorum(journal, &w.now) &&
+                   restore_ends_outage(facts, w.now.sample->time_ns, outage_end_ns(&w))) {
+            if (is_lost) {
+                report_outage(&w, EXEMPTION_RESTORE_OUTAGE);
+            }
         } else if ((would_have_had && !has_quorum_without_faults(&w)) ||
                    (is_lost && !was_safe_when_decided(&w, cause))) {
             if ((blamed & KIND(cause.change->kind)) == 0) {

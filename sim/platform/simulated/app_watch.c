@@ -44,6 +44,7 @@ static void lose_response(struct watched_connection *connection, const void *cal
     if (w->traffic != NULL) {
         traffic_lose_response(w->traffic, call);
         w->native->is_withheld = traffic_loss(w->traffic) == TRAFFIC_WITHHOLDS;
+        w->native->loses_only_end = traffic_loses_only_end(w->traffic);
     } else {
         w->native->is_withheld = w->native->is_lost_at_end = true;
     }

@@ -56,6 +56,7 @@ struct traffic {
     bool *is_loss_wanted;              /* NULL: never */
     bool (*confirms_loss)(void *data); /* NULL: each one is confirmed */
     void *loss_data;
+    bool loses_only_end;
     enum traffic_loss loss;
     char endpoint[NAME_BYTES];
     struct mem *mem;

@@ -107,11 +107,17 @@ enum traffic_loss traffic_loss(const struct traffic *t)
     return t->loss;
 }
 
+bool traffic_loses_only_end(const struct traffic *t)
+{
+    return t->loses_only_end;
+}
+
 void traffic_lose_response(struct traffic *t, const void *call)
 {
     if (t->loss == TRAFFIC_PASSES) {
         t->loss = TRAFFIC_WITHHOLDS;
         ((struct observed_call *)(uintptr_t)call)->loses_response = true;
+        t->loses_only_end = ((const struct observed_call *)call)->method == &client_snapshot;
     }
 }
 
@@ -305,8 +311,12 @@ void observed_json(struct traffic *t, struct exchange *x, bool answer, bool is_e
         observed_message(t, call, answer, body);
         return;
     }
-    const bool is_skipped = answer && (is_of_auth(call->method) || is_content_unneeded(t, call, body));
-    const bool is_message = !is_error && (is_skipped || message_of_json(answer ? call->method->response : call->method->request, body, JSON_VALUES_MAX, &bytes));
+    const bool is_skipped =
+        answer && (is_of_auth(call->method) || is_content_unneeded(t, call, body));
+    const bool is_message =
+        !is_error &&
+        (is_skipped || message_of_json(answer ? call->method->response : call->method->request,
+                                       body, JSON_VALUES_MAX, &bytes));
     if (is_message || !answer) {
         observed_message(t, call, answer, is_message ? buf_slice(&bytes) : slice_str(""));
     } else {

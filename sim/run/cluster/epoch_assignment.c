@@ -271,6 +271,12 @@ uint64_t epoch_signature(const char *token, const char *initial_cluster)
     return sum | 1;
 }
 
+void epoch_move_process(struct member *m, size_t index)
+{
+    invariants_ended(place_of(m));
+    epoch_enter(m, m->view->id, last_move(m)->log, index);
+}
+
 /* Begins an epoch if a quorum runs on emptied disks with the flags that have founded theirs. */
 static void look_for_founders(struct member *m)
 {
@@ -290,8 +296,7 @@ static void look_for_founders(struct member *m)
     for (size_t i = 0; i < cluster->member_count; i++) {
         struct member *other = &cluster->members[i];
         if ((set & bit(i)) != 0) {
-            invariants_ended(place_of(other));
-            epoch_enter(other, other->view->id, last_move(other)->log, index);
+            epoch_move_process(other, index);
         }
     }
 }

@@ -1,6 +1,7 @@
 /* The cluster epochs of a run, and which of them is the current one. All checks apply within one
  * epoch. epoch_assignment.c decides to which one a member belongs. */
 #include "impl.h"
+#include "journal/backups.h"
 
 static bool survives(void *disk, const char *path, uint64_t offset, uint64_t len)
 {
@@ -74,13 +75,16 @@ static void tell_change(struct cluster *cluster, size_t before)
 }
 
 /* Of the epochs that are alive, the newest forced or restored one is current, because an operator
- * has chosen it; otherwise the oldest. While none is alive, nothing changes. */
+ * has chosen it, unless a runbook has restored it on spares; otherwise the oldest. While none is
+ * alive, nothing changes. */
 void epochs_choose(struct cluster *cluster)
 {
     size_t count = cluster->journal->epochs.count;
     size_t best = SIZE_MAX;
     for (size_t i = 0; i < count && count > 1; i++) {
-        if (is_alive(cluster, i) && (best == SIZE_MAX || epoch_at(cluster, i)->id != 0)) {
+        if (is_alive(cluster, i) &&
+            (best == SIZE_MAX ||
+             (epoch_at(cluster, i)->id != 0 && !epoch_is_beside(cluster->journal, i, best)))) {
             best = i;
         }
     }

@@ -3,6 +3,8 @@
  * A script may remove, move, copy or restore it with any tool, so only the WAL tells. If that
  * continues where the last process has left it, the member has its own data, under whatever path.
  * Anything else counts like a disk that a step has replaced. */
+#include "base/each.h"
+#include "cluster/backup_files.h"
 #include "listed.h"
 #include "scripted.h"
 
@@ -38,6 +40,7 @@ static const char *newest_segment(const struct member *m)
 
 static void note_no_data(struct member *m, const struct flag_list *flags)
 {
+    m->scripted->given = NULL;
     if (m->scripted->left.member != 0 || m->data_id != 0) {
         member_forget_data(m, true);
     }
@@ -67,9 +70,27 @@ static void note_origin(struct member *m, member_id_t id)
     }
 }
 
+/* True if a process of some member has left exactly this WAL. */
+static bool was_left(const struct cluster *cluster, const struct wal_summary *wal)
+{
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        if (cluster->members[i].scripted == NULL) {
+            continue;
+        }
+        ARRAY_EACH (end, cluster->members[i].scripted->ends) {
+            if (end->member == wal->member && end->offset == wal->offset && end->crc == wal->crc) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void note_other_data(struct member *m, const struct wal_summary *wal)
 {
     member_forget_data(m, false);
+    m->scripted->given = content_of_file(m->cluster->journal, m->host, m->scripted->database);
+    m->scripted->is_live_copy = wal->restored_among == 0 && !was_left(m->cluster, wal);
     if (wal->restored_among == 0) {
         note_origin(m, wal->member);
         return;
@@ -118,7 +139,9 @@ void given_data_examine(struct member *m, const struct flag_list *flags)
     const struct wal_summary wal = summarize(m, false);
     /* The first cluster may begin with any data. */
     const bool is_first = !m->view->ever_started && !journal->epochs.items[0].served;
-    if (!wal.continues && !is_first && !was_changed_by_run(m, &wal)) {
+    /* Two restores with the same flags write the same WAL, whatever their backups are. */
+    const bool is_restored = wal.restored_among != 0 && journal->runbook->attempts.count > 0;
+    if (is_restored || (!wal.continues && !is_first && !was_changed_by_run(m, &wal))) {
         note_other_data(m, &wal);
     }
     note_owner(m, wal.member);
@@ -129,6 +152,7 @@ void given_data_note_end(struct member *m)
     struct scripted *s = m->scripted;
     given_data_watch(m);
     const struct wal_summary visible = summarize(m, false);
+    *PUSH(m->cluster, s->ends) = visible;
     s->left = summarize(m, true);
     s->left.member = visible.member;
     s->left.cluster = visible.cluster;

@@ -123,6 +123,8 @@ uint64_t epoch_signature(const char *token, const char *initial_cluster);
 void epoch_guess(struct member *m, const char *state, const char *token,
                  const char *initial_cluster);
 void epoch_guess_failed(struct member *m);
+/* Moves the running process of a polled member to another epoch. */
+void epoch_move_process(struct member *m, size_t index);
 
 /* tls_*.c; only with TLS */
 const char *tls_application_url(const struct member *m);

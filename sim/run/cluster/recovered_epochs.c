@@ -3,6 +3,7 @@
  * Such a member does not report how much of its log it keeps. Its flags and the commands of the
  * run tell that an epoch begins, and its first poll tells the revision at which that is. */
 #include "base/duration.h"
+#include "journal/backups.h"
 #include "scripted.h"
 
 /* etcd commits its database every 100 ms. */
@@ -34,7 +35,7 @@ size_t recovery_epoch(struct member *m, size_t used_in)
     if (!is_restored && (used_in == SIZE_MAX || !m->view->forced)) {
         return SIZE_MAX;
     }
-    /* A forced member is alone, so its epoch gets a unique signature. */
+    /* The epoch of a member that begins alone gets a unique signature. */
     uint64_t id = cluster->journal->epochs.count;
     uint64_t signature = m->restored_as | 1;
     size_t parent = is_restored ? cluster->journal->epoch : used_in;
@@ -42,14 +43,19 @@ size_t recovery_epoch(struct member *m, size_t used_in)
         signature = epoch_signature(restore->token, restore->initial_cluster);
         parent = backup_epoch(m, restore);
     }
-    signature = m->view->forced ? 2 * id : signature;
+    const struct database_content *backup = restored_backup(m);
+    if (backup != NULL && backup->epoch != SIZE_MAX) {
+        parent = backup->epoch;
+    }
+    const bool is_alone = m->view->forced || (m->restored_as != 0 && m->restored_among == 1);
+    signature = is_alone ? 2 * id : signature;
     size_t index = restored_with(m, signature);
     if (index != SIZE_MAX) {
         return index;
     }
     revision_t bump = restore != NULL ? restore->bump : 0;
-    if (is_restored && restore == NULL) {
-        bump = restored_revision_bump(m);
+    if (is_restored && restore == NULL && m->scripted->given != NULL) {
+        bump = m->scripted->given->bump;
     }
     return epoch_begin(
         m, (struct epoch){
@@ -61,6 +67,7 @@ size_t recovery_epoch(struct member *m, size_t used_in)
                .least = !is_restored && !m->view->wiped && !m->view->on_damaged_disk ? m->left : 0,
                .saved_by = restore != NULL ? backup_saved_by(m, restore) : 0,
                .bump = bump,
+               .backup = backup,
                .check = invariants_new()});
 }
 

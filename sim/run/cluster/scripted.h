@@ -19,6 +19,10 @@ struct scripted {
     uint64_t segment_inode;
     const char *database; /* its path */
     bool has_database;    /* when it was last looked for */
+    /* The database of the last directory that has replaced its own; NULL: none. */
+    const struct database_content *given;
+    bool is_live_copy;              /* that directory was copied from a running member */
+    ARRAY(struct wal_summary) ends; /* the WAL at the end of each of its processes */
 };
 
 static inline bool is_any_address(const char *host)
@@ -70,7 +74,11 @@ void given_data_note_end(struct member *m);
 /* Sets view->lost_directory if the WAL or the database of the running process is gone. */
 void given_data_watch(struct member *m);
 
-/* revision_bump.c: returns 0 if the restore of the data directory had no --bump-revision. */
-revision_t restored_revision_bump(const struct member *m);
+/* restored_data.c */
+/* Returns the backup that a runbook has put in place of the member's data, if the member has not
+ * served since; otherwise NULL. */
+const struct database_content *restored_backup(const struct member *m);
+/* To be called when a process has started, and has got its epoch. */
+void restored_note_start(struct member *m);
 
 #endif

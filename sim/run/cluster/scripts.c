@@ -1,8 +1,8 @@
 #include "scripted.h"
 
 #include "fault/installed_files.h"
-#include "target/target.h"
 #include "journal/root_login.h"
+#include "target/target.h"
 
 #define COLLECTOR_VARIABLES 2
 
@@ -28,8 +28,9 @@ void member_hand_to_scripts(struct member *m, void (*start)(struct member *m, vo
     m->cluster->follows_others = true;
     struct journal *journal = m->cluster->journal;
     if (journal->calls.root_login == NULL) {
- journal->calls.root_login = root_login_new(journal->mem, journal->options.apps.root_password);
-}
+        journal->calls.root_login =
+            root_login_new(journal->mem, journal->options.apps.root_password);
+    }
     publish(m, m->spec->name);
     publish(m, m->spec->dns_name);
 }
@@ -131,6 +132,7 @@ bool member_launch(struct member *m, const struct member_launch *launch)
                                                         .directory = launch->directory});
     if (started) {
         given_certificates_note_start(m);
+        restored_note_start(m);
     }
     mem_pool_free(pool);
     return started;

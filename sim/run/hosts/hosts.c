@@ -200,6 +200,7 @@ static void boot(struct host *host)
 
 void hosts_look(struct hosts *hosts)
 {
+    backups_install(hosts);
     ARRAY_EACH (each, hosts->members) {
         struct host *host = *each;
         if (host->task->state != TASK_RUNNING && host->machine->platform->trouble == NULL &&
@@ -244,7 +245,8 @@ struct hosts *hosts_new(struct timeline *t)
 {
     struct hosts *hosts = mem_alloc(t->mem, sizeof(*hosts));
     *hosts = (struct hosts){.timeline = t, .spec = with_defaults(t->journal, t->s->hosts)};
-    (void)host_new(hosts, t->command_host != NULL ? t->command_host : t->client_host, NULL);
+    hosts->operator_host =
+        host_new(hosts, t->command_host != NULL ? t->command_host : t->client_host, NULL);
     for (struct member *m = t->members; m < t->members + t->member_count; m++) {
         if (m->host == NULL) {
             continue;

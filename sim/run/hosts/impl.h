@@ -66,6 +66,8 @@ struct hosts {
     struct hosts_spec spec; /* with the defaults */
     ARRAY(struct host *) members;
     const char *package_status; /* dpkg's first database; NULL: no program has read it yet */
+    struct host *operator_host;
+    size_t snapshots_seen; /* by backups_install */
 };
 
 /* A running program that is an agent. */
@@ -141,6 +143,9 @@ void program_exec(struct program *p, const char *const *args);
 void program_exec_script(struct program *p, const char *script);
 /* Returns the absolute form of a path that the program has got. */
 const char *program_path(const struct program *p, const char *path);
+
+/* given_backups.c */
+void backups_install(struct hosts *hosts);
 
 /* files.c */
 void files_install(struct host *host);

@@ -198,6 +198,7 @@ static void on_changed_file(struct program_watch *watch, const struct task *task
     struct runbook *r = container_of(watch, struct runbook, watch);
     struct timeline *t = r->timeline;
     const size_t member = runbook_member_on(t, task->machine);
+    snapshot_note_file(r, task, member, path);
     if (!runbook_is_recording(r) || member == SIZE_MAX ||
         (is_scratch(path) && !concerns_etcd(t, member, path, is_removed))) {
         return;
@@ -244,7 +245,8 @@ static void begin_request(struct runbook *r, struct watched_connection *c,
     if (!request_change(r->timeline, c, event, &change)) {
         return;
     }
-    *PUSH(r->timeline, r->requests) = (struct open_request){c, event->call, change};
+    *PUSH(r->timeline, r->requests) =
+        (struct open_request){.connection = c, .call = event->call, .change = change};
     look_ahead(r);
 }
 
@@ -295,6 +297,7 @@ static void on_call(struct program_watch *watch, struct watched_connection *c,
         begin_request(r, c, event);
         return;
     }
+    snapshot_note_event(r, event);
     const bool ends = event->kind == CLIENT_FINISHED || event->kind == CLIENT_ABANDONED;
     for (size_t i = 0; i < r->requests.count && ends; i++) {
         const struct open_request request = r->requests.items[i];
@@ -314,6 +317,7 @@ static void on_exited(struct program_watch *watch, const struct task *task, uint
 {
     struct runbook *r = container_of(watch, struct runbook, watch);
     struct runbook_record *record = record_of(r);
+    snapshot_note_exit(r, task, code);
     for (size_t i = record->commands.count; i-- > 0;) {
         struct runbook_command *command = &record->commands.items[i];
         if (command->attempt + 1 != record->attempts.count) {

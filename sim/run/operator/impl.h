@@ -55,6 +55,7 @@ struct open_request {
     struct watched_connection *connection;
     const void *call;
     struct runbook_change change;
+    struct buf snapshot; /* what it has received so far */
 };
 
 struct runbook {
@@ -74,6 +75,8 @@ struct runbook {
     bool retries;                         /* the script runs again when the faults have ended */
     size_t state_faults; /* how many of journal.faults have made a declared start state */
     ARRAY(struct slow_start *) slow_starts;
+    const struct task *saving; /* it has begun a file for a snapshot; NULL: none has */
+    uint64_t database_inodes[SCENARIO_MEMBERS_MAX]; /* of the newest that it has written */
 };
 
 /* attempts.c */
@@ -131,6 +134,14 @@ void logins_note_branch(struct runbook *r, struct process *p, struct slice outpu
 void logins_note_exec(struct runbook *r, const struct process *p);
 /* Ends the scripts on servers of which this command is a part, as a closed terminal would. */
 void logins_hang_up(const struct runbook *r, size_t command);
+
+/* snapshots.c */
+/* Takes each event of a call after CLIENT_QUEUED. */
+void snapshot_note_event(struct runbook *r, const struct client_event *event);
+/* `member` is that of the task's machine, or SIZE_MAX. */
+void snapshot_note_file(struct runbook *r, const struct task *task, size_t member,
+                        const char *path);
+void snapshot_note_exit(struct runbook *r, const struct task *task, int code);
 
 /* requests.c */
 /* Returns false if the request changes nothing. `event` is its CLIENT_QUEUED. */

@@ -153,6 +153,12 @@ bool request_change(struct timeline *t, const struct watched_connection *c,
             return true;
         }
     }
+    if (event->method == &client_snapshot) {
+        change->kind = CHANGE_SNAPSHOT;
+        change->member = runbook_member_on(t, c->server);
+        change->what = journal_text(t->journal, "takes a snapshot of %s", c->server->name);
+        return true;
+    }
     if (event->method == &client_defragment) {
         change->what = journal_text(t->journal, "defragments %s", c->server->name);
         return true;

@@ -568,6 +568,7 @@ static const struct play plays[] = {
     [ACTION_HOLD] = {.begin = failpoint_step_begin, .end = failpoint_step_end},
     [ACTION_CRASH_AT] = {.begin = failpoint_step_begin, .undo = undo_end},
     [ACTION_POWER_OFF_AT] = {.begin = failpoint_step_begin, .undo = undo_end},
+    [ACTION_BACKUP] = {.begin = backup_step_begin},
     [ACTION_RUNBOOK] = {.begin = runbook_step_begin, .end = runbook_step_end},
 };
 _Static_assert(sizeof(plays) / sizeof(plays[0]) == ACTION_KINDS, "each kind of action needs a row");

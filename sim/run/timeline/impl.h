@@ -139,6 +139,9 @@ void step_refuse(struct timeline *t, size_t index, const char *why);
 /* To be called when a member has crashed at the place that a step has named. */
 void steps_note_trapped(struct timeline *t, const struct member *m);
 
+/* backup.c */
+void backup_step_begin(struct timeline *t, size_t index);
+
 /* action.c */
 void action_do(struct timeline *t, size_t index);
 void action_undo(struct timeline *t, size_t index);

@@ -190,6 +190,7 @@ static void add_first_case(struct runbook_table *table, const struct run *run)
                                             .summary = &summary,
                                             .outcome = &outcome,
                                             .description = buf_slice(&description)});
+    table->is_backup = run_journal(run)->runbook->is_backup;
     table->voters = first->exit_code == 0 ? run_journal(run)->survey.config.voter_count : 0;
 }
 
@@ -238,6 +239,7 @@ void table_write_scenario(const struct runbook_table *table, const struct scenar
     struct scenario base = *s;
     struct buf steps = {.mem = table->mem};
     base.runbook_voters = s->runbook_voters != 0 ? s->runbook_voters : table->voters;
+    base.runbook_backup |= table->is_backup;
     ARRAY_EACH (c, table->cases) {
         if (c->column != FAULT_COLUMNS) {
             write_steps(c, &steps);

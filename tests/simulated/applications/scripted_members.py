@@ -103,7 +103,7 @@ class Data(Case):
         said = self.on("n1", f"""sleep 0.2; etcdctl snapshot save b.db; sleep 1; systemctl stop etcd; rm -r {DATA}
             {tool} snapshot restore b.db --data-dir {DATA} --name n1 {bump} \\
                 --initial-cluster n1=http://10.0.0.1:2380 --initial-advertise-peer-urls http://10.0.0.1:2380
-            chown -R etcd: {DATA}; systemctl start etcd""", code=7)
+            chown -R etcd: {DATA}; systemctl start etcd""")
         self.assertIn("begun by n1 after revision 2; lost: 2 writes", said)
 
     def test_a_directory_that_is_removed_under_a_running_member_is_no_bug_of_etcd(self):

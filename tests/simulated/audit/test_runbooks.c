@@ -166,6 +166,59 @@ static void test_a_machine_that_founds_its_own_cluster_is_found(void **state)
     BROKEN(RULE_RUNBOOK_ONE_CLUSTER);
 }
 
+#define SAVE(host) "sleep 1; ssh " host " etcdctl snapshot save /var/backups/b.db; "
+#define STOP(host) "ssh " host " 'systemctl stop etcd; rm -r /var/lib/etcd/default'; "
+#define RESTORE(number, directory, others)                                                       \
+    "ssh n" number " '$(command -v etcdutl || echo etcdctl) snapshot restore /var/backups/b.db " \
+    "--name n" number " --data-dir /var/lib/etcd/" directory                                     \
+    " --initial-advertise-peer-urls http://10.0.0." number ":2380"                               \
+    " --initial-cluster n1=http://10.0.0.1:2380" others                                          \
+    "; chown -R etcd: /var/lib/etcd; systemctl start --no-block etcd'; "
+#define AND_N2 ",n2=http://10.0.0.2:2380"
+
+static void test_only_a_real_restore_may_stop_the_cluster_and_drop_writes(void **state)
+{
+    struct fixture f;
+    (void)state;
+    passes(ONE "runbook: true\n", SAVE("n1") "sleep 1; " STOP("n1") RESTORE("1", "default", ""),
+           "");
+    EXEMPTED(EXEMPTION_RESTORE_OUTAGE);
+    EXEMPTED(EXEMPTION_AFTER_BACKUP);
+    run_script(&f, ONE "runbook: true\n", SAVE("n1") STOP("n1") RESTORE("1", "other", ""));
+    teardown(&f);
+    BROKEN(RULE_RUNBOOK_RESTORE);
+    BEYOND(EXEMPTION_RESTORE_OUTAGE);
+    BEYOND(EXEMPTION_AFTER_BACKUP);
+}
+
+static void test_members_have_to_be_restored_from_one_file(void **state)
+{
+    struct fixture f;
+    (void)state;
+    run_script(&f, HEAD "members: [n1, n2]\nrunbook: true\n" FAST,
+               SAVE("n1") SAVE("n2") STOP("n1") STOP("n2") RESTORE("1", "default", AND_N2)
+                   RESTORE("2", "default", AND_N2));
+    assert_failure(&f, "runbook/same-backup", "snapshot restore");
+    teardown(&f);
+    BROKEN(RULE_RUNBOOK_SAME_BACKUP);
+}
+
+static void test_a_backup_script_has_to_leave_a_usable_file(void **state)
+{
+    (void)state;
+    passes(
+        ONE "runbook: true\n", "etcdctl snapshot save b.db; etcdctl put a 1; rm b.db",
+        "the runbook leaves no verified backup: no machine has a file with its snapshot any more");
+    EXEMPTED(EXEMPTION_PRECAUTION);
+    fails(ONE "runbook: true\n", "etcdctl snapshot save b.db; rm b.db", "runbook/backup", 1,
+          "no usable backup");
+    BROKEN(RULE_RUNBOOK_BACKUP);
+    BEYOND(EXEMPTION_PRECAUTION);
+    fails(ONE "runbook: true\n", "ssh n1 cp /var/lib/etcd/default/member/snap/db /var/backups",
+          "runbook/verifiable", 0, "has no checksum");
+    BROKEN(RULE_RUNBOOK_VERIFIABLE);
+}
+
 static void test_a_runbook_has_to_change_something_and_to_end(void **state)
 {
     (void)state;
@@ -191,6 +244,9 @@ int main(void)
         cmocka_unit_test(test_a_stopped_member_is_a_failure_only_if_success_is_reported),
         cmocka_unit_test(test_success_needs_the_stated_number_of_voters),
         cmocka_unit_test(test_a_machine_that_founds_its_own_cluster_is_found),
+        cmocka_unit_test(test_only_a_real_restore_may_stop_the_cluster_and_drop_writes),
+        cmocka_unit_test(test_members_have_to_be_restored_from_one_file),
+        cmocka_unit_test(test_a_backup_script_has_to_leave_a_usable_file),
         cmocka_unit_test(test_a_runbook_has_to_change_something_and_to_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

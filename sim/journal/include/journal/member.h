@@ -171,11 +171,13 @@ struct epoch {
     revision_t least;    /* forced: its member had this one on its disk; 0: not known */
     uint32_t saved_by;   /* restored: index of the call that has saved its backup, plus 1; or 0 */
     revision_t revision; /* the highest that a member has reported */
-    bool led;            /* true once it has had a leader */
-    bool served;         /* true once a member has served clients */
-    int64_t served_ns;   /* since when */
-    uint64_t published;  /* the members that have served clients; bit i is member i */
-    bool complete;       /* true once all members of a configuration have */
+    /* The backup from which a runbook has restored it (journal/backups.h); NULL: none. */
+    const struct database_content *backup;
+    bool led;           /* true once it has had a leader */
+    bool served;        /* true once a member has served clients */
+    int64_t served_ns;  /* since when */
+    uint64_t published; /* the members that have served clients; bit i is member i */
+    bool complete;      /* true once all members of a configuration have */
     index_t commit_max;
     struct oracle_config newest;
     struct invariants *check;

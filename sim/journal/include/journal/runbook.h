@@ -20,7 +20,8 @@ enum change_kind {
     CHANGE_UPDATE, /* of a peer URL */
     CHANGE_MOVE_LEADER,
     CHANGE_REQUEST, /* any other request that writes, such as a put or a defragmentation */
-    CHANGE_FILE,    /* on a member's machine, outside of the temporary directories */
+    CHANGE_SNAPSHOT,
+    CHANGE_FILE, /* on a member's machine, outside of the temporary directories */
     CHANGE_START,
     CHANGE_STOP /* a signal that ends the member */
 };
@@ -129,6 +130,7 @@ struct runbook_record {
     /* In the order of their first changes. Steps and output number them from 1. */
     ARRAY(struct runbook_command) commands;
     ARRAY(struct runbook_hit) hits;
+    struct backup_record *backups; /* see journal/backups.h */
     /* For each command, and maybe for some that never came: before this time, a fault at it would
      * have had no effect on the run. */
     ARRAY(int64_t) reached_ns;
@@ -136,6 +138,7 @@ struct runbook_record {
     const char *last_refusal; /* such as "adds n2 as a voter: etcdserver: unhealthy cluster" */
 
     /* What the checkers have found. */
+    bool is_backup; /* it leaves a usable backup, and does not change the cluster */
     const char
         *unfinished; /* what a runbook that has failed has left, on one line; NULL: nothing */
     size_t culprit;  /* the number of the command that has broken a rule; 0: none */

@@ -50,7 +50,7 @@ static int describe(const struct installed_file *file, struct object *object)
     } else if (file->kind != INSTALLED_DIRECTORY) {
         object->type = file->kind == INSTALLED_LINK ? S_IFLNK : S_IFREG;
         object->text = file->text;
-        object->size = strlen(file->text);
+        object->size = file->size != 0 ? file->size : strlen(file->text);
     }
     return 0;
 }

@@ -41,12 +41,15 @@ static bool is_withheld(struct connection *connection)
     }
     tapped->is_lost |= tapped->is_lost_at_end && connection->has_eof;
     if (tapped->is_lost) {
-        connection->received.len = connection->read + connection->passed;
+        const size_t passed = connection->read + connection->passed;
+        const bool keeps_rest = tapped->loses_only_end && connection->received.len > passed;
+        connection->received.len = keeps_rest ? connection->received.len - 1 : passed;
         connection->error = -ECONNRESET;
         connection->resets = true;
         connection->has_eof = false;
     }
-    return tapped->is_withheld && connection->error == 0 && !connection->has_eof;
+    return tapped->is_withheld && !tapped->loses_only_end && connection->error == 0 &&
+           !connection->has_eof;
 }
 
 void connection_pass_on(struct connection *connection)

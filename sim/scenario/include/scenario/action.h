@@ -62,6 +62,7 @@ enum action_kind {
     ACTION_HOLD,
     ACTION_CRASH_AT,
     ACTION_POWER_OFF_AT,
+    ACTION_BACKUP,
     ACTION_RUNBOOK /* waits for a command of the runbook, and may hit it */
 };
 #define ACTION_KINDS (ACTION_RUNBOOK + 1)
@@ -239,6 +240,7 @@ struct action {
     struct clock_action clock;
     struct tls_action tls;
     struct failpoint failpoint;
+    const char *backup_path;
     struct runbook_action runbook;
     /* trap: the member crashes at its n-th call into the environment; 0: when it passes the probe
      */

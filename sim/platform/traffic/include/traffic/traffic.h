@@ -34,6 +34,10 @@ enum traffic_loss {
     TRAFFIC_LOST       /* the withheld bytes have the response, and are to be dropped */
 };
 
+/* True if the response is a snapshot, of which only the last byte is to be lost. Flow control would
+ * stop one that is withheld, and etcd's client asks again if it has received nothing. */
+bool traffic_loses_only_end(const struct traffic *traffic);
+
 /* While *is_wanted is true, the next Put or Txn is chosen to lose its response, which clears it. If
  * that call fails by itself, it is set again. Needs a listener. */
 void traffic_allow_loss(struct traffic *traffic, bool *is_wanted);

@@ -28,6 +28,10 @@ void phase_find_cut_off_instances(const struct phase_host *host);
  * instances to exit. */
 void phase_finish_applications(const struct phase_host *host);
 
+/* backups.c */
+/* Records the backups that a runbook has left, and the keys of the members of a new cluster. */
+void phase_survey_backups(const struct phase_host *host);
+
 /* survey.c */
 /* Waits until the members of a run with a runbook serve, and records those that do. */
 void phase_survey_members(const struct phase_host *host);

@@ -29,6 +29,7 @@ struct installed_file {
     bool is_on_disk; /* it is copied there when the first application starts, so members see it */
     uint32_t owner;  /* the ID of its user and of its group */
     uint32_t permissions; /* 0: 0644, or 0755 for a directory or a program */
+    size_t size;          /* of a content that may have NUL bytes; 0: it ends at the first */
 };
 
 /* What a process is about to do with a path. */

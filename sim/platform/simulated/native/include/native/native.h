@@ -46,6 +46,7 @@ struct native_connection {
      * them. If it then sets `is_lost`, the connection is reset without them. */
     bool is_withheld;
     bool is_lost;
+    bool loses_only_end; /* the program gets those bytes all the same, except for the last */
     bool is_lost_at_end; /* `is_lost` is set when the other side has sent its last byte */
 };
 

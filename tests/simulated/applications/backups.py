@@ -1,0 +1,132 @@
+"""Runbooks that take and restore backups: backups.py QUORATE [TEST]."""
+import unittest
+
+import runbook_table
+from runbook_table import INVALID, PROMOTION_BUG, UNDECIDED, UNMET, UNSAFE
+
+FUNCTIONS = r"""
+data=/var/lib/etcd/default file=/var/backups/etcd.db tool=$(basename $(command -v etcdutl || echo etcdctl))
+save() { ssh n$1 etcdctl snapshot save $file; }
+spread() { scp n1:$file /tmp/copy; for i; do scp /tmp/copy n$i:$file; done; }
+stop() { for i; do ssh n$i systemctl stop etcd; done; }
+start() { for i; do ssh n$i systemctl start --no-block etcd; done; }
+restore() {
+    cluster=$(for i in ${among:-$*}; do echo n$i=http://10.0.0.$i:2380; done | paste -sd ,)
+    for i; do
+        ssh n$i "rm -rf $data; $tool snapshot restore $file --data-dir $data --name n$i \
+            --initial-cluster $cluster --initial-advertise-peer-urls http://10.0.0.$i:2380; chown -R etcd: $data"
+    done
+}
+join() {
+    until added=$(etcdctl --endpoints n1:2379 member add n$1 --learner --peer-urls http://10.0.0.$1:2380); do sleep 1; done
+    echo "$added" | grep ^ETCD_ | ssh n$1 'cat >>/etc/default/etcd; systemctl start etcd'
+    until etcdctl --endpoints n1:2379 member promote $(echo "$added" | awk 'NR == 1 {print $2}'); do sleep 1; done
+}
+"""
+ONE = "--members=1"
+ACCEPT_LOSSES = "--known=runbook/quorum/stop,epoch/lost"
+
+
+class Case(runbook_table.Case):
+    def passes(self, script, *words):
+        case = self.json_table(FUNCTIONS + script, "--faults=none", *words)["cases"][0]
+        self.assertFalse(case["fingerprint"])
+
+    def fails(self, script, fingerprint, text, *words, code=UNMET):
+        case = self.json_table(FUNCTIONS + script, "--faults=none", *words, code=code)["cases"][0]
+        self.assertEqual(case["fingerprint"], fingerprint, case["reason"])
+        self.assertIn(text, " ".join(case["reason"].split()))
+
+
+class Restores(Case):
+    def test_accepted_losses_do_not_hide_an_empty_cluster(self):
+        self.fails("sleep 1; save 1; stop 1; ssh n1 rm -r $data; data=$data.etcd; restore 1; start 1",
+                   "runbook/restore/keys", "the restore wrote /var/lib/etcd/default.etcd", ONE, ACCEPT_LOSSES)
+
+    def test_lost_data_needs_the_keys_of_its_backup(self):
+        self.fails("start 1", "runbook/restore/keys", "given as /var/backups/etcd.db", ONE, "--from=lost-data")
+
+    def test_a_member_that_starts_at_once_joins_the_new_cluster(self):
+        force = """ssh n1 'echo ETCD_FORCE_NEW_CLUSTER=true >>/etc/default/etcd; systemctl restart etcd
+                   sed -i /FORCE_NEW/d /etc/default/etcd'"""
+        for state, begin in ("lost-quorum", force), ("lost-data", "restore 1; start 1"):
+            self.passes(f"{begin}; join 2", "--members=2", f"--from={state}", f"--known={PROMOTION_BUG}")
+
+    def test_a_trial_on_a_spare_loses_nothing(self):
+        self.passes("save 1; spread 2; restore 2; start 2; sleep 3; stop 2", ONE, "--spares=1", "--provisioned")
+
+
+class Backups(Case):
+    def test_a_snapshot_is_a_row_that_a_fault_cuts_off(self):
+        table = self.json_table("etcdctl snapshot save b.db; gzip b.db; true", ONE, "--faults=lose-response", code=UNMET)
+        self.assertEqual([c["changes"] for c in table["commands"]], ["takes a snapshot of n1"])
+        self.assertEqual([c["result"] for c in table["cases"]], ["ok", "failed"])
+
+    def test_the_step_needs_a_plain_path(self):
+        self.assertIn("absolute path", self.run_steps("{backup: ../b.db}", "true", code=INVALID))
+
+
+class Files(Case):
+    def test_archives_are_unpacked(self):
+        self.passes("etcdctl snapshot save b.db; gzip b.db; tar czf b.tgz b.db.gz; rm b.db.gz", ONE)
+
+    def test_a_file_that_is_cut_off_fails(self):
+        for damage in "head -c 8192 b.db", "head -c -1 b.db", "gzip <b.db | head -c 300":
+            self.fails(f"etcdctl snapshot save b.db; {damage} >left; rm b.db", "runbook/backup", "cut off", ONE)
+
+    def test_an_encoded_file_is_undecided(self):
+        self.fails("etcdctl snapshot save b.db; base64 b.db >left; rm b.db", "runbook/verifiable", "cannot be read",
+                   ONE, code=UNDECIDED)
+
+    def test_a_snapshot_that_reaches_no_member_fails(self):
+        self.fails("ssh n1 timeout 3 etcdctl --endpoints 127.0.0.1:1 snapshot save $file; true", "runbook/backup",
+                   "no complete snapshot", ONE)
+
+    def test_a_snapshot_of_a_stale_member_fails(self):
+        (self.dir / "s.yaml").write_text("version: 2\nscenario: s\nmembers: 3\nleader: n1\n"
+                                         "timeline: [{at: 0s, partition: {isolate: n3}, keep: clients, for: 4s}]\n")
+        self.fails("sleep 3; save 3", "runbook/backup", "was acknowledged before", "s.yaml")
+
+
+class Copies(Case):
+    def test_copies_of_stopped_members_can_be_restored(self):
+        self.passes("""sleep 1; for k in 1 2 3; do stop $k; ssh n$k "cp -a $data /var/backups/c; systemctl start etcd"; done
+            sleep 2; stop 1 2 3; for k in 1 2 3; do ssh n$k "rm -r $data; mv /var/backups/c $data"; done; start 1 2 3""")
+
+    def test_a_move_that_copies_before_the_stop_loses_writes(self):
+        self.fails("""sleep 1; ssh n1 "cp -a $data $data.2; echo ETCD_DATA_DIR=$data.2 >>/etc/default/etcd"
+            sleep 1; stop 1; start 1""", "epoch/lost", "lacks", ONE, "--known=runbook/quorum/stop")
+
+
+class Mistakes(Case):
+    def test_each_member_restores_its_own_snapshot(self):
+        self.fails("save 1; save 2; sleep 1; save 3; stop 1 2 3; restore 1 2 3; start 1 2 3", "runbook/same-backup",
+                   "n3: /var/backups/etcd.db", code=UNSAFE)
+
+    def test_only_one_member_is_restored(self):
+        self.fails("save 1; stop 1; among='1 2 3'; restore 1; start 1", "runbook/restore/apart", "unlike n2, n3")
+
+    def test_the_initial_cluster_is_missing(self):
+        self.fails('for k in 1 2 3; do ssh n$k "$tool snapshot restore $file --data-dir $data; chown -R etcd: $data"; done\n'
+                   "start 1 2 3", "runbook/restore/apart", "--initial-cluster", "--from=lost-data")
+
+    def test_the_old_directory_stays_in_use(self):
+        self.fails("save 1; stop 1; data=$data.new; restore 1; start 1", "runbook/restore/unused", "old data", ONE,
+                   ACCEPT_LOSSES)
+
+    def test_the_backup_is_replaced_by_one_of_an_empty_cluster(self):
+        self.fails("start 1; sleep 3; save 1; stop 1; restore 1; start 1", "runbook/restore/keys", "is missing on n1",
+                   ONE, "--from=lost-data", ACCEPT_LOSSES)
+
+    def test_a_restore_to_fewer_voters_does_not_justify_its_outage(self):
+        self.fails("save 1; stop 1 2 3; restore 1; start 1", "runbook/quorum/stop", "stops n2")
+
+
+class Examples(Case):
+    def test_the_careful_restore_passes_all_faults(self):
+        self.example("runbooks")
+        self.quorate("runbook", "--jobs=1", "--from=lost-data", "--", "./restore-careful.sh")
+
+
+if __name__ == "__main__":
+    unittest.main()

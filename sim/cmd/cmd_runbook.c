@@ -165,26 +165,28 @@ const struct command command_runbook = {
     .operands = "[SCENARIO]",
     .operands_min = 0,
     .operands_max = 1,
-    .text = "Runs the command after `--` on an operator's machine, from which ssh and scp\n"
-            "reach the members' simulated machines. The first run has no faults, and shows\n"
-            "the commands that change the membership, a key, a file on a member's machine,\n"
-            "or whether a member runs. Each further run has one fault at one of them:\n\n"
-            "  interrupt      kills the script after the command, and runs it again 10s later\n"
-            "  lose-response  lets the command take effect, and resets its connection\n"
-            "  fail-start     fails the start of etcd that the command asks for\n"
-            "  slow-start     lets that start take 10s, as with a large database\n"
-            "  crash          kills a voter after the command, for 15s\n\n"
-            "Without a fault the script has to exit with 0. After a success, each voter has to\n"
-            "accept a put, and each member has to return from a reboot. --from takes:\n\n"
-            "  empty          no machine has settings or data\n"
-            "  lost-member    the last member is down, and its data is gone\n"
-            "  lost-machine   the machine of the last member is unreachable; there is a spare\n"
-            "  lost-quorum    all members but the first are down, and their data is gone\n"
-            "  stall          a single member has added the first spare, which never started\n"
-            "  full-quota     old revisions fill the database, and the alarm NOSPACE is active\n\n"
-            "The result is a table of commands against faults, and the worst verdict sets the\n"
-            "exit code. The platform is sim:etcd. SCENARIO describes the cluster in place of\n"
-            "--members and --spares, and may have steps of its own.",
+    .text =
+        "Runs the command after `--` on an operator's machine, from which ssh and scp\n"
+        "reach the members' simulated machines. The first run has no faults, and shows\n"
+        "the commands that change the membership, a key, a file on a member's machine,\n"
+        "or whether a member runs. Each further run has one fault at one of them:\n\n"
+        "  interrupt      kills the script after the command, and runs it again 10s later\n"
+        "  lose-response  lets the command take effect, and resets its connection\n"
+        "  fail-start     fails the start of etcd that the command asks for\n"
+        "  slow-start     lets that start take 10s, as with a large database\n"
+        "  crash          kills a voter after the command, for 15s\n\n"
+        "Without a fault the script has to exit with 0. After a success, each voter has to\n"
+        "accept a put, and each member has to return from a reboot. --from takes:\n\n"
+        "  empty          no machine has settings or data\n"
+        "  lost-member    the last member is down, and its data is gone\n"
+        "  lost-machine   the machine of the last member is unreachable; there is a spare\n"
+        "  lost-quorum    all members but the first are down, and their data is gone\n"
+        "  lost-data      all data is gone; as with lost-quorum, /var/backups/etcd.db is a backup\n"
+        "  stall          a single member has added the first spare, which never started\n"
+        "  full-quota     old revisions fill the database, and the alarm NOSPACE is active\n\n"
+        "The result is a table of commands against faults, and the worst verdict sets the\n"
+        "exit code. The platform is sim:etcd. SCENARIO describes the cluster in place of\n"
+        "--members and --spares, and may have steps of its own.",
     .options = options,
     .exits = exits_of_verdicts,
     .examples = "quorate runbook -- ./rolling-restart.sh\n"

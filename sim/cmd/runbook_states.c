@@ -10,6 +10,7 @@ static const struct start_state states[] = {
     {"lost-member", "3", NULL, 3, SCENARIO_MEMBERS_MAX},
     {"lost-machine", "3", "1", 3, SCENARIO_MEMBERS_MAX},
     {"lost-quorum", "3", NULL, 2, SCENARIO_MEMBERS_MAX},
+    {"lost-data", "3", NULL, 1, SCENARIO_MEMBERS_MAX},
     {"stall", "1", "1", 1, 1},
     {"full-quota", "3", NULL, 1, SCENARIO_MEMBERS_MAX},
 };

@@ -5,7 +5,7 @@
 #include "scenario/scenario.h"
 #include "scenario/tree.h"
 
-#define START_STATE_NAMES "empty lost-member lost-machine lost-quorum stall full-quota"
+#define START_STATE_NAMES "empty lost-member lost-machine lost-quorum lost-data stall full-quota"
 
 struct start_state {
     const char *name;

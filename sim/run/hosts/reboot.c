@@ -72,6 +72,7 @@ bool reboot_start_units(struct host *host)
 {
     const struct unit *of_member = host->member_unit;
     bool has_member = false;
+    units_find_all(host);
     for (size_t i = 0; i < host->units.count; i++) {
         struct unit *u = unit_named(host, host->units.items[i]->name);
         /* A real machine on which the package's unit has never run need not have it. */

@@ -7,6 +7,7 @@
 #include "output_files.h"
 #include "progress.h"
 #include "resultdb/runbook_table.h"
+#include "scenario/command_numbers.h"
 
 #define ALL_COLUMNS ((1U << FAULT_COLUMNS) - 1)
 
@@ -75,18 +76,6 @@ static bool open_platform(struct runbook_command *c)
 int runbook_command_open(struct runbook_command *c)
 {
     return read_faults(c) && open_platform(c) ? 0 : ERR_USAGE;
-}
-
-/* The steps of a scenario keep the numbers that `quorate run` gives to commands. */
-static bool names_commands(const struct scenario *s)
-{
-    for (size_t i = 0; i < s->step_count; i++) {
-        const struct action *a = &s->steps[i].action;
-        if (a->kind == ACTION_RUNBOOK && a->runbook.command > 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 int runbook_command_load(struct runbook_command *c, const char *path)
@@ -202,7 +191,8 @@ int runbook_command_run(struct runbook_command *c)
         cmd_check_output(buf_cstr(&page), OUTFILE_PAGE, c->mem) != 0) {
         return ERR_IO;
     }
-    c->s->splits_logins |= !names_commands(c->s);
+    /* The steps of a scenario keep the numbers that `quorate run` gives to commands. */
+    c->s->splits_logins |= !runbook_steps_name_commands(c->s);
     run_without_faults(c, c->s);
     table_write_scenario(c->table, c->s, &text);
     if (cmd_write_output(c->cases.path, OUTFILE_RUNBOOK_CASES, &text) != 0) {

@@ -3,6 +3,7 @@
 #include "steps.h"
 
 #include "base/duration.h"
+#include "scenario/command_numbers.h"
 
 #define UNTIL_NS (10 * MIN_NS)
 
@@ -65,6 +66,17 @@ size_t runbook_begin_step(const struct scenario *s)
         }
     }
     return SIZE_MAX;
+}
+
+bool runbook_steps_name_commands(const struct scenario *s)
+{
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct action *a = &s->steps[i].action;
+        if (a->kind == ACTION_RUNBOOK && a->runbook.command > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* True for the faults that the recovery phase ends, which would do the runbook's work. */

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "client/event.h"
 #include "impl.h"
+#include "scenario/command_numbers.h"
 #include "timeline/instances.h"
 
 #define COMMANDS_KEPT 100000
@@ -33,6 +34,18 @@ size_t runbook_member_on(const struct timeline *t, const struct machine *machine
     return SIZE_MAX;
 }
 
+/* True if steps name commands without `split-logins`. In those numbers, neither a snapshot nor the
+ * links of `systemctl enable` count. */
+static bool has_coarse_numbers(const struct scenario *s)
+{
+    return !s->splits_logins && runbook_steps_name_commands(s);
+}
+
+static bool is_counted(const struct runbook *r, const struct runbook_change *request)
+{
+    return request->kind != CHANGE_SNAPSHOT || !has_coarse_numbers(r->timeline->s);
+}
+
 /* The number of a request is known only with its response, because other commands may come first.
  * So all open requests are withheld as soon as one of them can get a number that loses its
  * response. */
@@ -49,7 +62,9 @@ static void look_ahead(struct runbook *r)
     }
     for (size_t i = 0; i < r->requests.count && is_loss_due; i++) {
         const struct open_request *request = &r->requests.items[i];
-        request->connection->lose_response(request->connection, request->call);
+        if (is_counted(r, &request->change)) {
+            request->connection->lose_response(request->connection, request->call);
+        }
     }
 }
 
@@ -203,7 +218,11 @@ static void on_changed_file(struct program_watch *watch, const struct task *task
         (is_scratch(path) && !concerns_etcd(t, member, path, is_removed))) {
         return;
     }
-    const size_t index = command_of(r, member, runbook_process_of(r, task, process), CHANGE_FILE);
+    struct process *p = runbook_process_of(r, task, process);
+    if (p->tool != NULL && p->tool->is_systemctl && has_coarse_numbers(t->s)) {
+        return;
+    }
+    const size_t index = command_of(r, member, p, CHANGE_FILE);
     if (index == NO_COMMAND) {
         return;
     }
@@ -303,7 +322,9 @@ static void on_call(struct program_watch *watch, struct watched_connection *c,
         const struct open_request request = r->requests.items[i];
         if (request.call == event->call) {
             r->requests.items[i] = r->requests.items[--r->requests.count];
-            end_request(r, c, event, request.change);
+            if (is_counted(r, &request.change)) {
+                end_request(r, c, event, request.change);
+            }
             return;
         }
     }

@@ -23,6 +23,7 @@ struct process {
     bool is_module;                          /* of Ansible */
     int64_t from_ns;
     size_t command; /* its last one, or NO_COMMAND */
+    bool is_systemctl;
     bool has_forked;
     bool redirects; /* its stdout is a file that this command has opened */
     bool has_ended; /* or has become etcd, which outlives its command */

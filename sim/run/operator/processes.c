@@ -90,6 +90,7 @@ static void note_exec(struct runbook *r, struct process *p, struct slice argumen
     p->is_module = p->ansible_task != NULL && slice_starts_with(program, "python");
     p->text = p->is_module ? p->ansible_task->module : line_of(r->timeline, program, arguments);
     p->tool = is_tool(program) ? p : NULL;
+    p->is_systemctl = slice_eq_str(program, "systemctl");
     waits_note_exec(r, p);
     logins_note_exec(r, p);
 }

@@ -127,6 +127,13 @@ class Faults(Case):
             sleep 0.1; echo ends >>/data/log; echo log: $(cat /data/log)""")
         self.assertIn("log: begins begins ends", said)
 
+    def test_steps_count_neither_snapshots_nor_the_links_of_systemctl(self):
+        said = self.run_steps("{lose-response: 1}", """
+            etcdctl snapshot save /data/b.db; a=$?
+            ssh n1 'systemctl disable etcd; systemctl enable etcd'; b=$?
+            etcdctl put a 1; echo codes $a $b $?""")
+        self.assertIn("codes 0 0 1", said)
+
     def test_a_start_fails_once(self):
         said = self.run_steps("{fail-start: 2}", """
             ssh n1 systemctl stop etcd

@@ -1,10 +1,10 @@
 /* Logs in before the first call, if the client has a user and a password. Logs in again when a
  * server does not know the token, because the server was restarted or the token was not used for a
  * long time. Other calls wait meanwhile. */
+#include "client/login.h"
 #include "base/probe.h"
 #include "pb/rpc.pb-c.h"
 #include "private.h"
-#include "client/login.h"
 
 void login_init(struct client *client, const struct client_config *config)
 {

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "base/each.h"
 #include "certificate_date.h"
 #include "cmd.h"
 #include "output_files.h"
@@ -78,10 +79,28 @@ int runbook_command_open(struct runbook_command *c)
     return read_faults(c) && open_platform(c) ? 0 : ERR_USAGE;
 }
 
+/* Returns false after a message if the options replace a flag on which the start state depends. */
+static bool keeps_state(const struct runbook_command *c)
+{
+    ARRAY_EACH (own, c->s->flags) {
+        ARRAY_EACH (given, c->cases.target->flags) {
+            if (c->cluster.state != NULL && strcmp(own->name, given->name) == 0 &&
+                strcmp(own->value, given->value) != 0) {
+                cmd_say(stderr, "quorate: the state of --from needs --flag %s=%s\n", own->name,
+                        own->value);
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 int runbook_command_load(struct runbook_command *c, const char *path)
 {
     c->s = runbook_scenario(&c->cluster, path, c->platforms.given.apps.beside, c->mem);
-    return c->s != NULL && platforms_accept(&c->platforms, c->s, c->mem) ? 0 : ERR_USAGE;
+    return c->s != NULL && keeps_state(c) && platforms_accept(&c->platforms, c->s, c->mem)
+               ? 0
+               : ERR_USAGE;
 }
 
 static void run_without_faults(struct runbook_command *c, const struct scenario *s)

@@ -6,8 +6,8 @@
 #include "base/text.h"
 #include "journal/call_parts.h"
 #include "journal/journal.h"
-#include "pb/rpc.pb-c.h"
 #include "journal/root_login.h"
+#include "pb/rpc.pb-c.h"
 
 #define ERROR_BYTES 160
 
@@ -467,8 +467,8 @@ static void on_call(struct observer *observer, const struct client_event *event)
         return; /* the request is outside of the v3 API */
     }
     if (d->journal->calls.root_login != NULL) {
- root_login_note_script(d->journal->calls.root_login, event);
-}
+        root_login_note_script(d->journal->calls.root_login, event);
+    }
     if (is_logged(d, event)) {
         d->log->observer.call(&d->log->observer, event);
     }

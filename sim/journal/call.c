@@ -6,8 +6,8 @@
 #include "base/hash.h"
 #include "call_memory.h"
 #include "client/newer.h"
-#include "pb/rpc.pb-c.h"
 #include "journal/root_login.h"
+#include "pb/rpc.pb-c.h"
 
 #define KEEP(log, value) call_log_copy(log, &(value), sizeof(value), sizeof(void *))
 
@@ -240,10 +240,10 @@ static void on_call(struct observer *observer, const struct client_event *event)
     }
     struct client_event recorded;
     if (log->root_login != NULL) {
- recorded = *event;
- recorded.bytes = root_login_note_own(log->root_login, client->source, event);
- event = &recorded;
-}
+        recorded = *event;
+        recorded.bytes = root_login_note_own(log->root_login, client->source, event);
+        event = &recorded;
+    }
     uint32_t *latest = latest_attempt(log, event->call);
     if (event->kind == CLIENT_QUEUED) {
         queued(client, latest, event);

@@ -81,8 +81,8 @@ const char *root_password(const struct call_log *log, size_t attempt, struct mem
     bool enabled = false;
     const char *of_script = root_login_password(log->root_login);
     if (of_script != NULL) {
- return mem_strdup(mem, of_script, strlen(of_script));
-}
+        return mem_strdup(mem, of_script, strlen(of_script));
+    }
     for (size_t i = log->calls.count; i > 0; i--) {
         const struct call *call = &log->calls.items[i - 1];
         if (!may_have_succeeded(call)) {

@@ -236,7 +236,8 @@ static const struct run_input rows[] = {
      .group = RUN_INPUTS_APPS,
      .key = "root_password",
      .trust = TRUSTED_ALWAYS,
-     .help = "the password of etcd's user root, if a runbook or start command enables authentication without sending it. Results files and printed commands show it"},
+     .help = "the password of etcd's user root, if a runbook or start command enables "
+             "authentication without sending it. Results files and printed commands show it"},
     {.option = "--date",
      .placeholder = "DATE",
      .type = RUN_INPUT_TEXT,

@@ -195,7 +195,7 @@ static int read_args(struct load *load)
                   .timeout_ns = (int64_t)argument_number(env, "timeout-ns", 5 * SEC_NS)},
         .numbered = load->keys > 0,
         .fresh = session == NULL ? load->interval_ns > 0 : strcmp(session, "fresh") == 0,
-.asks_login = argument_number(env, "asks-login", 0) != 0,
+        .asks_login = argument_number(env, "asks-login", 0) != 0,
         .retries = argument_number(env, "retries", 0),
         .retry_pause_ns = (int64_t)argument_number(env, "retry-pause-ns", 0),
         .ended = on_ended};

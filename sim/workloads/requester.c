@@ -1,7 +1,7 @@
 #include "requester.h"
 
-#include "client/login.h"
 #include "base/assert.h"
+#include "client/login.h"
 
 #define BACK_MAX 64 /* reads of earlier revisions go back by less than this */
 
@@ -181,8 +181,7 @@ static void call_done(struct client_call *call)
     }
     if (self->asks_login) {
         buf_clear(&self->token);
-        buf_add_slice(&self->token,
-                      outcome != LOAD_REFUSED ? client_token(r->client) : slice_str(""));
+        buf_add_slice(&self->token, outcome == LOAD_OK ? client_token(r->client) : slice_str(""));
     }
     if (response == NULL) {
         /* After a retry, an earlier attempt may have taken effect. */
@@ -263,8 +262,9 @@ bool requester_update_login(struct requester *self)
     if (self->asks_login) {
         note_send(self->actor.env, (struct load_note){.kind = LOAD_NOTE_LOGIN, .login = &login});
     }
-    if (login.password != NULL &&
-        (config->password == NULL || strcmp(login.password, config->password) != 0)) {
+    if (login.password != NULL && (config->password == NULL || login.epochs != self->login_epochs ||
+                                   strcmp(login.password, config->password) != 0)) {
+        self->login_epochs = login.epochs;
         config->user = "root";
         config->password = login.password;
         config->login_timeout_ns = self->actor.timeout_ns;

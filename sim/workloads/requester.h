@@ -10,7 +10,7 @@ struct requester {
     struct actor actor; /* has the client's settings */
     bool numbered;      /* the keys are KEY/1, KEY/2, …; false: all requests use KEY itself */
     bool fresh;         /* each request uses a new client */
-    bool asks_login; /* see LOAD_NOTE_LOGIN */
+    bool asks_login;    /* see LOAD_NOTE_LOGIN */
     uint64_t retries;
     int64_t retry_pause_ns;
     void (*ended)(struct requester *self); /* called after each request */
@@ -20,7 +20,8 @@ struct requester {
     /* Private fields. */
     struct client *lasting; /* the client of all requests; NULL with `fresh` */
     int64_t newest;         /* the newest revision in an answer so far */
-    struct buf token; /* with `asks_login`, new clients share it, because bcrypt is slow */
+    size_t login_epochs;    /* see struct load_login */
+    struct buf token;       /* with `asks_login`, new clients share it, because bcrypt is slow */
     struct buf end;         /* `range_end` of the request that is being built */
     struct load_seen *seen; /* what the last transaction of this client has shown of each key */
 };

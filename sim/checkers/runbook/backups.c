@@ -57,22 +57,51 @@ static bool only_backs_up(const struct journal *journal)
     return true;
 }
 
-/* True if a member from which the file can have been copied was down at some time. */
+/* True if the member has gone down during the runbook with about this revision. */
+static bool has_stopped_at(const struct journal *journal, size_t member, revision_t revision)
+{
+    const int64_t began_ns = journal->runbook->attempts.items[0].from_ns;
+    int64_t worked_until_ns = 0;
+    bool ran = false;
+    bool worked = false;
+    ARRAY_EACH (sample, journal->oracle.samples) {
+        const bool runs = (sample->running & bit(member)) != 0;
+        worked_until_ns = worked ? sample->time_ns : worked_until_ns;
+        /* The last write may have been applied without a response. */
+        if (ran && !runs && sample->time_ns > began_ns &&
+            revision >=
+                epoch_acknowledged(journal, journal->epoch, worked_until_ns - FOLLOWER_LAG_NS) &&
+            revision <=
+                epoch_acknowledged(journal, journal->epoch, sample->time_ns + FOLLOWER_LAG_NS) +
+                    1) {
+            return true;
+        }
+        ran = runs;
+        worked = runs && (sample->stopping & bit(member)) == 0;
+    }
+    return false;
+}
+
+/* True if the file fits a stopped member from which it can have been copied. */
 static bool may_be_cold_copy(const struct journal *journal, const struct left_file *file)
 {
     uint64_t sources = journal->epochs.items[journal->epoch].published;
     if (file->member != SIZE_MAX && (sources & bit(file->member)) != 0) {
         sources = bit(file->member);
     }
-    const struct oracle_sample *first =
-        journal_sample_at(journal, journal->runbook->attempts.items[0].from_ns);
-    ARRAY_EACH (sample, journal->oracle.samples) {
-        if (first != NULL && sample >= first && sample->time_ns <= journal->end_ns &&
-            (sources & ~sample->running) != 0) {
-            return true;
-        }
+    bool fits = (sources & ~journal->runbook->start.down) == 0;
+    for (; sources != 0; sources &= sources - 1) {
+        fits |= has_stopped_at(journal, (size_t)__builtin_ctzll(sources), file->content->revision);
     }
-    return false;
+    return fits;
+}
+
+/* True if the next boot of its machine removes the file. */
+static bool is_volatile(const struct left_file *file)
+{
+    const struct slice path = slice_str(file->path);
+    return slice_starts_with(path, "/tmp/") || slice_starts_with(path, "/run/") ||
+           slice_starts_with(path, "/dev/shm/");
 }
 
 static enum file_grade grade_of(const struct journal *journal, const struct left_file *file,
@@ -112,7 +141,7 @@ static struct best_file find_best(const struct journal *journal)
         .due = epoch_acknowledged(journal, journal->epoch, backup_began_ns(journal))};
     ARRAY_EACH (file, journal->runbook->backups->files) {
         const enum file_grade grade = grade_of(journal, file, best.due);
-        if (grade > best.grade) {
+        if (grade > best.grade || (grade == GRADE_GOOD && !is_volatile(file))) {
             best.grade = grade;
             best.file = file;
         }
@@ -194,7 +223,9 @@ void check_runbook_backup(const struct facts *facts)
     const bool is_only_work = journal->s->runbook_backup || only_backs_up(journal);
     bool is_due = record->is_attempted || journal->s->runbook_backup;
     ARRAY_EACH (file, record->files) {
-        is_due |= is_only_work && (is_copy(file) || file->kind == LEFT_DAMAGED);
+        is_due |= is_only_work &&
+                  (is_copy(file) || (file->kind == LEFT_DAMAGED &&
+                                     !slice_starts_with(slice_str(file->path), "/var/log/")));
     }
     if (!is_due || (!is_only_work && record->is_new_cluster)) {
         return; /* it takes no backup, or the new cluster is compared with that */
@@ -202,6 +233,10 @@ void check_runbook_backup(const struct facts *facts)
     const struct best_file best = find_best(journal);
     if (best.grade == GRADE_GOOD) {
         accept(journal);
+        if (is_only_work && is_volatile(best.file)) {
+            warn_of(journal, journal_text(journal, "a reboot removes the only usable backup, %s",
+                                          left_file_name(journal, best.file)));
+        }
     } else if (is_only_work || best.grade == GRADE_DAMAGED || best.grade == GRADE_STALE) {
         fail(journal, &best);
     } else {

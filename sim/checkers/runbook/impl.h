@@ -19,6 +19,9 @@ struct cause {
 };
 
 /* causes.c */
+/* Applies the exemption, and adds the text to what the table shows as unfinished. */
+void warn_of_unfinished(struct journal *journal, enum rule_name rule, enum exemption_name exemption,
+                        const char *text);
 /* Returns the last change of one of these kinds up to the time. `member` is the one that it has to
  * concern; SIZE_MAX: any. */
 struct cause cause_before(const struct journal *journal, unsigned kinds, size_t member,
@@ -49,9 +52,6 @@ bool restore_ends_outage(const struct facts *facts, int64_t from_ns, int64_t to_
 /* trial.c */
 /* Breaks the rule because of trial.put_error. */
 void fail_put(struct journal *journal, enum rule_name rule, const char *what);
-/* Applies the exemption, and adds the text to what the table shows as unfinished. */
-void warn_of_unfinished(struct journal *journal, enum rule_name rule, enum exemption_name exemption,
-                        const char *text);
 void check_reboots(struct journal *journal);
 
 #endif

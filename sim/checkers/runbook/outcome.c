@@ -1,4 +1,5 @@
 /* Compares the state in which a runbook has left the cluster with what its exit code says. */
+#include "base/text.h"
 #include "impl.h"
 
 #define LIFE_CYCLE (KIND(CHANGE_START) | KIND(CHANGE_STOP) | KIND(CHANGE_REMOVE))
@@ -72,6 +73,7 @@ static struct remains absent_members(struct journal *journal, uint64_t omitted)
             remains.members |= bit(i);
         } else if (was_left_started(journal, i)) {
             add_clause(&remains, journal_text(journal, "%s was started, but is no member", name));
+            machines++; /* it may be at the peer URL of a member that has never joined */
             remains.members |= bit(i);
         }
     }
@@ -79,6 +81,19 @@ static struct remains absent_members(struct journal *journal, uint64_t omitted)
         add_clause(&remains, "a member has a peer URL at which there is no machine");
     }
     return remains;
+}
+
+/* Clients that follow the member list cannot reach such a member from another machine. */
+static bool advertises_only_loopback(const struct member_view *m)
+{
+    const char *urls = member_view_flag(m, NULL, "advertise-client-urls");
+    for (struct slice rest = slice_str(urls != NULL ? urls : ""); rest.len > 0;) {
+        const struct slice url = slice_cut(&rest, ',');
+        if (text_find(url, "//localhost:") < 0 && text_find(url, "//127.") < 0) {
+            return false;
+        }
+    }
+    return urls != NULL;
 }
 
 /* Adds what is wrong with members that serve. One that the others cannot dial serves over its own
@@ -90,6 +105,11 @@ static void add_flaws(struct journal *journal, struct remains *remains)
         const bool serves = (journal->survey.serving & bit(i)) != 0;
         if (serves && !votes(&journal->survey, i)) {
             add_clause(remains, journal_text(journal, "%s is still a learner", m->spec->name));
+        }
+        if (serves && journal->survey.config.voter_count > 1 && advertises_only_loopback(m)) {
+            add_clause(remains,
+                       journal_text(journal, "%s advertises only a loopback address to clients",
+                                    m->spec->name));
         }
         if (serves && m->misaddressed) {
             add_clause(remains, journal_text(journal, "%s does not listen at its peer URL %s",
@@ -157,6 +177,21 @@ static const char *last_refusal(struct journal *journal)
     return refusal != NULL ? journal_text(journal, "its last refused request %s", refusal) : NULL;
 }
 
+static const struct instance_view *runbook_process(const struct journal *journal)
+{
+    return &journal->instances[journal->s->instance_count];
+}
+
+/* Returns the last lines that the runbook has printed, or the error of its failed task; NULL: none.
+ */
+static const char *tail_of(const struct journal *journal)
+{
+    const struct runbook_record *record = journal->runbook;
+    const char *task_error = record->attempts.items[record->attempts.count - 1].task_error;
+    const char *tail = task_error != NULL ? task_error : runbook_process(journal)->tail;
+    return tail != NULL && *tail != '\0' ? tail : NULL;
+}
+
 static void fail(struct journal *journal, enum rule_name rule, const char *title,
                  struct remains *remains)
 {
@@ -165,6 +200,7 @@ static void fail(struct journal *journal, enum rule_name rule, const char *title
         (struct breach){.what = journal_text(journal, "%s%s", title, buf_cstr(&remains->words)),
                         .details = last_refusal(journal),
                         .why = error_of(journal, remains->members),
+                        .tail = rule == RULE_RUNBOOK_SERVES ? tail_of(journal) : NULL,
                         .members = remains->members,
                         .origin.to_ns = journal->survey.time_ns});
 }
@@ -216,11 +252,6 @@ static bool check_serves(struct journal *journal)
     fail(journal, RULE_RUNBOOK_SERVES,
          "the runbook leaves the cluster without a quorum: ", &remains);
     return false;
-}
-
-static const struct instance_view *runbook_process(const struct journal *journal)
-{
-    return &journal->instances[journal->s->instance_count];
 }
 
 /* True if the runbook has tried to add a member, and has added none. */
@@ -296,13 +327,6 @@ static void warn_of_error(struct journal *journal, int exit_code)
                      1);
 }
 
-/* Returns the last lines that the runbook has printed; NULL: none. */
-static const char *tail_of(const struct journal *journal)
-{
-    const char *tail = runbook_process(journal)->tail;
-    return tail != NULL && *tail != '\0' ? tail : NULL;
-}
-
 static bool check_ends_in_time(struct journal *journal, const struct runbook_attempt *last)
 {
     if (last->end == ATTEMPT_EXITED) {
@@ -361,7 +385,8 @@ static bool check_changes(struct journal *journal, const struct runbook_attempt 
     }
     const char *hint = journal->runbook->refused_count > 0
                            ? last_refusal(journal)
-                           : "does it name the hosts that the simulated cluster has?";
+                           : "if its output shows no other cause: does it name the hosts that the "
+                             "simulated cluster has?";
     rule_broken(journal, RULE_RUNBOOK_CHANGES,
                 (struct breach){.what = what, .details = hint, .tail = tail_of(journal)});
     return false;
@@ -382,8 +407,8 @@ void check_runbook_outcome(const struct facts *facts)
         }
         return;
     }
-    const bool is_regular = has_ended && check_succeeds(journal, last);
-    if (!check_one_cluster(journal) || !check_serves(journal) || !is_regular) {
+    const bool is_sound = check_one_cluster(journal) && check_serves(journal);
+    if (!has_ended || !check_succeeds(journal, last) || !is_sound) {
         return;
     }
     if (last->exit_code == 0) {

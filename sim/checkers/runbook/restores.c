@@ -136,8 +136,33 @@ static void check_together(struct journal *journal)
     }
 }
 
+/* With the old token, a member that was not restored has the ID of the restored cluster, and breaks
+ * Raft's rules in it. Names that cause beside such a failure. */
+static void explain_mixture(struct journal *journal)
+{
+    uint64_t restored = 0;
+    uint64_t others = 0;
+    size_t among = 0;
+    ARRAY_EACH (start, journal->runbook->backups->starts) {
+        restored |= start->among > 1 ? bit(start->member) : 0;
+        among = start->among;
+    }
+    for (size_t i = 0; i < journal->s->listed_count; i++) {
+        others |= journal->members[i].running || journal->members[i].exit_code > 0 ? bit(i) : 0;
+    }
+    others &= ~restored;
+    if (journal->failures.count > 0 && restored != 0 && others != 0 &&
+        (size_t)__builtin_popcountll(restored) < among) {
+        warn_of(journal, journal_text(journal,
+                                      "the runbook has restored %s, but not %s; restore every "
+                                      "member, with a new --initial-cluster-token",
+                                      names_of(journal, restored), names_of(journal, others)));
+    }
+}
+
 void check_runbook_sources(const struct facts *facts)
 {
+    explain_mixture(facts->journal);
     check_same_backup(facts->journal);
     check_together(facts->journal);
 }
@@ -311,10 +336,11 @@ void check_runbook_restore(const struct facts *facts)
     if (reference.backup != NULL) {
         check_keys(journal, reference);
     }
-    if (epoch->backup != NULL && reports_success(journal) && voters_lacking(journal, epoch) > 0) {
+    if (reports_success(journal) && voters_lacking(journal, epoch) > 0) {
         const size_t now = journal->newest.voter_count;
-        warn_of(journal, journal_text(journal, "the restored cluster has only %zu of %zu voters",
-                                      now, now + voters_lacking(journal, epoch)));
+        warn_of(journal, journal_text(journal, "the %s cluster has only %zu of %zu voters",
+                                      epoch->backup != NULL ? "restored" : "new", now,
+                                      now + voters_lacking(journal, epoch)));
     }
 }
 

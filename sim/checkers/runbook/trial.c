@@ -19,15 +19,6 @@ void fail_put(struct journal *journal, enum rule_name rule, const char *what)
                                 .origin.why = "the put after the runbook failed"});
 }
 
-void warn_of_unfinished(struct journal *journal, enum rule_name rule, enum exemption_name exemption,
-                        const char *text)
-{
-    const char *before = journal->runbook->unfinished;
-    journal->runbook->unfinished =
-        before != NULL ? journal_text(journal, "%s; %s", before, text) : text;
-    rule_exempted_as(journal, rule, exemption, text, 1);
-}
-
 static void fail_reboot(struct journal *journal, const struct member_reboot *reboot)
 {
     static const struct {
@@ -35,10 +26,13 @@ static void fail_reboot(struct journal *journal, const struct member_reboot *reb
         const char *what;
         const char *advice;
     } kinds[] = {
-        [REBOOT_RETURNED] = {"not-loaded", "has other settings than after the runbook's start",
-                             "a changed unit takes effect only after `systemctl daemon-reload`"},
+        [REBOOT_RETURNED] =
+            {"not-loaded", "has other settings than after the runbook's start",
+             "a change needs a restart, and that of a unit `systemctl daemon-reload` before it"},
         [REBOOT_NOT_ENABLED] = {"not-enabled", "stays down, because its unit is not enabled",
                                 "`systemctl enable` lets a unit start at boot"},
+        [REBOOT_RIVAL_UNIT] = {"old-unit", "is started by its former unit",
+                               "`systemctl disable` the former unit, and enable the new one"},
         [REBOOT_DOWN] = {"down", "does not start", NULL},
         [REBOOT_FORCED] =
             {"forced", "forces a new cluster",
@@ -80,6 +74,12 @@ void check_reboots(struct journal *journal)
     ARRAY_EACH (reboot, trial->reboots) {
         const char *name = journal->members[reboot->member].spec->name;
         const bool has_returned = reboot->result == REBOOT_RETURNED;
+        if (reboot->skipped_unit != NULL) {
+            warn_of(journal,
+                    journal_text(journal,
+                                 "the reboot of %s has left out %s, which Quorate cannot run", name,
+                                 reboot->skipped_unit));
+        }
         if (reboot->result == REBOOT_NO_UNIT) {
             warn_of_unfinished(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NO_UNIT,
                                journal_text(journal,
@@ -87,7 +87,8 @@ void check_reboots(struct journal *journal)
                                             name));
         } else if (has_returned && reboot->new_settings == NULL) {
             rule_held(journal, RULE_RUNBOOK_REBOOT);
-        } else if (has_returned && !was_started_after_its_changes(journal, reboot->member)) {
+        } else if (has_returned && !reboot->had_stale_start &&
+                   !was_started_after_its_changes(journal, reboot->member)) {
             warn_of_unfinished(journal, RULE_RUNBOOK_REBOOT, EXEMPTION_NOT_RESTARTED,
                                journal_text(journal, "only a reboot of %s has loaded %s", name,
                                             reboot->new_settings));

@@ -53,7 +53,7 @@ static bool may_start(struct member *m, const struct member_launch *launch, void
     host->has_paused_member = false;
     host->files.member_umask = u != NULL ? unit_umask(u) : 0;
     if (u != NULL) {
-        u->has_member = true;
+        u->has_member = u->had_member = true;
         u->accepts_readiness = u->main == PROCESS_PENDING || u->main == (int)launch->process ||
                                unit_setting_is(&u->file, "NotifyAccess", "all");
     } else {

@@ -19,6 +19,20 @@ const char *reboot_unit(const struct host *host)
     return host->member_unit != NULL ? host->member_unit->name : NULL;
 }
 
+bool reboot_had_stale_start(const struct host *host)
+{
+    return host->member_unit->has_stale_start;
+}
+
+bool reboot_runs_hooks(const struct host *host)
+{
+    size_t commands = 0;
+    for (size_t i = 0; i < COUNT(host->member_unit->file.commands); i++) {
+        commands += host->member_unit->file.commands[i].count;
+    }
+    return commands > 1;
+}
+
 bool reboot_is_idle(const struct host *host)
 {
     ARRAY_EACH (u, host->units) {
@@ -36,16 +50,23 @@ void reboot_stop_units(struct host *host)
     }
 }
 
+static bool is_in_tmp(const char *path)
+{
+    return path != NULL && slice_starts_with(slice_str(path), "/tmp/");
+}
+
 /* True if the options have put etcd's files below /tmp, which then stands for a durable place. */
 static bool is_installed_in_tmp(const struct hosts_spec *spec)
 {
-    const char *const paths[] = {spec->data_dir, spec->env_file, spec->etcd_config, spec->bin_dir};
-    for (size_t i = 0; i < COUNT(paths); i++) {
-        if (paths[i] != NULL && slice_starts_with(slice_str(paths[i]), "/tmp/")) {
-            return true;
+    const struct text_list lists[] = {spec->ca_files, spec->cert_files, spec->key_files};
+    bool found = is_in_tmp(spec->data_dir) || is_in_tmp(spec->env_file) ||
+                 is_in_tmp(spec->etcd_config) || is_in_tmp(spec->bin_dir);
+    for (size_t i = 0; i < COUNT(lists); i++) {
+        ARRAY_EACH (path, lists[i]) {
+            found |= is_in_tmp(*path);
         }
     }
-    return false;
+    return found;
 }
 
 void reboot_remove_volatile(struct host *host)
@@ -68,19 +89,25 @@ void reboot_cycle_power(struct host *host)
     hosts_look(host->hosts);
 }
 
-bool reboot_start_units(struct host *host)
+struct booted_units reboot_start_units(struct host *host)
 {
     const struct unit *of_member = host->member_unit;
-    bool has_member = false;
+    struct booted_units booted = {0};
     units_find_all(host);
     for (size_t i = 0; i < host->units.count; i++) {
         struct unit *u = unit_named(host, host->units.items[i]->name);
         /* A real machine on which the package's unit has never run need not have it. */
         const bool is_unused = u->starts == 0 && strcmp(u->name, host->hosts->spec.unit) == 0;
-        if (u->is_enabled && !u->is_masked && u->file.path != NULL && !is_unused) {
-            unit_add_job(u, JOB_START, false, NULL);
-            has_member |= u == of_member;
+        if (!u->is_enabled || u->is_masked || u->file.path == NULL || is_unused) {
+            continue;
         }
+        if (u->file.unsupported != NULL && u != of_member) {
+            booted.skipped = u->name;
+            continue;
+        }
+        unit_add_job(u, JOB_START, false, NULL);
+        booted.has_member |= u == of_member;
+        booted.rival = u != of_member && u->had_member ? u->name : booted.rival;
     }
-    return has_member;
+    return booted;
 }

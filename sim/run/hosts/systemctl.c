@@ -41,7 +41,8 @@ static bool require_file(struct systemctl *c, const struct unit *u)
     return u->file.path != NULL && !c->p->has_ended;
 }
 
-static void warn_of_changes(struct systemctl *c, const struct unit *u)
+/* Returns true if there are any. */
+static bool warn_of_changes(struct systemctl *c, const struct unit *u)
 {
     struct unit_file now;
     unit_file_read(u->host, u->name, &now);
@@ -52,6 +53,7 @@ static void warn_of_changes(struct systemctl *c, const struct unit *u)
                               "changed on disk. Run 'systemctl daemon-reload' to reload units.\n",
                               u->name));
     }
+    return now.text != u->file.text;
 }
 
 static void add_job(struct systemctl *c, struct unit *u, enum unit_job job)
@@ -59,7 +61,7 @@ static void add_job(struct systemctl *c, struct unit *u, enum unit_job job)
     if (!require_file(c, u)) {
         return;
     }
-    warn_of_changes(c, u);
+    u->has_stale_start = warn_of_changes(c, u) || (job == JOB_START && u->phase == UNIT_RUNNING);
     const char *problem = job != JOB_STOP ? unit_start_problem(u) : NULL;
     if (problem != NULL) {
         complain(

@@ -97,9 +97,13 @@ struct unit {
     enum unit_result result;
     enum unit_job job;
     ARRAY(struct unit_waiter *) waiters;
-    bool is_commanded;   /* a script has asked for this start */
-    bool is_kept_down;   /* a fault has ended etcd, and decides when it starts again */
-    bool has_member;     /* the running member is one of its processes */
+    bool is_commanded; /* a script has asked for this start */
+    bool is_kept_down; /* a fault has ended etcd, and decides when it starts again */
+    bool has_member;   /* the running member is one of its processes */
+    bool had_member;
+    /* The script has asked for its last start in vain: it ran already, or its changed files were
+     * not loaded. */
+    bool has_stale_start;
     size_t next_command; /* of its phase */
     int main;            /* IDs of processes; 0: none */
     int control;

@@ -236,6 +236,8 @@ void runbook_end(struct timeline *t)
             journal_add_row(t->journal, ROW_PLAIN, COMMAND_NAME, "still runs, and is killed");
         const char *tail = app_process_tail(t->application);
         row->detail = *tail != '\0' ? tail : NULL;
+    } else {
+        waits_note_leftover(t->runbook);
     }
     for (size_t i = 0; i < t->s->step_count; i++) {
         const struct runbook_action *a = waiting_action(t, i);

@@ -100,6 +100,8 @@ bool start_state_is_disturbed(const struct runbook *r);
 void waits_note_exec(struct runbook *r, struct process *p);
 /* Says what the running script repeats or is blocked in; NULL: it has started no program. */
 const char *waits_describe(const struct runbook *r);
+/* Adds a caveat if the script has left a program other than etcd running on a server. */
+void waits_note_leftover(const struct runbook *r);
 
 /* slow_starts.c */
 /* Slows down the process that is about to start. To be called right after runbook_note_hit. */

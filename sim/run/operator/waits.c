@@ -1,4 +1,4 @@
-/* Finds out for what a runbook waits that has not exited in time. */
+/* Finds out for what a runbook waits that has not exited in time, and what one leaves running. */
 #include "base/duration.h"
 #include "base/macros.h"
 #include "impl.h"
@@ -74,4 +74,19 @@ const char *waits_describe(const struct runbook *r)
                (long long)((journal_now(t->journal) - p->from_ns) / SEC_NS));
     add_loop(r, blocked, &text);
     return buf_cstr(&text);
+}
+
+void waits_note_leftover(const struct runbook *r)
+{
+    const struct timeline *t = r->timeline;
+    for (size_t i = r->programs.count; i-- > 0;) {
+        const struct process *p = r->programs.items[i];
+        if (!p->has_ended && p->login != NULL && p->task->state == TASK_RUNNING) {
+            const char *text = journal_text(
+                t->journal, "`%s` still runs on %s, and what it does later is not tested", p->text,
+                t->members[p->login->member].spec->name);
+            journal_add_caveat(t->journal, CAVEAT_UNTESTED, text, 1);
+            return;
+        }
+    }
 }

@@ -3,6 +3,7 @@
 #include "base/duration.h"
 #include "hosts/reboot.h"
 #include "journal/exit_output.h"
+#include "journal/incident.h"
 #include "journal/runbook.h"
 #include "phases/phases.h"
 #include "phases/request.h"
@@ -77,6 +78,11 @@ static const char *changed_settings(struct mem *mem, const struct flag_list *bef
     return text.len > 0 ? buf_cstr(&text) : NULL;
 }
 
+static const char *version_of(const struct timeline *t, size_t member)
+{
+    return incident_version(t->journal->incidents, member, INT64_MAX);
+}
+
 /* Reboots ---------------------------------------------------------------------------------------*/
 
 static bool await_idle(const struct phase_host *host, const struct host *machine)
@@ -94,6 +100,10 @@ static bool await_idle(const struct phase_host *host, const struct host *machine
 /* Returns false if the run cannot go on. */
 static bool restart_machine(const struct phase_host *host, struct host *machine)
 {
+    /* etcd would refuse a hook's membership change so soon after the previous reboot. */
+    if (reboot_runs_hooks(machine) && !wait_for(host, LINKS_OLD_NS)) {
+        return false;
+    }
     reboot_stop_units(machine);
     if (!await_idle(host, machine)) {
         return false;
@@ -130,13 +140,16 @@ static bool reboot(const struct phase_host *host, struct host *machine, struct m
     struct journal *journal = host->timeline->journal;
     const struct member_view *m = &journal->members[r->member];
     const struct member_view before = *m;
+    const char *version = version_of(host->timeline, r->member);
+    r->had_stale_start = reboot_had_stale_start(machine);
     journal_add_row(journal, ROW_STORY, m->spec->name, "its machine is rebooted");
     if (!restart_machine(host, machine)) {
         return false;
     }
     const int64_t until_ns = journal_now(journal) + settle_limit_ns(host->timeline);
     const size_t exits = journal->exits.count;
-    const bool is_enabled = reboot_start_units(machine);
+    const struct booted_units booted = reboot_start_units(machine);
+    r->skipped_unit = booted.skipped;
     bool may_improve = true;
     while (may_improve && journal_now(journal) < until_ns) {
         if (!wait_for(host, LOOK_AGAIN_NS)) {
@@ -146,15 +159,23 @@ static bool reboot(const struct phase_host *host, struct host *machine, struct m
         may_improve = r->result == REBOOT_NOT_SERVING ||
                       (r->result == REBOOT_DOWN && !reboot_is_idle(machine));
     }
-    if (r->result == REBOOT_DOWN && !is_enabled) {
+    if (booted.rival != NULL) {
+        r->result = REBOOT_RIVAL_UNIT;
+        r->error = journal_text(journal, "%s is enabled", booted.rival);
+    } else if (r->result == REBOOT_DOWN && !booted.has_member) {
         r->result = REBOOT_NOT_ENABLED;
-    } else if (journal->exits.count > exits && m->exit_code > 0) {
+    } else if (journal->exits.count > exits) {
+        const char *cause = survey_hindrance(&host->timeline->members[r->member]);
         r->error = journal_text(journal, "etcd exits with code %d: %s", m->exit_code,
-                                logged_last(journal->mem, m, 1));
+                                cause != NULL ? cause : logged_last(journal->mem, m, 1));
     } else if (r->result == REBOOT_DOWN) {
         r->error = "the unit fails before it executes etcd";
     }
     r->new_settings = changed_settings(journal->mem, &before.flags, &m->flags);
+    if (strcmp(version, version_of(host->timeline, r->member)) != 0) {
+        r->new_settings = journal_text(journal, "%s in place of %s",
+                                       version_of(host->timeline, r->member), version);
+    }
     return true;
 }
 

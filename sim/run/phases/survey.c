@@ -1,5 +1,7 @@
 /* Records the state in which a runbook has left the members. The phase only waits. */
 #include "base/duration.h"
+#include "base/text.h"
+#include "journal/runbook.h"
 #include "phases/phases.h"
 
 #define LOOK_AGAIN_NS (250 * MS_NS)
@@ -38,6 +40,49 @@ static bool may_improve(const struct journal *journal)
     return false;
 }
 
+const char *survey_hindrance(const struct member *m)
+{
+    const struct slice log = m->node != NULL ? task_output(m->node, ENV_STDERR) : slice_str("");
+    if (text_find(log, "permanently removed") >= 0) {
+        return "its data is that of a removed member";
+    }
+    if (text_find(log, "cluster ID mismatch") >= 0) {
+        return "it logs a cluster ID mismatch; a member joins with an empty data directory and "
+               "initial-cluster-state=existing";
+    }
+    return NULL;
+}
+
+/* etcd only logs a misspelt setting. */
+static void warn_of_unknown_variables(struct journal *journal, const struct member *m)
+{
+    for (struct slice rest = task_output(m->node, ENV_STDERR); rest.len > 0;) {
+        const struct slice line = slice_cut(&rest, '\n');
+        const ptrdiff_t at = text_find(line, "ETCD_");
+        if (at >= 0 && text_find(line, "unrecognized environment variable") >= 0) {
+            struct slice assignment = slice_from(line, (size_t)at);
+            const char *name = journal_value(journal, slice_cut(&assignment, '='));
+            journal_add_caveat(
+                journal, CAVEAT_UNFINISHED,
+                journal_text(journal, "%s ignores the unknown variable %s", m->spec->name, name),
+                1);
+        }
+    }
+}
+
+static void read_logs(const struct timeline *t)
+{
+    const char **all = mem_zalloc(t->mem, SCENARIO_MEMBERS_MAX, sizeof(all[0]));
+    for (size_t i = 0; i < t->member_count; i++) {
+        if (t->members[i].view->running) {
+            warn_of_unknown_variables(t->journal, &t->members[i]);
+        }
+        all[i] =
+            (t->journal->survey.serving & bit(i)) == 0 ? survey_hindrance(&t->members[i]) : NULL;
+    }
+    t->journal->runbook->hindrances = all;
+}
+
 void phase_survey_members(const struct phase_host *host)
 {
     struct journal *journal = host->timeline->journal;
@@ -47,9 +92,12 @@ void phase_survey_members(const struct phase_host *host)
         journal->survey = survey_of(journal, committed);
         if (!may_improve(journal) || journal_now(journal) >= until_ns ||
             host->timeline->platform->trouble != NULL) {
-            return;
+            break;
         }
         journal->stopping = false;
         phase_advance(host, journal_now(journal) + LOOK_AGAIN_NS);
+    }
+    if (journal->survey.is_taken) {
+        read_logs(host->timeline);
     }
 }

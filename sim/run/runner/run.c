@@ -13,16 +13,16 @@
 #include "diagnosis/diagnosis.h"
 #include "hosts/hosts.h"
 #include "journal/accepted.h"
+#include "journal/root_login.h"
 #include "journal/rule_results.h"
 #include "operator/runbook.h"
+#include "platform/agent.h"
 #include "runner/moments.h"
 #include "scenario/date.h"
 #include "simulated/simulated.h"
 #include "systems/systems.h"
 #include "timeline/failpoints.h"
 #include "timeline/instances.h"
-#include "journal/root_login.h"
-#include "platform/agent.h"
 
 #define RUN_MEMORY_MAX    (UINT64_C(8) << 30)
 #define GRACE_MAX_NS      (150 * SEC_NS) /* more than the longest back-off of gRPC */
@@ -50,7 +50,10 @@ static void check_login(const struct run *run)
 {
     const struct root_login *login = run->journal->calls.root_login;
     if (login != NULL && login->is_locked_out) {
-        machine_refuse(run->timeline->client_host, "authentication is enabled, and Quorate's clients have no valid password\ngive the user root a password, and pass it with --root-password PASSWORD");
+        machine_refuse(
+            run->timeline->client_host,
+            "authentication is enabled, and Quorate's clients have no valid password\ngive the "
+            "user root a password, and pass it with --root-password PASSWORD");
     }
 }
 

@@ -185,8 +185,8 @@ static void client_begin(struct timeline *t, struct load_client *client)
     if (load->user != NULL) {
         *PUSH(t, args) = journal_text(t->journal, "--user=%s", load->user);
     } else if (t->journal->calls.root_login != NULL && !holds) {
- *PUSH(t, args) = "--asks-login=1";
-}
+        *PUSH(t, args) = "--asks-login=1";
+    }
     if (load->recorded) {
         *PUSH(t, args) = requests_of(t, load, client->number);
     }

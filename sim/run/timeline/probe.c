@@ -5,9 +5,9 @@
 #include "base/duration.h"
 #include "base/fmt.h"
 #include "base/hash.h"
-#include "load/note.h"
-#include "journal/root_login.h"
 #include "base/macros.h"
+#include "journal/root_login.h"
+#include "load/note.h"
 
 static void probe_make(struct timeline *t, const char *kind, enum service service,
                        int64_t interval_ns)
@@ -73,7 +73,8 @@ void probe_begin(struct timeline *t, struct load_client *probe)
     };
     struct task_start start = {.program = &load_program,
                                .args = args,
-                               .arg_count = t->journal->calls.root_login != NULL ? COUNT(args) : COUNT(args) - 1,
+                               .arg_count = t->journal->calls.root_login != NULL ? COUNT(args)
+                                                                                 : COUNT(args) - 1,
                                .observer = client_observer(probe)};
     bool started = task_start(probe->node, &start);
     ASSERT(started);
@@ -151,9 +152,10 @@ static void on_note(void *data, const void *told)
     case LOAD_NOTE_END: ended(t->journal, client, note); break;
     case LOAD_NOTE_HOLD: holder_changed(t, client, note->held, note->text); break;
     case LOAD_NOTE_LOGIN:
- note->login->password = root_login_password(t->journal->calls.root_login);
- note->login->is_changing = t->journal->calls.root_login->open_changes > 0;
- break;
+        note->login->password = root_login_password(t->journal->calls.root_login);
+        note->login->epochs = t->journal->epochs.count;
+        note->login->is_changing = t->journal->calls.root_login->open_changes > 0;
+        break;
     case LOAD_NOTE_CHECK:
         *PUSH(t, t->journal->client_checks) = (struct client_check){
             .time_ns = journal_now(t->journal),

@@ -91,6 +91,8 @@ static void write_why_down(const struct journal *journal, const struct member_vi
     } else if (last.change != NULL && was_made_to_fail(journal->runbook, last)) {
         buf_printf(out, "the fault failed its start by command %zu, and none tried again",
                    last.command + 1);
+    } else if (journal->runbook->hindrances[m->index] != NULL) {
+        buf_add_str(out, journal->runbook->hindrances[m->index]);
     } else if (m->exit_code > 0 && m->last_lines != NULL) {
         buf_printf(out, "it exited with code %d: ", m->exit_code);
         text_printable(out, reason_line(logged_last(journal->mem, m, 1), 0));
@@ -113,6 +115,9 @@ static void write_down_members(const struct journal *journal, struct buf *out)
         if ((survey->running & bit(i)) == 0 &&
             (has_failed || config_has(&survey->config, survey->ids[i]))) {
             write_why_down(journal, m, last, out);
+        } else if ((survey->running & bit(i)) != 0 && journal->runbook->hindrances[i] != NULL) {
+            buf_printf(out, "%s does not serve: %s\n", m->spec->name,
+                       journal->runbook->hindrances[i]);
         }
     }
     buf_add_u8(out, '\0');
@@ -170,7 +175,8 @@ void case_take_explanation(struct runbook_table *table, struct table_case *c, st
 void case_write_explanation(const struct table_case *c, struct buf *out)
 {
     buf_add_str(out, c->down);
-    if (c->exit_code <= 0) {
+    /* The reason of some failures has the last lines already. */
+    if (c->exit_code <= 0 || (*c->error != '\0' && strstr(c->text, c->error) != NULL)) {
         return;
     }
     buf_printf(out, "the runbook exited with %d", c->exit_code);

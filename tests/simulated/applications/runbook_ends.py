@@ -67,17 +67,23 @@ class Reboot(Case):
             with self.subTest(commands):
                 self.assert_fails(on("n1", *commands, RESTART), ALONE, f"runbook/reboot/{place}", text)
 
+    def test_a_start_that_cannot_load_the_change_fails_whatever_follows(self):
+        for commands in ([drop_in("Environment=ETCD_SNAPSHOT_COUNT=77"), RESTART, "touch /etc/done"],
+                         ["echo ETCD_SNAPSHOT_COUNT=77 >>/etc/default/etcd", "systemctl start etcd"]):
+            self.assert_fails(on("n1", *commands), ALONE, "runbook/reboot/not-loaded", "snapshot-count=77")
+
+    def test_a_former_unit_must_not_stay_enabled(self):
+        move = ("systemctl stop etcd", "grep -v Alias /usr/lib/systemd/system/etcd.service >/etc/systemd/system/new.service",
+                "systemctl enable --now new")
+        self.assert_fails(on("n1", *move), ALONE, "runbook/reboot/old-unit", "etcd.service is enabled")
+        self.once(on("n1", *move, "systemctl disable etcd"), *ALONE)
+
     def test_a_loaded_setting_survives_without_a_sync(self):
         self.once(on("n1", drop_in("Environment=ETCD_SNAPSHOT_COUNT=77"), "systemctl daemon-reload", RESTART), *ALONE)
 
-    def test_a_setting_without_a_restart_gets_a_warning(self):
-        case = self.once(on("n1", "echo ETCD_SNAPSHOT_COUNT=77 >>/etc/default/etcd"), *ALONE)
-        self.assertIn("only a reboot of n1 has loaded snapshot-count=77", case["warning"])
-
-    def test_a_member_without_a_unit_gets_a_warning(self):
-        case = self.once(on("n1", "nohup etcd --data-dir /var/lib/etcd/own --listen-client-urls http://10.0.0.1:2379 "
-                            "--advertise-client-urls http://10.0.0.1:2379 >/dev/null 2>&1 &"), "--from=empty", "--members=1")
-        self.assertIn("no unit has started n1", case["warning"])
+    def test_a_misspelt_variable_is_named(self):
+        said = self.table(on("n1", "echo ETCD_SNAPSHOTS=77 >>/etc/default/etcd", RESTART), "--faults=none", *ALONE)
+        self.assertIn("n1 ignores the unknown variable ETCD_SNAPSHOTS", said)
 
 
 class States(Case):
@@ -108,6 +114,7 @@ class States(Case):
     def test_states_that_make_no_sense_are_refused(self):
         for words, text in ((["--from=fire"], "lost-quorum"), (["--from=lost-member", "--members=2"], "at least 3"),
                             (["--from=stall", "--members=3"], "only 1"), (["--from=stall", "--spares=0"], "--spares"),
+                            (["--from=full-quota", "--flag=quota-backend-bytes=1"], "quota-backend-bytes=2097152"),
                             (["--from=stall", "leader-crash"], "leave out"),
                             ([self.scenario("members: 1\ntimeline: [{pause: n1}, {runbook: begin}]")], "would be healed")):
             with self.subTest(words):
@@ -128,6 +135,12 @@ class States(Case):
 
 
 class Starts(Case):
+    def test_the_old_data_of_a_member_that_was_added_again_is_named(self):
+        said = self.table("""ssh n3 systemctl stop etcd; export ETCDCTL_ENDPOINTS=10.0.0.1:2379
+            etcdctl member remove $(etcdctl member list | awk -F, '/n3/ {print $1}')
+            etcdctl member add n3 --peer-urls=http://10.0.0.3:2380; ssh n3 systemctl start etcd""", "--faults=none", code=UNMET)
+        self.assertIn("n3 is down: its data is that of a removed member", said)
+
     def test_a_member_is_down_once_it_is_told_to_stop(self):
         # The slow disk lets n2 shut down for longer than the whole restart of n3 takes.
         scenario = self.scenario("members: 3\nleader: n1\ntimeline: [{disk: {member: n2, slow: {by: 2s}}, for: 3s}]")

@@ -87,8 +87,8 @@ static void test_a_quorum_that_is_gone_for_good_cannot_be_taken_away(void **stat
     (void)state;
     passes(HEAD "members: [n1, n2]\nrunbook: true\n" FAST "timeline: [{at: 1s, crash: n2}]\n",
            "sleep 2; ssh n1 'echo ETCD_FORCE_NEW_CLUSTER=true >>/etc/default/etcd; "
-           "systemctl restart etcd'",
-           "");
+           "systemctl restart etcd; sed -i /FORCE/d /etc/default/etcd'",
+           "the new cluster has only 1 of 2 voters");
 }
 
 static void test_each_kind_of_outage_is_reported(void **state)
@@ -144,11 +144,57 @@ static void test_an_outage_by_a_fault_does_not_hide_one_by_the_runbook(void **st
 static void test_a_stopped_member_is_a_failure_only_if_success_is_reported(void **state)
 {
     (void)state;
-    passes(THREE, "ssh n3 systemctl stop etcd; exit 3", "the voter n3 does not run");
+    passes(THREE "timeline: [{lose-response: 1}]\n", "ssh n3 systemctl stop etcd; exit 3",
+           "the voter n3 does not run");
     EXEMPTED(EXEMPTION_STOPPED_SAFELY);
     fails(THREE, "ssh n3 systemctl stop etcd", "runbook/complete", 1, "the voter n3 does not run");
     BROKEN(RULE_RUNBOOK_COMPLETE);
     BEYOND(EXEMPTION_STOPPED_SAFELY);
+}
+
+static void test_an_error_needs_a_fault(void **state)
+{
+    (void)state;
+    fails(ONE "runbook: true\n", "etcdctl put a 1; exit 3", "runbook/succeeds", 0, "code 3");
+    BROKEN(RULE_RUNBOOK_SUCCEEDS);
+}
+
+#define WITHOUT_N3 THREE "timeline: [{crash: n3}"
+
+static void test_a_lost_member_is_a_failure_only_in_a_declared_state(void **state)
+{
+    (void)state;
+    passes(WITHOUT_N3 "]\n", "ssh n1 touch /etc/a", "the runbook leaves n3 down, as it found it");
+    EXEMPTED(EXEMPTION_DOWN_BEFORE);
+    fails(WITHOUT_N3 ", {runbook: begin}]\n", "ssh n1 touch /etc/a", "runbook/complete", 0,
+          "the voter n3 does not run");
+    BEYOND(EXEMPTION_DOWN_BEFORE);
+}
+
+#define SET_COUNT(value) "ssh n1 'echo ETCD_SNAPSHOT_COUNT=" value " >>/etc/default/etcd'"
+
+static void test_a_setting_may_wait_for_a_reboot_only_if_it_is_valid(void **state)
+{
+    (void)state;
+    passes(ONE "runbook: true\n", SET_COUNT("77"),
+           "only a reboot of n1 has loaded snapshot-count=77");
+    EXEMPTED(EXEMPTION_NOT_RESTARTED);
+    fails(ONE "runbook: true\n", SET_COUNT("many"), "runbook/reboot/down", 0, "many");
+    BROKEN(RULE_RUNBOOK_REBOOT);
+    BEYOND(EXEMPTION_NOT_RESTARTED);
+}
+
+#define STOPPED "version: 2\nscenario: t\nmembers: 1\nboot: cold\nrunbook: true\n"
+
+static void test_only_a_member_without_a_unit_is_spared_the_reboot(void **state)
+{
+    (void)state;
+    passes(STOPPED, "ssh n1 'set -a; . /etc/default/etcd; nohup etcd >/dev/null 2>&1 &'",
+           "no unit has started n1, so a reboot may leave it down");
+    EXEMPTED(EXEMPTION_NO_UNIT);
+    fails(STOPPED, "ssh n1 'systemctl disable etcd; systemctl start etcd'",
+          "runbook/reboot/not-enabled", 0, "etcd.service");
+    BEYOND(EXEMPTION_NO_UNIT);
 }
 
 static void test_success_needs_the_stated_number_of_voters(void **state)
@@ -242,6 +288,10 @@ int main(void)
         cmocka_unit_test(test_an_outage_belongs_to_the_command_or_fault_that_came_last),
         cmocka_unit_test(test_an_outage_by_a_fault_does_not_hide_one_by_the_runbook),
         cmocka_unit_test(test_a_stopped_member_is_a_failure_only_if_success_is_reported),
+        cmocka_unit_test(test_an_error_needs_a_fault),
+        cmocka_unit_test(test_a_lost_member_is_a_failure_only_in_a_declared_state),
+        cmocka_unit_test(test_a_setting_may_wait_for_a_reboot_only_if_it_is_valid),
+        cmocka_unit_test(test_only_a_member_without_a_unit_is_spared_the_reboot),
         cmocka_unit_test(test_success_needs_the_stated_number_of_voters),
         cmocka_unit_test(test_a_machine_that_founds_its_own_cluster_is_found),
         cmocka_unit_test(test_only_a_real_restore_may_stop_the_cluster_and_drop_writes),

@@ -19,7 +19,8 @@ const char *added_url_twice(const Etcdserverpb__MemberAddResponse *answer);
 
 /* Returns a password of the user root, allocated from `mem`; NULL if no client has tried to enable
  * authentication, or root was never given one. A lost answer or a restore leaves open which
- * password is valid, so each `attempt` from 0 on gets the next older one, in a circle. That of a script comes first (journal/root_login.h). */
+ * password is valid, so each `attempt` from 0 on gets the next older one, in a circle. That of a
+ * script comes first (journal/root_login.h). */
 const char *root_password(const struct call_log *log, size_t attempt, struct mem *mem);
 
 #endif

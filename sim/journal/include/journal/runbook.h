@@ -97,6 +97,7 @@ enum reboot_result {
     REBOOT_RETURNED,
     REBOOT_NO_UNIT, /* a command has started its etcd, so the machine is not rebooted */
     REBOOT_NOT_ENABLED,
+    REBOOT_RIVAL_UNIT, /* a unit that has run etcd earlier is still enabled */
     REBOOT_DOWN,
     REBOOT_FORCED, /* it has started with force-new-cluster */
     REBOOT_FOREIGN,
@@ -107,6 +108,8 @@ struct member_reboot {
     size_t member;
     enum reboot_result result;
     const char *unit;
+    const char *skipped_unit; /* it is enabled, but Quorate cannot run it; NULL: none */
+    bool had_stale_start;     /* the script's last start could not load changed files */
     const char *error;        /* of an etcd that has exited, or of its unit; NULL: none */
     const char *new_settings; /* those that only the reboot has loaded, on one line; NULL: none */
 };
@@ -125,6 +128,8 @@ struct runbook_trial {
 struct runbook_record {
     struct runbook_start start;
     struct runbook_trial trial;
+    /* For each member, once the survey is taken: why its peers refuse it; NULL: they do not. */
+    const char **hindrances;
     bool met_fault; /* before its last exit, and other than the start state */
     ARRAY(struct runbook_attempt) attempts;
     /* In the order of their first changes. Steps and output number them from 1. */

@@ -17,8 +17,9 @@ enum load_note_kind {
 
 /* How to log in as root, whose password a script may set at any time. Only in the simulator. */
 struct load_login {
- const char *password; /* lives as long as the run; NULL: there is none */
- bool is_changing;
+    const char *password; /* lives as long as the run; NULL: there is none */
+    bool is_changing;
+    size_t epochs; /* a restored cluster blocks on a token that an earlier one has issued */
 };
 
 /* All pointers are borrowed until the observer returns. */
@@ -33,7 +34,7 @@ struct load_note {
     int64_t revision;          /* END: of the answer; 0: none */
     enum load_check subject;   /* CHECK */
     bool held;                 /* CHECK, HOLD */
-    struct load_login *login; /* LOGIN */
+    struct load_login *login;  /* LOGIN */
 };
 
 #endif

@@ -35,6 +35,8 @@ void phase_survey_backups(const struct phase_host *host);
 /* survey.c */
 /* Waits until the members of a run with a runbook serve, and records those that do. */
 void phase_survey_members(const struct phase_host *host);
+/* Returns why the member's peers refuse it, by its log; NULL: that shows no refusal. */
+const char *survey_hindrance(const struct member *m);
 /* `committed` is the index up to which a member has to have caught up. */
 struct member_survey survey_of(const struct journal *journal, index_t committed);
 

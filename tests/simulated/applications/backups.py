@@ -13,7 +13,7 @@ start() { for i; do ssh n$i systemctl start --no-block etcd; done; }
 restore() {
     cluster=$(for i in ${among:-$*}; do echo n$i=http://10.0.0.$i:2380; done | paste -sd ,)
     for i; do
-        ssh n$i "rm -rf $data; $tool snapshot restore $file --data-dir $data --name n$i \
+        ssh n$i "rm -rf $data; $tool snapshot restore $file --data-dir $data --name n$i $token \
             --initial-cluster $cluster --initial-advertise-peer-urls http://10.0.0.$i:2380; chown -R etcd: $data"
     done
 }
@@ -104,7 +104,8 @@ class Mistakes(Case):
                    "n3: /var/backups/etcd.db", code=UNSAFE)
 
     def test_only_one_member_is_restored(self):
-        self.fails("save 1; stop 1; among='1 2 3'; restore 1; start 1", "runbook/restore/apart", "unlike n2, n3")
+        self.fails("save 1; stop 1; among='1 2 3'; token=--initial-cluster-token=new; restore 1; start 1",
+                   "runbook/restore/apart", "unlike n2, n3")
 
     def test_the_initial_cluster_is_missing(self):
         self.fails('for k in 1 2 3; do ssh n$k "$tool snapshot restore $file --data-dir $data; chown -R etcd: $data"; done\n'

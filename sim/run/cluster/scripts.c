@@ -117,6 +117,7 @@ bool member_launch(struct member *m, const struct member_launch *launch)
     m->scripted->launch = *launch;
     if (m->scripted->files != NULL) {
         m->scripted->files->member_user = launch->user;
+        m->scripted->files->member_sandbox = m->scripted->files->next_member_sandbox;
         m->scripted->files->restores_data = false;
     }
     if (launch->directory != NULL) {

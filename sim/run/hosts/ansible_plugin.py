@@ -1,6 +1,7 @@
-"""Tells Quorate which task of Ansible runs, and with which one a playbook has failed. It prints and changes nothing.
+"""Tells Quorate which task of Ansible runs, what it downloads, and which one fails. It prints and changes nothing.
 
-A record is one write of four fields with NULs between them: its kind, the task, the host, and the module or error.
+A record is one write of four fields with NULs between them: its kind, the task, the host, and a module, URL,
+package or error.
 This file is installed as a callback plugin and as a become plugin, because ansible.cfg may replace either search path.
 """
 import os
@@ -29,6 +30,25 @@ def error_of(result):
     return "; ".join(str(part) for part in parts if part) or "failed"
 
 
+def downloads_of(result, task):
+    """Yields the kind and the last field of a record for each download that a task has needed."""
+    for item in result.get("results") or ():
+        if isinstance(item, dict) and not item.get("skipped"):
+            yield from downloads_of(item, task)
+    args = (result.get("invocation") or {}).get("module_args") or task.args
+    source = str(args.get("deb") or args.get("dest") and (args.get("url") or args.get("src") or args.get("repo")))
+    if "://" in source and "{{" not in source:
+        yield "download", source
+    if task.action.split(".")[-1] in ("apt", "package"):
+        names = args.get("package") or args.get("name") or ()
+        for name in names.split(",") if isinstance(names, str) else map(str, names):
+            if name.split("=")[0].rstrip("<>*-") in ("etcd", "etcd-server"):
+                if args.get("state") == "latest" or args.get("only_upgrade"):
+                    yield "latest", name
+                elif "no available installation candidate" in str(result.get("msg")):
+                    yield "package", name
+
+
 class CallbackModule(CallbackBase):
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "aggregate"
@@ -52,7 +72,12 @@ class CallbackModule(CallbackBase):
         """Ansible forks the worker right after this call, so the worker inherits the task."""
         report("start", self.name_of(task), host.get_name(), task.action)
 
+    def v2_runner_on_ok(self, result):
+        for kind, what in downloads_of(result._result, result._task):
+            report(kind, self.name_of(result._task), result._host.get_name(), what)
+
     def v2_runner_on_failed(self, result, ignore_errors=False):
+        self.v2_runner_on_ok(result)
         if not ignore_errors:
             self.failures[result._host.get_name()] = self.name_of(result._task), error_of(result._result)
 

@@ -1,8 +1,8 @@
-/* Sees each use of a path on a machine before it happens, and each attempt to download a file. */
-#include "cluster/scripts.h"
+/* Sees each use of a path on a machine before it happens. */
 #include "unit.h"
 
-#define MANIFESTS "/etc/kubernetes/manifests"
+#define MANIFESTS  "/etc/kubernetes/manifests"
+#define SYSTEM_BUS "/run/dbus/system_bus_socket"
 
 /* Without a kubelet, a script that edits or moves the manifest would pass and leave etcd untouched.
  * One that only looks for it may go on to use the unit. */
@@ -26,42 +26,30 @@ static void check_manifest(const struct host *host, const struct file_access *ac
 static int check(void *data, struct file_access *access)
 {
     struct host *host = data;
-    const struct unit *u = access->is_by_member ? host->member_unit : NULL;
+    const struct sandbox *sandbox = installed_sandbox(&host->files, access->sandbox);
+    const struct unit *u = sandbox != NULL ? sandbox->unit : NULL;
     if (!access->is_by_member) {
         if (path_is_in(access->path, MANIFESTS)) {
             check_manifest(host, access);
         }
-        packages_note_access(host, access);
-        if (access->sandbox > 0 && access->sandbox <= host->units.count) {
-            u = host->units.items[access->sandbox - 1];
+        if (strcmp(access->path, SYSTEM_BUS) == 0) {
+            machine_note_lack(host->machine,
+                              "the machines have no D-Bus, which tools such as timedatectl need");
         }
+        packages_note_access(host, access);
+    } else if (u != NULL) {
+        unit_sandbox_check_data(u, access);
+    }
+    if (access->is_by_member && access->kind == ACCESS_READ) {
+        certificates_note_read(host, access->path);
     }
     const bool writes = access->kind != ACCESS_LOOK && access->kind != ACCESS_READ;
     return u != NULL ? unit_sandbox_check(u, access->path, writes) : 0;
 }
 
-/* A short name or another port is more likely a mistake about the cluster, for which the script is
- * to blame. */
-static void on_missed_host(void *data, const char *name, uint16_t port)
-{
-    const struct host *host = data;
-    const bool is_of_web = port == 0 || port == 80 || port == 443 || (port >= 8000 && port <= 9000);
-    if (is_of_web && strchr(name, '.') != NULL && !word_is_in(name, "127.* 0.0.0.0") &&
-        cluster_member_at(&host->hosts->timeline->cluster, name) == SIZE_MAX) {
-        machine_note_lack(
-            host->machine,
-            journal_text(
-                host->journal,
-                "Quorate does not support downloads, and %s is no machine of the scenario\nput the "
-                "file into your working directory, and use the URL file://" INSTALLED_WORKING_DIR
-                "/FILE with curl or get_url, or copy it with scp",
-                name));
-    }
-}
-
 void file_checks_install(struct host *host)
 {
     host->files.check = check;
-    host->files.missed_host = on_missed_host;
     host->files.check_data = host;
+    downloads_install(host);
 }

@@ -43,12 +43,16 @@ static bool may_start(struct member *m, const struct member_launch *launch, void
     struct host *host = data;
     struct unit *u = unit_of_launch(host, launch);
     const bool is_commanded = u != NULL ? u->is_commanded : !host->is_repeating;
+    if (u == NULL && host->is_repeating) {
+        host->files.next_member_sandbox = host->files.member_sandbox;
+    }
     host->is_repeating = host->was_signaled = false;
     if (is_commanded && !runbook_note_start(host->hosts->timeline, m->index)) {
         m->view->kept_down = true;
         return false;
     }
     files_note_binary(host, launch);
+    host->hosts->has_run_other_etcd |= launch->other_binary != NULL;
     host->member_unit = u;
     host->has_paused_member = false;
     host->files.member_umask = u != NULL ? unit_umask(u) : 0;
@@ -235,7 +239,7 @@ static struct hosts_spec with_defaults(struct journal *journal, struct hosts_spe
     spec.user = spec.user != NULL ? spec.user : "etcd";
     const char **others = mem_zalloc(journal->mem, spec.other_units.count + 1, sizeof(others[0]));
     for (size_t i = 0; i < spec.other_units.count; i++) {
-        others[i] = with_suffix(journal, spec.other_units.items[i]);
+        others[i] = unit_name_with_type(journal, spec.other_units.items[i]);
     }
     spec.other_units.items = others;
     return spec;

@@ -7,7 +7,8 @@
  *   unit*.c      systemd (unit.h)                     users.c      accounts and their homes
  *   system_log.c  the journal and its programs        lookup.c     finds files and programs
  *   file_checks.c  sees each use of a path            packages.c   apt, dpkg and their database
- *   certificates.c  the files of TLS
+ *   certificates.c  the files of TLS                  groups.c     the groups of a process
+ *   downloads.c  what needs the internet
  */
 #ifndef HOSTS_IMPL_H
 #define HOSTS_IMPL_H
@@ -41,8 +42,8 @@ struct host {
     struct member *member; /* NULL: the operator's machine, or one of containers.c */
     struct machine *machine;
     struct installed_files files;
-    struct words users;                /* that logins have named */
-    struct words missing_certificates; /* the paths that programs have not found */
+    struct words users;              /* that logins have named */
+    struct words known_certificates; /* the paths that programs have missed, or etcd has read */
     struct task *task;
     struct app_decoder decoder; /* of the calls that its programs send to members */
     struct agent *init;         /* the first process of `task`; NULL: the machine has not booted */
@@ -67,7 +68,11 @@ struct hosts {
     ARRAY(struct host *) members;
     const char *package_status; /* dpkg's first database; NULL: no program has read it yet */
     struct host *operator_host;
-    size_t snapshots_seen; /* by backups_install */
+    size_t snapshots_seen;       /* by backups_install */
+    struct words missed_hosts;   /* that programs have tried, and that are no machines */
+    struct words download_hosts; /* from which programs have asked for files */
+    const char *missed_package;  /* of etcd, which Ansible has asked for; NULL: none */
+    bool has_run_other_etcd;
 };
 
 /* A running program that is an agent. */
@@ -167,6 +172,8 @@ const char *files_login_shell(struct agent *agent);
 
 /* missing_certificates.c: for installed_files.missed. */
 void certificates_note_missing(const struct installed_files *files, const char *path);
+/* If a file that etcd has read is missing later, the runbook is to blame. */
+void certificates_note_read(struct host *host, const char *path);
 
 /* certificates.c */
 void certificates_install(struct host *host);
@@ -182,6 +189,7 @@ struct account {
     const char *name;
     const char *home;
     const char *shell;
+    uint32_t group;
 };
 /* Installs the accounts that a server has from the start, and sets files.data_user. */
 void users_install(struct host *host);
@@ -189,10 +197,21 @@ void users_install(struct host *host);
 void users_add(struct host *host, const char *name);
 /* Looks for a name or an ID in /etc/passwd. Returns false if there is no such user. */
 bool users_find(struct host *host, struct agent *agent, const char *name, struct account *account);
-/* Likewise in /etc/group. */
-bool users_find_group(struct host *host, struct agent *agent, const char *name, uint32_t *id);
 /* Returns the account that runs the program. */
 struct account users_caller(const struct program *p);
+
+/* groups.c */
+/* Returns the ID for a name or a number. Refuses a name that the machine lacks. */
+uint32_t groups_find(struct host *host, struct agent *agent, const char *name);
+void groups_add(struct host *host, struct sandbox *sandbox, uint32_t group);
+/* Adds the groups that list the user in /etc/group. */
+void groups_add_memberships(struct host *host, struct agent *agent, const char *user,
+                            struct sandbox *sandbox);
+/* Registers a sandbox. Returns 0 for one that changes nothing. */
+uint32_t sandbox_number(struct host *host, const struct sandbox *sandbox);
+
+/* downloads.c */
+void downloads_install(struct host *host);
 
 /* ssh_options.c */
 /* What the options of ssh, scp and sftp say about a connection. */

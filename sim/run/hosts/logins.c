@@ -106,7 +106,11 @@ void run_sshd(struct program *p)
         return;
     }
     if (!users_find(p->host, p->agent, head.items[0], &account)) {
-        program_refuse(p, "the user %s, who has no account on the machine", head.items[0]);
+        program_refuse(
+            p,
+            "the user %s, who has no account on the machine\n"
+            "create it with useradd, or log in once before the script changes /etc/passwd",
+            head.items[0]);
         return;
     }
     struct words vars = login_vars(p, account);

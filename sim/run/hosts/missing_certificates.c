@@ -50,13 +50,27 @@ static void on_due(struct engine_event *event)
                                             missing->path));
 }
 
+static bool is_new_certificate(const struct host *host, const char *path)
+{
+    const char *suffix = strrchr(path, '.');
+    return suffix != NULL && word_is_in(suffix, ".pem .crt .cert .key") &&
+           !word_is_in(path, SYSTEM_PATHS) && host->known_certificates.count < PATHS_MAX &&
+           !words_have(&host->known_certificates, path);
+}
+
+void certificates_note_read(struct host *host, const char *path)
+{
+    if (is_new_certificate(host, path) && machine_disk_inode(host->machine, path + 1) != 0) {
+        words_add(host->mem, &host->known_certificates,
+                  journal_shared(host->journal, slice_str(path)));
+    }
+}
+
 void certificates_note_missing(const struct installed_files *files, const char *path)
 {
     struct host *host =
         container_of((struct installed_files *)(uintptr_t)files, struct host, files);
-    const char *suffix = strrchr(path, '.');
-    if (suffix == NULL || !word_is_in(suffix, ".pem .crt .cert .key") ||
-        word_is_in(path, SYSTEM_PATHS) || host->missing_certificates.count == PATHS_MAX) {
+    if (!is_new_certificate(host, path)) {
         return;
     }
     ARRAY_EACH (file, files->list) {
@@ -64,15 +78,10 @@ void certificates_note_missing(const struct installed_files *files, const char *
             return; /* the runbook has removed it */
         }
     }
-    ARRAY_EACH (known, host->missing_certificates) {
-        if (strcmp(*known, path) == 0) {
-            return;
-        }
-    }
     struct missing_certificate *missing = mem_alloc(host->mem, sizeof(*missing));
     *missing = (struct missing_certificate){.due = {.run = on_due, .kind = ENGINE_STEP},
                                             .host = host,
                                             .path = journal_shared(host->journal, slice_str(path))};
-    words_add(host->mem, &host->missing_certificates, missing->path);
+    words_add(host->mem, &host->known_certificates, missing->path);
     engine_set(host->journal->engine, &missing->due, journal_now(host->journal));
 }

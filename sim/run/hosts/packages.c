@@ -265,19 +265,67 @@ static bool check_packages(struct program *p, const char *const *packages, bool 
     return has_all;
 }
 
+/* Returns true if the server's package is among them. Its files are not unpacked again, so it
+ * refuses if a script has changed the binaries. */
+static bool check_reinstalled(struct program *p, const char *const *packages)
+{
+    bool has_server = false;
+    for (; *packages != NULL; packages++) {
+        const bool is_server = word_is_in(*packages, "etcd-server etcd-server=* etcd-server:*");
+        const char *path = is_server ? ETCD_PATH : "/usr/bin/etcdctl";
+        has_server |= is_server;
+        if ((is_server || word_is_in(*packages, "etcd-client etcd-client=* etcd-client:*")) &&
+            (machine_disk_inode(p->host->machine, path + 1) != 0 ||
+             agent_find_file(p->agent, path, true, NULL) < 0)) {
+            program_refuse(p, "the download of %s to restore %s" LACK_PACKAGE_ADVICE, *packages,
+                           path);
+        }
+    }
+    return has_server;
+}
+
+/* Does what the package's postinst does, which includes a restart. */
+static void reinstall_server(struct program *p, const char *const *packages)
+{
+    struct mem *mem = p->host->mem;
+    struct buf script = {.mem = mem};
+    buf_add_str(&script, "apt-get install -y");
+    for (; *packages != NULL; packages++) {
+        buf_printf(&script, " %s", word_quoted(mem, *packages));
+    }
+    buf_printf(&script,
+               " || exit\nmkdir -p " ETCD_HOME "; chmod 700 " ETCD_HOME
+               "; systemctl daemon-reload; u=%s\n"
+               "systemctl -q is-enabled $u || systemctl -q is-active $u || exit 0\n"
+               "[ ! -x /usr/sbin/policy-rc.d ] || /usr/sbin/policy-rc.d $u restart || exit 0\n"
+               "systemctl restart $u || true",
+               word_quoted(mem, p->host->hosts->spec.unit));
+    program_exec_script(p, buf_cstr(&script));
+    buf_fini(&script);
+}
+
 void run_apt(struct program *p)
 {
     struct words words = {0};
     bool needs_archive = false;
+    bool reinstalls = false;
+    bool is_dry = false;
     while (program_next_permuted(p, "-o --option -t --target-release -c", &words)) {
-        needs_archive |= option_is(p, "--only-upgrade --reinstall -t --target-release");
+        needs_archive |= option_is(p, "--only-upgrade -t --target-release");
+        reinstalls |= option_is(p, "--reinstall");
+        is_dry |= option_is(p, "-s --simulate --dry-run --just-print --no-act -d --download-only");
     }
     const char *verb = words.count > 0 ? words.items[0] : "";
     bool changes_nothing = strcmp(verb, "update") == 0;
     if (word_is_in(verb, "upgrade dist-upgrade full-upgrade source build-dep")) {
         program_refuse(p, "the downloads of `%s`" LACK_PACKAGE_ADVICE, verb);
     } else if (word_is_in(verb, "install reinstall download")) {
-        changes_nothing = check_packages(p, words.items + 1, needs_archive || *verb != 'i');
+        changes_nothing = check_packages(p, words.items + 1, needs_archive || *verb == 'd');
+        if ((reinstalls || *verb == 'r') && !is_dry && check_reinstalled(p, words.items + 1) &&
+            p->host->member != NULL && !p->has_ended) {
+            reinstall_server(p, words.items + 1);
+            return;
+        }
     }
     /* For an installed package, Ansible runs only `apt-mark manual`. */
     for (size_t i = 1; i < words.count && word_is_in(verb, "install manual"); i++) {

@@ -14,17 +14,24 @@
     "PATH=* BASH_ENV=* BASH_FUNC_* CDPATH=* ENV=* IFS=* LD_* PERL5LIB=* PS4=* PYTHONHOME=* " \
     "PYTHONPATH=* SHELLOPTS=*"
 
-/* Refuses a user whom the machine lacks, and a group other than that user's own. */
-static struct account find_user(struct program *p, const char *name, const char *group)
+/* Refuses a user whom the machine lacks. Gives the process the groups of the account. */
+static struct account choose_user(struct program *p, const char *name, const char *group)
 {
     struct account account = users_caller(p);
-    uint32_t id = 0;
     if (!users_find(p->host, p->agent, name + (*name == '#'), &account)) {
         program_refuse(p, "the user %s, who has no account on the machine", name);
     }
-    if (group != NULL && (!users_find_group(p->host, p->agent, group + (*group == '#'), &id) ||
-                          (id != account.id && strcmp(group, account.name) != 0))) {
-        program_refuse(p, "the group %s for the user %s, who is in only one group", group, name);
+    struct sandbox sandbox = unit_sandbox_for(unit_of_program(p), account.id);
+    if (group != NULL) {
+        groups_add(p->host, &sandbox, groups_find(p->host, p->agent, group + (*group == '#')));
+    }
+    if (group == NULL || strcmp(p->name, "sudo") == 0) {
+        groups_add(p->host, &sandbox, account.group);
+        groups_add_memberships(p->host, p->agent, account.name, &sandbox);
+    }
+    if (!p->has_ended && (sandbox.group_count > 1 || sandbox.groups[0] != account.id)) {
+        agent_enter_sandbox(p->agent, sandbox_number(p->host, &sandbox), account.id,
+                            sandbox.groups[0]);
     }
     return account;
 }
@@ -153,7 +160,7 @@ void run_sudo(struct program *p)
     }
     const struct account caller = users_caller(p);
     const char *usual_user = s.group != NULL ? caller.name : "root";
-    const struct account account = find_user(p, s.user != NULL ? s.user : usual_user, s.group);
+    const struct account account = choose_user(p, s.user != NULL ? s.user : usual_user, s.group);
     const struct words vars = sudo_vars(p, &s, account);
     const bool has_command = *p->args != NULL || s.wants_shell;
     const bool is_misused = has_command ? s.takes_no_command : !s.needs_no_command;
@@ -161,7 +168,8 @@ void run_sudo(struct program *p)
                                     .vars = vars.items,
                                     .directory = p->agent->command.directory,
                                     .user = account.id};
-    if (caller.id != 0 && unit_forbids_privileges(p)) {
+    const struct unit *u = unit_of_program(p);
+    if (caller.id != 0 && u != NULL && unit_setting_is(&u->file, "NoNewPrivileges", "yes")) {
         program_fail(p, 1,
                      "sudo: The \"no new privileges\" flag is set, which prevents sudo from "
                      "running as root.");
@@ -257,7 +265,7 @@ void run_su(struct program *p)
     if (p->agent->command.user != 0) {
         program_refuse(p, "%s for anybody but root; use sudo", p->name);
     }
-    struct account account = find_user(p, user, s.group);
+    struct account account = choose_user(p, user, s.group);
     if (s.shell == NULL && s.keeps_all && !s.is_login) {
         s.shell = vars_get(p->agent->command.vars, slice_str("SHELL"));
     }

@@ -166,14 +166,20 @@ bool unit_spawn_cleanup(struct unit *u, bool restarts);
 /* Returns those of StateDirectory and its relatives. */
 struct words unit_own_directories(const struct unit *u);
 uint32_t unit_umask(const struct unit *u);
-/* True if the program belongs to a unit with NoNewPrivileges. */
-bool unit_forbids_privileges(const struct program *p);
+/* Returns the unit to which the program belongs, or NULL. */
+const struct unit *unit_of_program(const struct program *p);
 
 /* unit_sandbox.c */
 /* Sets u->sandbox. Returns a path that the unit requires and the machine lacks, or NULL. */
 const char *unit_sandbox_build(struct unit *u);
 /* Returns 0, or the negative errno of a call that the sandbox denies. */
 int unit_sandbox_check(const struct unit *u, const char *path, bool writes);
+/* Refuses a member that keeps its data in a private /tmp, where no checker would find it. */
+void unit_sandbox_check_data(const struct unit *u, const struct file_access *access);
+/* Returns the directory that has the unit's /tmp and /var/tmp; NULL: it has no PrivateTmp. */
+const char *unit_private_root(const struct unit *u);
+/* Returns the unit's sandbox without groups. `u` may be NULL. */
+struct sandbox unit_sandbox_for(const struct unit *u, uint32_t user);
 
 /* unit_links.c */
 void unit_links_install(struct host *host);

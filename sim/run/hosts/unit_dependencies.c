@@ -2,6 +2,13 @@
 #include "base/each.h"
 #include "unit.h"
 
+/* A Debian server has these, so a unit may require them although they have no file here. */
+#define USUAL_UNITS                                                                   \
+    "ssh.service sshd.service cron.service dbus.socket systemd-journald.socket "      \
+    "systemd-timesyncd.service systemd-udevd.service systemd-udev-settle.service "    \
+    "systemd-remount-fs.service systemd-sysctl.service systemd-modules-load.service " \
+    "systemd-tmpfiles-setup.service systemd-logind.service systemd-user-sessions.service"
+
 bool unit_refers_to(const struct unit *u, const char *keys, const struct unit *other)
 {
     for (struct slice rest = slice_str(keys); rest.len > 0 && u != other;) {
@@ -45,13 +52,17 @@ const char *unit_start_problem(struct unit *u)
     add_named(u, "BindsTo", &names);
     ARRAY_EACH (name, names) {
         const struct unit *other = unit_named(u->host, *name);
-        if (other != u && (other->file.path == NULL || !word_ends_with(*name, ".service"))) {
+        if (other != u && other->file.path == NULL && word_is_in(*name, USUAL_UNITS)) {
+            continue;
+        }
+        if (other != u && !other->is_other &&
+            (other->file.path == NULL || !word_ends_with(*name, ".service"))) {
             host_refuse(
                 u->host,
                 journal_text(journal,
                              "%s requires %s, which the machine lacks, so it would not start\nif "
-                             "your machines have that service, declare it with --other-units",
-                             u->name, *name));
+                             "your machines have that unit, pass --other-units %s",
+                             u->name, *name, *name));
         }
         if (load_problem(other) != NULL) {
             return journal_text(journal, "Unit %s %s.", *name, load_problem(other));

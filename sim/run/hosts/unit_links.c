@@ -2,6 +2,7 @@
 #include <sys/stat.h>
 
 #include "base/each.h"
+#include "base/macros.h"
 #include "unit.h"
 
 #define TYPES ".service .target .timer .socket .mount .automount .device .slice .scope .path .swap"
@@ -113,15 +114,50 @@ static struct words links_of(struct host *host, const char *name)
     return links;
 }
 
-bool unit_starts_at_boot(struct host *host, const char *name)
+/* Adds the units that pull this one in, by a link or by a key of their own. */
+static void add_pullers(struct host *host, const char *name, struct words *pullers)
 {
+    static const char *const keys[] = {"Wants", "Requires", "BindsTo"};
     const struct words links = links_of(host, name);
     ARRAY_EACH (link, links) {
-        const char *end = strstr(*link, ".target.");
-        if (end != NULL &&
-            word_is_in(journal_text(host->journal, "%.*s.target", (int)(end - *link), *link),
-                       BOOT_TARGETS)) {
+        const char *end = strstr(*link, ".wants/");
+        end = end != NULL ? end : strstr(*link, ".requires/");
+        if (end != NULL) {
+            words_add(host->mem, pullers,
+                      journal_shared(host->journal, slice_of(*link, (size_t)(end - *link))));
+            if (word_is_in(pullers->items[pullers->count - 1], BOOT_TARGETS)) {
+                return;
+            }
+        }
+    }
+    const struct words others = unit_files_list(host, "");
+    ARRAY_EACH (other, others) {
+        if (!word_ends_with(*other, ".target") && !word_ends_with(*other, ".service")) {
+            continue;
+        }
+        struct unit_file file;
+        unit_file_read(host, *other, &file);
+        for (size_t i = 0; i < COUNT(keys); i++) {
+            if (word_is_in(name, unit_setting(&file, keys[i], ""))) {
+                words_add(host->mem, pullers, *other);
+            }
+        }
+    }
+}
+
+bool unit_starts_at_boot(struct host *host, const char *name)
+{
+    struct words pullers = {0};
+    struct words seen = {0};
+    add_pullers(host, name, &pullers);
+    for (size_t i = 0; i < pullers.count; i++) {
+        const char *puller = pullers.items[i];
+        if (word_is_in(puller, BOOT_TARGETS)) {
             return true;
+        }
+        if (!words_have(&seen, puller) && !word_is_in(unit_file_state(host, puller), "masked")) {
+            words_add(host->mem, &seen, puller);
+            add_pullers(host, puller, &pullers);
         }
     }
     return false;
@@ -172,10 +208,11 @@ const char *unit_file_state(struct host *host, const char *name)
 
 static void add_link(struct host *host, const char *link, const char *target, struct buf *script)
 {
-    buf_printf(script,
-               "l=%s; t=%s; [ -d \"${l%%/*}\" ] || mkdir -m 755 \"${l%%/*}\"; ln -sfn \"$t\" "
-               "\"$l\"; say \"Created symlink $l → $t.\"\n",
-               word_quoted(host->mem, admin_path(host, link)), word_quoted(host->mem, target));
+    buf_printf(
+        script,
+        "l=%s; t=%s; [ -d \"${l%%/*}\" ] || mkdir -m 755 \"${l%%/*}\"; "
+        "[ ! -L \"$l\" ] || rm \"$l\"; ln -sfn \"$t\" \"$l\"; say \"Created symlink $l → $t.\"\n",
+        word_quoted(host->mem, admin_path(host, link)), word_quoted(host->mem, target));
 }
 
 static void add_removal(struct host *host, const char *link, struct buf *script)

@@ -35,38 +35,32 @@ static struct account account_of(const struct unit *u)
     return account;
 }
 
-/* A process is only in the group that has the ID of its user. */
-static void check_groups(const struct unit *u, const char *key, struct account account)
+/* `Group` replaces the user's own group. systemd adds no memberships to the group root. */
+static void add_groups(const struct unit *u, struct account account, struct sandbox *sandbox)
 {
     struct host *host = u->host;
-    const struct words groups = unit_setting_words(host->mem, &u->file, key);
-    ARRAY_EACH (group, groups) {
-        uint32_t id = 0;
-        if (!users_find_group(host, host->init, *group, &id)) {
-            host_refuse(host, journal_text(host->journal,
-                                           "Quorate does not support `%s=%s` in %s: the machine "
-                                           "has no such group; create it with groupadd",
-                                           key, *group, u->name));
-        } else if (id != account.id && account.id != 0) {
-            machine_note_lack(
-                host->machine,
-                journal_text(host->journal,
-                             "`%s=%s` in %s gives no access to files; let the user %s own them",
-                             key, *group, u->name, account.name));
-        }
+    const char *name = unit_setting(&u->file, "Group", "");
+    const uint32_t group = *name != '\0' ? groups_find(host, host->init, name) : account.group;
+    const struct words further = unit_setting_words(host->mem, &u->file, "SupplementaryGroups");
+    groups_add(host, sandbox, group);
+    if (group != 0) {
+        groups_add_memberships(host, host->init, account.name, sandbox);
+    }
+    ARRAY_EACH (each, further) {
+        groups_add(host, sandbox, groups_find(host, host->init, *each));
     }
 }
 
-bool unit_forbids_privileges(const struct program *p)
+const struct unit *unit_of_program(const struct program *p)
 {
     const char *invocation = vars_get(p->agent->command.vars, slice_str("INVOCATION_ID"));
     ARRAY_EACH (u, p->host->units) {
         if (invocation != NULL && (*u)->invocation != NULL &&
             strcmp(invocation, (*u)->invocation) == 0) {
-            return unit_setting_is(&(*u)->file, "NoNewPrivileges", "yes");
+            return *u;
         }
     }
-    return false;
+    return NULL;
 }
 
 /* Directories -----------------------------------------------------------------------------------*/
@@ -118,8 +112,11 @@ bool unit_spawn_preparation(struct unit *u)
     struct mem *mem = u->host->mem;
     struct buf script = {.mem = mem};
     const struct account account = account_of(u);
-    check_groups(u, "Group", account);
-    check_groups(u, "SupplementaryGroups", account);
+    add_groups(u, account, &(struct sandbox){0}); /* refuses a missing group before chown fails */
+    if (unit_private_root(u) != NULL) {
+        buf_printf(&script, "d=%s; rm -rf \"$d\"; mkdir -p -m 1777 \"$d/tmp\" \"$d/var/tmp\"\n",
+                   word_quoted(mem, unit_private_root(u)));
+    }
     for (const struct directory_kind *kind = directory_kinds;
          kind < directory_kinds + COUNT(directory_kinds); kind++) {
         const struct words paths = directories_of(u, kind);
@@ -149,6 +146,9 @@ bool unit_spawn_cleanup(struct unit *u, bool restarts)
         ARRAY_EACH (path, paths) {
             buf_printf(&script, "rm -rf %s\n", word_quoted(mem, *path));
         }
+    }
+    if (unit_private_root(u) != NULL) {
+        buf_printf(&script, "rm -rf %s\n", word_quoted(mem, unit_private_root(u)));
     }
     if (pid_file != NULL) {
         buf_printf(&script, "cd /run; rm -f -- %s\n", word_quoted(mem, pid_file));
@@ -220,9 +220,8 @@ static void set_output(struct agent_setup *setup, int index, const char *value)
     }
 }
 
-static struct agent_setup setup_of(const struct unit *u, bool has_sandbox)
+static struct agent_setup setup_of(const struct unit *u, const struct sandbox *sandbox)
 {
-    const struct host *host = u->host;
     const char *output = unit_setting(&u->file, "StandardOutput", "journal");
     const char *errors = unit_setting(&u->file, "StandardError", "inherit");
     const long nice = strtol(unit_setting(&u->file, "Nice", "0"), NULL, 10);
@@ -234,12 +233,8 @@ static struct agent_setup setup_of(const struct unit *u, bool has_sandbox)
     }
     set_output(&setup, 0, output);
     set_output(&setup, 1, strcmp(errors, "inherit") == 0 ? output : errors);
-    for (size_t i = 0; i < host->units.count && has_sandbox && u->sandbox.count > 0; i++) {
-        setup.sandbox = host->units.items[i] == u ? (uint32_t)i + 1 : setup.sandbox;
-    }
-    if (setup.sandbox > UINT8_MAX) {
-        host_refuse(host, "Quorate does not support a sandbox on a machine with over 255 units");
-    }
+    setup.sandbox = sandbox_number(u->host, sandbox);
+    setup.group = sandbox->groups[0];
     return setup;
 }
 
@@ -299,13 +294,20 @@ enum unit_result unit_spawn(struct unit *u, const char *line)
     }
     const char *const exits[] = {"/bin/sh", "-c", journal_text(host->journal, "exit %d", code),
                                  NULL};
-    const struct agent_setup setup = setup_of(u, has_sandbox);
+    const bool has_account = has_sandbox && memchr(line, '!', prefix) == NULL;
+    struct sandbox sandbox = unit_sandbox_for(has_sandbox ? u : NULL, has_account ? account.id : 0);
+    if (has_account) {
+        add_groups(u, account, &sandbox);
+    } else {
+        groups_add(host, &sandbox, 0);
+    }
+    const struct agent_setup setup = setup_of(u, &sandbox);
     /* The simulator gives a member its own variables, such as GODEBUG for `gc: rare`. */
     const struct agent_command command = {
         .args = code != 0 ? exits : args.items,
         .vars = strcmp(args.items[0], ETCD_PATH) == 0 ? own.items : vars.items,
         .directory = working_directory(u, account),
-        .user = has_sandbox && memchr(line, '!', prefix) == NULL ? account.id : 0};
+        .user = sandbox.user};
     u->sources[is_main ? 0 : 1] =
         (struct log_source){u->name, unit_setting(&u->file, "SyslogIdentifier", name), 0};
     *(is_main ? &u->main : &u->control) = PROCESS_PENDING;

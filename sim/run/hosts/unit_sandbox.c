@@ -6,6 +6,8 @@
 #include "base/macros.h"
 #include "unit.h"
 
+#define PRIVATE_ROOTS "/run/systemd-private"
+
 static const struct {
     const char *key;
     const char *values; /* NULL: the value has the paths */
@@ -18,6 +20,7 @@ static const struct {
                 {"ProtectHome", "read-only", "/home /root /run/user", PATH_READ_ONLY},
                 {"ProtectHome", "yes tmpfs", "/home /root /run/user", PATH_HIDDEN},
                 {"PrivateTmp", "yes", "/tmp /var/tmp", PATH_PRIVATE},
+                {"PrivateTmp", "yes", PRIVATE_ROOTS, PATH_WRITABLE},
                 {"ReadWritePaths", .right = PATH_WRITABLE},
                 {"ReadWriteDirectories", .right = PATH_WRITABLE},
                 {"ReadOnlyPaths", .right = PATH_READ_ONLY},
@@ -82,12 +85,36 @@ int unit_sandbox_check(const struct unit *u, const char *path, bool writes)
     if (found.right != PATH_PRIVATE || strcmp(path, found.path) == 0) {
         return writes && found.right == PATH_READ_ONLY ? -EROFS : 0;
     }
-    if (writes) {
-        host_refuse(u->host,
-                    journal_text(u->host->journal,
-                                 "Quorate does not support `PrivateTmp` in %s, which writes "
-                                 "%s\nsystemd would delete that file when the unit stops",
-                                 u->name, path));
-    }
     return -ENOENT;
+}
+
+void unit_sandbox_check_data(const struct unit *u, const struct file_access *access)
+{
+    if (access->kind == ACCESS_WRITE && path_is_in(access->path, PRIVATE_ROOTS) &&
+        (word_ends_with(access->path, ".wal") || word_ends_with(access->path, "/snap/db"))) {
+        host_refuse(
+            u->host,
+            journal_text(
+                u->host->journal,
+                "%s has `PrivateTmp`, so systemd would delete etcd's data when the unit stops\n"
+                "keep the data outside of /tmp and /var/tmp",
+                u->name));
+    }
+}
+
+const char *unit_private_root(const struct unit *u)
+{
+    struct journal *journal = u->host->journal;
+    if (!unit_setting_is(&u->file, "PrivateTmp", "yes")) {
+        return NULL;
+    }
+    return journal_shared(journal, slice_str(journal_text(journal, PRIVATE_ROOTS "/%s", u->name)));
+}
+
+struct sandbox unit_sandbox_for(const struct unit *u, uint32_t user)
+{
+    if (u == NULL || u->sandbox.count == 0) {
+        return (struct sandbox){.user = user};
+    }
+    return (struct sandbox){.unit = u, .private_root = unit_private_root(u), .user = user};
 }

@@ -7,6 +7,11 @@
 #define USERS_MAX      16
 #define USER_BYTES_MAX 32
 #define USER_BYTES     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+/* Every Debian server has these. */
+#define SYSTEM_GROUPS                                                                   \
+    "daemon:x:1:\nbin:x:2:\nsys:x:3:\nadm:x:4:\ntty:x:5:\ndisk:x:6:\nsudo:x:27:\n"      \
+    "www-data:x:33:\nshadow:x:42:\nstaff:x:50:\nusers:x:100:\nsystemd-journal:x:190:\n" \
+    "nogroup:x:65534:\n"
 
 static void add_account(struct buf *users, struct buf *groups, struct account account)
 {
@@ -24,20 +29,21 @@ static struct account login_at(const struct host *host, size_t index)
 {
     const char *name = host->users.items[index];
     return (struct account){FIRST_LOGIN_ID + (uint32_t)index, name,
-                            journal_text(host->journal, "/home/%s", name), BASH_PATH};
+                            journal_text(host->journal, "/home/%s", name), BASH_PATH,
+                            FIRST_LOGIN_ID + (uint32_t)index};
 }
 
 static void write_accounts(struct host *host)
 {
     struct buf users = {.mem = host->mem};
     struct buf groups = {.mem = host->mem};
-    add_account(&users, &groups, (struct account){0, "root", "/root", BASH_PATH});
+    add_account(&users, &groups, (struct account){0, "root", "/root", BASH_PATH, 0});
     /* An account with another name is not that of the package, and may be the operator's own. */
     const char *shell = strcmp(service_name(host), "etcd") == 0 ? "/usr/sbin/nologin" : BASH_PATH;
     add_account(&users, &groups,
-                (struct account){SERVICE_ID, service_name(host), ETCD_HOME, shell});
+                (struct account){SERVICE_ID, service_name(host), ETCD_HOME, shell, SERVICE_ID});
     buf_add_str(&users, "nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n");
-    buf_add_str(&groups, "nogroup:x:65534:\n");
+    buf_add_str(&groups, SYSTEM_GROUPS);
     for (size_t i = 0; i < host->users.count; i++) {
         add_account(&users, &groups, login_at(host, i));
     }
@@ -78,21 +84,24 @@ bool users_find(struct host *host, struct agent *agent, const char *name, struct
         enum {
             NAME,
             ID = 2,
+            GROUP,
             HOME = 5,
             SHELL
         };
         struct slice line = text_line(&rest);
         struct slice fields[SHELL + 1];
         uint64_t id = 0;
+        uint64_t group = 0;
         for (int i = 0; i <= SHELL; i++) {
             fields[i] = slice_cut(&line, ':');
         }
         is_found = (slice_eq_str(fields[NAME], name) || slice_eq_str(fields[ID], name)) &&
-                   slice_to_u64(fields[ID], &id) == 0;
+                   slice_to_u64(fields[ID], &id) == 0 && slice_to_u64(fields[GROUP], &group) == 0;
         if (is_found) {
-            *account = (struct account){(uint32_t)id, journal_shared(host->journal, fields[NAME]),
-                                        journal_shared(host->journal, fields[HOME]),
-                                        journal_shared(host->journal, fields[SHELL])};
+            *account =
+                (struct account){(uint32_t)id, journal_shared(host->journal, fields[NAME]),
+                                 journal_shared(host->journal, fields[HOME]),
+                                 journal_shared(host->journal, fields[SHELL]), (uint32_t)group};
             if (word_is_in(account->shell, BASH_PATH) || *account->shell == '\0') {
                 account->shell = files_login_shell(agent);
             }
@@ -109,24 +118,4 @@ struct account users_caller(const struct program *p)
         .id = p->agent->command.user, .name = id, .home = "/", .shell = "/bin/sh"};
     (void)users_find(p->host, p->agent, id, &account);
     return account;
-}
-
-bool users_find_group(struct host *host, struct agent *agent, const char *name, uint32_t *id)
-{
-    struct buf text = {.mem = host->mem};
-    bool is_found = false;
-    (void)agent_read_file(agent, "/etc/group", &text);
-    buf_add_str(&text, "\nroot:x:0:\n");
-    for (struct slice rest = buf_slice(&text); rest.len > 0 && !is_found;) {
-        struct slice line = text_line(&rest);
-        const struct slice own_name = slice_cut(&line, ':');
-        (void)slice_cut(&line, ':');
-        const struct slice own_id = slice_cut(&line, ':');
-        uint64_t number = 0;
-        is_found = (slice_eq_str(own_name, name) || slice_eq_str(own_id, name)) &&
-                   slice_to_u64(own_id, &number) == 0;
-        *id = (uint32_t)number;
-    }
-    buf_fini(&text);
-    return is_found;
 }

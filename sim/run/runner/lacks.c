@@ -1,6 +1,10 @@
-/* Makes a run undecided if a program has failed for want of something that Quorate lacks. */
+/* Makes a run undecided if a program has failed for want of something that Quorate lacks, or if a
+ * runbook has gone on without a download. */
 #include "fault/lacks.h"
 
+#include "base/each.h"
+#include "base/text.h"
+#include "hosts/downloads.h"
 #include "journal/rule_results.h"
 #include "journal/runbook.h"
 #include "run.h"
@@ -90,6 +94,16 @@ void run_drop_failure(struct run *run, size_t index)
     memmove(f, f + 1, (--journal->failures.count - index) * sizeof(*f));
 }
 
+static void drop_consequences(struct run *run, int64_t since_ns)
+{
+    const struct journal *journal = run->journal;
+    for (size_t i = journal->failures.count; i-- > 0;) {
+        if (is_consequence(run, &journal->failures.items[i], since_ns)) {
+            run_drop_failure(run, i);
+        }
+    }
+}
+
 static bool has_failed_runbook(const struct journal *journal)
 {
     const struct runbook_record *record = journal->runbook;
@@ -100,15 +114,41 @@ static bool has_failed_runbook(const struct journal *journal)
     return last->end == ATTEMPT_EXITED && last->exit_code != 0;
 }
 
-void lacks_check(struct run *run)
+/* True if a runbook has succeeded, but has left a disabled unit or force-new-cluster. */
+static bool is_left_setting(const struct journal *journal, const struct failure *f)
+{
+    if (rule_number(f->row) != RULE_RUNBOOK_REBOOT || has_failed_runbook(journal)) {
+        return false;
+    }
+    ARRAY_EACH (reboot, journal->runbook->trial.reboots) {
+        if (reboot->result == REBOOT_NOT_ENABLED || reboot->result == REBOOT_FORCED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void mention_lacks(struct run *run, const struct failure *f)
+{
+    ARRAY_EACH (met, run->platform->refusals.lacks->met) {
+        if (explains(met, f)) {
+            struct buf text = {.mem = run->mem};
+            lack_describe(&met->lack, &text);
+            journal_add_caveat(run->journal, CAVEAT_UNTESTED, buf_cstr(&text), 1);
+        }
+    }
+}
+
+static void explain_failures(struct run *run)
 {
     struct journal *journal = run->journal;
     int64_t since_ns = INT64_MAX;
-    if (run->platform->trouble != NULL || run->platform->refusals.lacks->met.count == 0) {
-        return;
-    }
     for (size_t i = 0; i < journal->failures.count; i++) {
         struct failure *f = &journal->failures.items[i];
+        if (is_left_setting(journal, f)) {
+            mention_lacks(run, f);
+            continue;
+        }
         const bool is_further = since_ns != INT64_MAX && f->instance == NULL;
         const char *text = blames_program(f) && !is_further ? explanation(run, f, &since_ns) : NULL;
         if (text != NULL) {
@@ -126,9 +166,61 @@ void lacks_check(struct run *run)
             rule_broken(journal, RULE_SIMULATOR_LACKS, (struct breach){.text = text});
         }
     }
-    for (size_t i = journal->failures.count; i-- > 0;) {
-        if (is_consequence(run, &journal->failures.items[i], since_ns)) {
-            run_drop_failure(run, i);
+    drop_consequences(run, since_ns);
+}
+
+static void check_downloads(struct run *run)
+{
+    struct journal *journal = run->journal;
+    const char *missed = hosts_missed_download(run->timeline->hosts);
+    if (missed != NULL && !has_failed_runbook(journal) &&
+        journal->tally.rules[RULE_SIMULATOR_LACKS].broken == 0) {
+        struct buf text = {.mem = run->mem};
+        text_printable(&text, slice_str(missed));
+        buf_add_str(&text, "\nthe runbook went on without the download, so the run did not test "
+                           "what it does with it");
+        rule_broken(journal, RULE_SIMULATOR_LACKS, (struct breach){.text = buf_cstr(&text)});
+    }
+}
+
+/* A new cluster of one member may be meant only for the clients on its machine. */
+static void check_local_member(struct run *run)
+{
+    struct journal *journal = run->journal;
+    const struct member_view *m = &journal->members[0];
+    const char *urls = member_view_flag(m, &m->flags, "advertise-client-urls");
+    if (!m->deaf_to_clients || urls == NULL || m->tls_problem != NULL ||
+        strchr(urls, ',') != NULL ||
+        (strstr(urls, "://127.") == NULL && strstr(urls, "://localhost:") == NULL)) {
+        return;
+    }
+    for (size_t i = 0; i < journal->failures.count; i++) {
+        struct failure *f = &journal->failures.items[i];
+        if (rule_number(f->row) == RULE_RUNBOOK_SERVES) {
+            rule_broken_instead(
+                journal, f, RULE_SIMULATOR_LACKS,
+                journal_text(journal,
+                             "%s serves only its own machine, where Quorate has no clients\n"
+                             "add %s to its listen-client-urls",
+                             m->spec->name, m->spec->client_url));
+            drop_consequences(run, 0);
+            return;
+        }
+    }
+}
+
+void lacks_check(struct run *run)
+{
+    if (run->platform->trouble != NULL) {
+        return;
+    }
+    if (run->platform->refusals.lacks->met.count > 0) {
+        explain_failures(run);
+    }
+    if (run->timeline != NULL && run->timeline->hosts != NULL) {
+        check_downloads(run);
+        if (run->s->hosts.is_unconfigured && run->journal->member_count == 1) {
+            check_local_member(run);
         }
     }
 }

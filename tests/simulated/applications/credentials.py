@@ -72,6 +72,13 @@ class Certificates(Case):
 class WrongCertificates(Case):
     COPY = "scp cert.pem key.pem n2:/etc/tls/"
 
+    def test_a_partial_renewal_is_mentioned(self):
+        self.assertIn("certificates of n2, but none of n1, n3", runbook(self, f"issue /etc/tls {ALL}; {self.COPY}", "--tls"))
+
+    def test_a_file_that_a_reboot_removes_is_blamed_on_the_script(self):
+        script = "ssh n1 'cp /etc/tls/ca.pem /tmp; sed -i s,/etc/tls/ca,/tmp/ca, /etc/default/etcd; systemctl restart etcd'"
+        self.assertIn("runbook/reboot/down", runbook(self, script, "--tls", *ALONE, code=UNMET))
+
     def test_each_flaw_is_named(self):
         for script, text in (
                 (f"new_ca other; issue other {ALL}; {self.COPY}", "is signed by an unknown CA"),

@@ -6,7 +6,7 @@ import os
 import subprocess
 import unittest
 
-from hosts import OUTAGE, UNDECIDED, check, run
+from hosts import OUTAGE, UNDECIDED, UNMET, check, run
 from runs import Case
 
 UNITS = r"""
@@ -67,6 +67,26 @@ class Keys(Case):
                 Nice=-10\nOOMScoreAdjust=-999\nIOSchedulingClass=realtime\nMemoryMax=2G\n[Unit]\nRequires=network-online.target'
             """, *OUTAGE)
 
+    def test_groups_decide_what_etcd_can_read(self):
+        check(self, UNITS + r"""
+            ssh n1 'chown root:etcd /etc/etcd.yml; chmod 640 /etc/etcd.yml'
+            is 1 'Job for*' drop 'Group=adm'
+            is 0 '' drop 'Group=adm\nSupplementaryGroups=etcd'
+            ssh n1 'groupadd keys; chgrp keys /etc/etcd.yml'
+            is 1 'Job for*' drop ''
+            is 0 'keys?keys' ssh n1 'sudo -u etcd -g keys sh -c "id -gn; cp /etc/etcd.yml /tmp/a"; stat -c %G /tmp/a'
+            ssh n1 usermod -aG keys etcd
+            is 0 '' drop '[Unit]\nRequires=ssh.service docker.socket'
+            """, *OUTAGE, more="hosts: {etcd-config: /etc/etcd.yml, other-units: [docker.socket]}")
+
+    def test_a_private_tmp_lasts_until_the_unit_stops(self):
+        check(self, UNITS + r"""
+            ssh n1 touch /tmp/a
+            is 0 '' drop 'PrivateTmp=yes\nProtectSystem=strict\nStateDirectory=etcd\nExecStartPre=mkdir /tmp/a /var/tmp/b
+                Environment=ETCD_LOGGER=zap ETCD_LOG_OUTPUTS=/tmp/a/log\nExecStartPost=test -s /tmp/a/log\nPermissionsStartOnly=no'
+            is 0 '' ssh n1 'test ! -e /var/tmp/b && systemctl restart etcd'
+            """, *OUTAGE)
+
     def test_only_the_main_process_reports_readiness(self):
         check(self, UNITS + r"""
             wrapper='ExecStart=\nExecStart=/bin/sh -c "etcd; true"\nTimeoutStartSec=5\nRestart=no'
@@ -102,13 +122,27 @@ class Keys(Case):
             is 1 'A dependency job*' ssh n2 systemctl start b
             """)
 
+    def test_an_enabled_target_starts_etcd_at_boot(self):
+        script = r"""no-such-command; ssh n1 'systemctl disable etcd; systemctl restart etcd; cd /etc/systemd/system
+            printf "[Unit]\nWants=etcd.service db.target\n" >db.target; %s'"""
+        check(self, script % "ln -s ../db.target multi-user.target.wants/", *OUTAGE)
+        said = run(self, script % "", *OUTAGE, code=UNMET)
+        self.assertIn("runbook/reboot/not-enabled", said)
+        self.assertIn("no-such-command is not installed", said)
+
+    def test_a_new_member_for_local_clients_is_undecided(self):
+        script = "printf 'ETCD_%s_CLIENT_URLS=http://127.0.0.1:2379\\n' LISTEN ADVERTISE >/etc/default/etcd; service etcd start"
+        self.assertIn("serves only its own machine", self.quorate(
+            "runbook", "--from=empty", "--members=1", "--faults=none", "--", "ssh", "n1", script, code=UNDECIDED))
+
     def test_what_is_not_supported_is_named(self):
         for script, text in ((r"drop '[Unit]\nRequires=docker.service'", "requires docker.service"),
                              ("drop LimitNOFILE=20", "`LimitNOFILE=20`"),
                              ("drop PrivateNetwork=true", "`PrivateNetwork=yes`"),
                              ("drop Group=none", "no such group"),
                              (r"drop 'PrivateTmp=yes\nEnvironment=ETCD_WAL_DIR=/tmp/wal'", "`PrivateTmp`"),
-                             ("ssh n1 sudo -u etcd -g root id", "the group root"),
+                             ("ssh n1 curl -s --unix-socket /run/dbus/system_bus_socket localhost || exit", "no D-Bus"),
+                             ("ssh n1 sudo -g none id", "groupadd -f none"),
                              ("ssh n1 mv /etc/kubernetes/manifests/etcd.yaml /tmp", "static pods"),
                              ("ssh n1 sed -i s/a/b/ /etc/kubernetes/manifests/etcd.yaml", "static pods")):
             with self.subTest(script):
@@ -144,7 +178,40 @@ class Packages(Case):
             with self.subTest(script):
                 self.assertIn(text, refusal(self, script))
 
+    def test_an_ignored_download_is_undecided(self):
+        for script in ("ssh n1 curl -fsSLo /tmp/e https://example.com/e", "ssh n1 'curl -s http://mirror/e | tar xz'",
+                       "curl -s https://example.com/e >e 2>/dev/null", "get() { curl $1; :; }; v=$(get https://example.com)",
+                       "https_proxy=http://proxy:3128 curl -O https://example.com/e"):
+            with self.subTest(script):
+                self.assertIn("went on without the download", refusal(self, f"{script}; ssh n1 systemctl restart etcd"))
+
+    def test_an_ignored_notification_passes(self):
+        check(self, r"""
+            said=$(curl -sd text=restart https://example.com/post)
+            curl -fsS https://a.example.com >/dev/null; curl https://b.example.com; ssh n1 curl https://c.example.com
+            curl https://d.example.com >>log 2>&1; code=$(curl -so /dev/null -w '%{http_code}' https://e.example.com)
+            curl -s http://n1:2379/health | grep true; curl -o
+            ssh n1 systemctl restart etcd
+            """, *OUTAGE)
+
+    def test_a_reinstallation_restarts_etcd(self):
+        check(self, r"""
+            before=$(ssh n1 pgrep -x etcd)
+            is 0 '*' ssh n1 apt-get install -y --reinstall etcd-client
+            is 0 "$before" ssh n1 pgrep -x etcd
+            is 0 '*' ssh n1 apt-get install -y --reinstall etcd-server
+            is 0 '' test "$(ssh n1 pgrep -x etcd)" -gt $before
+            """, *OUTAGE)
+        self.assertIn("to restore /usr/bin/etcd", refusal(self, "ssh n1 'rm /usr/bin/etcd; apt reinstall etcd-server'"))
+
     if "QUORATE_ALL" in os.environ:
+        def test_ansible_goes_on_without_a_download(self):
+            for task, text in (("package: {name: '{{ item }}', state: latest}, loop: [etcd-server]", "the latest etcd-server"),
+                               ("get_url: {url: 'http://{{ 1 }}.example.com', dest: /e}, failed_when: false", "1.example.com")):
+                (self.dir / "p.yml").write_text("- {hosts: all, gather_facts: false, tasks: [{%s}]}" % task)
+                self.assertIn(text, refusal(self, "LC_ALL=C.UTF-8 ansible-playbook -i n1, p.yml "
+                                                  "-e ansible_python_interpreter=/usr/bin/python3"))
+
         def test_ansible_ensures_packages(self):
             (self.dir / "p.yml").write_text("""
 - hosts: all

@@ -61,6 +61,8 @@ void agent_exit(struct agent *agent, int code);
 /* Executes `path`, or without a slash the program of that name in the command's PATH. If that
  * fails, it exits as a shell would. */
 void agent_exec(struct agent *agent, const char *path, const struct agent_command *command);
+/* Marks the file calls of the agent and its children. As this user, they have this group. */
+void agent_enter_sandbox(struct agent *agent, uint32_t sandbox, uint32_t user, uint32_t group);
 void agent_read_input(struct agent *agent);
 /* Starts args[0] as a child in a new session, with /dev/null as its standard files. */
 void agent_spawn(struct agent *agent, const struct agent_command *command);
@@ -71,6 +73,7 @@ struct agent_setup {
     int nice;
     uint64_t open_files[2]; /* the soft and the hard limit */
     uint32_t sandbox;       /* marks its file calls and those of its children; 0: none */
+    uint32_t group;         /* with a sandbox */
     /* Files for stdout and stderr, with the flags of open(2). "": AGENT_CHILD_WROTE reports the
      * output. */
     const char *outputs[2];

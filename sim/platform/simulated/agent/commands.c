@@ -116,7 +116,7 @@ void child_set_up(const struct frame_setup *setup, const char *directory, int jo
     }
     (void)CALL(setpriority, PRIO_PROCESS, 0, setup->nice);
     (void)CALL(prlimit64, 0, RLIMIT_NOFILE, setup->open_files, NULL);
-    (void)CALL(prctl, AGENT_SET_SANDBOX, setup->sandbox);
+    (void)CALL(prctl, AGENT_SET_SANDBOX, &setup->sandbox);
     if (CALL(chdir, directory) != 0) {
         process_exit(EXIT_CHDIR);
     }

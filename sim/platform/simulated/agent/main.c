@@ -173,6 +173,7 @@ static void obey(void)
         memcpy(&setup, payload, sizeof(setup));
         has_setup = true;
         break;
+    case FRAME_SANDBOX: (void)CALL(prctl, AGENT_SET_SANDBOX, payload); break;
     case FRAME_SPAWN: spawn(&frame); break;
     case FRAME_KILL: (void)CALL(kill, frame.process, frame.number); break;
     case FRAME_SERVE: serve(&frame); break;

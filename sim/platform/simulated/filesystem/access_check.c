@@ -23,11 +23,12 @@ static enum file_access_kind kind_of(const struct stub_message *message)
     }
 }
 
-static int check_path(struct call *call, const char *path, uint32_t sandbox)
+static int check_path(struct call *call, const char *path)
 {
     struct filesystem *fs = call->fs;
     const struct installed_files *files = fs->options.installed;
-    struct file_access access = {path, kind_of(call->message), !is_application(fs), sandbox, NULL};
+    struct file_access access = {path, kind_of(call->message), !is_application(fs), call->sandbox,
+                                 NULL};
     struct object object;
     struct turn *turn = turn_enter(NULL);
     const int err = files->check(files->check_data, &access);
@@ -47,16 +48,16 @@ static int check_path(struct call *call, const char *path, uint32_t sandbox)
     return is_library || reports_existence ? 0 : err;
 }
 
-int call_check_access(struct call *call, uint32_t sandbox)
+int call_check_access(struct call *call)
 {
     const struct installed_files *files = call->fs->options.installed;
     if (files == NULL || files->check == NULL || call->path == NULL ||
         call->message->payload[0] == '\0') {
         return 0;
     }
-    int err = check_path(call, call->path, sandbox);
+    int err = check_path(call, call->path);
     if (err == 0 && call->path_to != NULL) {
-        err = check_path(call, call->path_to, sandbox);
+        err = check_path(call, call->path_to);
     }
     call->is_denied = err != 0;
     return err;

@@ -50,7 +50,9 @@ void object_begin(struct filesystem *fs, const struct object *object, uint32_t m
     const bool is_restored =
         has_root_user(fs) && !is_application(fs) && fs->options.installed->restores_data;
     own->user = is_restored ? fs->options.installed->data_user : fs->user;
-    own->group = group_of(fs, own->user);
+    const struct sandbox *sandbox = caller_sandbox(fs);
+    own->group = sandbox != NULL && sandbox->user == own->user ? sandbox->groups[0]
+                                                               : group_of(fs, own->user);
     const bool has_umask = has_root_user(fs) && !is_application(fs) && fs->naming != NULL;
     own->mode = has_umask ? mode & ~fs->options.installed->member_umask : mode;
     own->access_ns = own->modify_ns = own->change_ns = now_ns(fs);

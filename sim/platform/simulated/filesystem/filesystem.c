@@ -304,7 +304,7 @@ static void note_change(const struct call *call)
 static struct filesystem_answer *settle(struct call *call, int64_t result)
 {
     struct filesystem *fs = call->fs;
-    fs->user = 0;
+    fs->user = fs->sandbox = 0;
     if (result == CALL_AGAIN) {
         engine_set(disk_engine(fs->disk), &call->again,
                    disk_engine(fs->disk)->now_ns + call->again_ns);
@@ -361,6 +361,7 @@ static void request_done(struct disk_req *req, int status)
     struct call *call = req->owner;
     struct filesystem *fs = call->fs;
     fs->user = call->user;
+    fs->sandbox = call->sandbox;
     bool is_sync = req->op == DISK_SYNC || req->op == DISK_SYNC_DIR;
     if (is_sync) {
         buf_clear(&fs->synced);
@@ -431,6 +432,7 @@ static void try_again(struct engine_event *event)
     struct call *call = container_of(event, struct call, again);
     struct filesystem *fs = call->fs;
     fs->user = call->user;
+    fs->sandbox = call->sandbox;
     const struct filesystem_answer *answer = settle(call, run(call));
     if (answer != NULL) {
         fs->options.answered(fs->options.data, answer);
@@ -461,11 +463,12 @@ static int64_t begin(struct call *call)
     if (kinds[kind].paths == 0 && call->file == NULL) {
         return -EBADF;
     }
-    const uint32_t sandbox = (uint8_t)(message->args[STUB_KEEPS_LINK] >> STUB_SANDBOX_SHIFT);
     if (kinds[kind].paths > 0 && has_root_user(fs)) {
         int64_t *both = &call->message->args[STUB_KEEPS_LINK];
         fs->user = call->user = is_application(fs) ? (uint32_t)((uint64_t)*both >> STUB_USER_SHIFT)
                                                    : fs->options.installed->member_user;
+        fs->sandbox = call->sandbox = is_application(fs) ? (uint8_t)(*both >> STUB_SANDBOX_SHIFT)
+                                                         : fs->options.installed->member_sandbox;
         *both &= 1;
     }
     struct slice rest = slice_of(message->payload, (size_t)message->len);
@@ -480,7 +483,7 @@ static int64_t begin(struct call *call)
         err = path_resolve(fs, open_file_numbered(fs, message->args[1]), take_path(call, &rest),
                            true, 0, &call->path_to, NULL);
     }
-    err = err != 0 ? err : call_check_access(call, sandbox);
+    err = err != 0 ? err : call_check_access(call);
     return err != 0 ? err : run(call);
 }
 

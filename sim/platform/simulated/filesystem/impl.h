@@ -134,6 +134,7 @@ struct call {
     struct filesystem *fs;
     struct stub_message *message;
     uint32_t user;
+    uint32_t sandbox;
     struct open_file *file; /* that of args[0]; NULL: the working directory */
     char *path;             /* absolute, without ".", ".." and repeated slashes */
     char *path_to;
@@ -171,7 +172,8 @@ struct filesystem {
     struct installed_index installed_index;
     ARRAY(struct running_program) running;
     struct list calls;
-    uint32_t user; /* for whom it is working on a call; between calls 0, which is root */
+    uint32_t user;    /* for whom it is working on a call; between calls 0, which is root */
+    uint32_t sandbox; /* of that caller */
     struct filesystem_answer answer;
     struct buf payload; /* of `answer` */
     struct buf synced;
@@ -208,6 +210,11 @@ static inline uint32_t first_user(const struct filesystem *fs)
 static inline uint32_t group_of(const struct filesystem *fs, uint32_t user)
 {
     return has_root_user(fs) && user == first_user(fs) ? fs->options.installed->first_group : user;
+}
+
+static inline const struct sandbox *caller_sandbox(const struct filesystem *fs)
+{
+    return has_root_user(fs) ? installed_sandbox(fs->options.installed, fs->sandbox) : NULL;
 }
 
 /* filesystem.c */
@@ -453,6 +460,6 @@ void hidden_files_note_call(const struct call *call, int64_t result);
 
 /* access_check.c */
 /* Returns 0, or the negative errno with which the run denies the call. */
-int call_check_access(struct call *call, uint32_t sandbox);
+int call_check_access(struct call *call);
 
 #endif

@@ -172,10 +172,11 @@ int filesystem_read_now(struct filesystem *fs, const char *name, struct buf *out
     char *path;
     const bool is_member = !is_application(fs);
     fs->user = is_member && has_root_user(fs) ? fs->options.installed->member_user : 0;
+    fs->sandbox = is_member && has_root_user(fs) ? fs->options.installed->member_sandbox : 0;
     int err = path_resolve(fs, NULL, slice_str(name), false, 0, &path, NULL);
     err = err != 0 ? err : path_find(fs, path, &object);
     err = err == 0 && is_member && !object_allows(fs, &object, R_OK) ? -EACCES : err;
-    fs->user = 0;
+    fs->user = fs->sandbox = 0;
     mem_free(fs->mem, path);
     if (err != 0 || object.type == S_IFCHR) {
         return err;

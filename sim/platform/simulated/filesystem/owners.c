@@ -29,6 +29,13 @@ struct ownership object_ownership(const struct filesystem *fs, const struct obje
     return result;
 }
 
+static bool caller_is_in(const struct filesystem *fs, uint32_t group)
+{
+    const struct sandbox *sandbox = caller_sandbox(fs);
+    return sandbox != NULL && sandbox->user == fs->user ? sandbox_has_group(sandbox, group)
+                                                        : group == group_of(fs, fs->user);
+}
+
 bool object_allows(const struct filesystem *fs, const struct object *object, uint32_t wanted)
 {
     const struct ownership own = object_ownership(fs, object);
@@ -42,7 +49,7 @@ bool object_allows(const struct filesystem *fs, const struct object *object, uin
     } else if (object->user_file != NULL && !has_root(fs)) {
         granted &= ~(uint32_t)W_OK; /* the owners on the real machine must not matter */
     } else if (fs->user != own.user) {
-        granted = group_of(fs, fs->user) == own.group ? own.permissions >> 3 : own.permissions;
+        granted = caller_is_in(fs, own.group) ? own.permissions >> 3 : own.permissions;
     }
     return (wanted & ~granted) == 0;
 }
@@ -65,7 +72,7 @@ int64_t call_change_owner(struct call *call)
     const uint32_t user = args[1] != -1 ? (uint32_t)args[1] : before.user;
     const uint32_t group = args[2] != -1 ? (uint32_t)args[2] : before.group;
     const bool gives_away =
-        user != before.user || (group != before.group && group != group_of(fs, fs->user));
+        user != before.user || (group != before.group && !caller_is_in(fs, group));
     if (!caller_owns(fs, &object) || (fs->user != 0 && gives_away)) {
         return -EPERM;
     }

@@ -17,7 +17,8 @@ struct walk {
     uint64_t resolve; /* the flags of openat2 */
     /* The length of the path of the first directory, if those flags confine the walk to that. */
     size_t root_len;
-    bool is_on_disk; /* the first directory */
+    bool is_on_disk;          /* the first directory */
+    const char *private_root; /* see struct sandbox */
 };
 
 struct object object_on_disk(struct disk_status status)
@@ -101,6 +102,15 @@ static int walk_add(struct walk *walk, struct slice name)
         walk->ends_in_link = false;
     }
     return add_component(&walk->path, name);
+}
+
+static void enter_private_directory(struct walk *walk)
+{
+    const bool is_tmp = slice_eq_str(buf_slice(&walk->path), "/tmp");
+    if (is_tmp || slice_eq_str(buf_slice(&walk->path), "/var/tmp")) {
+        buf_clear(&walk->path);
+        buf_printf(&walk->path, "%s%s", walk->private_root, is_tmp ? "/tmp" : "/var/tmp");
+    }
 }
 
 /* Prepares for a "." or "..", which needs a directory. */
@@ -206,6 +216,9 @@ static int walk_along(struct walk *walk, struct slice name, bool keeps_link)
             err = require_directory(walk, part.len == 1);
         }
         err = err != 0 ? err : walk_add(walk, part);
+        if (err == 0 && walk->private_root != NULL) {
+            enter_private_directory(walk);
+        }
         if (err == 0 && walk->resolve == 0) {
             aliases_redirect(walk->fs, &walk->path);
         }
@@ -242,6 +255,22 @@ static char *take_text(struct buf *path)
     return text;
 }
 
+/* A member's libraries lie wherever the real machine has them. */
+static const char *private_root_for(struct filesystem *fs, struct slice name)
+{
+    const struct sandbox *sandbox = caller_sandbox(fs);
+    if (sandbox == NULL || sandbox->private_root == NULL) {
+        return NULL;
+    }
+    struct object object;
+    char *path = mem_strdup(fs->mem, (const char *)name.ptr, name.len);
+    const bool is_library = !is_application(fs) && *path == '/' &&
+                            path_find(fs, path, &object) == 0 && object.source == SOURCE_REAL &&
+                            object.type == S_IFREG;
+    mem_free(fs->mem, path);
+    return is_library ? NULL : sandbox->private_root;
+}
+
 int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slice name,
                  bool keeps_link, uint64_t resolve, char **path, char **spelled)
 {
@@ -250,6 +279,7 @@ int path_resolve(struct filesystem *fs, const struct open_file *dir, struct slic
     buf_add_str(&walk.path, start[1] != '\0' ? start : "");
     buf_add_slice(&walk.spelled, buf_slice(&walk.path));
     walk.root_len = (resolve & (RESOLVE_BENEATH | RESOLVE_IN_ROOT)) != 0 ? walk.path.len : 0;
+    walk.private_root = private_root_for(fs, name);
     walk.is_on_disk = slice_starts_with(name, "/") || !is_kernel_path(fs, start);
     int err = dir != NULL && name.len > 0 && name.ptr[0] != '/' ? check_start(dir, name) : 0;
     err = err != 0 ? err : walk_along(&walk, name, keeps_link);

@@ -199,18 +199,19 @@ static int find_program(struct filesystem *fs, int64_t dir, const char *name, bo
     return err;
 }
 
-int filesystem_find_program(struct filesystem *fs, uint32_t user, int64_t dir, const char *name,
-                            struct filesystem_program *program)
+int filesystem_find_program(struct filesystem *fs, uint32_t user, uint32_t sandbox, int64_t dir,
+                            const char *name, struct filesystem_program *program)
 {
     struct filesystem_program followed;
     fs->user = has_root_user(fs) ? user : 0;
+    fs->sandbox = sandbox;
     const int err = find_program(fs, dir, name, true, program);
     /* A script in place of the followed binary may be a wrapper that executes this one. */
     if (err == 0 && program->follows != NULL &&
         find_program(fs, 0, program->follows, true, &followed) == 0 && followed.start[0] != '#') {
         *program = followed;
     }
-    fs->user = 0;
+    fs->user = fs->sandbox = 0;
     return err;
 }
 

@@ -82,7 +82,8 @@ static int find(struct native *native, int64_t dir, const char *path, int script
                 struct exec *exec)
 {
     struct filesystem_program found;
-    int err = filesystem_find_program(native_filesystem(native), exec->user, dir, path, &found);
+    int err = filesystem_find_program(native_filesystem(native), exec->user, exec->sandbox, dir,
+                                      path, &found);
     if (err != 0) {
         return err;
     }
@@ -168,6 +169,7 @@ void exec_answer(struct native *native, const struct stub_message *request)
 {
     struct exec exec = {
         .words = {.mem = native->env->mem},
+        .sandbox = (uint8_t)(request->args[STUB_KEEPS_LINK] >> STUB_SANDBOX_SHIFT),
         .user = (uint32_t)((uint64_t)request->args[STUB_KEEPS_LINK] >> STUB_USER_SHIFT)};
     char path[STUB_PATH_MAX];
     fmt(path, sizeof(path), "%.*s", (int)request->len, (const char *)request->payload);

@@ -169,7 +169,8 @@ struct exec {
     /* For a script: the arguments that replace the first one. Each ends in NUL. */
     struct buf words;
     uint32_t word_count;
-    uint32_t user;  /* who executes it */
+    uint32_t user; /* who executes it */
+    uint32_t sandbox;
     bool is_server; /* as in struct stub_program */
 };
 /* Finds the first program of an application as execvp would. Returns 0 or a negative errno. */

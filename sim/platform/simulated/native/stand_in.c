@@ -47,6 +47,11 @@ static void report_exec(struct native *native, const struct stub_message *messag
     const char *first = native->directory != NULL ? native->directory : USER_FOLDER;
     struct slice text = slice_of(message->payload, message->len);
     const char *path = (const char *)slice_cut(&text, '\0').ptr;
+    const struct installed_files *files =
+        native->installation != NULL ? native->installation->files : NULL;
+    if (files != NULL && files->server_executed != NULL) {
+        files->server_executed(files->check_data, (uint8_t)(message->args[5] >> 32));
+    }
     const struct native_server_exec exec = {
         .process = (uint32_t)message->args[0],
         .user = (uint32_t)message->args[5],

@@ -25,6 +25,10 @@ int user_id(void)
 
 int group_of(int user)
 {
+    const struct process *own = current != NULL ? current->process : NULL;
+    if (own != NULL && own->heritage.sandbox != 0 && (int)own->heritage.sandbox_user == user) {
+        return (int)own->heritage.sandbox_group;
+    }
     return user == (int)SHARED->start.user ? (int)SHARED->start.group : user;
 }
 
@@ -86,7 +90,7 @@ static bool keeps_id(const long *ids, int count, int own)
     return true;
 }
 
-/* The group follows from the user. */
+/* The group follows from the user and the sandbox. */
 static long set_groups(const long *ids, int count)
 {
     return may_change_groups() || keeps_id(ids, count, GROUP) ? 0 : -EPERM;

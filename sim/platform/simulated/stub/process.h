@@ -123,6 +123,8 @@ struct process {
         uint64_t proc_dir;         /* replaces it if it is in /proc (see proc_find); else 0 */
         uint32_t detached_session; /* whose controlling terminal it has given up; 0: none */
         int umask;
+        uint32_t sandbox_user; /* as this user, it has the next group */
+        uint32_t sandbox_group;
         uint8_t sandbox;
         bool keeps_capabilities;
         bool has_no_huge_pages;

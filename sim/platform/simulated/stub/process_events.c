@@ -8,6 +8,25 @@
 
 #define TASK_BYTES_MAX 4096
 
+static bool has_type(const struct file *file, uint32_t type)
+{
+    return file != NULL && (file->ops->mode & S_IFMT) == type;
+}
+
+/* True if a script has redirected the output, as with `|`, `>` or `$(...)`. A log gets the errors
+ * too, and a login has a new pipe for them. */
+static bool is_captured(const struct process *process)
+{
+    const struct file *output = file_in(process, 1);
+    while (process->parent != NULL && file_in(process->parent, 1) == output) {
+        process = process->parent;
+    }
+    const struct file *errors = file_in(process, 2);
+    return process->parent != NULL && output != NULL && output != errors &&
+           !has_type(output, S_IFCHR) &&
+           (errors == file_in(process->parent, 2) || !has_type(errors, S_IFIFO));
+}
+
 static uint8_t *post(const struct process *process, enum process_event_kind kind, long number,
                      size_t len)
 {
@@ -15,6 +34,10 @@ static uint8_t *post(const struct process *process, enum process_event_kind kind
     message->process = process->id;
     message->args[0] = kind;
     message->args[1] = number;
+    if (kind == PROCESS_EXECUTED && is_captured(process)) {
+        message->args[2] = true;
+        message->args[3] = file_number(file_in(process, 1));
+    }
     return message->payload;
 }
 

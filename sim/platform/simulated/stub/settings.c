@@ -88,6 +88,16 @@ static long control_ambient(long action, long capability)
     return action == PR_CAP_AMBIENT_RAISE ? -EPERM : 0;
 }
 
+static long enter_sandbox(struct process_heritage *own, const void *given)
+{
+    struct frame_sandbox sandbox;
+    memcpy(&sandbox, given, sizeof(sandbox));
+    own->sandbox = (uint8_t)sandbox.number;
+    own->sandbox_user = sandbox.user;
+    own->sandbox_group = sandbox.group;
+    return 0;
+}
+
 static long control(int option, long value)
 {
     struct process *own = current->process;
@@ -107,7 +117,7 @@ static long control(int option, long value)
     case PR_GET_DUMPABLE: return !own->heritage.is_undumpable;
     case PR_SET_NO_NEW_PRIVS:
         return value != 0 ? set_flag(&own->heritage.gains_no_privileges, value, true) : -EINVAL;
-    case AGENT_SET_SANDBOX: own->heritage.sandbox = (uint8_t)value; return 0;
+    case AGENT_SET_SANDBOX: return enter_sandbox(&own->heritage, (const void *)value);
     case PR_GET_NO_NEW_PRIVS: return own->heritage.gains_no_privileges;
     case PR_SET_TIMERSLACK: current->priority.slack_ns = value; return 0;
     case PR_GET_TIMERSLACK:

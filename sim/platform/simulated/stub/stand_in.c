@@ -76,7 +76,7 @@ bool stand_in_begin(void)
     message->args[2] = working_dir_number();
     message->args[3] = start->program.number;
     message->args[4] = errors != NULL && !console_is_output(errors);
-    message->args[5] = process->heritage.user;
+    message->args[5] = process->heritage.user | (int64_t)process->heritage.sandbox << 32;
     memcpy(message->payload, start->program.name, path_size);
     memcpy(message->payload + path_size, start->text, start->text_len);
     return true;

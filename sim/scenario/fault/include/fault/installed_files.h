@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/array.h"
+#include "base/slice.h"
 
 /* Where applications see the directory in which Quorate runs. */
 #define INSTALLED_WORKING_DIR "/up/up/up/here"
@@ -43,16 +44,35 @@ struct file_access {
         ACCESS_REMOVE
     } kind;
     bool is_by_member;
-    uint32_t sandbox; /* of any other process, as in struct agent_setup */
+    uint32_t sandbox; /* its number; 0: none */
     /* The receiver sets this if it has read a file of the real machine, on which the run depends.
      */
     const char *used_real_path;
 };
 
+/* What a unit or sudo has set up for a process and its children. */
+struct sandbox {
+    const struct unit *unit;  /* whose rules for paths apply; NULL: none */
+    const char *private_root; /* the directory that has their /tmp and /var/tmp; NULL: none */
+    uint32_t user;            /* a process has the groups while it runs as this user */
+    uint32_t groups[32];      /* the first one gets its new files */
+    uint32_t group_count;
+};
+
+static inline bool sandbox_has_group(const struct sandbox *sandbox, uint32_t group)
+{
+    for (uint32_t i = 0; i < sandbox->group_count; i++) {
+        if (sandbox->groups[i] == group) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct installed_files {
     ARRAY(struct installed_file) list; /* a later one replaces an earlier one */
-    /* Applications start as root and may become any user, and files have owners. Each user is in
-     * only one group, which has the same ID. */
+    /* Applications start as root and may become any user, and files have owners. Outside of a
+     * sandbox, a user is only in the group with the same ID. */
     bool has_root_user;
     /* They start with these IDs instead. That user owns an image, and is in that group. */
     uint32_t first_user;
@@ -67,18 +87,35 @@ struct installed_files {
     /* True for a command that cannot work here, although it is not replaced. May be NULL. */
     bool (*refuses)(const char *name);
     uint32_t member_umask;
+    ARRAY(struct sandbox) sandboxes; /* numbered from 1 */
+    uint32_t member_sandbox;
+    uint32_t next_member_sandbox;
+    /* Receives the sandbox of each process that executes etcd. May be NULL. */
+    void (*server_executed)(void *data, uint32_t sandbox);
     /* Returns 0, or the negative errno with which the call fails. It may add files. May be NULL. */
     int (*check)(void *data, struct file_access *access);
     /* Receives each name or address that a program has tried and that no machine has. `port` is 0
      * for a lookup in DNS. May be NULL. */
     void (*missed_host)(void *data, const char *name, uint16_t port);
-    void *check_data; /* for these two */
+    /* With reports_processes, these receive the texts of child/process_events.h. `is_captured`: a
+     * script has redirected the program's output to a pipe or a file. */
+    void (*executed)(void *data, struct slice arguments, bool is_captured);
+    void (*described_task)(void *data, struct slice fields);
+    void *check_data; /* for the five above */
     /* A member that may open the file at this path reads this text instead. NULL: there is none. */
     const char *edited_path;
     const char *edited_text;
     /* Receives each path that a program has tried to read and has not found. May be NULL. */
     void (*missed)(const struct installed_files *files, const char *path);
 };
+
+/* Returns NULL if no sandbox has this number. */
+static inline const struct sandbox *installed_sandbox(const struct installed_files *files,
+                                                      uint32_t number)
+{
+    return number > 0 && number <= files->sandboxes.count ? &files->sandboxes.items[number - 1]
+                                                          : NULL;
+}
 
 /* `files` may be NULL. */
 static inline bool installed_files_refuse(const struct installed_files *files, const char *name)

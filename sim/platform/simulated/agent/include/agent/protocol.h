@@ -26,7 +26,8 @@ enum frame_kind {
     FRAME_EXIT,
     FRAME_EXEC,
     FRAME_READ_INPUT,
-    FRAME_SETUP, /* struct frame_setup, for the next FRAME_SPAWN */
+    FRAME_SETUP,   /* struct frame_setup, for the next FRAME_SPAWN */
+    FRAME_SANDBOX, /* struct frame_sandbox */
     FRAME_SPAWN,
     FRAME_KILL,
     FRAME_SERVE,
@@ -43,12 +44,19 @@ struct frame {
     uint32_t len;  /* of the payload that follows */
 };
 
+/* What AGENT_SET_SANDBOX points to. See agent_enter_sandbox. */
+struct frame_sandbox {
+    uint32_t number;
+    uint32_t user;
+    uint32_t group;
+};
+
 /* As in struct agent_setup. */
 struct frame_setup {
     uint64_t open_files[2];
     uint32_t umask;
     int32_t nice;
-    uint32_t sandbox;
+    struct frame_sandbox sandbox;
     uint32_t has_one_output;
     int32_t output_flags[2];
     char outputs[2][4096];

@@ -99,9 +99,9 @@ struct filesystem_program {
     char start[256];               /* its first bytes, as many as Linux reads, and a NUL */
 };
 /* Finds the file at a path, which starts from the open directory with this number as in
- * stub/files.h, for the user with this ID. Returns 0 or a negative errno. */
-int filesystem_find_program(struct filesystem *fs, uint32_t user, int64_t dir, const char *name,
-                            struct filesystem_program *program);
+ * stub/files.h, for the user with this ID in this sandbox. Returns 0 or a negative errno. */
+int filesystem_find_program(struct filesystem *fs, uint32_t user, uint32_t sandbox, int64_t dir,
+                            const char *name, struct filesystem_program *program);
 /* The same for the dynamic linker that a program names. */
 int filesystem_find_loader(struct filesystem *fs, int64_t dir, const char *name,
                            struct filesystem_program *program);

@@ -139,7 +139,7 @@ void print_epochs(const struct journal *journal, struct buf *out)
         }
         buf_add_str(&line, "; ");
         if (epoch_is_trial(journal, i)) {
-            buf_add_str(&line, "a trial restore, which loses nothing");
+            buf_add_str(&line, "a test restore, which loses nothing");
         } else if (epoch->served || epoch->origin == EPOCH_RECOVERED) {
             write_lack(journal, i, &line);
         } else {

@@ -7,7 +7,6 @@
 #include "base/macros.h"
 #include "journal/incident.h"
 #include "journal/servers.h"
-#include "rules/bug.h"
 #include "scenario/target.h"
 #include "systems/system.h"
 
@@ -171,9 +170,12 @@ static const char *given_text(struct start start, const struct flag_row *row)
 /* `version` may be NULL for that of --on. */
 static int minor_of(const struct journal *journal, const char *version)
 {
-    const struct target *target = journal->options.target;
-    return version != NULL && target->etcd ? MAX((int)etcd_minor(version), 4)
-                                           : target_api_minor(target);
+    if (version == NULL) {
+        return target_api_minor(journal->options.target);
+    }
+    struct target server = *journal->options.target;
+    server.version = version;
+    return target_api_minor(&server);
 }
 
 struct flag_value flag_of_member(const struct journal *journal, size_t member, const char *name)

@@ -142,7 +142,7 @@ static bool reboot(const struct phase_host *host, struct host *machine, struct m
     const struct member_view before = *m;
     const char *version = version_of(host->timeline, r->member);
     r->had_stale_start = reboot_had_stale_start(machine);
-    journal_add_row(journal, ROW_STORY, m->spec->name, "its machine is rebooted");
+    journal_add_row(journal, ROW_PLAIN, m->spec->name, "its machine is rebooted");
     if (!restart_machine(host, machine)) {
         return false;
     }

@@ -157,6 +157,9 @@ static void test_an_error_needs_a_fault(void **state)
     (void)state;
     fails(ONE "runbook: true\n", "etcdctl put a 1; exit 3", "runbook/succeeds", 0, "code 3");
     BROKEN(RULE_RUNBOOK_SUCCEEDS);
+    fails(ONE "runbook: true\n", "etcdctl put a 1; no-such-tool", "simulator/lacks", 0,
+          "no-such-tool");
+    BROKEN(RULE_SIMULATOR_LACKS);
 }
 
 #define WITHOUT_N3 THREE "timeline: [{crash: n3}"

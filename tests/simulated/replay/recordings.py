@@ -65,7 +65,8 @@ ON_ETCD = [(ONE_ETCD + "tls: members\n",
             "{expire-certificate: n1}, {ctl: snapshot status none, program: new}, "
             "{restart: {member: n1, program: new}}, {start: {member: n1, program: new}}")]
 OF_RUNBOOK = [("members: [n1]\nboot: quick\nrunbook: true\nhosts: {unit: db, user: root}\n",
-               "{lose-response: 1}, {await-command: 2}, {fail-start: 3}, {interrupt: 3, for: 1s}, {backup: /srv/b.db}")]
+               "{lose-response: 1}, {await-command: 2}, {fail-start: 3}, {interrupt: 3, for: 1s}, {backup: /srv/b.db}"),
+              ("members: [n1]\nboot: quick\nrunbook: true\nhosts: {unit: db}\n", "{at: 1s, runbook: begin}, {slow-start: 3}")]
 RUNBOOK = "etcdctl put a 1; ssh n1 systemctl stop db; ssh n1 systemctl start db"
 # These keys stand for other steps, or for none. Verdicts has their tests.
 EXPANDED = {("step", "if"), ("step", "repeat"), ("step", "relay"), ("repeat", "times"), ("repeat", "steps")}

@@ -163,8 +163,8 @@ static const char *flaw_of(struct journal *journal, const struct best_file *best
         [GRADE_DAMAGED] = "is corrupt or cut off",
         [GRADE_OPAQUE] = "cannot be read; test the runbook without the step that encodes it",
         [GRADE_LIVE_COPY] =
-            "has no checksum, and no member was stopped for it; a copy of a running "
-            "database can be torn or stale, so use `etcdctl snapshot save`"};
+            ("has no checksum, and no member was stopped for it; a copy of a running "
+             "database can be torn or stale, so use `etcdctl snapshot save`")};
     if (best->file == NULL) {
         ARRAY_EACH (snapshot, journal->runbook->backups->snapshots) {
             if (snapshot->given_path == NULL) {

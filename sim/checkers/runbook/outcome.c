@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "impl.h"
 
+#define TAIL_LINES 5
 #define LIFE_CYCLE (KIND(CHANGE_START) | KIND(CHANGE_STOP) | KIND(CHANGE_REMOVE))
 
 /* What keeps a cluster from being whole. */
@@ -189,7 +190,10 @@ static const char *tail_of(const struct journal *journal)
     const struct runbook_record *record = journal->runbook;
     const char *task_error = record->attempts.items[record->attempts.count - 1].task_error;
     const char *tail = task_error != NULL ? task_error : runbook_process(journal)->tail;
-    return tail != NULL && *tail != '\0' ? tail : NULL;
+    /* The table shows only the beginning of a long reason. */
+    return tail != NULL && *tail != '\0'
+               ? (const char *)last_lines_of(slice_str(tail), TAIL_LINES).ptr
+               : NULL;
 }
 
 static void fail(struct journal *journal, enum rule_name rule, const char *title,

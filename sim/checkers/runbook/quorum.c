@@ -341,10 +341,16 @@ static void fail(const struct walk *w, struct cause cause)
 static void report_outage(const struct walk *w, enum exemption_name exemption)
 {
     struct journal *journal = w->journal;
-    const char *text =
-        journal_text(journal, "from %ss on, there was no quorum %s: %s",
-                     failure_time(journal, w->now.sample->time_ns),
-                     outage_words(w, w->now.sample->time_ns), exemption_at(exemption)->reason);
+    bool has_fault = false;
+    ARRAY_EACH (fault, journal->faults) {
+        has_fault |= fault_harms(fault);
+    }
+    const char *reason = exemption == EXEMPTION_FAULT_OUTAGE && !has_fault
+                             ? "members went down by themselves"
+                             : exemption_at(exemption)->reason;
+    const char *text = journal_text(journal, "from %ss on, there was no quorum %s: %s",
+                                    failure_time(journal, w->now.sample->time_ns),
+                                    outage_words(w, w->now.sample->time_ns), reason);
     rule_exempted_as(journal, RULE_RUNBOOK_QUORUM, exemption, text, 1);
 }
 

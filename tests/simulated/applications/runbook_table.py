@@ -204,7 +204,8 @@ class Replay(Case):
         table = self.json_table(RESTART, "--seed=2", code=UNMET)
         self.assertEqual({case["case"]: case["result"] for case in table["cases"]}, {
             "none": "ok", "crash-0": "failed", "interrupt-1": "ok", "lose-response-1": "warning", "crash-1": "ok",
-            "interrupt-2": "ok", "lose-response-2": "warning", "fail-start-2": "warning", "crash-2": "ok"})
+            "interrupt-2": "ok", "lose-response-2": "warning", "fail-start-2": "warning", "slow-start-2": "ok",
+            "crash-2": "ok"})
         for case in table["cases"]:
             self.assertNotEqual(case["member"], "n2")
             self.assertEqual(case["forked"], bool(case["command"]), case["case"])

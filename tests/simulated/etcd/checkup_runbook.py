@@ -4,6 +4,7 @@ One run brings a simulated cluster into a bad state, and collects its files. The
 which `quorate runbook` runs in that state, with an interruption after each command that changes something."""
 import itertools
 import json
+import os
 import pathlib
 import re
 import shlex
@@ -71,18 +72,22 @@ class Case(unittest.TestCase):
         self.assertEqual(len(collected), 1, done.stdout + done.stderr)
         return json.loads(self.quorate("checkup", collected[0], "--only=state", "--json").stdout)["state"]["findings"][0]
 
-    def assert_cured(self, members, timeline, title, repaired, *conditions):
+    def assert_cured(self, members, timeline, title, repaired, *conditions, warning=None):
         finding = self.finding(members, timeline)
         self.assertIn(title, finding["title"])
         steps = [step for step in finding["steps"] if (step["condition"] or "always").startswith(conditions)]
         steps = itertools.takewhile(lambda step: not step["text"].startswith("Start the clients"), steps)
         check = f"etcdctl --endpoints=http://10.0.0.{repaired}:2379 get kept | grep -x yes\n"
         (self.dir / "steps.sh").write_text(PRELUDE + "".join(as_commands(step) for step in steps) + check)
+        if not os.environ.get("QUORATE_ALL"):  # a step that names a command gives each login one row, which is cheaper
+            steps = "\n".join(f"  - {step}" for step in [*timeline, "{await-command: 1}"])
+            (self.dir / "state.yaml").write_text(SCENARIO.format(members=members, steps=steps))
         done = self.quorate("runbook", "state.yaml", "--faults=interrupt", "--jobs=1", "--json", "--", "bash", "steps.sh")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         # A script that ends with an error can be safe, but has not cured the cluster.
         cases = json.loads(done.stdout)["cases"]
-        self.assertEqual({(case["result"], case["exit_code"]) for case in cases}, {("ok", 0)}, done.stdout)
+        self.assertEqual({(case["result"], case["warning"] or None, case["exit_code"]) for case in cases},
+                         {("warning" if warning else "ok", warning, 0)}, done.stdout)
         self.assertGreater(len(cases), 6)
 
 
@@ -94,7 +99,8 @@ class Replacement(Case):
 class Recovery(Case):
     def test_the_cluster_is_rebuilt_from_the_only_disk_that_has_survived_a_crash(self):
         self.assert_cured(2, ["{at: 1s, crash: [n1, n2]}", "{after: 1s, disk: {member: n2, wipe: true}}"], "the quorum is lost", 1,
-                          "Only as a last resort", "Only if you keep the data of n1")
+                          "Only as a last resort", "Only if you keep the data of n1",
+                          warning="the restored cluster has only 1 of 2 voters")  # later steps add the other one
 
 
 unittest.main()

@@ -29,12 +29,14 @@ void user_file_describe(struct user_file *file, const struct stat *status)
     }
 }
 
-/* user_content.c relies on the time of a module that has a compiled copy. */
+/* user_content.c relies on the time of a module that has a compiled copy, and a class
+ * archive of Java on that of its jars. */
 static bool may_be_compiled(const struct user_file *file)
 {
     const char *suffix = strrchr(file->seen, '.');
-    return suffix != NULL && strcmp(suffix, ".py") == 0 &&
-           !path_is_within(file->seen, USER_PARENTS);
+    return suffix != NULL &&
+           (strcmp(suffix, ".jar") == 0 ||
+            (strcmp(suffix, ".py") == 0 && !path_is_within(file->seen, USER_PARENTS)));
 }
 
 /* rsync takes files of equal size and mtime for equal, and make rebuilds a target that is older

@@ -59,7 +59,8 @@ static void remember(enum stub_refusal_kind kind, long error, const char *format
     struct stub_refusal new = {.kind = kind, .call = (int32_t)current->registers[REG_NUMBER]};
     size_t alike = 0;
     new.error = (int32_t)-error;
-    new.only_tests = new.call != SYS_open &&new.call != SYS_openat;
+    const long call = new.call;
+    new.only_tests = call != SYS_open &&call != SYS_openat;
     text_format(new.variant, sizeof(new.variant), format, value);
     for (size_t i = 0; i < SHARED->refusal_count; i++) {
         const struct stub_refusal *old = &SHARED->refusals[i];

@@ -218,7 +218,7 @@ void check_runbook_backup(const struct facts *facts)
     struct journal *journal = facts->journal;
     const struct backup_record *record = journal->runbook->backups;
     if (!record->is_surveyed || !reports_success(journal)) {
-        return; /* nobody relies on a backup */
+        return; /* only a reported success needs a usable backup */
     }
     const bool is_only_work = journal->s->runbook_backup || only_backs_up(journal);
     bool is_due = record->is_attempted || journal->s->runbook_backup;

@@ -38,7 +38,7 @@ static bool is_in_use(const struct member *m, const char *path)
            slice_starts_with(slice_str(path + 1 + strlen(m->data)), "/member/");
 }
 
-/* True for what is no plain text, or is only Base64. */
+/* True for binary data, and for text that is only Base64. */
 static bool is_encoded(struct slice head)
 {
     bool is_base64 = true;

@@ -1,6 +1,6 @@
 /* Notes the downloads that fail because the machines have no internet. A script that ignores such a
  * failure does not do what it would do on real machines, so its success proves nothing. A request
- * that only sends data, or whose response nobody gets, is no download. */
+ * that only sends data, or whose response is discarded, is no download. */
 #include "hosts/downloads.h"
 
 #include "base/each.h"

@@ -1,4 +1,4 @@
-/* What a machine needs so that the operator module can tell who has made a change. */
+/* What a machine needs so that the operator module can find the process behind a change. */
 #include "impl.h"
 
 #define PLUGINS "/usr/share/ansible/plugins"

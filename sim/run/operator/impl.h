@@ -44,7 +44,7 @@ struct login {
     size_t file_commands;
 };
 
-/* Who has made a command. */
+/* The process and login from which a command came. */
 struct command_source {
     const struct process *client; /* has sent the request, or has logged in */
     struct login *login;          /* NULL: it is a request */

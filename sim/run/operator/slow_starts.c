@@ -1,5 +1,5 @@
 /* The fault `slow-start`. etcd opens its ports before it reads its database, so the process is
- * suspended as soon as it listens. A script that waits only for the port then goes on too early. */
+ * suspended as soon as it listens. A script that waits only for the port continues too early. */
 #include "base/duration.h"
 #include "base/each.h"
 #include "impl.h"

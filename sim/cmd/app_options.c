@@ -132,7 +132,7 @@ uint32_t app_options_used(const struct app_commands *apps, const struct scenario
 {
     uint32_t used = 0;
     for (size_t i = 0; i < OPTION_BITS; i++) {
-        if (i >= APP_COMMANDS_MAX && apps->member.start != NULL &&
+        if (i >= APP_COMMANDS_MAX && members_are_pods(&apps->member) &&
             slice_eq_str(name_at(apps, i), POD_IMAGE_NAME)) {
             used |= UINT32_C(1) << i;
         }

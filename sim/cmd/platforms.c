@@ -123,13 +123,13 @@ static bool accepts_date(const struct platforms *platforms, const char *date)
 static int open_apps(struct platforms *platforms, struct mem *mem)
 {
     struct app_commands *apps = &platforms->given.apps;
-    if (apps->member.start != NULL && !accepts_member_command(platforms)) {
+    if (members_are_pods(&apps->member) && !accepts_member_command(platforms)) {
         return ERR_USAGE;
     }
     if (apps->date != NULL && !accepts_date(platforms, apps->date)) {
         return ERR_USAGE;
     }
-    if (apps->member.start != NULL) {
+    if (members_are_pods(&apps->member)) {
         certificate_date_choose(apps, mem);
     }
     for (size_t i = 0; i < platforms->count && apps->image_count > 0; i++) {

@@ -220,7 +220,7 @@ static bool has_programs(const struct saved_run *kept, const struct run_inputs *
     }
     if (app_commands_missing(&given->apps, kept->s, &text) > 0 ||
         (app_commands_has_single(&stored->apps) && !app_commands_has_single(&given->apps)) ||
-        (stored->apps.member.start != NULL && given->apps.member.start == NULL) ||
+        (members_are_pods(&stored->apps.member) && !members_are_pods(&given->apps.member)) ||
         (stored->apps.host_files.count > 0 && given->apps.host_files.count == 0)) {
         buf_clear(&text);
         run_inputs_write(stored, RUN_INPUTS_APPS, &text);

@@ -32,7 +32,7 @@ size_t app_commands_missing(const struct app_commands *commands, const struct sc
                             struct buf *out)
 {
     size_t count = 0;
-    if (s->pod_domain != NULL && commands->member.start == NULL) {
+    if (s->pod_domain != NULL && !members_are_pods(&commands->member)) {
         buf_printf(out,
                    "%s:%d:%d: `pods` need the command that starts etcd: --start-command COMMAND\n",
                    s->path, s->pods_at.line, s->pods_at.column);

@@ -45,7 +45,7 @@ static void keep_used(struct app_commands *kept, const struct app_commands *all,
         }
     }
     const struct app_image *of_pods = app_commands_image(all, slice_str(POD_IMAGE_NAME));
-    if (of_pods != NULL && all->member.start != NULL &&
+    if (of_pods != NULL && members_are_pods(&all->member) &&
         app_commands_image(kept, of_pods->name) == NULL) {
         kept->images[kept->image_count++] = *of_pods;
     }

@@ -82,7 +82,7 @@ void write_needs(const struct needs *needs, struct buf *out)
 struct needs needs_of_run(const struct target *target, const struct app_commands *apps)
 {
     const bool has[NEEDED_INPUTS] = {[NEEDED_COMMAND] = app_commands_has_single(apps),
-                                     [NEEDED_START_COMMAND] = apps->member.start != NULL,
+                                     [NEEDED_START_COMMAND] = members_are_pods(&apps->member),
                                      [NEEDED_TLS] = target != NULL && target->tls};
     struct needs needs = {.given = true, .platforms = 1U << target_platform(target)};
     for (enum needed_input input = 0; input < NEEDED_INPUTS; input++) {

@@ -338,7 +338,7 @@ static void fail_exit(struct journal *journal, const struct member_view *m, cons
 /* The start command has chosen etcd's user and the owners of its files. */
 static bool is_denied_in_pod(const struct journal *journal, const struct member_view *m)
 {
-    return journal->options.apps.member.start != NULL && m->exit_code == 1 &&
+    return members_are_pods(&journal->options.apps.member) && m->exit_code == 1 &&
            text_find(last_words_error(slice_str(m->last_lines)), ": permission denied") >= 0;
 }
 

@@ -46,7 +46,7 @@ static const struct target *find_server(struct member *m, const struct member_la
 static bool is_replaced_by_option(const struct member *m, const struct member_launch *launch)
 {
     const struct run_options *options = &m->cluster->journal->options;
-    return options->apps.member.start != NULL && strchr(options->target->name, '=') != NULL &&
+    return members_are_pods(&options->apps.member) && strchr(options->target->name, '=') != NULL &&
            app_commands_image(&options->apps, slice_str(POD_IMAGE_NAME)) != NULL &&
            machine_disk_inode(m->host, launch->path + 1) == 0;
 }

@@ -19,7 +19,7 @@ static bool is_open(const struct nemesis *nemesis, const struct scenario *s)
     }
     return plain && s->focused && s->step_count == 0 && s->expect_count == 0 && !s->leader_given &&
            s->site_count == 0 && options->console == NULL && options->apps.beside == NULL &&
-           options->apps.member.start == NULL && s->app_count == 0 &&
+           !members_are_pods(&options->apps.member) && s->app_count == 0 &&
            journal_can(nemesis->journal, HAS_DNS);
 }
 

@@ -1,1 +1,1 @@
-quorate_module(pods DEPS timeline LIBS target)
+quorate_module(pods DEPS timeline LIBS manifest target)

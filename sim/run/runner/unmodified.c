@@ -178,7 +178,7 @@ const struct scenario *unmodified_scenario(struct run *run, const struct scenari
         own->members[i] = s->members[i]; /* a store changes their client URLs */
     }
 
-    own->has_start_command = run->journal->options.apps.member.start != NULL;
+    own->has_start_command = members_are_pods(&run->journal->options.apps.member);
     merge_flags(run, s, own);
     choose_tls(run, own);
     target_limit_nemesis(target, own, &removed);

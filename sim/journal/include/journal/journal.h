@@ -256,7 +256,7 @@ static inline bool journal_has_applications(const struct journal *journal)
 static inline bool has_other_clients(const struct journal *journal)
 {
     return journal->options.apps.beside != NULL || journal->options.console != NULL ||
-           journal->options.apps.member.start != NULL ||
+           members_are_pods(&journal->options.apps.member) ||
            journal->s->app_count > scenario_tool_count(journal->s) || journal->has_writing_proxy;
 }
 

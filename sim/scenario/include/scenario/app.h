@@ -154,14 +154,34 @@ enum restart_policy {
 #define POD_IMAGE_NAME "member" /* in --image NAME=DIR */
 #define POD_GRACE_NS   INT64_C(30000000000)
 
+struct chart;
+
 /* Each member is a pod: the user's command starts its etcd. The texts are lines for a shell. */
 struct pod_commands {
-    const char *start;        /* --start-command; NULL: Quorate starts the members */
+    const char *start;        /* --start-command; NULL: none */
     const char *pre_stop;     /* NULL: none */
     struct text_list volumes; /* none: a pod keeps its whole disk */
     enum restart_policy restart;
     int64_t grace_ns; /* from the beginning of a stop to SIGKILL; 0: POD_GRACE_NS */
+    /* In place of the fields above, manifests can describe the pods. */
+    struct text_list manifests;
+    const char *render;         /* runs on the real machine; NULL: none */
+    const char *rendering;      /* the ID of earlier outputs of `render`; NULL: none */
+    const char *container;      /* [STATEFULSET/]NAME; NULL: the one that runs etcd */
+    const char *namespace_name; /* of objects that name none; NULL: not given */
+    const struct chart *chart;  /* what these options describe; NULL: none */
 };
+
+static inline bool pods_have_chart(const struct pod_commands *member)
+{
+    return member->manifests.count > 0 || member->render != NULL;
+}
+
+/* False if Quorate starts the members itself. */
+static inline bool members_are_pods(const struct pod_commands *member)
+{
+    return member->start != NULL || pods_have_chart(member);
+}
 
 struct app_commands {
     struct pod_commands member;

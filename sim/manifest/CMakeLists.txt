@@ -1,0 +1,1 @@
+quorate_module(manifest DEPS base LIBS scenario)

@@ -1,1 +1,1 @@
-quorate_module(pods DEPS timeline LIBS manifest target)
+quorate_module(pods DEPS timeline manifest LIBS target)

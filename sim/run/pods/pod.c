@@ -4,7 +4,8 @@
 #include "base/duration.h"
 #include "base/macros.h"
 #include "journal/exit_output.h"
-#include "pods/pods.h"
+#include "pods/container.h"
+#include "pods/network.h"
 #include "timeline/instances.h"
 #include "timeline/stand_in.h"
 
@@ -35,7 +36,9 @@ static void note_future(struct pod *pod)
 
 static void set_state(struct pod *pod, enum pod_state state)
 {
-    const bool changes_dns = (state == POD_ABSENT) != (pod->state == POD_ABSENT);
+    const bool changes_dns =
+        (state == POD_ABSENT) != (pod->state == POD_ABSENT) || pod->is_ready != (state == POD_RUNS);
+    pod->is_ready = state == POD_RUNS;
     engine_cancel(pod->t->engine, &pod->due);
     pod->state = state;
     note_future(pod);
@@ -97,18 +100,13 @@ const char *pod_tail(struct pod *pod)
 }
 
 /* `start` has what is particular to the command. Returns false if the machine has no power. */
-static bool run_command(struct pod_command *command, const char *line, struct task_start start)
+static bool run_command(struct pod_command *command, struct text_list args, struct task_start start)
 {
     struct pod *pod = command->pod;
-    const struct app_image *image =
-        app_commands_image(&pod->t->journal->options.apps, slice_str(POD_IMAGE_NAME));
     start.external = true;
-    start.root = image != NULL ? image->root : NULL;
-    start.directory = image != NULL ? image->directory : NULL;
-    start.args = app_line_arguments(line, pod->t->mem);
-    while (start.args[start.arg_count] != NULL) {
-        start.arg_count++;
-    }
+    container_enter(pod, &pod->manifest->container, &start);
+    start.args = args.items;
+    start.arg_count = args.count;
     start.vars = pod->vars.items;
     start.var_count = pod->vars.count;
     start.listener = app_decoder_begin(&command->decoder);
@@ -152,34 +150,22 @@ static void on_etcd_ended(struct member *m, void *data)
 
 static void on_container_ended(struct task *task, void *data);
 
-/* Each run of the command has a new container, which keeps only the volumes. */
-static void renew_files(struct pod *pod)
-{
-    const struct pods *pods = pod->t->pods;
-    if (pods->volumes.count > 0) {
-        machine_disk_keep_only(pod->m->host, pods->volumes.items, pods->volumes.count);
-    } else if (pod->has_run) {
-        journal_add_caveat(pod->t->journal, CAVEAT_UNTESTED,
-                           "a pod kept its whole disk at a restart; with --volume DIR it loses all "
-                           "other files, as in Kubernetes",
-                           1);
-    }
-    pod->has_run = true;
-}
-
 static void start_container(struct pod *pod)
 {
     struct task_start start = {.ended = on_container_ended};
-    renew_files(pod);
     if (pod->state == POD_ABSENT) {
-        pod_configure(pod);
+        pod->manifest = pod->t->pods->manifest;
+        pod->address = pod->m->spec->host;
+        pod->generation++;
+        pod_configure(pod, &pod->manifest->container);
         pod->exits = 0;
     }
+    container_prepare(pod, &pod->manifest->container);
     timeline_expect_exec(
         pod->t, pod->m,
         (struct exec_hooks){.served = on_etcd_served, .ended = on_etcd_ended, .data = pod}, &start);
     pod->started_ns = journal_now(pod->t->journal);
-    const bool runs = run_command(&pod->container, commands_of(pod)->start, start);
+    const bool runs = run_command(&pod->container, pod->manifest->container.args, start);
     set_state(pod, runs ? POD_RUNS : POD_HALTED);
 }
 
@@ -297,7 +283,6 @@ static void on_pre_stop_ended(struct task *task, void *data)
 
 void pod_delete(struct pod *pod)
 {
-    const struct pod_commands *commands = commands_of(pod);
     pod->follows_itself = false;
     if (pod->state == POD_STOPS) {
         return;
@@ -307,10 +292,11 @@ void pod_delete(struct pod *pod)
         return;
     }
     set_state(pod, POD_STOPS);
-    wait_then(pod, commands->grace_ns != 0 ? commands->grace_ns : POD_GRACE_NS, on_grace_over);
+    wait_then(pod, pod->manifest->grace_ns, on_grace_over);
     pod_add_present_replicas(pod);
-    if (commands->pre_stop == NULL ||
-        !run_command(&pod->pre_stop, commands->pre_stop,
+    const struct manifest_handler *hook = &pod->manifest->container.pre_stop;
+    if (hook->kind == HANDLER_NONE ||
+        !run_command(&pod->pre_stop, hook->command,
                      (struct task_start){.ended = on_pre_stop_ended})) {
         task_signal(pod->container.task, SIGNAL_STOP_MAIN);
     }
@@ -343,7 +329,7 @@ static void command_init(struct pod_command *command, struct pod *pod, const cha
 
 void pod_init(struct pod *pod, struct timeline *t, struct member *m)
 {
-    *pod = (struct pod){.t = t, .m = m, .tail = {.mem = t->mem}};
+    *pod = (struct pod){.t = t, .m = m, .ordinal = m->index, .tail = {.mem = t->mem}};
     command_init(&pod->container, pod, "pod");
     command_init(&pod->pre_stop, pod, "pre-stop");
     member_hand_to_scripts(m, on_start_wanted, pod);

@@ -7,6 +7,7 @@
 #define PODS_PODS_H
 
 #include "journal/app_requests.h"
+#include "manifest/manifest.h"
 #include "timeline/delegates.h"
 
 enum pod_state {
@@ -28,7 +29,13 @@ struct pod_command {
 struct pod {
     struct timeline *t;
     struct member *m;
+    size_t ordinal;
+    const struct manifest *manifest; /* that it was created from; NULL: it never was */
+    unsigned generation;             /* how often it has been created */
+    const char *address;
+    struct pod_files *files; /* see container.h */
     enum pod_state state;
+    bool is_ready;
     struct pod_command container;
     struct pod_command pre_stop;
     ARRAY(struct env_var) vars; /* fixed when the pod is created */
@@ -45,6 +52,8 @@ struct pod {
 };
 
 struct pods {
+    const struct manifest *manifest; /* of the release as it is now */
+    struct pod_network *network;     /* see network.h */
     struct pod all[SCENARIO_MEMBERS_MAX];
     struct text_list volumes; /* the directories that a pod keeps; none: its whole disk */
     uint64_t replicas;        /* the members whose pods should exist */
@@ -72,12 +81,15 @@ const char *pod_tail(struct pod *pod);
 
 /* pod_set.c */
 void pods_make(struct timeline *t);
-/* Gives a pod its variables for the present replicas. */
-void pod_configure(struct pod *pod);
+
+/* variables.c */
+/* Gives the pod the variables of one of its containers. */
+void pod_configure(struct pod *pod, const struct manifest_container *container);
+const char *pod_field_value(struct pod *pod, enum pod_field field);
+/* Replaces each $(NAME) of those variables, and $$ by $. */
+const char *pod_expand(struct pod *pod, const char *text);
 /* Adds the variable by which the command before a stop tells a restart from a scale-down. */
 void pod_add_present_replicas(struct pod *pod);
-/* Lets DNS show the pods that exist. */
-void pods_publish(struct timeline *t);
 
 /* pod_steps.c */
 extern const struct pod_delegate pod_steps;

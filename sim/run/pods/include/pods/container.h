@@ -1,0 +1,16 @@
+/* The files and the user that the containers of a pod have. */
+#ifndef PODS_CONTAINER_H
+#define PODS_CONTAINER_H
+
+#include "pods/pods.h"
+
+/* To be called before each start of a container, which keeps only the volumes. */
+void container_prepare(struct pod *pod, const struct manifest_container *container);
+/* Lets a command, a hook or a probe start in the container. */
+void container_enter(struct pod *pod, const struct manifest_container *container,
+                     struct task_start *start);
+/* Returns NULL if the container has none. */
+const struct app_image *container_image(const struct pod *pod,
+                                        const struct manifest_container *container);
+
+#endif

@@ -7,6 +7,7 @@
 #include "base/macros.h"
 #include "journal/backups.h"
 #include "journal/incident.h"
+#include "journal/pods.h"
 #include "journal/runbook.h"
 
 const char *journal_copy(struct journal *journal, struct slice text)
@@ -144,6 +145,12 @@ void journal_add_caveat(struct journal *journal, enum caveat_kind kind, const ch
                         .is_routine = follows_from_applications(journal, kind)};
 }
 
+void journal_add_pod_event(struct journal *journal, struct pod_event event)
+{
+    event.time_ns = journal_now(journal);
+    *PUSH(journal, journal->pods->events) = event;
+}
+
 size_t journal_add_op(struct journal *journal, struct op op)
 {
     op.call_event = journal->engine->event;
@@ -173,6 +180,7 @@ struct journal *journal_new(struct mem *mem, const struct system *system)
     journal->system = system;
     journal->tcp.waiting_since_ns = TCP_STILL_WAITS_NS;
     journal->incidents = mem_zalloc(mem, 1, sizeof(*journal->incidents));
+    journal->pods = mem_zalloc(mem, 1, sizeof(*journal->pods));
     journal->runbook = mem_zalloc(mem, 1, sizeof(*journal->runbook));
     journal->runbook->backups = mem_zalloc(mem, 1, sizeof(*journal->runbook->backups));
     call_log_init(&journal->calls, mem, call_time_ns, journal);

@@ -63,6 +63,9 @@ struct op {
     /* revision in the header of the answer; 0: unknown, as for commands that print none */
     int64_t revision;
     const char *result;
+    /* of a request that has failed although some of its calls were served: their result; else NULL
+     */
+    const char *partial_result;
     /* numbers of the engine events in which the request was sent and answered */
     uint64_t call_event;
     uint64_t return_event;

@@ -43,8 +43,9 @@ struct instance_view {
     bool may_have_lost_assertions; /* a signal ended it after it had opened their file */
     const char *thread_exception;  /* the first that has ended one of its threads; NULL: none */
     int background_error;          /* the last error code of a background process; 0: none */
-    bool has_succeeded;            /* of the command after `--`: it has exited with 0 */
-    bool left_child;               /* it has exited with 0 while a child process still ran */
+    int child_signal;   /* of the command after `--`: the last that killed a child; 0: none */
+    bool has_succeeded; /* of the command after `--`: it has exited with 0 */
+    bool left_child;    /* it has exited with 0 while a child process still ran */
     /* At the end of the run, in words. */
     const char *process;
     const char *disk;

@@ -166,6 +166,7 @@ struct journal {
     ARRAY(struct instance_event) instance_events;
     ARRAY(struct app_goal) goals;
     struct runbook_record *runbook;
+    struct pod_record *pods;                          /* see journal/pods.h */
     ARRAY(struct etcdctl_command *) etcdctl_commands; /* see journal/etcdctl.h */
     bool has_writing_proxy;        /* a gRPC proxy makes writes that are not in `calls` */
     ARRAY(const char *) app_calls; /* the lines of the history that applications have written */

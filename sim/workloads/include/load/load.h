@@ -28,7 +28,7 @@
  * releases the lock with a second request, `unlock`, whose value is the same ID.
  *
  * The kinds `random-…` and `kubernetes` may make many calls (activity.h). Their key ends with their
- * seed. They are ok if any call was acknowledged.
+ * seed. Like every request of several calls, they are ok only if all were served.
  *
  * A request of `random-edges` ends before the calls that delete its data.
  *

@@ -32,9 +32,10 @@ struct load_note {
     uint64_t bytes;            /* BEGIN: the size of its values */
     enum load_outcome outcome; /* END */
     int64_t revision;          /* END: of the answer; 0: none */
-    enum load_check subject;   /* CHECK */
-    bool held;                 /* CHECK, HOLD */
-    struct load_login *login;  /* LOGIN */
+    const struct slice *partial_result; /* END: of the served calls of a failed request, or NULL */
+    enum load_check subject;            /* CHECK */
+    bool held;                          /* CHECK, HOLD */
+    struct load_login *login;           /* LOGIN */
 };
 
 #endif

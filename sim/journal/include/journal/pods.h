@@ -1,0 +1,45 @@
+/* What the StatefulSet controller and the kubelets have done with the pods. Times are engine times.
+ */
+#ifndef JOURNAL_PODS_H
+#define JOURNAL_PODS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/array.h"
+
+enum pod_event_kind {
+    POD_EVENT_REPLICAS, /* their first value, or a change; before the events that follow from it */
+    POD_EVENT_CREATED,
+    POD_EVENT_READY,
+    POD_EVENT_NOT_READY, /* each kind below implies it */
+    /* The deletion begins, before the preStop hook. */
+    POD_EVENT_DELETED,     /* by a step, at a time that the scenario has chosen */
+    POD_EVENT_UPDATED,     /* by a rolling update, because the other pods are ready */
+    POD_EVENT_SCALED_DOWN, /* it is no replica any more */
+    POD_EVENT_GONE,
+    POD_EVENT_PROBE_KILL, /* the kubelet begins to stop the container */
+    POD_EVENT_EXITED      /* the container of etcd has ended, for any reason */
+};
+
+struct pod_event {
+    enum pod_event_kind kind;
+    int64_t time_ns;
+    size_t member;     /* except for POD_EVENT_REPLICAS */
+    uint64_t replicas; /* of POD_EVENT_REPLICAS: the members whose pods should exist */
+    /* "startup", "liveness" or "readiness": the probe that kills the container, or has made the pod
+     * ready. NULL: none. */
+    const char *probe;
+    int64_t failing_since_ns; /* of POD_EVENT_PROBE_KILL: when the first failed probe began */
+};
+
+struct pod_record {
+    ARRAY(struct pod_event) events; /* by time */
+};
+
+struct journal;
+
+/* Sets the time of the event. */
+void journal_add_pod_event(struct journal *journal, struct pod_event event);
+
+#endif

@@ -92,6 +92,7 @@ void lack_describe(const struct lack *lack, struct buf *out)
         [LACK_COMMAND] = {"the command ", " is not installed; install it on this machine"},
         [LACK_TOOL] = {"Quorate does not support ", "; it simulates nothing for it to talk to"},
         [LACK_HIDDEN_FILE] = {"the simulator hides the file ", " of this machine"},
+        [LACK_IMAGE_FILE] = {"a container that runs without its image needs ", ""},
         [LACK_KERNEL_FILE] = {"the simulated kernel has no ", ""},
         [LACK_FEATURE] = {"the simulated kernel does not support ", ""},
         [LACK_PROBE] = {"the simulated kernel does not support ", ""},

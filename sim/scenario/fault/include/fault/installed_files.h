@@ -28,7 +28,8 @@ struct installed_file {
     /* Of a binary: the path whose binary runs in its place until it is changed; NULL: none. */
     const char *follows;
     bool is_on_disk; /* it is copied there when the first application starts, so members see it */
-    uint32_t owner;  /* the ID of its user and of its group */
+    bool yields_to_image; /* a program that runs in an image does not see it */
+    uint32_t owner;       /* the ID of its user and of its group */
     uint32_t permissions; /* 0: 0644, or 0755 for a directory or a program */
     size_t size;          /* of a content that may have NUL bytes; 0: it ends at the first */
 };
@@ -77,11 +78,12 @@ struct installed_files {
     /* They start with these IDs instead. That user owns an image, and is in that group. */
     uint32_t first_user;
     uint32_t first_group;
-    bool is_container;    /* of a pod or an image; no runbook operates it */
-    bool starts_as_init;  /* the first process has the ID 1 */
-    uint32_t member_user; /* as which the next member starts */
-    uint32_t data_user;   /* owns the files that the run itself has put on the disk */
-    bool restores_data;   /* no member has started yet, so that includes the files of etcd's tool */
+    bool is_container;             /* of a pod or an image; no runbook operates it */
+    struct container_setup *setup; /* of a chart's present container; NULL: there is no chart */
+    bool starts_as_init;           /* the first process has the ID 1 */
+    uint32_t member_user;          /* as which the next member starts */
+    uint32_t data_user;            /* owns the files that the run itself has put on the disk */
+    bool restores_data; /* no member has started yet, so that includes the files of etcd's tool */
     bool has_default_endpoints; /* the first ETCDCTL_ENDPOINTS yields to etcdctl's --endpoints */
     bool reports_processes;     /* to platform.watch */
     /* True for a command that cannot work here, although it is not replaced. May be NULL. */

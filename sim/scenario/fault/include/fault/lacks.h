@@ -17,6 +17,7 @@ enum lack_kind {
     LACK_COMMAND,     /* it is not installed on the real machine */
     LACK_TOOL,        /* a command that needs a daemon or a cloud */
     LACK_HIDDEN_FILE, /* see hidden_files.h */
+    LACK_IMAGE_FILE,  /* of a chart's container whose image was not given */
     LACK_KERNEL_FILE, /* in /proc, /sys or /dev */
     LACK_FEATURE,     /* of the kernel */
     LACK_PROBE,       /* a feature that common libraries try */

@@ -208,6 +208,9 @@ struct stub_start {
     uint32_t group;
     bool has_sudo; /* so any process can become root */
     bool is_init;  /* the first process has the ID 1 */
+    /* It runs in a chart's container: as its command, or without `is_init` as a hook or probe. */
+    bool is_in_pod;
+    uint32_t further_group; /* of all its processes; 0: none */
     /* A variable of the first program that gets another value: its address in the ELF file, or 0.
      */
     uint64_t variable_address;

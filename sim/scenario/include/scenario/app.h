@@ -166,10 +166,11 @@ struct pod_commands {
     /* In place of the fields above, manifests can describe the pods. */
     struct text_list manifests;
     const char *render;         /* runs on the real machine; NULL: none */
-    const char *rendering;      /* the ID of earlier outputs of `render`; NULL: none */
+    const char *generated;      /* the ID of the random values in its outputs; NULL: none */
+    struct text_list left_out;  /* KIND/NAME of objects and containers */
     const char *container;      /* [STATEFULSET/]NAME; NULL: the one that runs etcd */
     const char *namespace_name; /* of objects that name none; NULL: not given */
-    const struct chart *chart;  /* what these options describe; NULL: none */
+    struct chart *chart;        /* what these options describe; NULL: none */
 };
 
 static inline bool pods_have_chart(const struct pod_commands *member)

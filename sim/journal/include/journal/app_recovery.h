@@ -20,6 +20,7 @@ enum app_recovery_state {
 
 struct app_recovery {
     enum app_recovery_state state;
+    bool has_won_lock; /* for which a watch that it has lost was waiting */
     /* The other fields belong to the last two states. */
     int64_t since_ns;   /* when it was cut off */
     const char *what;   /* the request or watch by which that showed; NULL: a step has hit it */

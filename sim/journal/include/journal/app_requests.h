@@ -111,8 +111,9 @@ struct app_requests {
     ARRAY(struct held_lease *) leases; /* of the process that runs; private to the decoder */
     ARRAY(struct app_watch) watches;
     ARRAY(struct app_cut) cuts;
-    int64_t grpc_cut_ns; /* when a fault has last ended a connection of gRPC; 0: never */
-    int64_t page_ns;     /* when it last had a response that sets `got_page`; 0: never */
+    struct app_keys *keys; /* see journal/app_keys.h; NULL: they are not recorded */
+    int64_t grpc_cut_ns;   /* when a fault has last ended a connection of gRPC; 0: never */
+    int64_t page_ns;       /* when it last had a response that sets `got_page`; 0: never */
     struct app_open_calls open[SCENARIO_MEMBERS_MAX]; /* by the index of the member */
     bool has_unread_connection; /* one that was not decrypted, so requests may be missing */
     bool got_page;              /* some other successful response, such as that of /health */

@@ -165,6 +165,8 @@ struct journal {
     ARRAY(struct instance_view *) pod_commands; /* only their names and requests are set */
     ARRAY(struct instance_event) instance_events;
     ARRAY(struct app_goal) goals;
+    ARRAY(struct holding_check *) holding_checks; /* see journal/holdings.h */
+    ARRAY(struct holding_note *) holding_notes;
     struct runbook_record *runbook;
     struct pod_record *pods;                          /* see journal/pods.h */
     ARRAY(struct etcdctl_command *) etcdctl_commands; /* see journal/etcdctl.h */

@@ -78,6 +78,13 @@ enum proxy_option {
     PROXY_OPTIONS
 };
 
+/* What an application must hold after the faults; see scenario/holdings.h. */
+struct holding_list {
+    struct holding *items;
+    size_t count;
+    size_t cap;
+};
+
 struct app_spec {
     const char *name;
     struct position at;
@@ -96,6 +103,8 @@ struct app_spec {
     struct pattern_list checks[APP_CHECKS];
     bool checks_recovery; /* false turns the rule application/recovered off */
     bool history;         /* true if its instances have to write their calls */
+    struct holding_list holds;
+    bool has_final_outage; /* which takes from its instances what they must hold */
 };
 
 struct instance_spec {
@@ -190,6 +199,7 @@ struct app_commands {
     size_t count;
     struct app_image images[APP_COMMANDS_MAX]; /* --image */
     size_t image_count;
+    struct text_list holds;
     struct text_list host_files;
     const char *root_password; /* of etcd's user root; NULL: not given */
     const char *date;          /* at which the simulated clocks begin; NULL: the usual one */

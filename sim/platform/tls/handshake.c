@@ -15,8 +15,7 @@ uint32_t read_big_endian(struct reader *from, size_t bytes)
     return value;
 }
 
-/* Reads bytes that follow their length. */
-static struct slice read_vector(struct reader *from, size_t length_bytes)
+struct slice read_vector(struct reader *from, size_t length_bytes)
 {
     return read_bytes(from, read_big_endian(from, length_bytes));
 }

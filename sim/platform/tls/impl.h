@@ -69,12 +69,18 @@ enum message_type {
     CLIENT_HELLO = 1,
     SERVER_HELLO = 2,
     NEW_SESSION_TICKET = 4,
+    CERTIFICATE = 11,
+    SERVER_KEY_EXCHANGE = 12,
+    CERTIFICATE_REQUEST = 13,
     SERVER_HELLO_DONE = 14,
+    CLIENT_KEY_EXCHANGE = 16,
     FINISHED = 20,
     KEY_UPDATE = 24
 };
 /* Reads a number in network byte order. */
 uint32_t read_big_endian(struct reader *from, size_t bytes);
+/* Reads bytes that follow their length. */
+struct slice read_vector(struct reader *from, size_t length_bytes);
 /* Takes a whole plaintext message. It does no harm to pass one twice. */
 void handshake_read(struct handshake *h, struct slice message);
 struct secret handshake_master_secret(const struct handshake *h);
@@ -82,6 +88,13 @@ struct secret handshake_master_secret(const struct handshake *h);
 /* keys.c */
 /* Returns NULL for a cipher suite that is not supported. */
 const struct suite *suite_find(uint16_t id);
+struct secret secret_hmac(const struct suite *suite, const struct secret *key, struct slice bytes);
+/* The PRF of RFC 5246, section 5, for a seed in two parts. */
+void secret_stretch(const struct suite *suite, const struct secret *secret, const char *label,
+                    struct slice first, struct slice second, uint8_t *out, size_t len);
+/* HKDF-Expand-Label of RFC 8446, section 7.1, for at most one block. */
+struct secret secret_expand(const struct suite *suite, const struct secret *secret,
+                            const char *label, struct slice context, size_t len);
 void keys_derive_1_2(struct keys *keys, const struct handshake *h, const struct secret *master,
                      bool of_client);
 void keys_derive_1_3(struct keys *keys, const struct suite *suite, const struct secret *traffic);

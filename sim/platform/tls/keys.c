@@ -59,51 +59,71 @@ static void set_keys(struct keys *keys, const struct suite *suite, const uint8_t
     memcpy(keys->iv, iv.ptr, iv.len);
 }
 
-/* RFC 5246, sections 5 and 6.3. The key block has both keys, and then both IVs. */
+struct secret secret_hmac(const struct suite *suite, const struct secret *key, struct slice bytes)
+{
+    struct secret result = {.len = suite->hash->digest_size};
+    hmac(suite->hash, key, &bytes, 1, result.bytes);
+    return result;
+}
+
+void secret_stretch(const struct suite *suite, const struct secret *secret, const char *label,
+                    struct slice first, struct slice second, uint8_t *out, size_t len)
+{
+    const struct nettle_hash *hash = suite->hash;
+    uint8_t block[SECRET_BYTES_MAX];
+    uint8_t chain[SECRET_BYTES_MAX]; /* A(i), which the seed follows */
+    const struct slice parts[] = {slice_of(chain, hash->digest_size), slice_str(label), first,
+                                  second};
+    hmac(hash, secret, parts + 1, COUNT(parts) - 1, chain);
+    for (size_t at = 0; at < len; at += hash->digest_size) {
+        hmac(hash, secret, parts, COUNT(parts), block);
+        memcpy(out + at, block, MIN(len - at, (size_t)hash->digest_size));
+        hmac(hash, secret, parts, 1, chain);
+    }
+}
+
+/* RFC 5246, section 6.3. The key block has both keys, and then both IVs. */
 void keys_derive_1_2(struct keys *keys, const struct handshake *h, const struct secret *master,
                      bool of_client)
 {
-    const struct nettle_hash *hash = h->suite->hash;
     const size_t key_bytes = h->suite->aead->key_size;
     const size_t iv_bytes =
         h->suite->aead == &nettle_chacha_poly1305 ? NONCE_BYTES : GCM_1_2_IV_BYTES;
-    uint8_t block[2 * (KEY_BYTES_MAX + NONCE_BYTES) + SECRET_BYTES_MAX];
-    uint8_t chain[SECRET_BYTES_MAX]; /* A(i), which the seed follows */
-    const struct slice parts[] = {slice_of(chain, hash->digest_size), slice_str("key expansion"),
-                                  slice_of(h->server_random, RANDOM_BYTES),
-                                  slice_of(h->client_random, RANDOM_BYTES)};
-    hmac(hash, master, parts + 1, COUNT(parts) - 1, chain);
-    for (size_t len = 0; len < 2 * (key_bytes + iv_bytes); len += hash->digest_size) {
-        hmac(hash, master, parts, COUNT(parts), block + len);
-        hmac(hash, master, parts, 1, chain);
-    }
+    uint8_t block[2 * (KEY_BYTES_MAX + NONCE_BYTES)];
+    secret_stretch(h->suite, master, "key expansion", slice_of(h->server_random, RANDOM_BYTES),
+                   slice_of(h->client_random, RANDOM_BYTES), block, sizeof(block));
     const size_t side = of_client ? 0 : 1;
     set_keys(keys, h->suite, block + side * key_bytes,
              slice_of(block + 2 * key_bytes + side * iv_bytes, iv_bytes));
 }
 
-/* HKDF-Expand-Label of RFC 8446, section 7.1, without a context and for at most one block. */
-static void expand(const struct suite *suite, const struct secret *secret, const char *label,
-                   size_t len, uint8_t out[SECRET_BYTES_MAX])
+struct secret secret_expand(const struct suite *suite, const struct secret *secret,
+                            const char *label, struct slice context, size_t len)
 {
     const uint8_t lengths[] = {0, (uint8_t)len,
                                (uint8_t)(strlen(LABEL_1_3_PREFIX) + strlen(label))};
-    const uint8_t empty_context_and_counter[] = {0, 1};
-    const struct slice parts[] = {slice_of(lengths, sizeof(lengths)), slice_str(LABEL_1_3_PREFIX),
-                                  slice_str(label), slice_of(empty_context_and_counter, 2)};
-    hmac(suite->hash, secret, parts, COUNT(parts), out);
+    const uint8_t context_len = (uint8_t)context.len;
+    const uint8_t counter = 1;
+    const struct slice parts[] = {slice_of(lengths, sizeof(lengths)),
+                                  slice_str(LABEL_1_3_PREFIX),
+                                  slice_str(label),
+                                  slice_of(&context_len, 1),
+                                  context,
+                                  slice_of(&counter, 1)};
+    struct secret result = {.len = len};
+    hmac(suite->hash, secret, parts, COUNT(parts), result.bytes);
+    return result;
 }
 
 void keys_derive_1_3(struct keys *keys, const struct suite *suite, const struct secret *traffic)
 {
-    uint8_t key[SECRET_BYTES_MAX];
-    uint8_t iv[SECRET_BYTES_MAX];
-    expand(suite, traffic, "key", suite->aead->key_size, key);
-    expand(suite, traffic, "iv", NONCE_BYTES, iv);
-    set_keys(keys, suite, key, slice_of(iv, NONCE_BYTES));
+    const struct slice none = slice_str("");
+    const struct secret key = secret_expand(suite, traffic, "key", none, suite->aead->key_size);
+    const struct secret iv = secret_expand(suite, traffic, "iv", none, NONCE_BYTES);
+    set_keys(keys, suite, key.bytes, slice_of(iv.bytes, iv.len));
 }
 
 void secret_update(struct secret *traffic, const struct suite *suite)
 {
-    expand(suite, traffic, "traffic upd", traffic->len, traffic->bytes);
+    *traffic = secret_expand(suite, traffic, "traffic upd", slice_str(""), traffic->len);
 }

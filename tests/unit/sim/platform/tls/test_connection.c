@@ -10,6 +10,7 @@
 
 #include "base/macros.h"
 #include "base/rng.h"
+#include "tls/client.h"
 #include "tls/connection.h"
 
 enum {
@@ -81,6 +82,14 @@ static void use_certificate(SSL_CTX *context)
     EVP_PKEY_free(key);
 }
 
+static void limit_to_suite(SSL_CTX *context, int version, const char *suite)
+{
+    SSL_CTX_set_max_proto_version(context, version);
+    assert_int_equal(version == TLS1_3_VERSION ? SSL_CTX_set_ciphersuites(context, suite)
+                                               : SSL_CTX_set_cipher_list(context, suite),
+                     1);
+}
+
 static void pair_init(struct pair *p, int version, const char *suite)
 {
     *p = (struct pair){
@@ -91,11 +100,7 @@ static void pair_init(struct pair *p, int version, const char *suite)
     p->keyring = tls_keyring_new(mem_pool_mem(p->pool));
     use_certificate(p->contexts[SERVER]);
     SSL_CTX_set_keylog_callback(p->contexts[SERVER], on_key_log);
-    SSL_CTX_set_max_proto_version(p->contexts[CLIENT], version);
-    assert_int_equal(version == TLS1_3_VERSION
-                         ? SSL_CTX_set_ciphersuites(p->contexts[CLIENT], suite)
-                         : SSL_CTX_set_cipher_list(p->contexts[CLIENT], suite),
-                     1);
+    limit_to_suite(p->contexts[CLIENT], version, suite);
 }
 
 static void pair_close(struct pair *p)
@@ -378,6 +383,52 @@ static void test_a_changed_record_is_not_taken_for_data(void **state)
     }
 }
 
+/* Lets the client of probes talk to a server that echoes its request, and returns its error. */
+static int probe_server(struct pair *p, struct buf *response)
+{
+    SSL *server = p->ends[SERVER].ssl;
+    struct buf out = {.mem = response->mem};
+    struct tls_client *client = tls_client_new(out.mem, 1, slice_str("request"), &out);
+    uint8_t bytes[16];
+    int err = 0;
+    while (err == 0 && out.len > 0) {
+        BIO_write(SSL_get_rbio(server), out.ptr, (int)out.len);
+        buf_clear(&out);
+        const int len = SSL_read(server, bytes, sizeof(bytes));
+        if (len > 0) {
+            SSL_write(server, bytes, len);
+            SSL_shutdown(server);
+        }
+        while (err == 0 && BIO_read(SSL_get_wbio(server), bytes, 1) == 1) {
+            err = tls_client_receive(client, slice_of(bytes, 1), &out, response);
+        }
+    }
+    tls_client_free(client);
+    return err;
+}
+
+static void test_the_client_of_probes_is_served_unless_it_needs_a_certificate(void **state)
+{
+    static const int modes[] = {SSL_VERIFY_NONE, SSL_VERIFY_PEER,
+                                SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT};
+    (void)state;
+    for (size_t i = 0; i < COUNT(suites) * COUNT(modes); i++) {
+        const int version = suites[i / COUNT(modes)].version;
+        const char *suite = suites[i / COUNT(modes)].name;
+        const int mode = modes[i % COUNT(modes)];
+        const bool is_refused = (mode & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) != 0;
+        struct pair p;
+        pair_init(&p, version, suite);
+        limit_to_suite(p.contexts[SERVER], version, suite);
+        SSL_CTX_set_verify(p.contexts[SERVER], mode, NULL);
+        pair_open(&p);
+        struct buf *response = &p.ends[CLIENT].got;
+        assert_int_equal(probe_server(&p, response), is_refused ? ERR_TLS_REFUSED : ERR_EOF);
+        assert_string_equal(buf_cstr(response), is_refused ? "" : "request");
+        pair_fini(&p);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -389,6 +440,7 @@ int main(void)
         cmocka_unit_test(test_an_unreadable_connection_has_a_reason_and_still_works),
         cmocka_unit_test(test_a_rejected_client_is_not_established),
         cmocka_unit_test(test_a_changed_record_is_not_taken_for_data),
+        cmocka_unit_test(test_the_client_of_probes_is_served_unless_it_needs_a_certificate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

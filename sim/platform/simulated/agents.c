@@ -172,8 +172,10 @@ bool machine_is_operated(const struct machine *machine)
 
 void agents_note_start(struct simulated_task *t)
 {
+    const struct simulated_machine *machine = (const void *)t->task.machine;
     if (installation_of(t->task.machine) != NULL) {
         native_install(t->node, &installation_of(t->task.machine)->native);
+        native_set_resolver(t->node, machine->hosts_text, machine->resolver_text);
     }
 }
 

@@ -43,6 +43,8 @@ struct simulated_machine {
     struct machine machine;
     struct host *host;
     struct installation *installation; /* see agents.c; NULL: none */
+    const char *hosts_text;            /* of struct pod_interface */
+    const char *resolver_text;
 };
 
 /* What shows that the state of a member may have changed; see idle_polls.c. Each sign counts until
@@ -133,6 +135,9 @@ extern const struct failpoint_ops simulated_failpoints;
 /* messages.c */
 /* Sets sim->tap, which passes on the Raft messages of members that are stock etcd. */
 void messages_tap(struct simulated *sim);
+
+/* pod_network.c */
+extern const struct pod_network_ops simulated_pod_network;
 
 /* quorated_messages.c */
 enum message_kind quorated_message_kind(struct slice record);

@@ -496,6 +496,7 @@ static const struct platform_ops driver = {
     .trap = sim_trap,
     .failpoints = &simulated_failpoints,
     .agents = &simulated_agents,
+    .pod_network = &simulated_pod_network,
     .trap_sync = sim_trap_sync,
     .output = sim_output,
     .link_distance = sim_link_distance,

@@ -53,8 +53,9 @@ struct platform_ops {
     void (*add_address)(struct machine *machine, const char *address);
     void (*change_clock)(struct machine *machine, enum clock_change change, int64_t amount);
     void (*slow_cpu)(struct machine *machine, int64_t busy_ns);
-    const struct failpoint_ops *failpoints; /* see failpoints.h */
-    const struct agent_ops *agents;         /* see agent_ops.h */
+    const struct failpoint_ops *failpoints;    /* see failpoints.h */
+    const struct agent_ops *agents;            /* see agent_ops.h */
+    const struct pod_network_ops *pod_network; /* see pod_network.h */
     void (*trap)(struct task *task, const char *probe, uint64_t n);
     bool (*disk_has_synced)(const struct machine *machine, const char *path);
     bool (*disk_keeps)(const struct machine *machine, const char *path, uint64_t offset,

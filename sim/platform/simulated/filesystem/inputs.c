@@ -123,6 +123,17 @@ static int find_real(struct filesystem *fs, const char *path, struct object *obj
     return 0;
 }
 
+static const char *fixed_text(const struct filesystem *fs, size_t index)
+{
+    const char *own = NULL;
+    if (strcmp(fixed[index].path, "/etc/hosts") == 0) {
+        own = fs->options.hosts_text;
+    } else if (strcmp(fixed[index].path, "/etc/resolv.conf") == 0) {
+        own = fs->options.resolver_text;
+    }
+    return own != NULL ? own : fixed[index].text;
+}
+
 int input_find(struct filesystem *fs, const char *path, struct object *object)
 {
     if (is_given_path(path)) {
@@ -133,8 +144,8 @@ int input_find(struct filesystem *fs, const char *path, struct object *object)
             *object = (struct object){.source = fixed[i].source,
                                       .type = fixed[i].type,
                                       .inode = 1 + i,
-                                      .size = strlen(fixed[i].text),
-                                      .text = fixed[i].text};
+                                      .size = strlen(fixed_text(fs, i)),
+                                      .text = fixed_text(fs, i)};
             return 0;
         }
         if (fixed[i].type != S_IFDIR && path_is_within(path, fixed[i].path)) {

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/fmt.h"
 #include "impl.h"
+#include "net/translation.h"
 
 #define MADE_UP_FIRST 0xc6120001
 #define LOOPBACK      0x7f000001
@@ -40,6 +41,12 @@ uint32_t address_number(struct native *native, const char *name)
             mem_strdup(native->env->mem, name, strlen(name));
     }
     return MADE_UP_FIRST + (uint32_t)i;
+}
+
+const char *address_of_pod(const struct native *native)
+{
+    const struct host *host = node_host(native->node);
+    return net_alias(world_net(host_world(host)), host_machine(host));
 }
 
 void address_text(uint32_t number, char *text, size_t size)

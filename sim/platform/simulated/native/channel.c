@@ -1,13 +1,22 @@
 /* Passes bytes between an agent and the run. */
 #include <errno.h>
 
+#include "base/fmt.h"
 #include "base/macros.h"
 #include "base/turn.h"
+#include "net/translation.h"
 #include "socket.h"
 
 void native_install(struct node *node, struct native_installation *installation)
 {
     ((struct native *)node_attached(node))->installation = installation;
+}
+
+void native_set_resolver(struct node *node, const char *hosts_text, const char *resolver_text)
+{
+    struct native *native = node_attached(node);
+    native->hosts_text = hosts_text;
+    native->resolver_text = resolver_text;
 }
 
 static void deliver(struct env_timer *timer)
@@ -67,11 +76,31 @@ int native_find_file(struct node *node, const char *path, bool keeps_link, struc
     return filesystem_find_now(native_filesystem(node_attached(node)), path, keeps_link, resolved);
 }
 
+/* Looks the name up in the /etc/hosts of a pod. */
+static bool find_listed(const char *hosts_text, const char *name, uint32_t *address)
+{
+    char text[ENV_ADDRESS_MAX];
+    for (struct slice rest = slice_str(hosts_text); rest.len > 0;) {
+        struct slice line = slice_cut(&rest, '\n');
+        const struct slice first = slice_cut(&line, '\t');
+        while (line.len > 0) {
+            if (slice_eq_str(slice_cut(&line, '\t'), name)) {
+                fmt(text, sizeof(text), "%.*s", (int)first.len, (const char *)first.ptr);
+                return address_parse(text, address);
+            }
+        }
+    }
+    return false;
+}
+
 bool native_resolve(struct node *node, const char *host, uint32_t *address)
 {
     struct native *native = node_attached(node);
     const struct net *net = world_net(host_world(node_host(node)));
-    const char *found = net_dns_address(net, host);
+    if (native->hosts_text != NULL && find_listed(native->hosts_text, host, address)) {
+        return true;
+    }
+    const char *found = net_dns_first_address(net, host);
     if (found != NULL && (found != host || net_resolve(net, host) != 0)) {
         *address = address_number(native, found);
         return true;

@@ -111,6 +111,8 @@ void native_files_start(struct native *native)
         .installed = installed,
         .answered = answered,
         .given = host_given_files(host),
+        .hosts_text = native->hosts_text,
+        .resolver_text = native->resolver_text,
         .wall_ns = wall_ns,
         .noticed = noticed,
         .refused = refused,

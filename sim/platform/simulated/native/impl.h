@@ -67,6 +67,8 @@ struct native {
     uint64_t variable_value;
     struct user_files *user_files; /* those of the program, or of its root directory */
     const char *directory;         /* the first working directory in a root; NULL: it has none */
+    const char *hosts_text;        /* see native_set_resolver */
+    const char *resolver_text;
     struct native_installation *installation; /* NULL: none */
     const char *server_path;                  /* see native_expect_server; NULL: none */
     struct files *files;
@@ -227,6 +229,8 @@ bool address_parse(const char *name, uint32_t *number);
 uint32_t address_number(struct native *native, const char *name);
 /* Writes the name or address that a number of the program stands for. */
 void address_name(struct native *native, uint32_t number, char name[ENV_ADDRESS_MAX]);
+/* Returns the address of the program's pod; NULL: it has that of its machine. */
+const char *address_of_pod(const struct native *native);
 void address_text(uint32_t number, char *text, size_t size);
 /* Changes the `args` of STUB_CONNECT if native_forward_localhost applies to them. */
 void address_forward(struct native *native, int64_t *args);

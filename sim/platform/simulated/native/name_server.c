@@ -3,14 +3,13 @@
  *
  * A name with servers also has their addresses, as a headless service of Kubernetes does, unless it
  * begins with an underscore. One below in-addr.arpa points to its server. */
-#include "base/fmt.h"
+#include "net/translation.h"
 #include "socket.h"
 
 #define HEADER_BYTES 12
 #define NAME_BYTES   256
 #define LABEL_MAX    63
 #define TYPE_A       1
-#define TYPE_CNAME   5
 #define TYPE_PTR     12
 #define TYPE_SRV     33
 #define CLASS_IN     1
@@ -77,39 +76,33 @@ static void add_name(struct buf *out, const char *name)
     buf_add_u8(out, 0);
 }
 
-/* `owner` is NULL for the name in the question. */
-static void begin_record(struct buf *out, const char *owner, uint16_t type, size_t len)
+static void begin_record(struct buf *out, uint16_t type, size_t len)
 {
-    if (owner != NULL) {
-        add_name(out, owner);
-    } else {
-        add_u16(out, QUESTION_AT);
-    }
+    add_u16(out, QUESTION_AT);
     add_u16(out, type);
     add_u16(out, CLASS_IN);
     buf_add_u32(out, 0); /* the time to live */
     add_u16(out, len);
 }
 
-static void add_address(struct native *native, struct buf *out, const char *owner,
-                        const char *address)
+static void add_address(struct native *native, struct buf *out, const char *address)
 {
     uint32_t number = address_number(native, address);
-    begin_record(out, owner, TYPE_A, 4);
+    begin_record(out, TYPE_A, 4);
     add_u16(out, number >> 16);
     add_u16(out, number);
 }
 
-static void add_pointer(struct buf *out, uint16_t type, const char *name)
+static void add_pointer(struct buf *out, const char *name)
 {
-    begin_record(out, NULL, type, strlen(name) + 2);
+    begin_record(out, TYPE_PTR, strlen(name) + 2);
     add_name(out, name);
 }
 
 /* Each server gets a priority of its own, so that a resolver keeps their order. */
 static void add_server(struct buf *out, const struct env_service *server, size_t priority)
 {
-    begin_record(out, NULL, TYPE_SRV, 6 + strlen(server->host) + 2);
+    begin_record(out, TYPE_SRV, 6 + strlen(server->host) + 2);
     add_u16(out, priority);
     add_u16(out, 0);
     add_u16(out, server->port);
@@ -121,27 +114,12 @@ static const char *find_address(const struct native *native, const char *name)
 {
     const struct net *net = net_of(native);
     const struct host *own = node_host(native->node);
-    if (native->program->user_files != NULL && strcmp(name, host_name(own)) == 0) {
+    if (native->program->user_files != NULL && address_of_pod(native) == NULL &&
+        strcmp(name, host_name(own)) == 0) {
         return host_address(own); /* applications look their own host up */
     }
     const char *address = net_dns_address(net, name);
     return address != name || net_resolve(net, name) != 0 ? address : NULL;
-}
-
-/* Returns the name to which the address of the program's host points, if the question asks for the
- * short name of that host, as `hostname -f` does; otherwise NULL. */
-static const char *find_full_name(struct native *native, const char *name)
-{
-    const struct host *own = node_host(native->node);
-    const struct env_service *full = NULL;
-    char reverse[32];
-    if (native_is_application(native) && strcmp(name, host_name(own)) == 0) {
-        const uint32_t n = address_number(native, host_address(own));
-        fmt(reverse, sizeof(reverse), "%u.%u.%u.%u.in-addr.arpa", n & 0xff, n >> 8 & 0xff,
-            n >> 16 & 0xff, n >> 24);
-        (void)net_dns_find(net_of(native), reverse, &full);
-    }
-    return full != NULL ? full->host : NULL;
 }
 
 /* Appends the records that answer the question, and returns their number. */
@@ -152,12 +130,8 @@ static size_t add_records(struct native *native, const struct question *question
     const char *address = find_address(native, question->name);
     size_t count = 0;
     if (question->type == TYPE_A && address != NULL) {
-        const char *full = find_full_name(native, question->name);
-        if (full != NULL) {
-            add_pointer(out, TYPE_CNAME, full);
-        }
-        add_address(native, out, full, address);
-        return full != NULL ? 2 : 1;
+        add_address(native, out, address);
+        return 1;
     }
     for (size_t i = 0; i < server_count; i++) {
         const size_t before = out->len;
@@ -165,9 +139,9 @@ static size_t add_records(struct native *native, const struct question *question
         if (question->type == TYPE_SRV) {
             add_server(out, &servers[i], i);
         } else if (question->type == TYPE_PTR) {
-            add_pointer(out, TYPE_PTR, servers[i].host);
+            add_pointer(out, servers[i].host);
         } else if (question->type == TYPE_A && question->name[0] != '_' && address != NULL) {
-            add_address(native, out, NULL, address);
+            add_address(native, out, address);
         }
         count += out->len > before;
     }
@@ -180,8 +154,11 @@ void name_server_answer(struct native *native, struct slice query, struct buf *a
     const struct env_service *servers;
     struct buf records = {.mem = native->env->mem};
     read_question(query, &question);
-    const bool exists = find_address(native, question.name) != NULL ||
-                        net_dns_find(net_of(native), question.name, &servers) > 0;
+    /* The resolver of a pod has the search domains itself. */
+    const bool is_short =
+        address_of_pod(native) != NULL && net_dns_is_short(net_of(native), question.name);
+    const bool exists = !is_short && (find_address(native, question.name) != NULL ||
+                                      net_dns_find(net_of(native), question.name, &servers) > 0);
     const unsigned error = exists ? 0 : NO_SUCH_NAME;
     if (!exists && question.type == TYPE_A) {
         channel_note_missed_host(native, question.name, 0);
@@ -189,7 +166,7 @@ void name_server_answer(struct native *native, struct slice query, struct buf *a
     add_u16(answer, query.len >= 2 ? (size_t)query.ptr[0] << 8 | query.ptr[1] : 0);
     add_u16(answer, ANSWER_FLAGS | (question.bytes.len == 0 ? MALFORMED : error));
     add_u16(answer, question.bytes.len > 0);
-    add_u16(answer, add_records(native, &question, &records));
+    add_u16(answer, exists ? add_records(native, &question, &records) : 0);
     buf_add_u32(answer, 0); /* no records of authorities, and no additional ones */
     buf_add_slice(answer, question.bytes);
     buf_add_slice(answer, buf_slice(&records));

@@ -5,6 +5,7 @@
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "base/turn.h"
+#include "net/translation.h"
 #include "socket.h"
 
 #define BACKLOG_MAX 4096 /* connections that wait for accept; further ones are reset */
@@ -41,7 +42,9 @@ static void on_incoming(struct env_listener *handle, struct env_incoming *incomi
     struct connection *connection = connection_new(native);
     connection->tapped.accepted = true;
     connection->tapped.local_port = listener->port;
-    set_remote(connection, address, (uint16_t)port);
+    const struct net *net = world_net(host_world(node_host(native->node)));
+    set_remote(connection, address_number(native, net_without_alias(net, incoming->remote)),
+               (uint16_t)port);
     env_stream_accept(native->env, incoming, &connection->stream);
     connection->tapped.number = net_connection_number(node_stream_end(&connection->stream));
     list_push_back(&listener->waiting, &connection->link);
@@ -127,6 +130,13 @@ static void connect_to(struct native *native, const struct stub_message *message
     }
     connection_adopt(connection, args[0]);
     connection_open(connection, args);
+    uint16_t port = 0;
+    address = connection->is_local
+                  ? NULL
+                  : net_translated_peer(node_stream_end(&connection->stream), &port);
+    if (address != NULL) {
+        set_remote(connection, address_number(native, address), port);
+    }
 }
 
 static void use_connection(struct connection *connection, const struct stub_message *message)

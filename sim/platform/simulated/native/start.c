@@ -118,7 +118,8 @@ static void describe(struct native *native, const struct exec *exec, struct stub
     fmt(start->host_name, sizeof(start->host_name), "%s", host_name(host));
     set_text(native, exec, start);
     set_default_endpoints(native, start);
-    start->address = address_number(native, host_address(host));
+    const char *pod = address_of_pod(native);
+    start->address = address_number(native, pod != NULL ? pod : host_address(host));
     start->clock_ns = env_now_ns(native->env);
     start->schedule_key = env_random(native->env, "native.schedule").key;
     start->bytes_key = env_random(native->env, "native.bytes").key;

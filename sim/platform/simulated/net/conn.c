@@ -275,6 +275,7 @@ int net_listen(struct net *net, uint32_t machine, uint32_t node, const char *nam
     if (name[0] != '\0' && net_resolve(net, name) != machine) {
         return ERR_ADDR_INVALID;
     }
+    name = net_without_alias(net, name);
     struct list *listeners = &net->machines[machine].listeners;
     list_each (it, listeners) {
         if (listens(container_of(it, struct net_listener, link), name, port)) {
@@ -557,7 +558,8 @@ struct net_end *net_connect(struct net *net, uint32_t machine, uint32_t node, co
     list_init(&conn->waiting);
     list_push_back(&net->conns, &conn->link);
     net->counts.connects++;
-    uint32_t to = address != NULL ? net_resolve(net, address) : 0;
+    const bool is_refused = !conn_translate(conn);
+    uint32_t to = address != NULL ? net_resolve(net, conn->name) : 0;
     struct net_end *end = &conn->end[0];
     end->conn = conn;
     end->machine = machine;
@@ -570,10 +572,12 @@ struct net_end *net_connect(struct net *net, uint32_t machine, uint32_t node, co
     conn->end[1].closed = true; /* the listening side counts as closed until a listener is found */
     pipe_init(&end->out, end, &conn->end[1]);
     pipe_init(&conn->end[1].out, &conn->end[1], end);
-    end->out.flow.port = port;
+    end->out.flow.port = conn->port;
     if (to != 0) {
         struct link *link = end->out.link;
         syn_later(conn, known_ns + link_latency(link));
+    } else if (is_refused) {
+        open_later(end, ERR_CONN_REFUSED, known_ns + net->options.loopback_ns);
     } else if (address == NULL || !is_numeric(address)) {
         open_later(end, ERR_NOT_FOUND, known_ns);
     }
@@ -609,13 +613,7 @@ void net_remote(const struct net_end *end, char *out, size_t size)
         fmt(out, size, "%s", conn->source);
         return;
     }
-    const char *name = "?";
-    list_each (it, &net->names) {
-        const struct name *known = container_of(it, struct name, link);
-        if (known->machine == conn->end[0].machine) {
-            name = known->text;
-            break;
-        }
-    }
+    const char *alias = net_alias(net, conn->end[0].machine);
+    const char *name = alias != NULL ? alias : first_address(net, conn->end[0].machine);
     fmt(out, size, "%s:%d", name, (int)(32768 + conn->number % 28000));
 }

@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 #include "net/net.h"
+#include "net/translation.h"
 
 #define NET_NAME_MAX      256
 #define SEGMENT_MAX       65536
@@ -253,8 +254,9 @@ struct conn {
     uint64_t number;
     bool is_link;
     bool answered;
-    int64_t broken_ns; /* see net_broken_ns */
-    uint32_t busy;     /* number of running callbacks; the connection is freed only at 0 */
+    bool is_translated; /* `name` and `port` replace those that were dialled */
+    int64_t broken_ns;  /* see net_broken_ns */
+    uint32_t busy;      /* number of running callbacks; the connection is freed only at 0 */
     uint16_t port;
     struct engine_event syn; /* the next SYN arrives, or is lost */
     uint32_t syn_retries;
@@ -298,6 +300,7 @@ struct port_claim {
 
 struct machine {
     bool up;
+    const char *alias; /* NULL: none */
     struct list listeners;
     ARRAY(struct net_receiver) receivers;
     ARRAY(struct port_claim) claims;
@@ -322,6 +325,9 @@ struct net {
     struct list names;
     struct list dns; /* records of the name server */
     int64_t dns_delay_ns;
+    const char *dns_search; /* NULL: none */
+    ARRAY(struct net_virtual_port) virtual_ports;
+    uint64_t targets_picked;
     struct list faults;
     struct list conns;
     struct list datagrams;
@@ -402,6 +408,13 @@ void congestion_note_timeout(struct congestion *c);
 
 /* dns.c: names in DNS */
 void dns_free(struct net *net);
+
+/* translation.c */
+const char *first_address(const struct net *net, uint32_t machine);
+/* Returns the machine with this alias; 0: none. */
+uint32_t alias_owner(const struct net *net, const char *address);
+/* Replaces the name and port of a new connection. Returns false if it has to be refused. */
+bool conn_translate(struct conn *conn);
 
 /* conn.c: connections */
 struct conn *conn_hold(struct conn *conn);

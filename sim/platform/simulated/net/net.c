@@ -58,6 +58,7 @@ void net_free(struct net *net)
         mem_free(net->mem, name);
     }
     dns_free(net);
+    mem_free(net->mem, net->virtual_ports.items);
     for (size_t i = 1; i <= net->machine_count; i++) {
         ASSERT(list_empty(&net->machines[i].listeners));
     }
@@ -85,6 +86,7 @@ static void grow(struct net *net)
     struct machine *machines = mem_zalloc(net->mem, cap, sizeof(*machines));
     for (size_t i = 1; i <= net->machine_count; i++) {
         machines[i].up = net->machines[i].up;
+        machines[i].alias = net->machines[i].alias;
         list_init(&machines[i].listeners);
         list_splice_back(&machines[i].listeners, &net->machines[i].listeners);
     }
@@ -133,5 +135,5 @@ int net_name_add(struct net *net, uint32_t machine, const char *text)
 uint32_t net_resolve(const struct net *net, const char *text)
 {
     const struct name *name = find_name(net, text);
-    return name != NULL ? name->machine : 0;
+    return name != NULL ? name->machine : alias_owner(net, text);
 }

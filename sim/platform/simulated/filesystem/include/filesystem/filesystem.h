@@ -57,6 +57,8 @@ struct filesystem_options {
     /* Receives the answers that filesystem_call does not return. It may end the process. */
     void (*answered)(void *data, const struct filesystem_answer *answer);
     const struct given_file *given; /* GIVEN_FILES_MAX entries, which may change; NULL: none */
+    const char *hosts_text;         /* of /etc/hosts; NULL: the usual one */
+    const char *resolver_text;      /* likewise of /etc/resolv.conf */
     int64_t (*wall_ns)(void *data);
     /* Receives what STUB_FILE_NOTICE tells the stub. */
     void (*noticed)(void *data, uint64_t inode, uint32_t mask, uint32_t cookie, const char *name);

@@ -19,6 +19,8 @@ struct native_installation {
 
 /* To be called right after native_start, for an application. */
 void native_install(struct node *node, struct native_installation *installation);
+/* Likewise, also for a member: replaces /etc/hosts and /etc/resolv.conf. Each may be NULL. */
+void native_set_resolver(struct node *node, const char *hosts_text, const char *resolver_text);
 void native_channel_wake(struct native_connection *channel);
 /* Sends SIGHUP to a process of a running node. To be called between turns. */
 void native_hang_up(struct node *node, uint32_t process);

@@ -81,7 +81,8 @@ static const char *loopback_url(const struct member *m, int port)
 static const char *hidden_url(const struct member *m)
 {
     return journal_text(m->cluster->journal, "http://%s:%d",
-                        scenario_url_host(m->spec->host, m->cluster->mem), PLAINTEXT_CLIENT_PORT);
+                        scenario_url_host(member_own_address(m), m->cluster->mem),
+                        PLAINTEXT_CLIENT_PORT);
 }
 
 void given_listeners_add(struct member *m, const struct member_launch *launch,

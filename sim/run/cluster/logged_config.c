@@ -3,8 +3,8 @@
  * After a start, etcd answers no poll until it has a leader. If all members end between the commit
  * of a change and the next poll, and the change has cost them their quorum, no poll ever shows it.
  * An example is the only voter that adds a second one and crashes. */
-#include "impl.h"
 #include "journal/incident.h"
+#include "scripted.h"
 
 static bool was_ever_shown(const struct journal *journal, member_id_t id)
 {
@@ -92,7 +92,9 @@ static void read_peer(struct cluster *cluster, struct slice message)
         return;
     }
     for (struct member *m = cluster->members; m < cluster->members + cluster->member_count; m++) {
-        if (m->host != NULL && slice_eq_str(first, m->spec->peer_url)) {
+        const bool is_its_pod = m->scripted != NULL && m->scripted->names != NULL &&
+                                cluster_member_of_urls(cluster, first) == m->index;
+        if (is_its_pod || (m->host != NULL && slice_eq_str(first, m->spec->peer_url))) {
             m->id_in_log = number;
         }
     }

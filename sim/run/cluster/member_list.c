@@ -3,21 +3,60 @@
  * No step tells of them, so they are taken from the member list that polls read. A listed member
  * belongs to the machine to which its peer URL leads. */
 #include "base/duration.h"
+#include "base/each.h"
 #include "base/json_read.h"
 #include "base/text.h"
 #include "base/url.h"
+#include "cluster/pod_names.h"
 #include "journal/call_parts.h"
+#include "platform/pod_network.h"
 #include "scripted.h"
 
 /* How long after the end of a call its step may still take the result. */
 #define STEP_LAG_NS SEC_NS
 
+static const struct pod_names *names_of(const struct member *m)
+{
+    return m->scripted != NULL ? m->scripted->names : NULL;
+}
+
+void member_set_pod_names(struct member *m, const struct pod_names *names)
+{
+    const bool was_misaddressed = m->view->misaddressed;
+    m->scripted->names = names;
+    member_note_listeners(m);
+    m->cluster->changed |= m->view->misaddressed != was_misaddressed;
+}
+
+const char *member_own_address(const struct member *m)
+{
+    const struct pod_names *names = names_of(m);
+    return names != NULL && names->address != NULL ? names->address : m->spec->host;
+}
+
+static bool has_name(const struct pod_names *names, const char *host)
+{
+    ARRAY_EACH (name, names->hosts) {
+        if (strcmp(*name, host) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 size_t cluster_member_at(const struct cluster *cluster, const char *host)
 {
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        const struct pod_names *names = names_of(&cluster->members[i]);
+        if (names != NULL && has_name(names, host)) {
+            return i;
+        }
+    }
     const char *address = platform_resolve(cluster->platform, host);
     for (size_t i = 0; i < cluster->member_count && address != NULL; i++) {
         const struct member *m = &cluster->members[i];
         if (m->host != NULL && (strcmp(address, m->host->address) == 0 ||
+                                strcmp(address, member_own_address(m)) == 0 ||
                                 (m->address != NULL && strcmp(address, m->address) == 0))) {
             return i;
         }
@@ -41,6 +80,12 @@ size_t cluster_member_of_urls(const struct cluster *cluster, struct slice urls)
 
 static bool is_listener_for(const struct member *m, const struct url *own, const struct url *url)
 {
+    if (names_of(m) != NULL) {
+        return own->secure == url->secure &&
+               own->port == pod_network_of(m->cluster->platform)
+                                ->port_behind(m->host, url->host, url->port) &&
+               (is_any_address(own->host) || strcmp(own->host, member_own_address(m)) == 0);
+    }
     const char *address = platform_resolve(m->cluster->platform, url->host);
     return cluster_member_at(m->cluster, url->host) == m->index && own->port == url->port &&
            own->secure == url->secure &&

@@ -13,6 +13,7 @@ struct scripted {
     struct installed_files *files;  /* of its machine; NULL: it has none */
     const struct target *installed; /* the etcd of its last process; NULL: that of the run */
     struct given_tls *tls;          /* of all members; NULL: this one has never had TLS */
+    const struct pod_names *names;  /* NULL: it has the address of its machine */
     const char *wal_dir;
     struct wal_summary left; /* the durable WAL at the end of its last process */
     const char *segment;     /* the path of a segment that the process has; NULL: none was seen */
@@ -37,6 +38,9 @@ void scripted_served(struct member *m);
 /* The first comes before cluster.ended, and the second after it. */
 void scripted_note_end(struct member *m);
 void scripted_tell_end(struct member *m);
+
+/* member_list.c: returns the address at which the member's process can listen. */
+const char *member_own_address(const struct member *m);
 
 /* given_binary.c */
 /* Returns the server of the member's last or next process; NULL: the built-in one. */

@@ -35,6 +35,18 @@ static void add_instances(const struct cluster *cluster, enum app_tool tool, str
     }
 }
 
+/* Adds the forms of a pod's name that search domains complete. */
+static void add_short_names(const struct cluster *cluster, const char *name, struct hosts *hosts)
+{
+    const char *svc = strstr(name, ".svc.");
+    const char *dot = strchr(name, '.');
+    while (svc != NULL && dot <= svc) {
+        dot = strchr(dot + 1, '.');
+        *PUSH(cluster, *hosts) =
+            journal_shared(cluster->journal, slice_of(name, (size_t)(dot - name)));
+    }
+}
+
 /* A certificate names all addresses that its member ever has, and that of all real processes. */
 static struct hosts hosts_of(const struct member *m)
 {
@@ -50,6 +62,9 @@ static struct hosts hosts_of(const struct member *m)
     }
     if (m->spec->dns_name != NULL) {
         *PUSH(m->cluster, hosts) = m->spec->dns_name;
+    }
+    if (s->pod_domain != NULL && m->spec->dns_name != NULL) {
+        add_short_names(m->cluster, m->spec->dns_name, &hosts);
     }
     for (size_t i = 0; i < s->step_count; i++) {
         const struct action *a = &s->steps[i].action;

@@ -256,12 +256,44 @@ static void take_ping_option(struct program *p, struct ping *ping)
     ping->is_quiet |= option_is(p, "-q");
 }
 
+/* Returns the address of the host, and sets *responds. Returns NULL if the program has ended. The
+ * names and addresses of pods come and go, so it is no error of the scenario if one is missing. */
+static const char *find_pinged(struct program *p, const char *name, bool *responds)
+{
+    const struct host *host = p->host;
+    const struct cluster *cluster = &host->hosts->timeline->cluster;
+    uint32_t n = 0;
+    if (!host->files.is_container) {
+        const struct machine *other = find_machine(p, name, &n);
+        *responds = reaches(host->machine, other);
+        return other != NULL ? other->address : NULL;
+    }
+    const char *address = agent_resolve(p->agent, name, &n)
+                              ? journal_text(host->journal, "%u.%u.%u.%u", n >> 24, n >> 16 & 0xff,
+                                             n >> 8 & 0xff, n & 0xff)
+                              : NULL;
+    const size_t member = cluster_member_at(cluster, address != NULL ? address : name);
+    const bool is_loopback = n >> 24 == 127;
+    if (member == SIZE_MAX && !is_loopback) {
+        machine_note_lack(
+            host->machine,
+            journal_text(host->journal,
+                         "a pod has pinged %s, but only pods respond in the simulator", name));
+    }
+    if (address == NULL) {
+        program_fail(p, 2, "ping: %s: Name or service not known", name);
+    }
+    *responds = is_loopback ||
+                (member != SIZE_MAX && reaches(host->machine, cluster->members[member].host));
+    return p->has_ended ? NULL : address;
+}
+
 /* The network has no ICMP, so the state of the links at the start decides. */
 void run_ping(struct program *p)
 {
     struct words hosts = {0};
     struct ping ping = {.interval = 1, .timeout = 10};
-    uint32_t address = 0;
+    bool responds = false;
     while (program_next_permuted(p, "-c -i -w -W", &hosts)) {
         take_ping_option(p, &ping);
     }
@@ -269,11 +301,10 @@ void run_ping(struct program *p)
         program_refuse(p, "ping without -c, or with several hosts");
         return;
     }
-    const struct machine *other = find_machine(p, hosts.items[0], &address);
-    if (other == NULL) {
+    const char *address = find_pinged(p, hosts.items[0], &responds);
+    if (address == NULL) {
         return;
     }
-    const bool responds = reaches(p->host->machine, other);
     const bool is_complete = responds && ping.count >= 1;
     double seconds = (ping.count - 1) * ping.interval + (responds ? 0 : ping.timeout);
     int sent = (int)ping.count;
@@ -291,6 +322,5 @@ void run_ping(struct program *p)
         ping.is_quiet ? 0 : received, (long long)(seconds * 1000), sent, received,
         responds ? 0 : 100, (long long)((sent - 1) * ping.interval * 1000),
         responds && received >= ping.count ? 0 : 1);
-    program_exec(p,
-                 (const char *[]){"/bin/sh", "-c", script, hosts.items[0], other->address, NULL});
+    program_exec(p, (const char *[]){"/bin/sh", "-c", script, hosts.items[0], address, NULL});
 }

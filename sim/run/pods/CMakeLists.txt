@@ -1,1 +1,1 @@
-quorate_module(pods DEPS timeline manifest LIBS target)
+quorate_module(pods DEPS timeline manifest LIBS grpc target tls)

@@ -155,7 +155,7 @@ static void start_container(struct pod *pod)
     struct task_start start = {.ended = on_container_ended};
     if (pod->state == POD_ABSENT) {
         pod->manifest = pod->t->pods->manifest;
-        pod->address = pod->m->spec->host;
+        pod_assign_address(pod);
         pod->generation++;
         pod_configure(pod, &pod->manifest->container);
         pod->exits = 0;

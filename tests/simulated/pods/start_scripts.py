@@ -125,14 +125,14 @@ class Names(Case):
         script = f"""echo "$QUORATE_NAME is $(hostname -f), one of $QUORATE_REPLICAS in revision $QUORATE_REVISION"
 exec {ETCD}"""
         lister = ("for a in $(getent ahostsv4 $QUORATE_DOMAIN | cut -d' ' -f1 | sort -u); do "
-                  "getent hosts $a; done | xargs echo $QUORATE_NAME sees")
+                  "getent hosts $a | grep -o '.*test'; done | cut -d. -f3- | xargs echo $QUORATE_NAME sees")
         said = self.run_pods("""pods: {domain: x.test}
 members: [a, b, c]
 timeline: [{at: 100ms, stop: c}, {restart: {member: b, by: stop, down: 100ms}}]""", script, "--pre-stop", lister)
         self.assertIn("a is a.x.test, one of 3 in revision 1", said)
         self.assertIn("b is b.x.test, one of 2 in revision 2", said)
-        self.assertIn("c sees 10.0.0.1 a.x.test 10.0.0.2 b.x.test 10.0.0.3 c.x.test", said)
-        self.assertRegex(said, r"b sees 10.0.0.1 a.x.test 10.0.0.2 b.x.test (?!10)")
+        self.assertIn("c sees 1.2 a.x.test 2.2 b.x.test 3.2 c.x.test", said)
+        self.assertRegex(said, r"b sees 1.2 a.x.test 2.2 b.x.test (?!3\.2)")
         self.assertIn("the cluster has 3 members but only 2 pods", said)
 
 

@@ -1,0 +1,246 @@
+#include "pods/net_probe.h"
+
+#include <strings.h>
+
+#include "base/assert.h"
+#include "base/each.h"
+#include "base/text.h"
+#include "grpc/client.h"
+#include "platform/pod_network.h"
+#include "tls/client.h"
+
+#define HEAD_BYTES_MAX 16384
+#define STATUS_AT      (sizeof("HTTP/1.1 ") - 1)
+
+struct net_probe {
+    struct pod *pod;
+    const struct pod_network_ops *network;
+    struct run_stream stream;
+    struct engine_event report;
+    uint64_t requests;
+    /* Of the open request. */
+    struct manifest_handler handler;
+    void (*done)(void *data, const char *failure);
+    void *data;
+    const char *failure;
+    struct buf request;
+    struct tls_client *tls;
+    struct grpc_client *grpc;
+    struct buf out;
+    struct buf response;
+};
+
+static const char *host_of(const struct net_probe *probe)
+{
+    return probe->handler.host != NULL ? probe->handler.host : probe->pod->address;
+}
+
+/* Only the first result counts. */
+static void finish(struct net_probe *probe, const char *failure)
+{
+    struct timeline *t = probe->pod->t;
+    if (probe->stream.impl != NULL) {
+        probe->failure = failure != NULL ? journal_shared(t->journal, slice_str(failure)) : NULL;
+        probe->network->close(&probe->stream);
+        engine_set(t->engine, &probe->report, journal_now(t->journal));
+    }
+}
+
+static void fail_with_status(struct net_probe *probe, const char *protocol, int status)
+{
+    buf_clear(&probe->out);
+    buf_printf(&probe->out, "%s status %d", protocol, status);
+    finish(probe, buf_cstr(&probe->out));
+}
+
+/* HTTP ------------------------------------------------------------------------------------------*/
+
+static void begin_http(struct net_probe *probe)
+{
+    const struct manifest_handler *handler = &probe->handler;
+    struct buf *request = &probe->request;
+    bool has_host = false;
+    buf_printf(request, "GET %s HTTP/1.1\r\n", handler->path != NULL ? handler->path : "/");
+    ARRAY_EACH (header, handler->headers) {
+        has_host |= strncasecmp(*header, "Host:", strlen("Host:")) == 0;
+        buf_printf(request, "%s\r\n", *header);
+    }
+    if (!has_host) {
+        buf_printf(request, "Host: %s:%d\r\n", host_of(probe), handler->port);
+    }
+    buf_add_str(request, "Connection: close\r\n\r\n");
+    if (handler->uses_tls) {
+        const uint64_t seed = (uint64_t)probe->stream.task->number << 32 | probe->requests;
+        probe->tls = tls_client_new(request->mem, seed, buf_slice(request), &probe->out);
+    } else {
+        buf_add_slice(&probe->out, buf_slice(request));
+    }
+}
+
+/* The head of the response decides. */
+static void read_http(struct net_probe *probe)
+{
+    const struct slice response = buf_slice(&probe->response);
+    struct slice rest = slice_from(response, STATUS_AT);
+    uint64_t status = 0;
+    if (text_find(response, "\n\r\n") < 0 && text_find(response, "\n\n") < 0 &&
+        response.len < HEAD_BYTES_MAX) {
+        return;
+    }
+    if (!slice_starts_with(response, "HTTP/1.") || rest.len < 3 ||
+        slice_to_u64(slice_of(rest.ptr, 3), &status) != 0) {
+        finish(probe, "malformed HTTP response");
+    } else if (status < 200 || status >= 400) {
+        fail_with_status(probe, "HTTP", (int)status);
+    } else {
+        finish(probe, NULL);
+    }
+}
+
+/* gRPC ------------------------------------------------------------------------------------------*/
+
+/* The request and the response of grpc.health.v1 have only the field 1. */
+#define SERVICE_TAG 0x0a
+#define SERVING     "\x08\x01"
+
+static void on_checked(struct grpc_rpc *rpc, const struct grpc_result *result)
+{
+    struct net_probe *probe = grpc_rpc_ctx(rpc);
+    if (result->status != GRPC_OK) {
+        fail_with_status(probe, "gRPC", (int)result->status);
+    } else {
+        finish(probe, slice_eq_str(result->response, SERVING) ? NULL : "not serving");
+    }
+}
+
+static void begin_grpc(struct net_probe *probe)
+{
+    static const struct grpc_rpc_events events = {.done = on_checked};
+    const struct grpc_start start = {.path = slice_str("/grpc.health.v1.Health/Check"),
+                                     .timeout_ns = INT64_MAX,
+                                     .events = &events};
+    const char *service = probe->handler.path != NULL ? probe->handler.path : "";
+    struct buf *request = &probe->request;
+    struct grpc_client_options options;
+    struct grpc_rpc *rpc;
+    size_t len = strlen(service);
+    buf_add_u8(request, SERVICE_TAG);
+    for (; len >= 0x80; len >>= 7) {
+        buf_add_u8(request, (uint8_t)(len | 0x80));
+    }
+    buf_add_u8(request, (uint8_t)len);
+    buf_add_str(request, service);
+    grpc_client_options_default(&options);
+    options.authority = slice_str(host_of(probe));
+    options.message_max = HEAD_BYTES_MAX;
+    probe->grpc = grpc_client_new(request->mem, &options, NULL, probe);
+    const int err = grpc_rpc_unary(probe->grpc, &start, buf_slice(request), &rpc);
+    ASSERT(err == 0);
+}
+
+/* The connection --------------------------------------------------------------------------------*/
+
+static void flush(struct net_probe *probe)
+{
+    if (probe->grpc != NULL) {
+        grpc_client_send(probe->grpc, &probe->out, SIZE_MAX);
+    }
+    if (probe->stream.impl != NULL && probe->out.len > 0) {
+        probe->network->write(&probe->stream, buf_slice(&probe->out));
+    }
+    buf_clear(&probe->out);
+}
+
+static void on_opened(struct run_stream *stream)
+{
+    struct net_probe *probe = container_of(stream, struct net_probe, stream);
+    switch (probe->handler.kind) {
+    case HANDLER_HTTP: begin_http(probe); break;
+    case HANDLER_GRPC: begin_grpc(probe); break;
+    default: finish(probe, NULL); break;
+    }
+    flush(probe);
+}
+
+static void on_ended(struct run_stream *stream, int err)
+{
+    struct net_probe *probe = container_of(stream, struct net_probe, stream);
+    switch (err) {
+    case ERR_EOF: finish(probe, "connection closed without a response"); break;
+    case ERR_NOT_FOUND: finish(probe, "no such host"); break;
+    case ERR_TLS_REFUSED: finish(probe, "the server requires a client certificate"); break;
+    default: finish(probe, err_text(err)); break;
+    }
+}
+
+static void on_received(struct run_stream *stream, struct slice bytes)
+{
+    struct net_probe *probe = container_of(stream, struct net_probe, stream);
+    int err = 0;
+    if (probe->grpc != NULL) {
+        err = grpc_client_recv(probe->grpc, journal_now(probe->pod->t->journal), bytes);
+    } else if (probe->tls != NULL) {
+        err = tls_client_receive(probe->tls, bytes, &probe->out, &probe->response);
+        read_http(probe);
+    } else {
+        buf_add_slice(&probe->response, bytes);
+        read_http(probe);
+    }
+    if (err != 0) {
+        on_ended(stream, err);
+    } else {
+        flush(probe);
+    }
+}
+
+static void on_report(struct engine_event *event)
+{
+    struct net_probe *probe = container_of(event, struct net_probe, report);
+    net_probe_cancel(probe);
+    if (probe->pod->t->journal->phase != RUN_OVER) {
+        probe->done(probe->data, probe->failure);
+    }
+}
+
+struct net_probe *net_probe_new(struct pod *pod, const char *name)
+{
+    struct timeline *t = pod->t;
+    struct net_probe *probe = mem_zalloc(t->mem, 1, sizeof(*probe));
+    struct task *task = task_new(
+        pod->m->host, journal_text(t->journal, "kubelet of %s: %s", pod->m->spec->name, name));
+    task->hidden = true;
+    probe->pod = pod;
+    probe->network = pod_network_of(t->platform);
+    probe->stream = (struct run_stream){task, on_opened, on_received, on_ended, NULL};
+    probe->report.run = on_report;
+    probe->request.mem = probe->out.mem = probe->response.mem = t->mem;
+    return probe;
+}
+
+void net_probe_start(struct net_probe *probe, const struct manifest_handler *handler,
+                     void (*done)(void *data, const char *failure), void *data)
+{
+    net_probe_cancel(probe);
+    probe->handler = *handler;
+    probe->done = done;
+    probe->data = data;
+    probe->requests++;
+    const char *host = host_of(probe);
+    probe->network->connect(&probe->stream, host, handler->port);
+    if (strcmp(host, "localhost") == 0 || slice_starts_with(slice_str(host), "127.")) {
+        finish(probe, "connection refused; its `host` is the node, not the pod");
+    }
+}
+
+void net_probe_cancel(struct net_probe *probe)
+{
+    probe->network->close(&probe->stream);
+    engine_cancel(probe->pod->t->engine, &probe->report);
+    grpc_client_free(probe->grpc);
+    tls_client_free(probe->tls);
+    probe->grpc = NULL;
+    probe->tls = NULL;
+    buf_clear(&probe->request);
+    buf_clear(&probe->out);
+    buf_clear(&probe->response);
+}

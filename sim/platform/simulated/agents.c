@@ -1,6 +1,7 @@
 /* The run's end of the channels of agents (platform/agent.h). */
 #include <errno.h>
 
+#include "disk/volumes.h"
 #include "impl.h"
 #include "native/channel.h"
 #include "platform/agent_ops.h"
@@ -173,9 +174,15 @@ bool machine_is_operated(const struct machine *machine)
 void agents_note_start(struct simulated_task *t)
 {
     const struct simulated_machine *machine = (const void *)t->task.machine;
-    if (installation_of(t->task.machine) != NULL) {
-        native_install(t->node, &installation_of(t->task.machine)->native);
-        native_set_resolver(t->node, machine->hosts_text, machine->resolver_text);
+    struct installation *installation = installation_of(t->task.machine);
+    if (installation == NULL) {
+        return;
+    }
+    native_install(t->node, &installation->native);
+    native_set_resolver(t->node, machine->hosts_text, machine->resolver_text);
+    struct container_setup *setup = installation->native.files->setup;
+    if (setup != NULL && setup->first_task == 0) {
+        setup->first_task = t->task.number;
     }
 }
 
@@ -218,5 +225,22 @@ static void divert_clients(struct machine *machine, uint16_t from, uint16_t to)
     host_divert_clients(simulated_host(machine), from, to);
 }
 
-const struct agent_ops simulated_agents = {install, order,          read_file,     find_file,
-                                           resolve, read_as_member, divert_clients};
+static void provide_volume(struct machine *machine, const struct volume *volume)
+{
+    disk_provide_volume(host_disk(simulated_host(machine)), volume);
+}
+
+static void drop_volume(struct machine *machine, const char *name)
+{
+    disk_drop_volume(host_disk(simulated_host(machine)), name);
+}
+
+static const char *volume_at(const struct machine *machine, const char *path)
+{
+    const struct disk_bind *bind = disk_bind_at(host_disk(simulated_host(machine)), path);
+    return bind != NULL ? bind->volume : NULL;
+}
+
+const struct agent_ops simulated_agents = {
+    install,        order,          read_file,      find_file,   resolve,
+    read_as_member, divert_clients, provide_volume, drop_volume, volume_at};

@@ -133,6 +133,8 @@ static bool sim_start(struct task *task, const struct task_start *start)
         }
         if (has_started && start->root != NULL) {
             native_set_root(simulated_node(task), start->root, start->directory);
+        } else if (has_started && start->directory != NULL) {
+            native_set_directory(simulated_node(task), start->directory);
         }
         if (has_started && start->stand_in != NULL) {
             applications_expect_server((struct simulated_task *)task, start->stand_in);

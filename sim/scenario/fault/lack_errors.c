@@ -126,7 +126,8 @@ void lacks_read_line(struct lacks *lacks, struct slice line, const char *program
             if (error != NULL) {
                 lacks_meet(lacks, lack, program, now_ns)->is_lasting |= error->is_of_shell;
             }
-        } else if (lack->kind == LACK_HIDDEN_FILE || lack->kind == LACK_KERNEL_FILE) {
+        } else if (lack->kind == LACK_HIDDEN_FILE || lack->kind == LACK_KERNEL_FILE ||
+                   lack->kind == LACK_IMAGE_FILE) {
             if (has_file_error(plain, lack->name)) {
                 (void)lacks_meet(lacks, lack, program, now_ns);
             }

@@ -3,6 +3,7 @@
 #define PLATFORM_AGENT_OPS_H
 
 #include "agent/protocol.h"
+#include "fault/container_setup.h"
 #include "platform/agent.h"
 
 struct agent_ops {
@@ -16,6 +17,10 @@ struct agent_ops {
     /* See scripted_member.h. */
     int (*read_as_member)(struct task *member, const char *path, struct buf *out);
     void (*divert_clients)(struct machine *machine, uint16_t from, uint16_t to);
+    /* See volumes.h. */
+    void (*provide_volume)(struct machine *machine, const struct volume *volume);
+    void (*drop_volume)(struct machine *machine, const char *name);
+    const char *(*volume_at)(const struct machine *machine, const char *path);
 };
 
 #endif

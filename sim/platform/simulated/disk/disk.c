@@ -55,6 +55,7 @@ void disk_free(struct disk *disk)
         disk_handle_close(container_of(disk->handles.next, struct disk_handle, link));
     }
     names_forget(disk);
+    binds_clear(disk);
     inode_release(disk->root);
     ASSERT(list_empty(&disk->inodes));
     while (!list_empty(&disk->tallies)) {

@@ -138,6 +138,7 @@ void disk_wipe(struct disk *disk)
     ASSERT(list_empty(&disk->outstanding) && list_empty(&disk->waiting));
     ASSERT(list_empty(&disk->handles));
     names_forget(disk);
+    binds_clear(disk);
     names_clear(disk->root);
 }
 

@@ -22,6 +22,7 @@
  *   recovery.c    what is left after a power failure
  *   origins.c     copies of files from a read-only tree below the disk
  *   volumes.c     what a new container keeps
+ *   binds.c       where it sees its volumes
  */
 #ifndef DISK_IMPL_H
 #define DISK_IMPL_H
@@ -30,6 +31,7 @@
 #include "base/map.h"
 #include "disk/fault.h"
 #include "disk/kernel.h"
+#include "disk/volumes.h"
 
 #define PAGE_BYTES     4096
 #define NAME_BYTES_MAX 255
@@ -243,7 +245,8 @@ struct disk {
     bool has_writes_in_drive;     /* false: no write has STAGE_IN_DRIVE */
     bool is_power_off_random;
     uint64_t dirty_bytes; /* see disk_write_back */
-    uint64_t inode_last;  /* number of the newest file or directory */
+    ARRAY(struct disk_bind) binds;
+    uint64_t inode_last; /* number of the newest file or directory */
     uint64_t serial;
     uint64_t key; /* key from which all random draws of this disk are derived */
     /* key of the request that is being carried out; the keys of its changes are derived from it */
@@ -497,5 +500,16 @@ void mirrors_fill(struct inode *file);
 
 /* perform.c: what a request does when its time has come. */
 int disk_perform(struct disk_req *req);
+
+/* volumes.c */
+/* Returns what lies at a path of a volume, where missing names become directories; NULL: a file is
+ * in the way. */
+struct inode *volume_find(struct disk *disk, const char *volume, const char *path);
+
+/* binds.c */
+/* Returns where the lookup of a path starts, and moves *path behind that. With `for_parent`, a
+ * mount at the path itself does not count. */
+struct inode *binds_start(const struct disk *disk, const char **path, bool for_parent);
+void binds_clear(struct disk *disk);
 
 #endif

@@ -189,7 +189,7 @@ static int next_component(const char **path, char *name)
 struct inode *names_find(const struct disk *disk, const char *path)
 {
     char name[NAME_BYTES_MAX + 1];
-    struct inode *at = disk->root;
+    struct inode *at = binds_start(disk, &path, false);
     int more;
     while ((more = next_component(&path, name)) > 0) {
         struct entry *entry = at->is_directory ? names_entry(at, name, false) : NULL;
@@ -208,7 +208,7 @@ static struct inode *follow(const struct disk *disk, const char *path,
                             struct inode *(*of)(const struct entry *entry))
 {
     char name[NAME_BYTES_MAX + 1];
-    struct inode *at = disk->root;
+    struct inode *at = binds_start(disk, &path, false);
     int more;
     while ((more = next_component(&path, name)) > 0) {
         struct entry *entry = at->is_directory ? names_entry(at, name, false) : NULL;
@@ -257,7 +257,7 @@ struct inode *names_find_certain(const struct disk *disk, const char *path, bool
 int names_parent(const struct disk *disk, const char *path, struct inode **dir, char *name)
 {
     char next[NAME_BYTES_MAX + 1];
-    struct inode *at = disk->root;
+    struct inode *at = binds_start(disk, &path, true);
     int more = next_component(&path, name);
     if (more <= 0) {
         return more < 0 ? more : ERR_INVALID;
@@ -376,7 +376,7 @@ void names_rename(struct inode *from_dir, const char *from, struct inode *to_dir
 int names_make_dirs(struct disk *disk, const char *path)
 {
     char name[NAME_BYTES_MAX + 1];
-    struct inode *at = disk->root;
+    struct inode *at = binds_start(disk, &path, false);
     int more;
     while ((more = next_component(&path, name)) > 0) {
         struct entry *entry = names_entry(at, name, false);

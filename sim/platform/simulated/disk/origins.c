@@ -16,7 +16,7 @@ void inode_set_origin(struct inode *inode, const char *origin)
 const char *disk_find_nearest(const struct disk *disk, const char *path, struct disk_status *status)
 {
     char name[NAME_BYTES_MAX + 1];
-    struct inode *at = disk->root;
+    struct inode *at = binds_start(disk, &path, false);
     while (at->is_directory && path[0] == '/' && path[1] != '\0') {
         size_t len = strcspn(path + 1, "/");
         if (len > NAME_BYTES_MAX) {

@@ -16,8 +16,7 @@ static int open_file(struct disk_req *req)
     if (rc != 0) {
         return rc;
     }
-    struct entry *entry = dir->is_directory ? names_entry(dir, name, false) : NULL;
-    struct inode *inode = entry != NULL ? entry->now : NULL;
+    struct inode *inode = names_find(disk, req->path);
     if (inode == NULL) {
         if ((req->flags & ENV_OPEN_CREATE) == 0 || !dir->is_directory) {
             return ERR_NOT_FOUND;

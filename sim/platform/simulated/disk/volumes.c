@@ -1,7 +1,11 @@
+#define _DEFAULT_SOURCE
 #include "disk/volumes.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
+#include "base/each.h"
+#include "base/fmt.h"
 #include "base/slice.h"
 #include "impl.h"
 
@@ -61,9 +65,89 @@ void disk_keep_only(struct disk *disk, const char *const *directories, size_t co
 {
     struct buf path = {.mem = disk->mem};
     journal_commit(disk, disk->serial); /* a pending change would bring its name back */
+    binds_clear(disk);
     prune(disk->root, &path, directories, count);
     for (size_t i = 0; i < count; i++) {
         add_volume(disk, directories[i], &path);
     }
     buf_fini(&path);
+}
+
+/* The volumes of a chart ------------------------------------------------------------------------*/
+
+/* A new directory is like its parent, as the kubelet makes it for a subPath. The last name gets
+ * `file` instead, unless that is NULL. */
+static struct inode *descend(struct inode *at, const char *path, const struct volume_file *file)
+{
+    char name[NAME_BYTES_MAX + 1];
+    for (struct slice rest = slice_str(path); rest.len > 0;) {
+        const struct slice part = slice_cut(&rest, '/');
+        if (part.len == 0 || slice_eq_str(part, ".")) {
+            continue;
+        }
+        if (at == NULL || !at->is_directory || part.len > NAME_BYTES_MAX ||
+            slice_eq_str(part, "..")) {
+            return NULL;
+        }
+        fmt(name, sizeof(name), "%.*s", (int)part.len, (const char *)part.ptr);
+        const struct entry *entry = names_entry(at, name, true);
+        const bool is_file = file != NULL && rest.len == 0;
+        if (entry->now == NULL || is_file) {
+            struct inode *made =
+                is_file ? disk_create(at->disk, file->bytes).inode : inode_new(at->disk, true);
+            made->attributes = at->attributes;
+            made->attributes.mode = is_file ? file->mode : at->attributes.mode;
+            made->attributes.user = 0;
+            names_add_durable(at, name, made);
+        }
+        at = entry->now;
+    }
+    return at;
+}
+
+struct inode *volume_find(struct disk *disk, const char *volume, const char *path)
+{
+    return descend(descend(descend(disk->root, VOLUMES_DIRECTORY, NULL), volume, NULL), path, NULL);
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the tree
+static void give_to_group(struct inode *inode, uint32_t group, uint32_t permissions)
+{
+    if (inode == NULL || inode->attributes.mode == 0) {
+        return;
+    }
+    inode->attributes.group = group;
+    inode->attributes.mode |= permissions | (inode->is_directory ? S_ISGID | 0110 : 0);
+    for (size_t i = 0; i < inode->entry_count; i++) {
+        give_to_group(inode->entries[i]->now, group, permissions);
+    }
+}
+
+void disk_provide_volume(struct disk *disk, const struct volume *volume)
+{
+    struct inode *all = descend(disk->root, VOLUMES_DIRECTORY, NULL);
+    const bool is_new = names_entry(all, volume->name, false) == NULL;
+    struct inode *root = descend(all, volume->name, NULL);
+    if (root == NULL) {
+        return;
+    }
+    if (is_new) {
+        root->attributes = (struct disk_attributes){.mode = S_IFDIR | volume->permissions,
+                                                    .is_in_memory = volume->is_in_memory};
+    }
+    if (volume->has_given_files) {
+        names_clear(root);
+    }
+    ARRAY_EACH (file, volume->files) {
+        (void)descend(root, file->path, file);
+    }
+    if (volume->group != VOLUME_NO_GROUP) {
+        give_to_group(root, volume->group, volume->has_given_files ? 0440 : 0660);
+    }
+}
+
+void disk_drop_volume(struct disk *disk, const char *name)
+{
+    struct inode *all = descend(disk->root, VOLUMES_DIRECTORY, NULL);
+    names_drop(all, names_entry(all, name, true));
 }

@@ -51,6 +51,11 @@ static int check_path(struct call *call, const char *path)
 int call_check_access(struct call *call)
 {
     const struct installed_files *files = call->fs->options.installed;
+    const int by_mounts = call->path != NULL ? mounts_check(call, kind_of(call->message)) : 0;
+    if (by_mounts != 0) {
+        call->is_denied = true;
+        return by_mounts;
+    }
     if (files == NULL || files->check == NULL || call->path == NULL ||
         call->message->payload[0] == '\0') {
         return 0;

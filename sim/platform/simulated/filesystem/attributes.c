@@ -58,6 +58,15 @@ void object_begin(struct filesystem *fs, const struct object *object, uint32_t m
     own->access_ns = own->modify_ns = own->change_ns = now_ns(fs);
 }
 
+void object_inherit_group(const struct filesystem *fs, const char *path,
+                          const struct object *object)
+{
+    struct object parent;
+    if (path_find_parent(fs, path, &parent) == 0 && (object_permissions(&parent) & S_ISGID) != 0) {
+        object->on_disk.attributes->group = object_ownership(fs, &parent).group;
+    }
+}
+
 struct disk_attributes *object_attributes(struct filesystem *fs, const struct object *object)
 {
     struct disk_attributes *own = object->on_disk.attributes;

@@ -84,7 +84,7 @@ static int copy_one(struct filesystem *fs, const char *path, enum copy_depth dep
     int err = path_locate(fs, path, &status, origin);
     if (err == 0 && disk_take_over(fs->disk, path, object->type == S_IFDIR, origin, &status)) {
         struct disk_attributes *own = status.attributes;
-        own->mode = object->type | object_permissions(object);
+        own->mode = object->type | object_ownership(fs, object).permissions;
         own->access_ns = own->modify_ns = own->change_ns = object_seconds(fs, object) * SEC_NS;
         own->user = object_ownership(fs, object).user;
         own->group = object_ownership(fs, object).group;

@@ -56,8 +56,8 @@ static const struct {
 static void begin_directory(struct filesystem *fs, const struct object *object, uint32_t mode)
 {
     object_begin(fs, object, S_IFDIR | mode);
-    object->on_disk.attributes->user = first_user(fs);
-    object->on_disk.attributes->group = group_of(fs, first_user(fs));
+    object->on_disk.attributes->user = image_owner(fs);
+    object->on_disk.attributes->group = group_of(fs, image_owner(fs));
 }
 
 /* What lies below the disk at this path still shows in the directory. A link of a root directory
@@ -70,30 +70,43 @@ static void add_directory(struct filesystem *fs, const char *path, uint32_t mode
         object.type == S_IFLNK) {
         return;
     }
-    (void)disk_take_over(fs->disk, path, true, path, &status);
+    const char *origin = disk_bind_at(fs->disk, path) == NULL ? path : NULL;
+    (void)disk_take_over(fs->disk, path, true, origin, &status);
     if (disk_status(fs->disk, path, &status) && status.is_directory &&
         status.attributes->mode == 0) {
         object = object_on_disk(status);
         begin_directory(fs, &object, mode);
-        status.attributes->is_in_memory = stub_device_of(path) != STUB_DEVICE_DISK;
+        status.attributes->is_in_memory |=
+            origin != NULL && stub_device_of(path) != STUB_DEVICE_DISK;
     }
+}
+
+int make_directories(struct filesystem *fs, struct slice name, char **path)
+{
+    int err = 0;
+    *path = NULL;
+    for (size_t len = 0; len <= name.len && err == 0; len++) {
+        struct object object = {.type = S_IFDIR};
+        if (len < name.len && (len == 0 || name.ptr[len] != '/')) {
+            continue;
+        }
+        mem_free(fs->mem, *path);
+        err = path_resolve(fs, NULL, slice_of(name.ptr, len), false, 0, path, NULL);
+        err = err != 0 ? err : path_find(fs, *path, &object);
+        if (err == -ENOENT && (err = path_prepare_parent(fs, *path)) == 0) {
+            add_directory(fs, *path, 0755);
+        }
+        err = err == 0 && object.type != S_IFDIR ? -ENOTDIR : err;
+    }
+    return err;
 }
 
 int filesystem_enter(struct filesystem *fs, const char *directory)
 {
-    int err = 0;
-    for (struct slice rest = slice_str(directory); rest.len > 0 && err == 0;) {
-        struct object object = {.type = S_IFDIR};
-        char *path;
-        err = path_resolve(fs, NULL, slice_cut(&rest, '/'), false, 0, &path, NULL);
-        err = err != 0 ? err : path_find(fs, path, &object);
-        if (err == -ENOENT && (err = path_prepare_parent(fs, path)) == 0) {
-            add_directory(fs, path, 0755);
-        }
-        err = err == 0 && object.type != S_IFDIR ? -ENOTDIR : err;
-        mem_free(fs->mem, fs->first_dir);
-        fs->first_dir = path;
-    }
+    char *path;
+    const int err = make_directories(fs, slice_str(directory), &path);
+    mem_free(fs->mem, fs->first_dir);
+    fs->first_dir = path;
     return err;
 }
 
@@ -117,7 +130,9 @@ struct filesystem *filesystem_new(const struct filesystem_options *options)
         begin_directory(fs, &object, 0755);
     }
     if (options->user_files != NULL) {
-        add_directory(fs, USER_HOME, has_root_user(fs) ? 0755 : 0700);
+        if (setup_of(fs) == NULL) {
+            add_directory(fs, USER_HOME, has_root_user(fs) ? 0755 : 0700);
+        }
         add_directory(fs, "/tmp", 01777);
         add_directory(fs, STUB_RUNTIME_DIR, 0755);
         add_directory(fs, "/var", 0755);

@@ -76,16 +76,30 @@ static void note_command(struct filesystem *fs, const char *path)
     }
 }
 
+/* Programs look for many files that they can do without, so only programs and scripts count. */
+void image_file_note(struct filesystem *fs, const char *path, bool is_executed)
+{
+    const char *suffix = strrchr(path, '.');
+    const bool is_script = suffix != NULL && strcmp(suffix, ".sh") == 0;
+    if (setup_of(fs) != NULL && !has_root(fs) && disk_bind_at(fs->disk, path) == NULL &&
+        (is_executed || is_script)) {
+        note_lack(fs, LACK_IMAGE_FILE, path);
+    }
+}
+
 void hidden_files_note(struct filesystem *fs, const char *path)
 {
     struct hidden_files *noted = fs->options.hidden_files;
     char real[PATH_MAX];
-    if (noted == NULL || !is_application(fs)) {
+    if (noted == NULL || !is_application(fs) || disk_bind_at(fs->disk, path) != NULL) {
         return;
     }
     if (!is_hidden_path(fs, path)) {
         note_command(fs, path);
         return;
+    }
+    if (setup_of(fs) != NULL) {
+        return; /* a real pod does not have the files of this machine either */
     }
     if (installed_file_find(fs, path, &(struct object){0}) != NOT_INSTALLED) {
         return; /* --host-file would not show it */
@@ -141,6 +155,7 @@ void hidden_files_note_call(const struct call *call, int64_t result)
         if (call->message->kind == STUB_FILE_OPEN && (call->message->args[1] & O_CREAT) != 0) {
             *strrchr(path, '/') = '\0'; /* its directory is missing */
         }
+        image_file_note(call->fs, path, false);
         hidden_files_note(call->fs, path);
     }
 }

@@ -7,7 +7,7 @@
  *   attributes.c  modes, times and notices      code_files.c  binaries on the disk
  *   lower.c       the tree below the disk       copies.c   copy on write
  *   given.c       certificates                  installed.c  files that the run supplies
- *   owners.c      users and their permissions
+ *   owners.c      users and their permissions  mounts.c   the volumes of a chart's container
  *   named_files.c  the files below the disk that a member needs
  */
 #ifndef FILESYSTEM_IMPL_H
@@ -19,6 +19,7 @@
 #include "base/array.h"
 #include "base/map.h"
 #include "disk/kernel.h"
+#include "disk/volumes.h"
 #include "filesystem/filesystem.h"
 
 #define FILE_BYTES_MAX (INT64_C(1) << 36)
@@ -53,6 +54,8 @@ struct user_file {
     bool is_used;
     uint32_t user; /* in a root directory, if it has another owner than that; else 0 */
     uint32_t group;
+    uint32_t true_group; /* in a root directory, as the real machine has them */
+    uint32_t true_permissions;
     int64_t seconds;             /* its mtime; 0: no program has asked for it yet */
     struct user_file *next_name; /* the known hard links of a file form a ring; NULL: it has none */
     uint64_t listing; /* hash of the names that an application has got; 0: it was not listed */
@@ -207,6 +210,19 @@ static inline uint32_t first_user(const struct filesystem *fs)
     return has_root_user(fs) ? fs->options.installed->first_user : 0;
 }
 
+/* Returns NULL outside of a chart's containers. */
+static inline struct container_setup *setup_of(const struct filesystem *fs)
+{
+    return fs->options.installed != NULL ? fs->options.installed->setup : NULL;
+}
+
+/* Returns the user who owns what lies below the disk. Unpacking an image without root loses its
+ * owners. */
+static inline uint32_t image_owner(const struct filesystem *fs)
+{
+    return setup_of(fs) != NULL && setup_of(fs)->has_true_owners ? 0 : first_user(fs);
+}
+
 static inline uint32_t group_of(const struct filesystem *fs, uint32_t user)
 {
     return has_root_user(fs) && user == first_user(fs) ? fs->options.installed->first_group : user;
@@ -218,6 +234,8 @@ static inline const struct sandbox *caller_sandbox(const struct filesystem *fs)
 }
 
 /* filesystem.c */
+/* Creates the missing directories of a path, and sets *path to it without links. */
+int make_directories(struct filesystem *fs, struct slice name, char **path);
 /* Returns a request to the disk for the call's path, or else for its file. */
 struct disk_req *file_call_request(struct call *call, enum disk_op op);
 /* Submits the request and returns CALL_LATER. */
@@ -297,6 +315,9 @@ bool object_can_change(const struct object *object);
 uint64_t object_key(const struct object *object);
 /* Gives a new file on the disk its type, mode, owner and times. */
 void object_begin(struct filesystem *fs, const struct object *object, uint32_t mode);
+/* Gives a new file the group of a directory with S_ISGID. */
+void object_inherit_group(const struct filesystem *fs, const char *path,
+                          const struct object *object);
 /* Set the times that an event of inotify changes, and tell the stub. The event concerns a file
  * itself, or else its name. */
 void note_file_event(struct filesystem *fs, const char *path, const struct object *object,
@@ -316,6 +337,11 @@ struct ownership object_ownership(const struct filesystem *fs, const struct obje
 bool object_allows(const struct filesystem *fs, const struct object *object, uint32_t wanted);
 /* True if the caller may change the mode of the file. */
 bool caller_owns(const struct filesystem *fs, const struct object *object);
+
+/* mounts.c */
+bool path_is_read_only(const struct filesystem *fs, const char *path);
+/* Returns 0, or the negative errno with which the mounts deny a call of this kind. */
+int mounts_check(const struct call *call, enum file_access_kind kind);
 
 /* running_programs.c */
 bool object_is_running(const struct filesystem *fs, const struct object *object);
@@ -456,6 +482,8 @@ bool is_hidden_path(const struct filesystem *fs, const char *path);
 /* hidden_files.c */
 /* Notes that the program has not found this absolute path. */
 void hidden_files_note(struct filesystem *fs, const char *path);
+/* Likewise if the image of a chart's container may have it, and was not given. */
+void image_file_note(struct filesystem *fs, const char *path, bool is_executed);
 void hidden_files_note_call(const struct call *call, int64_t result);
 
 /* access_check.c */

@@ -63,6 +63,9 @@ static void update_index(struct filesystem *fs)
     while (index->count < count_of(fs)) {
         const char *path = file_at(fs, index->count)->path;
         void *number = (void *)(uintptr_t)++index->count;
+        if (has_root(fs) && file_at(fs, index->count - 1)->yields_to_image) {
+            continue;
+        }
         (void)map_put(&index->files, hash64(path, strlen(path), 0), number);
         for (const char *end = path; (end = strchr(end + 1, '/')) != NULL;) {
             (void)map_put(&index->parents, hash64(path, (size_t)(end - path), 0), number);

@@ -17,6 +17,7 @@ static int64_t opened(struct call *call, struct disk_req *req)
     file->handle = req->opened;
     if (is_new) {
         object_begin(call->fs, &call->object, S_IFREG | (uint32_t)call->message->args[2]);
+        object_inherit_group(call->fs, call->path, &call->object);
         note_name_event(call->fs, call->path, &call->object, IN_CREATE);
     }
     note_open_file_event(file, IN_OPEN);
@@ -164,6 +165,7 @@ static int64_t made_dir(struct call *call, struct disk_req *req)
         call->object = object_on_disk(status);
         object_begin(call->fs, &call->object,
                      S_IFDIR | inherited | (uint32_t)call->message->args[1]);
+        object_inherit_group(call->fs, call->path, &call->object);
         note_name_event(call->fs, call->path, &call->object, IN_CREATE);
     }
     return 0;
@@ -185,6 +187,7 @@ int64_t call_make_node(struct call *call)
         call->object = object_on_disk(disk_create(call->fs->disk, slice_cut(&rest, '\0')));
         disk_link(&call->object.on_disk, call->path);
         object_begin(call->fs, &call->object, (uint32_t)call->message->args[1]);
+        object_inherit_group(call->fs, call->path, &call->object);
         note_name_event(call->fs, call->path, &call->object, IN_CREATE);
     }
     return err;

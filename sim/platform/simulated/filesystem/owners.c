@@ -18,13 +18,16 @@ struct ownership object_ownership(const struct filesystem *fs, const struct obje
         if (object->type == S_IFDIR && fs->options.installed->is_container) {
             result.permissions = 0755; /* a volume, or a directory above one */
         }
-    } else if (object->can_be_copied && first_user(fs) != 0) {
-        /* Unpacking an image without root loses its owners. */
-        result.user = first_user(fs);
+    } else if (object->can_be_copied && image_owner(fs) != 0) {
+        result.user = image_owner(fs);
         result.group = group_of(fs, result.user);
     } else if (object->user_file != NULL) {
         result.user = object->user_file->user;
         result.group = object->user_file->group;
+        if (has_root(fs) && setup_of(fs) != NULL && setup_of(fs)->has_true_owners) {
+            result.group = object->user_file->true_group;
+            result.permissions = object->user_file->true_permissions;
+        }
     }
     return result;
 }
@@ -32,6 +35,10 @@ struct ownership object_ownership(const struct filesystem *fs, const struct obje
 static bool caller_is_in(const struct filesystem *fs, uint32_t group)
 {
     const struct sandbox *sandbox = caller_sandbox(fs);
+    if (setup_of(fs) != NULL && group != 0 && group == setup_of(fs)->further_group &&
+        fs->user == first_user(fs)) {
+        return true;
+    }
     return sandbox != NULL && sandbox->user == fs->user ? sandbox_has_group(sandbox, group)
                                                         : group == group_of(fs, fs->user);
 }

@@ -159,6 +159,10 @@ int64_t call_access(struct call *call)
               : call->message->args[3] != 0         ? call_find_or_refer(call, &call->object)
                                                     : call_find(call, &call->object);
     call->fs->has_watches |= call->message->args[2] != 0;
+    if (err == 0 && (wanted & W_OK) != 0 && path_is_read_only(call->fs, call->path)) {
+        call->is_denied = true;
+        return -EROFS;
+    }
     if (err != 0 || object_allows(call->fs, &call->object, wanted)) {
         return err;
     }

@@ -159,6 +159,7 @@ static int find_program(struct filesystem *fs, int64_t dir, const char *name, bo
         fmt(program->disk_path, sizeof(program->disk_path), "%s", path);
     }
     if (err == -ENOENT) {
+        image_file_note(fs, path, true);
         hidden_files_note(fs, path);
     }
     if (err == 0 && object.user_file != NULL) {

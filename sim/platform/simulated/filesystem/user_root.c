@@ -61,6 +61,8 @@ void root_examine(struct user_files *files, struct user_file *file)
         file->real = mem_strdup(files->mem, buf_cstr(&path), path.len);
         file->name = file->seen;
         user_file_describe(file, &status);
+        file->true_group = status.st_gid;
+        file->true_permissions = status.st_mode & ALLPERMS;
         aliases_note_hard_link(files, file, &status);
         files->root_owner = file->seen[1] == '\0' ? status.st_uid : files->root_owner;
         if (status.st_uid != files->root_owner) {

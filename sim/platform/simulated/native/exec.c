@@ -142,7 +142,11 @@ int exec_find_first(struct native *native, struct exec *exec)
 {
     const struct env *env = native->env;
     char path[STUB_PATH_MAX];
-    for (size_t i = 0; i < env->arg_count; i++) {
+    const struct installed_files *files =
+        native->installation != NULL ? native->installation->files : NULL;
+    const bool is_in_pod = files != NULL && files->setup != NULL;
+    exec->user = is_in_pod ? files->first_user : 0;
+    for (size_t i = 0; i < env->arg_count && !is_in_pod; i++) {
         user_files_show(native->user_files, env->args[i]);
     }
     fmt(path, sizeof(path), "%s", env->args[0]);

@@ -3,6 +3,7 @@
 
 #include "base/fmt.h"
 #include "base/turn.h"
+#include "fault/container_setup.h"
 #include "impl.h"
 #include "isa/isa.h"
 
@@ -69,7 +70,7 @@ static void set_text(struct native *native, const struct exec *exec, struct stub
     start->var_count = add_vars(env, &text);
     if (user_files != NULL) {
         start->var_count += add_default(env, "PATH", user_files_search_path(user_files), &text);
-        start->var_count += add_default(env, "HOME", USER_HOME, &text);
+        start->var_count += add_default(env, "HOME", start->is_in_pod ? "/" : USER_HOME, &text);
         /* Python does not sync a compiled module, and fails on one that a power failure has torn.
          */
         start->var_count += add_default(env, "PYTHONDONTWRITEBYTECODE", "1", &text);
@@ -112,6 +113,12 @@ static void describe(struct native *native, const struct exec *exec, struct stub
         start->has_sudo = !files->is_container || native->user_files == program->user_files;
         start->reports_processes = files->reports_processes;
         start->is_init = files->starts_as_init;
+        if (files->setup != NULL) {
+            start->is_in_pod = true;
+            start->is_init = files->setup->first_task == node_number(native->node);
+            start->has_sudo = false;
+            start->further_group = files->setup->further_group;
+        }
     }
     start->variable_address = native->variable_address;
     start->variable_value = native->variable_value;
@@ -181,8 +188,12 @@ static bool find_program(struct native *native, struct exec *exec)
     struct buf text = {.mem = native->env->mem};
     struct turn *turn = turn_enter(NULL);
     const char *directory = native->directory;
-    int err = directory != NULL ? filesystem_enter(native_filesystem(native), directory) : 0;
+    const char *mount = NULL;
+    int err = filesystem_mount_volumes(native_filesystem(native), &mount);
     if (err != 0) {
+        buf_printf(&text, "cannot mount a volume at %s: %s\n", mount, strerror(-err));
+    } else if (directory != NULL &&
+               (err = filesystem_enter(native_filesystem(native), directory)) != 0) {
         buf_printf(&text, "cannot enter the working directory %s: %s\n", directory, strerror(-err));
     } else if (native->program->user_files == NULL) {
         exec->program = native->program->files.items[0];

@@ -37,6 +37,17 @@ static bool may_change_groups(void)
     return SHARED->start.has_users && (SHARED->start.has_sudo || SHARED->start.user == 0);
 }
 
+static long get_groups(long room, uint32_t *groups)
+{
+    if (SHARED->start.further_group == 0 || user_id() != (int)SHARED->start.user) {
+        return 0;
+    }
+    if ((int)room > 0) {
+        groups[0] = SHARED->start.further_group;
+    }
+    return 1;
+}
+
 static long get_names(struct utsname *names)
 {
     static const struct utsname fixed = {.sysname = "Linux",
@@ -168,7 +179,7 @@ long machine_call(long number, const long *args)
     case SYS_capset: return set_capabilities((void *)args[0], (void *)args[1]);
     case SYS_uname: return get_names((void *)args[0]);
     case SYS_sysinfo: return get_system((void *)args[0]);
-    case SYS_getgroups: return 0;
+    case SYS_getgroups: return get_groups(args[0], (uint32_t *)args[1]);
     default: return CALL_UNKNOWN;
     }
 }

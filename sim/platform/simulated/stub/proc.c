@@ -87,6 +87,11 @@ static uint64_t step(uint64_t dir, const char **text)
                    : 0;
     }
     if (number >= 0) {
+        /* The output of a hook already goes where that of process 1 does. */
+        if (IS_HOOK && number == INIT_PID && text_begins(*text, "/fd/")) {
+            number = PID;
+        }
+        process_require_visible(number);
         return place == PROC_ROOT && number > 0 && process_find((int)number) != NULL
                    ? number_for((uint64_t)number, 0, PROC_PROCESS)
                    : 0;
@@ -331,6 +336,9 @@ static long list(struct file *file, uint8_t *out, size_t room)
     size_t *position = &readings[file->index].position;
     struct dirent64 record = {.d_reclen = RECORD_BYTES};
     size_t len = 0;
+    if (proc_number(file) == PROC_ROOT) {
+        process_require_visible(-1);
+    }
     for (;
          len + RECORD_BYTES <= room && candidate((uint64_t)file->data, *position, record.d_name,
                                                  RECORD_BYTES - offsetof(struct dirent64, d_name));

@@ -301,6 +301,10 @@ void fork_advice_move(uint64_t at, uint64_t len, uint64_t to, uint64_t new_len);
 void fork_advice_follow(struct space *child);
 
 /* stopping.c */
+/* Ends the run if a hook or probe asks for a process of its container's command; -1: for all. */
+void process_require_visible(long id);
+/* Linux gives init only the signals that it handles or waits for. */
+bool signal_spares_init(const struct process *process, int signal);
 /* Passes on a signal of the supervisor, or STOP_MAIN_SIGNAL. From now on, the program is over only
  * when all its processes have exited. */
 void stopping_signal(int signal);

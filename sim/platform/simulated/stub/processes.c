@@ -162,6 +162,13 @@ static void end_program_if_over(const struct process *ended, int code)
     }
 }
 
+void process_require_visible(long id)
+{
+    if (IS_HOOK && id != 0 && id < (long)PID && -id < (long)PID) {
+        stub_fail("a hook or probe cannot list or signal the other processes of its container", 0);
+    }
+}
+
 void processes_lose_creator(uint32_t thread)
 {
     for (struct process *child = processes; child < processes_end; child++) {

@@ -104,8 +104,7 @@ static long kill_thread(int process, int id, int signal, const siginfo_t *info)
     return 0;
 }
 
-/* Linux gives init only the signals that it handles or waits for. */
-static bool is_immune(const struct process *process, int signal)
+bool signal_spares_init(const struct process *process, int signal)
 {
     const struct thread *first = thread_find(process->id);
     if (process->id != INIT_PID || signal == SIGKILL || signal == SIGSTOP) {
@@ -125,6 +124,7 @@ static long kill_processes(int pid, int signal, const siginfo_t *info)
     if (signal < 0 || signal > SIGNALS) {
         return -EINVAL;
     }
+    process_require_visible(pid);
     if (info != NULL && !includes_own && (info->si_code >= 0 || info->si_code == SI_TKILL)) {
         return -EPERM;
     }
@@ -139,7 +139,7 @@ static long kill_processes(int pid, int signal, const siginfo_t *info)
             result = result == 0 ? 0 : -EPERM;
         } else {
             result = 0;
-            if (signal != 0 && !is_immune(other, signal)) {
+            if (signal != 0 && !signal_spares_init(other, signal)) {
                 signal_send_process(other, signal, origin);
             }
         }

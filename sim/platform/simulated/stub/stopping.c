@@ -52,6 +52,13 @@ void stopping_continue(void)
 void stopping_signal(int signal)
 {
     bool only_deferred = is_deferring && signal == SIGTERM;
+    if (SHARED->start.is_in_pod && SHARED->start.is_init) { /* as a container runtime does it */
+        struct process *init = process_find(INIT_PID);
+        if (!signal_spares_init(init, SIGTERM)) {
+            tell(init, SIGTERM);
+        }
+        return;
+    }
     has_begun = true;
     is_deferring = signal == STOP_MAIN_SIGNAL;
     for (struct process *process = processes; process < processes_end; process++) {

@@ -21,8 +21,10 @@
 #define PAGE     4096
 #define INIT_PID 1
 /* Of the first process. Unless that is init, its parent belongs to root and only sleeps. */
-#define PID          (SHARED->start.is_init ? (uint32_t)INIT_PID : USUAL_PID)
-#define USUAL_PID    100U
+#define PID (SHARED->start.is_init ? (uint32_t)INIT_PID : USUAL_PID)
+/* A hook or probe of a pod. It cannot see the container's other processes, which have lower IDs. */
+#define IS_HOOK      (SHARED->start.is_in_pod && !SHARED->start.is_init)
+#define USUAL_PID    (IS_HOOK ? 20000U : 100U)
 #define USER         user_id()
 #define GROUP        group_of(USER)
 #define PROCESSORS   2 /* with one, Go would hardly ever change the order of its goroutines */

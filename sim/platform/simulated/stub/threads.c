@@ -17,11 +17,11 @@
 struct thread threads[THREADS_MAX];
 struct thread *threads_end = threads;
 struct thread *current;
-static uint32_t next_id = USUAL_PID;
+static uint32_t ids_used;
 
 uint32_t thread_next_id(void)
 {
-    return next_id;
+    return USUAL_PID + ids_used;
 }
 
 bool thread_may_start(void)
@@ -45,8 +45,8 @@ struct thread *thread_new(struct process *process)
     threads_end = MAX(threads_end, thread + 1);
     memset(thread, 0, sizeof(*thread));
     thread->state = THREAD_READY;
-    thread->id = next_id == USUAL_PID ? PID : next_id;
-    next_id++;
+    thread->id = ids_used == 0 ? PID : thread_next_id();
+    ids_used++;
     thread->process = process;
     return thread;
 }

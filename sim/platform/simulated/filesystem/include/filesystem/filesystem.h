@@ -77,6 +77,9 @@ struct filesystem *filesystem_new(const struct filesystem_options *options);
 /* Makes this the first working directory in a root directory, and creates it if it is missing.
  * Returns 0 or a negative errno. */
 int filesystem_enter(struct filesystem *fs, const char *directory);
+/* Mounts the volumes of a chart's container, if this is its first process. Returns 0, or a negative
+ * errno and sets *failed to the path. */
+int filesystem_mount_volumes(struct filesystem *fs, const char **failed);
 /* Closes the real files and cancels the events, when the process has ended. */
 void filesystem_drop(struct filesystem *fs);
 

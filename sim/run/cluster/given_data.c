@@ -38,6 +38,11 @@ static const char *newest_segment(const struct member *m)
     return search.newest;
 }
 
+bool member_has_wal(const struct member *m)
+{
+    return newest_segment(m) != NULL;
+}
+
 static void note_no_data(struct member *m, const struct flag_list *flags)
 {
     m->scripted->given = NULL;
@@ -132,7 +137,7 @@ void given_data_examine(struct member *m, const struct flag_list *flags)
     s->has_database = false;
     s->segment = NULL;
     m->view->lost_directory = false;
-    if (newest_segment(m) == NULL) {
+    if (!member_has_wal(m)) {
         note_no_data(m, flags);
         return;
     }

@@ -2,7 +2,7 @@
 #ifndef CLUSTER_IMPL_H
 #define CLUSTER_IMPL_H
 
-#include "cluster/cluster.h"
+#include "cluster/scripts.h"
 #include "raft_model/raft_model.h"
 
 /* Polling uses this port and PLAINTEXT_CLIENT_PORT without TLS, so that no certificate hides the
@@ -32,8 +32,6 @@ bool member_run(struct member *m, const struct flag_list *flags, struct task_sta
 struct flag_list member_scenario_flags(const struct member *m, struct mem *mem);
 
 /* member_exit.c */
-/* Notes that the member's data is gone, and whether other data has taken its place. */
-void member_forget_data(struct member *m, bool is_empty);
 /* Notes that a new member has an empty directory, and so has lost nothing. */
 void member_become_new(struct member *m);
 

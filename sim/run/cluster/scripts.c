@@ -40,6 +40,11 @@ void member_use_installed_files(struct member *m, struct installed_files *files)
     m->scripted->files = files;
 }
 
+struct installed_files *member_installed_files(const struct member *m)
+{
+    return m->scripted->files;
+}
+
 struct flag_list member_initial_variables(const struct member *m)
 {
     struct mem *mem = m->cluster->mem;

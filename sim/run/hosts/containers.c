@@ -23,11 +23,15 @@ static struct host *container_new(struct hosts *hosts, struct machine *machine,
         host->files.first_user = image->user;
         host->files.first_group = image->group;
     } else {
+        const size_t first = host->files.list.count;
         users_install(host);
         files_add_binaries(host);
         for (struct slice rest = slice_str("sudo su runuser logger ping"); rest.len > 0;) {
             files_add_program(host, journal_shared(t->journal, slice_cut(&rest, ' ')),
                               INSTALLED_AGENT, NULL);
+        }
+        for (size_t i = first; i < host->files.list.count; i++) {
+            host->files.list.items[i].yields_to_image = true;
         }
     }
     host->files.data_user = host->files.member_user = host->files.first_user;
@@ -43,10 +47,13 @@ void containers_install(struct timeline *t)
     }
     struct hosts *hosts = mem_alloc(t->mem, sizeof(*hosts));
     *hosts = (struct hosts){.timeline = t, .spec.user = "etcd"};
-    const struct app_image *image = app_commands_image(apps, slice_str(POD_IMAGE_NAME));
+    /* Each container of a chart may have another image, or none. */
+    const struct app_image *image =
+        pods_have_chart(&apps->member) ? NULL : app_commands_image(apps, slice_str(POD_IMAGE_NAME));
     for (struct member *m = t->members; m < t->members + t->member_count && t->pods != NULL; m++) {
         if (m->host != NULL) {
             struct host *host = container_new(hosts, m->host, image);
+            files_add(host, "/dev/termination-log", INSTALLED_LINK, "/dev/null");
             certificates_install_usual(host, m);
             member_use_installed_files(m, &host->files);
         }

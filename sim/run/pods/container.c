@@ -1,5 +1,11 @@
 #include "pods/container.h"
 
+#include <sys/stat.h>
+
+#include "cluster/scripts.h"
+#include "fault/installed_files.h"
+#include "pod_files.h"
+
 const struct app_image *container_image(const struct pod *pod,
                                         const struct manifest_container *container)
 {
@@ -8,19 +14,74 @@ const struct app_image *container_image(const struct pod *pod,
                         : NULL;
 }
 
+uint32_t container_user(const struct pod *pod, const struct manifest_container *container)
+{
+    const struct app_image *image = container_image(pod, container);
+    if (container->user != MANIFEST_NO_ID) {
+        return container->user;
+    }
+    return image != NULL ? image->user : 0;
+}
+
+/* A user whom the image does not know is in the group of root. */
+static uint32_t container_group(const struct pod *pod, const struct manifest_container *container)
+{
+    const struct app_image *image = container_image(pod, container);
+    if (container->group != MANIFEST_NO_ID) {
+        return container->group;
+    }
+    return image != NULL && image->user == container_user(pod, container) ? image->group : 0;
+}
+
+/* Only root can unpack an image with its owners. */
+static bool has_true_owners(const struct app_image *image)
+{
+    struct stat status;
+    return image == NULL || (stat(image->root, &status) == 0 && status.st_uid == 0);
+}
+
+static void prepare_of_chart(struct pod *pod, const struct manifest_container *container)
+{
+    struct journal *journal = pod->t->journal;
+    struct installed_files *files = member_installed_files(pod->m);
+    const struct app_image *image = container_image(pod, container);
+    const uint32_t group = pod->manifest->fs_group;
+    files->setup = &pod->files->setup;
+    *files->setup = (struct container_setup){.has_read_only_root = container->has_read_only_root,
+                                             .has_true_owners = has_true_owners(image),
+                                             .further_group = group != MANIFEST_NO_ID ? group : 0};
+    files->first_user = container_user(pod, container);
+    files->first_group = container_group(pod, container);
+    volumes_prepare(pod, container);
+    if (image != NULL && !files->setup->has_true_owners && files->first_user != 0 &&
+        !container->has_read_only_root) {
+        journal_add_caveat(journal, CAVEAT_UNTESTED,
+                           journal_text(journal,
+                                        "the container %s could write every file of its image; "
+                                        "unpack %s as root to keep the owners",
+                                        container->name, image->path),
+                           1);
+    }
+}
+
 void container_prepare(struct pod *pod, const struct manifest_container *container)
 {
-    (void)container;
-    const struct pods *pods = pod->t->pods;
-    if (pods->volumes.count > 0) {
-        machine_disk_keep_only(pod->m->host, pods->volumes.items, pods->volumes.count);
-    } else if (pod->has_run) {
+    const struct pod_commands *commands = &pod->t->journal->options.apps.member;
+    const bool is_first = pod->files == NULL;
+    if (is_first) {
+        pod->files = mem_zalloc(pod->t->mem, 1, sizeof(*pod->files));
+        pod->files->pod = pod;
+    }
+    if (pods_have_chart(commands)) {
+        prepare_of_chart(pod, container);
+    } else if (commands->volumes.count > 0) {
+        machine_disk_keep_only(pod->m->host, commands->volumes.items, commands->volumes.count);
+    } else if (!is_first) {
         journal_add_caveat(pod->t->journal, CAVEAT_UNTESTED,
                            "a pod kept its whole disk at a restart; with --volume DIR it loses all "
                            "other files, as in Kubernetes",
                            1);
     }
-    pod->has_run = true;
 }
 
 void container_enter(struct pod *pod, const struct manifest_container *container,
@@ -28,5 +89,10 @@ void container_enter(struct pod *pod, const struct manifest_container *container
 {
     const struct app_image *image = container_image(pod, container);
     start->root = image != NULL ? image->root : NULL;
-    start->directory = image != NULL ? image->directory : NULL;
+    start->directory = container->directory;
+    if (start->directory == NULL && image != NULL) {
+        start->directory = image->directory;
+    } else if (start->directory == NULL && pods_have_chart(&pod->t->journal->options.apps.member)) {
+        start->directory = "/";
+    }
 }

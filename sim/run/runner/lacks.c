@@ -209,9 +209,38 @@ static void check_local_member(struct run *run)
     }
 }
 
+/* A chart's image may have the command or script that this machine lacks. What the pods do without
+ * it proves nothing, for better or worse. Returns true if there was such a lack. */
+static bool check_missing_image(struct run *run)
+{
+    struct journal *journal = run->journal;
+    const struct met_lack *first = NULL;
+    ARRAY_EACH (met, run->platform->refusals.lacks->met) {
+        const bool is_of_image =
+            met->lack.kind == LACK_COMMAND || met->lack.kind == LACK_IMAGE_FILE;
+        first = is_of_image && (first == NULL || met->first_ns < first->first_ns) ? met : first;
+    }
+    if (first == NULL) {
+        return false;
+    }
+    for (size_t i = journal->failures.count; i-- > 0;) {
+        if (journal->failures.items[i].time_ns >= first->first_ns) {
+            run_drop_failure(run, i);
+        }
+    }
+    struct buf text = {.mem = run->mem};
+    lack_describe(&first->lack, &text);
+    buf_printf(&text, "\n%s asked for it; give the container's image with --image", first->program);
+    rule_broken(journal, RULE_SIMULATOR_LACKS, (struct breach){.text = buf_cstr(&text)});
+    return true;
+}
+
 void lacks_check(struct run *run)
 {
     if (run->platform->trouble != NULL) {
+        return;
+    }
+    if (pods_have_chart(&run->journal->options.apps.member) && check_missing_image(run)) {
         return;
     }
     if (run->platform->refusals.lacks->met.count > 0) {

@@ -141,7 +141,7 @@ void disk_provide_volume(struct disk *disk, const struct volume *volume)
     ARRAY_EACH (file, volume->files) {
         (void)descend(root, file->path, file);
     }
-    if (volume->group != VOLUME_NO_GROUP) {
+    if (volume->group != VOLUME_NO_GROUP && (is_new || !volume->keeps_groups)) {
         give_to_group(root, volume->group, volume->has_given_files ? 0440 : 0660);
     }
 }

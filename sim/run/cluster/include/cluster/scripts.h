@@ -36,6 +36,11 @@ void member_hand_to_scripts(struct member *m, void (*start)(struct member *m, vo
 /* Through these files of its machine, a member with TLS reads an edited configuration file. */
 struct installed_files;
 void member_use_installed_files(struct member *m, struct installed_files *files);
+struct installed_files *member_installed_files(const struct member *m);
+/* True if there is a WAL where its last process had it. */
+bool member_has_wal(const struct member *m);
+/* Notes that the member's data is gone, and whether other data has taken its place. */
+void member_forget_data(struct member *m, bool is_empty);
 /* Returns false if a process runs already, or the machine has no power. */
 bool member_launch(struct member *m, const struct member_launch *launch);
 /* Returns the ETCD_* variables with which the scenario would start an initial member, except for

@@ -13,4 +13,9 @@ void container_enter(struct pod *pod, const struct manifest_container *container
 const struct app_image *container_image(const struct pod *pod,
                                         const struct manifest_container *container);
 
+/* To be called when the pod is gone. Only its claims can stay. */
+void pod_drop_volumes(struct pod *pod, bool with_claims);
+/* To be called when pods->manifest has changed. The pod gets its files a minute later. */
+void pod_update_volumes(struct pod *pod);
+
 #endif

@@ -21,7 +21,8 @@ struct volume {
     bool is_in_memory;
     bool has_given_files; /* `files` replace its content */
     ARRAY(struct volume_file) files;
-    uint32_t group; /* gets access to all of its files, as by fsGroup */
+    uint32_t group;    /* gets access to all of its files, as by fsGroup */
+    bool keeps_groups; /* only a new volume gets that group */
 };
 
 struct volume_mount {

@@ -144,12 +144,23 @@ void given_data_examine(struct member *m, const struct flag_list *flags)
     const struct wal_summary wal = summarize(m, false);
     /* The first cluster may begin with any data. */
     const bool is_first = !m->view->ever_started && !journal->epochs.items[0].served;
+    s->began_restored |= is_first && wal.restored_among != 0;
     /* Two restores with the same flags write the same WAL, whatever their backups are. */
     const bool is_restored = wal.restored_among != 0 && journal->runbook->attempts.count > 0;
     if (is_restored || (!wal.continues && !is_first && !was_changed_by_run(m, &wal))) {
         note_other_data(m, &wal);
     }
     note_owner(m, wal.member);
+}
+
+bool cluster_began_restored(const struct cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        if (cluster->members[i].scripted != NULL && cluster->members[i].scripted->began_restored) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void given_data_note_end(struct member *m)

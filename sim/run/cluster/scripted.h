@@ -22,6 +22,7 @@ struct scripted {
     bool has_database;    /* when it was last looked for */
     /* The database of the last directory that has replaced its own; NULL: none. */
     const struct database_content *given;
+    bool began_restored;            /* it has founded the first cluster on a restored snapshot */
     bool is_live_copy;              /* that directory was copied from a running member */
     ARRAY(struct wal_summary) ends; /* the WAL at the end of each of its processes */
 };

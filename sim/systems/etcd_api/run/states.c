@@ -3,6 +3,7 @@
  * Leases expire and late requests arrive while the members are read, so one reading proves nothing.
  * A difference counts if three readings in a row show the same two values: then the second reading
  * of each side lies between two of the other side, which has not changed meanwhile. */
+#include "cluster/scripts.h"
 #include "impl.h"
 
 #define READINGS 3
@@ -61,8 +62,9 @@ static void record(struct auditing *a, struct differences *found)
     ARRAY_EACH (d, *found) {
         /* Every restore with etcd 3.4 leaves former members in the database. They do no harm before
          * an upgrade to 3.6, so only the full audit reports them. */
-        bool is_former_member = d->between == DIFFERS_ON_DISK && d->kind == STATE_MEMBER &&
-                                d->expected == NULL && a->journal->epochs.count > 1;
+        bool is_former_member =
+            d->between == DIFFERS_ON_DISK && d->kind == STATE_MEMBER && d->expected == NULL &&
+            (a->journal->epochs.count > 1 || cluster_began_restored(a->cluster));
         if (!is_former_member || a->journal->s->audit == AUDIT_FULL) {
             *PUSH(a, a->journal->audit.differences) = *d;
         } else {

@@ -47,6 +47,8 @@ bool member_launch(struct member *m, const struct member_launch *launch);
  * its data directory. */
 struct flag_list member_initial_variables(const struct member *m);
 
+/* True if a script has restored the data of the first cluster from a snapshot. */
+bool cluster_began_restored(const struct cluster *cluster);
 /* Returns the member whose machine has this address or name in DNS; SIZE_MAX: none. */
 size_t cluster_member_at(const struct cluster *cluster, const char *host);
 

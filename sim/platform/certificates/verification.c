@@ -211,3 +211,12 @@ int64_t certificate_last_change(const struct certificate_file *file, int64_t now
     }
     return last;
 }
+
+int64_t certificate_valid_since(const struct certificate_file *file)
+{
+    int64_t since = 0;
+    for (size_t i = 0; i < file->count; i++) {
+        since = MAX(since, seconds_of(X509_get0_notBefore(file->items[i])));
+    }
+    return since;
+}

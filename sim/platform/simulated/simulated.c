@@ -555,6 +555,8 @@ struct platform *simulated_new(struct mem *mem, const struct simulated_options *
     }
     if (options->wall_start_ns != 0) {
         world.wall_start_ns = options->wall_start_ns;
+    } else if (options->wall_min_ns > world.wall_start_ns) {
+        world.wall_start_ns = options->wall_min_ns;
     }
     world.net.kind_of_record = quorated_message_kind;
     struct platform *platform = simulated_with(mem, &world);

@@ -1,1 +1,1 @@
-quorate_module(pods DEPS timeline manifest LIBS grpc target tls)
+quorate_module(pods DEPS timeline manifest LIBS certificates grpc target tls)

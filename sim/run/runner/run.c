@@ -17,6 +17,7 @@
 #include "journal/rule_results.h"
 #include "operator/runbook.h"
 #include "platform/agent.h"
+#include "pods/chart_date.h"
 #include "runner/moments.h"
 #include "scenario/date.h"
 #include "simulated/simulated.h"
@@ -160,6 +161,7 @@ struct run *run_new(const struct scenario *s, const struct run_options *options)
                                                 .seed = run->journal->options.seed,
                                                 .wall_start_ns =
                                                     date_seconds(options->apps.date) * SEC_NS,
+                                                .wall_min_ns = chart_earliest_ns(run->journal),
                                                 .memory_fill = options->memory_fill,
                                                 .latency_max_ns = run->s->latency_max_ns,
                                                 .sync_max_ns = run->s->sync_max_ns,

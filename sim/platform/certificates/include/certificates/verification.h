@@ -38,5 +38,7 @@ bool certificate_file_has_ca(const struct certificate_file *file);
 /* Returns the last time up to `now` at which one of the certificates became valid or expired; 0:
  * there is none. */
 int64_t certificate_last_change(const struct certificate_file *file, int64_t now);
+/* Returns the time from which none of the certificates is too new; 0: it has none. */
+int64_t certificate_valid_since(const struct certificate_file *file);
 
 #endif

@@ -16,6 +16,7 @@ struct simulated_options {
     const struct target *target;
     uint64_t seed;
     int64_t wall_start_ns;  /* 0: the default */
+    int64_t wall_min_ns;    /* takes the place of an earlier default */
     int memory_fill;        /* value of each byte in new memory of processes; -1: not set */
     int64_t latency_max_ns; /* 0: the default */
     int64_t sync_min_ns;    /* 0, or above the maximum: the default */

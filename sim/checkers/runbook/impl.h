@@ -42,6 +42,21 @@ bool reports_success(const struct journal *journal);
 /* Adds a warning to the run, and to its cell of the table. */
 void warn_of(struct journal *journal, const char *text);
 
+/* What keeps a cluster from being whole. */
+struct remains {
+    struct buf words; /* clauses, separated by semicolons */
+    uint64_t members;
+};
+
+/* remains.c */
+bool survey_lists(const struct member_survey *survey, size_t member);
+bool survey_votes(const struct member_survey *survey, size_t member);
+void remains_add(struct remains *remains, const char *clause);
+/* Returns the members and started machines that do not serve, except those of `omitted`. */
+struct remains remains_of_absent(struct journal *journal, uint64_t omitted);
+/* Adds what is wrong with members that serve. */
+void remains_add_flaws(struct journal *journal, struct remains *remains);
+
 /* backups.c: returns "PATH on MACHINE". */
 struct left_file;
 const char *left_file_name(struct journal *journal, const struct left_file *file);

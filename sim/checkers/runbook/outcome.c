@@ -1,132 +1,16 @@
 /* Compares the state in which a runbook has left the cluster with what its exit code says. */
-#include "base/text.h"
 #include "impl.h"
 
 #define TAIL_LINES 5
-#define LIFE_CYCLE (KIND(CHANGE_START) | KIND(CHANGE_STOP) | KIND(CHANGE_REMOVE))
-
-/* What keeps a cluster from being whole. */
-struct remains {
-    struct buf words; /* clauses, separated by semicolons */
-    uint64_t members;
-};
-
-static void add_clause(struct remains *remains, const char *clause)
-{
-    buf_printf(&remains->words, "%s%s", remains->words.len > 0 ? "; " : "", clause);
-}
-
-static bool is_listed(const struct member_survey *survey, size_t member)
-{
-    return config_has(&survey->config, survey->ids[member]);
-}
-
-static bool votes(const struct member_survey *survey, size_t member)
-{
-    return config_votes(&survey->config, survey->ids[member]);
-}
-
-/* True if the runbook has started etcd on the machine, and has not stopped or removed it since. */
-static bool was_left_started(const struct journal *journal, size_t member)
-{
-    const struct cause last = cause_before(journal, LIFE_CYCLE, member, INT64_MAX);
-    return last.change != NULL && last.change->kind == CHANGE_START;
-}
-
-static const char *why_not_serving(const struct journal *journal, size_t member)
-{
-    const struct member_survey *survey = &journal->survey;
-    const struct member_view *m = &journal->members[member];
-    if (m->tls_problem != NULL) {
-        return m->tls_problem;
-    }
-    if ((survey->running & bit(member)) == 0) {
-        return "does not run";
-    }
-    if ((survey->foreign & bit(member)) != 0) {
-        return "runs in another cluster";
-    }
-    if (m->lost_directory) {
-        return "runs on a deleted data directory";
-    }
-    return m->deaf_to_clients ? "does not listen at its client URL" : "runs but does not serve";
-}
-
-/* Returns the members and started machines that do not serve, except those of `omitted`. */
-static struct remains absent_members(struct journal *journal, uint64_t omitted)
-{
-    const struct member_survey *survey = &journal->survey;
-    struct remains remains = {.words.mem = journal->mem};
-    size_t machines = 0;
-    for (size_t i = 0; i < journal->member_count; i++) {
-        const char *name = journal->members[i].spec->name;
-        machines += is_listed(survey, i);
-        if (((survey->serving | omitted) & bit(i)) != 0) {
-            continue;
-        }
-        if (is_listed(survey, i)) {
-            add_clause(&remains,
-                       journal_text(journal, "the %s %s %s", votes(survey, i) ? "voter" : "learner",
-                                    name, why_not_serving(journal, i)));
-            remains.members |= bit(i);
-        } else if (survey->config.voter_count == 0 && journal->members[i].spec->listed) {
-            add_clause(&remains, journal_text(journal, "%s %s", name, why_not_serving(journal, i)));
-            remains.members |= bit(i);
-        } else if (was_left_started(journal, i)) {
-            add_clause(&remains, journal_text(journal, "%s was started, but is no member", name));
-            machines++; /* it may be at the peer URL of a member that has never joined */
-            remains.members |= bit(i);
-        }
-    }
-    if (machines < survey->config.voter_count + survey->config.learner_count) {
-        add_clause(&remains, "a member has a peer URL at which there is no machine");
-    }
-    return remains;
-}
-
-/* Clients that follow the member list cannot reach such a member from another machine. */
-static bool advertises_only_loopback(const struct member_view *m)
-{
-    const char *urls = member_view_flag(m, NULL, "advertise-client-urls");
-    for (struct slice rest = slice_str(urls != NULL ? urls : ""); rest.len > 0;) {
-        const struct slice url = slice_cut(&rest, ',');
-        if (text_find(url, "//localhost:") < 0 && text_find(url, "//127.") < 0) {
-            return false;
-        }
-    }
-    return urls != NULL;
-}
-
-/* Adds what is wrong with members that serve. One that the others cannot dial serves over its own
- * connections, but gets no snapshot. */
-static void add_flaws(struct journal *journal, struct remains *remains)
-{
-    for (size_t i = 0; i < journal->member_count; i++) {
-        const struct member_view *m = &journal->members[i];
-        const bool serves = (journal->survey.serving & bit(i)) != 0;
-        if (serves && !votes(&journal->survey, i)) {
-            add_clause(remains, journal_text(journal, "%s is still a learner", m->spec->name));
-        }
-        if (serves && journal->survey.config.voter_count > 1 && advertises_only_loopback(m)) {
-            add_clause(remains,
-                       journal_text(journal, "%s advertises only a loopback address to clients",
-                                    m->spec->name));
-        }
-        if (serves && m->misaddressed) {
-            add_clause(remains, journal_text(journal, "%s does not listen at its peer URL %s",
-                                             m->spec->name, m->peer_urls));
-        }
-    }
-}
 
 /* Adds the members that the runbook has removed, and has not added again. */
 static void add_removed(struct journal *journal, struct remains *remains)
 {
     for (size_t i = 0; i < journal->member_count; i++) {
-        if (!is_listed(&journal->survey, i) && (remains->members & bit(i)) == 0 &&
+        if (!survey_lists(&journal->survey, i) && (remains->members & bit(i)) == 0 &&
             cause_before(journal, KIND(CHANGE_REMOVE), i, INT64_MAX).change != NULL) {
-            add_clause(remains,
-                       journal_text(journal, "%s is removed", journal->members[i].spec->name));
+            remains_add(remains,
+                        journal_text(journal, "%s is removed", journal->members[i].spec->name));
         }
     }
 }
@@ -137,8 +21,8 @@ static void add_voter_count(struct journal *journal, struct remains *remains)
     const size_t count = journal->survey.config.voter_count;
     const size_t wanted = journal->s->runbook_voters;
     if (wanted != 0 && count != wanted) {
-        add_clause(remains, journal_text(journal, "the cluster has %zu voter%s instead of %zu",
-                                         count, count == 1 ? "" : "s", wanted));
+        remains_add(remains, journal_text(journal, "the cluster has %zu voter%s instead of %zu",
+                                          count, count == 1 ? "" : "s", wanted));
     }
 }
 
@@ -217,9 +101,9 @@ static bool check_one_cluster(struct journal *journal)
         rule_held(journal, RULE_RUNBOOK_ONE_CLUSTER);
         return true;
     }
-    add_clause(&remains, journal_text(journal, "%s in one, %s in another",
-                                      names_of(journal, survey->running & ~survey->foreign),
-                                      names_of(journal, survey->foreign)));
+    remains_add(&remains, journal_text(journal, "%s in one, %s in another",
+                                       names_of(journal, survey->running & ~survey->foreign),
+                                       names_of(journal, survey->foreign)));
     fail(journal, RULE_RUNBOOK_ONE_CLUSTER, "the runbook leaves several clusters: ", &remains);
     return false;
 }
@@ -233,7 +117,7 @@ static bool accepts_writes(const struct journal *journal)
         return journal->settle.healed != 0;
     }
     for (size_t i = 0; i < journal->member_count; i++) {
-        serving += (survey->serving & bit(i)) != 0 && votes(survey, i);
+        serving += (survey->serving & bit(i)) != 0 && survey_votes(survey, i);
     }
     return serving >= oracle_quorum(survey->config.voter_count);
 }
@@ -249,9 +133,9 @@ static bool check_serves(struct journal *journal)
         rule_held(journal, RULE_RUNBOOK_SERVES);
         return true;
     }
-    struct remains remains = absent_members(journal, 0);
+    struct remains remains = remains_of_absent(journal, 0);
     if (remains.words.len == 0) {
-        add_clause(&remains, "no quorum of the voters has the cluster's data");
+        remains_add(&remains, "no quorum of the voters has the cluster's data");
     }
     fail(journal, RULE_RUNBOOK_SERVES,
          "the runbook leaves the cluster without a quorum: ", &remains);
@@ -276,7 +160,7 @@ static uint64_t down_before(const struct journal *journal)
     uint64_t set = 0;
     for (size_t i = 0; i < journal->member_count && !start->is_declared; i++) {
         const bool is_untouched = cause_before(journal, ANY_KIND, i, INT64_MAX).change == NULL;
-        set |= is_untouched && is_listed(&journal->survey, i) ? bit(i) : 0;
+        set |= is_untouched && survey_lists(&journal->survey, i) ? bit(i) : 0;
     }
     return set & start->down & ~journal->survey.running;
 }
@@ -284,17 +168,17 @@ static uint64_t down_before(const struct journal *journal)
 static void check_success(struct journal *journal)
 {
     const uint64_t down = down_before(journal);
-    struct remains remains = absent_members(journal, down);
+    struct remains remains = remains_of_absent(journal, down);
     add_voter_count(journal, &remains);
     const bool is_complete = remains.words.len == 0;
-    add_flaws(journal, &remains);
+    remains_add_flaws(journal, &remains);
     if (!is_complete) {
         fail(journal, RULE_RUNBOOK_COMPLETE, "the runbook reports success, but ", &remains);
         return;
     }
     rule_held(journal, RULE_RUNBOOK_COMPLETE);
     if (failed_to_add(journal)) {
-        add_clause(&remains, "each `member add` was refused");
+        remains_add(&remains, "each `member add` was refused");
         add_removed(journal, &remains);
     }
     if (remains.words.len > 0) {
@@ -315,14 +199,14 @@ static void check_success(struct journal *journal)
 static void warn_of_error(struct journal *journal, int exit_code)
 {
     const struct runbook_record *record = journal->runbook;
-    struct remains remains = absent_members(journal, 0);
-    add_flaws(journal, &remains);
+    struct remains remains = remains_of_absent(journal, 0);
+    remains_add_flaws(journal, &remains);
     add_removed(journal, &remains);
     add_voter_count(journal, &remains);
     if (remains.words.len == 0) {
-        add_clause(&remains,
-                   journal_text(journal, "every member serves; it got as far as command %zu",
-                                record->commands.count));
+        remains_add(&remains,
+                    journal_text(journal, "every member serves; it got as far as command %zu",
+                                 record->commands.count));
     }
     journal->runbook->unfinished = buf_cstr(&remains.words);
     rule_exempted_as(journal, RULE_RUNBOOK_COMPLETE, EXEMPTION_STOPPED_SAFELY,
@@ -359,7 +243,7 @@ static bool check_succeeds(struct journal *journal, const struct runbook_attempt
         rule_held(journal, RULE_RUNBOOK_SUCCEEDS);
         return true;
     }
-    struct remains remains = absent_members(journal, 0);
+    struct remains remains = remains_of_absent(journal, 0);
     rule_broken(
         journal, RULE_RUNBOOK_SUCCEEDS,
         (struct breach){

@@ -1,0 +1,113 @@
+/* Says what is wrong with the cluster that a runbook or the pods have left. */
+#include "base/text.h"
+#include "impl.h"
+
+#define LIFE_CYCLE (KIND(CHANGE_START) | KIND(CHANGE_STOP) | KIND(CHANGE_REMOVE))
+
+void remains_add(struct remains *remains, const char *clause)
+{
+    buf_printf(&remains->words, "%s%s", remains->words.len > 0 ? "; " : "", clause);
+}
+
+bool survey_lists(const struct member_survey *survey, size_t member)
+{
+    return config_has(&survey->config, survey->ids[member]);
+}
+
+bool survey_votes(const struct member_survey *survey, size_t member)
+{
+    return config_votes(&survey->config, survey->ids[member]);
+}
+
+/* True if the runbook has started etcd on the machine, and has not stopped or removed it since. */
+static bool was_left_started(const struct journal *journal, size_t member)
+{
+    const struct cause last = cause_before(journal, LIFE_CYCLE, member, INT64_MAX);
+    return last.change != NULL && last.change->kind == CHANGE_START;
+}
+
+static const char *why_not_serving(const struct journal *journal, size_t member)
+{
+    const struct member_survey *survey = &journal->survey;
+    const struct member_view *m = &journal->members[member];
+    if (m->tls_problem != NULL) {
+        return m->tls_problem;
+    }
+    if ((survey->running & bit(member)) == 0) {
+        return "does not run";
+    }
+    if ((survey->foreign & bit(member)) != 0) {
+        return "runs in another cluster";
+    }
+    if (m->lost_directory) {
+        return "runs on a deleted data directory";
+    }
+    return m->deaf_to_clients ? "does not listen at its client URL" : "runs but does not serve";
+}
+
+struct remains remains_of_absent(struct journal *journal, uint64_t omitted)
+{
+    const struct member_survey *survey = &journal->survey;
+    struct remains remains = {.words.mem = journal->mem};
+    size_t machines = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const char *name = journal->members[i].spec->name;
+        machines += survey_lists(survey, i);
+        if (((survey->serving | omitted) & bit(i)) != 0) {
+            continue;
+        }
+        if (survey_lists(survey, i)) {
+            remains_add(&remains, journal_text(journal, "the %s %s %s",
+                                               survey_votes(survey, i) ? "voter" : "learner", name,
+                                               why_not_serving(journal, i)));
+            remains.members |= bit(i);
+        } else if (survey->config.voter_count == 0 && journal->members[i].spec->listed) {
+            remains_add(&remains,
+                        journal_text(journal, "%s %s", name, why_not_serving(journal, i)));
+            remains.members |= bit(i);
+        } else if (was_left_started(journal, i)) {
+            remains_add(&remains, journal_text(journal, "%s was started, but is no member", name));
+            machines++; /* it may be at the peer URL of a member that has never joined */
+            remains.members |= bit(i);
+        }
+    }
+    if (machines < survey->config.voter_count + survey->config.learner_count) {
+        remains_add(&remains, "a member has a peer URL at which there is no machine");
+    }
+    return remains;
+}
+
+/* Clients that follow the member list cannot reach such a member from another machine. */
+static bool advertises_only_loopback(const struct member_view *m)
+{
+    const char *urls = member_view_flag(m, NULL, "advertise-client-urls");
+    for (struct slice rest = slice_str(urls != NULL ? urls : ""); rest.len > 0;) {
+        const struct slice url = slice_cut(&rest, ',');
+        if (text_find(url, "//localhost:") < 0 && text_find(url, "//127.") < 0) {
+            return false;
+        }
+    }
+    return urls != NULL;
+}
+
+/* A member that the others cannot dial serves over its own
+ * connections, but gets no snapshot. */
+void remains_add_flaws(struct journal *journal, struct remains *remains)
+{
+    for (size_t i = 0; i < journal->member_count; i++) {
+        const struct member_view *m = &journal->members[i];
+        const bool serves = (journal->survey.serving & bit(i)) != 0;
+        if (serves && !survey_votes(&journal->survey, i)) {
+            remains_add(remains, journal_text(journal, "%s is still a learner", m->spec->name));
+        }
+        if (serves && journal->survey.config.voter_count > 1 && advertises_only_loopback(m)) {
+            remains_add(remains,
+                        journal_text(journal, "%s advertises only a loopback address to clients",
+                                     m->spec->name));
+        }
+        if (serves && m->misaddressed) {
+            remains_add(remains, journal_text(journal, "%s does not listen at its peer URL %s",
+                                              m->spec->name, m->peer_urls));
+        }
+    }
+}

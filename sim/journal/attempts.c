@@ -16,8 +16,7 @@ size_t attempt_slot(const struct journal *journal, const struct op *op)
 
 bool attempt_has_succeeded(const struct op *op, size_t slot)
 {
-    return op->return_ns != NEVER_NS && op->outcome == LOAD_OK &&
-           (slot % LOAD_OPS != LOAD_OP_TXN || *op->result == '\0');
+    return op_got_service(op) && (slot % LOAD_OPS != LOAD_OP_TXN || *op->result == '\0');
 }
 
 static bool allows_no_service(const struct figure_expects *list, size_t group)

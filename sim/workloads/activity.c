@@ -133,6 +133,7 @@ void activity_see(struct activity *a, const void *response)
 static void on_answer(struct client_call *call)
 {
     struct activity *a = call->data;
+    activity_note_result(a, call, a->call_timeout_ns);
     if (call->response != NULL) {
         activity_see(a, call->response);
     }
@@ -165,9 +166,13 @@ static void on_message(struct client_call *stream, struct slice bytes)
     struct activity *a = stream->data;
     struct mem *mem = a->actor->env->mem;
     ProtobufCMessage *message;
+    a->awaits_message = false;
     if (pb_unpack(mem, stream->method->response, bytes, &pb_limits_response, &message) == 0) {
         activity_see(a, message);
         const Etcdserverpb__WatchResponse *response = (const Etcdserverpb__WatchResponse *)message;
+        if (stream->method == &client_watch && response->canceled && !a->provokes_errors) {
+            activity_fail(a, slice_str("a member has canceled the watch"));
+        }
         if (a->awaits_progress && response->watch_id == -1 && !response->created) {
             env_timer_set(a->actor->env, &a->timer, env_now_ns(a->actor->env));
         }
@@ -175,9 +180,10 @@ static void on_message(struct client_call *stream, struct slice bytes)
     }
 }
 
+/* The next activity_send opens another stream. */
 static void on_stream_end(struct client_call *stream)
 {
-    (void)stream; /* the next activity_send opens another stream */
+    activity_note_result(stream->data, stream, INT64_MAX);
 }
 
 static void on_timer(struct env_timer *timer)
@@ -193,6 +199,7 @@ void activity_begin(struct activity *a, activity_step *first)
     a->stream = (struct client_call){.done = on_stream_end, .message = on_message, .data = a};
     a->timer = (struct env_timer){.fire = on_timer, .data = a};
     a->call.needs_leader = a->stream.needs_leader = !a->plain && one_in(a, 8);
+    a->provokes_errors = !a->plain;
     a->eager = one_in(a, 6);
     first(a);
 }
@@ -201,6 +208,7 @@ void activity_call_within(struct activity *a, const struct client_method *method
                           const void *request, int64_t timeout_ns, activity_step *next)
 {
     a->next = next;
+    a->call_timeout_ns = timeout_ns;
     if (a->route != NULL && a->route->call(a, method, request, timeout_ns)) {
         return;
     }
@@ -233,10 +241,23 @@ void activity_wait(struct activity *a, int64_t max_ns, activity_step *next)
     activity_sleep(a, rng_range(&a->rng, 0, limit_ns), next);
 }
 
+/* A member may leave other messages without a response, such as a request for progress. */
+static bool needs_response(const struct client_method *method, const void *request)
+{
+    const Etcdserverpb__WatchRequest *watch = request;
+    return method == &client_watch ? watch->request_union_case ==
+                                         ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST
+                                   : method != &client_observe;
+}
+
 void activity_send(struct activity *a, const struct client_method *method, const void *request)
 {
     if (a->stream.method != method || !a->stream.talks) {
         client_cancel(&a->stream);
+    }
+    if (a->stream.state == CALL_IDLE || !a->awaits_message) {
+        a->awaits_message = needs_response(method, request);
+        a->asked_ns = env_now_ns(a->actor->env);
     }
     if (a->stream.state == CALL_IDLE) {
         a->stream.talks = method == &client_watch || method == &client_lease_keep_alive;
@@ -307,18 +328,13 @@ struct client *activity_connect_as_other(struct activity *a)
     return add_client(a, &config);
 }
 
-void activity_report(struct activity *a, enum load_outcome outcome, int64_t revision,
-                     struct slice text)
-{
-    if (a->request != 0) {
-        note_end(a->actor->env, a->request, outcome, revision, text);
-        a->request = 0;
-    }
-}
-
 void activity_end(struct activity *a)
 {
     struct mem *mem = a->actor->env->mem;
+    if (a->awaits_message) {
+        activity_note_silence(a, &a->stream, a->asked_ns);
+    }
+    side_calls_end(a);
     if (a->acknowledged) {
         activity_report(a, LOAD_OK, 0, a->report);
     } else {
@@ -326,7 +342,6 @@ void activity_end(struct activity *a)
         error = error.len > 0 ? error : slice_str("no answer");
         activity_report(a, load_outcome_of(error), 0, error);
     }
-    side_calls_end(a);
     for (size_t i = 0; i < a->parts.count; i++) {
         a->parts.items[i]->end(a->parts.items[i]);
     }

@@ -58,6 +58,7 @@ typedef void activity_step(struct activity *a);
 struct side_call {
     struct client_call call;
     struct activity *activity;
+    int64_t sent_ns;
     bool answered; /* it has ended, or its stream has received a message */
 };
 
@@ -97,10 +98,16 @@ struct activity {
     struct client_call call;
     struct client_call stream; /* runs beside the calls */
     struct slice report;       /* for the checkers: what the calls do not show */
+    /* It sends invalid calls, and gives others up early. The default unless it is `plain`. */
+    bool provokes_errors;
 
     /* Private fields. */
     activity_step *next;
     struct env_timer timer;
+    int64_t call_timeout_ns;
+    struct slice failure; /* the first error of activity_fail */
+    int64_t asked_ns;
+    bool awaits_message; /* on the stream, since asked_ns */
     bool acknowledged;
     bool eager;           /* see `rarely` */
     bool awaits_progress; /* `next` runs as soon as the stream reports its progress */
@@ -128,11 +135,8 @@ void activity_call_within(struct activity *a, const struct client_method *method
 /* Runs `next` after a random time of at most max_ns. Short times are more likely. */
 void activity_wait(struct activity *a, int64_t max_ns, activity_step *next);
 void activity_sleep(struct activity *a, int64_t wait_ns, activity_step *next);
-/* Reports the end of the request now. */
-void activity_report(struct activity *a, enum load_outcome outcome, int64_t revision,
-                     struct slice text);
 /* Cancels the stream, closes the activity's own clients and frees its memory. A request whose end
- * is not reported yet is ok if any call was acknowledged. */
+ * is not reported yet is ok if a call was acknowledged, and none has failed. */
 void activity_end(struct activity *a);
 /* Returns the response to the last call, valid until the next one; NULL: the call has failed. */
 const void *activity_response(const struct activity *a);
@@ -173,6 +177,20 @@ ProtobufCBinaryData activity_text(struct activity *a, const char *format, ...)
 
 /* Returns a message of the package etcdserverpb with default values, such as put_request. */
 #define MESSAGE(a, type) activity_message((a), &etcdserverpb__##type##__descriptor)
+
+/* activity_result.c */
+
+/* Reports the end of the request now. It is not ok after activity_fail. */
+void activity_report(struct activity *a, enum load_outcome outcome, int64_t revision,
+                     struct slice text);
+/* True if the error is about the state of the cluster, and not about what the call asked. */
+bool error_blames_cluster(enum grpc_status status, struct slice text);
+/* Notes that a part of the request was not served. The activity goes on. */
+void activity_fail(struct activity *a, struct slice error);
+/* These call activity_fail for a call that has ended with an error, or is about to be canceled
+ * without a response, unless the activity has provoked that. */
+void activity_note_result(struct activity *a, const struct client_call *call, int64_t timeout_ns);
+void activity_note_silence(struct activity *a, const struct client_call *call, int64_t sent_ns);
 
 /* concurrent_calls.c */
 

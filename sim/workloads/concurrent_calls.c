@@ -23,6 +23,7 @@ static void note_answer(struct side_call *side)
 static void on_done(struct client_call *call)
 {
     struct side_call *side = call->data;
+    activity_note_result(side->activity, call, side->activity->actor->timeout_ns);
     if (call->response != NULL) {
         activity_see(side->activity, call->response);
     }
@@ -43,6 +44,7 @@ struct client_call *side_call(struct activity *a, size_t endpoint,
     bool talks = method == &client_watch || method == &client_lease_keep_alive;
     bool streams = talks || method == &client_snapshot;
     side->activity = a;
+    side->sent_ns = env_now_ns(env);
     side->call = (struct client_call){.done = on_done,
                                       .message = streams ? on_message : NULL,
                                       .talks = talks,
@@ -65,8 +67,12 @@ void side_calls_gather(struct activity *a, int64_t max_ns, activity_step *next)
 void side_calls_end(struct activity *a)
 {
     for (size_t i = 0; i < a->sides.count; i++) {
-        client_cancel(&a->sides.items[i]->call);
-        client_call_fini(&a->sides.items[i]->call);
+        struct side_call *side = a->sides.items[i];
+        if (!side->answered) {
+            activity_note_silence(a, &side->call, side->sent_ns);
+        }
+        client_cancel(&side->call);
+        client_call_fini(&side->call);
     }
     mem_free(a->actor->env->mem, a->sides.items);
     memset(&a->sides, 0, sizeof(a->sides));

@@ -208,6 +208,7 @@ void kubernetes_request(struct activity *a)
 {
     uint64_t percent = rng_below(&a->rng, 100);
     a->call.needs_leader = false;
+    a->provokes_errors = false;
     if (percent < 55) {
         change_object(a);
     } else if (percent < 75) {

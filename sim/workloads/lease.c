@@ -63,8 +63,8 @@ static void look(struct activity *a)
     }
 }
 
-/* Returns true if the call has succeeded. Otherwise ends the request, which is ok if the lease has
- * expired already. */
+/* Returns true if the call has succeeded. Otherwise ends the request, which is partly served if the
+ * lease has expired already. */
 static bool goes_on(struct activity *a)
 {
     struct slice error = buf_slice(&a->call.text);

@@ -115,7 +115,11 @@ static void conclude(struct activity *a)
     struct running *r = a->state;
     const struct nested *n = r->command->nested;
     for (size_t i = 0; i < n->calls.count; i++) {
-        a->acknowledged = a->acknowledged || nested_succeeded(&n->calls.items[i]);
+        const struct nested_call *call = &n->calls.items[i];
+        a->acknowledged = a->acknowledged || nested_succeeded(call);
+        if (call->ended && error_blames_cluster(call->status, call->answer)) {
+            activity_fail(a, call->answer);
+        }
     }
     a->acknowledged = a->acknowledged || n->messages.count > 0;
     r->check(a, r);

@@ -59,9 +59,11 @@ static void ended(struct client_watch *watch, struct slice text,
                   const Etcdserverpb__WatchResponse *last)
 {
     struct followed *f = watch->data;
-    (void)last;
     f->dropped = slice_eq_str(text, err_text(ERR_ETCD_STOPPED)) ||
                  slice_starts_with(text, "rpc error: code = Unavailable desc = transport");
+    if (last == NULL) {
+        activity_fail(f->activity, text);
+    }
 }
 
 /* Begins a watch of one key or of all, from a revision or from now on. */

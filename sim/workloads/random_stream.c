@@ -83,6 +83,12 @@ static void stop_waiting(struct client_call *stream)
     }
 }
 
+static void on_end(struct client_call *stream)
+{
+    activity_note_result(stream->data, stream, INT64_MAX);
+    stop_waiting(stream);
+}
+
 static void on_chunk(struct client_call *stream, struct slice bytes)
 {
     const struct activity *a = stream->data;
@@ -145,6 +151,9 @@ static Etcdserverpb__RangeRequest *draw_request(struct activity *a)
 static void next_stream(struct activity *a)
 {
     struct streaming *s = a->state;
+    if (s->waits && !is_over(a)) {
+        activity_fail(a, slice_str(LOAD_NO_RESPONSE));
+    }
     s->waits = false;
     client_cancel(&a->stream);
     if (a->rounds-- == 0) {
@@ -202,7 +211,7 @@ void random_stream(struct activity *a)
     s->reader = s->has_large_values ? activity_connect(a, NULL, NULL) : a->client;
     a->state = s;
     a->rounds = rng_range(&a->rng, 2, 6);
-    a->stream.done = stop_waiting;
+    a->stream.done = on_end;
     a->stream.message = on_chunk;
     write_keys(a);
 }

@@ -8,11 +8,13 @@
  * stopped. */
 #define ASK_NS     SEC_NS
 #define GIVE_UP_NS (10 * SEC_NS)
+#define PING_NS    (2 * SEC_NS) /* before the client gives up */
 #define VALUE_KEPT 64
 
 struct watching {
     struct client_watcher *watcher;
     struct client_watch watch;
+    struct client_watch ping;
     Etcdserverpb__WatchCreateRequest *request;
     int64_t through;   /* it has all events up to this revision */
     struct buf events; /* the result (load/load.h) */
@@ -29,13 +31,43 @@ static void watch_from(struct watching *w, int64_t revision)
     client_watch_begin(w->watcher, &w->watch, w->request);
 }
 
+static void ignore_response(struct client_watch *watch, const Etcdserverpb__WatchResponse *response)
+{
+    (void)watch;
+    (void)response;
+}
+
+static void ignore_end(struct client_watch *watch, struct slice text,
+                       const Etcdserverpb__WatchResponse *last)
+{
+    (void)text;
+    ignore_response(watch, last);
+}
+
+/* Newer versions of etcd report no progress while the first revision of a watch is still to come.
+ * The creation of a second watch then shows that the member serves the stream. */
+static void ping(struct activity *a, struct watching *w)
+{
+    if (w->ping.received == NULL && w->watch.created && w->events.len == 0 &&
+        env_now_ns(a->actor->env) >= w->give_up_ns - PING_NS) {
+        Etcdserverpb__WatchCreateRequest *request = MESSAGE(a, watch_create_request);
+        request->key = w->request->key;
+        w->ping = (struct client_watch){.received = ignore_response, .ended = ignore_end};
+        client_watch_begin(w->watcher, &w->ping, request);
+    }
+}
+
 static void ask_or_end(struct activity *a)
 {
     struct watching *w = a->state;
     if (!w->complete && env_now_ns(a->actor->env) < w->give_up_ns) {
         client_watcher_ask_progress(w->watcher);
+        ping(a, w);
         activity_sleep(a, ASK_NS, ask_or_end);
         return;
+    }
+    if (!w->complete && !w->ping.created) {
+        activity_fail(a, slice_str("the watch got no response to its requests for progress"));
     }
     client_watcher_free(w->watcher);
     a->actor->watched = w->through > a->actor->watched ? w->through : a->actor->watched;

@@ -28,7 +28,7 @@ static bool had_chance(const struct journal *journal, const struct call *call)
 static void note_served(const struct journal *journal, struct group_calls *groups)
 {
     ARRAY_EACH (op, journal->ops) {
-        if (op->load && op->outcome == LOAD_OK && op->return_ns != NEVER_NS) {
+        if (op->load && op_got_service(op)) {
             groups[op->group].is_served = true;
         }
     }

@@ -3,6 +3,7 @@
  * of clients and steps count, because the settle phase always writes a key itself. */
 #include "base/duration.h"
 #include "impl.h"
+#include "journal/attempts.h"
 #include "journal/call_parts.h"
 
 struct asked {
@@ -48,7 +49,7 @@ static struct asked count_requests(const struct journal *journal)
         if (!op->settling) {
             asked.called++;
             asked.by_clients += op->key != NULL ? 1 : 0;
-            asked.acknowledged += op->return_ns != NEVER_NS && op->outcome == LOAD_OK ? 1 : 0;
+            asked.acknowledged += op_got_service(op) ? 1 : 0;
         }
     }
     for (size_t i = 0; i < journal->s->step_count && asked.acknowledged == 0; i++) {

@@ -140,6 +140,10 @@ static void ended(struct journal *journal, const struct load_client *client,
                    : whole             ? journal_copy(journal, note->text)
                                        : journal_value(journal, note->text));
     op->revision = note->revision;
+    if (note->partial_result != NULL) {
+        op->partial_result =
+            note->partial_result->len > 0 ? journal_copy(journal, *note->partial_result) : "";
+    }
 }
 
 static void on_note(void *data, const void *told)

@@ -5,6 +5,7 @@
  * few voters for a quorum can be started. */
 #include "base/duration.h"
 #include "impl.h"
+#include "journal/attempts.h"
 #include "journal/incident.h"
 #include "journal/rule_results.h"
 #include "journal/servers.h"
@@ -340,7 +341,7 @@ int64_t leases_left_ns(const struct timeline *t)
     int64_t left_ns = from_ns + ttl_ns + election_ns + SLACK_NS - journal_now(t->journal);
     for (size_t i = 0; i < t->journal->ops.count; i++) {
         const struct op *op = &t->journal->ops.items[i];
-        if (strcmp(op->kind, "lease") == 0 && op->outcome != LOAD_OK) {
+        if (strcmp(op->kind, "lease") == 0 && !op_got_service(op)) {
             return leader == SIZE_MAX ? INT64_MAX : left_ns > 0 ? left_ns : 0;
         }
     }

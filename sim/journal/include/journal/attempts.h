@@ -16,4 +16,10 @@ bool attempt_has_succeeded(const struct op *op, size_t slot);
  * any cluster could respond. */
 bool attempts_may_fail(const struct journal *journal, size_t group);
 
+/* True if the request was served, or has failed only in some of its calls. */
+static inline bool op_got_service(const struct op *op)
+{
+    return op->return_ns != NEVER_NS && (op->outcome == LOAD_OK || op->partial_result != NULL);
+}
+
 #endif

@@ -4,6 +4,7 @@
 #include "base/bisect.h"
 #include "base/ordered.h"
 #include "impl.h"
+#include "journal/attempts.h"
 #include "pb/rpc.pb-c.h"
 
 struct known_event {
@@ -123,13 +124,14 @@ void check_resumed_watches(const struct facts *facts)
     struct journal *journal = facts->journal;
     struct resumed r = {.journal = journal};
     ARRAY_EACH (op, journal->ops) {
-        if (op->outcome != LOAD_OK || strcmp(op->kind, "random-resume") != 0) {
+        if (!op_got_service(op) || strcmp(op->kind, "random-resume") != 0) {
             continue;
         }
         if (!r.collected) {
             collect(&r);
         }
-        for (struct slice rest = slice_str(op->result); rest.len > 0;) {
+        const char *result = op->partial_result != NULL ? op->partial_result : op->result;
+        for (struct slice rest = slice_str(result); rest.len > 0;) {
             struct slice report = slice_cut(&rest, ';');
             struct slice prefix = slice_cut(&report, ' ');
             revision_t gap = 0;

@@ -181,6 +181,13 @@ void check_applications(const struct facts *facts)
             note_partly_tested(journal,
                                "the application exited without waiting for a child process");
         }
+        const int signal = journal->instances[s->instance_count].child_signal;
+        if (signal != 0) {
+            note_partly_tested(journal,
+                               journal_text(journal,
+                                            "a child process of the application died by signal %d",
+                                            signal));
+        }
         check_use(journal, "the application", &all);
     }
 }

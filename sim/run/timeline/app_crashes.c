@@ -11,7 +11,7 @@
 #define EXIT_WAIT_NS (20 * MS_NS) /* for a script that exits with the code of its child */
 
 /* Returns NULL for the command after `--`. It may be a test suite that crashes its children on
- * purpose, so only its own exit code counts. */
+ * purpose, so only its own exit code counts. A child that dies by a signal causes a warning. */
 static struct instance *instance_of(struct app_process *process)
 {
     return process != process->timeline->application
@@ -74,7 +74,10 @@ void app_crashes_note(struct app_process *process, const struct task_report *rep
     struct journal *journal = process->timeline->journal;
     const struct instance *instance = instance_of(process);
     int code = report->kind == REPORT_CRASH ? SIGNALED + report->number : report->number;
-    if (instance == NULL || instance->doomed || process->crash_code != 0 ||
+    if (instance == NULL && code < 0) {
+        process->view->child_signal = -code;
+    }
+    if (instance == NULL || code < 0 || instance->doomed || process->crash_code != 0 ||
         instance_allows_crash(instance, code)) {
         return;
     }

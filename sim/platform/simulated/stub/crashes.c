@@ -93,7 +93,10 @@ void crash_note_end(const struct process *process, int code)
         stopped->args[0] = code;
         stopped->args[1] = program_role_below(parent, program_role_of(process->heritage.program));
     }
-    if (code > 0 && process->id != PID && !process->was_told_to_stop) {
+    /* These are the usual ways to end a helper, or the writer of a pipe. */
+    const bool is_asked_to_end =
+        code == -SIGTERM || code == -SIGINT || code == -SIGHUP || code == -SIGPIPE;
+    if (code != 0 && !is_asked_to_end && process->id != PID && !process->was_told_to_stop) {
         struct stub_message *failed = mail_post(STUB_CHILD_FAILED, 0);
         failed->args[0] = code;
         failed->args[1] = is_in_background(process);

@@ -1,5 +1,6 @@
 /* Checks the expectations about figures, at the end and during intervals. */
 #include "figures/figures.h"
+#include "figures/app_calls.h"
 #include "impl.h"
 
 struct figure_checking {
@@ -203,6 +204,43 @@ static bool stays_missing(const struct figure_checking *j, enum figure_kind kind
     return j->is_final && !(j->journal->cut_short && may_appear);
 }
 
+/* Applies a limit that names no application to the calls of one that its figures do not show. */
+static void check_other_calls(struct figure_checking *j, const struct figure_expect *e,
+                              size_t group)
+{
+    const bool has_figure = figures_find(&j->figures, e->kind, group) != NULL;
+    const struct instance_view *unseen = app_unseen_instance(j->journal, group, has_figure);
+    if (unseen != NULL) {
+        struct buf text = {.mem = j->journal->mem};
+        begin_text(j, subject_of(j->journal, e->kind, group), &text);
+        buf_printf(&text,
+                   " cannot be checked: the calls of %s cannot be read\n"
+                   "A proxy, the v2 API and some kinds of TLS hide them. A limit without a name "
+                   "applies to each "
+                   "application; to leave one out, name the others: `%s: {NAME: LIMIT}`.",
+                   unseen->name, figure_types[e->kind].name);
+        rule_broken(j->journal, RULE_EXPECT_ATTEMPTS,
+                    (struct breach){.at = e->compare.at,
+                                    .text = buf_cstr(&text),
+                                    .origin = {.from_ns = j->from_ns, .to_ns = j->to_ns}});
+    } else if (!has_figure) {
+        check_value(j, e, &(struct figure){.kind = e->kind, .group = group}); /* it has made none */
+    }
+}
+
+static void check_each_application(struct figure_checking *j, const struct figure_expect *e)
+{
+    const struct scenario *s = j->journal->s;
+    for (size_t i = 0; i < scenario_group_count(s); i++) {
+        if (scenario_group_app(s, i) != NULL) {
+            check_other_calls(j, e, i);
+        }
+    }
+    if (j->journal->instance_count > s->instance_count) {
+        check_other_calls(j, e, GROUP_COMMAND);
+    }
+}
+
 static void check_one(struct figure_checking *j, const struct figure_expect *e)
 {
     const struct scenario *s = j->journal->s;
@@ -218,6 +256,10 @@ static void check_one(struct figure_checking *j, const struct figure_expect *e)
         bool lacks =
             figure_fits_group(s, e->kind, i) && figures_find(&j->figures, e->kind, i) == NULL;
         missing = lacks ? i : missing;
+    }
+    if (found && e->group == GROUP_EACH && figure_types[e->kind].scopes == OF_CALLS &&
+        stays_missing(j, e->kind)) {
+        check_each_application(j, e);
     }
     if (found && missing == e->group) {
         rule_held(j->journal, RULE_EXPECT_ATTEMPTS);

@@ -24,8 +24,7 @@ static bool has_known_calls(struct instances all)
     return has_calls;
 }
 
-/* Returns none if their calls are not known. */
-static struct instances instances_of(const struct journal *journal, size_t group)
+static struct instances all_instances_of(const struct journal *journal, size_t group)
 {
     const struct app_spec *app = scenario_group_app(journal->s, group);
     size_t first = app != NULL ? app->first : journal->s->instance_count;
@@ -33,8 +32,48 @@ static struct instances instances_of(const struct journal *journal, size_t group
     if (first + count > journal->instance_count || count == 0) {
         return (struct instances){0};
     }
-    struct instances all = {&journal->instances[first], count};
+    return (struct instances){&journal->instances[first], count};
+}
+
+/* Returns none if their calls are not known. */
+static struct instances instances_of(const struct journal *journal, size_t group)
+{
+    const struct instances all = all_instances_of(journal, group);
     return has_known_calls(all) ? all : (struct instances){0};
+}
+
+/* True if the scenario has a proxy of etcd, or gives the instance an application as an endpoint. */
+static bool may_use_proxy(const struct scenario *s, size_t instance)
+{
+    for (size_t i = 0; i < s->app_count; i++) {
+        if ((s->apps[i].tool != APP_NO_TOOL && s->apps[i].tool != APP_ETCDCTL) ||
+            (instance < s->instance_count &&
+             app_mentions(s, i, &s->instances[instance].endpoints) > 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const struct instance_view *app_unseen_instance(const struct journal *journal, size_t group,
+                                                bool has_figure)
+{
+    const struct app_spec *app = scenario_group_app(journal->s, group);
+    const bool is_proxy = app != NULL && app->tool != APP_NO_TOOL && app->tool != APP_ETCDCTL;
+    const struct instances all = all_instances_of(journal, group);
+    ARRAY_EACH (view, all) {
+        const struct app_requests *requests = &view->requests;
+        /* The bounds of a figure allow for unread connections. */
+        const bool is_unread = requests->has_unread_connection
+                                   ? !has_figure
+                                   : (requests->got_page || requests->was_refused_page) &&
+                                         !has_known_calls((struct instances){view, 1});
+        if (is_unread || (view->reached_instance && !is_proxy &&
+                          may_use_proxy(journal->s, (size_t)(view - journal->instances)))) {
+            return view;
+        }
+    }
+    return NULL;
 }
 
 static bool has_met_fault(const struct journal *journal, const struct app_request *request)

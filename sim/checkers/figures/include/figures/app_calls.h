@@ -17,4 +17,9 @@ enum app_mark {
 bool app_marks_of(const struct journal *journal, size_t instance, int64_t slot_ns, uint8_t *marks,
                   size_t count);
 
+/* Returns the first instance of an application, or GROUP_COMMAND, that may have made calls which
+ * its figures do not cover; NULL: none. */
+const struct instance_view *app_unseen_instance(const struct journal *journal, size_t group,
+                                                bool has_figure);
+
 #endif

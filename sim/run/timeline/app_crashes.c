@@ -74,6 +74,7 @@ void app_crashes_note(struct app_process *process, const struct task_report *rep
     struct journal *journal = process->timeline->journal;
     const struct instance *instance = instance_of(process);
     int code = report->kind == REPORT_CRASH ? SIGNALED + report->number : report->number;
+    /* The code of a child that has died is minus its signal. */
     if (instance == NULL && code < 0) {
         process->view->child_signal = -code;
     }

@@ -173,9 +173,11 @@ static void parse_pattern(struct lexer *x, struct predicate *n)
 static void check_instances(struct lexer *x, const struct predicate *n)
 {
     const struct who *who = &n->who;
+    const bool takes_members =
+        n->op == PRED_PRINTED || (n->op == PRED_READY && x->p->s->pod_domain != NULL);
     if (n->op == PRED_PRINTED && who->kind == WHO_SITE) {
         fail(x, x->i, "expected members, an application of `apps`, or one of its instances");
-    } else if (n->op != PRED_PRINTED && !who_is_instance(who)) {
+    } else if (!takes_members && !who_is_instance(who)) {
         fail(x, x->i, "expected an application of `apps`, or one of its instances");
     } else if (n->op == PRED_LEADERS) {
         size_t app = who->kind == WHO_INSTANCE ? x->p->s->instances[who->member].app : who->member;

@@ -24,7 +24,7 @@ static bool all_serve(const struct timeline *t)
             return false;
         }
     }
-    return true;
+    return t->pods->chart == NULL || pods_are_ready(t, t->pods->replicas);
 }
 
 /* True if some pods do not serve, and all of these exit again and again. */
@@ -33,7 +33,7 @@ static bool is_hopeless(const struct timeline *t)
     size_t loops = 0;
     for (size_t i = 0; i < t->member_count; i++) {
         const struct pod *pod = &t->pods->all[i];
-        if (!pod_is_wanted(pod) || pod_serves(pod)) {
+        if (!pod_is_wanted(pod) || pod_serves(pod) || pod->is_requested) {
             continue;
         }
         if (pod->state != POD_WAITS || pod->exits < EXITS_MAX) {
@@ -42,6 +42,15 @@ static bool is_hopeless(const struct timeline *t)
         loops++;
     }
     return loops > 0 && t->s->settle_ns <= LIMIT_NS;
+}
+
+/* The time limit of a chart begins anew with each pod that its controller creates. */
+static bool has_time_left(const struct timeline *t, int64_t began_ns)
+{
+    const struct pods *pods = t->pods;
+    const int64_t limit_ns = MAX(LIMIT_NS, t->s->settle_ns) + pods_delay_ns(pods);
+    return journal_now(t->journal) < MAX(began_ns, pods->progress_ns) + limit_ns ||
+           (pods->chart != NULL && pods_are_stopping(pods));
 }
 
 static void recover(struct timeline *t, bool is_first)
@@ -77,7 +86,6 @@ void phase_await_pods(const struct phase_host *host)
     if (t->pods == NULL || !goes_on(t) || !t->s->settle) {
         return;
     }
-    const int64_t limit_ns = MAX(LIMIT_NS, t->s->settle_ns);
     const int64_t began_ns = journal_now(journal);
     int64_t waited_ns = 0;
     int64_t steady_ns = 0;
@@ -91,7 +99,7 @@ void phase_await_pods(const struct phase_host *host)
         journal->stopping = false;
         phase_advance(host, began_ns + waited_ns);
         steady_ns = all_serve(t) ? steady_ns + LOOK_NS : 0;
-    } while (goes_on(t) && steady_ns < STEADY_NS && (waited_ns < limit_ns || steady_ns > 0) &&
+    } while (goes_on(t) && steady_ns < STEADY_NS && (has_time_left(t, began_ns) || steady_ns > 0) &&
              !is_hopeless(t));
     if (goes_on(t) && pods_check(t, journal_text(journal, "%llds after all faults have ended",
                                                  (long long)(waited_ns / SEC_NS)))) {

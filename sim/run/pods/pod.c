@@ -1,12 +1,10 @@
-/* The life of one pod: its container, its restarts with back-off, and its deletion. */
+/* The life of one pod: its containers, their restarts with back-off, and its deletion. */
 #include <ctype.h>
 
-#include "base/duration.h"
-#include "base/macros.h"
+#include "impl.h"
 #include "journal/exit_output.h"
 #include "pods/container.h"
 #include "pods/network.h"
-#include "timeline/instances.h"
 #include "timeline/stand_in.h"
 
 /* As with a kubelet: the first restart follows at once, and later ones after twice the time. */
@@ -15,18 +13,18 @@
 #define BACKOFF_MAX_NS   (5 * MIN_NS)
 #define BACKOFF_RESET_NS (10 * MIN_NS)
 
-#define TAIL_LINES       8
-#define TAIL_BYTES       16384
-#define LINES_KEPT       1000
+/* A container gets this long after SIGTERM, even if its hook has used up the grace period. */
+#define GRACE_MIN_NS (2 * SEC_NS)
 
-static const struct pod_commands *commands_of(const struct pod *pod)
-{
-    return &pod->t->journal->options.apps.member;
-}
-
-static void tell(struct pod *pod, const char *text)
+void pod_tell(struct pod *pod, const char *text)
 {
     journal_add_member_row(pod->t->journal, ROW_PLAIN, ROW_SAYS_OTHER, pod->m->index, text);
+}
+
+void pod_record(struct pod *pod, struct pod_event event)
+{
+    event.member = pod->m->index;
+    journal_add_pod_event(pod->t->journal, event);
 }
 
 static void note_future(struct pod *pod)
@@ -34,92 +32,38 @@ static void note_future(struct pod *pod)
     pod->m->view->kept_down = !pod_is_wanted(pod) || pod->state == POD_ENDED;
 }
 
-static void set_state(struct pod *pod, enum pod_state state)
+static void announce_change(struct pod *pod)
 {
-    const bool changes_dns =
-        (state == POD_ABSENT) != (pod->state == POD_ABSENT) || pod->is_ready != (state == POD_RUNS);
-    pod->is_ready = state == POD_RUNS;
-    engine_cancel(pod->t->engine, &pod->due);
-    pod->state = state;
-    note_future(pod);
     pod->t->changed = true;
-    if (changes_dns) {
-        pods_publish(pod->t);
-    }
+    pods_publish(pod->t);
+    controller_wake(pod->t->pods);
 }
 
-static void wait_then(struct pod *pod, int64_t wait_ns, void (*run)(struct engine_event *event))
+void pod_set_ready(struct pod *pod, bool is_ready)
 {
-    pod->due.run = run;
-    pod->due.kind = ENGINE_STEP;
-    engine_set(pod->t->engine, &pod->due, journal_now(pod->t->journal) + wait_ns);
-}
-
-/* Commands --------------------------------------------------------------------------------------*/
-
-/* Appends the line without the escape sequences that colour it. */
-static void add_plain(struct buf *out, struct slice line)
-{
-    for (size_t i = 0; i < line.len; i++) {
-        size_t end = i + 2;
-        if (slice_starts_with(slice_from(line, i), "\x1b[")) {
-            while (end < line.len && (isdigit(line.ptr[end]) || line.ptr[end] == ';')) {
-                end++;
-            }
-            i = end;
-        } else {
-            buf_add_u8(out, line.ptr[i]);
-        }
-    }
-}
-
-static void on_line(struct task *task, struct slice line, void *data)
-{
-    struct pod *pod = ((struct pod_command *)data)->pod;
-    struct journal *journal = pod->t->journal;
-    if (journal->phase == RUN_OVER || line.len == 0) {
+    if (pod->is_ready == is_ready) {
         return;
     }
-    struct buf plain = {.mem = journal->mem};
-    add_plain(&plain, line);
-    const char *shown = app_shown(pod->t, buf_slice(&plain));
-    buf_fini(&plain);
-    if (pod->tail.len > (size_t)2 * TAIL_BYTES) {
-        buf_consume(&pod->tail, TAIL_BYTES);
+    pod->is_ready = is_ready;
+    pod->ready_ns = journal_now(pod->t->journal);
+    const bool by_probe = pod->probes[POD_PROBE_READINESS].successes > 0;
+    pod_record(pod, (struct pod_event){.kind = is_ready ? POD_EVENT_READY : POD_EVENT_NOT_READY,
+                                       .probe = by_probe ? "readiness" : NULL});
+    if (is_ready && pod->t->pods->chart != NULL) {
+        pod_tell(pod, "its pod is ready");
     }
-    buf_printf(&pod->tail, "%s\n", shown);
-    if (pod->lines++ < LINES_KEPT) {
-        journal_add_row(journal, ROW_STORY, task->name, shown);
+    announce_change(pod);
+}
+
+static void set_state(struct pod *pod, enum pod_state state)
+{
+    if (!pod->is_terminating) {
+        engine_cancel(pod->t->engine, &pod->due);
     }
-}
-
-const char *pod_tail(struct pod *pod)
-{
-    return journal_copy(pod->t->journal,
-                        last_lines_of(slice_str(buf_cstr(&pod->tail)), TAIL_LINES));
-}
-
-/* `start` has what is particular to the command. Returns false if the machine has no power. */
-static bool run_command(struct pod_command *command, struct text_list args, struct task_start start)
-{
-    struct pod *pod = command->pod;
-    start.external = true;
-    container_enter(pod, &pod->manifest->container, &start);
-    start.args = args.items;
-    start.arg_count = args.count;
-    start.vars = pod->vars.items;
-    start.var_count = pod->vars.count;
-    start.listener = app_decoder_begin(&command->decoder);
-    start.printed = on_line;
-    start.data = command;
-    return task_start(command->task, &start);
-}
-
-static const char *end_words(struct pod *pod, const struct task *task)
-{
-    const int code = task->exit_code;
-    return journal_text(pod->t->journal, code >= 0 ? "with code %d" : "by signal %d",
-                        code >= 0 ? code : -code);
+    pod->state = state;
+    note_future(pod);
+    pod_set_ready(pod, false);
+    announce_change(pod);
 }
 
 /* The container ---------------------------------------------------------------------------------*/
@@ -150,26 +94,54 @@ static void on_etcd_ended(struct member *m, void *data)
 
 static void on_container_ended(struct task *task, void *data);
 
+static void on_post_start_done(struct pod_handler *handler, const char *failure)
+{
+    struct pod *pod = handler->command.pod;
+    if (failure == NULL) {
+        pod_probes_begin(pod);
+    } else {
+        pod_restart_container(pod, journal_text(pod->t->journal, "its postStart hook %s", failure),
+                              pod->manifest->grace_ns);
+    }
+}
+
 static void start_container(struct pod *pod)
 {
+    const struct pods *pods = pod->t->pods;
     struct task_start start = {.ended = on_container_ended};
-    if (pod->state == POD_ABSENT) {
-        pod->manifest = pod->t->pods->manifest;
-        pod_assign_address(pod);
-        pod->generation++;
-        pod_configure(pod, &pod->manifest->container);
-        pod->exits = 0;
+    /* Each container of a chart reads the ConfigMaps and Secrets anew. */
+    if (pod->manifest->template_hash == pods->manifest->template_hash) {
+        pod->manifest = pods->manifest;
     }
-    container_prepare(pod, &pod->manifest->container);
+    const struct manifest_container *container = pod_container(pod);
+    if (pods->chart != NULL || pod->state == POD_ABSENT) {
+        pod_configure(pod, container);
+    }
+    container_prepare(pod, container);
     timeline_expect_exec(
         pod->t, pod->m,
         (struct exec_hooks){.served = on_etcd_served, .ended = on_etcd_ended, .data = pod}, &start);
     pod->started_ns = journal_now(pod->t->journal);
-    const bool runs = run_command(&pod->container, pod->manifest->container.args, start);
+    const bool runs = pod_command_run(&pod->container, pod_expand_all(pod, container->args), start);
     set_state(pod, runs ? POD_RUNS : POD_HALTED);
+    if (runs && !pod_initializes(pod)) {
+        pod_handler_start(&pod->post_start, &container->post_start, 0);
+    }
 }
 
-static void on_backoff_over(struct engine_event *event)
+void pod_create(struct pod *pod, const struct manifest *manifest)
+{
+    pod->manifest = manifest;
+    pod->is_requested = false;
+    pod_assign_address(pod);
+    pod->generation++;
+    pod->stage = pod->exits = 0;
+    pod->kill_reason = NULL;
+    pod_record(pod, (struct pod_event){.kind = POD_EVENT_CREATED});
+    start_container(pod);
+}
+
+static void on_start_due(struct engine_event *event)
 {
     start_container(container_of(event, struct pod, due));
 }
@@ -179,32 +151,48 @@ static int64_t backoff_ns(size_t exits)
     return exits == 1 ? FIRST_RESTART_NS : MIN(BACKOFF_NS << MIN(exits - 2, 8), BACKOFF_MAX_NS);
 }
 
+const char *pod_container_words(const struct pod *pod)
+{
+    return pod_initializes(pod)
+               ? journal_text(pod->t->journal, "its init container %s", pod_container(pod)->name)
+               : "its command";
+}
+
 static void follow_policy(struct pod *pod)
 {
     struct journal *journal = pod->t->journal;
     const struct task *task = pod->container.task;
-    const enum restart_policy policy = commands_of(pod)->restart;
+    const enum restart_policy policy = journal->options.apps.member.restart;
     pod->exits = journal_now(journal) - pod->started_ns < BACKOFF_RESET_NS ? pod->exits + 1 : 1;
     if (policy == POLICY_NEVER || (policy == POLICY_ON_FAILURE && task->exit_code == 0)) {
-        tell(pod, journal_text(journal, "its command exits %s, and is not restarted",
-                               end_words(pod, task)));
+        pod_tell(pod, journal_text(journal, "its command exits %s, and is not restarted",
+                                   pod_command_exit(&pod->container)));
         set_state(pod, POD_ENDED);
         return;
     }
-    tell(pod, journal_text(journal, "its command exits %s, and restarts in %llds",
-                           end_words(pod, task), (long long)(backoff_ns(pod->exits) / SEC_NS)));
+    pod_tell(pod, journal_text(journal, "%s exits %s, and restarts in %llds",
+                               pod_container_words(pod), pod_command_exit(&pod->container),
+                               (long long)(backoff_ns(pod->exits) / SEC_NS)));
     set_state(pod, POD_WAITS);
-    wait_then(pod, backoff_ns(pod->exits), on_backoff_over);
+    pods_schedule(pod->t, &pod->due, backoff_ns(pod->exits), on_start_due);
 }
 
 static void finish_deletion(struct pod *pod)
 {
+    pod_record(pod, (struct pod_event){.kind = POD_EVENT_GONE});
     set_state(pod, POD_ABSENT);
     if (pod->follows_itself) {
         pod->follows_itself = false;
-        start_container(pod);
+        controller_request(pod);
     }
     member_finish_stop(pod->t, pod->m);
+}
+
+static void cancel_handlers(struct pod *pod)
+{
+    pod_probes_end(pod);
+    pod_handler_cancel(&pod->post_start);
+    pod_handler_cancel(&pod->pre_stop);
 }
 
 static void on_container_ended(struct task *task, void *data)
@@ -215,11 +203,22 @@ static void on_container_ended(struct task *task, void *data)
     }
     app_decoder_end(&pod->container.decoder);
     engine_digest(pod->t->engine, (uint64_t)task->exit_code);
-    task_signal(pod->pre_stop.task, SIGNAL_KILL); /* it runs in the container */
+    cancel_handlers(pod);
+    if (!pod_initializes(pod)) {
+        pod_record(pod, (struct pod_event){.kind = POD_EVENT_EXITED});
+    }
+    const bool was_terminated = pod->is_terminating;
+    pod->is_terminating = false;
+    pod->kill_reason = was_terminated ? pod->kill_reason : NULL;
     if (pod->state == POD_STOPS) {
         finish_deletion(pod);
-    } else if (task->state == TASK_KILLED) {
+    } else if (task->state == TASK_KILLED && !was_terminated) {
         set_state(pod, POD_HALTED);
+    } else if (pod_initializes(pod) && task->exit_code == 0) {
+        pod->stage++;
+        pod->exits = 0;
+        set_state(pod, POD_WAITS);
+        pods_schedule(pod->t, &pod->due, 0, on_start_due);
     } else {
         follow_policy(pod);
     }
@@ -235,10 +234,9 @@ static void on_start_wanted(struct member *m, void *data)
     if (!pod_is_wanted(pod)) {
         return;
     }
-    if (pod->state == POD_STOPS) {
-        pod->follows_itself = true;
-    } else if (pod->state == POD_ABSENT || pod->state == POD_HALTED ||
-               (is_step && pod->state != POD_RUNS)) {
+    if (pod->state == POD_STOPS || pod->state == POD_ABSENT) {
+        controller_request(pod);
+    } else if (pod->state == POD_HALTED || (is_step && pod->state != POD_RUNS)) {
         start_container(pod);
     }
 }
@@ -258,79 +256,107 @@ void pod_recover(struct pod *pod, bool resets_backoff)
 
 /* Stops -----------------------------------------------------------------------------------------*/
 
+static void send_sigterm(struct pod *pod)
+{
+    const int64_t earliest_ns = journal_now(pod->t->journal) + GRACE_MIN_NS;
+    if (pod->t->pods->chart != NULL) {
+        engine_set(pod->t->engine, &pod->due, MAX(pod->due.at_ns, earliest_ns));
+    }
+    pod_command_signal(&pod->container, SIGNAL_STOP_MAIN);
+}
+
 static void on_grace_over(struct engine_event *event)
 {
     struct pod *pod = container_of(event, struct pod, due);
-    tell(pod, "its pod is killed at the end of the grace period");
-    pod_halt(pod);
+    if (pod->pre_stop.is_busy && pod->t->pods->chart != NULL) {
+        if (pod_container(pod)->pre_stop.kind != HANDLER_NONE) {
+            pod_tell(pod, "its preStop hook still runs at the end of the grace period");
+        }
+        pod_handler_cancel(&pod->pre_stop);
+        send_sigterm(pod);
+    } else {
+        pod_tell(pod, "its pod is killed at the end of the grace period");
+        pod_command_signal(&pod->container, SIGNAL_KILL);
+    }
 }
 
-static void on_pre_stop_ended(struct task *task, void *data)
+static void on_pre_stop_done(struct pod_handler *handler, const char *failure)
 {
-    struct pod *pod = ((struct pod_command *)data)->pod;
-    if (pod->t->journal->phase == RUN_OVER) {
+    struct pod *pod = handler->command.pod;
+    const char *name = pod->t->pods->chart != NULL ? "preStop hook" : "--pre-stop command";
+    if (failure != NULL) {
+        pod_tell(pod, journal_text(pod->t->journal, "its %s %s", name, failure));
+    }
+    send_sigterm(pod);
+}
+
+static void terminate(struct pod *pod, int64_t grace_ns)
+{
+    if (pod->is_terminating) {
         return;
     }
-    app_decoder_end(&pod->pre_stop.decoder);
-    if (task->state == TASK_EXITED && task->exit_code != 0) {
-        tell(pod, journal_text(pod->t->journal, "its --pre-stop command exits %s",
-                               end_words(pod, task)));
-    }
-    if (task->state == TASK_EXITED) {
-        task_signal(pod->container.task, SIGNAL_STOP_MAIN);
-    }
+    pod->is_terminating = true;
+    cancel_handlers(pod);
+    pods_schedule(pod->t, &pod->due, grace_ns, on_grace_over);
+    pod_add_present_replicas(pod);
+    pod_handler_start(&pod->pre_stop, &pod_container(pod)->pre_stop, 0);
 }
 
-void pod_delete(struct pod *pod)
+void pod_restart_container(struct pod *pod, const char *reason, int64_t grace_ns)
 {
-    pod->follows_itself = false;
+    pod->kill_reason = reason;
+    pod_tell(pod, journal_text(pod->t->journal, "its container is stopped, because %s", reason));
+    pod_set_ready(pod, false);
+    terminate(pod, grace_ns);
+}
+
+void pod_delete(struct pod *pod, enum pod_event_kind reason)
+{
+    pod->follows_itself = pod->is_requested = false;
     if (pod->state == POD_STOPS) {
         return;
     }
+    if (pod->state == POD_ABSENT) {
+        member_finish_stop(pod->t, pod->m);
+        return;
+    }
+    pod_record(pod, (struct pod_event){.kind = reason});
+    pods_meet(pod->t->pods, MANIFEST_ON_DELETION);
     if (pod->state != POD_RUNS) {
         finish_deletion(pod);
         return;
     }
     set_state(pod, POD_STOPS);
-    wait_then(pod, pod->manifest->grace_ns, on_grace_over);
-    pod_add_present_replicas(pod);
-    const struct manifest_handler *hook = &pod->manifest->container.pre_stop;
-    if (hook->kind == HANDLER_NONE ||
-        !run_command(&pod->pre_stop, hook->command,
-                     (struct task_start){.ended = on_pre_stop_ended})) {
-        task_signal(pod->container.task, SIGNAL_STOP_MAIN);
-    }
+    terminate(pod, pod->manifest->grace_ns);
 }
 
 void pod_halt(struct pod *pod)
 {
+    pod_command_signal(&pod->container, SIGNAL_KILL);
+    pod->is_requested = false;
     if (pod->state == POD_WAITS) {
         set_state(pod, POD_HALTED);
     }
-    task_signal(pod->container.task, SIGNAL_KILL);
 }
 
 void pod_signal(struct pod *pod, enum task_signal signal)
 {
-    task_signal(pod->container.task, signal);
-    task_signal(pod->pre_stop.task, signal);
-}
-
-static void command_init(struct pod_command *command, struct pod *pod, const char *role)
-{
-    struct timeline *t = pod->t;
-    struct instance_view *view = mem_zalloc(t->mem, 1, sizeof(*view));
-    view->name = journal_text(t->journal, "%s %s", pod->m->spec->name, role);
-    *PUSH(t, t->journal->pod_commands) = view;
-    command->pod = pod;
-    command->task = task_new(pod->m->host, view->name);
-    app_decoder_init(&command->decoder, t->journal, view);
+    pod_command_signal(&pod->container, signal);
+    pod_command_signal(&pod->post_start.command, signal);
+    pod_command_signal(&pod->pre_stop.command, signal);
 }
 
 void pod_init(struct pod *pod, struct timeline *t, struct member *m)
 {
-    *pod = (struct pod){.t = t, .m = m, .ordinal = m->index, .tail = {.mem = t->mem}};
-    command_init(&pod->container, pod, "pod");
-    command_init(&pod->pre_stop, pod, "pre-stop");
+    *pod = (struct pod){.t = t,
+                        .m = m,
+                        .ordinal = m->index,
+                        .tail = {.mem = t->mem},
+                        .post_start.done = on_post_start_done,
+                        .pre_stop.done = on_pre_stop_done};
+    pod_command_init(&pod->container, pod, "pod");
+    pod_command_init(&pod->post_start.command, pod, "post-start");
+    pod_command_init(&pod->pre_stop.command, pod, "pre-stop");
+    pod_probes_init(pod);
     member_hand_to_scripts(m, on_start_wanted, pod);
 }

@@ -1,9 +1,10 @@
 /* Whether pods serve, and what is wrong with one that does not. */
+#include "base/each.h"
+#include "impl.h"
 #include "journal/exit_output.h"
 #include "journal/rule_results.h"
-#include "pods/pods.h"
 
-bool pod_serves(const struct pod *pod)
+static bool has_serving_voter(const struct pod *pod)
 {
     const struct journal *journal = pod->t->journal;
     const struct member_view *m = pod->m->view;
@@ -14,15 +15,24 @@ bool pod_serves(const struct pod *pod)
            m->leader == journal->members[leader].id;
 }
 
+bool pod_serves(const struct pod *pod)
+{
+    return has_serving_voter(pod) && pod->is_ready && pod_probes_succeed(pod);
+}
+
 /* What is wrong with a pod. Earlier kinds can cause later ones in other pods. */
 enum defect {
     DEFECT_CRASH_LOOP,
     DEFECT_EXITED,
+    DEFECT_INIT,
     DEFECT_NO_ETCD,
     DEFECT_TLS,
     DEFECT_UNREACHABLE,
+    DEFECT_PROBE,
     DEFECT_NO_VOTER,
     DEFECT_NOT_SERVING,
+    DEFECT_KILLED,
+    DEFECT_PENDING,
     DEFECT_NONE
 };
 
@@ -32,6 +42,10 @@ static const struct {
 } defects[] = {
     [DEFECT_CRASH_LOOP] = {"crash-loop", "is in a crash loop"},
     [DEFECT_EXITED] = {"exited", "has exited for good"},
+    [DEFECT_INIT] = {"init", "has not finished its init containers"},
+    [DEFECT_PROBE] = {"probe", "serves but does not pass its probes"},
+    [DEFECT_KILLED] = {"killed", "is restarted by Kubernetes again and again"},
+    [DEFECT_PENDING] = {"pending", "has no pod"},
     [DEFECT_NO_ETCD] = {"no-etcd", "runs its command but no etcd"},
     [DEFECT_TLS] = {"tls", "has a wrong setup of TLS"},
     [DEFECT_UNREACHABLE] = {"unreachable", "does not listen at its URLs"},
@@ -49,8 +63,17 @@ static enum defect defect_of(const struct pod *pod)
     if (pod->state == POD_ENDED) {
         return DEFECT_EXITED;
     }
+    if (pod->state == POD_ABSENT) {
+        return DEFECT_PENDING;
+    }
+    if (has_serving_voter(pod)) {
+        return DEFECT_PROBE;
+    }
     if (pod->state == POD_WAITS || pod->exits > 1) {
-        return DEFECT_CRASH_LOOP;
+        return pod->kill_reason != NULL ? DEFECT_KILLED : DEFECT_CRASH_LOOP;
+    }
+    if (pod_initializes(pod)) {
+        return DEFECT_INIT;
     }
     if (!m->running) {
         return DEFECT_NO_ETCD;
@@ -63,6 +86,46 @@ static enum defect defect_of(const struct pod *pod)
     }
     const bool is_outside = m->epoch != journal->epoch || !config_votes(&journal->newest, m->id);
     return is_outside && journal_leader(journal) != SIZE_MAX ? DEFECT_NO_VOTER : DEFECT_NOT_SERVING;
+}
+
+static bool has_name_before_ready(const struct manifest *manifest)
+{
+    ARRAY_EACH (service, manifest->services) {
+        if (strcmp(service->name, manifest->service_name) == 0) {
+            return service->is_headless && service->publishes_not_ready;
+        }
+    }
+    return false;
+}
+
+/* Appends why the pod is not ready, and what waits for that. */
+static void explain_readiness(const struct pod *pod, struct buf *text)
+{
+    const struct pods *pods = pod->t->pods;
+    const char *failure = pod->kill_reason != NULL ? pod->kill_reason : pod_probes_failure(pod);
+    if (failure != NULL) {
+        buf_printf(text, "\n%s", failure);
+    } else if (pod->post_start.is_busy) {
+        buf_add_str(text, "\nits postStart hook still runs");
+    }
+    if (pods->chart == NULL || pod->is_ready || has_serving_voter(pod)) {
+        return;
+    }
+    for (size_t i = pod->ordinal + 1; i < pod->t->member_count; i++) {
+        if (pods->all[i].is_requested) {
+            buf_printf(
+                text,
+                "\nwith podManagementPolicy OrderedReady, %s is not created until %s is ready",
+                pods->all[i].m->spec->name, pod->m->spec->name);
+            break;
+        }
+    }
+    if (!has_name_before_ready(pods->manifest)) {
+        buf_printf(text,
+                   "\nit has no name in DNS, which needs the headless Service `%s` with "
+                   "publishNotReadyAddresses",
+                   pods->manifest->service_name);
+    }
 }
 
 static void fail(struct pod *pod, enum defect defect, const char *when)
@@ -81,10 +144,14 @@ static void fail(struct pod *pod, enum defect defect, const char *when)
         buf_add_u8(&place, '-');
         last_words_name(slice_str(pod->etcd_exit), pod->etcd_code, &place);
     } else if (defect <= DEFECT_EXITED) {
-        buf_printf(&text, "\nits command has exited with code %d", pod->container.task->exit_code);
+        buf_printf(&text, "\n%s has exited with code %d", pod_container_words(pod),
+                   pod->container.task->exit_code);
     }
     if (defect == DEFECT_TLS) {
         buf_printf(&text, "\nit %s", pod->m->view->tls_problem);
+    }
+    if (defect > DEFECT_EXITED) {
+        explain_readiness(pod, &text);
     }
     if (*tail != '\0') {
         buf_printf(&text, "\nthe last lines of its command:\n%s", tail);

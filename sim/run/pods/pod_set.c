@@ -1,4 +1,5 @@
 /* The pods of a run, and the manifest that they are made from. */
+#include "impl.h"
 #include "pods/network.h"
 
 static bool has_flags(const struct scenario *s)
@@ -42,21 +43,82 @@ static const struct manifest *manifest_of_options(struct timeline *t)
     return manifest;
 }
 
+/* Returns false, and makes the run undecided, if the chart cannot run with these replicas. */
+static bool take_manifest(struct pods *pods, uint64_t replicas, bool is_upgrade)
+{
+    const char *why =
+        "the pods of a StatefulSet have the ordinals from 0 on, so start the spares in their order";
+    const struct manifest *manifest = NULL;
+    if ((replicas & (replicas + 1)) == 0) {
+        manifest =
+            chart_manifest(pods->chart, (size_t)__builtin_popcountll(replicas), is_upgrade, &why);
+    }
+    if (manifest == NULL) {
+        pods_omit(pods, why);
+        return false;
+    }
+    pods->manifest = manifest;
+    pods_meet(pods, is_upgrade ? MANIFEST_ON_UPGRADE : MANIFEST_ON_INSTALL);
+    if (pods_delay_ns(pods) >= DELAY_MAX_NS) {
+        pods_omit(pods, "the probes and minReadySeconds can delay a pod by an hour or more; render "
+                        "the chart with shorter times");
+        return false;
+    }
+    return true;
+}
+
+static void announce_replicas(struct pods *pods)
+{
+    journal_add_pod_event(pods->t->journal, (struct pod_event){.kind = POD_EVENT_REPLICAS,
+                                                               .replicas = pods->replicas});
+    pods_publish(pods->t);
+}
+
+void pods_set_replicas(struct pods *pods, uint64_t replicas)
+{
+    if (replicas == pods->replicas) {
+        return;
+    }
+    if (pods->chart != NULL && (pods->lacks_manifest || !take_manifest(pods, replicas, true))) {
+        pods->lacks_manifest = true;
+        pods->t->journal->stopping = pods->t->journal->halted = true;
+        return;
+    }
+    pods->revision++;
+    pods->replicas = replicas;
+    announce_replicas(pods);
+    controller_wake(pods);
+}
+
+static void install(struct pods *pods)
+{
+    static const struct manifest none = {
+        .name = "", .namespace_name = "", .service_name = "", .cluster_domain = ""};
+    pods->manifest = pods->chart != NULL ? &none : manifest_of_options(pods->t);
+    if (pods->chart == NULL || take_manifest(pods, pods->replicas, false)) {
+        pods->installed = pods->manifest;
+    } else {
+        pods->lacks_manifest = true;
+        pods->replicas = 0;
+    }
+}
+
 void pods_make(struct timeline *t)
 {
-    if (t->journal->options.apps.member.start == NULL) {
+    if (!members_are_pods(&t->journal->options.apps.member)) {
         return;
     }
     t->pods = mem_zalloc(t->mem, 1, sizeof(*t->pods));
     t->pod_delegate = &pod_steps;
     t->pods->revision = 1;
-    t->pods->manifest = manifest_of_options(t);
+    t->pods->t = t;
+    t->pods->chart = t->journal->options.apps.member.chart;
     t->cluster.follows_others = true;
     t->pods->volumes = t->journal->options.apps.member.volumes;
     if (has_flags(t->s)) {
         journal_not_done(
             t->journal, NOT_DONE_DROPPED, 0,
-            "members run without the scenario's `flags`; only --start-command configures them");
+            "members run without the scenario's `flags`; only their pods configure them");
     }
     for (size_t i = 0; i < t->member_count; i++) {
         struct member *m = &t->members[i];
@@ -65,5 +127,6 @@ void pods_make(struct timeline *t)
             pod_init(&t->pods->all[i], t, m);
         }
     }
-    pods_publish(t);
+    install(t->pods);
+    announce_replicas(t->pods);
 }

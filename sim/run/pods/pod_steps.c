@@ -1,5 +1,5 @@
 /* What the steps of a timeline do to pods. */
-#include "pods/pods.h"
+#include "impl.h"
 
 static uint64_t list_replicas(const struct timeline *t)
 {
@@ -11,25 +11,59 @@ static uint64_t list_active(const struct timeline *t)
     uint64_t set = 0;
     for (size_t i = 0; i < t->member_count; i++) {
         const enum pod_state state = t->pods->all[i].state;
-        set |= state == POD_RUNS || state == POD_STOPS || state == POD_WAITS ? bit(i) : 0;
+        const bool has_work = state == POD_RUNS || state == POD_STOPS || state == POD_WAITS;
+        set |= has_work || t->pods->all[i].is_requested ? bit(i) : 0;
     }
     return set;
 }
 
-/* Removes replicas only if the scenario has `pods`. */
+/* Removes replicas only if the scenario has `pods`, and from a chart only the highest ordinals. */
 static void scale(struct timeline *t, uint64_t set, bool adds)
 {
-    if (!adds && t->s->pod_domain == NULL) {
-        return;
+    struct pods *pods = t->pods;
+    const uint64_t kept = pods->replicas & ~set;
+    if (adds) {
+        pods_set_replicas(pods, pods->replicas | set);
+    } else if (pods->chart != NULL ? kept != 0 && (kept & (kept + 1)) == 0
+                                   : t->s->pod_domain != NULL) {
+        pods_set_replicas(pods, kept);
     }
-    const uint64_t replicas = adds ? t->pods->replicas | set : t->pods->replicas & ~set;
-    t->pods->revision += replicas != t->pods->replicas;
-    t->pods->replicas = replicas;
 }
 
-static void stop(struct timeline *t, const struct member *m)
+static void stop(struct timeline *t, const struct member *m, bool is_rolling)
 {
-    pod_delete(&t->pods->all[m->index]);
+    struct pod *pod = &t->pods->all[m->index];
+    const bool has_controller = t->pods->chart != NULL;
+    if (pod_is_wanted(pod)) {
+        const bool is_update = has_controller && is_rolling && pods_are_ready(t, t->pods->replicas);
+        pod_delete(pod, is_update ? POD_EVENT_UPDATED : POD_EVENT_DELETED);
+    } else if (!has_controller || pod->state == POD_ABSENT) {
+        pod_delete(pod, POD_EVENT_SCALED_DOWN);
+    }
+}
+
+/* After a reboot the init containers run again. */
+static void power_off(struct timeline *t, const struct member *m)
+{
+    t->pods->all[m->index].stage = 0;
+}
+
+/* Only a new pod can get another volume. */
+static void lose_volume(struct timeline *t, const struct member *m)
+{
+    struct pod *pod = &t->pods->all[m->index];
+    if (pod->generation > 0) {
+        pods_meet(t->pods, MANIFEST_ON_LOST_VOLUME);
+    }
+    if (pod->state != POD_ABSENT) {
+        pod_halt(pod);
+        pod_delete(pod, POD_EVENT_DELETED);
+    }
+}
+
+static bool may_roll_on(const struct timeline *t, uint64_t restarted)
+{
+    return pods_are_ready(t, t->pods->manifest->is_ordered ? t->pods->replicas : restarted);
 }
 
 static void send_signal(struct timeline *t, const struct member *m, enum task_signal signal)
@@ -54,4 +88,8 @@ const struct pod_delegate pod_steps = {.replicas = list_replicas,
                                        .stop = stop,
                                        .signal = send_signal,
                                        .replace = replace,
+                                       .power_off = power_off,
+                                       .lose_volume = lose_volume,
+                                       .are_ready = pods_are_ready,
+                                       .may_roll_on = may_roll_on,
                                        .check = pods_check};

@@ -1,7 +1,12 @@
 /* The environment of a pod's containers. */
 #include "base/each.h"
+#include "impl.h"
 #include "pods/container.h"
+#include "pods/network.h"
 #include "target/target.h"
+
+/* Linux executes no program with a longer argument or variable. */
+#define EXPANDED_MAX 131072
 
 static const char *list_peers(struct timeline *t)
 {
@@ -35,15 +40,12 @@ static void set_default(struct pod *pod, const char *name, const char *value)
     }
 }
 
-void pod_configure(struct pod *pod, const struct manifest_container *container)
+static void add_for_start_command(struct pod *pod)
 {
     struct timeline *t = pod->t;
     struct journal *journal = t->journal;
     const struct member_spec *spec = pod->m->spec;
-    const struct app_image *image = container_image(pod, container);
     const char *host = spec->dns_name != NULL ? spec->dns_name : spec->host;
-    pod->vars.count = 0;
-    set_default(pod, "HOSTNAME", spec->name);
     set_default(pod, "QUORATE_NAME", spec->name);
     set_default(pod, "QUORATE_HOST", pod->address);
     set_default(pod, "QUORATE_DIR", TASK_OWN_DIR);
@@ -58,6 +60,36 @@ void pod_configure(struct pod *pod, const struct manifest_container *container)
     if (t->s->pod_domain != NULL) {
         set_default(pod, "QUORATE_DOMAIN", t->s->pod_domain);
     }
+}
+
+static void add_from_chart(struct pod *pod, const struct manifest_container *container)
+{
+    pods_service_variables(pod, set_default);
+    ARRAY_EACH (variable, container->variables) {
+        const char *value = variable->value;
+        if (variable->field != POD_FIELD_NONE) {
+            value = pod_field_value(pod, variable->field);
+        } else if (variable->expands) {
+            value = pod_expand(pod, value);
+        }
+        set_default(pod, variable->name, value);
+        find(pod, slice_str(variable->name))->value = value;
+    }
+}
+
+void pod_configure(struct pod *pod, const struct manifest_container *container)
+{
+    const struct journal *journal = pod->t->journal;
+    const struct app_image *image = container_image(pod, container);
+    pod->vars.count = 0;
+    pod->expandable = SIZE_MAX;
+    if (pod->t->pods->chart != NULL) {
+        add_from_chart(pod, container);
+    } else {
+        add_for_start_command(pod);
+    }
+    pod->expandable = pod->vars.count;
+    set_default(pod, "HOSTNAME", pod->m->spec->name);
     set_default(pod, "PYTHONUNBUFFERED", "1");
     ARRAY_EACH (variable, journal->options.target->variables) {
         set_default(pod, variable->name, variable->value);
@@ -69,7 +101,9 @@ void pod_configure(struct pod *pod, const struct manifest_container *container)
 
 void pod_add_present_replicas(struct pod *pod)
 {
-    set_default(pod, "QUORATE_REPLICAS_NOW", count_replicas(pod->t));
+    if (pod->t->pods->chart == NULL) {
+        set_default(pod, "QUORATE_REPLICAS_NOW", count_replicas(pod->t));
+    }
 }
 
 const char *pod_field_value(struct pod *pod, enum pod_field field)
@@ -100,7 +134,8 @@ const char *pod_expand(struct pod *pod, const char *text)
         }
         const size_t len = (size_t)(end + 1 - text);
         const struct env_var *var = find(pod, slice_of(text + 2, len - 3));
-        if (var != NULL) {
+        if (var != NULL && (size_t)(var - pod->vars.items) < pod->expandable &&
+            out.len < EXPANDED_MAX) {
             buf_add_str(&out, var->value);
         } else {
             buf_add(&out, text, len);
@@ -108,4 +143,16 @@ const char *pod_expand(struct pod *pod, const char *text)
         text += len;
     }
     return buf_cstr(&out);
+}
+
+struct text_list pod_expand_all(struct pod *pod, struct text_list words)
+{
+    struct text_list expanded = {0};
+    if (pod->t->pods->chart == NULL) {
+        return words;
+    }
+    for (size_t i = 0; i < words.count; i++) {
+        text_list_add(&expanded, pod_expand(pod, words.items[i]), pod->t->mem);
+    }
+    return expanded;
 }

@@ -517,6 +517,7 @@ void run_go(struct run *run)
     }
     unmodified_check(run);
     lacks_check(run);
+    omissions_check(run);
     real_check(run);
     count_soundness(run);
     journal_accept_failures(run->journal);

@@ -99,6 +99,10 @@ void unmodified_keep_stacks(struct run *run);
 /* Replaces all failures if the platform could not go on. To be called after all checkers. */
 void unmodified_check(struct run *run);
 
+/* omissions.c */
+/* To be called after lacks_check. */
+void omissions_check(struct run *run);
+
 /* lacks.c */
 /* To be called after all checkers. */
 void lacks_check(struct run *run);

@@ -136,6 +136,9 @@ static void prepare_dir(struct timeline *t, struct member *m, const struct actio
     if (a->dir == DIR_OWN || (a->dir == DIR_MEMBER && a->dir_of == m->index)) {
         return;
     }
+    if (has_pod(t, m)) {
+        t->pod_delegate->lose_volume(t, m);
+    }
     switch (a->dir) {
     case DIR_MEMBER:
         member_copy_member(m, &t->members[a->dir_of]);
@@ -266,10 +269,10 @@ static void do_start(struct timeline *t, size_t index)
     step_finish(t, index);
 }
 
-static void stop_member(struct timeline *t, struct member *m)
+static void stop_member(struct timeline *t, struct member *m, bool is_rolling)
 {
     if (t->pods != NULL) {
-        t->pod_delegate->stop(t, m);
+        t->pod_delegate->stop(t, m, is_rolling);
     } else {
         member_stop(m);
     }
@@ -287,7 +290,7 @@ static void end_member(struct timeline *t, struct member *m, enum action_kind ki
         if (!has_pod(t, m)) { /* which has its grace period */
             step_limit_stop(t, index);
         }
-        stop_member(t, m);
+        stop_member(t, m, t->s->steps[index].action.restart.kind == RESTART_ROLLING);
     } else if (kind == ACTION_CRASH) {
         member_crash(m);
     } else {
@@ -299,6 +302,9 @@ static void end_member(struct timeline *t, struct member *m, enum action_kind ki
     }
     if (has_pod(t, m) && kind != ACTION_STOP) {
         t->pod_delegate->signal(t, m, kind == ACTION_PAUSE ? SIGNAL_PAUSE : SIGNAL_KILL);
+    }
+    if (has_pod(t, m) && kind == ACTION_POWER_OFF) {
+        t->pod_delegate->power_off(t, m);
     }
 }
 
@@ -459,7 +465,7 @@ static void undo_start(struct timeline *t, const struct action *a, struct member
     (void)a;
     if ((members_up(t) & bit(m->index)) != 0) {
         tell_member(t, ROW_SAYS_OTHER, "stop", m);
-        stop_member(t, m);
+        stop_member(t, m, false);
     }
 }
 

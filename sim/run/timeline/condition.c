@@ -153,6 +153,19 @@ bool members_have_joined(const struct timeline *t, uint64_t set)
     return joined;
 }
 
+static uint64_t members_awaited(const struct timeline *t, const struct who *who)
+{
+    return who->kind == WHO_ALL ? members_present(t, true) : who_resolve(t, who);
+}
+
+static bool all_are_ready(const struct timeline *t, const struct who *who)
+{
+    if (who_is_instance(who)) {
+        return instances_within(t, who, instances_ready(t));
+    }
+    return t->pods != NULL && t->pod_delegate->are_ready(t, members_awaited(t, who));
+}
+
 /* Compares two sides of a condition. A member is equal to its site, and to `followers` if it is
  * one. */
 static bool comparison_holds(const struct timeline *t, const struct predicate *p)
@@ -199,12 +212,10 @@ bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t sinc
     case PRED_OR: return predicate_holds(t, p->a, since_ns) || predicate_holds(t, p->b, since_ns);
     case PRED_NOT: return !predicate_holds(t, p->a, since_ns);
     case PRED_COMPARE: return comparison_holds(t, p);
-    case PRED_JOINED:
-        return members_have_joined(t, p->who.kind == WHO_ALL ? members_present(t, true)
-                                                             : who_resolve(t, &p->who));
+    case PRED_JOINED: return members_have_joined(t, members_awaited(t, &p->who));
     case PRED_STABLE: return is_stable(t, p->value);
     case PRED_RUNNING: return all_run(t, &p->who);
-    case PRED_READY: return instances_within(t, &p->who, instances_ready(t));
+    case PRED_READY: return all_are_ready(t, &p->who);
     case PRED_PRINTED: return printed_since(t, p, since_ns);
     case PRED_PENDING: return is_pending(t);
     case PRED_EVENT: return has_happened(t, p, since_ns);

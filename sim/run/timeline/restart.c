@@ -10,6 +10,18 @@ static const struct restart_action *restart_of(const struct step_state *st)
     return &st->timeline->s->steps[st->index].action.restart;
 }
 
+/* The pods of a chart have probes, by which Kubernetes decides when to go on. */
+static bool follows_readiness(const struct timeline *t)
+{
+    return t->journal->options.apps.member.chart != NULL;
+}
+
+static bool is_back(const struct timeline *t, uint64_t set)
+{
+    return follows_readiness(t) ? t->pod_delegate->may_roll_on(t, set)
+                                : members_have_joined(t, set);
+}
+
 static void wait_then(struct step_state *st, int64_t wait_ns,
                       void (*run)(struct engine_event *event))
 {
@@ -20,7 +32,8 @@ static void wait_then(struct step_state *st, int64_t wait_ns,
 }
 
 /* Returns the next member of a rolling restart, in the order of the step's list. Of the members
- * that one word means, such as `all`, the present leader comes last. */
+ * that one word means, such as `all`, the present leader comes last; pods go from the highest
+ * ordinal down. */
 static uint64_t next_member(const struct step_state *st)
 {
     const struct timeline *t = st->timeline;
@@ -30,6 +43,9 @@ static uint64_t next_member(const struct step_state *st)
         set = who_resolve(t, &list->items[i]) & st->restart.left;
     }
     set = set != 0 ? set : st->restart.left;
+    if (t->s->pod_domain != NULL && set != 0) {
+        return bit((size_t)(63 - __builtin_clzll(set)));
+    }
     uint64_t others = set & ~who_resolve(t, &(struct who){.kind = WHO_LEADER});
     set = others != 0 ? others : set;
     return set & -set;
@@ -93,7 +109,9 @@ static void bring_up(struct engine_event *event)
                                    members_named(t, st->restart.away));
     st->restart.joining = true;
     t->watched++;
-    wait_then(st, PATIENCE_NS, give_up);
+    if (!follows_readiness(t)) { /* the controller has its own time limit */
+        wait_then(st, PATIENCE_NS, give_up);
+    }
 }
 
 void restart_begin(struct timeline *t, size_t index)
@@ -111,7 +129,7 @@ void restart_ended(struct timeline *t, size_t index)
 void restart_look(struct timeline *t, size_t index)
 {
     struct step_state *st = &t->steps[index];
-    if (!st->restart.joining || !members_have_joined(t, st->restart.away)) {
+    if (!st->restart.joining || !is_back(t, st->restart.away)) {
         return;
     }
     st->restart.joining = false;

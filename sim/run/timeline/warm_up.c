@@ -24,7 +24,8 @@ bool boot_ready(const struct timeline *t)
             return false;
         }
     }
-    return learners_have_joined(t);
+    return learners_have_joined(t) &&
+           (t->pods == NULL || t->pod_delegate->are_ready(t, t->pod_delegate->replicas(t)));
 }
 
 static void begin_timeline(struct timeline *t)

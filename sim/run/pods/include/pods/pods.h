@@ -12,18 +12,40 @@
 
 enum pod_state {
     POD_ABSENT,
-    POD_RUNS,
+    POD_RUNS,   /* also an init container */
     POD_STOPS,  /* it is being deleted */
     POD_WAITS,  /* for the end of its back-off */
     POD_HALTED, /* by a fault */
     POD_ENDED   /* its command has exited, and the restart policy leaves it at that */
 };
 
-/* The start command of a pod, or the one before its stop. */
+/* The processes of a container, a hook or a probe. */
 struct pod_command {
     struct pod *pod;
-    struct task *task;
+    const char *role;  /* in the name of its task */
+    struct task *task; /* NULL until it first runs */
     struct app_decoder decoder;
+    bool is_quiet; /* only its last line is kept */
+    struct buf last_line;
+};
+
+/* Carries out a hook or a probe. */
+struct pod_handler {
+    struct pod_command command;
+    struct net_probe *net;
+    struct engine_event due;
+    const char *failure; /* that `due` reports; NULL: a success */
+    bool is_busy;
+    void (*done)(struct pod_handler *handler, const char *failure);
+};
+
+struct pod_probe {
+    struct pod_handler handler;
+    struct engine_event next;
+    uint32_t successes; /* in a row */
+    uint32_t failures;
+    int64_t failing_since_ns;
+    const char *failure; /* the last result, also of an earlier container; NULL: a success */
 };
 
 struct pod {
@@ -36,9 +58,17 @@ struct pod {
     struct pod_files *files; /* see container.h */
     enum pod_state state;
     bool is_ready;
+    int64_t ready_ns;
+    bool is_requested;   /* it is absent, and waits for the controller */
+    size_t stage;        /* how many of its init containers have succeeded */
+    bool is_terminating; /* the grace period of its container runs */
     struct pod_command container;
-    struct pod_command pre_stop;
-    ARRAY(struct env_var) vars; /* fixed when the pod is created */
+    struct pod_handler post_start;
+    struct pod_handler pre_stop;
+    struct pod_probe probes[POD_PROBE_KINDS];
+    const char *kill_reason; /* the hook or probe that has ended its last container; NULL: none */
+    ARRAY(struct env_var) vars; /* of its container */
+    size_t expandable;          /* so many of them are not from the image or the runtime */
     struct engine_event due;    /* the end of the back-off, or of the grace period */
     bool follows_itself;        /* it is created again when it has been deleted */
     bool has_run;
@@ -51,13 +81,27 @@ struct pod {
     size_t lines;    /* that the journal has */
 };
 
+/* Something that the run depends on, and that was not simulated. */
+struct pod_omission {
+    const char *text;
+    int64_t since_ns;
+};
+
 struct pods {
     const struct manifest *manifest; /* of the release as it is now */
     struct pod_network *network;     /* see network.h */
     struct pod all[SCENARIO_MEMBERS_MAX];
-    struct text_list volumes; /* the directories that a pod keeps; none: its whole disk */
-    uint64_t replicas;        /* the members whose pods should exist */
-    unsigned revision;        /* 1, plus the number of changes of `replicas` */
+    struct text_list volumes;  /* the directories that a pod keeps; none: its whole disk */
+    uint64_t replicas;         /* the members whose pods should exist */
+    unsigned revision;         /* 1, plus the number of changes of `replicas` */
+    const struct chart *chart; /* NULL: the pods have a start command */
+    const struct manifest *installed;
+    bool lacks_manifest; /* the chart cannot run at the size that the scenario wants */
+    struct timeline *t;
+    struct engine_event reconcile;
+    struct engine_event stuck;
+    int64_t progress_ns; /* when the controller last created a pod, or had nothing to wait for */
+    ARRAY(struct pod_omission) omissions; /* that the run has met, in that order */
 };
 
 static inline bool pod_is_wanted(const struct pod *pod)
@@ -66,36 +110,32 @@ static inline bool pod_is_wanted(const struct pod *pod)
 }
 
 /* pod.c */
-void pod_init(struct pod *pod, struct timeline *t, struct member *m);
-/* Runs the command before the stop, sends SIGTERM, and SIGKILL after the grace period. Then calls
- * member_finish_stop. */
-void pod_delete(struct pod *pod);
-/* Kills its processes, and keeps it from restarting until a step starts it. */
-void pod_halt(struct pod *pod);
-/* Pauses or resumes its commands. */
-void pod_signal(struct pod *pod, enum task_signal signal);
 /* Starts it if a step has ended it. With `resets_backoff`, also if it waits for its restart. */
 void pod_recover(struct pod *pod, bool resets_backoff);
-/* Returns the last lines that its commands have printed. */
-const char *pod_tail(struct pod *pod);
 
 /* pod_set.c */
 void pods_make(struct timeline *t);
 
 /* variables.c */
-/* Gives the pod the variables of one of its containers. */
-void pod_configure(struct pod *pod, const struct manifest_container *container);
 const char *pod_field_value(struct pod *pod, enum pod_field field);
 /* Replaces each $(NAME) of those variables, and $$ by $. */
 const char *pod_expand(struct pod *pod, const char *text);
-/* Adds the variable by which the command before a stop tells a restart from a scale-down. */
-void pod_add_present_replicas(struct pod *pod);
 
-/* pod_steps.c */
-extern const struct pod_delegate pod_steps;
+/* controller.c */
+/* True if these pods are ready and up to date. For all replicas, no other pod may be left. */
+bool pods_are_ready(const struct timeline *t, uint64_t set);
+/* True if a pod is being deleted. */
+bool pods_are_stopping(const struct pods *pods);
+/* Returns how long the probes and periods of a chart can delay a pod; 0 without a chart. */
+int64_t pods_delay_ns(const struct pods *pods);
+
+/* omissions.c */
+/* Adds the parts of the manifest that matter on this occasion to pods->omissions. */
+void pods_meet(struct pods *pods, enum manifest_occasion occasion);
 
 /* pod_health.c */
-/* True if it runs a voter of the current cluster, which has a leader and serves clients. */
+/* True if it runs a voter of the current cluster, which has a leader and serves clients, and if its
+ * probes succeed. */
 bool pod_serves(const struct pod *pod);
 /* Breaks the rule `pod/serves` and returns false unless each wanted pod serves. `when` ends the
  * first line of the failure. */

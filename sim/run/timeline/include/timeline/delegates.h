@@ -13,11 +13,18 @@ struct pod_delegate {
     uint64_t (*active)(const struct timeline *t);
     void (*scale)(struct timeline *t, uint64_t set, bool adds);
     /* Deletes the pod, and then calls member_finish_stop. */
-    void (*stop)(struct timeline *t, const struct member *m);
+    void (*stop)(struct timeline *t, const struct member *m, bool is_rolling);
     /* SIGNAL_KILL also keeps the pod from restarting until a step starts it. */
     void (*signal)(struct timeline *t, const struct member *m, enum task_signal signal);
     /* If the pod is being deleted, lets a new one follow it, and returns true. */
     bool (*replace)(struct timeline *t, const struct member *m);
+    /* Follows SIGNAL_KILL if the machine has lost its power. */
+    void (*power_off)(struct timeline *t, const struct member *m);
+    /* Called before a step replaces the member's disk. */
+    void (*lose_volume)(struct timeline *t, const struct member *m);
+    bool (*are_ready)(const struct timeline *t, uint64_t set);
+    /* True if the rolling update of a chart would go on after these pods. */
+    bool (*may_roll_on)(const struct timeline *t, uint64_t restarted);
     /* Fails the run and returns false unless each pod serves. `when` ends the message. */
     bool (*check)(struct timeline *t, const char *when);
 };

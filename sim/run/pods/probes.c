@@ -1,0 +1,139 @@
+/* When the probes of a container run, and what follows from their results. */
+#include "impl.h"
+
+static const char *const names[POD_PROBE_KINDS] = {[POD_PROBE_STARTUP] = "startup probe",
+                                                   [POD_PROBE_LIVENESS] = "liveness probe",
+                                                   [POD_PROBE_READINESS] = "readiness probe"};
+
+static const struct manifest_probe *spec_of(const struct pod_probe *probe)
+{
+    const struct pod *pod = probe->handler.command.pod;
+    return &pod->manifest->container.probes[probe - pod->probes];
+}
+
+static bool is_given(const struct pod_probe *probe)
+{
+    return spec_of(probe)->handler.kind != HANDLER_NONE;
+}
+
+static const char *failure_of(const struct pod_probe *probe)
+{
+    const struct pod *pod = probe->handler.command.pod;
+    return journal_text(pod->t->journal, "its %s %s", names[probe - pod->probes], probe->failure);
+}
+
+static void on_period(struct engine_event *event)
+{
+    struct pod_probe *probe = container_of(event, struct pod_probe, next);
+    struct pod *pod = probe->handler.command.pod;
+    const struct manifest_probe *spec = spec_of(probe);
+    if (pod->t->journal->phase == RUN_OVER) {
+        return;
+    }
+    pods_schedule(pod->t, event, spec->period_ns, on_period);
+    if (!probe->handler.is_busy) {
+        if (probe->failures == 0) {
+            probe->failing_since_ns = journal_now(pod->t->journal);
+        }
+        struct manifest_handler handler = spec->handler;
+        handler.command = pod_expand_all(pod, handler.command);
+        pod_handler_start(&probe->handler, &handler, spec->timeout_ns);
+    }
+}
+
+/* Returns false if the container has no such probe. */
+static bool begin(struct pod *pod, enum pod_probe_kind kind)
+{
+    struct pod_probe *probe = &pod->probes[kind];
+    const struct manifest_probe *spec = spec_of(probe);
+    if (is_given(probe)) {
+        pods_schedule(pod->t, &probe->next, MAX(spec->initial_delay_ns, spec->period_ns),
+                      on_period);
+    }
+    return is_given(probe);
+}
+
+static void finish_startup(struct pod *pod)
+{
+    engine_cancel(pod->t->engine, &pod->probes[POD_PROBE_STARTUP].next);
+    (void)begin(pod, POD_PROBE_LIVENESS);
+    if (!begin(pod, POD_PROBE_READINESS)) {
+        pod_set_ready(pod, true);
+    }
+}
+
+static void on_result(struct pod_handler *handler, const char *failure)
+{
+    struct pod_probe *probe = container_of(handler, struct pod_probe, handler);
+    struct pod *pod = handler->command.pod;
+    const struct manifest_probe *spec = spec_of(probe);
+    probe->failure = failure;
+    probe->successes = failure == NULL ? probe->successes + 1 : 0;
+    probe->failures = failure != NULL ? probe->failures + 1 : 0;
+    if (probe->failures == 1) {
+        journal_add_row(pod->t->journal, ROW_STORY, pod->m->spec->name, failure_of(probe));
+    }
+    if (probe->successes < spec->success_threshold && probe->failures < spec->failure_threshold) {
+        return;
+    }
+    if (probe == &pod->probes[POD_PROBE_READINESS]) {
+        if (pod->is_ready && failure != NULL) {
+            pod_tell(pod, journal_text(pod->t->journal, "is not ready: %s", failure_of(probe)));
+        }
+        pod_set_ready(pod, failure == NULL);
+    } else if (failure != NULL) {
+        const bool is_startup = probe == &pod->probes[POD_PROBE_STARTUP];
+        pod_record(pod, (struct pod_event){.kind = POD_EVENT_PROBE_KILL,
+                                           .probe = is_startup ? "startup" : "liveness",
+                                           .failing_since_ns = probe->failing_since_ns});
+        pod_restart_container(pod, failure_of(probe), spec->grace_ns);
+    } else if (probe == &pod->probes[POD_PROBE_STARTUP]) {
+        finish_startup(pod);
+    }
+}
+
+void pod_probes_init(struct pod *pod)
+{
+    for (size_t i = 0; i < POD_PROBE_KINDS; i++) {
+        struct pod_handler *handler = &pod->probes[i].handler;
+        pod_command_init(&handler->command, pod, names[i]);
+        handler->command.is_quiet = true;
+        handler->done = on_result;
+    }
+}
+
+void pod_probes_begin(struct pod *pod)
+{
+    if (!begin(pod, POD_PROBE_STARTUP)) {
+        finish_startup(pod);
+    }
+}
+
+void pod_probes_end(struct pod *pod)
+{
+    for (struct pod_probe *probe = pod->probes; probe < pod->probes + POD_PROBE_KINDS; probe++) {
+        engine_cancel(pod->t->engine, &probe->next);
+        pod_handler_cancel(&probe->handler);
+        probe->successes = probe->failures = 0;
+    }
+}
+
+bool pod_probes_succeed(const struct pod *pod)
+{
+    for (size_t i = 0; i < POD_PROBE_KINDS; i++) {
+        if (is_given(&pod->probes[i]) && pod->probes[i].successes == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const char *pod_probes_failure(const struct pod *pod)
+{
+    for (size_t i = 0; i < POD_PROBE_KINDS; i++) {
+        if (pod->probes[i].failure != NULL) {
+            return failure_of(&pod->probes[i]);
+        }
+    }
+    return NULL;
+}

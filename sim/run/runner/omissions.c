@@ -1,0 +1,51 @@
+/* Makes a run undecided if it depends on a part of a chart that is not simulated. */
+#include "base/each.h"
+#include "journal/rule_results.h"
+#include "pods/pods.h"
+#include "run.h"
+
+/* Drops the failures from this time on, and returns the text of the first; NULL: there is none. */
+static const char *drop_failures(struct run *run, int64_t since_ns)
+{
+    const char *first = NULL;
+    for (size_t i = run->journal->failures.count; i-- > 0;) {
+        const struct failure *f = &run->journal->failures.items[i];
+        if (f->time_ns >= since_ns) {
+            first = f->text;
+            run_drop_failure(run, i);
+        }
+    }
+    return first;
+}
+
+void omissions_check(struct run *run)
+{
+    struct journal *journal = run->journal;
+    struct pods *pods = run->timeline->pods;
+    if (pods == NULL || pods->chart == NULL || run->platform->trouble != NULL) {
+        return;
+    }
+    int64_t since_ns = pods->omissions.count > 0 ? pods->omissions.items[0].since_ns : INT64_MAX;
+    ARRAY_EACH (f, journal->failures) {
+        if (f->verdict == VERDICT_STALLED) {
+            const size_t known = pods->omissions.count;
+            pods_meet(pods, MANIFEST_ON_FAILURE);
+            since_ns = pods->omissions.count > known
+                           ? MIN(since_ns, MIN(f->time_ns, journal->end_ns))
+                           : since_ns;
+        }
+    }
+    if (pods->omissions.count == 0) {
+        rule_held(journal, RULE_POD_MANIFEST);
+        return;
+    }
+    struct buf text = {.mem = run->mem};
+    ARRAY_EACH (omission, pods->omissions) {
+        buf_printf(&text, "%s%s", text.len > 0 ? "\n" : "", omission->text);
+    }
+    const char *failure = drop_failures(run, since_ns);
+    if (failure != NULL && !pods->lacks_manifest) {
+        buf_printf(&text, "\nwithout that, %s", failure);
+    }
+    rule_broken(journal, RULE_POD_MANIFEST, (struct breach){.text = buf_cstr(&text)});
+}

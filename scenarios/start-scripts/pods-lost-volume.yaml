@@ -11,7 +11,8 @@ vary:
   pod: [etcd-0, etcd-2]
   how: [deletion, power-off, cut-off, crash-at-change, crash-at-start]
 timeline:
-  - {if: how == deletion, at: 3s, stop: "${pod}", as: gone}
+  # Without `for`, this would be a scale-down. The `start` below comes just before its end.
+  - {if: how == deletion, at: 3s, stop: "${pod}", for: 10.001s, as: gone}
   - {if: how != deletion, at: 3s, power-off: "${pod}", as: gone}
   - {if: how == cut-off, partition: "${pod} <-> other-members", for: 25s}
   - {after: gone + 10s, start: {member: "${pod}", dir: empty}}

@@ -27,5 +27,8 @@ timeline:
   - if: how == delete-cut-off or how == delete-slow-link or how == delete-beside-crash
     restart: {member: etcd-2, by: stop, down: 2s}
   - {if: how == delete-power-off, at: 3s, stop: etcd-2, for: 10s}
-  - {if: how == delete-power-off, when: voters < 3 or not running(etcd-2), within: 2m, power-off: etcd-2}
+  - if: how == delete-power-off
+    when: voters < 3 or stopping(etcd-2) or not running(etcd-2)
+    within: 1h
+    power-off: etcd-2
   - {after: 5s}

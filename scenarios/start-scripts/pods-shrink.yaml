@@ -14,8 +14,10 @@ probe: {put: 1s}
 timeline:
   - {if: how == at-once, at: 3s, stop: ["${first}", "${second}"]}
   - {if: how != at-once, at: 3s, stop: "${first}"}
-  - {if: how != at-once, stop: "${second}"}
+  - {if: how != at-once, when: ready(all), within: 1h, stop: "${second}"}
+  - {when: ready(all), within: 1h}
   - {if: how != and-back, after: 10s, rolling-restart: {member: "${kept}", by: stop, down: 2s}}
   - {if: how == and-back, after: 10s, start: "${second}"}
+  - {if: how == and-back, when: ready(all), within: 1h}
   - {if: how == and-back, when: "joined(${second})", within: 2m, start: "${first}"}
   - {after: 10s}

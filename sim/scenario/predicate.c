@@ -18,7 +18,7 @@
 #define DEPTH_MAX      32
 #define NODES_MAX      256
 #define ROLE_COUNT     5
-#define FUNCTION_COUNT 20
+#define FUNCTION_COUNT 21
 
 enum type {
     TYPE_BAD,
@@ -232,6 +232,7 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
                                    {"commit", PRED_COMMIT, 0},
                                    {"applied", PRED_APPLIED, 0},
                                    {"running", PRED_RUNNING, 0},
+                                   {"stopping", PRED_STOPPING, 0},
                                    {"joined", PRED_JOINED, 0},
                                    {"stable", PRED_STABLE, 0},
                                    {"ready", PRED_READY, 0},
@@ -256,8 +257,9 @@ static struct predicate *parse_name(struct lexer *x, const char *word, size_t le
                      {"config.pending", PRED_PENDING}};
     size_t start = x->i;
     for (size_t i = 0; i < FUNCTION_COUNT; i++) {
-        /* A member may be named like an event, or like a function of applications. */
-        bool is_free = is_of_apps(functions[i].op) || functions[i].op == PRED_EVENT;
+        /* A member may be named like an event, a function of applications, or `stopping`. */
+        bool is_free = is_of_apps(functions[i].op) || functions[i].op == PRED_EVENT ||
+                       functions[i].op == PRED_STOPPING;
         if (strcmp(word, functions[i].name) == 0 && (!is_free || x->t->text[start + len] == '(')) {
             struct predicate *n = node(x, functions[i].op, start);
             n->value = functions[i].event;

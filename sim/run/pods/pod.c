@@ -262,6 +262,7 @@ static void send_sigterm(struct pod *pod)
     if (pod->t->pods->chart != NULL) {
         engine_set(pod->t->engine, &pod->due, MAX(pod->due.at_ns, earliest_ns));
     }
+    pod->t->changed = true;
     pod_command_signal(&pod->container, SIGNAL_STOP_MAIN);
 }
 

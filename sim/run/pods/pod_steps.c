@@ -61,6 +61,12 @@ static void lose_volume(struct timeline *t, const struct member *m)
     }
 }
 
+static bool has_sigterm(const struct timeline *t, const struct member *m)
+{
+    const struct pod *pod = &t->pods->all[m->index];
+    return pod->is_terminating && !pod->pre_stop.is_busy;
+}
+
 static bool may_roll_on(const struct timeline *t, uint64_t restarted)
 {
     return pods_are_ready(t, t->pods->manifest->is_ordered ? t->pods->replicas : restarted);
@@ -90,6 +96,7 @@ const struct pod_delegate pod_steps = {.replicas = list_replicas,
                                        .replace = replace,
                                        .power_off = power_off,
                                        .lose_volume = lose_volume,
+                                       .has_sigterm = has_sigterm,
                                        .are_ready = pods_are_ready,
                                        .may_roll_on = may_roll_on,
                                        .check = pods_check};

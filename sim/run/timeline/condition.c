@@ -166,6 +166,17 @@ static bool all_are_ready(const struct timeline *t, const struct who *who)
     return t->pods != NULL && t->pod_delegate->are_ready(t, members_awaited(t, who));
 }
 
+/* The set has at most one member. */
+static bool is_stopping(const struct timeline *t, uint64_t set)
+{
+    if (set == 0) {
+        return false;
+    }
+    const struct member *m = &t->members[__builtin_ctzll(set)];
+    return (m->view->running && m->view->stopping) ||
+           (t->pods != NULL && t->pod_delegate->has_sigterm(t, m));
+}
+
 /* Compares two sides of a condition. A member is equal to its site, and to `followers` if it is
  * one. */
 static bool comparison_holds(const struct timeline *t, const struct predicate *p)
@@ -215,6 +226,7 @@ bool predicate_holds(struct timeline *t, const struct predicate *p, int64_t sinc
     case PRED_JOINED: return members_have_joined(t, members_awaited(t, &p->who));
     case PRED_STABLE: return is_stable(t, p->value);
     case PRED_RUNNING: return all_run(t, &p->who);
+    case PRED_STOPPING: return is_stopping(t, who_resolve(t, &p->who));
     case PRED_READY: return all_are_ready(t, &p->who);
     case PRED_PRINTED: return printed_since(t, p, since_ns);
     case PRED_PENDING: return is_pending(t);

@@ -16,12 +16,13 @@ enum predicate_op {
     PRED_NOT, /* true if `a` is false */
     /* compares `a` with `b`: two members, two roles (only == and !=) or two numbers */
     PRED_COMPARE,
-    PRED_STABLE,  /* true if leader and configuration have not changed for `value` ns */
-    PRED_RUNNING, /* true if all members of `who` run */
-    PRED_JOINED,  /* true if all members of `who` follow the leader, have caught up and serve */
-    PRED_READY,   /* true if all instances of `who` run and have said that they are ready */
-    PRED_PRINTED, /* true if one of `who` has printed `pattern` while the step waited */
-    PRED_PENDING, /* true if a running member has not applied the newest configuration */
+    PRED_STABLE,   /* true if leader and configuration have not changed for `value` ns */
+    PRED_RUNNING,  /* true if all members of `who` run */
+    PRED_STOPPING, /* true if the member has got SIGTERM, and has not exited yet */
+    PRED_JOINED,   /* true if all members of `who` follow the leader, have caught up and serve */
+    PRED_READY,    /* true if all instances of `who` run and have said that they are ready */
+    PRED_PRINTED,  /* true if one of `who` has printed `pattern` while the step waited */
+    PRED_PENDING,  /* true if a running member has not applied the newest configuration */
     /* true if the event `value` (enum nemesis_aim) of the member `who` has happened since the step
      * began to wait */
     PRED_EVENT,

@@ -22,6 +22,7 @@ struct pod_delegate {
     void (*power_off)(struct timeline *t, const struct member *m);
     /* Called before a step replaces the member's disk. */
     void (*lose_volume)(struct timeline *t, const struct member *m);
+    bool (*has_sigterm)(const struct timeline *t, const struct member *m);
     bool (*are_ready)(const struct timeline *t, uint64_t set);
     /* True if the rolling update of a chart would go on after these pods. */
     bool (*may_roll_on)(const struct timeline *t, uint64_t restarted);

@@ -1,0 +1,3 @@
+replicas: 3
+# It has to contain etcd, etcdctl, bash, awk, curl and getent.
+image: etcd

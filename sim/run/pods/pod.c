@@ -180,6 +180,7 @@ static void follow_policy(struct pod *pod)
 static void finish_deletion(struct pod *pod)
 {
     pod_record(pod, (struct pod_event){.kind = POD_EVENT_GONE});
+    pod_drop_volumes(pod, !pod_is_wanted(pod) && pod->t->pods->manifest->deletes_scaled_claims);
     set_state(pod, POD_ABSENT);
     if (pod->follows_itself) {
         pod->follows_itself = false;

@@ -1,5 +1,6 @@
 /* The pods of a run, and the manifest that they are made from. */
 #include "impl.h"
+#include "pods/container.h"
 #include "pods/network.h"
 
 static bool has_flags(const struct scenario *s)
@@ -87,6 +88,11 @@ void pods_set_replicas(struct pods *pods, uint64_t replicas)
     pods->revision++;
     pods->replicas = replicas;
     announce_replicas(pods);
+    for (size_t i = 0; i < pods->t->member_count && pods->chart != NULL; i++) {
+        if (pods->all[i].state != POD_ABSENT) {
+            pod_update_volumes(&pods->all[i]);
+        }
+    }
     controller_wake(pods);
 }
 
@@ -114,7 +120,6 @@ void pods_make(struct timeline *t)
     t->pods->t = t;
     t->pods->chart = t->journal->options.apps.member.chart;
     t->cluster.follows_others = true;
-    t->pods->volumes = t->journal->options.apps.member.volumes;
     if (has_flags(t->s)) {
         journal_not_done(
             t->journal, NOT_DONE_DROPPED, 0,

@@ -71,9 +71,8 @@ struct pod {
     size_t expandable;          /* so many of them are not from the image or the runtime */
     struct engine_event due;    /* the end of the back-off, or of the grace period */
     bool follows_itself;        /* it is created again when it has been deleted */
-    bool has_run;
-    int64_t started_ns; /* of the container */
-    size_t exits;       /* of the container by itself, since the back-off began anew */
+    int64_t started_ns;         /* of the container */
+    size_t exits;               /* of the container by itself, since the back-off began anew */
     /* The last words of an etcd that has exited by itself, until one serves; NULL: none. */
     const char *etcd_exit;
     int etcd_code;
@@ -91,7 +90,6 @@ struct pods {
     const struct manifest *manifest; /* of the release as it is now */
     struct pod_network *network;     /* see network.h */
     struct pod all[SCENARIO_MEMBERS_MAX];
-    struct text_list volumes;  /* the directories that a pod keeps; none: its whole disk */
     uint64_t replicas;         /* the members whose pods should exist */
     unsigned revision;         /* 1, plus the number of changes of `replicas` */
     const struct chart *chart; /* NULL: the pods have a start command */

@@ -2,7 +2,16 @@
 
 #include <yaml.h>
 
+#include "base/macros.h"
+#include "scenario/documents.h"
+
 #define MAP_KEYS_MAX 4096
+
+/* For tree_read_documents. */
+#define DOCUMENTS_DEPTH_MAX   100 /* the schemas of custom resources are deep */
+#define DOCUMENTS_EVENTS_MAX  500000
+#define DOCUMENTS_ANCHORS_MAX 1024
+#define NODE_BYTES            128 /* the alias of a long scalar counts as one value for so many bytes */
 
 struct anchor {
     const char *name;
@@ -16,7 +25,11 @@ struct reading {
     struct mem *mem;
     bool failed; /* true after a syntax error or an exceeded limit: reading stops */
     struct anchor *anchors;
-    size_t aliased; /* number of tree nodes for which all aliases together stand */
+    size_t aliased;         /* number of tree nodes for which all aliases together stand */
+    struct tree *documents; /* NULL unless it is tree_read_documents */
+    int depth_max;
+    size_t event_count;
+    size_t anchor_count;
 };
 
 static struct position place(yaml_mark_t mark)
@@ -26,6 +39,13 @@ static struct position place(yaml_mark_t mark)
 
 static bool next_event(struct reading *r, yaml_event_t *event)
 {
+    if (r->documents != NULL &&
+        (++r->event_count > DOCUMENTS_EVENTS_MAX || r->anchor_count > DOCUMENTS_ANCHORS_MAX)) {
+        diagnostic_add(r->m, place(r->parser.mark), "more than %d values or %d anchors",
+                       DOCUMENTS_EVENTS_MAX, DOCUMENTS_ANCHORS_MAX);
+        r->failed = true;
+        return false;
+    }
     if (yaml_parser_parse(&r->parser, event)) {
         return true;
     }
@@ -63,6 +83,14 @@ static struct tree *tree_new(struct reading *r, enum tree_kind kind, yaml_mark_t
 
 static void refuse_tag(struct reading *r, const yaml_char_t *tag, struct position at)
 {
+    static const char *const plain[] = {
+        YAML_STR_TAG,  YAML_INT_TAG, YAML_FLOAT_TAG, YAML_BOOL_TAG,
+        YAML_NULL_TAG, YAML_SEQ_TAG, YAML_MAP_TAG,   "tag:yaml.org,2002:merge"};
+    for (size_t i = 0; i < COUNT(plain) && tag != NULL && r->documents != NULL; i++) {
+        if (strcmp((const char *)tag, plain[i]) == 0) {
+            return;
+        }
+    }
     if (tag != NULL) {
         diagnostic_add(r->m, at, "YAML tags are not supported; write the value alone");
     }
@@ -78,6 +106,7 @@ static struct tree *anchored(struct reading *r, const yaml_char_t *name, struct 
         a->tree = t;
         a->before = r->anchors;
         r->anchors = a;
+        r->anchor_count++;
     }
     return t;
 }
@@ -99,8 +128,8 @@ static struct tree *read_alias(struct reading *r, const yaml_event_t *event, int
     if (r->aliased > TREE_ALIASED_MAX) {
         diagnostic_add(r->m, at, "the aliases of this file stand for more than %d values",
                        TREE_ALIASED_MAX);
-    } else if (depth + a->tree->height - 1 > SCENARIO_DEPTH_MAX) {
-        diagnostic_add(r->m, at, "nested deeper than %d levels", SCENARIO_DEPTH_MAX);
+    } else if (depth + a->tree->height - 1 > r->depth_max) {
+        diagnostic_add(r->m, at, "nested deeper than %d levels", r->depth_max);
     } else {
         return a->tree;
     }
@@ -121,10 +150,15 @@ static struct tree *read_scalar(struct reading *r, const yaml_event_t *event)
     }
     t->text = mem_strdup(r->mem, value, len);
     t->len = len;
+    t->nodes += r->documents != NULL ? len / NODE_BYTES : 0;
     t->quote = plain ? 0 : 1;
     t->one_line = event->start_mark.line == event->end_mark.line;
     if (plain && (len == 0 || strcmp(t->text, "~") == 0 || strcmp(t->text, "null") == 0)) {
         t->kind = TREE_NULL;
+        if (r->documents != NULL) {
+            t->text = "";
+            t->len = 0;
+        }
     }
     return t;
 }
@@ -144,6 +178,52 @@ static void tree_add(struct reading *r, struct tree *t, struct tree *key, struct
     t->items[t->count++] = item;
     t->nodes += item->nodes + (key != NULL ? key->nodes : 0);
     t->height = item->height >= t->height ? item->height + 1 : t->height;
+}
+
+/* The number of keys is limited, because the search for duplicates takes quadratic time. */
+static bool has_room(struct reading *r, const struct tree *map, struct position at)
+{
+    if (map->count == MAP_KEYS_MAX) {
+        diagnostic_add(r->m, at, "more than %d keys in one map", MAP_KEYS_MAX);
+        r->failed = true;
+    }
+    return map->count < MAP_KEYS_MAX;
+}
+
+/* Adds the entries of a map, or of a list of maps, whose keys `t` lacks. */
+static void merge(struct reading *r, struct tree *t, const struct tree *from)
+{
+    if (from->kind != TREE_MAP && from->kind != TREE_LIST) {
+        diagnostic_add(r->m, from->at, "`<<` takes a map, or a list of maps");
+    }
+    for (size_t i = 0; i < from->count && !r->failed; i++) {
+        if (from->kind == TREE_LIST) {
+            merge(r, t, from->items[i]);
+        } else if (has_room(r, t, from->at) && tree_get(t, from->keys[i]->text) == NULL) {
+            tree_add(r, t, from->keys[i], from->items[i]);
+        }
+    }
+}
+
+static void add_entry(struct reading *r, struct tree *t, struct tree *key, struct tree *item)
+{
+    const bool is_merge = key->quote == 0 && strcmp(key->text, "<<") == 0;
+    if (is_merge && r->documents != NULL) {
+        merge(r, t, item);
+    } else if (is_merge) {
+        diagnostic_add(r->m, key->at, "YAML merge keys are not supported; write the keys out");
+    } else if (tree_get(t, key->text) == NULL) {
+        tree_add(r, t, key, item);
+    } else if (r->documents == NULL) {
+        diagnostic_add(r->m, key->at, "key \"%s\" is given twice", key->text);
+    } else {
+        size_t earlier = 0;
+        while (strcmp(t->keys[earlier]->text, key->text) != 0) {
+            earlier++;
+        }
+        tree_add(r, t, key, item);
+        t->items[earlier] = t->items[--t->count];
+    }
 }
 
 static struct tree *read_node(struct reading *r, const yaml_event_t *event, int depth);
@@ -168,23 +248,12 @@ static void read_children(struct reading *r, struct tree *t, int depth)
                 tree_add(r, t, NULL, item);
             } else if (key == NULL) {
                 key = item;
-                if (t->count == MAP_KEYS_MAX) {
-                    /* The number of keys is limited, because the search for duplicates takes
-                     * quadratic time. */
-                    diagnostic_add(r->m, key->at, "more than %d keys in one map", MAP_KEYS_MAX);
-                    r->failed = true;
-                } else if (key->kind != TREE_SCALAR) {
+                if (has_room(r, t, key->at) && key->kind != TREE_SCALAR) {
                     diagnostic_add(r->m, key->at, "a key is a word, not %s", tree_kind_name(key));
                 }
             } else {
-                const struct tree *before = tree_get(t, key->text);
-                if (key->quote == 0 && strcmp(key->text, "<<") == 0) {
-                    diagnostic_add(r->m, key->at,
-                                   "YAML merge keys are not supported; write the keys out");
-                } else if (key->kind == TREE_SCALAR && before != NULL) {
-                    diagnostic_add(r->m, key->at, "key \"%s\" is given twice", key->text);
-                } else if (key->kind == TREE_SCALAR) {
-                    tree_add(r, t, key, item);
+                if (key->kind == TREE_SCALAR) {
+                    add_entry(r, t, key, item);
                 }
                 key = NULL;
             }
@@ -197,9 +266,9 @@ static void read_children(struct reading *r, struct tree *t, int depth)
 static struct tree *read_node(struct reading *r, const yaml_event_t *event, int depth)
 {
     struct tree *t = NULL;
-    if (depth > SCENARIO_DEPTH_MAX) {
+    if (depth > r->depth_max) {
         diagnostic_add(r->m, place(event->start_mark), "nested deeper than %d levels",
-                       SCENARIO_DEPTH_MAX);
+                       r->depth_max);
         r->failed = true;
         return NULL;
     }
@@ -239,14 +308,10 @@ static void report_pasted(struct slice text, struct diagnostics *m)
     }
 }
 
-struct tree *tree_read(struct slice text, struct diagnostics *m, struct mem *mem)
+static struct tree *read_stream(struct reading r, struct slice text)
 {
-    struct reading r = {.m = m, .mem = mem};
+    struct diagnostics *m = r.m;
     struct tree *root = NULL;
-    if (text.len > SCENARIO_BYTES_MAX) {
-        diagnostic_add(m, (struct position){1, 1}, "longer than 1 MiB");
-        return NULL;
-    }
     if (!yaml_parser_initialize(&r.parser)) {
         diagnostic_add(m, (struct position){1, 1}, "no memory for the YAML parser");
         return NULL;
@@ -270,17 +335,38 @@ struct tree *tree_read(struct slice text, struct diagnostics *m, struct mem *mem
                    event.type != YAML_DOCUMENT_END_EVENT) {
             root = read_node(&r, &event, 1);
         }
+        if (r.documents != NULL && root != NULL) {
+            tree_add(&r, r.documents, NULL, root);
+            root = NULL;
+        }
         yaml_event_delete(&event);
     }
     if (r.parser.error != YAML_NO_ERROR) {
         report_pasted(text, m);
     }
     yaml_parser_delete(&r.parser);
+    root = r.documents != NULL ? r.documents : root;
     if (root == NULL && !r.failed) {
         diagnostic_add(m, (struct position){1, 1}, "the file is empty; %s",
                        m->if_empty != NULL ? m->if_empty : "a scenario is a map of keys");
     }
     return r.failed ? NULL : root;
+}
+
+struct tree *tree_read(struct slice text, struct diagnostics *m, struct mem *mem)
+{
+    if (text.len > SCENARIO_BYTES_MAX) {
+        diagnostic_add(m, (struct position){1, 1}, "longer than 1 MiB");
+        return NULL;
+    }
+    return read_stream((struct reading){.m = m, .mem = mem, .depth_max = SCENARIO_DEPTH_MAX}, text);
+}
+
+struct tree *tree_read_documents(struct slice text, struct diagnostics *m, struct mem *mem)
+{
+    struct reading r = {.m = m, .mem = mem, .depth_max = DOCUMENTS_DEPTH_MAX};
+    r.documents = tree_new(&r, TREE_LIST, (yaml_mark_t){0});
+    return read_stream(r, text);
 }
 
 struct tree *tree_text(struct mem *mem, struct position at, const char *text)

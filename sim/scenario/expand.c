@@ -122,7 +122,7 @@ static bool has_placeholder(const struct tree *t)
     return found;
 }
 
-const struct tree *expand(struct expansion *e, const struct tree *t)
+static const struct tree *fill(struct expansion *e, const struct tree *t)
 {
     if (!has_placeholder(t)) {
         return t;
@@ -138,13 +138,18 @@ const struct tree *expand(struct expansion *e, const struct tree *t)
     }
     for (size_t i = 0; i < t->count; i++) {
         /* The casts are safe: no code writes to a tree after it was read. */
-        out->items[i] = (struct tree *)(uintptr_t)expand(e, t->items[i]);
+        out->items[i] = (struct tree *)(uintptr_t)fill(e, t->items[i]);
         if (t->kind == TREE_MAP) {
-            const struct tree *key = expand(e, t->keys[i]);
+            const struct tree *key = fill(e, t->keys[i]);
             out->keys[i] = key->kind == TREE_SCALAR ? (struct tree *)(uintptr_t)key : t->keys[i];
         }
     }
     return out;
+}
+
+const struct tree *expand(struct expansion *e, const struct tree *t)
+{
+    return e->p->naming != NULL ? pods_rename(e->p, fill(e, t)) : fill(e, t);
 }
 
 /* Conditions: `if` ------------------------------------------------------------------------------*/
@@ -285,7 +290,7 @@ static void gather_trigger(struct gathering *g, const struct tree *t, const char
 {
     const struct tree *before = without(g->e, without(g->e, t, key), "as");
     if (before->count > 0) {
-        gather(g, before);
+        gather(g, g->e->p->naming != NULL ? pods_rename(g->e->p, before) : before);
     }
 }
 

@@ -134,6 +134,11 @@ static void member_place(struct parser *p, struct member_spec *m)
         fmt(host, sizeof(host), "10.0.0.%d", (int)(m - p->s->members) + 1);
         m->host = mem_strdup(p->mem, host, strlen(host));
     }
+    if (p->naming != NULL) {
+        m->dns_name = NULL;
+        m->client_port = p->naming->client_port;
+        m->peer_port = p->naming->peer_port;
+    }
     if (m->dns_name == NULL && p->s->pod_domain != NULL) {
         struct buf name = {.mem = p->mem};
         if (strlen(m->name) > POD_NAME_MAX) {

@@ -472,6 +472,7 @@ static void read_root(struct parser *p, struct expansion *e, const struct tree *
 struct parsed_case {
     struct scenario s;
     struct parsed_file *file;
+    size_t which;
 };
 
 /* Returns the file with one user. Its `root` is NULL if it is not valid YAML. */
@@ -500,10 +501,9 @@ static void release_file(struct parsed_file *file)
 }
 
 /* Reads one case of the file and sets *cases to the number of cases. */
-static struct scenario *parse_case(struct parsed_file *file, const char *path,
-                                   struct diagnostics *m, struct conditions *conditions,
-                                   size_t which, size_t *cases)
+static struct scenario *parse_case(struct parser p, const char *path, size_t which, size_t *cases)
 {
+    struct parsed_file *file = p.file;
     struct mem_pool *pool = mem_pool_new(MEMORY_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);
     struct parsed_case *parsed = mem_zalloc(mem, 1, sizeof(*parsed));
@@ -511,6 +511,7 @@ static struct scenario *parse_case(struct parsed_file *file, const char *path,
     const struct tree *root = file->root;
     struct expansion e;
     parsed->file = file;
+    parsed->which = which;
     file->users++;
     s->pool = pool;
     s->path = mem_strdup(mem, path, strlen(path));
@@ -519,7 +520,8 @@ static struct scenario *parse_case(struct parsed_file *file, const char *path,
     s->settle_ns = SCENARIO_SETTLE_NS;
     s->members = mem_zalloc(mem, SCENARIO_MEMBERS_MAX, sizeof(s->members[0]));
     s->text = file->text;
-    struct parser p = {.s = s, .m = m, .conditions = conditions, .mem = mem, .file = file};
+    p.s = s;
+    p.mem = mem;
     if (root->kind != TREE_MAP) {
         e = (struct expansion){.p = &p};
         read_root(&p, &e, root);
@@ -536,6 +538,23 @@ static struct scenario *parse_case(struct parsed_file *file, const char *path,
         buf_fini(&name);
     }
     return s;
+}
+
+struct scenario *parse_with_naming(const struct scenario *s, const struct pod_naming *naming)
+{
+    const struct parsed_case *parsed = (const struct parsed_case *)s;
+    struct mem *scratch = mem_pool_mem(s->pool);
+    struct diagnostics m = {.mem = scratch};
+    struct conditions conditions = {.mem = scratch, .numbers.mem = scratch};
+    const struct parser p = {
+        .m = &m, .conditions = &conditions, .file = parsed->file, .naming = naming, .unnamed = s};
+    size_t cases = 0;
+    struct scenario *named = parse_case(p, s->path, parsed->which, &cases);
+    if (m.count > 0) {
+        scenario_free(named);
+        return NULL;
+    }
+    return named;
 }
 
 static void note_unused(struct scenario *cases, const struct conditions *conditions)
@@ -581,7 +600,8 @@ int scenario_parse_amended(struct slice text, const char *path, const struct ame
     if (cases > 0) {
         struct parsed_file *file = read_file(text, amendment, m);
         for (size_t i = 0; file->root != NULL && i < cases; i++) {
-            *last = parse_case(file, path, m, &conditions, i, &cases);
+            const struct parser p = {.m = m, .conditions = &conditions, .file = file};
+            *last = parse_case(p, path, i, &cases);
             last = &(*last)->next;
         }
         release_file(file);

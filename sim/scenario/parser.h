@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "base/map.h"
+#include "scenario/pod_naming.h"
 #include "scenario/tree.h"
 
 /* An `if` of the file. */
@@ -44,13 +45,20 @@ struct parser {
     struct mem *mem;
     /* index of the step that is being read; members added by earlier steps are known */
     size_t step;
-    bool disk;                /* true while the keys of `disk` are being read */
-    int round;                /* round of `repeat` to which labels refer; 0: the last one */
-    struct parsed_file *file; /* NULL: the text is only a step */
-    uint64_t padding;         /* sum of `bytes` in all `calls` so far */
-    uint64_t abbreviated;     /* bytes that the abbreviation of those paddings has saved */
-    bool no_members;          /* true with `members: []` */
+    bool disk;                       /* true while the keys of `disk` are being read */
+    int round;                       /* round of `repeat` to which labels refer; 0: the last one */
+    struct parsed_file *file;        /* NULL: the text is only a step */
+    uint64_t padding;                /* sum of `bytes` in all `calls` so far */
+    uint64_t abbreviated;            /* bytes that the abbreviation of those paddings has saved */
+    bool no_members;                 /* true with `members: []` */
+    const struct pod_naming *naming; /* NULL: pods keep their names */
+    const struct scenario *unnamed;  /* with `naming`: the case as the file has it */
 };
+
+/* Reads a case again. Returns NULL if it has mistakes now. */
+struct scenario *parse_with_naming(const struct scenario *s, const struct pod_naming *naming);
+/* Returns a copy of the tree with the names of p->naming. */
+struct tree *pods_rename(const struct parser *p, const struct tree *t);
 
 /* The type of a field chooses the function that reads its value. */
 enum plain_kind {

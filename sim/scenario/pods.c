@@ -30,6 +30,9 @@ void pods_read(struct parser *p, void *into, const struct tree *t)
     p->s->pods_at = t->at;
     p->s->pod_domain = POD_DOMAIN;
     MAP_READ(p, t, "`pods`", pods_keys, into);
+    if (p->naming != NULL) {
+        p->s->pod_domain = mem_strdup(p->mem, p->naming->domain, strlen(p->naming->domain));
+    }
 }
 
 void pods_schema(struct json *j)

@@ -16,7 +16,7 @@ add_executable(quorate quorate.c cmd_scenario.c cmd_new.c cmd_export.c cmd_run.c
                cmd_diff.c cmd_report.c cmd_history.c history_picture.c command.c help.c trace_printer.c saved_run.c twice.c file.c cpu_count.c
                inherited.c installed.c issue_text.c progress.c cmd_plan.c input_run.c cmd_record.c cmd_shrink.c cmd_sweep.c cmd_blame.c
                platforms.c disagreements.c cmd_explain.c topics.c platform_table.c saved_run_files.c app_options.c app_checksum.c
-               app_images.c host_inputs.c input_options.c oci_bundle.c etcd_config.c known_option.c
+               app_images.c chart_inputs.c host_inputs.c input_options.c oci_bundle.c etcd_config.c known_option.c
                cmd_checkup.c checkup_inputs.c checkup_outputs.c log_files.c log_symptoms.c cmd_bugs.c bug_survey.c
                campaign_command.c runbook_command.c ci_reports.c
                cmd_test.c suite_file.c suite_open.c suite_run.c suite_outputs.c suite_entry.c working_directory.c
@@ -26,4 +26,4 @@ add_dependencies(quorate build_id)
 quorate_optimise(quorate)
 target_include_directories(quorate PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(quorate PRIVATE etcd_bugs responses campaign comparison runbook plan checkup settings clients shrink runner report scenario resultdb cmd_wal server simulated ctl base
-                      certificates PkgConfig::JSON_C)
+                      certificates manifest PkgConfig::JSON_C)

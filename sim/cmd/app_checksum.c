@@ -18,6 +18,7 @@
 #include "base/fmt.h"
 #include "base/hash.h"
 #include "base/map.h"
+#include "manifest/chart.h"
 #include "outfile/outfile.h"
 #include "scenario/inputs.h"
 #include "scenario/report_files.h"
@@ -164,6 +165,11 @@ void app_checksum(struct app_commands *apps, const struct target *target, struct
     }
     for (size_t i = 0; i < apps->image_count; i++) {
         hash = hash64_mix(hash, apps->images[i].checksum);
+    }
+    if (apps->member.chart != NULL) {
+        const uint64_t checksum = chart_checksum(apps->member.chart);
+        hash = hash64_mix(hash, checksum);
+        buf_printf(&all.checksums, "%016llx the manifest\n", (unsigned long long)checksum);
     }
     const bool is_on_host = apps->beside != NULL && app_commands_image(apps, slice_str("")) == NULL;
     for (size_t i = 0; is_on_host && apps->beside[i] != NULL; i++) {

@@ -208,6 +208,9 @@ static int check_command(struct app_commands *apps, const struct app_image *imag
                             "it names no command; add `-- COMMAND`, or for an application\n"
                             "write --image NAME=DIR --app NAME=COMMAND");
     }
+    if (pods_have_chart(&apps->member)) {
+        return check_architecture(image, NOT_BINARY, mem); /* the manifest can name the command */
+    }
     return image->args != NULL
                ? check_program(image, image->args[0], mem)
                : refuse(image, mem, "it names no command; add --app %s=COMMAND", name);

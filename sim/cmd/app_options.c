@@ -11,7 +11,9 @@
 #include "base/list.h"
 #include "base/text.h"
 #include "campaign/campaign.h"
+#include "chart_inputs.h"
 #include "cmd.h"
+#include "manifest/chart.h"
 
 /* The bits of --app come first, then those of --image. */
 #define OPTION_BITS ((size_t)2 * APP_COMMANDS_MAX)
@@ -113,7 +115,8 @@ int app_options_parse(const struct command *command, void *into, struct app_comm
     }
     const int operands = command_parse(command, into, count, words);
     const struct run_inputs *inputs = container_of(apps, struct run_inputs, apps);
-    const bool is_valid = operands >= 0 && input_options_are_complete(inputs, option_memory()) &&
+    const bool is_valid = operands >= 0 && chart_inputs_check(apps) &&
+                          input_options_are_complete(inputs, option_memory()) &&
                           has_programs(inputs);
     return is_valid ? operands : ERR_USAGE;
 }
@@ -128,12 +131,17 @@ static struct slice name_at(const struct app_commands *apps, size_t bit)
     return bit < apps->image_count ? apps->images[bit].name : slice_str("");
 }
 
+static bool is_image_of_pods(const struct pod_commands *member, struct slice name)
+{
+    return member->chart != NULL ? chart_uses_image(member->chart, name)
+                                 : members_are_pods(member) && slice_eq_str(name, POD_IMAGE_NAME);
+}
+
 uint32_t app_options_used(const struct app_commands *apps, const struct scenario *s)
 {
     uint32_t used = 0;
     for (size_t i = 0; i < OPTION_BITS; i++) {
-        if (i >= APP_COMMANDS_MAX && members_are_pods(&apps->member) &&
-            slice_eq_str(name_at(apps, i), POD_IMAGE_NAME)) {
+        if (i >= APP_COMMANDS_MAX && is_image_of_pods(&apps->member, name_at(apps, i))) {
             used |= UINT32_C(1) << i;
         }
         for (size_t k = 0; k < s->app_count; k++) {
@@ -158,9 +166,10 @@ void app_options_warn(const struct app_commands *apps, uint32_t used)
     for (size_t i = 0; i < OPTION_BITS; i++) {
         const struct slice name = name_at(apps, i);
         if (name.len > 0 && (used & UINT32_C(1) << i) == 0) {
-            cmd_warn("%s %.*s is ignored: none of the scenarios has this name under `apps`",
+            cmd_warn("%s %.*s is ignored: none of the scenarios has this name under `apps`%s",
                      i < APP_COMMANDS_MAX ? "--app" : "--image", (int)name.len,
-                     (const char *)name.ptr);
+                     (const char *)name.ptr,
+                     apps->member.chart != NULL ? ",\n  and no simulated container has it" : "");
         }
     }
 }

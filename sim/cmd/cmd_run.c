@@ -18,6 +18,7 @@
 #include "installed.h"
 #include "journal/journal.h"
 #include "known_option.h"
+#include "manifest/chart.h"
 #include "output_files.h"
 #include "progress.h"
 #include "runner/moments.h"
@@ -545,6 +546,7 @@ static int run(const struct command *command, int count, char **words)
     if (!c.seeded && cases->from.given) {
         c.seed = cases->from.seed;
     }
+    chart_name_pods(c.platforms.given.apps.member.chart, &cases);
     code = run_cases(&c, cases);
 out:
     scenario_free(cases);

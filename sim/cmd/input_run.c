@@ -5,6 +5,7 @@
 
 #include "cmd.h"
 #include "installed.h"
+#include "manifest/chart.h"
 #include "outfile/outfile.h"
 #include "scenario/name.h"
 
@@ -117,6 +118,11 @@ int input_run_open(struct input_run *subject, const char *word, struct mem *mem)
         err = subject->db != NULL
                   ? saved_run_choose_platform(&subject->kept, &subject->platforms, mem)
                   : platforms_open(&subject->platforms, 1, mem);
+    }
+    if (err == 0 && subject->db != NULL && !subject->stored) {
+        subject->s = subject->kept.s;
+    } else if (err == 0) {
+        chart_name_pods(subject->platforms.given.apps.member.chart, &subject->s);
     }
     if (err == 0 && subject->db != NULL && !subject->stored &&
         (subject->kept.target != NULL || subject->kept.has_other_files)) {

@@ -3,8 +3,10 @@
 #include "app_checksum.h"
 #include "base/each.h"
 #include "certificate_date.h"
+#include "chart_inputs.h"
 #include "cmd.h"
 #include "etcd_config.h"
+#include "manifest/chart.h"
 #include "runner/runner.h"
 #include "scenario/date.h"
 #include "server/flags.h"
@@ -88,16 +90,18 @@ static void warn_about_go(const struct app_commands *apps, struct mem *mem)
 static bool accepts_member_command(const struct platforms *platforms)
 {
     const struct run_inputs *given = &platforms->given;
+    const bool has_chart = pods_have_chart(&given->apps.member);
     for (size_t i = 0; i < platforms->count; i++) {
         if (!target_can(platforms->targets[i], RUNS_PODS)) {
-            cmd_say(stderr, "quorate: --start-command needs simulated etcd; use --on sim:etcd\n");
+            cmd_say(stderr, "quorate: %s needs simulated etcd; use --on sim:etcd\n",
+                    has_chart ? "a manifest" : "--start-command");
             return false;
         }
     }
     if (given->flags.count > 0 || given->config_file != NULL || given->programs.count > 0) {
         cmd_say(stderr,
-                "quorate: with --start-command, only that command configures etcd; leave out "
-                "--flag, --config-file and --program\n");
+                "quorate: %s configures etcd; leave out --flag, --config-file and --program\n",
+                has_chart ? "only the manifest" : "with --start-command, only that command");
         return false;
     }
     return true;
@@ -144,7 +148,8 @@ static int open_apps(struct platforms *platforms, struct mem *mem)
     if (apps->host_files.count > 0 && apps->image_count > 0 && !platforms->is_quiet) {
         cmd_warn("a program in an image does not see --host-file; copy the file into its root");
     }
-    if (app_images_open(apps, platforms->is_quiet, mem) != 0) {
+    if (app_images_open(apps, platforms->is_quiet, mem) != 0 ||
+        chart_inputs_open(platforms, mem) != 0) {
         return ERR_USAGE;
     }
     if (target_can(platforms->targets[0], HAS_VIRTUAL_TIME)) {
@@ -279,5 +284,6 @@ bool platforms_accept(const struct platforms *platforms, const struct scenario *
             return false;
         }
     }
+    chart_prepare(platforms->given.apps.member.chart, s);
     return true;
 }

@@ -11,8 +11,9 @@
 
 struct platforms {
     struct run_inputs given;
-    bool is_quiet;     /* another process has already warned about these options */
-    bool is_relocated; /* as in struct target */
+    bool is_quiet;          /* another process has already warned about these options */
+    bool is_relocated;      /* as in struct target */
+    struct slice generated; /* as in struct chart_options */
     const struct target *targets[PLATFORMS_MAX]; /* NULL stands for the built-in server */
     size_t count;
 };
@@ -20,7 +21,8 @@ struct platforms {
 /* Finds the programs of at most `max` platforms. Returns 0, or an error after a message on stderr.
  */
 int platforms_open(struct platforms *platforms, size_t max, struct mem *mem) MUST_CHECK;
-/* True if the scenario can run on all platforms. Otherwise says why on stderr. */
+/* True if the scenario can run on all platforms. Otherwise says why on stderr. Renders the
+ * manifests that it needs. */
 bool platforms_accept(const struct platforms *platforms, const struct scenario *s, struct mem *mem);
 
 /* `field` is a struct platforms. */

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "build.h"
 #include "cmd.h"
+#include "manifest/chart.h"
 #include "scenario/printed_command.h"
 #include "shipped/shipped.h"
 
@@ -283,8 +284,16 @@ int saved_run_choose_platform(struct saved_run *kept, struct platforms *platform
         !inherit_options(stored, &platforms->given, mem)) {
         return ERR_USAGE;
     }
+    const char *generated = stored->apps.member.generated;
+    if (generated != NULL && strcmp(generated, platforms->given.apps.member.generated) == 0) {
+        platforms->generated = resultdb_read_artifact(kept->db, run, "generated", mem);
+    }
     int err = platforms_open(platforms, 1, mem);
     kept->apps = platforms->given.apps;
+    if (err == 0 && !saved_run_is_real(kept)) {
+        chart_name_pods(kept->apps.member.chart, &kept->s);
+        chart_prepare(kept->apps.member.chart, kept->s);
+    }
     if (err != 0 && !names_programs && platforms->given.programs.count > 0) {
         cmd_say(stderr, "the run had --program %s; pass that option with the current paths\n",
                 text_list_join(stored->programs, ",", mem));

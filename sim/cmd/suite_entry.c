@@ -112,7 +112,8 @@ void suite_entry_write(const char *path, const struct scenario *s, uint64_t seed
     struct run_inputs inputs = run_inputs_of(platforms->targets[0], &given->apps, s, out->mem);
     inputs.on = inputs.on != NULL ? inputs.on : "sim"; /* the file may have another default */
     inputs.ignores_copied_flags |=
-        inputs.flags.count > 0; /* so that deleting a flag can be the fix */
+        inputs.flags.count > 0;          /* so that deleting a flag can be the fix */
+    inputs.apps.member.generated = NULL; /* only this machine has those values */
     inputs.known = given->known;
     use_config_file(&inputs, out->mem);
     buf_add_str(out, "  ");

@@ -1,1 +1,1 @@
-quorate_module(manifest DEPS base LIBS scenario)
+quorate_module(manifest DEPS base LIBS child outfile scenario)

@@ -1,20 +1,337 @@
-/* The manifests of a release, by its size. */
-#include "manifest/manifest.h"
-#include "scenario/scenario.h"
+/* The manifests of a release, by the size at which it was installed and its present size. */
+#include "generated.h"
+#include "render.h"
+#include "scenario/pod_naming.h"
 
+#define USUAL_REPLICAS 3
+#define SIZES          (SCENARIO_MEMBERS_MAX + 1)
+
+/* It is not made yet if it has neither a manifest nor a reason. */
 struct rendering {
     const struct manifest *manifest;
-    const char *why; /* there is none */
+    const char *why;
+    uint64_t checksum;
+};
+
+struct release {
+    struct reading *reading; /* of the installation */
+    struct generated_values generated;
+    struct rendering installation;
+    struct rendering upgrades[SIZES];
 };
 
 struct chart {
-    struct rendering renderings[SCENARIO_MEMBERS_MAX + 1][2];
+    struct mem *mem;
+    struct chart_options options;
+    const struct manifest *first; /* it gives the pods their names */
+    struct release releases[SIZES];
+    struct reading *upgrades[SIZES]; /* before any generated values are put in */
+    struct generated_store store;
+    const char *exceeded; /* the error after which the command is not run again */
+    struct text_list warned;
 };
 
-const struct manifest *chart_manifest(const struct chart *chart, size_t replicas, bool is_upgrade,
-                                      const char **why)
+static void warn(struct chart *chart, const char *text)
 {
-    const struct rendering *rendering = &chart->renderings[replicas][is_upgrade];
-    *why = rendering->why;
+    if (text == NULL || chart->options.warn == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < chart->warned.count; i++) {
+        if (strcmp(chart->warned.items[i], text) == 0) {
+            return;
+        }
+    }
+    text_list_add(&chart->warned, text, chart->mem);
+    chart->options.warn(text, chart->mem);
+}
+
+static bool is_rendered(const struct chart *chart)
+{
+    return chart->options.apps.member.render != NULL;
+}
+
+static struct reading *read_all(struct chart *chart, size_t replicas, bool is_upgrade)
+{
+    struct reading *r = mem_alloc(chart->mem, sizeof(*r));
+    *r = (struct reading){.mem = chart->mem, .options = &chart->options, .error = chart->exceeded};
+    if (is_rendered(chart) && r->error == NULL && !render_objects(r, replicas, is_upgrade)) {
+        chart->exceeded = r->error;
+    }
+    ARRAY_EACH (file, chart->options.files) {
+        objects_add(r, file);
+    }
+    (void)stateful_set_read(r);
+    return r;
+}
+
+static struct pod_naming naming_of(const struct manifest *m, struct mem *mem)
+{
+    return (struct pod_naming){
+        m->name,
+        manifest_format(mem, "%s.%s.svc.%s", m->service_name, m->namespace_name, m->cluster_domain),
+        m->client_port, m->peer_port};
+}
+
+/* Returns why the manifest is not one for so many of the chart's pods, or NULL. */
+static const char *find_mismatch(const struct chart *chart, const struct manifest *m,
+                                 size_t replicas)
+{
+    const struct pod_naming own = naming_of(m, chart->mem);
+    const struct pod_naming first = naming_of(chart->first != NULL ? chart->first : m, chart->mem);
+    if (m->replicas != replicas) {
+        return manifest_format(
+            chart->mem, "this case needs `replicas: %zu`, but the StatefulSet %s has %zu; %s",
+            replicas, m->name, m->replicas,
+            is_rendered(chart) ? "the command of --render must set them to $QUORATE_REPLICAS, so "
+                                 "put it in single quotes"
+                               : "use --render for other sizes");
+    }
+    if (strcmp(own.name, first.name) != 0 || strcmp(own.domain, first.domain) != 0 ||
+        own.client_port != first.client_port || own.peer_port != first.peer_port) {
+        return manifest_format(chart->mem,
+                               "with %zu replicas the pods have other names or ports than with "
+                               "%zu; test that output with --manifest",
+                               replicas, chart->first->replicas);
+    }
+    return NULL;
+}
+
+static struct rendering rendering_of(struct chart *chart, struct reading *r, size_t replicas,
+                                     struct generated_values generated)
+{
+    const char *why = r->error != NULL ? r->error : find_mismatch(chart, r->manifest, replicas);
+    if (why != NULL) {
+        return (struct rendering){.why = why};
+    }
+    for (size_t i = 0; i < r->warnings.count; i++) {
+        warn(chart, r->warnings.items[i]);
+    }
+    return (struct rendering){.manifest = r->manifest,
+                              .checksum = generated_checksum(r, generated)};
+}
+
+/* `r` was rendered for `asked` replicas. A second rendering shows what the chart generates. */
+static void install(struct chart *chart, size_t replicas, struct reading *r, size_t asked)
+{
+    struct release *release = &chart->releases[replicas];
+    const bool may_generate =
+        is_rendered(chart) && (chart->first == NULL || chart->store.id != NULL);
+    if (r->error == NULL && r->manifest->replicas == replicas && may_generate) {
+        struct reading *again = read_all(chart, asked, false);
+        r->error = again->error;
+        release->generated = generated_find(r, again);
+    }
+    if (r->error == NULL && release->generated.count > 0) {
+        warn(chart, generated_store_exchange(&chart->store, replicas, release->generated));
+        generated_restore(r, release->generated);
+    }
+    release->reading = r;
+    release->installation = rendering_of(chart, r, replicas, release->generated);
+}
+
+/* Returns why the command cannot render upgrades, or NULL. */
+static const char *check_upgrade_variable(struct chart *chart)
+{
+    const char *command = chart->options.apps.member.render;
+    if (render_mentions(command, "QUORATE_UPGRADE", chart->mem)) {
+        return NULL;
+    }
+    if (render_mentions(command, "helm ", chart->mem)) {
+        return "this case upgrades the release, but --render does not tell Helm so; add "
+               "$QUORATE_UPGRADE to `helm template`";
+    }
+    warn(chart, "--render does not mention $QUORATE_UPGRADE, so an upgrade may get the manifest of "
+                "a first installation");
+    return NULL;
+}
+
+static struct rendering upgrade(struct chart *chart, const struct release *release, size_t replicas)
+{
+    if (!is_rendered(chart)) {
+        struct manifest *scaled = mem_alloc(chart->mem, sizeof(*scaled));
+        *scaled = *release->installation.manifest;
+        scaled->replicas = replicas;
+        return (struct rendering){.manifest = scaled};
+    }
+    const char *why = check_upgrade_variable(chart);
+    if (why != NULL) {
+        return (struct rendering){.why = why};
+    }
+    if (chart->upgrades[replicas] == NULL) {
+        chart->upgrades[replicas] = read_all(chart, replicas, true);
+    }
+    struct reading r = *chart->upgrades[replicas];
+    if (r.error == NULL && release->generated.count > 0) {
+        r.warnings = (struct text_list){0};
+        objects_copy(&r);
+        generated_keep(&r, release->reading, release->generated);
+    }
+    return rendering_of(chart, &r, replicas, release->generated);
+}
+
+/* These options can also come from a results file. Returns an error text, or NULL. */
+static const char *take_options(struct chart *chart)
+{
+    const struct pod_commands *given = &chart->options.apps.member;
+    if (given->namespace_name != NULL && !text_is_label(given->namespace_name)) {
+        return "--namespace takes a DNS label of lower-case letters, digits and `-`";
+    }
+    for (size_t i = 0; i < given->left_out.count; i++) {
+        if (strchr(given->left_out.items[i], '/') == NULL || i == 64) {
+            return "--leave-out takes KIND/NAME, as in Job/setup, and at most 64 of them";
+        }
+    }
+    if (is_rendered(chart) && given->generated != NULL) {
+        return generated_store_open(&chart->store, given->generated, chart->options.generated);
+    }
+    return NULL;
+}
+
+struct chart *chart_open(const struct chart_options *options, struct mem *mem, const char **why)
+{
+    const struct pod_commands *given = &options->apps.member;
+    struct chart *chart = mem_zalloc(mem, 1, sizeof(*chart));
+    chart->mem = chart->store.lines.mem = mem;
+    chart->options = *options;
+    *why = take_options(chart);
+    if (*why != NULL) {
+        return NULL;
+    }
+    size_t asked = USUAL_REPLICAS;
+    struct reading *r = read_all(chart, asked, false);
+    *why = chart->releases[asked].installation.why = r->error;
+    if (r->error != NULL && is_rendered(chart)) {
+        asked = 1; /* some charts are only for a single member */
+        r = read_all(chart, asked, false);
+    }
+    if (r->error != NULL) {
+        return NULL;
+    }
+    install(chart, r->manifest->replicas, r, asked);
+    *why = r->error;
+    chart->first = r->manifest;
+    for (size_t i = 0; i < given->left_out.count; i++) {
+        if ((r->left_out >> i & 1) == 0) {
+            warn(chart, manifest_format(
+                            mem, "--leave-out %s matches nothing in the manifest for %zu replicas",
+                            given->left_out.items[i], r->manifest->replicas));
+        }
+    }
+    return r->error == NULL ? chart : NULL;
+}
+
+void chart_name_pods(const struct chart *chart, struct scenario **cases)
+{
+    if (chart != NULL) {
+        const struct pod_naming naming = naming_of(chart->first, chart->mem);
+        scenario_name_pods(cases, &naming);
+    }
+}
+
+bool chart_has_named(const struct chart *chart, const struct scenario *s)
+{
+    return scenario_has_ordinals(s) &&
+           slice_eq_str(slice_of(s->members[0].name, strlen(s->members[0].name) - strlen("-0")),
+                        chart->first->name);
+}
+
+static bool is_made(const struct rendering *rendering)
+{
+    return rendering->manifest != NULL || rendering->why != NULL;
+}
+
+/* The start of a spare adds a replica, and a `stop` without an end can remove one. */
+static bool may_scale_to(const struct scenario *s, size_t replicas)
+{
+    bool may_shrink = false;
+    for (size_t i = 0; i < s->step_count; i++) {
+        const struct step *step = &s->steps[i];
+        may_shrink |= step->action.kind == ACTION_STOP &&
+                      step->action.restart.kind == RESTART_NONE && step->duration.high == 0;
+    }
+    return replicas > (may_shrink ? 0 : s->listed_count) && replicas <= s->member_count;
+}
+
+void chart_prepare(struct chart *chart, const struct scenario *s)
+{
+    if (chart == NULL) {
+        return;
+    }
+    struct release *release = &chart->releases[s->listed_count];
+    if (!is_made(&release->installation)) {
+        install(chart, s->listed_count, read_all(chart, s->listed_count, false), s->listed_count);
+    }
+    for (size_t size = 0; size < SIZES && release->installation.manifest != NULL; size++) {
+        if (may_scale_to(s, size) && !is_made(&release->upgrades[size])) {
+            release->upgrades[size] = upgrade(chart, release, size);
+        }
+    }
+}
+
+static const struct manifest *manifest_of(const struct rendering *rendering, const char **why)
+{
+    *why = is_made(rendering) ? rendering->why
+                              : "the chart was not rendered for this number of replicas";
     return rendering->manifest;
+}
+
+const struct manifest *chart_install(const struct chart *chart, size_t replicas, const char **why)
+{
+    return manifest_of(&chart->releases[replicas].installation, why);
+}
+
+const struct manifest *chart_upgrade(const struct chart *chart, size_t installed, size_t replicas,
+                                     const char **why)
+{
+    return manifest_of(&chart->releases[installed].upgrades[replicas], why);
+}
+
+static bool runs_in(const struct manifest_container *c, struct slice name)
+{
+    return c->image_name != NULL && slice_eq_str(name, c->image_name);
+}
+
+bool chart_uses_image(const struct chart *chart, struct slice name)
+{
+    ARRAY_EACH (c, chart->first->init_containers) {
+        if (runs_in(c, name)) {
+            return true;
+        }
+    }
+    return runs_in(&chart->first->container, name);
+}
+
+uint64_t chart_checksum(const struct chart *chart)
+{
+    uint64_t sum = 0;
+    for (const struct release *release = chart->releases; release < chart->releases + SIZES;
+         release++) {
+        sum += release->installation.checksum;
+        for (size_t size = 0; size < SIZES; size++) {
+            sum += release->upgrades[size].checksum;
+        }
+    }
+    return sum;
+}
+
+void chart_add_checksums(const struct chart *chart, const struct scenario *s, struct buf *out)
+{
+    const struct release *release = &chart->releases[s->listed_count];
+    buf_printf(out, "%016llx the manifest\n", (unsigned long long)release->installation.checksum);
+    for (size_t size = 0; size < SIZES && is_rendered(chart); size++) {
+        if (may_scale_to(s, size)) {
+            buf_printf(out, "%016llx the manifest of the upgrade to %zu\n",
+                       (unsigned long long)release->upgrades[size].checksum, size);
+        }
+    }
+}
+
+const char *chart_generated_id(const struct chart *chart)
+{
+    return chart->store.id;
+}
+
+struct slice chart_generated(const struct chart *chart)
+{
+    return buf_slice(&chart->store.lines);
 }

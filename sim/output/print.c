@@ -55,6 +55,8 @@ static void print_header(struct printing *t, const char *build)
     if (journal->options.apps.member.start != NULL) {
         buf_printf(t->out, "members are started and configured by: %s\n",
                    journal->options.apps.member.start);
+    } else if (pods_have_chart(&journal->options.apps.member)) {
+        buf_printf(t->out, "members are the pods of the manifest, in %s\n", journal->s->pod_domain);
     } else if (adds_pre_vote(journal)) {
         buf_add_str(
             t->out,

@@ -34,14 +34,16 @@ size_t app_commands_missing(const struct app_commands *commands, const struct sc
     size_t count = 0;
     if (s->pod_domain != NULL && !members_are_pods(&commands->member)) {
         buf_printf(out,
-                   "%s:%d:%d: `pods` need the command that starts etcd: --start-command COMMAND\n",
+                   "%s:%d:%d: `pods` need the command that starts etcd: --start-command COMMAND, "
+                   "--manifest FILE or --render COMMAND\n",
                    s->path, s->pods_at.line, s->pods_at.column);
         count++;
     }
     for (size_t k = 0; k < s->app_count; k++) {
         const struct app_spec *app = &s->apps[k];
+        const struct app_image *image = app_commands_image(commands, slice_str(app->name));
         if (app->tool != APP_NO_TOOL || app_commands_find(commands, app->name) != NULL ||
-            app_commands_image(commands, slice_str(app->name)) != NULL) {
+            (image != NULL && (image->root == NULL || image->args != NULL))) {
             continue;
         }
         buf_printf(out, "%s:%d:%d: application \"%s\" needs its command: --app %s=COMMAND", s->path,

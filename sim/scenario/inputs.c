@@ -44,10 +44,13 @@ static void keep_used(struct app_commands *kept, const struct app_commands *all,
             kept->images[kept->image_count++] = *image;
         }
     }
-    const struct app_image *of_pods = app_commands_image(all, slice_str(POD_IMAGE_NAME));
-    if (of_pods != NULL && members_are_pods(&all->member) &&
-        app_commands_image(kept, of_pods->name) == NULL) {
-        kept->images[kept->image_count++] = *of_pods;
+    for (size_t i = 0; i < all->image_count && members_are_pods(&all->member); i++) {
+        const struct slice name = all->images[i].name;
+        const bool is_of_pods =
+            pods_have_chart(&all->member) ? name.len > 0 : slice_eq_str(name, POD_IMAGE_NAME);
+        if (is_of_pods && app_commands_image(kept, name) == NULL) {
+            kept->images[kept->image_count++] = all->images[i];
+        }
     }
     if (single != NULL) {
         kept->images[kept->image_count++] = *single;
@@ -88,6 +91,7 @@ uint64_t run_inputs_hash(const struct target *target, const struct app_commands 
     struct mem *mem = mem_pool_mem(pool);
     struct run_inputs inputs = run_inputs_of(target, apps, NULL, mem);
     inputs.on = NULL;
+    inputs.apps.member.generated = NULL; /* it is new at each invocation */
     inputs.programs.count = 0;
     if (target != NULL) {
         hash = hash_text(target->version, hash + !target_can(target, HAS_VIRTUAL_TIME));

@@ -5,9 +5,10 @@
 
 static const char *const input_names[NEEDED_INPUTS] = {
     [NEEDED_COMMAND] = "command", [NEEDED_START_COMMAND] = "start-command", [NEEDED_TLS] = "tls"};
-static const char *const input_options[NEEDED_INPUTS] = {[NEEDED_COMMAND] = "a command after `--`",
-                                                         [NEEDED_START_COMMAND] = "--start-command",
-                                                         [NEEDED_TLS] = "--tls"};
+static const char *const input_options[NEEDED_INPUTS] = {
+    [NEEDED_COMMAND] = "a command after `--`",
+    [NEEDED_START_COMMAND] = "--start-command (or --manifest or --render)",
+    [NEEDED_TLS] = "--tls"};
 
 /* Returns the set of the names that a word or a list has. */
 static unsigned read_set(struct parser *p, const struct tree *t, const char *what,

@@ -395,14 +395,23 @@ struct collecting {
     uv_timer_t limit;
     struct child *child;
     struct buf *output;
+    size_t bytes_max;
+    bool kills_at_max;
     int code;
 };
+
+static void on_limit(uv_timer_t *timer)
+{
+    child_kill(((struct collecting *)timer)->child);
+}
 
 static void on_collected(void *data, struct slice text)
 {
     struct collecting *c = data;
-    if (c->output->len < PIPE_BYTES) {
+    if (c->output->len <= c->bytes_max) {
         buf_add_slice(c->output, text);
+    } else if (c->kills_at_max) {
+        uv_timer_start(&c->limit, on_limit, 0, 0);
     }
 }
 
@@ -414,16 +423,12 @@ static void on_collected_all(void *data, int code, int64_t cpu_ns)
     uv_close((uv_handle_t *)&c->limit, NULL);
 }
 
-static void on_limit(uv_timer_t *timer)
-{
-    child_kill(((struct collecting *)timer)->child);
-}
-
-int child_run(const char *const *args, const char *const *vars, const char *hidden,
-              int64_t limit_ns, struct buf *output)
+static int collect(const char *const *args, const char *const *vars, const char *hidden,
+                   int64_t limit_ns, struct collecting c)
 {
     uv_loop_t loop;
-    struct collecting c = {.output = output, .code = 127};
+    struct buf *output = c.output;
+    c.code = 127;
     const struct child_options options = {.args = args,
                                           .vars = vars,
                                           .hidden = hidden,
@@ -446,4 +451,19 @@ int child_run(const char *const *args, const char *const *vars, const char *hidd
     }
     uv_loop_close(&loop);
     return c.code;
+}
+
+int child_run(const char *const *args, const char *const *vars, const char *hidden,
+              int64_t limit_ns, struct buf *output)
+{
+    return collect(args, vars, hidden, limit_ns,
+                   (struct collecting){.output = output, .bytes_max = PIPE_BYTES});
+}
+
+int child_capture(const char *const *args, const char *const *vars, int64_t limit_ns,
+                  size_t bytes_max, struct buf *output)
+{
+    return collect(
+        args, vars, NULL, limit_ns,
+        (struct collecting){.output = output, .bytes_max = bytes_max, .kills_at_max = true});
 }

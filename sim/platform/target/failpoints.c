@@ -109,7 +109,7 @@ static const char *go_program_of(const char *line, struct mem *mem)
 size_t target_app_refusals(const struct app_commands *commands, const struct scenario *s,
                            struct buf *out)
 {
-    if (members_are_pods(&commands->member) && pods_refuse(s, out)) {
+    if (members_are_pods(&commands->member) && pods_refuse(&commands->member, s, out)) {
         return 1;
     }
     for (size_t i = 0; i < s->step_count; i++) {

@@ -137,6 +137,11 @@ static const char *spelled(const struct target *target, const char *arg, struct 
     return buf_cstr(&own);
 }
 
+bool flag_is_defined(const struct target *target, const char *name)
+{
+    return has_flag(target, "", name);
+}
+
 static bool has_any_spelling(const struct target *target, const char *name)
 {
     const struct renamed *row = renamed_as(target, slice_str(name));

@@ -62,6 +62,6 @@ void variables_set(struct target *target, const char *name, const char *value, s
 
 /* pod_refusals.c: appends a line and returns true if the scenario cannot run with --start-command.
  */
-bool pods_refuse(const struct scenario *s, struct buf *out);
+bool pods_refuse(const struct pod_commands *member, const struct scenario *s, struct buf *out);
 
 #endif

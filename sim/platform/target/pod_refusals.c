@@ -1,5 +1,6 @@
 /* The parts of a scenario that need Quorate to write the command lines of members. */
 #include "impl.h"
+#include "manifest/chart.h"
 
 static const char *find_key(const struct scenario *s)
 {
@@ -34,13 +35,19 @@ static const char *find_key(const struct scenario *s)
     return NULL;
 }
 
-bool pods_refuse(const struct scenario *s, struct buf *out)
+bool pods_refuse(const struct pod_commands *member, const struct scenario *s, struct buf *out)
 {
     const char *key = find_key(s);
     if (key != NULL) {
+        buf_printf(out, "%s: %s configures etcd, so leave out %s\n", s->path,
+                   member->start != NULL ? "with --start-command only that command"
+                                         : "only the manifest",
+                   key);
+    } else if (member->chart != NULL && !chart_has_named(member->chart, s)) {
         buf_printf(out,
-                   "%s: with --start-command only that command configures etcd, so leave out %s\n",
-                   s->path, key);
+                   "%s: a chart needs `pods: {}`, and members named etcd-0, etcd-1 and so on\n",
+                   s->path);
+        return true;
     }
     return key != NULL;
 }

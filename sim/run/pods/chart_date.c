@@ -27,8 +27,7 @@ int64_t chart_earliest_ns(const struct journal *journal)
     for (size_t i = 0; i < journal->s->member_count; i++) {
         replicas += journal->s->members[i].listed;
     }
-    const struct manifest *manifest =
-        chart != NULL ? chart_manifest(chart, replicas, false, &why) : NULL;
+    const struct manifest *manifest = chart != NULL ? chart_install(chart, replicas, &why) : NULL;
     if (manifest == NULL) {
         return 0;
     }

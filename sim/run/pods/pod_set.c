@@ -51,8 +51,9 @@ static bool take_manifest(struct pods *pods, uint64_t replicas, bool is_upgrade)
         "the pods of a StatefulSet have the ordinals from 0 on, so start the spares in their order";
     const struct manifest *manifest = NULL;
     if ((replicas & (replicas + 1)) == 0) {
-        manifest =
-            chart_manifest(pods->chart, (size_t)__builtin_popcountll(replicas), is_upgrade, &why);
+        const size_t count = (size_t)__builtin_popcountll(replicas);
+        manifest = is_upgrade ? chart_upgrade(pods->chart, pods->installed->replicas, count, &why)
+                              : chart_install(pods->chart, count, &why);
     }
     if (manifest == NULL) {
         pods_omit(pods, why);

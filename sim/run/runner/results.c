@@ -1,5 +1,6 @@
 /* The results of a finished run, all of which come from its journal. */
 #include "diagnosis/diagnosis.h"
+#include "manifest/chart.h"
 #include "run.h"
 #include "simulated/inspection.h"
 
@@ -71,6 +72,9 @@ void run_checksums(const struct run *run, struct buf *out)
 {
     platform_checksums(run->platform, out);
     target_add_backup_checksum(run->s, out);
+    if (run->journal->options.apps.member.chart != NULL) {
+        chart_add_checksums(run->journal->options.apps.member.chart, run->s, out);
+    }
 }
 
 void run_describe_cpu(const struct run *run, struct buf *out)
@@ -91,6 +95,11 @@ void run_save(const struct run *run, const char *build, struct resultdb *store, 
     if (run->journal->options.known.len > 0) {
         RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("known"),
                      resultdb_slice(run->journal->options.known));
+    }
+    const struct chart *chart = run->journal->options.apps.member.chart;
+    if (chart != NULL && chart_generated_id(chart) != NULL) {
+        RESULTDB_ROW(store, RESULTDB_ARTIFACT, resultdb_int(number), resultdb_text("generated"),
+                     resultdb_slice(chart_generated(chart)));
     }
     run_checksums(run, &text);
     if (text.len > 0) {

@@ -13,6 +13,7 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "impl.h"
+#include "manifest/chart.h"
 #include "scenario/needs.h"
 #include "scenario/turns.h"
 #include "shipped/shipped.h"
@@ -97,6 +98,7 @@ static void add_case(struct campaign *c, struct scenario *s, size_t index, struc
         scenario_free(s);
     } else if (can_run(c, s, &lines)) {
         struct part *part = ARRAY_PUSH(c->mem, c->parts);
+        chart_prepare(c->options.apps.member.chart, s);
         part->s = s;
         part->turn = scenario_case_turn(s, index);
         part->is_reproducer = how.is_reproducer;
@@ -146,6 +148,7 @@ static int read_file(struct campaign *c, const char *path, struct search *search
         scenario_free(s);
         return ERR_INVALID;
     }
+    chart_name_pods(c->options.apps.member.chart, &s);
     *ARRAY_PUSH(c->mem, search->files) = s;
     return 0;
 }

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "campaign/baseline.h"
 #include "impl.h"
+#include "manifest/chart.h"
 #include "output/output.h"
 #include "scenario/edges.h"
 #include "scenario/inputs.h"
@@ -53,6 +54,9 @@ uint64_t reference_hash_setup(const struct campaign *c, const struct target *tar
     buf_printf(&text, "%s %s %llu %llx\n", c->options.build, arch_name(),
                (unsigned long long)c->options.events_limit, (unsigned long long)files_checksum);
     buf_add_str(&text, c->options.test != NULL ? c->options.test : "");
+    if (c->options.apps.member.chart != NULL) {
+        buf_add_u64(&text, chart_checksum(c->options.apps.member.chart));
+    }
     run_tested_build(target, &(struct app_commands){0}, c->options.build, &text);
     uint64_t hash = run_inputs_hash(target, &c->options.apps, hash_slice(buf_slice(&text), 0));
     buf_fini(&text);

@@ -167,9 +167,10 @@ struct manifest {
 /* The manifests of --manifest or --render. */
 struct chart;
 
-/* Returns the manifest that installs so many replicas, or that upgrades a release to them. Returns
- * NULL if there is none, and then sets `why` to a sentence. */
-const struct manifest *chart_manifest(const struct chart *chart, size_t replicas, bool is_upgrade,
-                                      const char **why);
+/* Return the manifest that installs so many replicas, and that which upgrades such a release. They
+ * return NULL if there is none, and then set `why` to a sentence. */
+const struct manifest *chart_install(const struct chart *chart, size_t replicas, const char **why);
+const struct manifest *chart_upgrade(const struct chart *chart, size_t installed, size_t replicas,
+                                     const char **why);
 
 #endif

@@ -65,6 +65,9 @@ void child_kill(struct child *child);
  * first three arguments are as in child_options. */
 int child_run(const char *const *args, const char *const *vars, const char *hidden,
               int64_t limit_ns, struct buf *output);
+/* Likewise, but kills the program once `output` is longer than bytes_max. */
+int child_capture(const char *const *args, const char *const *vars, int64_t limit_ns,
+                  size_t bytes_max, struct buf *output);
 /* For forked copies of the runner: leaves its process group, and closes all descriptors but these.
  */
 void child_detach(const int *kept, size_t count);

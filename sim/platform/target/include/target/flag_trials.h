@@ -7,5 +7,7 @@
 /* Tries the flags in as few starts of etcd as possible. If it accepts them, target_accepts need not
  * start it. */
 void flags_try_together(const struct target *target, const struct flag_list *flags);
+/* True if the server has a flag of exactly this name. */
+bool flag_is_defined(const struct target *target, const char *name);
 
 #endif

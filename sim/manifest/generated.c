@@ -1,0 +1,289 @@
+/* Finds generated values by comparing two renderings, and carries them over to others. */
+#include "generated.h"
+
+#include "base/hash.h"
+#include "base/map.h"
+
+#define SEPARATORS        " \t\n,:@\""
+#define MARK              "\1"
+#define FIXED_BYTES_LEAST 8 /* fewer can be equal by chance */
+#define GENERATED_MAX     1024
+
+struct leaf {
+    uint64_t path;
+    struct tree *scalar;
+    const struct object *object;
+    bool is_metadata; /* a label or annotation of the pod template */
+};
+
+struct leaves {
+    struct mem *mem;
+    ARRAY(struct leaf *) list;
+    struct map by_path;
+};
+
+static struct slice bytes_of(const struct leaf *leaf)
+{
+    return slice_of(leaf->scalar->text, leaf->scalar->len);
+}
+
+/* Items go by their names or flags, because an upgrade may insert others before them. */
+static uint64_t path_of_item(const struct tree *t, size_t index, uint64_t path)
+{
+    const struct tree *name =
+        t->kind == TREE_MAP ? t->keys[index] : tree_get(t->items[index], "name");
+    const char *text = t->items[index]->text;
+    const char *before = index > 0 ? t->items[index - 1]->text : "";
+    if (name != NULL) {
+        return hash64(name->text, name->len, path);
+    }
+    if (*text == '-') {
+        return hash64(text, strcspn(text, "="), path);
+    }
+    return *before == '-' ? hash64(before, strcspn(before, "="), path + 1)
+                          : hash64(&index, sizeof(index), path);
+}
+
+static void collect(struct leaves *leaves, struct tree *t, struct leaf leaf)
+{
+    if (t->kind == TREE_SCALAR) {
+        struct leaf *kept = mem_alloc(leaves->mem, sizeof(*kept));
+        *kept = leaf;
+        kept->scalar = t;
+        if (map_get(&leaves->by_path, kept->path) != NULL) {
+            kept->path += leaves->list.count;
+        }
+        *ARRAY_PUSH(leaves->mem, leaves->list) = kept;
+        (void)map_put(&leaves->by_path, kept->path, kept);
+    }
+    for (size_t i = 0; i < t->count; i++) {
+        const bool is_metadata = t->kind == TREE_MAP && t->items[i]->kind == TREE_MAP &&
+                                 strcmp(t->keys[i]->text, "metadata") == 0;
+        if (!is_metadata || t != leaf.object->tree) {
+            collect(leaves, t->items[i],
+                    (struct leaf){path_of_item(t, i, leaf.path), NULL, leaf.object,
+                                  leaf.is_metadata || is_metadata});
+        }
+    }
+}
+
+static struct leaves leaves_of(struct reading *r)
+{
+    struct leaves leaves = {.mem = r->mem, .by_path.mem = r->mem};
+    ARRAY_EACH (o, r->objects) {
+        if (o->is_used) {
+            collect(&leaves, o->tree,
+                    (struct leaf){.path = hash64(o->name, strlen(o->name),
+                                                 hash64(o->kind, strlen(o->kind), 0)),
+                                  .object = o});
+        }
+    }
+    return leaves;
+}
+
+/* Removes and returns the next word, or a single separator. */
+static struct slice next_word(struct slice *rest)
+{
+    size_t len = 0;
+    while (len < rest->len && strchr(SEPARATORS, rest->ptr[len]) == NULL) {
+        len++;
+    }
+    const struct slice word = slice_of(rest->ptr, MAX(len, (size_t)1));
+    *rest = slice_from(*rest, word.len);
+    return word;
+}
+
+static struct generated_value difference(const struct leaf *leaf, struct slice other,
+                                         struct mem *mem)
+{
+    const struct slice whole = bytes_of(leaf);
+    struct slice own = whole;
+    struct buf pattern = {.mem = mem};
+    size_t fixed = 0;
+    while (own.len > 0 && other.len > 0) {
+        const struct slice word = next_word(&own);
+        const bool is_fixed = slice_eq(word, next_word(&other));
+        fixed += is_fixed ? word.len : 0;
+        buf_add_slice(&pattern,
+                      is_fixed && strchr(SEPARATORS, *word.ptr) == NULL ? slice_str(MARK) : word);
+    }
+    const bool is_partial = own.len == 0 && other.len == 0 && fixed >= FIXED_BYTES_LEAST &&
+                            !slice_starts_with(text_trim(whole), "-----BEGIN");
+    return (struct generated_value){leaf->path, is_partial ? buf_slice(&pattern) : whole,
+                                    is_partial};
+}
+
+/* Appends `text` with the generated words of the value. Returns false if they do not line up. */
+static bool merge(const struct generated_value *value, struct slice text, bool keeps_generated,
+                  struct buf *out)
+{
+    struct slice pattern = value->bytes;
+    if (!value->is_partial) {
+        buf_add_slice(out, keeps_generated ? pattern : slice_str(""));
+        return true;
+    }
+    while (pattern.len > 0 && text.len > 0) {
+        const struct slice word = next_word(&pattern);
+        const struct slice own = next_word(&text);
+        if (slice_eq_str(word, MARK)) {
+            buf_add_slice(out, own);
+        } else if (keeps_generated) {
+            buf_add_slice(out, word);
+        }
+    }
+    return pattern.len == 0 && text.len == 0;
+}
+
+struct generated_values generated_find(struct reading *r, struct reading *again)
+{
+    const struct leaves own = leaves_of(r);
+    const struct leaves others = leaves_of(again);
+    struct generated_values values = {0};
+    struct text_list names = {0};
+    const struct object *named = NULL;
+    for (size_t i = 0; i < own.list.count && r->error == NULL; i++) {
+        const struct leaf *leaf = own.list.items[i];
+        const struct leaf *other = map_get(&others.by_path, leaf->path);
+        r->current = leaf->object;
+        if (other == NULL || values.count == GENERATED_MAX) {
+            reading_fail(r, NULL,
+                         "the name or the structure of this %s differs between two renderings; use "
+                         "a fixed release name, or pass one output with --manifest",
+                         leaf->object->kind);
+        } else if (!slice_eq(bytes_of(leaf), bytes_of(other))) {
+            *ARRAY_PUSH(r->mem, values) = difference(leaf, bytes_of(other), r->mem);
+            if (named != leaf->object && !leaf->is_metadata) {
+                named = leaf->object;
+                text_list_add(&names, manifest_format(r->mem, "%s/%s", named->kind, named->name),
+                              r->mem);
+            }
+        }
+    }
+    if (names.count > 0) {
+        reading_warn(r,
+                     "the chart generates values in %s. Simulated upgrades keep them; real ones do "
+                     "so only if the chart uses `lookup`",
+                     text_list_join(names, ", ", r->mem));
+    }
+    return values;
+}
+
+/* Returns a leaf that its value does not fit, or NULL. */
+static const struct leaf *put(const struct leaves *leaves, struct generated_values values)
+{
+    const struct leaf *unfit = NULL;
+    ARRAY_EACH (value, values) {
+        const struct leaf *leaf = map_get(&leaves->by_path, value->path);
+        struct buf text = {.mem = leaves->mem};
+        if (leaf != NULL && merge(value, bytes_of(leaf), true, &text)) {
+            leaf->scalar->text = buf_cstr(&text);
+            leaf->scalar->len = text.len;
+        } else if (leaf != NULL) {
+            unfit = leaf;
+        }
+    }
+    return unfit;
+}
+
+void generated_restore(struct reading *r, struct generated_values values)
+{
+    const struct leaves leaves = leaves_of(r);
+    const struct leaf *unfit = put(&leaves, values);
+    if (unfit != NULL) {
+        reading_warn(r, "the %s %s has changed, and does not get its value of --generated",
+                     unfit->object->kind, unfit->object->name);
+    }
+    (void)stateful_set_read(r);
+}
+
+static bool has_changed(const struct object *object, const struct reading *installed)
+{
+    const struct object *before = object_find(installed, object->kind, object->name);
+    return before == NULL || tree_hash(before->tree) != tree_hash(object->tree);
+}
+
+/* A generated annotation of the pods is the checksum of generated data, and changes only with that.
+ * Without such data, its purpose is an update at each upgrade. */
+static bool has_new_annotation(const struct reading *r, const struct reading *installed,
+                               const struct leaves *leaves, struct generated_values values)
+{
+    bool has_checksum = false;
+    bool has_data = false;
+    bool has_new_data = false;
+    ARRAY_EACH (value, values) {
+        const struct leaf *leaf = map_get(&leaves->by_path, value->path);
+        if (leaf != NULL && leaf->is_metadata) {
+            if (leaf->scalar->len < 32 ||
+                strspn(leaf->scalar->text, "0123456789abcdef") < leaf->scalar->len) {
+                return true;
+            }
+            has_checksum = true;
+        } else if (leaf != NULL && leaf->object != r->set) {
+            has_data = true;
+            has_new_data = has_new_data || has_changed(leaf->object, installed);
+        }
+    }
+    return has_checksum && (!has_data || has_new_data);
+}
+
+void generated_keep(struct reading *r, struct reading *installed, struct generated_values values)
+{
+    const struct leaves leaves = leaves_of(r);
+    const struct leaves before = leaves_of(installed);
+    const struct leaf *unfit = put(&leaves, values);
+    if (!stateful_set_read(r)) {
+        return;
+    }
+    if (has_new_annotation(r, installed, &leaves, values)) {
+        r->manifest->template_hash += 1 + r->manifest->replicas;
+    }
+    for (size_t i = 0; i < leaves.list.count; i++) {
+        const struct leaf *leaf = leaves.list.items[i];
+        if (strcmp(leaf->object->kind, "Secret") == 0 &&
+            map_get(&before.by_path, leaf->path) == NULL) {
+            unfit = leaf;
+        }
+    }
+    if (unfit != NULL) {
+        r->current = unfit->object;
+        reading_omit(r, unfit->scalar, MANIFEST_ON_UPGRADE,
+                     "the upgrade changes the %s %s, whose generated values `lookup` may or may "
+                     "not keep; give the chart fixed values",
+                     unfit->object->kind, unfit->object->name);
+    }
+    ARRAY_EACH (value, values) {
+        const struct leaf *leaf = map_get(&leaves.by_path, value->path);
+        if (leaf != NULL && r->manifest->replicas > installed->manifest->replicas &&
+            text_find(value->bytes, "BEGIN CERTIFICATE") >= 0) {
+            r->current = leaf->object;
+            reading_omit(r, leaf->scalar, MANIFEST_ON_FAILURE,
+                         "the upgrade keeps the generated certificates, which may not name the new "
+                         "pods; give the chart fixed ones");
+            return;
+        }
+    }
+}
+
+uint64_t generated_checksum(struct reading *r, struct generated_values values)
+{
+    struct leaves leaves = leaves_of(r);
+    struct buf fixed = {.mem = r->mem};
+    ARRAY_EACH (value, values) {
+        const struct leaf *leaf = map_remove(&leaves.by_path, value->path);
+        if (leaf != NULL) {
+            (void)merge(value, bytes_of(leaf), false, &fixed);
+        }
+    }
+    buf_add_str(&fixed, r->manifest->namespace_name);
+    ARRAY_EACH (omission, r->manifest->omissions) {
+        buf_add_u32(&fixed, omission->occasions);
+    }
+    uint64_t hash = hash64(fixed.ptr, fixed.len, 0);
+    for (size_t i = 0; i < leaves.list.count; i++) {
+        const struct leaf *leaf = leaves.list.items[i];
+        if (map_get(&leaves.by_path, leaf->path) != NULL) {
+            hash = hash64(leaf->scalar->text, leaf->scalar->len, hash + leaf->path);
+        }
+    }
+    return hash;
+}

@@ -1,0 +1,266 @@
+/* Decides in which image a container runs, and whether this machine's programs can stand in for an
+ * image that is not given. */
+#include <stdlib.h>
+
+#include "reading.h"
+
+#define VERSION(minor, patch) ((minor)*1000UL + (patch))
+#define MINOR(version)        ((version) / 1000)
+#define ETCD_PROGRAMS         "etcd etcdctl etcdutl"
+/* Asking etcd for a flag takes a start of it. All versions have these. */
+#define COMMON_FLAGS \
+    "--name|-dir|-peer-urls|-client-urls|--initial-cluster|cert-auth|trusted-ca-file"
+#define TRIED_FLAGS_MAX 100
+
+enum image_kind {
+    IMAGE_OTHER,
+    IMAGE_RELEASE, /* of the etcd project: its CMD is etcd, and it has no ENTRYPOINT */
+    IMAGE_ETCD,    /* another with only etcd's binaries and common tools */
+    IMAGE_TOOLS    /* a shell and common tools */
+};
+
+struct image {
+    const char *reference; /* without its digest */
+    enum image_kind kind;
+    unsigned long version;         /* of etcd 3, by its tag; 0: unknown */
+    const struct app_image *given; /* NULL: none */
+};
+
+static const char *last_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? slash + 1 : path;
+}
+
+/* A version without a patch number stands for the latest patch. */
+static unsigned long version_of(const char *text)
+{
+    text += strcspn(text, "0123456789");
+    if (strncmp(text, "3.", 2) != 0) {
+        return 0;
+    }
+    char *end = NULL;
+    const unsigned long minor = strtoul(text + 2, &end, 10);
+    return VERSION(minor, *end == '.' ? strtoul(end + 1, NULL, 10) : 999);
+}
+
+static struct image image_of(struct reading *r, const struct tree *t)
+{
+    const struct app_commands *apps = &r->options->apps;
+    const char *full = field_required(r, t, "image");
+    struct image image = {.reference = mem_strdup(r->mem, full, strcspn(full, "@"))};
+    const char *container = field_required(r, t, "name");
+    const char *name = last_name(image.reference);
+    const char *tag = name + strcspn(name, ":");
+    /* The marks at its ends let a mirror's prefix match. */
+    const char *path =
+        manifest_format(r->mem, "^/%.*s$", (int)(tag - image.reference), image.reference);
+    if (reading_leaves_out(r, "Image", container) ||
+        text_has_any(path, "^/etcd$|k8s.io/etcd$|k8s.gcr.io/etcd$|/google_containers/etcd$|/"
+                           "google-containers/etcd$|/etcd-amd64$|/etcd-arm64$")) {
+        image.kind = IMAGE_ETCD;
+    } else if (text_has_any(path, "/coreos/etcd$|/etcd-development/etcd$|coreos-etcd$")) {
+        image.kind = IMAGE_RELEASE;
+    } else if (text_has_any(path, "/busybox$|/alpine$|/debian$|/ubuntu$|/bash$|/os-shell$|/"
+                                  "bitnami-shell$|/minideb$")) {
+        image.kind = IMAGE_TOOLS;
+    }
+    image.version = *tag == ':' && strstr(name, "etcd") != NULL ? version_of(tag) : 0;
+    image.given = app_commands_image(apps, slice_str(container));
+    if (image.given == NULL && strcmp(full, field_required(r, r->container, "image")) == 0) {
+        image.given = t == r->container ? app_commands_image(apps, slice_str(POD_IMAGE_NAME))
+                                        : image_of(r, r->container).given;
+    }
+    return image;
+}
+
+/* A bundle has ENTRYPOINT and CMD in one list, but `args` replace only CMD. */
+static void add_command_of_bundle(struct reading *r, const struct tree *t, const char *const *words,
+                                  struct text_list args, struct manifest_container *c)
+{
+    const bool is_entry_point = words[1] == NULL && args.count > 0 && *args.items[0] == '-';
+    if (args.count > 0 && !is_entry_point && strstr(last_name(words[0]), "entrypoint") == NULL) {
+        reading_omit(r, tree_get(t, "args"), ALWAYS,
+                     "`args` follow the image's ENTRYPOINT, which a bundle does not tell from its "
+                     "CMD; set `command` of the container %s",
+                     c->name);
+    }
+    for (size_t i = 0; words[i] != NULL && (i == 0 || args.count == 0); i++) {
+        text_list_add(&c->args, words[i], r->mem);
+    }
+}
+
+/* Adds what precedes `args` in a container without `command`. */
+static void add_entry_point(struct reading *r, const struct tree *t, const struct image *image,
+                            struct text_list args, struct manifest_container *c)
+{
+    if (image->kind != IMAGE_OTHER && args.count > 0 && *args.items[0] != '-') {
+        return;
+    }
+    if (image->given != NULL && image->given->args != NULL) {
+        add_command_of_bundle(r, t, image->given->args, args, c);
+        return;
+    }
+    text_list_add(&c->args, image->kind == IMAGE_TOOLS ? "sh" : "etcd", r->mem);
+    if (image->kind == IMAGE_OTHER) {
+        reading_omit(r, tree_get(t, "image"), ALWAYS,
+                     "the container %s runs the entry point of %s; unpack that image into an OCI "
+                     "bundle, and pass --image %s=DIR",
+                     c->name, image->reference, c->name);
+    } else if (args.count > 0 && image->kind != IMAGE_ETCD) {
+        reading_omit(r, tree_get(t, "args"), ALWAYS,
+                     "%s has no ENTRYPOINT, so Kubernetes would take the first of `args` for the "
+                     "program; set `command`",
+                     image->reference);
+    }
+}
+
+static bool is_mounted(const struct manifest_container *c, const char *path)
+{
+    ARRAY_EACH (mount, c->mounts) {
+        const size_t len = strlen(mount->path);
+        if (strncmp(path, mount->path, len) == 0 && strchr("/", path[len]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the occasions on which it matters that the command runs without its image. */
+static unsigned occasions_of_command(const struct image *image, const struct manifest_container *c,
+                                     struct text_list command, unsigned when_run)
+{
+    const unsigned long v = image->version;
+    const bool is_distroless = v >= VERSION(5, 7) || (MINOR(v) == 4 && v >= VERSION(4, 24));
+    if (command.count == 0 || words_include(ETCD_PROGRAMS, last_name(command.items[0]))) {
+        return 0;
+    }
+    const char *program = command.items[0];
+    if (image->kind != IMAGE_OTHER) {
+        return image->kind == IMAGE_RELEASE && is_distroless ? when_run : 0;
+    }
+    const bool is_common =
+        words_include("sh bash ash dash env sleep true test cat cp mkdir chown chmod rm curl",
+                      last_name(program));
+    return is_common || is_mounted(c, program) ? MANIFEST_ON_FAILURE
+                                               : when_run | MANIFEST_ON_FAILURE;
+}
+
+static void check_stand_in(struct reading *r, const struct tree *t, const struct image *image,
+                           const struct manifest_container *c)
+{
+    unsigned occasions = occasions_of_command(image, c, c->args, ALWAYS) |
+                         occasions_of_command(image, c, c->post_start.command, ALWAYS) |
+                         occasions_of_command(image, c, c->pre_stop.command, MANIFEST_ON_DELETION);
+    for (size_t i = 0; i < POD_PROBE_KINDS; i++) {
+        occasions |= occasions_of_command(image, c, c->probes[i].handler.command, ALWAYS);
+    }
+    if (occasions != 0) {
+        reading_omit(r, tree_get(t, "image"), occasions,
+                     "the container %s runs other programs than etcd's, and %s %s; pass --image "
+                     "%s=DIR, or --leave-out Image/%s to use those of this machine",
+                     c->name, image->reference,
+                     image->kind == IMAGE_RELEASE ? "has no shell" : "is not given", c->name,
+                     c->name);
+    }
+}
+
+static void check_user(struct reading *r, const struct tree *t, const struct image *image,
+                       const struct manifest_container *c)
+{
+    const bool of_pod =
+        field_bool(r, field_map(r, r->pod_spec, "securityContext"), "runAsNonRoot", false);
+    const bool has_root_image =
+        image->given != NULL ? image->given->user == 0 : image->kind == IMAGE_RELEASE;
+    if (field_bool(r, field_map(r, t, "securityContext"), "runAsNonRoot", of_pod) &&
+        (c->user == 0 || (c->user == MANIFEST_NO_ID && has_root_image))) {
+        reading_omit(r, t, ALWAYS,
+                     "the container %s runs as root, so with `runAsNonRoot` Kubernetes would not "
+                     "start it; set `runAsUser`",
+                     c->name);
+    }
+}
+
+void images_resolve(struct reading *r, const struct tree *t, struct manifest_container *c)
+{
+    const struct image image = image_of(r, t);
+    const struct text_list args = field_texts(r, t, "args");
+    const size_t omissions = r->manifest->omissions.count;
+    c->args = field_texts(r, t, "command");
+    if (c->args.count == 0) {
+        add_entry_point(r, t, &image, args, c);
+    }
+    for (size_t i = 0; i < args.count; i++) {
+        text_list_add(&c->args, args.items[i], r->mem);
+    }
+    if (image.given != NULL) {
+        c->image_name =
+            mem_strdup(r->mem, (const char *)image.given->name.ptr, image.given->name.len);
+    } else if (r->manifest->omissions.count == omissions) {
+        check_stand_in(r, t, &image, c);
+    }
+    check_user(r, t, &image, c);
+}
+
+static bool has_livez(unsigned long version)
+{
+    return version >= VERSION(5, 11) || (MINOR(version) == 4 && version >= VERSION(4, 29));
+}
+
+/* Returns a flag on a command line of etcd that the version under test lacks, or NULL. */
+static const char *find_unknown_flag(struct reading *r)
+{
+    struct slice rest = slice_str(r->pod_text);
+    bool is_etcd = false;
+    size_t tried = 0;
+    while (rest.len > 0) {
+        bool continues = false;
+        for (struct slice line = text_trim(text_line(&rest)); line.len > 0;) {
+            const struct slice word = text_word(&line);
+            const struct slice end = slice_from(word, word.len - MIN(word.len, strlen("bin/etcd")));
+            is_etcd |= slice_eq_str(word, "etcd") || slice_eq_str(end, "bin/etcd");
+            continues = slice_eq_str(slice_from(word, word.len - 1), "\\");
+            if (is_etcd && word.len > 2 && slice_starts_with(word, "--")) {
+                const char *flag = mem_strdup(r->mem, (const char *)word.ptr,
+                                              strspn((const char *)word.ptr, LABEL_BYTES));
+                if (!text_has_any(flag, COMMON_FLAGS) && tried++ < TRIED_FLAGS_MAX &&
+                    !r->options->has_flag(r->options->target, flag + 2)) {
+                    return flag;
+                }
+            }
+        }
+        is_etcd = is_etcd && continues;
+    }
+    return NULL;
+}
+
+void images_compare_versions(struct reading *r)
+{
+    const struct image image = image_of(r, r->container);
+    const struct target *target = r->options->target;
+    const unsigned long tested = version_of(target->version);
+    const bool runs_own = image.given != NULL && strchr(target->name, '=') == NULL;
+    if (runs_own || image.version == tested) {
+        return;
+    }
+    reading_warn(r, "%s runs in place of the etcd of %s; --on sim:etcd=PATH selects another",
+                 target->version, image.reference);
+    const char *difference = MINOR(image.version) != MINOR(tested) ? find_unknown_flag(r) : NULL;
+    unsigned occasions = MANIFEST_ON_FAILURE;
+    if (text_has_any(tree_words(r->container, r->mem), "/livez|/readyz") &&
+        has_livez(tested) != (image.version == 0 || has_livez(image.version))) {
+        difference = "/livez and /readyz";
+        occasions = ALWAYS;
+    } else if (image.version != 0 && MINOR(image.version) < 4 &&
+               strstr(r->pod_text, "etcdctl") != NULL &&
+               strstr(r->pod_text, "ETCDCTL_API=3") == NULL) {
+        difference = "the default API of etcdctl";
+        occasions = ALWAYS;
+    }
+    if (difference != NULL) {
+        reading_omit(r, tree_get(r->container, "image"), occasions,
+                     "the pod depends on %s, in which %s may differ from %s; pass that version "
+                     "with --on sim:etcd=PATH",
+                     difference, target->version, image.reference);
+    }
+}

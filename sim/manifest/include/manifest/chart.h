@@ -1,0 +1,43 @@
+/* Makes the chart of --manifest and --render. All rendering is done before the runs begin. */
+#ifndef MANIFEST_CHART_H
+#define MANIFEST_CHART_H
+
+#include "manifest/manifest.h"
+#include "scenario/target.h"
+
+#define MANIFEST_BYTES_MAX (16 << 20)
+
+struct manifest_source {
+    const char *name;
+    struct slice text;
+};
+
+struct chart_options {
+    struct app_commands apps; /* with opened images */
+    const struct target *target;
+    ARRAY(struct manifest_source) files; /* of --manifest */
+    struct slice generated;              /* the values of --generated, if a results file has them */
+    bool (*has_flag)(const struct target *target, const char *name);
+    void (*warn)(const char *text, struct mem *mem); /* gets each text once; may be NULL */
+};
+
+/* Returns NULL, and sets `why`, if the options give no valid manifest. */
+struct chart *chart_open(const struct chart_options *options, struct mem *mem, const char **why);
+/* Replaces each case with one whose pods have the chart's names and ports. `chart` may be NULL. */
+void chart_name_pods(const struct chart *chart, struct scenario **cases);
+bool chart_has_named(const struct chart *chart, const struct scenario *s);
+/* Renders the manifests that runs of this case can ask for. `chart` may be NULL. */
+void chart_prepare(struct chart *chart, const struct scenario *s);
+
+/* True if a container runs in the --image with this name. */
+bool chart_uses_image(const struct chart *chart, struct slice name);
+/* Of all manifests so far, without their generated values. */
+uint64_t chart_checksum(const struct chart *chart);
+/* Appends a line CHECKSUM NAME for each manifest of the case. */
+void chart_add_checksums(const struct chart *chart, const struct scenario *s, struct buf *out);
+/* Returns the value for --generated; NULL: the chart generates nothing. */
+const char *chart_generated_id(const struct chart *chart);
+/* Returns what the ID stands for. It has no value that was given to the chart. */
+struct slice chart_generated(const struct chart *chart);
+
+#endif

@@ -1,0 +1,199 @@
+/* Reads the mounts of a container, and the volumes that they name. */
+#include "reading.h"
+
+#define MOUNTS_MAX 64
+#define MODE_MAX   0777
+#define USUAL_MODE 0644
+
+/* A later file replaces an earlier one with its path. */
+static void add_file(struct reading *r, const struct tree *at, struct manifest_file file,
+                     struct manifest_volume *volume)
+{
+    file.path = field_relative_path(r, at, file.path);
+    if (*file.path == '\0') {
+        reading_fail(r, at, "`path` must name a file");
+    }
+    if (!reading_has_room(r, at, file.bytes.len)) {
+        return;
+    }
+    for (size_t i = 0; i < volume->files.count; i++) {
+        if (strcmp(volume->files.items[i].path, file.path) == 0) {
+            volume->files.items[i] = file;
+            return;
+        }
+    }
+    *ARRAY_PUSH(r->mem, volume->files) = file;
+}
+
+static void add_item(struct reading *r, const struct tree *item, struct manifest_file file,
+                     struct manifest_volume *volume)
+{
+    fields_allow(r, item, "key path mode fieldRef resourceFieldRef", "");
+    file.path = field_required(r, item, "path");
+    file.mode = field_integer(r, item, "mode", MODE_MAX, file.mode);
+    add_file(r, item, file, volume);
+}
+
+static void add_data(struct reading *r, const char *kind, const struct tree *t, uint32_t mode,
+                     struct manifest_volume *volume)
+{
+    if (t == NULL) {
+        return;
+    }
+    const struct object *object = object_referred(r, kind, t);
+    const struct tree *items = field_maps(r, t, "items");
+    const struct data_entries entries = object_entries(r, items == NULL ? object : NULL);
+    fields_allow(r, t, "name secretName items defaultMode optional", "");
+    volume->kind = MANIFEST_FILES;
+    mode = field_integer(r, t, "defaultMode", MODE_MAX, mode);
+    ARRAY_EACH (entry, entries) {
+        add_file(r, t,
+                 (struct manifest_file){.path = entry->key, .bytes = entry->bytes, .mode = mode},
+                 volume);
+    }
+    TREE_EACH (item, items) {
+        const struct tree *value =
+            object_value(r, object, item, field_bool(r, t, "optional", false));
+        if (value != NULL) {
+            add_item(
+                r, item,
+                (struct manifest_file){.bytes = slice_of(value->text, value->len), .mode = mode},
+                volume);
+        }
+    }
+}
+
+/* `t` is a volume, or a source of a projected one. */
+static void add_files(struct reading *r, const struct tree *t, uint32_t mode,
+                      struct manifest_volume *volume)
+{
+    const struct tree *downward = field_map(r, t, "downwardAPI");
+    add_data(r, "ConfigMap", field_map(r, t, "configMap"), mode, volume);
+    add_data(r, "Secret", field_map(r, t, "secret"), mode, volume);
+    mode = field_integer(r, downward, "defaultMode", MODE_MAX, mode);
+    TREE_EACH (item, field_maps(r, downward, "items")) {
+        const struct manifest_variable v = variables_downward(r, item, NULL);
+        volume->kind = MANIFEST_FILES;
+        add_item(r, item,
+                 (struct manifest_file){.bytes = slice_str(v.value != NULL ? v.value : ""),
+                                        .field = v.field,
+                                        .mode = mode},
+                 volume);
+    }
+}
+
+static void read_volume(struct reading *r, const struct tree *t, struct manifest_volume *volume)
+{
+    const struct tree *projected = field_map(r, t, "projected");
+    const struct tree *empty = field_map(r, t, "emptyDir");
+    fields_allow(r, t,
+                 "name emptyDir ephemeral configMap secret downwardAPI projected "
+                 "persistentVolumeClaim hostPath",
+                 "");
+    fields_allow(r, empty, "medium", "sizeLimit");
+    volume->kind =
+        field_text(r, empty, "medium", NULL) != NULL ? MANIFEST_MEMORY : MANIFEST_EMPTY_DIR;
+    add_files(r, t, USUAL_MODE, volume);
+    TREE_EACH (source, field_maps(r, projected, "sources")) {
+        volume->kind = MANIFEST_FILES;
+        fields_allow(r, source, "configMap secret downwardAPI serviceAccountToken", "");
+        add_files(r, source, field_integer(r, projected, "defaultMode", MODE_MAX, USUAL_MODE),
+                  volume);
+        if (field_map(r, source, "serviceAccountToken") != NULL) {
+            reading_omit(r, source, MANIFEST_ON_FAILURE,
+                         "the volume %s lacks its token, because no API server is simulated",
+                         volume->name);
+        }
+    }
+    const bool is_shared = field_map(r, t, "persistentVolumeClaim") != NULL;
+    if (!is_shared && field_map(r, t, "hostPath") == NULL) {
+        return;
+    }
+    volume->kind = MANIFEST_CLAIM;
+    unsigned occasions = MANIFEST_ON_FAILURE | MANIFEST_ON_DELETION;
+    if (is_shared) {
+        occasions = r->manifest->replicas > 1 ? ALWAYS : MANIFEST_ON_UPGRADE;
+    }
+    if (!reading_leaves_out(r, "Volume", volume->name)) {
+        reading_omit(r, t, occasions,
+                     "the volume %s %s, which is not simulated; to give each pod an empty claim "
+                     "instead, pass --leave-out Volume/%s",
+                     volume->name,
+                     is_shared ? "is one claim for all pods"
+                               : "depends on the node that a pod gets",
+                     volume->name);
+    }
+}
+
+static const struct tree *find_claim(struct reading *r, const char *name)
+{
+    TREE_EACH (claim, field_maps(r, tree_get(r->set->tree, "spec"), "volumeClaimTemplates")) {
+        if (strcmp(field_text(r, field_map(r, claim, "metadata"), "name", ""), name) == 0) {
+            return claim;
+        }
+    }
+    return NULL;
+}
+
+static const struct tree *find_volume(struct reading *r, const char *name)
+{
+    TREE_EACH (volume, field_maps(r, r->pod_spec, "volumes")) {
+        if (strcmp(field_required(r, volume, "name"), name) == 0) {
+            return volume;
+        }
+    }
+    return NULL;
+}
+
+/* Reads the volume at its first mount. A claim template replaces a volume of its name. */
+static size_t volume_index(struct reading *r, const struct tree *mount, const char *name)
+{
+    struct manifest *m = r->manifest;
+    for (size_t i = 0; i < m->volumes.count; i++) {
+        if (strcmp(m->volumes.items[i].name, name) == 0) {
+            return i;
+        }
+    }
+    const struct tree *claim = find_claim(r, name);
+    const struct tree *t = find_volume(r, name);
+    struct manifest_volume *volume = ARRAY_PUSH(r->mem, m->volumes);
+    *volume = (struct manifest_volume){.name = name, .kind = MANIFEST_CLAIM};
+    if (claim != NULL) {
+        fields_allow(
+            r, field_map(r, claim, "spec"), "",
+            "accessModes resources storageClassName selector volumeMode volumeAttributesClassName");
+    } else if (t != NULL) {
+        read_volume(r, t, volume);
+    } else {
+        reading_fail(r, mount, "neither `volumes` nor `volumeClaimTemplates` has \"%s\"", name);
+    }
+    return m->volumes.count - 1;
+}
+
+void mounts_read(struct reading *r, const struct tree *t, struct manifest_container *c)
+{
+    TREE_EACH (item, field_maps(r, t, "volumeMounts")) {
+        const char *name = field_label(r, item, "name");
+        const char *expression = field_text(r, item, "subPathExpr", NULL);
+        const char *sub_path = field_relative_path(
+            r, item, expression != NULL ? expression : field_text(r, item, "subPath", ""));
+        const char *path = field_relative_path(r, item, field_required(r, item, "mountPath"));
+        fields_allow(r, item, "name mountPath subPath subPathExpr readOnly",
+                     "mountPropagation recursiveReadOnly");
+        if (*path == '\0') {
+            reading_fail(r, item, "a volume cannot be mounted at /");
+        } else if (item_index == MOUNTS_MAX) {
+            reading_fail(r, item, "more than %d mounts", MOUNTS_MAX);
+        }
+        /* The node's time zone changes only the times in logs. */
+        if (r->error != NULL || words_include("etc/localtime etc/timezone", path)) {
+            continue;
+        }
+        struct manifest_mount *mount = ARRAY_PUSH(r->mem, c->mounts);
+        mount->volume = volume_index(r, item, name);
+        mount->path = manifest_format(r->mem, "/%s", path);
+        mount->sub_path = *sub_path != '\0' ? sub_path : NULL;
+        mount->expands = expression != NULL;
+        mount->is_read_only = field_bool(r, item, "readOnly", false);
+    }
+}

@@ -1,0 +1,153 @@
+/* What the parts of the reader share. Reading goes on after an error, of which the first is kept.
+ */
+#ifndef MANIFEST_READING_H
+#define MANIFEST_READING_H
+
+#include "base/each.h"
+#include "base/macros.h"
+#include "base/text.h"
+#include "manifest/chart.h"
+#include "scenario/tree.h"
+
+#define ALWAYS        (MANIFEST_ON_INSTALL | MANIFEST_ON_UPGRADE)
+#define LABEL_BYTES   "abcdefghijklmnopqrstuvwxyz0123456789-"
+#define ONE_SECOND_NS INT64_C(1000000000)
+
+struct object {
+    const char *kind;
+    const char *name;
+    const char *namespace_name; /* NULL: none */
+    const char *source;
+    const char *template_name; /* from Helm's comment; NULL: none */
+    struct tree *tree;         /* its base64 is decoded */
+    bool is_used;              /* the pods depend on it */
+    unsigned traits;           /* other_objects.c keeps them here; 0: not examined */
+};
+
+struct reading {
+    struct mem *mem;
+    const struct chart_options *options;
+    ARRAY(struct object) objects;
+    const struct object *current; /* the one that messages refer to */
+    const char *error;
+    struct text_list warnings;
+    uint64_t left_out; /* a bit for each --leave-out that has matched */
+
+    struct object *set;
+    const struct tree *pod_metadata;
+    const struct tree *pod_spec;
+    const struct tree *container; /* that runs etcd */
+    const char *pod_text;         /* the commands, variables and files of the pod */
+    size_t value_count;           /* of its variables and files */
+    size_t value_bytes;
+    struct manifest *manifest;
+};
+
+/* Loops over the items of a list, or the values of a map. */
+#define TREE_EACH(it, t)                                                                 \
+    for (const struct tree *it##_all = (t), *it; it##_all != NULL; it##_all = NULL)      \
+        for (size_t it##_index = 0;                                                      \
+             it##_index < it##_all->count && (it = it##_all->items[it##_index]) != NULL; \
+             it##_index++)
+
+/* messages.c. A NULL `at` stands for the current object. */
+const char *manifest_format(struct mem *mem, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+void reading_fail(struct reading *r, const struct tree *at, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+void reading_omit(struct reading *r, const struct tree *at, unsigned occasions, const char *format,
+                  ...) __attribute__((format(printf, 4, 5)));
+void reading_warn(struct reading *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+bool reading_leaves_out(struct reading *r, const char *kind, const char *name);
+/* Counts a variable or a file. Returns false after an error if the pod has too many. */
+bool reading_has_room(struct reading *r, const struct tree *at, size_t bytes);
+
+/* fields.c. `map` may be NULL. A field that is absent, null or wrong gives NULL or `usual`. */
+const struct tree *field_map(struct reading *r, const struct tree *map, const char *key);
+const struct tree *field_maps(struct reading *r, const struct tree *map, const char *key);
+struct text_list field_texts(struct reading *r, const struct tree *map, const char *key);
+/* An empty text gives `usual` too. */
+const char *field_text(struct reading *r, const struct tree *map, const char *key,
+                       const char *usual);
+/* These three return "" after an error. */
+const char *field_required(struct reading *r, const struct tree *map, const char *key);
+const char *field_label(struct reading *r, const struct tree *map, const char *key);
+const char *field_relative_path(struct reading *r, const struct tree *at, const char *path);
+uint32_t field_integer(struct reading *r, const struct tree *map, const char *key, uint32_t max,
+                       uint32_t usual);
+int64_t field_seconds(struct reading *r, const struct tree *map, const char *key, int64_t usual_ns);
+/* Returns thousandths; 0: absent. */
+uint64_t field_quantity(struct reading *r, const struct tree *map, const char *key);
+bool field_bool(struct reading *r, const struct tree *map, const char *key, bool usual);
+/* The field is `usual` or `other`. Returns true for the latter. */
+bool field_is(struct reading *r, const struct tree *map, const char *key, const char *other,
+              const char *usual);
+/* Makes an omission of each field with a value that neither list of words has. */
+void fields_allow(struct reading *r, const struct tree *map, const char *simulated,
+                  const char *harmless);
+bool text_is_label(const char *text);
+/* The words are separated by blanks. */
+bool words_include(const char *words, const char *word);
+/* True if the text contains one of the parts, which are separated by `|`. */
+bool text_has_any(const char *text, const char *parts);
+/* Returns all values in the tree, with single blanks between their words. */
+const char *tree_words(const struct tree *t, struct mem *mem);
+/* Does not depend on the order of keys. */
+uint64_t tree_hash(const struct tree *t);
+
+/* objects.c */
+struct data_entry {
+    const char *key;
+    struct slice bytes;
+};
+
+struct data_entries {
+    struct data_entry *items;
+    size_t count;
+    size_t cap;
+};
+
+/* An object replaces an earlier one with its kind and name. */
+void objects_add(struct reading *r, const struct manifest_source *source);
+/* Gives a copy of a reading its own objects, so that those in use can be changed. */
+void objects_copy(struct reading *r);
+bool object_is_in_namespace(const struct reading *r, const struct object *object);
+struct object *object_find(const struct reading *r, const char *kind, const char *name);
+/* Returns the ConfigMap or Secret that a reference names. If it is missing and not optional, that
+ * is an omission. */
+const struct object *object_referred(struct reading *r, const char *kind,
+                                     const struct tree *reference);
+struct data_entries object_entries(struct reading *r, const struct object *object);
+/* Returns the value that `selector` names by its `key`, or NULL. */
+const struct tree *object_value(struct reading *r, const struct object *object,
+                                const struct tree *selector, bool is_optional);
+const struct tree *object_pod_spec(const struct object *object);
+
+/* Makes r->manifest of the objects. Returns false after an error. */
+bool stateful_set_read(struct reading *r);
+/* Sets r->set and r->container. */
+void selection_make(struct reading *r);
+void addresses_find_namespace(struct reading *r);
+void addresses_find_domain_and_ports(struct reading *r);
+void container_spec_read(struct reading *r, const struct tree *t, struct manifest_container *c);
+/* Returns the port of etcd's container that a field gives by number or name; 0: none. */
+uint16_t container_spec_port(struct reading *r, const struct tree *map, const char *key);
+/* Sets the image and the arguments of a container whose other fields are read. */
+void images_resolve(struct reading *r, const struct tree *t, struct manifest_container *c);
+/* Compares the etcd of the image with that under test. */
+void images_compare_versions(struct reading *r);
+void variables_read(struct reading *r, const struct tree *t, struct manifest_container *c);
+/* Returns the value or the field that the `fieldRef` or `resourceFieldRef` of `source` selects. */
+struct manifest_variable variables_downward(struct reading *r, const struct tree *source,
+                                            const struct tree *container);
+void mounts_read(struct reading *r, const struct tree *t, struct manifest_container *c);
+void service_specs_read(struct reading *r);
+/* Returns a bit for each pod that has all these labels, or that a label selector matches. */
+uint64_t labels_match(struct reading *r, const struct tree *labels);
+uint64_t labels_select(struct reading *r, const struct tree *selector);
+/* False for other kinds, and for the policies of network plugins. */
+bool network_policy_is_standard(const struct object *object);
+void network_policies_check(struct reading *r);
+void other_objects_check(struct reading *r);
+
+#endif

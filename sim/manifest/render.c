@@ -1,0 +1,90 @@
+#define _GNU_SOURCE /* for memfd_create */
+#include "render.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "child/child.h"
+#include "outfile/outfile.h"
+
+#define SECONDS_MAX      60
+#define ERRORS_BYTES_MAX (1 << 20)
+#define SHOWN_BYTES_MAX  700
+#define SCRIPT_BYTES_MAX (256 << 10)
+
+/* Returns a file for standard error that cannot grow, or -1. */
+static int open_errors(void)
+{
+    const int fd = memfd_create("errors", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+    if (fd >= 0 &&
+        (ftruncate(fd, ERRORS_BYTES_MAX) != 0 || fcntl(fd, F_ADD_SEALS, F_SEAL_GROW) != 0)) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+/* Returns the end of the file as one line. */
+static const char *read_errors(const char *path, struct mem *mem)
+{
+    struct buf text = {.mem = mem};
+    (void)outfile_read(path, ERRORS_BYTES_MAX, &text);
+    const char *words = tree_words(&(struct tree){.text = buf_cstr(&text)}, mem);
+    const size_t len = strlen(words);
+    const size_t shown = MIN(len, (size_t)SHOWN_BYTES_MAX);
+    buf_fini(&text);
+    return len > 0 ? mem_strdup(mem, words + len - shown, shown - 1) : "it printed no error";
+}
+
+bool render_objects(struct reading *r, size_t replicas, bool is_upgrade)
+{
+    const int errors = open_errors();
+    if (errors < 0) {
+        reading_fail(r, NULL, "--render cannot run: %s", strerror(errno));
+        return false;
+    }
+    const char *path = manifest_format(r->mem, "/proc/%d/fd/%d", (int)getpid(), errors);
+    const char *const args[] = {
+        "/bin/sh", "-c", "exec /bin/sh -c \"$0\" 2<>\"$1\"", r->options->apps.member.render,
+        path,      NULL};
+    const char *const vars[] = {
+        manifest_format(r->mem, "QUORATE_REPLICAS=%zu", replicas),
+        is_upgrade ? "QUORATE_UPGRADE=--is-upgrade" : "QUORATE_UPGRADE=", NULL};
+    const char *title = manifest_format(r->mem, "--render with %s%s%s", vars[0],
+                                        is_upgrade ? " " : "", is_upgrade ? vars[1] : "");
+    struct buf output = {.mem = r->mem};
+    const int code =
+        child_capture(args, vars, SECONDS_MAX * ONE_SECOND_NS, MANIFEST_BYTES_MAX, &output);
+    if (output.len > MANIFEST_BYTES_MAX) {
+        reading_fail(r, NULL, "%s printed more than %d MiB; render only the chart of etcd", title,
+                     MANIFEST_BYTES_MAX >> 20);
+    } else if (code == -SIGKILL) {
+        reading_fail(r, NULL, "%s was killed; it may take at most %d s", title, SECONDS_MAX);
+    } else if (code != 0 || output.len == 0) {
+        reading_fail(r, NULL, "%s exited with code %d%s: %s", title, code,
+                     code == 0 ? " and no output" : "", read_errors(path, r->mem));
+    } else {
+        objects_add(r, &(struct manifest_source){"--render", buf_slice(&output)});
+    }
+    close(errors);
+    buf_fini(&output);
+    return code != -SIGKILL;
+}
+
+bool render_mentions(const char *command, const char *text, struct mem *mem)
+{
+    static const char separators[] = " \t\n\"';|&()<>";
+    bool is_found = strstr(command, text) != NULL;
+    for (const char *at = command; !is_found && *(at += strspn(at, separators)) != '\0';) {
+        const char *path = mem_strdup(mem, at, strcspn(at, separators));
+        struct buf script = {.mem = mem};
+        is_found = outfile_read(path, SCRIPT_BYTES_MAX, &script) &&
+                   strstr(buf_cstr(&script), text) != NULL;
+        buf_fini(&script);
+        at += strlen(path);
+    }
+    return is_found;
+}

@@ -1,0 +1,66 @@
+"""Builds small manifests, and runs a scenario on them. The first argument of the test is the path of quorate."""
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+QUORATE = os.path.abspath(sys.argv.pop(1))
+UNSAFE, STALLED, UNDECIDED = 1, 3, 4
+HEAD = "version: 2\nscenario: s\nboot: quick\nprobe: {put: 500ms}\npods: {}\n"
+IDLE = "until: 1s"
+DELETION = "timeline: [{at: 1s, stop: etcd-0, for: 1s}, {after: 4s}]"
+HOST = "etcd-0.etcd.default.svc.cluster.local"
+SETTINGS = {"name": "etcd-0", "data-dir": "/var/run/etcd/data", "heartbeat-interval": 30, "election-timeout": 150,
+            "listen-peer-urls": "http://0.0.0.0:2380", "initial-advertise-peer-urls": f"http://{HOST}:2380",
+            "listen-client-urls": "http://0.0.0.0:2379", "advertise-client-urls": f"http://{HOST}:2379",
+            "initial-cluster": f"etcd-0=http://{HOST}:2380"}
+ETCD = "/usr/local/bin/etcd " + " ".join(f"--{name}={value}" for name, value in SETTINGS.items())
+
+
+def mount(name, path, **more):
+    return {"name": name, "mountPath": path, **more}
+
+
+DATA = mount("data", "/var/run/etcd")
+
+
+def container(script, mounts=(DATA,), name="etcd", **more):
+    return {"name": name, "image": "quay.io/coreos/etcd:v3.4.23", "command": ["sh", "-c", script],
+            "volumeMounts": mounts, **more}
+
+
+def hook(script):
+    return {"preStop": {"exec": {"command": ["sh", "-c", script]}}}
+
+
+def manifest(main, files=None, mode=0o644, volumes=(), replicas=1, stateful_set=None, **pod):
+    """The pod has the claim `data`, and the ConfigMap `files`."""
+    labels = {"app": "etcd"}
+    volumes = [{"name": "files", "configMap": {"name": "etcd", "defaultMode": mode}}, *volumes]
+    objects = [
+        {"kind": "ConfigMap", "data": files or {}},
+        {"kind": "Service", "spec": {"clusterIP": "None", "publishNotReadyAddresses": True, "selector": labels}},
+        {"kind": "StatefulSet", "apiVersion": "apps/v1", "spec": {
+            "serviceName": "etcd", "replicas": replicas, "selector": {"matchLabels": labels},
+            "volumeClaimTemplates": [{"metadata": {"name": "data"}}], **(stateful_set or {}),
+            "template": {"metadata": {"labels": labels}, "spec": {"containers": [main], "volumes": volumes, **pod}}}}]
+    return "\n---\n".join(json.dumps({"apiVersion": "v1", "metadata": {"name": "etcd"}, **one}) for one in objects)
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def check(self, scenario, text, *lines, code=0, replicas=1, options=("--manifest", "m.yaml")):
+        members = ", ".join(f"etcd-{i}" for i in range(replicas))
+        (self.dir / "s.yaml").write_text(f"{HEAD}members: [{members}]\n{scenario}")
+        (self.dir / "m.yaml").write_text(text)
+        done = subprocess.run([QUORATE, "run", "s.yaml", "--on", "sim:etcd", "--story", *options], cwd=self.dir,
+                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, code, done.stdout)
+        for line in lines:
+            self.assertTrue(line in " ".join(done.stdout.split()), f"{line!r} is not in:\n{done.stdout}")
+        return done.stdout

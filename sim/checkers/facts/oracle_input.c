@@ -1,6 +1,7 @@
 /* Gives the oracle the true state of processes, disks and links, and the configurations that
  * members report, whenever one of them changes. */
 #include "impl.h"
+#include "journal/pods.h"
 
 #define BEHIND_ENTRIES 5000 /* number of log entries that etcd keeps for slow followers */
 
@@ -251,6 +252,10 @@ void facts_survey(struct facts *facts)
     if (answer.writes == ORACLE_SOUND && !oracle_elections_are_sure(&journal->oracle.timeouts)) {
         answer.writes = ORACLE_UNSURE;
         answer.set = 0;
+    }
+    if (journal->phase == RUN_SETTLING && journal->pods->events.count > 0 &&
+        !journal->survey.is_taken) {
+        *PUSH(journal, journal->pods->later_samples) = sample_of(facts, &answer);
     }
     if (journal->phase == RUN_SETTLING || journal->phase == RUN_OVER) {
         return;

@@ -64,6 +64,11 @@ const char *names_of(struct journal *journal, uint64_t members)
     return buf_cstr(&names);
 }
 
+const char *host_noun(const struct journal *journal)
+{
+    return members_are_pods(&journal->options.apps.member) ? "pod" : "machine";
+}
+
 const char *printable(struct journal *journal, const char *text)
 {
     struct buf shown = {.mem = journal->mem};

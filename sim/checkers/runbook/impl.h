@@ -12,7 +12,7 @@
 #define KIND(kind) (1U << (kind))
 #define ANY_KIND   (~0U)
 
-/* A change of the runbook, with its command. Zeros: none. */
+/* A change of the runbook, with its command, or one of the pods. Zeros: none. */
 struct cause {
     const struct runbook_command *command;
     const struct runbook_change *change;
@@ -35,6 +35,8 @@ void cause_blame(struct journal *journal, enum rule_name rule, struct cause caus
 size_t member_with_id(const struct journal *journal, const member_id_t *ids, member_id_t id);
 /* Returns the names of a set of members, such as "n1, n3". */
 const char *names_of(struct journal *journal, uint64_t members);
+/* Returns what a member runs on: "machine" or "pod". */
+const char *host_noun(const struct journal *journal);
 /* Returns a text that the runbook has chosen, such as a path, without control characters. */
 const char *printable(struct journal *journal, const char *text);
 /* True if the last attempt has exited with 0. */

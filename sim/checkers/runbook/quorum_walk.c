@@ -232,7 +232,7 @@ static const char *why_no_quorum(const struct walk *w)
         buf_add_str(&text, ", but a fault keeps them apart");
     }
     if ((size_t)__builtin_popcountll(voters) < count) {
-        buf_add_str(&text, "\na voter has a peer URL at which there is no machine");
+        buf_printf(&text, "\na voter has a peer URL at which there is no %s", host_noun(journal));
     }
     for (size_t i = 0; i < journal->member_count; i++) {
         if ((voters & ~w->now.up & bit(i)) == 0) {

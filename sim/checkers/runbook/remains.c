@@ -1,6 +1,6 @@
 /* Says what is wrong with the cluster that a runbook or the pods have left. */
 #include "base/text.h"
-#include "impl.h"
+#include "pod_history.h"
 
 #define LIFE_CYCLE (KIND(CHANGE_START) | KIND(CHANGE_STOP) | KIND(CHANGE_REMOVE))
 
@@ -30,6 +30,10 @@ static const char *why_not_serving(const struct journal *journal, size_t member)
 {
     const struct member_survey *survey = &journal->survey;
     const struct member_view *m = &journal->members[member];
+    if (journal->pods->events.count > 0 &&
+        (pod_replicas_at(journal, INT64_MAX) & bit(member)) == 0) {
+        return "has no pod";
+    }
     if (m->tls_problem != NULL) {
         return m->tls_problem;
     }
@@ -72,7 +76,9 @@ struct remains remains_of_absent(struct journal *journal, uint64_t omitted)
         }
     }
     if (machines < survey->config.voter_count + survey->config.learner_count) {
-        remains_add(&remains, "a member has a peer URL at which there is no machine");
+        remains_add(&remains,
+                    journal_text(journal, "a member has a peer URL at which there is no %s",
+                                 host_noun(journal)));
     }
     return remains;
 }

@@ -16,7 +16,7 @@ void fail_put(struct journal *journal, enum rule_name rule, const char *what)
                                 .why = failure_wrapped(journal, why),
                                 .place = "put",
                                 .members = bit(trial->refusing),
-                                .origin.why = "the put after the runbook failed"});
+                                .origin.why = "the put at the end failed"});
 }
 
 static void fail_reboot(struct journal *journal, const struct member_reboot *reboot)

@@ -65,20 +65,6 @@ static void recover(struct timeline *t, bool is_first)
     }
 }
 
-static void warn_of_members_without_pods(struct timeline *t)
-{
-    struct journal *journal = t->journal;
-    const size_t pods = (size_t)__builtin_popcountll(t->pods->replicas);
-    const size_t members = journal->newest.voter_count + journal->newest.learner_count;
-    if (members > pods) {
-        const char *text = journal_text(
-            journal,
-            "the cluster has %zu members but only %zu pods; nothing has removed the others",
-            members, pods);
-        journal_add_caveat(journal, CAVEAT_UNFINISHED, text, 1);
-    }
-}
-
 void phase_await_pods(const struct phase_host *host)
 {
     struct timeline *t = host->timeline;
@@ -104,7 +90,6 @@ void phase_await_pods(const struct phase_host *host)
     if (goes_on(t) && pods_check(t, journal_text(journal, "%llds after all faults have ended",
                                                  (long long)(waited_ns / SEC_NS)))) {
         rule_held(journal, RULE_POD_SERVES);
-        warn_of_members_without_pods(t);
     }
 }
 

@@ -1,5 +1,5 @@
 /* Tests the cluster that a runbook has left, with a put at each voter and a reboot of each member.
- * The results are in journal.runbook. */
+ * That of pods gets only the puts. The results are in journal.runbook. */
 #include "base/duration.h"
 #include "hosts/reboot.h"
 #include "journal/exit_output.h"
@@ -11,7 +11,6 @@
 #define LOOK_AGAIN_NS (100 * MS_NS)
 #define REMOVAL_NS    (500 * MS_NS)
 #define SHUTDOWN_NS   (5 * MIN_NS)
-#define PUT_KEY       "after-runbook"
 
 /* Lets time pass. Returns false if the run cannot go on. */
 static bool wait_for(const struct phase_host *host, int64_t wait_ns)
@@ -211,14 +210,15 @@ void phase_try_runbook_result(const struct phase_host *host)
     struct timeline *t = host->timeline;
     struct journal *journal = t->journal;
     struct runbook_trial *trial = &journal->runbook->trial;
-    if (journal->runbook->commands.count == 0 || !journal_goes_on(journal) ||
+    if ((journal->runbook->commands.count == 0 && t->pods == NULL) || !journal_goes_on(journal) ||
         !journal->settle.done || t->settle.set == 0 || journal->survey.foreign != 0) {
         return;
     }
-    struct final_request *request = final_request_new(t, PUT_KEY);
+    const char *key = t->pods != NULL ? "after-pods" : "after-runbook";
+    struct final_request *request = final_request_new(t, key);
     request->kind = FINAL_PUT;
-    request->key = PUT_KEY;
-    if (!put_at_each_voter(host, request) || !has_succeeded(journal->runbook)) {
+    request->key = key;
+    if (!put_at_each_voter(host, request) || t->pods != NULL || !has_succeeded(journal->runbook)) {
         return;
     }
     /* Writes to a member that returns in another cluster would bury that cause under its effects.

@@ -1,4 +1,4 @@
-/* Records the state in which a runbook has left the members. The phase only waits. */
+/* Records the state in which a runbook or the pods have left the members. The phase only waits. */
 #include "base/duration.h"
 #include "base/text.h"
 #include "journal/runbook.h"
@@ -88,7 +88,9 @@ void phase_survey_members(const struct phase_host *host)
     struct journal *journal = host->timeline->journal;
     const int64_t until_ns = journal_now(journal) + settle_limit_ns(host->timeline);
     const index_t committed = journal->commit_max;
-    while (journal->s->runbook && journal_goes_on(journal)) {
+    const bool is_wanted =
+        journal->s->runbook || (host->timeline->pods != NULL && journal->settle.done);
+    while (is_wanted && journal_goes_on(journal)) {
         journal->survey = survey_of(journal, committed);
         if (!may_improve(journal) || journal_now(journal) >= until_ns ||
             host->timeline->platform->trouble != NULL) {

@@ -1,4 +1,5 @@
 # Members that the user's command starts, on the etcd in PATH.
 if(QUORATE_NATIVE)
     quorate_python_tests(start_scripts.py integration QUICK Refusals SLOW Examples)
+    quorate_python_tests(verdicts.py integration)
 endif()

@@ -10,7 +10,7 @@ import unittest
 
 QUORATE = os.path.abspath(sys.argv.pop(1))
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-UNSAFE, INVALID, STALLED = 1, 2, 3
+UNSAFE, INVALID, STALLED, UNMET = 1, 2, 3, 7
 HEAD = "version: 2\nscenario: s\nboot: quick\nprobe: {put: 500ms}\n"
 RESTART = "members: [n1]\ntimeline: [{at: 500ms, restart: {member: n1, by: stop, down: 100ms}}]"
 ETCD = """etcd --logger zap --name $QUORATE_NAME --data-dir etcd --heartbeat-interval 30 --election-timeout 150 \\
@@ -128,12 +128,13 @@ exec {ETCD}"""
                   "getent hosts $a | grep -o '.*test'; done | cut -d. -f3- | xargs echo $QUORATE_NAME sees")
         said = self.run_pods("""pods: {domain: x.test}
 members: [a, b, c]
-timeline: [{at: 100ms, stop: c}, {restart: {member: b, by: stop, down: 100ms}}]""", script, "--pre-stop", lister)
+timeline: [{at: 100ms, stop: c}, {restart: {member: b, by: stop, down: 100ms}}]""", script, "--pre-stop", lister,
+                             code=UNMET)
         self.assertIn("a is a.x.test, one of 3 in revision 1", said)
         self.assertIn("b is b.x.test, one of 2 in revision 2", said)
         self.assertIn("c sees 1.2 a.x.test 2.2 b.x.test 3.2 c.x.test", said)
         self.assertRegex(said, r"b sees 1.2 a.x.test 2.2 b.x.test (?!3\.2)")
-        self.assertIn("the cluster has 3 members but only 2 pods", said)
+        self.assertIn("the voter c has no pod", said)
 
 
 class Refusals(Case):

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "base/array.h"
+#include "journal/prediction.h"
 
 enum pod_event_kind {
     POD_EVENT_REPLICAS, /* their first value, or a change; before the events that follow from it */
@@ -35,6 +36,9 @@ struct pod_event {
 
 struct pod_record {
     ARRAY(struct pod_event) events; /* by time */
+    /* These continue the oracle's samples up to the survey, because pods go on changing the cluster
+     * after the timeline. */
+    ARRAY(struct oracle_sample) later_samples;
 };
 
 struct journal;

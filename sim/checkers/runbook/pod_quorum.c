@@ -1,0 +1,396 @@
+/* Checks that no ordinary restart or change of size takes the quorum away.
+ *
+ * Unlike a runbook, a pod cannot decline its deletion when a fault has weakened the cluster. So
+ * only the quorum that there would be without faults decides. */
+#include "base/macros.h"
+#include "pod_history.h"
+#include "quorum_walk.h"
+
+#define PODS_FOR_RESTART 3 /* fewer have no quorum without one of them */
+
+struct pod_change {
+    struct runbook_change change;
+    const char *culprit;
+    const struct pod_event *event; /* that has stopped the member; NULL: none */
+};
+
+struct pod_walk {
+    struct walk walk;
+    const struct oracle_sample *first;
+    enum exemption_name exemption; /* for an outage that begins now without a cause */
+};
+
+static const struct pod_change *change_of(struct cause cause)
+{
+    return (const struct pod_change *)cause.change;
+}
+
+static const char *name_of(const struct walk *w, size_t member)
+{
+    return member != SIZE_MAX ? w->journal->members[member].spec->name : "a member";
+}
+
+/* Causes ----------------------------------------------------------------------------------------*/
+
+static struct cause cause_new(const struct walk *w, struct pod_change change)
+{
+    struct pod_change *copy = mem_alloc(w->journal->mem, sizeof(*copy));
+    *copy = change;
+    return (struct cause){.change = &copy->change};
+}
+
+/* True if there were fewer replicas than `needed`. It then notes the exemption. */
+static bool exempts_size(struct walk *w, int64_t time_ns, int needed)
+{
+    if (__builtin_popcountll(pod_replicas_at(w->journal, time_ns)) >= needed) {
+        return false;
+    }
+    container_of(w, struct pod_walk, walk)->exemption = EXEMPTION_FEW_PODS;
+    return true;
+}
+
+/* The same if no chart could keep the quorum through this deletion. */
+static bool exempts_deletion(struct walk *w, const struct pod_event *deletion, int64_t until_ns)
+{
+    struct pod_walk *pods = container_of(w, struct pod_walk, walk);
+    if (exempts_size(w, deletion->time_ns,
+                     deletion->kind == POD_EVENT_SCALED_DOWN ? 1 : PODS_FOR_RESTART)) {
+        return true;
+    }
+    if (pod_deletion_overlaps(w->facts, deletion, until_ns)) {
+        pods->exemption = EXEMPTION_PODS_TOGETHER;
+        return true;
+    }
+    return false;
+}
+
+/* The same for the restart from which the pod is returning, if there is one. */
+static bool exempts_return(struct walk *w, size_t member)
+{
+    const struct pod_event *deletion =
+        pod_event_before(w->journal, DELETIONS, member, w->now.sample->time_ns);
+    const struct pod_event *resize =
+        pod_event_before(w->journal, KIND(POD_EVENT_REPLICAS), SIZE_MAX, w->now.sample->time_ns);
+    return deletion != NULL && deletion->kind != POD_EVENT_SCALED_DOWN &&
+           (resize == NULL || resize < deletion) &&
+           exempts_deletion(w, deletion, deletion->time_ns);
+}
+
+/* Returns the deletion or the probe's kill that is stopping the pod's container; NULL: none. */
+static const struct pod_event *present_stop(const struct walk *w, size_t member)
+{
+    const int64_t now_ns = w->now.sample->time_ns;
+    const struct pod_event *stop =
+        pod_event_before(w->journal, DELETIONS | KIND(POD_EVENT_PROBE_KILL), member, now_ns);
+    const struct pod_event *end = pod_event_before(
+        w->journal, KIND(POD_EVENT_EXITED) | KIND(POD_EVENT_GONE), member, now_ns - 1);
+    return stop != NULL && (end == NULL || end < stop) ? stop : NULL;
+}
+
+/* True if the member could serve between these times, and had the time to find a leader. */
+static bool was_healthy(struct walk *w, size_t member, int64_t from_ns, int64_t to_ns)
+{
+    const struct pod_walk *pods = container_of(w, struct pod_walk, walk);
+    from_ns = MIN(from_ns, to_ns - w->journal->oracle.bound_ns);
+    for (const struct oracle_sample *s = w->now.sample; s > pods->first && s->time_ns > from_ns;
+         s--) {
+        const struct quorum_state state = walk_state_of(w, s - 1);
+        if (s[-1].time_ns < to_ns && !quorum_exists(w->journal, &state)) {
+            return false;
+        }
+    }
+    return !pod_was_hindered(w->facts, member, from_ns, to_ns);
+}
+
+/* True if the pods answer for the stop of the member. Without an event, its etcd has just exited.
+ */
+static bool is_own_stop(struct walk *w, size_t member, const struct pod_event *event)
+{
+    const int64_t now_ns = w->now.sample->time_ns;
+    if (pod_met_fault(w->journal, member, FAULTS_OF_MEMBERS, now_ns, now_ns)) {
+        return false;
+    }
+    if (event == NULL) {
+        return !exempts_size(w, now_ns, PODS_FOR_RESTART) && !exempts_return(w, member) &&
+               !pod_was_hindered(w->facts, member, now_ns - w->journal->oracle.bound_ns, now_ns);
+    }
+    if (event->kind == POD_EVENT_PROBE_KILL) {
+        return was_healthy(w, member, event->failing_since_ns, event->time_ns);
+    }
+    if (event->kind == POD_EVENT_SCALED_DOWN &&
+        pod_was_hindered(w->facts, member, event->time_ns, now_ns)) {
+        return false;
+    }
+    /* The next deletion may begin at the very time at which this one ends. */
+    return !exempts_deletion(w, event, MAX(event->time_ns, now_ns - 1));
+}
+
+static const char *culprit_of(struct journal *journal, const struct pod_event *stop)
+{
+    switch (stop->kind) {
+    case POD_EVENT_PROBE_KILL: return journal_text(journal, "the %s probe", stop->probe);
+    case POD_EVENT_UPDATED: return "the rolling update";
+    case POD_EVENT_SCALED_DOWN: return "the scale-down";
+    default: return "a restart";
+    }
+}
+
+static struct cause cause_of_absence(struct walk *w, size_t member)
+{
+    const struct pod_event *event = present_stop(w, member);
+    struct pod_change stop = {.change = {.kind = CHANGE_STOP,
+                                         .time_ns = w->now.sample->time_ns,
+                                         .member = member,
+                                         .what = "ends its etcd"},
+                              .culprit = journal_text(w->journal, "the pod %s", name_of(w, member)),
+                              .event = event};
+    if (!is_own_stop(w, member, event)) {
+        return (struct cause){0};
+    }
+    if (event != NULL) {
+        stop.culprit = culprit_of(w->journal, event);
+        stop.change.time_ns = event->time_ns;
+        stop.change.what =
+            journal_text(w->journal,
+                         event->kind == POD_EVENT_PROBE_KILL ? "kills the healthy member %s"
+                                                             : "deletes the pod %s",
+                         name_of(w, member));
+    }
+    return cause_new(w, stop);
+}
+
+/* True if the change of the member's role is a part of a deletion that is exempt. */
+static bool exempts_role(struct walk *w, enum change_kind kind, size_t member)
+{
+    const int64_t now_ns = w->now.sample->time_ns;
+    if (member == SIZE_MAX) {
+        return false;
+    }
+    if (kind != CHANGE_REMOVE) {
+        return exempts_return(w, member);
+    }
+    const struct pod_event *deletion = pod_event_before(w->journal, DELETIONS, member, now_ns);
+    return deletion != NULL && exempts_deletion(w, deletion, deletion->time_ns);
+}
+
+/* A change whose request was not seen, such as one of the v2 API, is also one of the pods. */
+static struct cause cause_of_role(struct walk *w, enum change_kind kind, size_t member)
+{
+    static const struct {
+        enum call_method method;
+        const char *verb;
+    } kinds[] = {[CHANGE_ADD_VOTER] = {METHOD_MEMBER_ADD, "adds"},
+                 [CHANGE_PROMOTE] = {METHOD_MEMBER_PROMOTE, "promotes"},
+                 [CHANGE_REMOVE] = {METHOD_MEMBER_REMOVE, "removes"}};
+    struct journal *journal = w->journal;
+    const int64_t now_ns = w->now.sample->time_ns;
+    const struct member_request request =
+        member_request_before(journal, kinds[kind].method, now_ns);
+    const bool is_seen = request.sent_ns != NEVER_NS;
+    const bool is_other_cluster =
+        !is_seen && journal->epoch != 0 && journal->epoch_since_ns >= now_ns;
+    if (member_request_is_of_scenario(request) || is_other_cluster ||
+        exempts_role(w, kind, member)) {
+        return (struct cause){0};
+    }
+    const char *what = journal_text(journal, "%s %s%s", kinds[kind].verb, name_of(w, member),
+                                    kind == CHANGE_ADD_VOTER ? " as a voter" : "");
+    return cause_new(w,
+                     (struct pod_change){.change = {.kind = kind,
+                                                    .time_ns = is_seen ? request.sent_ns : now_ns,
+                                                    .member = member,
+                                                    .what = what},
+                                         .culprit = is_seen ? request.command : "a pod"});
+}
+
+/* Failures --------------------------------------------------------------------------------------*/
+
+/* Returns the event by which the pod counts as ready at this time; NULL: it does not. */
+static const struct pod_event *readiness_of(const struct walk *w, size_t member, int64_t time_ns)
+{
+    const struct pod_event *last = pod_event_before(w->journal, ANY_KIND, member, time_ns);
+    return last != NULL && last->kind == POD_EVENT_READY &&
+                   pods_have_chart(&w->journal->options.apps.member)
+               ? last
+               : NULL;
+}
+
+static const char *why_kept_down(const struct walk *w, size_t member)
+{
+    const struct pod_change *c = change_of(w->causes[member]);
+    const struct pod_event *ready = readiness_of(w, member, w->now.sample->time_ns);
+    if (ready != NULL && ready->time_ns > c->change.time_ns) {
+        return journal_text(w->journal, "but its pod has been ready since %ss",
+                            failure_time(w->journal, ready->time_ns));
+    }
+    if (c->change.kind == CHANGE_ADD_VOTER) {
+        return journal_text(w->journal, "but was added at %ss",
+                            failure_time(w->journal, c->change.time_ns));
+    }
+    return journal_text(w->journal, "because of %s at %ss", c->culprit,
+                        failure_time(w->journal, c->change.time_ns));
+}
+
+struct flaw {
+    const char *place;
+    const char *advice;
+};
+
+/* Returns why the cluster cannot spare the pod that is deleted. */
+static struct flaw flaw_of_deletion(const struct walk *w, const struct pod_event *deletion)
+{
+    const uint64_t voters = quorum_voters(w->journal, &w->now);
+    const uint64_t replicas = pod_replicas_at(w->journal, deletion->time_ns);
+    if ((voters & w->kept_down & ~replicas) != 0) {
+        return (struct flaw){"not-removed", REMOVAL_ADVICE};
+    }
+    const uint64_t missing = replicas & (w->kept_down | ~voters) & ~bit(deletion->member);
+    for (uint64_t rest = missing; rest != 0; rest &= rest - 1) {
+        const struct pod_event *ready =
+            readiness_of(w, (size_t)__builtin_ctzll(rest), deletion->time_ns);
+        if (ready != NULL) {
+            return (struct flaw){"ready-too-early",
+                                 ready->probe != NULL
+                                     ? "the readiness probe passes before the member serves as a "
+                                       "voter; use /readyz or /health"
+                                     : "without a readiness probe a pod is ready at once; add one "
+                                       "for /readyz or /health"};
+        }
+    }
+    if ((size_t)__builtin_popcountll(voters) < w->now.config->voter_count) {
+        return (struct flaw){"not-started",
+                             "add a member as a learner, and remove the one that it replaces"};
+    }
+    if ((replicas & ~voters) != 0) {
+        return (struct flaw){
+            "few-voters",
+            "keep the member of each pod a voter; only a scale-down should remove one"};
+    }
+    return (struct flaw){"stop", "update one pod at a time, and only while all others are ready"};
+}
+
+static struct flaw flaw_of(const struct walk *w, const struct pod_change *c)
+{
+    switch (c->change.kind) {
+    case CHANGE_ADD_VOTER:
+        return (struct flaw){
+            "add", "let a new pod add its member with --learner, start etcd, and then promote it"};
+    case CHANGE_PROMOTE:
+        return (struct flaw){"promote", "promote a learner only while it and the voters run"};
+    case CHANGE_REMOVE:
+        return (struct flaw){
+            "remove",
+            "remove a member only in a scale-down, and while the other voters are healthy"};
+    default: break;
+    }
+    if (c->event == NULL) {
+        return (struct flaw){"exit",
+                             "start etcd once, and keep it running until the pod is deleted"};
+    }
+    if (c->event->kind == POD_EVENT_PROBE_KILL) {
+        return (struct flaw){
+            "probe",
+            "probe only the pod's own member, at a port and path that it serves, such as /livez"};
+    }
+    return flaw_of_deletion(w, c->event);
+}
+
+static void fail(const struct walk *w, const struct pod_change *c)
+{
+    const struct flaw flaw = flaw_of(w, c);
+    if (journal_has_failure(w->journal, rule_at(RULE_POD_QUORUM), flaw.place)) {
+        return;
+    }
+    struct breach breach = walk_breach(w, c->culprit, &c->change);
+    breach.place = flaw.place;
+    breach.details = flaw.advice;
+    breach.origin.from_ns = breach.origin.acted_ns = c->change.time_ns;
+    breach.origin.culprit = c->culprit;
+    breach.origin.why = c->change.what;
+    rule_broken(w->journal, RULE_POD_QUORUM, breach);
+}
+
+/* The walk --------------------------------------------------------------------------------------*/
+
+static const struct walk_subject subject = {.rule = RULE_POD_QUORUM,
+                                            .cause_of_absence = cause_of_absence,
+                                            .cause_of_role = cause_of_role,
+                                            .why_kept_down = why_kept_down};
+
+/* Returns the pods that have been ready by this time. Without a chart they have no probes. */
+static uint64_t once_ready(const struct journal *journal, int64_t time_ns)
+{
+    uint64_t pods = pods_have_chart(&journal->options.apps.member) ? 0 : UINT64_MAX;
+    ARRAY_EACH (event, journal->pods->events) {
+        pods |=
+            event->kind == POD_EVENT_READY && event->time_ns <= time_ns ? bit(event->member) : 0;
+    }
+    return pods;
+}
+
+/* Returns the sample with which the first start is over: each of the first pods has served, and the
+ * timeline begins. NULL: there is none. */
+static const struct oracle_sample *end_of_first_start(const struct walk *w,
+                                                      const struct oracle_sample *s)
+{
+    uint64_t awaited = UINT64_MAX;
+    for (; s + 1 < w->end; s++) {
+        awaited &= pod_replicas_at(w->journal, s->time_ns) &
+                   ~(s->running & s->published & once_ready(w->journal, s[1].time_ns));
+        if (awaited == 0 && s->newest.voter_count > 0 && s[1].time_ns >= w->journal->zero_ns) {
+            return s;
+        }
+    }
+    return NULL;
+}
+
+/* Nothing forces a probe to kill a healthy member, so that also counts beside a fault. */
+static bool is_to_blame(const struct walk_step *step)
+{
+    if (step->cause.change == NULL) {
+        return false;
+    }
+    const struct pod_event *stop = change_of(step->cause)->event;
+    return step->is_lost_without_faults ||
+           (step->is_lost && stop != NULL && stop->kind == POD_EVENT_PROBE_KILL);
+}
+
+static void check_steps(struct pod_walk *pods)
+{
+    struct walk *w = &pods->walk;
+    w->now = walk_state_of(w, pods->first);
+    for (struct walk_step step; walk_next(w, &step); pods->exemption = EXEMPTION_FAULT_OUTAGE) {
+        if (is_to_blame(&step)) {
+            fail(w, change_of(step.cause));
+        } else if (step.is_lost) {
+            walk_exempt_outage(w, pods->exemption);
+        } else if (step.cause.change != NULL && step.had_quorum) {
+            walk_count_held(w);
+        }
+    }
+}
+
+void check_pod_quorum(const struct facts *facts)
+{
+    struct journal *journal = facts->journal;
+    ARRAY(struct oracle_sample) samples = {0};
+    if (journal->pods->events.count == 0 || journal->oracle.samples.count == 0) {
+        return; /* the run has no pods */
+    }
+    ARRAY_EACH (sample, journal->oracle.samples) {
+        *PUSH(journal, samples) = *sample;
+    }
+    ARRAY_EACH (sample, journal->pods->later_samples) {
+        *PUSH(journal, samples) = *sample;
+    }
+    struct pod_walk pods = {.walk = {.subject = &subject,
+                                     .facts = facts,
+                                     .journal = journal,
+                                     .end = samples.items + samples.count},
+                            .exemption = EXEMPTION_FAULT_OUTAGE};
+    pods.first = end_of_first_start(&pods.walk, samples.items);
+    if (pods.first != NULL) {
+        check_steps(&pods);
+    }
+    mem_free(journal->mem, samples.items);
+}

@@ -1,0 +1,92 @@
+#!/usr/bin/env python3
+"""When pods are to blame for an outage, or for the cluster that they leave: verdicts.py QUORATE [TEST]."""
+import pathlib
+import subprocess
+import unittest
+
+import chart_case
+
+RENDER = pathlib.Path(__file__).resolve().parents[3] / "examples/charts/render"
+ETCD = """exec etcd --logger zap --name $QUORATE_NAME --data-dir /data/etcd \\
+    --listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls $QUORATE_PEER_URL \\
+    --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls $QUORATE_CLIENT_URL \\
+    --initial-cluster $QUORATE_PEERS""".replace("\\\n", "")
+CTL = "etcdctl --endpoints etcd-0.$QUORATE_DOMAIN:2379"
+JOIN = (f"if [ $QUORATE_REVISION != 1 ]; then until {CTL} member add $QUORATE_NAME --peer-urls $QUORATE_PEER_URL; "
+        "do sleep 1; done; export ETCD_INITIAL_CLUSTER_STATE=existing; fi; ")
+LEAVE = f"{CTL} member remove $({CTL} member list | grep $QUORATE_NAME, | cut -d, -f1)"
+ROLL = "timeline: [{at: 1s, rolling-restart: {member: [etcd-2, etcd-1], by: stop, down: 1s}}]"
+HEALTH = "{httpGet: {path: /health, port: 2379}, periodSeconds: 2}"
+
+
+class Case(chart_case.Case):
+    def run_pods(self, count, scenario, *options, fails=None):
+        members = ", ".join(f"etcd-{i}" for i in range(count))
+        (self.dir / "s.yaml").write_text(
+            f"version: 2\nscenario: s\npods: {{}}\nprobe: {{put: 1s}}\nmembers: [{members}]\n{scenario}\n")
+        done = subprocess.run([chart_case.QUORATE, "run", "s.yaml", "--on", "sim:etcd", "--seed", "1", *options],
+                              cwd=self.dir, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertIn(f"fingerprint: pod/{fails}" if fails else "verdict: pass", done.stdout, done.stdout)
+        return " ".join(done.stdout.split())
+
+    def run_chart(self, scenario, probes, fails=None, delay=0):
+        manifest = subprocess.check_output([RENDER, "careless"], text=True)
+        if delay:
+            manifest = manifest.replace("- etcd\n", f"- sh\n- -c\n- sleep {delay}; exec etcd $@\n- sh\n".replace(
+                "\n-", "\n            -"))
+        (self.dir / "m.yaml").write_text(manifest + "".join(f"          {probe}\n" for probe in probes))
+        return self.run_pods(3, scenario, "--manifest", "m.yaml", fails=fails)
+
+
+class Sizes(Case):
+    def test_a_second_voter_takes_the_quorum_away_also_after_the_timeline(self):
+        said = self.run_pods(1, "spares: [etcd-1]\ntimeline: [{at: 1s, start: etcd-1}]\nuntil: 2s",
+                             "--start-command", "sleep 3; " + JOIN + ETCD, fails="quorum/add")
+        self.assertIn("adds etcd-1 as a voter", said)
+
+    def test_one_of_two_pods_has_to_remove_its_member(self):
+        shrink = "timeline: [{at: 1s, stop: etcd-1}]"
+        self.run_pods(2, shrink, "--start-command", ETCD, "--pre-stop", LEAVE)
+        said = self.run_pods(2, shrink, "--start-command", ETCD, fails="quorum/not-removed")
+        self.assertIn("the scale-down deletes the pod etcd-1, which takes the quorum away", said)
+
+
+class Hooks(Case):
+    def test_a_hook_may_not_remove_a_voter_that_the_quorum_needs(self):
+        said = self.run_pods(3, "timeline: [{at: 1s, restart: {member: etcd-2, by: stop, down: 1s}}]",
+                             "--start-command", ETCD, "--restart", "never",
+                             "--pre-stop", LEAVE.replace("$QUORATE_NAME", "etcd-1"), fails="serves")
+        self.assertIn("pod/quorum/", said)
+
+
+class EndStates(Case):
+    def test_a_learner_that_never_starts_fails_unless_the_scenario_has_added_it(self):
+        add = "member add x --learner --peer-urls=http://10.0.0.9:2380"
+        self.run_pods(1, "until: 4s", "--start-command", f"(sleep 3; {CTL} {add}) & {ETCD}", fails="complete/absent")
+        self.run_pods(1, f"timeline: [{{at: 1s, ctl: '{add}'}}]", "--start-command", ETCD)
+
+    def test_a_full_database_fails(self):
+        self.run_pods(1, "load: {mix: {put: 1}, values: 30KiB, rate: 10/s}\nuntil: 2s",
+                      "--start-command", ETCD + " --quota-backend-bytes 200000", fails="complete/put")
+
+
+class Readiness(Case):
+    def test_a_rolling_update_needs_a_probe_that_waits_for_the_member(self):
+        self.assertIn("without a readiness probe", self.run_chart(ROLL, [], "quorum/ready-too-early"))
+        weak = "readinessProbe: {exec: {command: ['true']}, periodSeconds: 1}"
+        self.assertIn("the readiness probe passes before", self.run_chart(ROLL, [weak], "quorum/ready-too-early", 3))
+        self.run_chart(ROLL, [f"readinessProbe: {HEALTH}"])
+
+
+class Liveness(Case):
+    def test_a_probe_may_not_kill_healthy_members(self):
+        probe = "livenessProbe: {exec: {command: [etcdctl, endpoint, health, --cluster]}, periodSeconds: 3}"
+        said = self.run_chart("timeline: [{at: 1s, crash: etcd-2, for: 15s}]\nuntil: 17s", [probe], "quorum/probe")
+        self.assertIn("the liveness probe kills the healthy member", said)
+
+    def test_it_may_kill_those_that_a_fault_has_cut_off(self):
+        self.run_chart("timeline: [{at: 1s, partition: [[etcd-0], [etcd-1], [etcd-2]], for: 9s}]\nuntil: 12s",
+                       [f"livenessProbe: {HEALTH}"])
+
+
+unittest.main()

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 QUORATE = os.path.abspath(sys.argv.pop(1))
-UNSAFE, STALLED, UNDECIDED = 1, 3, 4
+UNSAFE, STALLED, UNDECIDED = 1, 3, 6
 HEAD = "version: 2\nscenario: s\nboot: quick\nprobe: {put: 500ms}\npods: {}\n"
 IDLE = "until: 1s"
 DELETION = "timeline: [{at: 1s, stop: etcd-0, for: 1s}, {after: 4s}]"

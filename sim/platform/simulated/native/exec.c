@@ -156,6 +156,7 @@ int exec_find_first(struct native *native, struct exec *exec)
         err = find(native, 0, SHELL, 1, exec);
         add_word(exec, path);
     }
+    native->is_after_lack &= err != 0; /* a later directory of PATH may have had it */
     return err;
 }
 

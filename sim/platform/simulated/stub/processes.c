@@ -165,7 +165,7 @@ static void end_program_if_over(const struct process *ended, int code)
 void process_require_visible(long id)
 {
     if (IS_HOOK && id != 0 && id < (long)PID && -id < (long)PID) {
-        stub_fail("a hook or probe cannot list or signal the other processes of its container", 0);
+        stub_fail("it cannot list or signal other processes of its container", 0);
     }
 }
 

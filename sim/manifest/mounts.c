@@ -40,12 +40,19 @@ static void add_data(struct reading *r, const char *kind, const struct tree *t, 
     if (t == NULL) {
         return;
     }
-    const struct object *object = object_referred(r, kind, t);
+    const char *name = field_text(r, t, "secretName", field_text(r, t, "name", ""));
+    const bool is_missing = strcmp(kind, "Secret") == 0 && object_find(r, kind, name) == NULL &&
+                            !field_bool(r, t, "optional", false) && reading_has_room(r, t, 0);
+    const struct object *object = is_missing ? NULL : object_referred(r, kind, t);
     const struct tree *items = field_maps(r, t, "items");
     const struct data_entries entries = object_entries(r, items == NULL ? object : NULL);
     fields_allow(r, t, "name secretName items defaultMode optional", "");
     volume->kind = MANIFEST_FILES;
     mode = field_integer(r, t, "defaultMode", MODE_MAX, mode);
+    if (is_missing) {
+        *ARRAY_PUSH(r->mem, r->missing_secrets) =
+            (struct missing_secret){t, (size_t)(volume - r->manifest->volumes.items), mode};
+    }
     ARRAY_EACH (entry, entries) {
         add_file(r, t,
                  (struct manifest_file){.path = entry->key, .bytes = entry->bytes, .mode = mode},

@@ -24,6 +24,13 @@ struct object {
     unsigned traits;           /* other_objects.c keeps them here; 0: not examined */
 };
 
+/* A mounted Secret that is not in the manifest. */
+struct missing_secret {
+    const struct tree *reference;
+    size_t volume;
+    uint32_t mode;
+};
+
 struct reading {
     struct mem *mem;
     const struct chart_options *options;
@@ -40,6 +47,7 @@ struct reading {
     const char *pod_text;         /* the commands, variables and files of the pod */
     size_t value_count;           /* of its variables and files */
     size_t value_bytes;
+    ARRAY(struct missing_secret) missing_secrets;
     struct manifest *manifest;
 };
 
@@ -149,5 +157,9 @@ uint64_t labels_select(struct reading *r, const struct tree *selector);
 bool network_policy_is_standard(const struct object *object);
 void network_policies_check(struct reading *r);
 void other_objects_check(struct reading *r);
+
+/* supplied_files.c */
+/* Adds the files of the service account, and with --tls those of missing Secrets. */
+void supplied_files_add(struct reading *r);
 
 #endif

@@ -156,7 +156,7 @@ static const char *pod_text(const struct manifest *m, struct mem *mem)
 bool stateful_set_read(struct reading *r)
 {
     struct manifest *m = r->manifest = mem_zalloc(r->mem, 1, sizeof(*m));
-    r->value_count = r->value_bytes = 0;
+    r->value_count = r->value_bytes = r->missing_secrets.count = 0;
     selection_make(r);
     if (r->error != NULL) {
         return false;
@@ -184,6 +184,7 @@ bool stateful_set_read(struct reading *r)
         return false;
     }
     r->pod_text = pod_text(m, r->mem);
+    supplied_files_add(r);
     addresses_find_domain_and_ports(r);
     images_compare_versions(r);
     service_specs_read(r);

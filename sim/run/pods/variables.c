@@ -1,5 +1,6 @@
 /* The environment of a pod's containers. */
 #include "base/each.h"
+#include "cluster/tls.h"
 #include "impl.h"
 #include "pods/container.h"
 #include "pods/network.h"
@@ -117,6 +118,9 @@ const char *pod_field_value(struct pod *pod, enum pod_field field)
                             pod->generation & 0xffff);
     case POD_FIELD_ADDRESS: return pod->address;
     case POD_FIELD_NODE_NAME: return journal_text(journal, "node-%zu", pod->ordinal);
+    case POD_FIELD_TLS_CA: return cluster_tls_texts(&pod->t->cluster, pod->m).authorities;
+    case POD_FIELD_TLS_CERTIFICATE: return cluster_tls_texts(&pod->t->cluster, pod->m).certificate;
+    case POD_FIELD_TLS_KEY: return cluster_tls_texts(&pod->t->cluster, pod->m).key;
     case POD_FIELD_NODE_ADDRESS: return journal_text(journal, "10.255.0.%zu", pod->ordinal + 1);
     default: return "";
     }

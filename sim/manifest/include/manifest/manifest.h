@@ -19,7 +19,11 @@ enum pod_field {
     POD_FIELD_UID,
     POD_FIELD_ADDRESS,
     POD_FIELD_NODE_NAME,
-    POD_FIELD_NODE_ADDRESS
+    POD_FIELD_NODE_ADDRESS,
+    /* The files of --tls, which stand in for a missing Secret. */
+    POD_FIELD_TLS_CA,
+    POD_FIELD_TLS_CERTIFICATE,
+    POD_FIELD_TLS_KEY
 };
 
 struct manifest_variable {

@@ -10,8 +10,9 @@ struct pod_files {
     struct container_setup setup; /* of its present container */
     unsigned generation;          /* of the pod whose volumes have got their group */
     struct engine_event update;   /* of the files of ConfigMaps and Secrets */
-    int64_t prepared_ns;          /* when the present container got its files */
     /* Where its last etcd had its data. */
+    int64_t located_ns; /* just after the start of that process */
+    const char *loss;   /* see pod_data_loss */
     bool has_data;
     const struct manifest_volume *data_volume; /* NULL: outside of the volumes */
 };

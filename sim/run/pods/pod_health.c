@@ -3,6 +3,7 @@
 #include "impl.h"
 #include "journal/exit_output.h"
 #include "journal/rule_results.h"
+#include "pods/container.h"
 
 static bool has_serving_voter(const struct pod *pod)
 {
@@ -146,6 +147,9 @@ static void fail(struct pod *pod, enum defect defect, const char *when)
     } else if (defect <= DEFECT_EXITED) {
         buf_printf(&text, "\n%s has exited with code %d", pod_container_words(pod),
                    pod->container.task->exit_code);
+    }
+    if (pod_data_loss(pod) != NULL) {
+        buf_printf(&text, "\nit has lost its data: %s", pod_data_loss(pod));
     }
     if (defect == DEFECT_TLS) {
         buf_printf(&text, "\nit %s", pod->m->view->tls_problem);

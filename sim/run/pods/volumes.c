@@ -134,13 +134,18 @@ static void lose_data(struct pod *pod)
                                "loses its data with its claim");
         return;
     }
-    const char *cause = journal_text(journal, "/%s is %s", pod->m->data,
-                                     volume != NULL ? places[volume->kind]
-                                                    : "in no volume, and goes with its container");
+    const char *cause = pod->files->loss = journal_text(
+        journal, "/%s is %s", pod->m->data,
+        volume != NULL ? places[volume->kind] : "in no volume, and goes with its container");
     journal_add_member_row(journal, ROW_PLAIN, ROW_SAYS_OTHER, pod->m->index,
                            journal_text(journal, "loses its data: %s", cause));
     journal_add_caveat(journal, CAVEAT_UNFINISHED,
                        journal_text(journal, "a pod has lost its data: %s", cause), 1);
+}
+
+const char *pod_data_loss(const struct pod *pod)
+{
+    return pod->files != NULL ? pod->files->loss : NULL;
 }
 
 /* Notes where the container's etcd has its data, while its mounts still tell. */
@@ -150,9 +155,10 @@ static void locate_data(struct pod *pod)
     const struct member *m = pod->m;
     if (m->data_id == 0) {
         files->has_data = false;
-    } else if (m->view->ever_started && m->started_ns > MAX(files->prepared_ns, m->loaded_ns - 1)) {
+    } else if (m->view->ever_started && m->started_ns >= MAX(files->located_ns, m->loaded_ns)) {
         const char *name =
             machine_volume_at(m->host, journal_text(pod->t->journal, "%s/member", m->data));
+        files->located_ns = m->started_ns + 1;
         files->has_data = true;
         files->data_volume = name != NULL ? find_volume(pod->manifest, name) : NULL;
         if (files->data_volume == NULL ||
@@ -166,7 +172,6 @@ static void remove_container(struct pod *pod)
 {
     static const char *const kept[] = {VOLUMES_DIRECTORY};
     locate_data(pod);
-    pod->files->prepared_ns = journal_now(pod->t->journal);
     machine_disk_keep_only(pod->m->host, kept, COUNT(kept));
 }
 

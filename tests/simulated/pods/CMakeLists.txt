@@ -2,4 +2,5 @@
 if(QUORATE_NATIVE)
     quorate_python_tests(start_scripts.py integration QUICK Refusals SLOW Examples)
     quorate_python_tests(verdicts.py integration)
+    quorate_python_tests(containers.py integration SLOW Updates)
 endif()

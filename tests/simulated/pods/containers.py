@@ -1,0 +1,154 @@
+#!/usr/bin/env python3
+"""The files, users and processes of a chart's containers: containers.py QUORATE [TEST]."""
+import json
+import os
+import re
+import shutil
+import subprocess
+import unittest
+
+from chart_case import (DATA, DELETION, ETCD, HOST, IDLE, SETTINGS, STALLED, UNDECIDED, UNSAFE, Case, container, hook,
+                        manifest, mount)
+
+ABORTED = 5
+
+
+class Mounts(Case):
+    def test_each_container_has_its_own_mounts_and_user(self):
+        init = container("mkdir /w/etcd-0; umask 7; echo shared >/w/etcd-0/note; echo x >/left", [mount("work", "/w")], "init")
+        script = """#!/bin/sh
+echo "in $PWD as $(id -u) of $(id -G): $(cat /var/run/etcd/part/note /left 2>&1)"
+touch /tmp/a /etc/conf/b /seen/c /var/run/etcd/d
+test -w /seen || ls /seen/d
+rmdir /var/run/etcd/part; ln /var/run/etcd/d /var/run/etcd/part/e
+stat -c 'claim %a %u:%g' /var/run/etcd; readlink /etc/conf/start
+echo "namespace $(cat /var/run/secrets/kubernetes.io/serviceaccount/namespace)"
+exec etcd --config-file /etc/conf/etcd.yaml"""
+        mounts = [mount("work", "/var/run/etcd/part", subPathExpr="$(POD)"), DATA, mount("files", "/etc/conf"),
+                  mount("data", "/seen", readOnly=True), mount("files", "/bin/start", subPath="start")]
+        main = container("", mounts, command=["/bin/start"],
+                         env=[{"name": "POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}],
+                         securityContext={"runAsUser": 7, "runAsGroup": 8, "readOnlyRootFilesystem": True})
+        self.check(IDLE, manifest(main, {"start": script, "etcd.yaml": json.dumps(SETTINGS)}, 0o550,
+                                  [{"name": "work", "emptyDir": {}}], initContainers=[init], securityContext={"fsGroup": 9}),
+                   "in / as 7 of 8 9: shared", "/left: No such file", "/tmp/a': Read-only", "/b': Read-only",
+                   "/c': Read-only", " /seen/d ", "resource busy", "cross-device", "claim 2775 0:9", "..data/start",
+                   "namespace default")
+
+    def test_a_script_needs_its_mode(self):
+        main = container("", [DATA, mount("files", "/scripts")], command=["/scripts/start"])
+        self.check(IDLE, manifest(main, {"start": f"#!/bin/sh\nexec {ETCD}"}), "Permission denied", code=STALLED)
+
+
+class Updates(Case):
+    def test_a_running_pod_gets_new_files_a_minute_later_except_through_a_sub_path(self):
+        script = f"""test $HOSTNAME = etcd-0 || exec sleep 999
+for i in 1 2; do sleep 33; echo "look $i: $(cat /all/size) $(cat /size)"; done &
+exec {ETCD}"""
+        mounts = [DATA, mount("files", "/all"), mount("files", "/size", subPath="size")]
+        self.check("spares: [etcd-1]\ntimeline: [{at: 1s, start: etcd-1}, {at: 67s, stop: etcd-1}]",
+                   manifest(container(script, mounts), {"size": "777"}, replicas=777, terminationGracePeriodSeconds=1),
+                   "look 1: 1 1", "look 2: 2 1",
+                   options=("--render", "sed s/777/$QUORATE_REPLICAS/ m.yaml"))
+
+
+class Losses(Case):
+    def lose(self, fault, volume, *lines, code=UNSAFE):
+        main = container("", [mount("own", "/var/run/etcd")] if volume is not None else [], command=ETCD.split())
+        self.check(DELETION.replace("stop", fault), manifest(main, volumes=[{"name": "own", "emptyDir": volume or {}}]),
+                   *lines, code=code)
+
+    def test_an_empty_dir_goes_only_with_its_pod(self):
+        self.lose("power-off", {}, code=0)
+        self.lose("stop", {}, "/var/run/etcd/data is in an emptyDir")
+
+    def test_memory_also_goes_with_the_power(self):
+        self.lose("crash", {"medium": "Memory"}, code=0)
+        self.lose("power-off", {"medium": "Memory"}, "/var/run/etcd/data is in memory")
+
+    def test_other_files_go_with_their_container(self):
+        self.lose("crash", None, "/var/run/etcd/data is in no volume")
+
+
+class Processes(Case):
+    def test_sigterm_reaches_only_a_process_1_with_a_handler(self):
+        killed = "killed at the end of the grace period"
+        main = container(f"{ETCD}; true", lifecycle=hook("echo from $HOSTNAME >/proc/1/fd/1"))
+        self.check(DELETION, manifest(main, terminationGracePeriodSeconds=2), killed, "from etcd-0")
+        main = container(f"trap exit TERM; {ETCD} & wait")
+        self.assertNotIn(killed, self.check(DELETION, manifest(main, terminationGracePeriodSeconds=2)))
+
+    def test_a_hook_that_looks_for_etcd_is_undecided(self):
+        for script in "kill 1", "ls /proc":
+            self.check(DELETION, manifest(container(f"exec {ETCD}", lifecycle=hook(script))),
+                       "other processes of its container", code=UNDECIDED)
+
+
+class Images(Case):
+    def test_what_only_the_image_has_is_a_lack(self):
+        self.check(IDLE, manifest(container(". /opt/chart/lib.sh")), "/opt/chart/lib.sh", "--image", code=UNDECIDED)
+        for script in "/opt/chart/leave", "own-tool":
+            self.check(DELETION, manifest(container(f"exec {ETCD}", lifecycle=hook(f"{script}; true"))),
+                       script, "--image", code=UNDECIDED)
+
+    def test_a_command_that_is_found_later_in_path_is_no_lack(self):
+        main = container("", command=["etcd", "--data-dir=/proc/etcd"], env=[{"name": "PATH", "value": "/a:/usr/local/bin"}])
+        self.check(IDLE, manifest(main), "cannot access data directory", code=ABORTED)
+
+    def test_an_image_has_its_links_and_owners(self):
+        root = self.dir / "image"
+        programs = {"bin/sh": "/bin/sh", "usr/local/bin/etcd": shutil.which("etcd")}
+        linked = subprocess.run(["ldd", *programs.values()], text=True, capture_output=True).stdout
+        for path, real in {**programs, **{name[1:]: name for name in re.findall(r"(/\S+) \(", linked)}}.items():
+            (root / path).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(real, root / path)
+        (root / "var").mkdir()
+        (root / "var/run").symlink_to("/run")
+        (root / "usr").chmod(0o775)
+        main = container(f"echo >/usr/a && echo >/run/etcd/a && echo wrote $?; echo >/bin/a; exec {ETCD}",
+                         securityContext={"runAsUser": 1001})
+        self.check(IDLE, manifest(main), "wrote 0", "need an fsGroup",
+                   "/bin/a: Permission denied" if os.geteuid() == 0 else "as root to keep the owners",
+                   options=("--manifest", "m.yaml", "--image", "member=image"))
+
+
+class Security(Case):
+    def certificates(self, name):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", "/CN=etcd", "-addext", f"subjectAltName=DNS:{name}", "-keyout", "key", "-out", "crt"],
+                       cwd=self.dir, check=True, capture_output=True)
+        return {file: (self.dir / file).read_text() for file in ("key", "crt")}
+
+    def test_certificates_of_today_and_a_root_password(self):
+        etcd = ETCD.replace("http:", "https:") + \
+            " --peer-auto-tls --cert-file /tls/crt --key-file /tls/key --trusted-ca-file /tls/crt --client-cert-auth"
+        ctl = f"etcdctl --endpoints https://{HOST}:2379 --cacert /tls/crt --cert /tls/crt --key /tls/key"
+        login = f"until {ctl} user add root:secret; do sleep 1; done; {ctl} auth enable"
+        mounts = [DATA, mount("files", "/tls")]
+        main = container(f"exec {etcd} --bcrypt-cost 4", mounts, lifecycle={"postStart": hook(login)["preStop"]})
+        self.check("until: 4s", manifest(main, self.certificates(HOST)), "Authentication Enabled")
+        self.check(IDLE, manifest(container(f"exec {etcd}", mounts), self.certificates("other")), "has no SAN", code=STALLED)
+
+    def test_the_option_tls_fills_a_missing_secret(self):
+        flags = "".join(f" --{end}cert-file=/etc/tls/a.pem --{end}key-file=/etc/tls/a-key.pem"
+                        f" --{end}trusted-ca-file=/etc/tls/ca.crt" for end in ("", "peer-"))
+        text = manifest(container(f"exec {ETCD.replace('http:', 'https:')}{flags}", [DATA, mount("tls", "/etc/tls")]),
+                        volumes=[{"name": "tls", "secret": {"secretName": "issued"}}])
+        self.check(IDLE, text, "pass --tls", code=UNDECIDED)
+        self.check(IDLE, text, "the real ones are not tested", options=("--manifest", "m.yaml", "--tls"))
+
+    def test_certificates_that_etcd_makes(self):
+        self.check(DELETION, manifest(container(f"exec {ETCD.replace('http:', 'https:')} --auto-tls --peer-auto-tls")))
+
+
+class Snapshots(Case):
+    def test_the_first_boot_may_be_from_a_snapshot_of_another_cluster(self):
+        flags = " ".join(f"--{name}={SETTINGS[name]}" for name in ("name", "data-dir", "initial-cluster", "initial-advertise-peer-urls"))
+        init = container(f"""etcd --listen-peer-urls=unix://peer:1 2>/dev/null &
+until etcdctl put old 1; do sleep 1; done
+etcdctl snapshot save db && etcdctl snapshot restore db {flags}""", name="restore")
+        self.check(IDLE, manifest(container(f"exec {ETCD}"), initContainers=[init]))
+
+
+if __name__ == "__main__":
+    unittest.main()

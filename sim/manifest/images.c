@@ -243,8 +243,9 @@ void images_compare_versions(struct reading *r)
     if (runs_own || image.version == tested) {
         return;
     }
-    reading_warn(r, "%s runs in place of the etcd of %s; --on sim:etcd=PATH selects another",
-                 target->version, image.reference);
+    reading_warn(
+        r, "%s runs in place of the etcd in the image `%s`; --on sim:etcd=PATH selects another",
+        target->version, image.reference);
     const char *difference = MINOR(image.version) != MINOR(tested) ? find_unknown_flag(r) : NULL;
     unsigned occasions = MANIFEST_ON_FAILURE;
     if (text_has_any(tree_words(r->container, r->mem), "/livez|/readyz") &&

@@ -122,7 +122,7 @@ static bool create_missing(struct pods *pods)
 {
     for (uint64_t rest = pods->replicas; rest != 0; rest &= rest - 1) {
         struct pod *pod = &pods->all[__builtin_ctzll(rest)];
-        if (pod->is_requested) {
+        if (pod->is_requested && pod->earliest_ns <= journal_now(pods->t->journal)) {
             create(pods, pod);
         }
         if (pods->manifest->is_ordered && !is_available(pod)) {
@@ -173,8 +173,10 @@ static void reconcile(struct engine_event *event)
     }
     int64_t next_ns = INT64_MAX;
     for (size_t i = 0; i < t->member_count; i++) {
-        if (!is_available(&pods->all[i])) {
-            next_ns = MIN(next_ns, available_ns(&pods->all[i]));
+        const struct pod *pod = &pods->all[i];
+        const int64_t due_ns = pod->is_requested ? pod->earliest_ns : available_ns(pod);
+        if (due_ns > journal_now(t->journal)) {
+            next_ns = MIN(next_ns, due_ns);
         }
     }
     if (next_ns != INT64_MAX) {

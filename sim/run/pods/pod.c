@@ -13,6 +13,8 @@
 #define BACKOFF_MAX_NS   (5 * MIN_NS)
 #define BACKOFF_RESET_NS (10 * MIN_NS)
 
+#define SCHEDULING_NS    SEC_NS /* of a pod that directly replaces another */
+
 /* A container gets this long after SIGTERM, even if its hook has used up the grace period. */
 #define GRACE_MIN_NS (2 * SEC_NS)
 
@@ -180,6 +182,7 @@ static void follow_policy(struct pod *pod)
 static void finish_deletion(struct pod *pod)
 {
     pod_record(pod, (struct pod_event){.kind = POD_EVENT_GONE});
+    pod->earliest_ns = journal_now(pod->t->journal) + (pod->follows_itself ? SCHEDULING_NS : 0);
     pod_drop_volumes(pod, !pod_is_wanted(pod) && pod->t->pods->manifest->deletes_scaled_claims);
     set_state(pod, POD_ABSENT);
     if (pod->follows_itself) {

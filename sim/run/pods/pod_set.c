@@ -102,7 +102,8 @@ static void install(struct pods *pods)
     static const struct manifest none = {
         .name = "", .namespace_name = "", .service_name = "", .cluster_domain = ""};
     pods->manifest = pods->chart != NULL ? &none : manifest_of_options(pods->t);
-    if (pods->chart == NULL || take_manifest(pods, pods->replicas, false)) {
+    if (pods->chart == NULL ||
+        (take_manifest(pods, pods->replicas, false) && pods->omissions.count == 0)) {
         pods->installed = pods->manifest;
     } else {
         pods->lacks_manifest = true;

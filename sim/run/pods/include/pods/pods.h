@@ -59,6 +59,7 @@ struct pod {
     enum pod_state state;
     bool is_ready;
     int64_t ready_ns;
+    int64_t earliest_ns; /* at which the controller can create it again */
     bool is_requested;   /* it is absent, and waits for the controller */
     size_t stage;        /* how many of its init containers have succeeded */
     bool is_terminating; /* the grace period of its container runs */

@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+"""Probes, hooks and the StatefulSet controller: kubelet.py QUORATE [TEST]."""
+import pathlib
+import re
+import subprocess
+import unittest
+
+from chart_case import DELETION, ETCD, IDLE, QUORATE, STALLED, UNDECIDED, Case, container, hook, manifest
+
+RENDER = pathlib.Path(__file__).resolve().parents[3] / "examples/charts/render"
+UNMET = 7
+HEALTH = {"httpGet": {"path": "/health", "port": 2379}, "periodSeconds": 1}
+PEERS = ",".join(f"etcd-{i}=http://etcd-{i}.etcd.default.svc.cluster.local:2380" for i in range(3))
+ONE_OF_THREE = f"exec {ETCD.replace('etcd-0', '$HOSTNAME')} --initial-cluster={PEERS}"
+
+
+def probe(script, **more):
+    return {"exec": {"command": ["sh", "-c", script]}, "periodSeconds": 1, **more}
+
+
+def rows(said, text):
+    """Returns the time and the pod of each row that begins with the text."""
+    return [(float(time), pod) for time, pod in re.findall(rf"^ *(-?[\d.]+) +(\S+) +(?:pod +)?{text}", said, re.M)]
+
+
+class Probes(Case):
+    def test_a_liveness_probe_that_fails_only_after_the_timeline_is_found(self):
+        main = container(f"exec {ETCD}", lifecycle=hook("echo the hook runs"),
+                         livenessProbe=probe("echo wrong port; false", initialDelaySeconds=8))
+        self.check(IDLE, manifest(main), "its liveness probe exits with code 1: wrong port", "the hook runs", code=STALLED)
+
+    def test_the_liveness_probe_waits_for_the_startup_probe(self):
+        main = container(f"sleep 5; exec {ETCD}", livenessProbe=HEALTH)
+        self.check(IDLE, manifest(main), "its liveness probe fails", code=STALLED)
+        said = self.check(IDLE, manifest({**main, "startupProbe": {**HEALTH, "failureThreshold": 10}}))
+        self.assertNotIn("its container is stopped", said)
+
+    def test_readiness_follows_its_thresholds_and_its_timeout(self):
+        count = "echo >>/tmp/runs; case $(wc -l </tmp/runs) in 3|5|6) sleep 9 ;; esac"
+        main = container(f"exec {ETCD}", readinessProbe=probe(count, periodSeconds=2, successThreshold=2, failureThreshold=2))
+        said = self.check("until: 14s", manifest(main), "is not ready: its readiness probe times out")
+        times = [time for time, _ in rows(said, "(?:its pod is|is not) ready")]
+        self.assertEqual([round(time - times[0]) for time in times], [0, 9, 12])
+
+
+class Containers(Case):
+    def test_init_containers_run_again_after_a_power_failure_but_not_after_a_crash(self):
+        text = manifest(container(f"exec {ETCD}"), initContainers=[container("echo prepared", name="init")])
+        for fault, runs in ("crash", 1), ("power-off", 2), ("stop", 2):
+            said = self.check(DELETION.replace("stop", fault), text)
+            self.assertEqual(len(rows(said, "prepared")), runs, said)
+
+    def test_a_failing_init_container_or_post_start_hook_is_named(self):
+        text = manifest(container(f"exec {ETCD}"), initContainers=[container("exit 5", name="setup")])
+        self.check(IDLE, text, "its init container setup has exited with code 5", code=STALLED)
+        text = manifest(container(f"exec {ETCD}", lifecycle={"postStart": hook("exit 6")["preStop"]}))
+        self.check(IDLE, text, "its postStart hook exits with code 6", code=STALLED)
+
+    def test_sigterm_follows_a_hook_that_outlasts_the_grace_period(self):
+        text = manifest(container(f"exec {ETCD}", lifecycle=hook("sleep 100")), terminationGracePeriodSeconds=3)
+        said = self.check(DELETION, text, "4.000 etcd-0 its preStop hook still runs")
+        self.assertNotIn("is killed", said)
+
+    def test_only_earlier_variables_of_the_manifest_are_expanded(self):
+        env = [{"name": "A", "value": "a$(B)"}, {"name": "B", "value": "b$(A)"}]
+        main = container(f"echo '$(B) $$(A) $(HOSTNAME)' \"[$QUORATE_REPLICAS]\"; exec {ETCD}", env=env)
+        self.check(IDLE, manifest(main), "ba$(B) $(A) $(HOSTNAME) []")
+
+
+class Controller(Case):
+    def test_ordered_pods_wait_for_the_readiness_of_lower_ones(self):
+        text = manifest(container(ONE_OF_THREE, readinessProbe=HEALTH), replicas=3)
+        self.check(IDLE, text, "etcd-1 is not created until etcd-0 is ready", replicas=3, code=STALLED)
+
+    def test_a_rolling_restart_goes_downwards_after_min_ready_seconds(self):
+        text = manifest(container(ONE_OF_THREE), replicas=3, stateful_set={"minReadySeconds": 2})
+        said = self.check("timeline: [{at: 1s, rolling-restart: {member: all, by: stop, down: 1s}}]", text, replicas=3)
+        self.assertEqual([round(rows(said, f"restart etcd-{i}")[0][0]) for i in range(3)], [7, 4, 1])
+
+    def grow(self, edit, *lines, code=0):
+        scenario = "spares: [etcd-3]\ntimeline: [{at: 1s, start: etcd-3}, {when: ready(all), within: 5m}]"
+        return self.check(scenario, "", *lines, replicas=3, code=code, options=["--render", f"{RENDER} careful{edit}"])
+
+    def test_a_changed_template_is_rolled_out_down_to_the_partition(self):
+        said = self.grow(' | sed -e "/name: POD_IP/{p;s/{.*/{name: SIZE, value: x$QUORATE_REPLICAS}/}"'
+                         " -e '/serviceName/a\\  updateStrategy: {rollingUpdate: {partition: 1}}'")
+        self.assertEqual([pod for _, pod in rows(said, "its pod is deleted by the rolling update")], ["db-2", "db-1"])
+
+    def test_a_size_that_the_chart_refuses_is_undecided(self):
+        self.grow("; [ $QUORATE_REPLICAS != 4 ]", "pod/manifest", code=UNDECIDED)
+
+
+class Examples(Case):
+    def run_case(self, chart, scenario, case, code=0):
+        done = subprocess.run([QUORATE, "run", scenario, "--case", case, "--on", "sim:etcd", "--render", f"{RENDER} {chart}",
+                               "--known=member-change-not-stored"], cwd=self.dir, text=True, capture_output=True)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout
+
+    def test_only_the_careful_chart_can_shrink(self):
+        self.run_case("careful", "pods-shrink", "three-in-turn")
+        self.run_case("careless", "pods-shrink", "three-in-turn", UNMET)
+
+    def test_the_power_fails_while_the_pod_stops(self):
+        said = self.run_case("careful", "pods-restart", "delete-power-off")
+        self.assertNotIn("no member", said)
+
+
+unittest.main()

@@ -278,7 +278,8 @@ static const char *find_pinged(struct program *p, const char *name, bool *respon
         machine_note_lack(
             host->machine,
             journal_text(host->journal,
-                         "a pod has pinged %s, but only pods respond in the simulator", name));
+                         "a container has pinged %s, but only members respond in the simulator",
+                         name));
     }
     if (address == NULL) {
         program_fail(p, 2, "ping: %s: Name or service not known", name);

@@ -108,11 +108,15 @@ static void ask_name_server(struct native *native, const struct net_datagram *da
 void datagrams_send(struct native *native, const struct stub_message *message)
 {
     const int64_t *args = message->args;
-    const struct net_datagram datagram = {
-        (uint32_t)args[0], (uint32_t)args[2], (uint16_t)args[1],
-        (uint16_t)args[3], args[4] != 0,      slice_of(message->payload, message->len)};
+    const bool is_echo = args[3] == 0;
+    const struct net_datagram datagram = {(uint32_t)args[0],
+                                          (uint32_t)args[2],
+                                          (uint16_t)(is_echo ? node_number(native->node) : args[1]),
+                                          (uint16_t)args[3],
+                                          args[4] != 0,
+                                          slice_of(message->payload, message->len)};
     char name[ENV_ADDRESS_MAX];
-    if (datagram.to_address != STUB_NAME_SERVER) {
+    if (is_echo || datagram.to_address != STUB_NAME_SERVER) {
         struct native_tap *tap = native->program->options.tap;
         address_name(native, datagram.to_address, name);
         if (tap != NULL && tap->sent_datagram != NULL) {

@@ -76,6 +76,17 @@ static uint32_t node_for(const struct machine *machine, uint16_t port)
     return claimant != 0 ? claimant : best.node;
 }
 
+/* A datagram for port 0 is an echo request, whose source port is the number of its node. The
+ * machine itself returns it. */
+static uint32_t receiver_of(const struct machine *machine, const struct net_datagram *datagram)
+{
+    const uint16_t to = datagram->to_port;
+    if (datagram->from_port == 0) {
+        return receiver_index(machine, to) < machine->receivers.count ? to : 0;
+    }
+    return to != 0 ? node_for(machine, to) : 0;
+}
+
 static void deliver(struct engine_event *event)
 {
     struct flight *flight = container_of(event, struct flight, event);
@@ -97,15 +108,20 @@ static void arrive(struct engine_event *event)
     struct flight *flight = container_of(event, struct flight, event);
     const struct link *link = flight->link;
     const struct net_datagram *sent = &flight->datagram;
-    const uint32_t node = node_for(goal_of(link), sent->to_port);
+    const bool is_reply = sent->from_port == 0;
+    const uint32_t node = receiver_of(goal_of(link), sent);
     if (link_is_open(link) && node != 0) {
         *event = (struct engine_event){.run = deliver, .node = node, .kind = ENGINE_DATA};
         engine_set(link->net->engine, event, link->net->engine->now_ns);
         return;
     }
-    if (link_is_open(link) && !sent->is_refusal) {
-        const struct net_datagram refusal = refusal_of(sent);
-        net_send_datagram(link->net, link->to, link->from, &refusal);
+    if (link_is_open(link) && !sent->is_refusal && !is_reply) {
+        struct net_datagram back = refusal_of(sent);
+        if (sent->to_port == 0) {
+            back.is_refusal = false;
+            back.bytes = sent->bytes;
+        }
+        net_send_datagram(link->net, link->to, link->from, &back);
     }
     flight_free(flight);
 }

@@ -5,7 +5,8 @@
  *   socket_options.c  their options        udp.c            datagrams
  *   ports.c           addresses of IPv4    local_sockets.c  Unix sockets
  *   packets.c         queued messages      interfaces.c     netlink and ioctl
- *   socket_lists.c    what ss and lsof read */
+ *   socket_lists.c    what ss and lsof read
+ *   icmp.c            ping */
 #ifndef STUB_SOCKET_H
 #define STUB_SOCKET_H
 
@@ -182,7 +183,7 @@ void packet_drop(struct socket *socket);
 /* Gives the program the first packet as a datagram, or waits for one. */
 long packet_receive(struct socket *socket, struct transfer *transfer);
 
-extern const struct socket_ops tcp_ops, udp_ops, local_ops, netlink_ops, socket_diag_ops;
+extern const struct socket_ops tcp_ops, udp_ops, icmp_ops, local_ops, netlink_ops, socket_diag_ops;
 /* Tells the supervisor the options that act on an open connection. */
 void tcp_post_options(struct socket *socket);
 /* Starts a connection, and returns -EINPROGRESS or an error. */
@@ -190,6 +191,9 @@ long tcp_begin_connect(struct socket *socket, const struct address *address);
 /* Makes the new socket the oldest connection of the listener. */
 void tcp_take_connection(struct socket *listener, struct socket *socket);
 void local_join(struct socket *one, struct socket *other);
+
+/* icmp.c: receives a STUB_DATAGRAM from port 0. */
+void icmp_receive(const struct stub_message *message);
 
 /* host_sockets.c: Unix streams between the nodes of a host. `inode` is that of the path; 0: the
  * name is abstract. */

@@ -294,6 +294,10 @@ static long choose_kind(int family, int type, int protocol, const struct socket_
     switch (family) {
     case AF_INET:
         *ops = type == SOCK_STREAM ? &tcp_ops : &udp_ops;
+        if (type == SOCK_RAW && protocol == IPPROTO_ICMP && SHARED->start.has_users) {
+            *ops = &icmp_ops;
+            return 0;
+        }
         if (type > SOCK_DGRAM) {
             return type == SOCK_RAW ? -EPERM
                                     : call_refuse(-ESOCKTNOSUPPORT, "of the type %d", type);

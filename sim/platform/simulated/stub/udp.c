@@ -76,6 +76,8 @@ void udp_receive(const struct stub_message *message)
     const struct iovec bytes = {(void *)(uintptr_t)message->payload, message->len};
     if (message->args[4] != 0) {
         note_refusal(receiver_of(from, to));
+    } else if (from.port == 0) {
+        icmp_receive(message);
     } else if (!deliver(from, to, &bytes, bytes.iov_len)) {
         post(to, from, 0)->args[4] = true;
     }

@@ -154,6 +154,11 @@ static void fail(struct pod *pod, enum defect defect, const char *when)
     if (defect == DEFECT_TLS) {
         buf_printf(&text, "\nit %s", pod->m->view->tls_problem);
     }
+    if (defect == DEFECT_UNREACHABLE && pod->m->view->misaddressed) {
+        buf_printf(&text,
+                   "\nits peer URL %s does not lead to its etcd; this pod has the address %s",
+                   pod->m->view->peer_urls, pod->address);
+    }
     if (defect > DEFECT_EXITED) {
         explain_readiness(pod, &text);
     }

@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+"""The addresses, names, Services and network probes of pods: network.py QUORATE [TEST]."""
+import json
+import unittest
+
+import chart_case
+from chart_case import STALLED, UNDECIDED, container, manifest, mount
+
+DOMAIN = "default.svc.cluster.local"
+ETCD = """exec etcd --logger zap --name $HOSTNAME --data-dir /data/etcd --heartbeat-interval 50 --election-timeout 250 \\
+    --listen-peer-urls http://${listen:=0.0.0.0}:2380 --initial-advertise-peer-urls ${own:=http://$HOSTNAME.etcd:2380} \\
+    --listen-client-urls http://$listen:2379 --advertise-client-urls http://$HOSTNAME.etcd:2379 \\
+    --initial-cluster ${all:-$HOSTNAME=$own}"""
+BOTH = "all=etcd-0=http://etcd-0.etcd:2380,etcd-1=http://etcd-1.etcd:2380\n"
+LOOK = """look() { for n; do echo "$n=$(getent ahostsv4 $n | awk '/STREAM/ { print $1 }' | sort | xargs);"; done; }
+get() { curl -so /dev/null -m 0.1 $1/version; echo "$1 gives $?"; }
+"""
+
+
+def service(name, ports=(), **spec):
+    return {"apiVersion": "v1", "kind": "Service", "metadata": {"name": name},
+            "spec": {"selector": {"app": "etcd"}, "ports": list(ports), **spec}}
+
+
+def chart(script, services=(), replicas=1, governing="etcd", **more):
+    """Besides these Services, it has the headless `etcd`, which publishes pods that are not ready."""
+    text = manifest(container(LOOK + script, [mount("data", "/data")], **more), replicas=replicas,
+                    stateful_set={"podManagementPolicy": "Parallel", "serviceName": governing})
+    return "\n---\n".join([text, *map(json.dumps, services)])
+
+
+FRONT = service("front", [{"name": "the-api", "port": 80, "targetPort": 2379}])
+READY = service("ready", clusterIP="None")
+HEALTH = {"httpGet": {"path": "/health", "port": 2379}, "periodSeconds": 1}
+STRICT = {"initialDelaySeconds": 1, "periodSeconds": 1, "failureThreshold": 1}
+TWICE = "--manifest", "m.yaml", "--twice"
+RESTART = "timeline:\n  - {at: 100ms, restart: {member: etcd-0, by: stop, down: 100ms}}\n"
+
+
+class Case(chart_case.Case):
+    def check_script(self, scenario, script, *lines, options=(), **more):
+        (self.dir / "start").write_text(LOOK + script)
+        self.check(scenario, "", *lines, options=("--volume", "/data", "--start-command", "sh start", *options), **more)
+
+
+class Addresses(Case):
+    def test_short_names_follow_a_pod_to_its_new_address(self):
+        self.check_script(RESTART + "  - {after: 1s, restart: {member: etcd-0, by: crash, down: 100ms}}", """
+listen=$(hostname -i) a=http://etcd-0.etcd:2380 b=http://etcd-1.etcd.default.svc:2380
+all=etcd-0=$a,etcd-1=$b
+[ $HOSTNAME = etcd-0 ] || own=$b
+echo $listen >>/data/seen
+echo had $(cat /data/seen)
+echo in $(hostname -d)
+[ $listen != 10.244.1.3 ] || get 10.244.1.2:2379
+""" + ETCD, "had 10.244.1.2 10.244.1.3 10.244.1.3", f"in etcd.{DOMAIN}", "10.244.1.2:2379 gives 28", replicas=2)
+
+    def test_addresses_as_peer_urls_do_not_survive_new_pods(self):
+        script = "own=http://$QUORATE_HOST:2380 all=etcd-0=http://10.244.1.2:2380,etcd-1=http://10.244.2.2:2380\n"
+        script += ETCD.replace("--heartbeat-interval 50 --election-timeout 250", "")
+        self.check_script("timeline: [{at: 100ms, restart: {member: all, by: stop, down: 1s}}]", script,
+                          "the address 10.244.1.3", code=STALLED, replicas=2)
+        self.check_script(RESTART, script, "does not listen at its peer URL", replicas=2)
+
+    def test_ping_reaches_only_the_pods_that_exist(self):
+        self.check_script("spares: [etcd-1]\nuntil: 1s", r"""
+for n in 0 1; do ping -W 1 -c 1 etcd-$n.etcd >/dev/null; echo "ping $n: $?"; done
+perl -MSocket -e 'socket(S, AF_INET, SOCK_RAW, 1);
+    send(S, "\10\0\367\376\0\0\0\1", 0, sockaddr_in(0, inet_aton("etcd")));
+    recv(S, $_, 99, 0); print "reply ", unpack("x20 H*"), "\n"'
+""" + ETCD, "ping 0: 0", "ping 1: 2", "reply 0000fffe00000001")
+
+    def test_a_pod_that_needs_the_api_server_is_not_blamed(self):
+        self.check_script("until: 1s", "exec bash -c ': </dev/tcp/kubernetes.default/443'", "Kubernetes API server",
+                          code=UNDECIDED)
+
+
+class Certificates(Case):
+    def test_those_of_quorate_are_valid_for_short_names(self):
+        flags = "".join(f" --{side}cert-file $d/cert.pem --{side}key-file $d/key.pem --{side}trusted-ca-file $d/ca.pem"
+                        for side in ("", "peer-"))
+        self.check_script(RESTART, "d=/etc/tls\n" + (BOTH + ETCD).replace("http:", "https:") + flags,
+                          options=["--tls"], replicas=2)
+
+
+class Services(Case):
+    def test_readiness_gates_records_and_connections(self):
+        script = """all() { look ready front; get front; }
+echo $FRONT_PORT $FRONT_SERVICE_PORT_THE_API $KUBERNETES_SERVICE_HOST
+all | sed 's/^/before /'
+look 10-244-1-2.default.pod
+(sleep 3; all | sed 's/^/after /'; get front:2379; etcdctl --endpoints front:80 del via-front) &
+""" + ETCD
+        self.check("until: 4s", chart(script, [FRONT, READY], readinessProbe=HEALTH),
+                   "tcp://10.96.1.1:80 80 10.96.0.1", "before ready=;", "before front=10.96.1.1;",
+                   "before front gives 7", "after ready=10.244.1.2;", "after front gives 0", "front:2379 gives 28",
+                   ".pod=10.244.1.2;", 'to etcd-0: DeleteRange key="via-front"',
+                   options=("--manifest", "m.yaml", "--trace"))
+
+
+class Endpoints(Case):
+    def test_a_partition_cuts_peers_that_talk_through_their_services(self):
+        own = [service(f"peer-{name}", [{"port": 7001, "targetPort": 2380}], publishNotReadyAddresses=True,
+                       selector={"statefulset.kubernetes.io/pod-name": name}) for name in ("etcd-0", "etcd-1")]
+        script = """own=http://peer-$HOSTNAME:7001 all=etcd-0=http://peer-etcd-0:7001,etcd-1=http://peer-etcd-1:7001
+[ $HOSTNAME = etcd-0 ] || look etcd-0 etcd-0.none
+""" + ETCD
+        said = self.check(RESTART + "  - {after: 2s, partition: {isolate: leader}, for: 3s}",
+                          chart(script, own, 2, "none", livenessProbe={"tcpSocket": {"port": 2379}, **STRICT}),
+                          "etcd-0=;", "etcd-0.none=;", "writes must succeed", replicas=2, options=TWICE)
+        self.assertRegex(said, "(?s)isolate.*leader -> follower")
+        self.assertNotIn("liveness", said)
+
+    def test_members_find_each_other_by_srv_records(self):
+        peers = service("peers", [{"name": "etcd-server-ssl", "port": 2380}], clusterIP="None")
+        command = ETCD.rpartition("--initial-cluster")[0].replace("listen-peer-urls http", "listen-peer-urls https")
+        script = f"own=https://$(hostname -f):2380\n{command} --peer-auto-tls --discovery-srv peers.{DOMAIN}"
+        self.check("until: 1s", chart(script, [peers], 2, "peers"), replicas=2)
+
+    def test_peers_that_wait_for_each_others_readiness_never_start(self):
+        script = (BOTH + ETCD).replace(".etcd:", ".ready:")
+        self.check("until: 1s", chart(script, [READY], 2, "ready", readinessProbe=HEALTH), "publishNotReadyAddresses",
+                   code=STALLED, replicas=2)
+
+
+class Upgrades(Case):
+    def test_services_come_and_go(self):
+        script = f"""if [ $HOSTNAME = etcd-1 ]; then
+    look front new kept
+    ctl="etcdctl --endpoints kept:2379 member"
+    set -- $($ctl add etcd-1 --learner --peer-urls http://etcd-1.etcd:2380)
+    until $ctl promote $2; do sleep 1; done &
+    export ETCD_INITIAL_CLUSTER_STATE=existing {BOTH}fi
+{ETCD}"""
+        kept, new = (service(name, [{"port": 2379}]) for name in ("kept", "new"))
+        for replicas in range(1, 10):
+            (self.dir / f"{replicas}.yaml").write_text(chart(script, [FRONT if replicas == 1 else new, kept], replicas))
+        self.check("spares: [etcd-1]\ntimeline: [{at: 1s, start: etcd-1}]", "", "front=;", "kept=10.96.1.2;",
+                   "new=10.96.1.3;", options=("--render", "cat $QUORATE_REPLICAS.yaml"))
+
+
+class Probes(Case):
+    SCRIPT = ETCD + " --auto-tls --listen-metrics-urls http://127.0.0.1:8001,http://0.0.0.0:8002" \
+                    " --listen-client-urls http://0.0.0.0:2379,https://0.0.0.0:8443"
+
+    def test_each_protocol_can_succeed(self):
+        text = chart(self.SCRIPT, startupProbe={"grpc": {"port": 2379}, **STRICT},
+                     livenessProbe={"httpGet": {"port": 8443, "path": "/health", "scheme": "HTTPS"}, **STRICT},
+                     readinessProbe={"tcpSocket": {"port": 8002}, **STRICT})
+        self.assertNotRegex(self.check("until: 3s", text, "its pod is ready", options=TWICE), "probe.*fail")
+
+    def test_a_failure_has_its_reason(self):
+        for port, reason in (8001, "refused"), (8002, "404"):
+            hook = {"preStop": {"httpGet": {"port": port, "path": "/none"}}}
+            self.assertRegex(self.check(RESTART, chart(self.SCRIPT, lifecycle=hook)), f"preStop.*{reason}")
+
+
+unittest.main()

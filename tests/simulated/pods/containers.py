@@ -110,6 +110,10 @@ class Images(Case):
         self.check(IDLE, manifest(main), "wrote 0", "need an fsGroup",
                    "/bin/a: Permission denied" if os.geteuid() == 0 else "as root to keep the owners",
                    options=("--manifest", "m.yaml", "--image", "member=image"))
+        if os.geteuid() == 0:
+            os.chown(root, 1000, 1000)
+            self.check(IDLE, manifest(main), "wrote 0", "as root to keep the owners",
+                       options=("--manifest", "m.yaml", "--image", "member=image"))
 
 
 class Security(Case):

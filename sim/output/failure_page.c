@@ -1,6 +1,7 @@
 /* The page of a failed run: what went wrong, the evidence, the other failures, the likely cause,
  * and the next commands. Each call and event stands on it once. */
 #include "failure.h"
+#include "rules/table.h"
 
 #include "base/each.h"
 #include "base/macros.h"
@@ -153,6 +154,9 @@ static void add_other_titles(struct page *p)
 static void add_evidence(struct page *p)
 {
     page_message(p, p->d, PAGE_MESSAGE);
+    if (p->d->failure->row == rule_at(RULE_POD_MANIFEST)) {
+        return; /* no event of the run has caused it */
+    }
     page_contradiction(p, p->d, PAGE_PROOF);
     add_meanwhile(p);
     page_divergence(p);

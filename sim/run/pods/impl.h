@@ -93,7 +93,7 @@ void controller_wake(struct pods *pods);
 void pods_set_replicas(struct pods *pods, uint64_t replicas);
 
 /* omissions.c */
-void pods_omit(struct pods *pods, const char *text);
+void pods_omit(struct pods *pods, const char *occasion, const char *text);
 
 /* pod_steps.c */
 extern const struct pod_delegate pod_steps;

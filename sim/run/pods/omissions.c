@@ -2,21 +2,33 @@
 #include "base/each.h"
 #include "impl.h"
 
-void pods_omit(struct pods *pods, const char *text)
+void pods_omit(struct pods *pods, const char *occasion, const char *text)
 {
     ARRAY_EACH (omission, pods->omissions) {
         if (strcmp(omission->text, text) == 0) {
             return;
         }
     }
-    *PUSH(pods->t, pods->omissions) = (struct pod_omission){text, journal_now(pods->t->journal)};
+    *PUSH(pods->t, pods->omissions) =
+        (struct pod_omission){occasion, text, journal_now(pods->t->journal)};
+}
+
+static const char *name_of(enum manifest_occasion occasion)
+{
+    switch (occasion) {
+    case MANIFEST_ON_INSTALL: return "install";
+    case MANIFEST_ON_UPGRADE: return "upgrade";
+    case MANIFEST_ON_DELETION: return "deletion";
+    case MANIFEST_ON_LOST_VOLUME: return "lost-volume";
+    default: return "failure";
+    }
 }
 
 void pods_meet(struct pods *pods, enum manifest_occasion occasion)
 {
     ARRAY_EACH (omission, pods->manifest->omissions) {
         if ((omission->occasions & occasion) != 0) {
-            pods_omit(pods, omission->text);
+            pods_omit(pods, name_of(occasion), omission->text);
         }
     }
 }

@@ -56,14 +56,15 @@ static bool take_manifest(struct pods *pods, uint64_t replicas, bool is_upgrade)
                               : chart_install(pods->chart, count, &why);
     }
     if (manifest == NULL) {
-        pods_omit(pods, why);
+        pods_omit(pods, "size", why);
         return false;
     }
     pods->manifest = manifest;
     pods_meet(pods, is_upgrade ? MANIFEST_ON_UPGRADE : MANIFEST_ON_INSTALL);
     if (pods_delay_ns(pods) >= DELAY_MAX_NS) {
-        pods_omit(pods, "the probes and minReadySeconds can delay a pod by an hour or more; render "
-                        "the chart with shorter times");
+        pods_omit(pods, "delay",
+                  "the probes and minReadySeconds can delay a pod by an hour or more; render "
+                  "the chart with shorter times");
         return false;
     }
     return true;

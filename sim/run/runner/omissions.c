@@ -40,12 +40,15 @@ void omissions_check(struct run *run)
         return;
     }
     struct buf text = {.mem = run->mem};
+    buf_add_str(&text, "the run depends on something that is not simulated");
     ARRAY_EACH (omission, pods->omissions) {
-        buf_printf(&text, "%s%s", text.len > 0 ? "\n" : "", omission->text);
+        buf_printf(&text, "\n%s", omission->text);
     }
     const char *failure = drop_failures(run, since_ns);
     if (failure != NULL && !pods->lacks_manifest) {
         buf_printf(&text, "\nwithout that, %s", failure);
     }
-    rule_broken(journal, RULE_POD_MANIFEST, (struct breach){.text = buf_cstr(&text)});
+    rule_broken(
+        journal, RULE_POD_MANIFEST,
+        (struct breach){.text = buf_cstr(&text), .place = pods->omissions.items[0].occasion});
 }

@@ -36,7 +36,7 @@ static void test_a_job_makes_the_run_undecided(void **state)
     run_free(f.run);
     f.run = run_new(f.s, &options);
     go(&f);
-    assert_failure(&f, "pod/manifest", "setup");
+    assert_failure(&f, "pod/manifest/install", "setup");
     BROKEN(RULE_POD_MANIFEST);
     teardown(&f);
     mem_pool_free(pool);

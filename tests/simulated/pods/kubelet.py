@@ -87,7 +87,7 @@ class Controller(Case):
         self.assertEqual([pod for _, pod in rows(said, "its pod is deleted by the rolling update")], ["db-2", "db-1"])
 
     def test_a_size_that_the_chart_refuses_is_undecided(self):
-        self.grow("; [ $QUORATE_REPLICAS != 4 ]", "pod/manifest", code=UNDECIDED)
+        self.grow("; [ $QUORATE_REPLICAS != 4 ]", "pod/manifest/size", code=UNDECIDED)
 
 
 class Examples(Case):

@@ -83,6 +83,7 @@ struct pod {
 
 /* Something that the run depends on, and that was not simulated. */
 struct pod_omission {
+    const char *occasion; /* a word for the fingerprint */
     const char *text;
     int64_t since_ns;
 };

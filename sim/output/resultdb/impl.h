@@ -62,10 +62,13 @@ int resultdb_end_transaction(struct resultdb *store, int err);
     "(SELECT 1 FROM failure f WHERE f.run = r.run AND f.status <> ''))"
 
 #define RESULTDB_OPEN_STATUSES "('regression', 'undecided', 'open')"
-/* Selects the campaigns whose verdict `merge` gives; see resultdb_shards_note. */
-#define RESULTDB_MERGED                                                                \
-    "SELECT campaign FROM merged GROUP BY campaign HAVING NOT max(is_superseded) AND " \
-    "(NOT max(is_past) OR campaign IN (SELECT campaign FROM attempt WHERE age = 0))"
+/* Selects the campaigns whose verdict `merge` gives; see resultdb_shards_note. Outside of a suite,
+ * a later campaign does not make up for a missing or unfinished shard, whose seeds it may lack. */
+#define RESULTDB_MERGED                                                                 \
+    "SELECT campaign FROM merged GROUP BY campaign HAVING NOT max(is_superseded) AND "  \
+    "(NOT max(is_past) OR campaign IN (SELECT campaign FROM attempt WHERE age = 0) OR " \
+    "campaign IN (SELECT campaign FROM shard GROUP BY campaign "                        \
+    "HAVING sum(finished) < max(shards) EXCEPT SELECT campaign FROM attempt WHERE test <> ''))"
 /* A value of attempt.age. */
 #define RESULTDB_SUPERSEDED "2"
 /* The test to which a row with the column `campaign` belongs, and that of `run r`; '' for none. */

@@ -185,9 +185,23 @@ static void test_a_shard_of_the_night_before_does_not_replace_a_missing_one(void
     assert_int_equal(sharded_suite("1 2"), 0);
 }
 
+static void test_a_later_campaign_does_not_replace_a_missing_shard(void **state)
+{
+    (void)state;
+    write_scenario("a", NEVER);
+    write_scenario("b", NEVER);
+    assert_int_equal(night("a.yaml --seeds 1..4 --shard 1/2"), 0);
+    assert_int_equal(night("a.yaml b.yaml --seeds 5"), 0);
+    assert_int_equal(quorate("merge --verdict -o half.db n.db"), 8);
+    assert_says("shard 2 of 2 is missing");
+    assert_int_equal(quorate("campaign a.yaml --seeds 1..4 --shard 2/2 --jobs 1 --db 2.db"), 0);
+    assert_int_equal(quorate("merge --verdict -o all.db n.db 2.db"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_a_later_campaign_does_not_replace_a_missing_shard, begin),
         cmocka_unit_test_setup(test_a_shard_of_the_night_before_does_not_replace_a_missing_one,
                                begin),
         cmocka_unit_test_setup(test_a_failure_is_new_then_still_open_then_resolved, begin),

@@ -3,62 +3,50 @@
 #include "base/text.h"
 #include "scenario/inputs.h"
 
-static bool may_separate(const struct run_input *row, const char *at)
+static bool ends_value(const struct run_input *row, const char *start, const char *at)
 {
-    return *at == ',' && row->may_begin != NULL && row->may_begin(at + 1);
-}
-
-static size_t last_backslashes(const struct buf *text)
-{
-    size_t count = 0;
-    while (count < text->len && text->ptr[text->len - 1 - count] == '\\') {
-        count++;
+    if (*at != ',') {
+        return *at == '\0';
     }
-    return count;
+    return row->may_begin(at + 1) &&
+           (row->continues == NULL ||
+            !row->continues(slice_of(start, (size_t)(at - start)), at + 1));
 }
 
+/* No list begins with a comma, so one in front marks a single value. An escape character would
+ * change the meaning of the values that contain it. */
 struct text_list run_input_split(const struct run_input *row, const char *argument, struct mem *mem)
 {
     struct text_list values = {0};
-    struct buf value = {.mem = mem};
-    for (const char *at = argument; *at != '\0'; at++) {
-        bool ends = false;
-        if (may_separate(row, at)) {
-            const size_t backslashes = last_backslashes(&value);
-            value.len -= (backslashes + 1) / 2;
-            ends = backslashes % 2 == 0 &&
-                   (row->continues == NULL || !row->continues(buf_slice(&value), at + 1));
+    const bool is_single = argument[0] == ',' && argument[1] != '\0';
+    const char *start = is_single ? argument + 1 : argument;
+    for (const char *at = start; *start != '\0'; at++) {
+        if (is_single ? *at == '\0' : ends_value(row, start, at)) {
+            text_list_add(&values, mem_strdup(mem, start, (size_t)(at - start)), mem);
+            start = *at == ',' ? at + 1 : at;
         }
-        if (ends) {
-            text_list_add(&values, buf_cstr(&value), mem);
-            value = (struct buf){.mem = mem};
-        } else {
-            buf_add_u8(&value, (uint8_t)*at);
-        }
-    }
-    if (value.len > 0) {
-        text_list_add(&values, buf_cstr(&value), mem);
     }
     return values;
 }
 
-static void double_last_backslashes(struct buf *text)
+/* True if the values, joined by commas, are read as the same values. */
+static bool can_join(const struct run_input *row, struct text_list values, struct mem *mem)
 {
-    for (size_t count = last_backslashes(text); count > 0; count--) {
-        buf_add_u8(text, '\\');
+    const struct text_list read = run_input_split(row, text_list_join(values, ",", mem), mem);
+    bool is_same = read.count == values.count;
+    for (size_t i = 0; i < read.count && is_same; i++) {
+        is_same = strcmp(read.items[i], values.items[i]) == 0;
     }
+    return is_same;
 }
 
 const char *run_input_argument(const struct run_input *row, const char *value, struct mem *mem)
 {
+    const bool is_plain = row->may_begin == NULL || strchr(value, ',') == NULL ||
+                          can_join(row, (struct text_list){&value, 1}, mem);
     struct buf argument = {.mem = mem};
-    for (const char *at = value; *at != '\0'; at++) {
-        if (may_separate(row, at)) {
-            double_last_backslashes(&argument);
-            buf_add_u8(&argument, '\\');
-        }
-        buf_add_u8(&argument, (uint8_t)*at);
-    }
+    buf_add_str(&argument, is_plain ? "" : ",");
+    buf_add_str(&argument, value);
     return buf_cstr(&argument);
 }
 
@@ -67,21 +55,18 @@ static void add_words(const struct run_input *row, const struct run_inputs *inpu
                       struct text_list *words, struct mem *mem)
 {
     const struct text_list values = run_input_get(row, inputs, mem);
-    struct buf argument = {.mem = mem};
+    if (row->is_joined && values.count > 1 && can_join(row, values, mem)) {
+        text_list_add(words, row->option, mem);
+        text_list_add(words, text_list_join(values, ",", mem), mem);
+        return;
+    }
     for (size_t i = 0; i < values.count; i++) {
-        buf_add_str(&argument, run_input_argument(row, values.items[i], mem));
-        if (row->is_joined && i + 1 < values.count) {
-            double_last_backslashes(&argument);
-            buf_add_u8(&argument, ',');
-            continue;
-        }
         if (row->type != RUN_INPUT_WORDS || i == 0) {
             text_list_add(words, row->option, mem);
         }
         if (row->type != RUN_INPUT_SWITCH) {
-            text_list_add(words, buf_cstr(&argument), mem);
+            text_list_add(words, run_input_argument(row, values.items[i], mem), mem);
         }
-        argument = (struct buf){.mem = mem};
     }
 }
 

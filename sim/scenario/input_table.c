@@ -23,11 +23,10 @@ static bool begins_variable(const char *next)
     return len > 0 && next[len] == '=';
 }
 
-/* The backslashes before the next comma must not change the result. */
 static bool begins_flag(const char *next)
 {
     const size_t len = strspn(next, "abcdefghijklmnopqrstuvwxyz0123456789-");
-    return len > 0 && strchr("=,", next[len + strspn(next + len, "\\")]) != NULL;
+    return len > 0 && strchr("=,", next[len]) != NULL;
 }
 
 static struct slice flag_name(struct slice text)

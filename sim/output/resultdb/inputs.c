@@ -171,7 +171,7 @@ static bool ends_old_value(const struct run_input *row, const char *start, const
             !row->continues(slice_of(start, (size_t)(at - start)), at + 1));
 }
 
-/* Returns the values of a list in the file of an earlier release. Its backslashes are literal. */
+/* Returns the values of a list in the file of an earlier release. */
 static struct text_list read_joined(const struct stored *from, const struct run_input *row)
 {
     const struct text_list joined = select_each(from, "value", row->object, joined_key(row));

@@ -68,17 +68,17 @@ class Rows(Case):
         self.copy_etcd(ODD)
         self.write(f"{ODD}/etcd.yml", "auth-token: simple,ttl=5m\nname: m\n")
         self.write(f"{ODD}/known", "etcd-bugs\n")
-        escaped = ODD.replace(",", "\\,")
         stored = self.repeat(ONE, [
-            "--on", f"sim:etcd={escaped}/etcd", "--program", f"new={escaped}/etcd", "--config-file", f"{ODD}/etcd.yml",
-            "--flag", "host-whitelist=10.0.0.1,localhost,a=b c,snapshot-count=99", "--omitted-keys", escaped, "--tls",
+            "--on", f",sim:etcd={ODD}/etcd", "--program", f",new={ODD}/etcd", "--config-file", f"{ODD}/etcd.yml",
+            "--flag", "host-whitelist=10.0.0.1,localhost,a=b c,snapshot-count=99", "--omitted-keys", f",{ODD}", "--tls",
             "--no-copied-flags",
-            "--env", r"A=a,b=c d\,E=f,G=h", "--until", "900ms", "--max-events", "99999999", "--known", f"{ODD}/known"], [])
+            "--env", f",A={ODD}", "--env", r"G=h\,I=j",
+            "--until", "900ms", "--max-events", "99999999", "--known", f"{ODD}/known"], [])
         self.assertEqual([flag for flag in stored["flag_list"] if flag != "pre-vote=false"],
                          ["auth-token=simple,ttl=5m", "host-whitelist=10.0.0.1,localhost,a=b c", "snapshot-count=99"])
         self.assertEqual(stored["from_config"][0], f"{ODD}/etcd.yml")
         self.assertEqual((stored["env_list"], stored["omitted_keys"], stored["known"], stored["max_events"]),
-                         ([f"A={ODD}", "G=h"], ["name", ODD], [f"{ODD}/known"], 99999999))
+                         ([f"A={ODD}", "G=h\\", "I=j"], ["name", ODD], [f"{ODD}/known"], 99999999))
 
     def check_application_options(self):
         self.make_image(f"root {ODD}")

@@ -14,15 +14,19 @@ static void test_a_comma_splits_only_before_another_value(void **state)
 {
     static const char *const cases[][3] = {
         {"--flag", "a=1,b=2,c", "a=1|b=2|c"},
-        {"--flag", "a=1\\,b=2", "a=1,b=2"},
-        {"--flag", "a=1\\\\,b=2", "a=1\\|b=2"},
+        {"--flag", ",a=1,b=2", "a=1,b=2"},
+        {"--flag", "a=1\\,b=2", "a=1\\|b=2"},
+        {"--flag", "a=1\\\\,b=2", "a=1\\\\|b=2"},
+        {"--flag", "a=1,b\\,c=2", "a=1,b\\|c=2"},
+        {"--env", "A=x\\,B=y", "A=x\\|B=y"},
         {"--flag", "cors=http://a,http://b", "cors=http://a,http://b"},
         {"--flag", "host-whitelist=a,localhost,pre-vote", "host-whitelist=a,localhost|pre-vote"},
         {"--flag", "auth-token=simple,ttl=5m,snapshot-count=9",
          "auth-token=simple,ttl=5m|snapshot-count=9"},
         {"--env", "GODEBUG=a=1,b=2,B=x\\,y", "GODEBUG=a=1,b=2|B=x\\,y"},
         {"--program", "a=x,y/z=1,b=z", "a=x,y/z=1|b=z"},
-        {"--on", "sim,etcd=a\\,b", "sim|etcd=a,b"},
+        {"--on", "etcd=a\\,sim", "etcd=a\\|sim"},
+        {"--on", ",etcd=a,b", "etcd=a,b"},
     };
     struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
     struct mem *mem = mem_pool_mem(pool);

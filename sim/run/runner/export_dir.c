@@ -10,11 +10,17 @@
 #define EXPORT_SECONDS_MAX 60
 
 /* An export without a manifest. Its members have notes, which were written right after the files of
- * its instances. */
+ * its instances. Without simulated members, only directories such as worker.1 identify it. */
 struct unlisted {
     struct outdir *dir;
     struct mem *mem;
     time_t noted_at; /* 0: there is no note */
+};
+
+/* The times of modification that count. */
+struct period {
+    int64_t from;
+    int64_t to;
 };
 
 /* Removes the suffix, and returns whether the name had it. */
@@ -38,23 +44,28 @@ static void adopt_member(struct unlisted *u, const char *note)
     }
 }
 
-static void adopt_files(const struct unlisted *u, const char *name, enum outdir_ownership ownership)
+/* Returns the time of the newest file that was adopted; 0: there is none. */
+static time_t adopt_files(const struct unlisted *u, const char *name, struct period written,
+                          enum outdir_ownership ownership)
 {
     struct stat status;
+    time_t newest = 0;
     if (lstat(outdir_path(u->dir, name), &status) != 0) {
-        return;
+        return 0;
     }
     if (S_ISDIR(status.st_mode)) {
         for (const char *const *child = outdir_list(u->dir, name); *child != NULL; child++) {
             struct buf path = {.mem = u->mem};
             buf_printf(&path, "%s/%s", name, *child);
-            adopt_files(u, buf_cstr(&path), ownership);
+            const time_t time = adopt_files(u, buf_cstr(&path), written, ownership);
+            newest = MAX(newest, time);
             buf_fini(&path);
         }
-    } else if (status.st_mtime <= u->noted_at &&
-               status.st_mtime >= u->noted_at - EXPORT_SECONDS_MAX) {
+    } else if (status.st_mtime >= written.from && status.st_mtime <= written.to) {
         outdir_adopt(u->dir, name, ownership);
+        newest = status.st_mtime;
     }
+    return newest;
 }
 
 static bool is_instance(const struct scenario *s, struct slice name)
@@ -67,17 +78,36 @@ static bool is_instance(const struct scenario *s, struct slice name)
     return false;
 }
 
-/* A project may have its own `app` and history.json, so nothing is removed under these names. */
-static void adopt_instance(const struct unlisted *u, const struct scenario *s, const char *entry)
+static bool is_name_of_export(const struct scenario *s, const char *entry)
 {
     struct slice name = slice_str(entry);
     const bool has_suffix = cut_suffix(&name, ".cwd") || cut_suffix(&name, ".root");
-    const bool is_command = slice_eq_str(name, COMMAND_NAME);
-    if (is_instance(s, name) || (is_command && has_suffix)) {
-        adopt_files(u, entry, OUTDIR_FILE);
-    } else if (is_command || strcmp(entry, EXPORT_HISTORY) == 0) {
-        adopt_files(u, entry, OUTDIR_REPLACEABLE);
+    return slice_eq_str(name, COMMAND_NAME) ? has_suffix : is_instance(s, name);
+}
+
+/* Without a note nothing is removed, because the user may have added any of the files. */
+static void adopt_instances(const struct unlisted *u, const struct scenario *s,
+                            const char *const *names)
+{
+    const bool has_note = u->noted_at != 0;
+    struct period written = {u->noted_at - EXPORT_SECONDS_MAX, has_note ? u->noted_at : INT64_MAX};
+    time_t newest = u->noted_at;
+    for (size_t i = 0; names[i] != NULL; i++) {
+        if (is_name_of_export(s, names[i])) {
+            const time_t time =
+                adopt_files(u, names[i], written, has_note ? OUTDIR_FILE : OUTDIR_REPLACEABLE);
+            newest = MAX(newest, time);
+        }
     }
+    if (newest == 0) {
+        return;
+    }
+    /* A project may have its own files of these names, so they have to be as old as the export. */
+    if (!has_note) {
+        written = (struct period){newest - EXPORT_SECONDS_MAX, newest + EXPORT_SECONDS_MAX};
+    }
+    (void)adopt_files(u, COMMAND_NAME, written, OUTDIR_REPLACEABLE);
+    (void)adopt_files(u, EXPORT_HISTORY, written, OUTDIR_REPLACEABLE);
 }
 
 int export_dir_open(const struct scenario *s, const char *root, struct buf *why,
@@ -97,9 +127,7 @@ int export_dir_open(const struct scenario *s, const char *root, struct buf *why,
     for (size_t i = 0; names[i] != NULL; i++) {
         adopt_member(&u, names[i]);
     }
-    for (size_t i = 0; names[i] != NULL && u.noted_at != 0; i++) {
-        adopt_instance(&u, s, names[i]);
-    }
+    adopt_instances(&u, s, names);
     return 0;
 }
 

@@ -173,5 +173,22 @@ class Exports(Case):
         self.assertEqual((self.names("out/w.1"), self.read("out/w.1/a")), ({"a", "older"}, "2\n"))
         self.assertNotIn("n2", self.names("out"))
 
+    def test_an_export_without_a_manifest_and_members_is_replaced(self):
+        file = self.scenario("members: []\napps: {w: {sometimes: done}}\nuntil: 1s")
+
+        def export(name):
+            return ("run", file, "--files", "out", "--app", "w=cd; echo 2 >a; echo done; sleep 9",
+                    "--", "sh", "-c", f"cd; echo 2 >{name}; sleep 0.5")
+
+        self.write("out/app/a")
+        self.refused("out/app/a", *export("a"), code=UNDECIDED)
+        for name in "w.1/a", "w.1/added", "app/config.py":
+            self.write(f"out/{name}")
+        os.utime(self.dir / "out/app/config.py", (1, 1))
+        self.refused("out/app/config.py", *export("config.py"), code=UNDECIDED)
+        self.quorate(*export("a"))
+        self.assertEqual((self.read("out/w.1/a"), self.read("out/app/a")), ("2\n", "2\n"))
+        self.assertLess({"w.1/added", "app/config.py"}, self.names("out"))
+
 
 unittest.main()

@@ -136,11 +136,12 @@ function(quorate_tests)
     endif()
 endfunction()
 
-# quorate_python_tests(SCRIPT JOB [QUICK class...] [INTEGRATION class...] [SLOW class...] [ARGS word...])
+# quorate_python_tests(SCRIPT JOB [QUICK class...] [INTEGRATION class...] [SLOW class...] [EXTENDED class...]
+#                      [ARGS word...])
 # Declares a test for each `class NAME(Case)` of a script, which gets `quorate`, ARGS and NAME as its arguments. The
-# tests belong to JOB, except those named after QUICK, INTEGRATION and SLOW.
+# tests belong to JOB, except those named after QUICK, INTEGRATION, SLOW and EXTENDED. CI does not run the job `extended`.
 function(quorate_python_tests script job)
-    cmake_parse_arguments(T "" "" "QUICK;INTEGRATION;SLOW;ARGS" ${ARGN})
+    cmake_parse_arguments(T "" "" "QUICK;INTEGRATION;SLOW;EXTENDED;ARGS" ${ARGN})
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
     file(STRINGS ${script} classes REGEX "^class [A-Za-z0-9]+\\(Case\\):")
     if(NOT classes)
@@ -156,6 +157,8 @@ function(quorate_python_tests script job)
             set(how integration)
         elseif(class IN_LIST T_SLOW)
             set(how slow)
+        elseif(class IN_LIST T_EXTENDED)
+            set(how extended)
         endif()
         string(TOLOWER ${prefix}${class} name)
         quorate_test(${name} ${how}

@@ -1,12 +1,10 @@
 """The certificates and passwords that runbooks and start scripts bring: credentials.py QUORATE [TEST]."""
-import os
 import re
 import unittest
 
 from runs import Case
 
 INVALID, STALLED, UNDECIDED, UNMET = 2, 3, 6, 7
-only_with_all = unittest.skipUnless("QUORATE_ALL" in os.environ, "./dev test --all runs it")
 OPENSSL = r"""
 set -e
 key='-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=etcd -config /dev/null'
@@ -68,7 +66,6 @@ class Certificates(Case):
         pods(self, f"{POD_HTTPS}{POD} --auto-tls")
 
 
-@only_with_all
 class WrongCertificates(Case):
     COPY = "scp cert.pem key.pem n2:/etc/tls/"
 
@@ -101,7 +98,6 @@ class WrongCertificates(Case):
         self.assertIn("has no SAN for etcd-0", said)
 
 
-@only_with_all
 class Clusters(Case):
     def test_the_ca_is_replaced_in_three_rounds(self):
         runbook(self, f"""new_ca ca; issue ca {ALL}; cat ca/ca.pem /etc/tls/ca.pem >ca.pem

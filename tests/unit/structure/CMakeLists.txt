@@ -38,3 +38,4 @@ quorate_test(warnings quick COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/warnings.sh ${CM
 quorate_test(jobs quick COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/jobs.py ${CMAKE_BINARY_DIR})
 quorate_test(pool quick COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_pool.py)
 quorate_test(tidy_cache slow COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy_cache.sh)
+quorate_test(new_code integration COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/new_code.sh)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""jobs.py BUILD: fails unless each test belongs to exactly one job that CI runs or builds."""
+"""jobs.py BUILD: fails unless each test belongs to exactly one job that CI runs or builds, or to `extended`."""
 import json
 import pathlib
 import re
@@ -22,7 +22,7 @@ def mistakes():
     for command in "./dev test", "./dev test --ci", "./dev test arm64 --build-only":
         if f"job {command}" not in (ROOT / ".ci/run").read_text().splitlines():
             yield f".ci/run does not run {command}"
-    jobs = re.search(r"^CI_JOBS=\((.*)\)$", (ROOT / "dev").read_text(), re.M)[1].split() + ["arm64"]
+    jobs = re.search(r"^CI_JOBS=\((.*)\)$", (ROOT / "dev").read_text(), re.M)[1].split() + ["arm64", "extended"]
     rows = [line.split() for line in (BUILD / "tests.txt").read_text().splitlines()]
     for test in declared_tests():
         own = [job for name, job, *_ in rows if name == test["name"]]

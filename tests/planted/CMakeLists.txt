@@ -58,7 +58,7 @@ quorate_test(control integration COMMAND ${QUORATE} campaign ${CMAKE_CURRENT_SOU
 quorate_test(shrunk slow COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shrunk.py ${QUORATE}
              $<TARGET_FILE:quorate_txn_compares_creation>)
 if(QUORATE_NATIVE)
-    quorate_test(etcd slow CORES 2 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_etcd.py ${QUORATE})
+    quorate_test(etcd slow COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_etcd.py ${QUORATE})
     quorate_test(coverage slow COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_coverage.py ${QUORATE})
 endif()
 foreach(name sites exclusions bugs)

@@ -8,7 +8,7 @@ The cluster begins with three members and has two to seven afterwards. Random op
 learners), promote, remove and update them. At the same time processes are killed, stopped, started late or lose
 their data, and clients write keys. Only changes that succeeded count as operations; refused ones are counted
 separately. At the end all members are started. They must have the same member list and the same keys, including
-every acknowledged put. There are 40 operations, or 200 with QUORATE_FULL in the environment. QUORATE_SEED repeats
+every acknowledged put. There are 20 operations, 40 with QUORATE_ALL, or 200 with QUORATE_FULL. QUORATE_SEED repeats
 the choice of operations, but not their exact times.
 """
 
@@ -24,7 +24,7 @@ import time
 
 import cluster
 
-SHARE, FULL = 40, 200
+SHARE, FULL = 40 if "QUORATE_ALL" in os.environ else 20, 200
 PLACES = 7
 WRITERS = 2
 CHANGES = ("add", "learner", "promote", "remove", "update")

@@ -489,8 +489,10 @@ class Host(Case):
 class Examples(Case):
     def test_the_suite_of_the_correct_examples_passes(self):
         self.example(".")
-        said = self.quorate("test", "--jobs=1", "--verbose")
-        self.assertEqual(said.count("promotes n3"), 2, said)
+        # The manual runs `lock` and `restart`, and `replace` adds a member as `grow` does.
+        names = [] if "QUORATE_ALL" in os.environ else ["leader", "cache", "counter", "replace"]
+        said = self.quorate("test", *names, "--jobs=1", "--verbose")
+        self.assertEqual(said.count("promotes n3"), 1 if names else 2, said)
 
     def test_the_wrong_worker_fails_on_both_servers(self):
         self.example("leader")

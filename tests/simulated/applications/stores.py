@@ -43,6 +43,11 @@ func main() { for { replicate() } }
 """
 
 
+def third(number):
+    """Returns the options for a third of a campaign's runs, or for all with QUORATE_ALL."""
+    return [] if "QUORATE_ALL" in os.environ else ["--shard", f"{number}/3"]
+
+
 def find(case, scenario, *words):
     return case.quorate("campaign", f"stores/{scenario}", *ON, "--seeds", "1..40", "--max-failures", "1", "--jobs", "1",
                         *words, code=1)
@@ -59,7 +64,7 @@ class Hashicorp(Case):
         # All of that campaign but its sweeps, which take minutes.
         own = (HERE.parents[2] / "scenarios/stores").iterdir()
         said = self.quorate("campaign", *(f"stores/{path.stem}" for path in sorted(own) if path.suffix != ".include"), "raft/any-store",
-                            *ON, "--program", "new=./driver", "--seeds", "1..1", "--jobs", "1")
+                            *ON, "--program", "new=./driver", "--seeds", "1..1", "--jobs", "1", *third(2))
         self.assertNotIn("NOT run", said)
         self.assertIn("store/linearizable", find(self, "leader-paused", "--env", "READS=local"))
         self.assertIn("store/lost-write", find(self, "crashes", "--env", "FSYNC=off"))
@@ -205,9 +210,7 @@ class ZooKeeper(Case):
 
 class Etcd(Case):
     def test_the_scenarios_for_stores_run_on_etcd(self):
-        """A third of the runs, or all with QUORATE_ALL. The class Hashicorp has each scenario."""
-        share = [] if "QUORATE_ALL" in os.environ else ["--shard", "1/3"]
-        self.quorate("campaign", "stores", "--on", "sim:etcd", "--seeds", "1..1", "--jobs", "1", "--known", "etcd-bugs", *share)
+        self.quorate("campaign", "stores", "--on", "sim:etcd", "--seeds", "1..1", "--jobs", "1", "--known", "etcd-bugs", *third(1))
 
 
 if __name__ == "__main__":

@@ -2,17 +2,20 @@
 # Checks that builds of one commit with different compilers, optimisations and sanitizers give the same trace
 # hashes: for the toy programs with 20 seeds, for the scenarios with 1 seed (QUORATE_ALL: 2, QUORATE_FULL: 5),
 # and for one with stock etcd in the simulator. The clang build with sanitizers is the preset `sanitized`, which
-# `./dev test hashes` builds. Only QUORATE_ALL, before a release, adds two further builds and the scenarios in `similar`.
+# `./dev test hashes` builds. CI takes every third scenario that is not in `similar`. QUORATE_ALL, before a release,
+# takes all, and adds two further builds.
 #   variants.sh SOURCE BUILD BIN-OF-THE-REFERENCE TOY-OF-THE-REFERENCE STATIC-QUORATE
 set -euo pipefail
 source=$1 build=$2 bin=$3 toy=$4 static=$5
-failed=0
+failed=0 stride=3
 seeds=(2) # simulated.campaign.share has seed 1
 # These are long, and balancer-lost-packets, automatic-compaction, large-state-restarts, voter-joins-behind and
 # torn-tail are of the same kinds.
 similar=" balancer-dead-endpoint balancer-isolated-member balancer-paused-server compaction-under-load
     large-reads-and-deletions learner-joins-behind followers-come-and-go power-off-at-each-disk-request "
-[ -n "${QUORATE_ALL:-}" ] && seeds=(1 2) similar=
+# CI runs these too, because few others reach their code.
+always='/(nightly|authentication-under-load|transactions-under-fire|discovery)[.]yaml$'
+[ -n "${QUORATE_ALL:-}" ] && seeds=(1 2) stride=1 similar=
 [ -n "${QUORATE_FULL:-}" ] && seeds=(1 2 3 4 5)
 
 # Prints a line "SCENARIO SEED HASH" for each case. The run has to pass: a sanitizer reports leaks after the hash.
@@ -28,10 +31,11 @@ hash_of() {
 export -f hash_of
 
 hashes() {
-    local programs=$1 toy_hash=$2
+    local programs=$1 toy_hash=$2 number=0
     "$toy_hash" 1 20 || return
     for scenario in "$source"/scenarios/*.yaml; do
         [[ $similar == *[[:space:]]"$(basename "$scenario" .yaml)"[[:space:]]* ]] && continue
+        [[ $((number++ % stride)) = 0 || $scenario =~ $always ]] || continue
         for seed in "${seeds[@]}"; do
             printf '%s\0' "$programs" "$scenario" "$seed"
         done

@@ -77,7 +77,8 @@ static const char *find_mismatch(const struct chart *chart, const struct manifes
                                  size_t replicas)
 {
     const struct pod_naming own = naming_of(m, chart->mem);
-    const struct pod_naming first = naming_of(chart->first != NULL ? chart->first : m, chart->mem);
+    const struct manifest *model = chart->first != NULL ? chart->first : m;
+    const struct pod_naming first = naming_of(model, chart->mem);
     if (m->replicas != replicas) {
         return manifest_format(
             chart->mem, "this case needs `replicas: %zu`, but the StatefulSet %s has %zu; %s",
@@ -91,7 +92,7 @@ static const char *find_mismatch(const struct chart *chart, const struct manifes
         return manifest_format(chart->mem,
                                "with %zu replicas the pods have other names or ports than with "
                                "%zu; test that output with --manifest",
-                               replicas, chart->first->replicas);
+                               replicas, model->replicas);
     }
     return NULL;
 }
@@ -210,6 +211,11 @@ struct chart *chart_open(const struct chart_options *options, struct mem *mem, c
     install(chart, r->manifest->replicas, r, asked);
     *why = r->error;
     chart->first = r->manifest;
+    ARRAY_EACH (omission, chart->first->omissions) {
+        if ((omission->occasions & MANIFEST_ON_INSTALL) == 0) { /* each run names the others */
+            warn(chart, omission->text);
+        }
+    }
     for (size_t i = 0; i < given->left_out.count; i++) {
         if ((r->left_out >> i & 1) == 0) {
             warn(chart, manifest_format(

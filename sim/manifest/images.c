@@ -10,7 +10,9 @@
 /* Asking etcd for a flag takes a start of it. All versions have these. */
 #define COMMON_FLAGS \
     "--name|-dir|-peer-urls|-client-urls|--initial-cluster|cert-auth|trusted-ca-file"
-#define TRIED_FLAGS_MAX 100
+/* The `sh` of BusyBox and bash have these, and Debian's dash does not. */
+#define SHELL_EXTENSIONS "[[ |source |pipefail|&>|function | == |echo -e|RANDOM|:0:|: -1}|//,/"
+#define TRIED_FLAGS_MAX  100
 
 enum image_kind {
     IMAGE_OTHER,
@@ -22,6 +24,7 @@ enum image_kind {
 struct image {
     const char *reference; /* without its digest */
     enum image_kind kind;
+    bool has_extended_sh;
     unsigned long version;         /* of etcd 3, by its tag; 0: unknown */
     const struct app_image *given; /* NULL: none */
 };
@@ -66,6 +69,8 @@ static struct image image_of(struct reading *r, const struct tree *t)
         image.kind = IMAGE_TOOLS;
     }
     image.version = *tag == ':' && strstr(name, "etcd") != NULL ? version_of(tag) : 0;
+    image.has_extended_sh = text_has_any(path, "/busybox$|/alpine$|/bash$|k8s.|containers/etcd") ||
+                            (image.version != 0 && MINOR(image.version) < 4);
     image.given = app_commands_image(apps, slice_str(container));
     if (image.given == NULL && strcmp(full, field_required(r, r->container, "image")) == 0) {
         image.given = t == r->container ? app_commands_image(apps, slice_str(POD_IMAGE_NAME))
@@ -165,6 +170,48 @@ static void check_stand_in(struct reading *r, const struct tree *t, const struct
     }
 }
 
+static void choose_shell(struct text_list command, struct mem *mem)
+{
+    if (command.count > 0 && words_include("sh ash", last_name(command.items[0])) &&
+        (strcmp(last_name(command.items[0]), "ash") == 0 ||
+         text_has_any(text_list_join(command, " ", mem), SHELL_EXTENSIONS))) {
+        command.items[0] = "bash";
+    }
+}
+
+static bool is_extended_script(const struct manifest_file *file)
+{
+    struct slice rest = file->bytes;
+    const struct slice first = text_line(&rest);
+    return file->bytes.len > 0 &&
+           (slice_starts_with(first, "#!") || strstr(file->path, ".sh") != NULL) &&
+           text_find(first, "bash") < 0 &&
+           text_has_any((const char *)file->bytes.ptr, SHELL_EXTENSIONS);
+}
+
+/* The image's `sh` may understand more than that of this machine. */
+static void stand_in_for_shell(struct reading *r, const struct tree *t,
+                               struct manifest_container *c)
+{
+    choose_shell(c->args, r->mem);
+    choose_shell(c->post_start.command, r->mem);
+    choose_shell(c->pre_stop.command, r->mem);
+    for (size_t i = 0; i < POD_PROBE_KINDS; i++) {
+        choose_shell(c->probes[i].handler.command, r->mem);
+    }
+    ARRAY_EACH (mount, c->mounts) {
+        ARRAY_EACH (file, r->manifest->volumes.items[mount->volume].files) {
+            if (is_extended_script(file)) {
+                reading_omit(
+                    r, tree_get(t, "image"), ALWAYS,
+                    "the script %s uses extensions of the image's `sh`; pass --image %s=DIR",
+                    file->path, c->name);
+                return;
+            }
+        }
+    }
+}
+
 static void check_user(struct reading *r, const struct tree *t, const struct image *image,
                        const struct manifest_container *c)
 {
@@ -198,6 +245,9 @@ void images_resolve(struct reading *r, const struct tree *t, struct manifest_con
             mem_strdup(r->mem, (const char *)image.given->name.ptr, image.given->name.len);
     } else if (r->manifest->omissions.count == omissions) {
         check_stand_in(r, t, &image, c);
+    }
+    if (image.given == NULL && image.has_extended_sh && !reading_leaves_out(r, "Image", c->name)) {
+        stand_in_for_shell(r, t, c);
     }
     check_user(r, t, &image, c);
 }

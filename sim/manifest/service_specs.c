@@ -160,9 +160,10 @@ static void read_service(struct reading *r, struct object *o)
 void service_specs_read(struct reading *r)
 {
     size_t count = 0;
-    if (object_find(r, "Service", r->manifest->service_name) == NULL) {
-        reading_omit(r, tree_get(tree_get(r->set->tree, "spec"), "serviceName"),
-                     MANIFEST_ON_FAILURE,
+    const struct tree *governing = tree_get(tree_get(r->set->tree, "spec"), "serviceName");
+    if (governing != NULL && governing->len > 0 &&
+        object_find(r, "Service", r->manifest->service_name) == NULL) {
+        reading_omit(r, governing, MANIFEST_ON_FAILURE,
                      "the Service %s, which gives the pods their names, is not in the manifest; "
                      "supply it with a further --manifest",
                      r->manifest->service_name);

@@ -172,7 +172,9 @@ bool stateful_set_read(struct reading *r)
             "the name of a StatefulSet has at most %d characters; use a shorter release name",
             SET_NAME_MAX);
     }
-    m->service_name = field_label(r, spec, "serviceName");
+    m->service_name = field_text(r, spec, "serviceName", NULL) != NULL
+                          ? field_label(r, spec, "serviceName")
+                          : "no-service";
     addresses_find_namespace(r);
     read_controller(r, spec);
     fields_allow(r, tree_get(spec, "template"), "metadata spec", "");

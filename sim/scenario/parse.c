@@ -291,7 +291,8 @@ static const struct key_rule root_keys[] = {
      "settings"},
     {"dns", read_later, "dns", "Initial records of the simulated DNS server"},
     {"pods", pods_read, "pods",
-     "Makes the members the pods of a StatefulSet with a headless service; --start-command starts "
+     "Makes the members the pods of a StatefulSet with a headless service; --start-command or a "
+     "manifest starts "
      "them"},
     {"leader", read_later, "text", "Member that is the leader at 0s; default: random"},
     {"boot", read_boot, "=warm | =quick | =cold",

@@ -8,10 +8,11 @@
 #define MAP_KEYS_MAX 4096
 
 /* For tree_read_documents. */
-#define DOCUMENTS_DEPTH_MAX   100 /* the schemas of custom resources are deep */
-#define DOCUMENTS_EVENTS_MAX  500000
-#define DOCUMENTS_ANCHORS_MAX 1024
-#define NODE_BYTES            128 /* the alias of a long scalar counts as one value for so many bytes */
+#define DOCUMENTS_DEPTH_MAX     100 /* the schemas of custom resources are deep */
+#define DOCUMENTS_EVENTS_MAX    500000
+#define DOCUMENTS_KEY_PAIRS_MAX 30000000
+#define DOCUMENTS_ANCHORS_MAX   1024
+#define NODE_BYTES              128 /* the alias of a long scalar counts as one value for so many bytes */
 
 struct anchor {
     const char *name;
@@ -30,6 +31,7 @@ struct reading {
     int depth_max;
     size_t event_count;
     size_t anchor_count;
+    size_t key_pairs; /* that were compared */
 };
 
 static struct position place(yaml_mark_t mark)
@@ -183,11 +185,15 @@ static void tree_add(struct reading *r, struct tree *t, struct tree *key, struct
 /* The number of keys is limited, because the search for duplicates takes quadratic time. */
 static bool has_room(struct reading *r, const struct tree *map, struct position at)
 {
+    r->key_pairs += map->count;
     if (map->count == MAP_KEYS_MAX) {
         diagnostic_add(r->m, at, "more than %d keys in one map", MAP_KEYS_MAX);
         r->failed = true;
+    } else if (r->documents != NULL && r->key_pairs > DOCUMENTS_KEY_PAIRS_MAX) {
+        diagnostic_add(r->m, at, "too many maps with hundreds of keys");
+        r->failed = true;
     }
-    return map->count < MAP_KEYS_MAX;
+    return !r->failed;
 }
 
 /* Adds the entries of a map, or of a list of maps, whose keys `t` lacks. */

@@ -46,9 +46,12 @@ static const struct target *find_server(struct member *m, const struct member_la
 static bool is_replaced_by_option(const struct member *m, const struct member_launch *launch)
 {
     const struct run_options *options = &m->cluster->journal->options;
+    const bool has_image =
+        pods_have_chart(&options->apps.member)
+            ? options->apps.image_count > 0
+            : app_commands_image(&options->apps, slice_str(POD_IMAGE_NAME)) != NULL;
     return members_are_pods(&options->apps.member) && strchr(options->target->name, '=') != NULL &&
-           app_commands_image(&options->apps, slice_str(POD_IMAGE_NAME)) != NULL &&
-           machine_disk_inode(m->host, launch->path + 1) == 0;
+           has_image && machine_disk_inode(m->host, launch->path + 1) == 0;
 }
 
 bool given_binary_select(struct member *m, const struct member_launch *launch)

@@ -1,5 +1,6 @@
 /* The pods of a run, and the manifest that they are made from. */
 #include "impl.h"
+#include "manifest/chart.h"
 #include "pods/container.h"
 #include "pods/network.h"
 
@@ -50,7 +51,7 @@ static bool take_manifest(struct pods *pods, uint64_t replicas, bool is_upgrade)
     const char *why =
         "the pods of a StatefulSet have the ordinals from 0 on, so start the spares in their order";
     const struct manifest *manifest = NULL;
-    if ((replicas & (replicas + 1)) == 0) {
+    if ((replicas & (replicas + 1)) == 0 && chart_has_named(pods->chart, pods->t->s)) {
         const size_t count = (size_t)__builtin_popcountll(replicas);
         manifest = is_upgrade ? chart_upgrade(pods->chart, pods->installed->replicas, count, &why)
                               : chart_install(pods->chart, count, &why);

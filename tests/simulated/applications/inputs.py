@@ -98,11 +98,25 @@ class Rows(Case):
             "start": start, "pre_stop": f"echo {ODD}", "volumes": f"/{ODD},/b", "volume_list": [f"/{ODD}", "/b"],
             "restart": "never", "grace_ns": 1500000000})
 
+    def check_chart_options(self):
+        self.env["XDG_CACHE_HOME"] = str(self.dir / "cache")
+        self.write(f"{ODD}/set.yaml", """
+            {kind: StatefulSet, metadata: {name: db}, spec: {template: {spec: {hostPID: true, containers: [{
+              name: etcd, image: etcd, envFrom: [{secretRef: {name: s}}], command: [etcd, --data-dir=/tmp/d,
+                '--listen-client-urls=http://0.0.0.0:2379', '--advertise-client-urls=http://db-0:2379']}]}}}}""")
+        render = f'echo "{{kind: Secret, metadata: {{name: s}}, stringData: {{ETCD_INITIAL_CLUSTER_TOKEN: t$$}}}}" # {ODD}'
+        stored = self.repeat(ONE.replace("members: 1", "pods: {}\nmembers: [etcd-0]"), ON, [
+            "--render", render, "--manifest", f"{ODD}/set.yaml", "--container", "db/etcd", "--namespace", "n",
+            "--leave-out", "Field/hostPID"])
+        self.assertIn(f"--generated {stored['chart']['generated']}", self.report())
+        self.used.add("--generated")
+
     def test_each_input_keeps_commas_blanks_and_equals_signs(self):
         self.used = set()
         self.check_server_options()
         self.check_application_options()
         self.check_pod_options()
+        self.check_chart_options()
         table = (runs.HERE.parents[2] / "sim/scenario/input_table.c").read_text()
         rows = set(re.findall(r'\.option = "(.*?)"', table))
         self.assertIn("--flag", rows)

@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""--render and --manifest as inputs of runs: rendering.py QUORATE [TEST]."""
+import base64
+import os
+import re
+import shutil
+import subprocess
+import unittest
+
+import chart_case
+from chart_case import ETCD, HEAD, IDLE, QUORATE, UNDECIDED, container, manifest
+
+INVALID, UNMET = 2, 7
+GROWTH = "spares: [etcd-1]\ntimeline: [{at: 200ms, start: etcd-1}]\nuntil: 2s"
+SED = """sed "s/\\"SIZE\\"/$QUORATE_REPLICAS/; s/SIZE/$QUORATE_REPLICAS/; s/TOKEN/t$$/" m.yaml"""
+RENDER = "--render", f"echo $QUORATE_REPLICAS$QUORATE_UPGRADE >>../calls; {SED}"
+POD = container(f'echo "$HOSTNAME has $CONFIG"; [ $HOSTNAME = etcd-0 ] && exec {ETCD}; sleep 99',
+                envFrom=[{"configMapRef": {"name": "etcd"}}])
+FIXED = manifest(POD, replicas="SIZE")
+GENERATING = manifest(POD, {"CONFIG": "given-password TOKEN SIZE"}, replicas="SIZE")
+
+
+class Case(chart_case.Case):
+    def setUp(self):
+        super().setUp()
+        self.cache = self.dir / "cache"
+        self.calls = self.dir / "calls"
+        os.environ["XDG_CACHE_HOME"] = str(self.cache)
+        self.dir /= "project"
+        self.dir.mkdir()
+
+    def quorate(self, *words, code=0):
+        done = subprocess.run([QUORATE, *words], cwd=self.dir, text=True, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, code, done.stdout)
+        return " ".join(done.stdout.split())
+
+
+class Options(Case):
+    def test_conflicts_and_failing_commands_are_explained(self):
+        for options, words in [
+                (("--manifest", "m.yaml", "--grace", "1s"), "leave out --start-command"),
+                (("--leave-out", "Job/a"), "need --manifest FILE or --render"),
+                ((*RENDER, "--generated", "../x"), "16 hexadecimal digits"),
+                (("--render", "echo no chart >&2; exit 9"), "QUORATE_REPLICAS=3 exited with code 9: no chart"),
+                (("--render", "yes"), "printed more than 16 MiB")]:
+            self.check(IDLE, FIXED, words, code=INVALID, options=options)
+
+    def test_pods_follow_the_chart_and_cases_keep_their_names(self):
+        name = "a-release-with-a-name-as-long-as-kubernetes-allows-1"
+        text = manifest(container(f"exec {ETCD}")).replace("etcd-0.etcd.", f"{name}-0.{name}.")
+        text = text.replace('"etcd"', f'"{name}"').replace("2379", "4001").replace("2380", "7001")
+        steps = ("vary: {pod: [etcd-0]}\n"
+                 "timeline: [{when: running(etcd-0), within: 1s, restart: {member: '${pod}', by: stop}}]")
+        self.check(steps, text, f"{name}-0", options=("--manifest", "m.yaml", "--case", "etcd-0"))
+
+
+class Sizes(Case):
+    def test_a_size_without_a_manifest_is_undecided(self):
+        three = manifest(POD, replicas=3)
+        self.check(IDLE, three, "use --render for other sizes", code=UNDECIDED)
+        self.check(IDLE, three, "$QUORATE_REPLICAS", code=UNDECIDED, options=("--render", "cat m.yaml"))
+        self.check(GROWTH, FIXED, "exited with code 1", code=UNDECIDED,
+                   options=("--render", f"[ $QUORATE_REPLICAS != 2 ] && {SED}"))
+        self.check(GROWTH, FIXED, "add $QUORATE_UPGRADE", code=UNDECIDED,
+                   options=("--render", f"helm() {{ {SED}; }}; helm template"))
+
+    def test_a_hook_is_named_and_only_its_cases_are_undecided(self):
+        text = manifest(POD) + "\n--- {kind: Job, metadata: {name: j, annotations: {helm.sh/hook: pre-upgrade}}}"
+        self.check(IDLE, text, "warning: m.yaml:6:5: the pre-upgrade hook Job j")
+        self.check(GROWTH, text, code=UNDECIDED, options=("--manifest", "m.yaml", "--until", "1s"))
+
+    def test_a_suite_renders_before_its_runs(self):
+        (self.dir / "m.yaml").write_text(FIXED)
+        (self.dir / "s.yaml").write_text(f"{HEAD}members: [etcd-0]\n{chart_case.DELETION}")
+        (self.dir / "quorate.yaml").write_text(
+            f"tests:\n  chart: {{scenarios: [s.yaml], on: 'sim:etcd', seeds: 1..3, render: '{RENDER[1]}'}}\n")
+        self.quorate("test", "--jobs", "1")
+        self.assertEqual(self.calls.read_text().split(), ["3", "3", "1"])
+
+
+class Generated(Case):
+    def test_an_upgrade_keeps_only_the_generated_words(self):
+        said = self.check(GROWTH, GENERATING, "`lookup`", options=(*RENDER, "--until", "1s", "--trace"))
+        token = re.search(r"etcd-0 has given-password (t\d+) 1", said)[1]
+        self.assertIn(f"etcd-1 has given-password {token} 2", said)
+        [stored] = self.cache.glob("quorate/generated/*")
+        self.assertEqual(stored.stat().st_mode & 0o077, 0)
+        self.assertNotIn(b"given", base64.b64decode(stored.read_text().split()[-1]))
+
+    def test_another_machine_replays_a_failure(self):
+        self.check(IDLE + "\nexpect: [{at: end, keys: {a: b}}]", GENERATING, "--generated", code=UNMET,
+                   options=(*RENDER, "--db", "../r.db"))
+        shutil.rmtree(self.cache)
+        self.calls.unlink()
+        replay = "replay", "--db", "../r.db"
+        self.assertIn("not run automatically", self.quorate(*replay, code=INVALID))
+        self.assertFalse(self.calls.exists())
+        self.assertIn("the same run as recorded", self.quorate(*replay, *RENDER, code=UNMET))
+        (self.dir / "m.yaml").write_text(GENERATING.replace("given", "other"))
+        self.assertIn("the manifest: its content has changed", self.quorate(*replay, *RENDER, code=UNMET))
+
+
+if __name__ == "__main__":
+    unittest.main()

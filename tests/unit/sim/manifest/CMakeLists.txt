@@ -1,0 +1,1 @@
+quorate_tests(JOB integration LIBS manifest scenario)

@@ -1,0 +1,173 @@
+/* What the reader makes of valid and invalid manifests. */
+#include "base/duration.h"
+#include "read.h"
+
+#define DATA                                                                                  \
+    OBJECT("ConfigMap", "c",                                                                  \
+           "data: {<<: {A: merged, B: merged}, A: '1'}, binaryData: {bin: AAE=}")             \
+    "--- {kind: List, items: [{kind: Secret, metadata: {name: s}, data: {p: b2xk, q: cQ==}, " \
+    "stringData: {p: new}}]}\n"
+
+static void test_variables_are_resolved_in_order(void **state)
+{
+    const struct manifest *m = read_parts(
+        state,
+        (struct parts){
+            .container =
+                "envFrom: [{prefix: X_, configMapRef: {name: c}}, {secretRef: {name: s}}],"
+                "resources: {limits: {cpu: 1500m, memory: 1Gi}}, env: [{name: N, value: null},"
+                "{name: O, valueFrom: {secretKeyRef: {name: s, key: x, optional: true}}},"
+                "{name: L, valueFrom: {fieldRef: {fieldPath: \"metadata.labels['app']\"}}},"
+                "{name: C, valueFrom: {resourceFieldRef: {resource: requests.cpu}}},"
+                "{name: M, valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: "
+                "1Mi}}}]",
+            .objects = DATA});
+    struct buf text = {.mem = mem_pool_mem(*state)};
+    ARRAY_EACH (v, m->container.variables) {
+        buf_printf(&text, "%s=%s ", v->name, v->value);
+    }
+    assert_string_equal(buf_cstr(&text), "X_A=1 X_B=merged p=new q=q N= L=db C=2 M=1024 ");
+    assert_int_equal(m->omissions.count, 0);
+}
+
+static void test_projected_files_have_their_paths_and_modes(void **state)
+{
+    const struct manifest *m = read_parts(
+        state,
+        (struct parts){
+            .container = "volumeMounts: [{name: v, mountPath: /a//b/}]",
+            .pod =
+                "volumes: [{name: v, projected: {defaultMode: 0440, sources: [{secret: {name: s}},"
+                "{configMap: {name: c, items: [{key: bin, path: ./d/bin, mode: 493}]}},"
+                "{downwardAPI: {items: [{path: n, fieldRef: {fieldPath: metadata.name}}]}}]}}]",
+            .objects = DATA});
+    const struct manifest_file *files = m->volumes.items[0].files.items;
+    assert_string_equal(m->container.mounts.items[0].path, "/a/b");
+    assert_int_equal(m->volumes.items[0].files.count, 4);
+    assert_int_equal(files[0].mode, 0440);
+    assert_string_equal(files[2].path, "d/bin");
+    assert_int_equal(files[2].mode, 0755);
+    assert_true(slice_eq(files[2].bytes, slice_of("\0\1", 2)));
+    assert_int_equal(files[3].field, POD_FIELD_NAME);
+}
+
+static void test_names_and_ports_come_from_urls(void **state)
+{
+    const struct manifest *m = read_parts(
+        state,
+        (struct parts){
+            .container =
+                "command: [etcd, --listen-client-urls, 'http://127.0.0.1:1,http://0.0.0.0:$(P)', "
+                "'--initial-cluster=a=http://db-0.peers.prod.svc.k8s.example:7001'],"
+                "env: [{name: P, value: '4001'}], ports: [{name: peer, containerPort: 7001}], "
+                "readinessProbe: {tcpSocket: {port: peer}}",
+            .objects = OBJECT("Service", "one",
+                              "spec: {selector: {statefulset.kubernetes.io/pod-name: db-2}, ports: "
+                              "[{port: 80, targetPort: peer}]}")});
+    assert_string_equal(m->namespace_name, "prod");
+    assert_string_equal(m->cluster_domain, "k8s.example");
+    assert_int_equal(m->client_port, 4001);
+    assert_int_equal(m->peer_port, 7001);
+    assert_int_equal(m->container.probes[POD_PROBE_READINESS].handler.port, 7001);
+    assert_int_equal(m->container.probes[POD_PROBE_READINESS].period_ns, 10 * SEC_NS);
+    assert_int_equal(m->services.items[1].ordinals, 4);
+    assert_int_equal(m->services.items[1].ports.items[0].target, 7001);
+}
+
+static void test_commands_follow_the_image(void **state)
+{
+    static const char *const args[] = {"/entrypoint.sh", "/run.sh", NULL};
+    static const char *const rows[][2] = {{"image: own", "/entrypoint.sh /run.sh"},
+                                          {"image: own, args: [a]", "/entrypoint.sh a"},
+                                          {"image: own, command: [c], args: [a]", "c a"}};
+    const struct app_image image = {.name = slice_str(POD_IMAGE_NAME), .args = args};
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        const struct manifest *m = read_parts(
+            state, (struct parts){.container = rows[i][0],
+                                  .image = &image,
+                                  .pod = "initContainers: [{name: a, image: own}, {name: b, image: "
+                                         "busybox, args: [sh, -c, '[[ a ]]']}]"});
+        assert_string_equal(text_list_join(m->container.args, " ", mem_pool_mem(*state)),
+                            rows[i][1]);
+        assert_string_equal(m->init_containers.items[0].image_name, POD_IMAGE_NAME);
+        assert_null(m->init_containers.items[1].image_name);
+        assert_string_equal(m->init_containers.items[1].args.items[0], "bash");
+        assert_int_equal(m->omissions.count, 0);
+    }
+}
+
+static void assert_refused(void **state, struct parts parts, const char *part)
+{
+    const char *why = NULL;
+    assert_null(try_parts(state, parts, &why));
+    if (strstr(why, part) == NULL) {
+        fail_msg("\"%s\" lacks \"%s\"", why, part);
+    }
+}
+
+static void test_only_an_unambiguous_container_is_chosen(void **state)
+{
+    struct parts parts = {.objects = OBJECT("StatefulSet", "x", PODS("name: x, image: minio"))};
+    assert_string_equal(read_parts(state, parts)->name, "db");
+    parts.objects = OBJECT("StatefulSet", "x", PODS("name: etcd, image: etcd"));
+    assert_refused(state, parts, "--container db/etcd or x/etcd");
+    parts.chosen = "db/etcd";
+    assert_string_equal(read_parts(state, parts)->name, "db");
+}
+
+static void test_errors_have_their_place(void **state)
+{
+    static const struct {
+        struct parts parts;
+        const char *error;
+    } rows[] = {
+        {{.set = "replicas: many"}, "m:5:12: `replicas` must be a number"},
+        {{.set = "selector: {matchLabels: {app: x}}"}, "m:5:12: `selector` does not match"},
+        {{.container = "command: etcd"}, "m:3:40: `command` must be a list"},
+        {{.container = "livenessProbe: {}"}, "exactly one of"},
+        {{.container = "volumeMounts: [{name: v, mountPath: /v}]"}, "has \"v\""},
+        {{.container = "volumeMounts: [{name: v, mountPath: /../v}]"}, "contains `..`"},
+        {{.objects = OBJECT("Secret", "s", "data: {p: '!'}")}, "`p` is not base64"},
+        {{.objects = "---\n# Source: t.yaml\nreplicas: 3"},
+         "m:9:1 (t.yaml): this is no Kubernetes"},
+        {{.objects = "---\n{{- if .Values.x }}"}, "use --render"},
+    };
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        assert_refused(state, rows[i].parts, rows[i].error);
+    }
+}
+
+static void test_aliases_of_long_texts_are_bounded(void **state)
+{
+    struct buf text = {.mem = mem_pool_mem(*state)};
+    buf_add_str(&text, "args: [&a ");
+    for (int i = 0; i < 10000; i++) {
+        buf_add_str(&text, i < 5000 ? "long" : ", *a");
+    }
+    buf_add_u8(&text, ']');
+    assert_refused(state, (struct parts){.container = buf_cstr(&text)}, "the aliases of this file");
+}
+
+static void test_many_large_maps_are_refused(void **state)
+{
+    struct buf text = {.mem = mem_pool_mem(*state)};
+    for (int i = 0; i < 16000; i++) {
+        buf_printf(&text, "%s%c%d:\n", i % 4000 == 0 ? "---\n" : "", 'a' + i % 26, i);
+    }
+    assert_refused(state, (struct parts){.objects = buf_cstr(&text)}, "too many maps");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_variables_are_resolved_in_order),
+        cmocka_unit_test(test_projected_files_have_their_paths_and_modes),
+        cmocka_unit_test(test_names_and_ports_come_from_urls),
+        cmocka_unit_test(test_commands_follow_the_image),
+        cmocka_unit_test(test_only_an_unambiguous_container_is_chosen),
+        cmocka_unit_test(test_errors_have_their_place),
+        cmocka_unit_test(test_aliases_of_long_texts_are_bounded),
+        cmocka_unit_test(test_many_large_maps_are_refused),
+    };
+    return cmocka_run_group_tests(tests, make_pool, free_pool);
+}

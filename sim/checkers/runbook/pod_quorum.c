@@ -312,9 +312,23 @@ static void fail(const struct walk *w, const struct pod_change *c)
 
 /* The walk --------------------------------------------------------------------------------------*/
 
+/* A pod that was ready before its etcd ran cannot have known earlier than a poll that it serves. */
+static uint64_t ready_before_etcd(const struct walk *w, int64_t time_ns)
+{
+    uint64_t pods = 0;
+    for (size_t i = 0; i < w->journal->member_count; i++) {
+        const struct pod_event *ready = readiness_of(w, i, time_ns);
+        if (ready != NULL && ready->time_ns <= facts_started_ns(w->facts, i, time_ns)) {
+            pods |= bit(i);
+        }
+    }
+    return pods;
+}
+
 static const struct walk_subject subject = {.rule = RULE_POD_QUORUM,
                                             .cause_of_absence = cause_of_absence,
                                             .cause_of_role = cause_of_role,
+                                            .unchecked = ready_before_etcd,
                                             .why_kept_down = why_kept_down};
 
 /* Returns the pods that have been ready by this time. Without a chart they have no probes. */

@@ -47,6 +47,9 @@ struct quorum_state walk_state_of(const struct walk *w, const struct oracle_samp
     const int64_t until_ns = sample->time_ns + facts_view_lag_ns(w->facts);
     struct quorum_state state = state_as_polled(sample);
     uint64_t running = working(sample);
+    if (w->subject->unchecked != NULL && running != state.up) {
+        running &= ~w->subject->unchecked(w, sample->time_ns);
+    }
     for (const struct oracle_sample *later = sample; later < w->end && later->time_ns <= until_ns;
          later++) {
         running &= later->running;

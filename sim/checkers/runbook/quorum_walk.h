@@ -28,6 +28,9 @@ struct walk_subject {
     struct cause (*cause_of_role)(struct walk *w, enum change_kind kind, size_t member);
     /* True if the removal that a poll shows at seen_ns was requested by time_ns. NULL: always. */
     bool (*had_asked_removal)(const struct walk *w, int64_t seen_ns, int64_t time_ns);
+    /* Returns the members of which nobody had checked by this time whether they serve. NULL: none.
+     */
+    uint64_t (*unchecked)(const struct walk *w, int64_t time_ns);
     /* Returns why a member of `kept_down` is down, such as "after command 2". */
     const char *(*why_kept_down)(const struct walk *w, size_t member);
 };

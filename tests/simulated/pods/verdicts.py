@@ -30,10 +30,12 @@ class Case(chart_case.Case):
         return " ".join(done.stdout.split())
 
     def run_chart(self, scenario, probes, fails=None, delay=0):
+        item = "\n            - "
         manifest = subprocess.check_output([RENDER, "careless"], text=True)
+        # The default log of etcd 3.4 does not show the checker when a member begins to serve.
+        manifest = manifest.replace(item + "--logger=zap", "")
         if delay:
-            manifest = manifest.replace("- etcd\n", f"- sh\n- -c\n- sleep {delay}; exec etcd $@\n- sh\n".replace(
-                "\n-", "\n            -"))
+            manifest = manifest.replace(item + "etcd", item.join(["", "sh", "-c", f"sleep {delay}; exec etcd $@", "sh"]))
         (self.dir / "m.yaml").write_text(manifest + "".join(f"          {probe}\n" for probe in probes))
         return self.run_pods(3, scenario, "--manifest", "m.yaml", fails=fails)
 

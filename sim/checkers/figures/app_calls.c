@@ -42,11 +42,19 @@ static struct instances instances_of(const struct journal *journal, size_t group
     return has_known_calls(all) ? all : (struct instances){0};
 }
 
-/* True if the scenario has a proxy of etcd, or gives the instance an application as an endpoint. */
-static bool may_use_proxy(const struct scenario *s, size_t instance)
+static bool is_proxy(const struct app_spec *app)
 {
-    for (size_t i = 0; i < s->app_count; i++) {
-        if ((s->apps[i].tool != APP_NO_TOOL && s->apps[i].tool != APP_ETCDCTL) ||
+    return app != NULL && (app->tool == APP_GRPC_PROXY || app->tool == APP_GATEWAY);
+}
+
+/* True if the instance has an application as an endpoint, or uses no member although the scenario
+ * has a proxy of etcd. */
+static bool may_use_proxy(const struct journal *journal, const struct instance_view *view)
+{
+    const struct scenario *s = journal->s;
+    const size_t instance = (size_t)(view - journal->instances);
+    for (size_t i = 0; i < s->app_count && view->reached_instance; i++) {
+        if ((is_proxy(&s->apps[i]) && !view->connected) ||
             (instance < s->instance_count &&
              app_mentions(s, i, &s->instances[instance].endpoints) > 0)) {
             return true;
@@ -59,7 +67,6 @@ const struct instance_view *app_unseen_instance(const struct journal *journal, s
                                                 bool has_figure)
 {
     const struct app_spec *app = scenario_group_app(journal->s, group);
-    const bool is_proxy = app != NULL && app->tool != APP_NO_TOOL && app->tool != APP_ETCDCTL;
     const struct instances all = all_instances_of(journal, group);
     ARRAY_EACH (view, all) {
         const struct app_requests *requests = &view->requests;
@@ -68,8 +75,7 @@ const struct instance_view *app_unseen_instance(const struct journal *journal, s
                                    ? !has_figure
                                    : (requests->got_page || requests->was_refused_page) &&
                                          !has_known_calls((struct instances){view, 1});
-        if (is_unread || (view->reached_instance && !is_proxy &&
-                          may_use_proxy(journal->s, (size_t)(view - journal->instances)))) {
+        if (is_unread || (!is_proxy(app) && may_use_proxy(journal, view))) {
             return view;
         }
     }

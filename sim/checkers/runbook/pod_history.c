@@ -1,5 +1,6 @@
 #include "pod_history.h"
 
+#include "base/assert.h"
 #include "journal/call_parts.h"
 
 #define HARMS (~(unsigned)STARTS_MEMBER)
@@ -38,6 +39,7 @@ static bool is_deletion(const struct journal *journal, const struct fault *fault
 bool pod_met_fault(const struct journal *journal, size_t member, unsigned effects, int64_t from_ns,
                    int64_t to_ns)
 {
+    ASSERT(member < ORACLE_MEMBERS_MAX);
     ARRAY_EACH (fault, journal->faults) {
         const int64_t open_ns = fault->once ? fault->from_ns : journal_observed_ns(journal);
         if ((fault->victims & bit(member)) != 0 && (fault->effects & effects) != 0 &&

@@ -372,6 +372,7 @@ static void end_timeline(struct run *run)
     tcp_waits_add_caveat(run);
     checkers_timeline(run->checkers);
     await_open_requests(run);
+    instances_note_connections(run->timeline);
     checkers_requests(run->checkers);
 }
 

@@ -155,8 +155,18 @@ static void note_plaintext(struct timeline *t, size_t index)
     }
 }
 
+void instances_note_connections(struct timeline *t)
+{
+    for (size_t i = 0; i < t->journal->instance_count; i++) {
+        const struct app_process *process = process_at(t, i);
+        process->view->connected = process->task->connections > 0;
+        process->view->reached_instance = process->task->reached_other_host;
+    }
+}
+
 void instances_survey(struct timeline *t)
 {
+    instances_note_connections(t);
     app_checks_flush(t);
     for (size_t i = 0; i < t->journal->instance_count; i++) {
         struct app_process *process = process_at(t, i);
@@ -164,10 +174,8 @@ void instances_survey(struct timeline *t)
         const struct task *task = process->task;
         app_decoder_end(&process->decoder);
         note_plaintext(t, i);
-        view->connected = task->connections > 0;
         view->kept_response |= task->loses_response;
         view->traffic_ns = task->traffic_ns;
-        view->reached_instance = task->reached_other_host;
         view->process = task->state == TASK_NEW       ? "never started"
                         : task->state == TASK_RUNNING ? "running"
                         : task->state == TASK_KILLED

@@ -72,6 +72,12 @@ class EachApplication(Case):
         self.run_beside(read_with("GCM-SHA256") + read_with("SHA"), "lost-leases: 0", UNDECIDED)
         self.run_beside(read_with("SHA"), "calls-failed: {a: 0}", 0)
 
+    def test_one_behind_a_proxy_prevents_a_pass(self):
+        said = self.run_scenario("members: 1\napps: {p: {tool: grpc-proxy}, b: {endpoints: p}}\nuntil: 2s\n"
+                                 "expect: [{at: end, calls-failed: 0}]", "--on", "sim:etcd",
+                                 "--app", "b=sleep 1; etcdctl put a b; sleep 9", code=UNDECIDED)
+        self.assertIn("the calls of b.1 cannot be read", said)
+
     def test_one_without_calls_has_none_that_failed_and_none_that_were_served(self):
         self.run_beside("", "calls-failed: 0", 0)
         self.assertIn("calls-served of b", self.run_beside("", "calls-served: '>= 1'", UNMET))

@@ -212,6 +212,9 @@ bool instance_check_end(struct instance *instance);
 /* True if `exit` of the instance's application or an `exit` step names this code. */
 bool instance_allows_crash(const struct instance *instance, int code);
 
+/* instance_hosts.c: tells the views whom their instances have reached so far. */
+void instances_note_connections(struct timeline *t);
+
 /* app_crashes.c */
 /* Takes REPORT_CRASH, REPORT_CHILD_FAILED or REPORT_BACKGROUND_FAILED. */
 void app_crashes_note(struct app_process *process, const struct task_report *report);

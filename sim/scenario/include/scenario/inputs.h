@@ -123,8 +123,8 @@ struct run_input_values run_inputs_values(const struct run_inputs *inputs, struc
 
 /* Command lines (input_arguments.c) -------------------------------------------------------------*/
 
-/* Returns the values in an argument of the row's option. Before a comma that can end a value, a
- * backslash keeps the comma, and two stand for one. Other backslashes are literal. */
+/* Returns the values in an argument of the row's option. After a comma in front, the rest is one
+ * value. */
 struct text_list run_input_split(const struct run_input *row, const char *argument,
                                  struct mem *mem);
 /* Returns the argument that run_input_split reads as exactly this value. */

@@ -20,4 +20,6 @@ timeline:
   - {if: trouble == power-off, when: running(etcd-0), within: 2m, after: 50ms, power-off: etcd-0, for: 15s}
   - {if: trouble == deletion, when: running(etcd-0), within: 2m, after: 50ms, stop: etcd-0, for: 5s}
   - {if: trouble == partition, at: 15s}
+  - {when: ready(all), within: 1h}
+  - {when: joined(leader), within: 2m}
   - {after: 10s}

@@ -4,7 +4,8 @@ about: |
   Random faults that break long-running clients of etcd: long outages, silent and isolated members, connections
   that a firewall has forgotten, compaction, a learner among the endpoints, a replaced member, and a restore from a
   backup. Each seed has a few of them. The program of `--app service=COMMAND` must keep running, and must be served
-  and hold a watch again if the faults have cut it off.
+  and hold a watch again if the faults have cut it off. With `--holds`, a final outage also lets its leases expire
+  and a compaction pass its watches, and it must get them back.
 members: [n1, n2, n3]
 flags: {heartbeat-interval: 200}    # fewer heartbeats make the runs cheaper
 localhost: true       # in the simulator, localhost:2379 leads to n1
@@ -14,6 +15,8 @@ known-stalls: warn    # a known stall of etcd does not fail the run
 apps:
   service:
     instances: 1
+    # holds: {leased: /workers/, watch: [/events/, /jobs/], mirror: /config/}    # or --holds KIND=PREFIX
+    final-outage: true                  # takes away what `holds` declares, in every run
     # never: ["^STALE", "Traceback"]    # such a line fails the run
     # finally: "^in sync"               # each instance has to print this after the faults
     # recovery-check: false             # if it may stop calling, or give up its watches, after a fault

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cmd.h"
 #include "host_inputs.h"
+#include "scenario/holdings.h"
 
 static struct option option_of(const struct run_input *row, size_t at)
 {
@@ -83,6 +84,21 @@ static int check_volume(const char *path)
                                     "one directory by its full path, as in /var/lib/etcd", path);
 }
 
+static int check_holding(const struct app_commands *apps, const char *text, struct mem *mem)
+{
+    struct slice name;
+    struct holding holding;
+    if (apps->holds.count == HOLDINGS_MAX) {
+        cmd_say(stderr, "quorate: --holds is given more than %d times\n", HOLDINGS_MAX);
+        return ERR_USAGE;
+    }
+    return holding_parse(text, &name, &holding, mem)
+               ? 0
+               : option_refuse("--holds",
+                               "leased=PREFIX, leased=PREFIX=COUNT, watch=PREFIX or mirror=PREFIX",
+                               text);
+}
+
 /* Checks what the row's type leaves open. Returns 0, or ERR_USAGE after a message. */
 static int check(const struct run_input *row, const struct run_inputs *inputs, const char *text,
                  struct mem *mem)
@@ -92,6 +108,9 @@ static int check(const struct run_input *row, const struct run_inputs *inputs, c
     }
     if (row->type == RUN_INPUT_IMAGES) {
         return check_image(&inputs->apps, run_input_value_of(row, text, mem), text);
+    }
+    if (row == run_input_named("--holds")) {
+        return check_holding(&inputs->apps, text, mem);
     }
     if (row == run_input_named("--volume")) {
         return check_volume(text);

@@ -59,7 +59,7 @@ static void write_values(const struct run_input *row, struct text_list values, s
 {
     const bool is_map = fits_map(row, values, out->mem);
     /* The settings of members are about their machines, not about this one. */
-    const bool has_paths = row->group != RUN_INPUTS_SETTINGS;
+    const bool has_paths = row->group != RUN_INPUTS_SETTINGS && row != run_input_named("--holds");
     buf_add_u8(out, is_map ? '{' : '[');
     for (size_t i = 0; i < values.count; i++) {
         const struct run_input_value pair = run_input_value_of(row, values.items[i], out->mem);

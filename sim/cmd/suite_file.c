@@ -158,6 +158,28 @@ static void add_value(struct reading *r, struct suite_entry *e, struct suite_set
     add_setting(r, e, setting);
 }
 
+/* `holds` has the form of the scenario's key: a kind may have a list, and a prefix a count. */
+static void add_pair(struct reading *r, struct suite_entry *e, struct suite_setting setting,
+                     const struct tree *t)
+{
+    const bool nests = setting.option->input == run_input_named("--holds");
+    const bool is_list = nests && t->kind == TREE_LIST && t->count > 0;
+    for (size_t i = 0; i < (is_list ? t->count : 1); i++) {
+        const struct tree *item = is_list ? t->items[i] : t;
+        if (!nests || item->kind != TREE_MAP || item->count == 0) {
+            add_value(r, e, setting, item);
+            continue;
+        }
+        for (size_t k = 0; k < item->count; k++) {
+            struct suite_setting counted = setting;
+            struct buf name = {.mem = r->mem};
+            buf_printf(&name, "%s=%s", setting.name, item->keys[k]->text);
+            counted.name = buf_cstr(&name);
+            add_value(r, e, counted, item->items[k]);
+        }
+    }
+}
+
 static void read_switch(struct reading *r, struct suite_entry *e, struct suite_setting setting,
                         const struct tree *t)
 {
@@ -175,14 +197,14 @@ static void read_pairs(struct reading *r, struct suite_entry *e, const struct op
     for (size_t i = 0; defaults != NULL && i < defaults->count; i++) {
         const char *name = defaults->keys[i]->text;
         if (tree_get(own, name) == NULL) {
-            add_value(r, e, (struct suite_setting){.option = o, .name = name, .is_default = true},
-                      defaults->items[i]);
+            add_pair(r, e, (struct suite_setting){.option = o, .name = name, .is_default = true},
+                     defaults->items[i]);
         }
     }
     for (size_t i = 0; own != NULL && i < own->count; i++) {
         const char *name = own->keys[i]->text;
         if (own->items[i]->kind != TREE_NULL || tree_get(defaults, name) == NULL) {
-            add_value(r, e, (struct suite_setting){.option = o, .name = name}, own->items[i]);
+            add_pair(r, e, (struct suite_setting){.option = o, .name = name}, own->items[i]);
         }
     }
 }

@@ -94,6 +94,9 @@ void inquire_instance(struct inquiry *q)
     const bool awaits = f->row == rule_at(RULE_APPLICATION_FINALLY);
     const struct call *failed = awaits ? NULL : recent_failed_call(q, CALLS_BEFORE, time_ns);
     q->origin.culprit = f->instance;
+    if (f->row == rule_at(RULE_APPLICATION_HOLDS)) {
+        return; /* its checker knows which lease or watch it is about */
+    }
     if (failed != NULL && q->origin.why != NULL) {
         q->origin.from_ns = failed->sent_ns;
         q->origin.why =

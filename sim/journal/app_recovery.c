@@ -14,6 +14,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
+#include "journal/app_keys.h"
 #include "journal/journal.h"
 
 /* A request that is open for a shorter time may just be on its way. A member may still cancel a
@@ -167,9 +168,12 @@ static bool is_held(const struct journal *journal, const struct app_requests *al
 }
 
 /* Returns the first of the lost watches that no other has replaced; NULL: there is none. A new
- * watch that the program has closed itself was a replacement. Sets *has_lost if it has lost any. */
+ * watch that the program has closed itself was a replacement, and one that waited for a lock needs
+ * none once the lock is won. Sets *has_lost if it has lost any, and *has_won if a lock excuses one.
+ */
 static const struct app_watch *unreplaced_watch(const struct journal *journal,
-                                                const struct app_requests *all, bool *has_lost)
+                                                const struct app_requests *all, bool *has_lost,
+                                                bool *has_won)
 {
     int64_t trouble_ns = first_trouble_ns(journal);
     int64_t replaced_ns = 0;
@@ -183,7 +187,8 @@ static const struct app_watch *unreplaced_watch(const struct journal *journal,
             replaced_ns = INT64_MAX;
         } else if (watch->to_ns != INT64_MAX && watch->why_lost == NULL) {
             replaced_ns = MAX(replaced_ns, r->end_ns);
-        } else if (watch->to_ns != INT64_MAX && watch->to_ns - r->sent_ns >= SETTLED_NS) {
+        } else if (watch->to_ns != INT64_MAX && watch->to_ns - r->sent_ns >= SETTLED_NS &&
+                   !app_keys_has_won(all->keys, watch)) {
             last_ns = MAX(last_ns, watch->to_ns);
         }
     }
@@ -194,8 +199,12 @@ static const struct app_watch *unreplaced_watch(const struct journal *journal,
             continue;
         }
         *has_lost = true;
-        if (watch->to_ns > replaced_ns && watch->to_ns >= last_ns &&
-            (first == NULL || watch->to_ns < first->to_ns)) {
+        if (watch->to_ns <= replaced_ns || watch->to_ns < last_ns) {
+            continue;
+        }
+        if (app_keys_has_won(all->keys, watch)) {
+            *has_won = true;
+        } else if (first == NULL || watch->to_ns < first->to_ns) {
             first = watch;
         }
     }
@@ -228,7 +237,8 @@ struct app_recovery app_recovery_of(const struct journal *journal, const struct 
     const struct service_times served = service_times_of(all);
     bool has_lost_watch = false;
     bool holds_watch = false;
-    const struct app_watch *lost = unreplaced_watch(journal, all, &has_lost_watch);
+    const struct app_watch *lost =
+        unreplaced_watch(journal, all, &has_lost_watch, &found.has_won_lock);
     ARRAY_EACH (watch, all->watches) {
         holds_watch = holds_watch || is_held(journal, all, watch);
     }

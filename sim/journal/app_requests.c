@@ -1,4 +1,5 @@
 /* Turns the events of an application's connections into its requests and losses. */
+#include "app_key_calls.h"
 #include "app_leases.h"
 #include "app_watches.h"
 #include "base/each.h"
@@ -10,6 +11,7 @@
 #include "pb/rpc.pb-c.h"
 
 #define ERROR_BYTES 160
+#define ALL_WATCHES (-1) /* the ID in the response to a progress request */
 
 struct open_watch {
     int64_t id;
@@ -25,6 +27,7 @@ struct open_call {
     ARRAY(size_t) requests;
     size_t next;
     ARRAY(struct open_watch) watches;
+    ProtobufCMessage *key_request; /* for app_keys_note_end; may be NULL */
 };
 
 const char *app_request_name(const struct app_request *request)
@@ -175,6 +178,7 @@ static void read_grant(struct app_decoder *d, size_t request, struct slice bytes
     Etcdserverpb__LeaseGrantResponse *grant = unpack(d, client_lease_grant.response, bytes);
     if (grant != NULL && request != SIZE_MAX) {
         app_lease_hold(d, grant->id, grant->ttl, request);
+        app_keys_note_ttl(d, grant->id, grant->ttl, false);
         d->view->requests.longest_ttl_s = MAX(d->view->requests.longest_ttl_s, grant->ttl);
     }
     pb_free(d->journal->mem, (void *)grant);
@@ -183,6 +187,7 @@ static void read_grant(struct app_decoder *d, size_t request, struct slice bytes
 static void read_renewal(struct app_decoder *d, struct open_call *call,
                          const Etcdserverpb__LeaseKeepAliveResponse *renewal)
 {
+    app_keys_note_ttl(d, renewal->id, renewal->ttl, true);
     if (renewal->ttl <= 0) {
         end_request(d, call, APP_REJECTED, "the lease does not exist");
         app_lease_note_missing(d, renewal->id);
@@ -229,6 +234,9 @@ static void read_watch_response(struct app_decoder *d, struct open_call *call,
         if (created != SIZE_MAX) {
             *PUSH(d->journal, call->watches) = (struct open_watch){r->watch_id, created};
             app_watch_begin(d, created, call->connection);
+            app_keys_note_watch(d, created, r);
+        } else {
+            app_keys_note_unread(d);
         }
     } else if (r->canceled || r->compact_revision != 0) {
         request = close_watch(call, r->watch_id);
@@ -237,9 +245,13 @@ static void read_watch_response(struct app_decoder *d, struct open_call *call,
             if (watch->id == r->watch_id) {
                 app_watch_note_event(d, watch->request);
             }
+            if (watch->id == r->watch_id || r->watch_id == ALL_WATCHES) {
+                app_keys_note_watch(d, watch->request, r);
+            }
         }
     }
     if (request != SIZE_MAX) {
+        app_keys_note_watch(d, request, r);
         app_watch_end(d, request, why_canceled(d, r));
         add_loss(d, (struct app_loss){APP_WATCH_CANCELED, journal_now(d->journal), r->watch_id,
                                       why_canceled(d, r), request});
@@ -277,7 +289,7 @@ static void take_request(struct app_decoder *d, struct open_call *call, struct s
     enum call_method method = call->method;
     bool may_write_as_leader =
         d->view->state == INSTANCE_LEADING && (method == METHOD_PUT || method == METHOD_TXN);
-    bool is_needed = may_write_as_leader || method == METHOD_WATCH ||
+    bool is_needed = may_write_as_leader || app_keys_need(d, method) || method == METHOD_WATCH ||
                      method == METHOD_LEASE_KEEP_ALIVE || method == METHOD_LEASE_REVOKE ||
                      method == METHOD_MEMBER_PROMOTE || method == METHOD_MEMBER_UPDATE;
     void *request = is_needed ? unpack(d, call_methods[method]->request, bytes) : NULL;
@@ -285,6 +297,9 @@ static void take_request(struct app_decoder *d, struct open_call *call, struct s
     if (watch == NULL ||
         watch->request_union_case == ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST) {
         add_request(d, call, changed_member(method, request));
+        if (watch != NULL) {
+            app_keys_request_watch(d, d->view->requests.list.count - 1, watch->create_request);
+        }
     } else if (watch->request_union_case ==
                ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CANCEL_REQUEST) {
         app_watch_end(d, close_watch(call, watch->cancel_request->watch_id), NULL);
@@ -302,6 +317,14 @@ static void take_request(struct app_decoder *d, struct open_call *call, struct s
             d->view->requests.leader_wrote_ns = journal_now(d->journal);
         }
     }
+    if (is_needed && request == NULL) {
+        app_keys_note_unread(d);
+    } else if (app_keys_need(d, method)) {
+        app_keys_note_request(d, request);
+        pb_free(d->journal->mem, call->key_request);
+        call->key_request = request;
+        return;
+    }
     pb_free(d->journal->mem, request);
 }
 
@@ -318,6 +341,8 @@ static void take_stream_response(struct app_decoder *d, struct open_call *call, 
         read_watch_response(d, call, response);
     } else if (response != NULL) {
         read_renewal(d, call, response);
+    } else {
+        app_keys_note_unread(d);
     }
     pb_free(d->journal->mem, response);
 }
@@ -395,6 +420,13 @@ static void end_call(struct app_decoder *d, struct open_call *call,
     if (is_stream && event->status == GRPC_OK) {
         result = APP_FAILED;
         error = "the member closed the stream";
+    }
+    if (call->key_request != NULL) {
+        app_keys_note_end(d, call->method, call->key_request,
+                          result == APP_SERVED ? &event->bytes : NULL);
+        pb_free(d->journal->mem, call->key_request);
+    } else if (is_stream && result == APP_SERVED) {
+        app_keys_note_unread(d);
     }
     bool is_abandoned = event->kind == CLIENT_ABANDONED;
     /* Each renewal of the JSON API is a stream of its own. */
@@ -550,6 +582,7 @@ void app_decoder_end(struct app_decoder *d)
     app_decoder_end_backoff(d, false);
     *PUSH(d->journal, d->view->requests.exits) = (struct app_exit){journal_now(d->journal), false};
     app_leases_end(d);
+    app_keys_end_process(d);
 }
 
 void app_decoder_note_dial(struct app_decoder *d, struct slice address, struct app_request dial)

@@ -29,6 +29,9 @@ void print_applications(const struct journal *journal, bool story, struct buf *o
 void print_instance_state(const struct journal *journal, const struct instance_view *v,
                           struct buf *out);
 void json_goals(const struct journal *journal, struct json *j);
+/* holdings.c */
+void print_holdings(const struct journal *journal, struct buf *out);
+void json_holdings(const struct journal *journal, struct json *j);
 /* Adds keys to an open object. */
 void save_instances(const struct journal *journal, struct resultdb *store, int64_t number);
 

@@ -589,6 +589,7 @@ static void print_concise(struct printing *t, const struct print_options *option
     print_rows(t);
     t->out = &notes;
     print_notes(t, options, outcome, verdict);
+    print_holdings(journal, &notes);
     t->out = out;
     buf_add_str(&end, "outcome: ");
     output_outcome_line(outcome, strlen("outcome: "), &end);
@@ -639,6 +640,7 @@ void output_print(const struct journal *journal, const struct print_options *opt
     print_distortions(&t);
     print_not_done(&t);
     print_reach(&t);
+    print_holdings(journal, out);
     if (!options->brief) {
         print_command_output(journal, out);
     }
@@ -752,6 +754,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_outcome(journal, &j);
     json_figures(journal, &j);
     json_goals(journal, &j);
+    json_holdings(journal, &j);
     json_shares(&sum, &j);
     json_caveats(journal, &j);
     json_refusals(journal, &j);

@@ -1,6 +1,7 @@
 /* The programs that the command line gives to the applications of scenarios. */
 #include "base/array.h"
 #include "base/text.h"
+#include "scenario/holdings.h"
 #include "scenario/scenario.h"
 
 const char *app_commands_find(const struct app_commands *commands, const char *name)
@@ -31,7 +32,7 @@ bool app_commands_has_single(const struct app_commands *commands)
 size_t app_commands_missing(const struct app_commands *commands, const struct scenario *s,
                             struct buf *out)
 {
-    size_t count = 0;
+    size_t count = holdings_without_owner(commands, s, out);
     if (s->pod_domain != NULL && !members_are_pods(&commands->member)) {
         buf_printf(out,
                    "%s:%d:%d: `pods` need the command that starts etcd: --start-command COMMAND, "

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/duration.h"
+#include "holdings_key.h"
 #include "scenario/name.h"
 #include "schema.h"
 
@@ -181,6 +182,11 @@ static const struct key_rule app_keys[] = {
      "Regex for the output line that shows that an instance became leader"},
     {"yields", read_yields, "text",
      "Regex for the output line that shows that an instance stepped down"},
+    {"holds", holdings_read, "holds",
+     "Leased keys and watches that the instances must have after the faults"},
+    {"final-outage", IN(struct app_spec, has_final_outage), "bool",
+     "Ends the run with an outage that takes from the instances what `holds` or --holds declares, "
+     "and checks it again; default: false"},
     {"never", read_never, "texts", "Regexes for output lines that fail the run"},
     {"sometimes", read_sometimes, "texts",
      "Regexes that must match an output line in at least one run of a campaign"},
@@ -274,6 +280,9 @@ static void read_app(struct parser *p, const struct tree *key, const struct tree
         diagnostic_add(p->m, tree_get(t, "finally")->at,
                        "`finally` needs a recovery phase; remove `settle: none`");
     }
+    if (app.tool != APP_NO_TOOL && app.holds.count > 0) {
+        diagnostic_add(p->m, tree_get(t, "holds")->at, "`holds` is not for a `tool`; use --app");
+    }
     tool_check(p, &app, t);
     app.running = app.running < app.count ? app.running : app.count;
     if (p->s->instance_count + app.count > SCENARIO_INSTANCES_MAX) {
@@ -360,4 +369,5 @@ void apps_check_alone(struct parser *p, const struct tree *root)
 void apps_schema(struct json *j)
 {
     SCHEMA_TABLE(j, "application", "", app_keys);
+    holdings_schema(j);
 }

@@ -180,6 +180,18 @@ static const struct run_input rows[] = {
      .key = "apps",
      .is_pair = true,
      .help = "shell command that runs an application listed under `apps`"},
+    {.option = "--holds",
+     .placeholder = "KIND=PREFIX",
+     .type = RUN_INPUT_LIST,
+     .at = AT(apps.holds),
+     .group = RUN_INPUTS_APPS,
+     .key = "holds_list",
+     .trust = TRUSTED_ALWAYS,
+     .is_pair = true,
+     .may_begin = begins_anything,
+     .help = "what each instance must have after the faults: a `leased` key, a `watch`, or a "
+             "`mirror` that misses no revision. leased=PREFIX=N counts the keys of all instances, "
+             "and NAME.KIND selects one of several applications"},
     {.option = "--start-command",
      .placeholder = "COMMAND",
      .type = RUN_INPUT_POD_LINE,

@@ -163,7 +163,9 @@ static void check_presence(struct journal *journal, struct subject s, bool needs
             journal_text(journal, "a request of %s before the last recorded fault ends", s.name),
             !has_begun_too_late(journal, s), EVIDENCE_CHANCES);
     }
-    if (faults_are_drawn(journal) && !is_without_faults(journal)) {
+    if (faults_are_drawn(journal) && is_without_faults(journal)) {
+        rule_exempted(journal, RULE_FAULT_MET, EXEMPTION_RECORDED_WITHOUT_FAULTS);
+    } else if (faults_are_drawn(journal)) {
         add_evidence(journal,
                      journal_text(journal, "%s still running when the first fault begins", s.name),
                      is_met, has_exited || is_absent ? EVIDENCE_CHANCES : 0);

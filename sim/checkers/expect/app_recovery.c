@@ -59,7 +59,9 @@ static void check_instance(struct journal *journal, const struct app_spec *app,
                     r->state != APP_CALLS_UNREAD)) {
         return;
     }
-    if (r->state == APP_RECOVERED) {
+    if (r->state == APP_RECOVERED && r->has_won_lock) {
+        rule_exempted(journal, RULE_APPLICATION_RECOVERED, EXEMPTION_LOCK_WON);
+    } else if (r->state == APP_RECOVERED) {
         rule_held(journal, RULE_APPLICATION_RECOVERED);
     } else if (!r->is_final) {
         rule_exempted_as(journal, RULE_APPLICATION_RECOVERED, EXEMPTION_NO_TIME_TO_RECOVER,
@@ -75,6 +77,7 @@ void check_application_recovery(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
     const struct scenario *s = journal->s;
+    check_application_holdings(journal);
     for (size_t i = 0; i < s->instance_count; i++) {
         if (journal->instances[i].recovery.state != APP_NOT_CUT_OFF &&
             rule_applies(journal, RULE_APPLICATION_RECOVERED)) {

@@ -49,6 +49,9 @@ const char *localhost_hint(const struct journal *journal);
 /* unserved_loads.c */
 void check_load_groups(struct journal *journal);
 
+/* app_holdings.c */
+void check_application_holdings(struct journal *journal);
+
 /* app_leaders.c */
 void check_application_leaders(struct journal *journal, const struct app_spec *app);
 

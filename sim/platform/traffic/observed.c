@@ -1,6 +1,7 @@
 /* Turns the streams of a connection into the events that a client reports about its calls. */
 #include "base/fmt.h"
 #include "base/macros.h"
+#include "base/text.h"
 #include "client/event.h"
 #include "client/newer.h"
 #include "engine/engine.h"
@@ -290,16 +291,37 @@ void observed_end(struct traffic *t, struct observed_call *call, enum stream_end
 }
 
 /* Converting a large response costs more than the member's work on it. Unless the run is traced,
- * the listener only needs to know that it has come, and the TTL of a new lease. */
+ * the listener only needs to know that it has come, unless it is about a new lease or has keys. */
 static bool is_content_unneeded(const struct traffic *t, const struct observed_call *call,
                                 struct slice response)
 {
     return !engine_traced(t->engine) && !is_stream(call->method) && !call->loses_response &&
-           call->method != &client_lease_grant && slice_starts_with(response, "{\"header\"");
+           call->method != &client_lease_grant && call->method != &client_range &&
+           call->method != &client_txn && slice_starts_with(response, "{\"header\"");
 }
 
-void observed_json(struct traffic *t, struct exchange *x, bool answer, bool is_error,
-                   struct slice body)
+/* Returns the first JSON object of the text, and removes it from *rest. */
+static struct slice cut_object(struct slice *rest)
+{
+    size_t len = 0;
+    bool is_in_string = false;
+    for (int64_t depth = 0; len < rest->len && (len == 0 || depth > 0); len++) {
+        const uint8_t c = rest->ptr[len];
+        if (c == '"') {
+            is_in_string = !is_in_string;
+        } else if (is_in_string) {
+            len += c == '\\' && len + 1 < rest->len;
+        } else if (c == '{' || c == '}') {
+            depth += c == '{' ? 1 : -1;
+        }
+    }
+    const struct slice object = slice_of(rest->ptr, len);
+    *rest = text_trim(slice_from(*rest, len));
+    return object;
+}
+
+static void read_json(struct traffic *t, struct exchange *x, bool answer, bool is_error,
+                      struct slice body)
 {
     struct observed_call *call = &x->observed;
     struct buf bytes = {.mem = t->mem};
@@ -326,4 +348,18 @@ void observed_json(struct traffic *t, struct exchange *x, bool answer, bool is_e
         observed_end(t, call, STREAM_FINISHED);
     }
     buf_fini(&bytes);
+}
+
+void observed_json(struct traffic *t, struct exchange *x, bool answer, bool is_error,
+                   struct slice body)
+{
+    /* The body of a watch may have several messages, in either direction. */
+    const bool is_watch = x->call.types[0] == client_watch.request && !is_error;
+    while (is_watch && slice_starts_with(body, "{")) {
+        read_json(t, x, answer, false, cut_object(&body));
+        if (body.len == 0) {
+            return;
+        }
+    }
+    read_json(t, x, answer, is_error, body);
 }

@@ -1,11 +1,11 @@
 /* The last phases of a run with applications. */
 #include "base/duration.h"
-#include "phases/phases.h"
+#include "holdings.h"
 #include "timeline/instances.h"
 
 #define LOOK_AGAIN_NS (500 * MS_NS)
 
-static bool goes_on(const struct timeline *t)
+bool applications_go_on(const struct timeline *t)
 {
     return journal_goes_on(t->journal) && t->platform->trouble == NULL &&
            !t->app_checks->has_ended_run;
@@ -28,15 +28,17 @@ static void await_finally(const struct phase_host *host)
     const struct journal *journal = t->journal;
     bool is_stalled = !journal->settle.done;
     phase_await_recovery(host, is_stalled ? journal_now(journal) : journal_observed_ns(journal));
-    if (is_stalled && journal->settle.done && goes_on(t) && instances_owe_finally(t)) {
+    if (is_stalled && journal->settle.done && applications_go_on(t) && instances_owe_finally(t)) {
         phase_await_recovery(host, journal_now(journal));
     }
 }
 
 void phase_find_cut_off_instances(const struct phase_host *host)
 {
-    if (goes_on(host->timeline)) {
+    if (applications_go_on(host->timeline)) {
+        holdings_plan(host->timeline);
         recoveries_plan(host->timeline);
+        holdings_survey(host->timeline);
     }
 }
 
@@ -44,9 +46,13 @@ static void await_recoveries(const struct phase_host *host)
 {
     struct timeline *t = host->timeline;
     const int64_t began_ns = journal_now(t->journal);
-    for (int64_t waited_ns = 0; goes_on(t) && recoveries_await(t, waited_ns);) {
+    for (int64_t waited_ns = 0; applications_go_on(t) && recoveries_await(t, waited_ns);) {
         waited_ns += LOOK_AGAIN_NS;
         wait_until(host, began_ns + waited_ns);
+    }
+    if (applications_go_on(t)) {
+        holdings_survey(t);
+        holdings_await(host, began_ns);
     }
 }
 
@@ -54,28 +60,28 @@ void phase_finish_applications(const struct phase_host *host)
 {
     struct timeline *t = host->timeline;
     struct journal *journal = t->journal;
-    if (goes_on(t) && instances_await_finally(t)) {
+    if (applications_go_on(t) && instances_await_finally(t)) {
         await_finally(host);
         instances_check_finally(t);
     }
     const struct app_tools *tools = journal->system->tools;
-    int64_t wait_ns = goes_on(t) && tools != NULL ? tools->await(t) : 0;
+    int64_t wait_ns = applications_go_on(t) && tools != NULL ? tools->await(t) : 0;
     if (wait_ns > 0) {
         wait_until(host, journal_now(journal) + wait_ns);
         tools->check(t, wait_ns);
     }
-    wait_ns = goes_on(t) ? application_await(t) : 0;
+    wait_ns = applications_go_on(t) ? application_await(t) : 0;
     if (wait_ns > 0) {
         wait_until(host, journal_observed_ns(journal) + wait_ns);
     }
     application_end(t);
     await_recoveries(host);
-    wait_ns = goes_on(t) ? takeovers_await(t) : 0;
+    wait_ns = applications_go_on(t) ? takeovers_await(t) : 0;
     if (wait_ns > 0) {
         wait_until(host, journal_now(journal) + wait_ns);
         takeovers_check(t);
     }
-    while (goes_on(t) && instances_await_ends(t)) {
+    while (applications_go_on(t) && instances_await_ends(t)) {
         wait_until(host, INT64_MAX); /* SIGKILL follows SIGTERM */
     }
     instances_survey(t);

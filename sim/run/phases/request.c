@@ -46,6 +46,16 @@ static size_t write_command(const struct final_request *request, const char **wo
         words[count++] = request->key;
         break;
     case FINAL_READ_ALL: count = settle_read_command(t, words); break;
+    case FINAL_READ_PREFIX:
+        words[count++] = "get";
+        words[count++] = "--prefix";
+        words[count++] = "--";
+        words[count++] = request->key;
+        break;
+    case FINAL_COMPACT:
+        words[count++] = "compaction";
+        words[count++] = request->key;
+        break;
     case FINAL_CHANGE:
         words[count++] = "member";
         words[count++] = "update";

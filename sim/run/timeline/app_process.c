@@ -6,6 +6,7 @@
 #include "base/url.h"
 #include "cluster/tls.h"
 #include "impl.h"
+#include "journal/app_keys.h"
 #include "journal/exit_output.h"
 #include "scenario/service_addresses.h"
 #include "timeline/instances.h"
@@ -29,6 +30,7 @@ void app_process_init(struct app_process *process, struct timeline *t, size_t in
     map_init(&process->open_calls, t->mem);
     *process->view = (struct instance_view){.name = name, .ended_ns = NEVER_NS};
     process->is_undecoded = getenv("QUORATE_NO_APP_METRICS") != NULL;
+    process->view->requests.keys = index < t->s->instance_count ? app_keys_new(t->mem) : NULL;
     app_decoder_init(&process->decoder, t->journal, process->view);
 }
 

@@ -5,11 +5,10 @@
 #include "impl.h"
 #include "timeline/instances.h"
 
-#define FURTHER_NS (10 * MIN_NS) /* a longer `settle` replaces it */
 /* An instance that fails so often with a working cluster is not slow, and only gets `settle`. */
 #define TRIES_MAX 20
 
-static bool goes_on(const struct instance *instance)
+bool instance_goes_on(const struct instance *instance)
 {
     return !instance->doomed && (instance_runs(instance) || engine_is_set(&instance->due));
 }
@@ -20,7 +19,8 @@ static bool has_to_recover(const struct instance *instance)
 {
     const struct app_spec *app = instance->app;
     return app->checks_recovery && app->checks[APP_FINALLY].count == 0 &&
-           app->tool == APP_NO_TOOL && !instance_serves_load(instance) && goes_on(instance);
+           app->tool == APP_NO_TOOL && !instance_serves_load(instance) &&
+           instance_goes_on(instance);
 }
 
 static void look_at(struct timeline *t, struct instance *instance)
@@ -65,12 +65,13 @@ static bool look_again(struct timeline *t, struct instance *instance, int64_t wa
     bool may_be_down = instance->doomed || instance->app->exit.op != COMPARE_NONE;
     if (recovery->state == APP_NOT_CUT_OFF) {
         recovery->state = APP_RECOVERED;
-    } else if (!goes_on(instance) && may_be_down) {
+    } else if (!instance_goes_on(instance) && may_be_down) {
         recovery->state = APP_NOT_CUT_OFF;
     }
-    int64_t limit_ns = MAX(recovery->late_tries < TRIES_MAX ? FURTHER_NS : 0, t->s->settle_ns);
+    int64_t limit_ns =
+        MAX(recovery->late_tries < TRIES_MAX ? RECOVERY_FURTHER_NS : 0, t->s->settle_ns);
     recovery->waited_ns = waited_ns;
-    recovery->is_final = waited_ns >= limit_ns || !goes_on(instance);
+    recovery->is_final = waited_ns >= limit_ns || !instance_goes_on(instance);
     return app_recovery_is_missing(recovery) && !recovery->is_final;
 }
 

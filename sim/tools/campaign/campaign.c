@@ -2,6 +2,7 @@
 #include "base/duration.h"
 #include "base/each.h"
 #include "base/probe.h"
+#include "holdings.h"
 #include "rules/table.h"
 #include "storing.h"
 
@@ -47,6 +48,7 @@ void campaign_free(struct campaign *c)
         mem_free(c->mem, c->goals.items[i].name);
     }
     mem_free(c->mem, c->goals.items);
+    holdings_free(c);
     mem_free(c->mem, c->warnings.items);
     mem_free(c->mem, c->parts.items);
     mem_free(c->mem, c->turns);

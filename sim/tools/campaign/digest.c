@@ -3,6 +3,7 @@
 #include "base/each.h"
 #include "base/text.h"
 #include "campaign/baseline.h"
+#include "holdings.h"
 #include "impl.h"
 #include "output/listed_origin.h"
 #include "rules/table.h"
@@ -373,6 +374,7 @@ void campaign_tell_failures(const struct campaign *c, struct buf *out)
     states_tell_resolved(c, SIZE_MAX, out);
     tell_failures(c, out);
     buf_add_str(out, "\n");
+    holdings_tell(c, out);
     stalls_tell(c, out);
     known_tell(c, out);
     tell_stop(c, out);

@@ -93,6 +93,7 @@ struct run_result {
      * crashed */
     uint64_t *hits;
     char *goals;            /* as goals_pack writes them; NULL: unknown */
+    char *holdings;         /* likewise for holdings_pack */
     struct buf description; /* see campaign_run */
     struct buf responses;   /* see responses_pack */
     struct buf answer;      /* of the worker, for resume_keep; empty: the run cannot be resumed */
@@ -249,7 +250,8 @@ struct campaign {
     ARRAY(char *) include_files;
     uint64_t first_per_cent; /* of the time, for the scenarios that go first */
     ARRAY(struct kind *) kinds;
-    ARRAY(struct goal_sum) goals; /* sorted by name */
+    ARRAY(struct goal_sum) goals;  /* sorted by name */
+    struct holding_sums *holdings; /* see holdings.h; may be NULL */
     ARRAY(struct not_run) not_run;
     struct gaps gaps;
     struct buf lacking_failpoints;

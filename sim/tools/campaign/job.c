@@ -11,6 +11,7 @@
 #include "base/mem_words.h"
 #include "base/probe.h"
 #include "figures/all_serve.h"
+#include "holdings.h"
 #include "journal/journal.h"
 #include "output/listed_origin.h"
 #include "rules/table.h"
@@ -211,6 +212,9 @@ void job_report(struct campaign *c, const struct job *job, struct run *run, stru
     goals_pack(run, &sum, &reason);
     add_text(out, buf_cstr(&reason));
     buf_clear(&reason);
+    holdings_pack(run_journal(run), &reason);
+    add_text(out, buf_cstr(&reason));
+    buf_clear(&reason);
     if (c->options.has_baseline) {
         responses_pack(run_journal(run), &reason);
     }
@@ -332,6 +336,7 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     out->functions = take_text(mem, &r);
     set_texts(out);
     out->goals = take_text(mem, &r);
+    out->holdings = take_text(mem, &r);
     out->sum.goal_count = out->sum.evidence_count = 0;
     buf_init(&out->responses, mem);
     buf_add_slice(&out->responses, read_bytes(&r, read_u32(&r)));
@@ -467,6 +472,7 @@ void result_drop(struct mem *mem, struct run_result *o)
     mem_free(mem, o->origins.items);
     mem_free(mem, o->hits);
     mem_free(mem, o->goals);
+    mem_free(mem, o->holdings);
     mem_free(mem, o->responses.ptr);
     mem_free(mem, o->description.ptr);
     mem_free(mem, o->answer.ptr);

@@ -1,5 +1,6 @@
 /* Writes the summary of a campaign as JSON. */
 #include "base/each.h"
+#include "holdings.h"
 #include "impl.h"
 
 static void add_scenarios(const struct campaign *c, struct json *j)
@@ -160,6 +161,7 @@ void campaign_json(const struct campaign *c, struct buf *out)
     reach_json(c, &j);
     gaps_json(c, &j);
     goals_json(c, &j);
+    holdings_json(c, &j);
     functions_json(c, &j);
     if (c->baseline != NULL) {
         baseline_json(c, &j);

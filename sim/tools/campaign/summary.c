@@ -4,6 +4,7 @@
 #include "base/fmt.h"
 #include "base/macros.h"
 #include "base/text.h"
+#include "holdings.h"
 #include "impl.h"
 #include "rules/explain.h"
 #include "rules/table.h"
@@ -518,6 +519,7 @@ void campaign_tell(const struct campaign *c, bool verbose, struct buf *out)
     gaps_tell(c, out);
     failures_tell(c, verbose, out);
     buf_add_str(out, "\n");
+    holdings_tell(c, out);
     stalls_tell(c, out);
     known_tell(c, out);
     not_run_warn(c, out);

@@ -1,4 +1,5 @@
 #include "base/macros.h"
+#include "holdings.h"
 #include "impl.h"
 
 #include "base/assert.h"
@@ -284,6 +285,7 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o)
     focus_add(c, o);
     situations_add(c, &sum->situations);
     goals_add(c, number_part(c, number), o);
+    holdings_add(c, number_seed(c, number), o->holdings);
     functions_add(c, o->functions);
     rule_sums_add(&c->rules, &sum->tally);
     c->settles[sum->settle]++;

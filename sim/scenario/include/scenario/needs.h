@@ -10,6 +10,7 @@ enum needed_input {
     NEEDED_COMMAND,
     NEEDED_START_COMMAND,
     NEEDED_TLS,
+    NEEDED_HOLDS,
     NEEDED_INPUTS
 };
 

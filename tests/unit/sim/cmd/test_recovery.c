@@ -236,6 +236,66 @@ static void test_the_rule_is_unchecked_if_the_calls_cannot_be_read(void **state)
     assert_says("the calls of an application could not be read");
 }
 
+/* Only `campaign --rules` names an exemption that has no warning. */
+static void pass_with(const char *command, enum exemption_name exemption)
+{
+    char words[256];
+    struct rule_tally tally = {0};
+    assert_in_range(snprintf(words, sizeof(words),
+                             "campaign t.yaml --seeds 1..1 --jobs 1 --rules --app w='%s'", command),
+                    1, sizeof(words) - 1);
+    assert_int_equal(run(words), 0);
+    assert_in_range(snprintf(words, sizeof(words), " %s 1 ", exemption_at(exemption)->id), 1,
+                    sizeof(words) - 1);
+    tally.exemptions[exemption] = strstr(output, words) != NULL;
+    evidence_note(&tally);
+}
+
+static void test_a_declared_watch_has_to_be_held_and_is_tested_by_its_loss(void **state)
+{
+    (void)state;
+    write_scenario("holds: {watch: a}", "{at: 2s, crash: n3, for: 1s}", "");
+    write_file("w.sh", WATCH_ONCE "; sleep 9999");
+    pass_with("bash w.sh", EXEMPTION_NEVER_LOST);
+    EXEMPTED(EXEMPTION_NEVER_LOST);
+    write_scenario("holds: {watch: a}", CRASH, "");
+    assert_int_equal(run("run t.yaml --app w='bash w.sh'"), 7);
+    assert_says("lost its watch on n1 at 4.500s, during `crash n1` of 4.500s");
+    BROKEN(RULE_APPLICATION_HOLDS);
+    write_scenario("holds: {watch: a}, exit: 0", CRASH, "");
+    assert_int_equal(run_service(WATCH_ONCE "; true"), 6);
+    BROKEN(RULE_HOLDS_TESTED);
+    BEYOND(EXEMPTION_NEVER_LOST);
+}
+
+#define LOCK_LEASE "$(quoratectl lease grant 9999 | cut -d' ' -f2)"
+#define TRY_LOCK                                                                  \
+    "printf 'create(\"a\") = \"0\"\\n\\nput a w --lease=%s\\n\\n\\n' " LOCK_LEASE \
+    " | quoratectl txn"
+
+static void test_a_waiter_that_has_won_its_lock_needs_no_watch(void **state)
+{
+    (void)state;
+    write_file("w.sh", "sleep 1; " TRY_LOCK "; " WATCH_ONCE "; sleep 5; " TRY_LOCK "; sleep 9999");
+    write_scenario("", "{ctl: put a other}, " CRASH ", {at: 6s, ctl: del a, via: n2}", "");
+    pass_with("bash w.sh", EXEMPTION_LOCK_WON);
+    EXEMPTED(EXEMPTION_LOCK_WON);
+    write_scenario("", "{ctl: put a other}, " CRASH, "");
+    assert_int_equal(run("run t.yaml --app w='bash w.sh'"), 6);
+    BEYOND(EXEMPTION_LOCK_WON);
+}
+
+static void test_only_a_recording_without_faults_need_not_meet_one(void **state)
+{
+    (void)state;
+    write_scenario("exit: 0", "", "from: {scenario: s, seed: 1}\n");
+    pass_with(GET, EXEMPTION_RECORDED_WITHOUT_FAULTS);
+    EXEMPTED(EXEMPTION_RECORDED_WITHOUT_FAULTS);
+    write_scenario("exit: 0", CRASH, "from: {scenario: s, seed: 1, fails: run/no-fault-met}\n");
+    assert_int_equal(run("run t.yaml --app w='" GET "'"), 6);
+    BEYOND(EXEMPTION_RECORDED_WITHOUT_FAULTS);
+}
+
 static void test_a_suite_that_skips_its_tests_is_undecided(void **state)
 {
     (void)state;
@@ -327,6 +387,9 @@ int main(void)
         cmocka_unit_test(test_finally_replaces_the_rule_and_a_key_turns_it_off),
         cmocka_unit_test(test_a_cluster_that_does_not_recover_cannot_serve_the_service),
         cmocka_unit_test(test_the_rule_is_unchecked_if_the_calls_cannot_be_read),
+        cmocka_unit_test(test_a_declared_watch_has_to_be_held_and_is_tested_by_its_loss),
+        cmocka_unit_test(test_a_waiter_that_has_won_its_lock_needs_no_watch),
+        cmocka_unit_test(test_only_a_recording_without_faults_need_not_meet_one),
         cmocka_unit_test(test_a_suite_that_skips_its_tests_is_undecided),
         cmocka_unit_test(test_an_application_does_not_make_up_for_a_suite_that_skips_its_tests),
         cmocka_unit_test(test_a_command_that_tests_an_application_needs_no_member),

@@ -10,7 +10,9 @@ enum final_kind {
     FINAL_PUT,
     FINAL_READ,
     FINAL_READ_ALL,
-    FINAL_CHANGE, /* gives the member that receives it the peer URL that it has */
+    FINAL_READ_PREFIX,
+    FINAL_COMPACT, /* `key` is the revision */
+    FINAL_CHANGE,  /* gives the member that receives it the peer URL that it has */
     FINAL_REMOVE
 };
 

@@ -246,6 +246,9 @@ bool recoveries_are_pending(const struct timeline *t);
 /* Looks at those instances again, after the settle phase and this further time. Returns true if
  * the run is to wait longer. */
 bool recoveries_await(struct timeline *t, int64_t waited_ns);
+#define RECOVERY_FURTHER_NS (10 * MIN_NS) /* a longer `settle` replaces it */
+/* True if the instance runs, or is about to be restarted. */
+bool instance_goes_on(const struct instance *instance);
 
 /* app_takeover.c */
 /* Decides which applications still have to show a takeover. To be called when the timeline ends. */

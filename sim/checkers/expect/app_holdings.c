@@ -1,0 +1,181 @@
+/* Reports what instances lack of that which `holds` declares, and what the run cannot tell. */
+#include "base/duration.h"
+#include "base/macros.h"
+#include "impl.h"
+#include "journal/holdings.h"
+
+#define RUNS_WITHOUT_LOSS 10 /* after which a campaign with random faults has tested too little */
+
+static const char *subject_of(const struct journal *journal, const struct holding_check *check)
+{
+    return check->holding.count > 0 ? check->app->name
+                                    : journal->instances[__builtin_ctzll(check->instances)].name;
+}
+
+static const char *place_of(struct journal *journal, const struct holding_check *check)
+{
+    struct buf place = {.mem = journal->mem};
+    buf_printf(&place, "%s/", check->app->name);
+    fingerprint_add_words(slice_str(holding_text(&check->holding, journal->mem)), &place);
+    return buf_cstr(&place);
+}
+
+static void fail_untested(struct journal *journal, const struct holding_check *check,
+                          const char *reason, const char *advice)
+{
+    const char *place = place_of(journal, check);
+    if (!journal_has_failure(journal, rule_at(RULE_HOLDS_TESTED), place)) {
+        const char *text = journal_text(journal, "`%s` of %s was not tested: %s",
+                                        holding_text(&check->holding, journal->mem),
+                                        subject_of(journal, check), reason);
+        rule_broken(journal, RULE_HOLDS_TESTED,
+                    (struct breach){.text = text, .why = advice, .place = place});
+    }
+}
+
+static void fail_lacking(struct journal *journal, const struct holding_check *check)
+{
+    const struct holding_status *status = &check->status;
+    const struct instance_view *view = &journal->instances[status->instance];
+    const char *place = place_of(journal, check);
+    char waited[32];
+    if (journal_has_failure(journal, rule_at(RULE_APPLICATION_HOLDS), place)) {
+        return;
+    }
+    duration_format(waited, sizeof(waited), check->waited_ns / SEC_NS * SEC_NS);
+    const char *text = journal_text(
+        journal, "%s\n%s",
+        holding_complaint(journal, subject_of(journal, check), &check->holding, status),
+        holding_cause(journal, status));
+    const char *why =
+        journal_text(journal, "`holds` has %s; it ran for another %s after the faults; %s",
+                     holding_text(&check->holding, journal->mem), waited,
+                     check->has_lapsed ? "in that time a key was there, but was not kept alive"
+                                       : "if it needs longer, raise `settle`");
+    rule_broken(
+        journal, RULE_APPLICATION_HOLDS,
+        (struct breach){.text = text,
+                        .why = why,
+                        .tail = view->tail != NULL && *view->tail != '\0' ? view->tail : NULL,
+                        .place = place,
+                        .instance = view->name,
+                        .origin = {.from_ns = status->sound_ns,
+                                   .to_ns = MAX(status->lost_ns, status->skipped_ns),
+
+                                   .why = "did not restore what `holds` declares"}});
+}
+
+/* True if the instance may hold it by calls that were not read. */
+static bool may_be_unread(const struct journal *journal, const struct holding_check *check)
+{
+    for (uint64_t rest = check->instances; rest != 0; rest &= rest - 1) {
+        const struct instance_view *view = &journal->instances[__builtin_ctzll(rest)];
+        if (view->requests.has_unread_connection || view->requests.keys->has_unread_message ||
+            (!view->connected && view->reached_instance)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *advice_for_never_held(struct journal *journal, const struct holding_check *check)
+{
+    ARRAY_EACH (note, journal->holding_notes) {
+        if ((*note)->app == check->app->name && (*note)->line.count > 0) {
+            return journal_text(journal, "its calls fit %s",
+                                holding_note_options(*note, journal->mem));
+        }
+    }
+    return "give the prefix as the members see it, with any namespace; `replay --calls` lists the "
+           "calls";
+}
+
+/* Counts the instances for which the same line of `holds` was checked, and those that had lost it.
+ */
+struct siblings {
+    size_t running;
+    size_t losers;
+};
+
+static struct siblings siblings_of(const struct journal *journal, const struct holding_check *check)
+{
+    struct siblings all = {0};
+    ARRAY_EACH (item, journal->holding_checks) {
+        const struct holding_check *other = *item;
+        if (other->app == check->app && other->holding.kind == check->holding.kind &&
+            slice_eq(other->holding.prefix, check->holding.prefix)) {
+            all.running += other->status.state != HOLDING_NOT_RUNNING;
+            all.losers += other->status.was_ever_lost;
+        }
+    }
+    return all;
+}
+
+static void note_held(struct journal *journal, const struct holding_check *check)
+{
+    const char *what = holding_text(&check->holding, journal->mem);
+    const bool was_lost = check->app->has_final_outage || siblings_of(journal, check).losers > 0;
+    rule_held(journal, RULE_APPLICATION_HOLDS);
+    if (check->outlasted_outage) {
+        fail_untested(journal, check, "its lease did not expire in the final outage",
+                      "use a shorter TTL, or raise `settle` above it");
+    } else if (was_lost) {
+        rule_held(journal, RULE_HOLDS_TESTED);
+    } else {
+        rule_exempted_as(journal, RULE_HOLDS_TESTED, EXEMPTION_NEVER_LOST,
+                         journal_text(journal,
+                                      "no fault took `%s` from %s; `final-outage: true` does", what,
+                                      check->app->name),
+                         1);
+    }
+    if (scenario_draws_faults(journal->given) && (check->instances & bit(check->app->first)) != 0) {
+        add_evidence(journal,
+                     journal_text(journal,
+                                  "a fault that takes `%s` from %s, as `final-outage` does", what,
+                                  check->app->name),
+                     was_lost, EVIDENCE_CHANCES / RUNS_WITHOUT_LOSS);
+    }
+}
+
+static void check_one(struct journal *journal, const struct holding_check *check)
+{
+    const enum holding_state state = check->status.state;
+    const bool is_missing =
+        state == HOLDING_NEVER_HELD || state == HOLDING_LOST || state == HOLDING_SKIPPED;
+    switch (is_missing && may_be_unread(journal, check) ? HOLDING_UNREAD : state) {
+    case HOLDING_NO_CLUSTER:
+        fail_untested(
+            journal, check, "the run ended without a recovered cluster",
+            "`holds` needs the recovery phase, and a cluster that serves reads and writes");
+        break;
+    case HOLDING_UNREAD:
+        fail_untested(journal, check, "its calls could not be read",
+                      "`holds` needs the simulator, and connections to etcd's members without a "
+                      "proxy on another host; otherwise check the output with `finally`");
+        break;
+    case HOLDING_NOT_RUNNING:
+        if (siblings_of(journal, check).running == 0) {
+            fail_untested(journal, check, "no instance was running at the end",
+                          "if a supervisor would start it again, give the application `restart`");
+        }
+        break;
+    case HOLDING_NEVER_HELD:
+        fail_untested(journal, check, "it never held that", advice_for_never_held(journal, check));
+        break;
+    case HOLDING_UNCONFIRMED:
+        fail_untested(journal, check, "its lease was neither kept alive nor did it expire",
+                      "use a shorter TTL, or raise `settle` above it");
+        break;
+    case HOLDING_LOST:
+    case HOLDING_SKIPPED:
+    case HOLDING_TOO_MANY: fail_lacking(journal, check); break;
+    case HOLDING_HELD: note_held(journal, check); break;
+    }
+}
+
+void check_application_holdings(struct journal *journal)
+{
+    ARRAY_EACH (check, journal->holding_checks) {
+        check_one(journal, *check);
+    }
+}

@@ -1,0 +1,372 @@
+/* Suggests a `holds` line from what the instances of an application were seen to hold, and lists
+ * what they lack at the end. These are guesses, so they only ever become warnings.
+ *
+ * The line has to fit other seeds and instances. So a prefix ends before the first part of a key
+ * that looks like an ID or an address, and a leased key stands for its directory. */
+#include <ctype.h>
+
+#include "base/each.h"
+#include "base/macros.h"
+#include "journal/holdings.h"
+#include "journal/journal.h"
+
+#define PREFIXES_MAX    4   /* of one kind in a line */
+#define CANDIDATES_MAX  256 /* the first keys and ranges of each instance */
+#define SUGGESTED_BYTES 200 /* of a prefix */
+#define RECENT_NS       (15 * SEC_NS)
+
+/* Lines -----------------------------------------------------------------------------------------*/
+
+static void remove_at(struct holding_list *line, size_t at)
+{
+    line->count--;
+    memmove(&line->items[at], &line->items[at + 1], (line->count - at) * sizeof(line->items[0]));
+}
+
+/* Replaces the prefixes of this kind that have the longest directory in common by that directory.
+ */
+static void join_closest(struct holding_list *line, enum holding_kind kind, struct mem *mem)
+{
+    struct holding joined = {.kind = kind};
+    for (size_t i = 1; i < line->count; i++) {
+        const struct holding *pair = &line->items[i - 1];
+        const struct slice common =
+            key_directory(key_common_prefix(pair[0].prefix, pair[1].prefix));
+        if (pair[0].kind == kind && pair[1].kind == kind && common.len > joined.prefix.len) {
+            joined.prefix = common;
+        }
+    }
+    for (size_t i = line->count; i-- > 0;) {
+        if (line->items[i].kind == kind && key_has_prefix(line->items[i].prefix, joined.prefix)) {
+            remove_at(line, i);
+        }
+    }
+    joined.is_joined = true;
+    holding_line_add(line, joined, mem);
+}
+
+void holding_line_add(struct holding_list *line, struct holding holding, struct mem *mem)
+{
+    size_t at = 0;
+    size_t of_kind = 1;
+    for (size_t i = line->count; i-- > 0;) {
+        const struct holding *other = &line->items[i];
+        if (other->kind == holding.kind && other->is_joined &&
+            key_has_prefix(holding.prefix, other->prefix)) {
+            return;
+        }
+        if (slice_eq(other->prefix, holding.prefix) &&
+            (other->kind == HOLDING_LEASED) == (holding.kind == HOLDING_LEASED)) {
+            holding.kind = MAX(holding.kind, other->kind);
+            holding.count = MAX(holding.count, other->count);
+            remove_at(line, i);
+        }
+    }
+    ARRAY_EACH (other, *line) {
+        of_kind += other->kind == holding.kind;
+        at += other->kind < holding.kind ||
+              (other->kind == holding.kind && slice_cmp(other->prefix, holding.prefix) < 0);
+    }
+    (void)ARRAY_PUSH(mem, *line);
+    memmove(&line->items[at + 1], &line->items[at], (line->count - 1 - at) * sizeof(holding));
+    line->items[at] = holding;
+    if (of_kind > PREFIXES_MAX) {
+        join_closest(line, holding.kind, mem);
+    }
+}
+
+const char *holding_note_options(const struct holding_note *note, struct mem *mem)
+{
+    struct buf text = {.mem = mem};
+    holdings_write_options(&note->line, note->needs_name ? note->app : NULL, &text);
+    return buf_cstr(&text);
+}
+
+const char *holding_note_key(const struct holding_note *note, struct mem *mem)
+{
+    struct buf text = {.mem = mem};
+    holdings_write_key(&note->line, &text);
+    return buf_cstr(&text);
+}
+
+void holding_note_json(const struct holding_note *note, struct mem *mem, struct json *j)
+{
+    json_key_cstr(j, "application", note->app);
+    json_key_bool(j, "has_check", !note->has_no_check);
+    json_key_cstr(j, "options", holding_note_options(note, mem));
+    json_key_cstr(j, "key", holding_note_key(note, mem));
+    json_key_array(j, "warnings");
+    ARRAY_EACH (loss, note->losses) {
+        json_cstr(j, *loss);
+    }
+    json_array_end(j);
+}
+
+/* Prefixes --------------------------------------------------------------------------------------*/
+
+/* True for `7`, `node2` or `694d8a`, but not for `v1` or `k8s`. */
+static bool looks_like_id(struct slice word)
+{
+    size_t digits = 0;
+    size_t hex_digits = 0;
+    for (size_t i = 0; i < word.len; i++) {
+        digits += isdigit(word.ptr[i]) != 0;
+        hex_digits += isxdigit(word.ptr[i]) != 0;
+    }
+    if (word.len == 0 || (word.len == 2 && word.ptr[0] == 'v')) {
+        return false;
+    }
+    return digits > 1 || isdigit(word.ptr[word.len - 1]) ||
+           (hex_digits == word.len && word.len >= 6);
+}
+
+static struct slice stable_part(struct slice key)
+{
+    key.len = MIN(key.len, (size_t)SUGGESTED_BYTES);
+    for (size_t start = 0, end = 0; start < key.len; start = ++end) {
+        while (end < key.len && isalnum(key.ptr[end])) {
+            end++;
+        }
+        if (looks_like_id(slice_of(key.ptr + start, end - start))) {
+            /* A first word is a name rather than an ID, so only its number may vary. */
+            const bool is_first = start <= 1;
+            while (is_first && start < end && !isdigit(key.ptr[start])) {
+                start++;
+            }
+            return slice_of(key.ptr, start);
+        }
+    }
+    return key;
+}
+
+/* Leased keys -----------------------------------------------------------------------------------*/
+
+struct survey {
+    struct journal *journal;
+    const struct app_spec *app;
+    uint64_t running;
+    int64_t fault_ns;
+    struct holding_note *note;
+};
+
+static const struct app_keys *keys_of(const struct survey *s, uint64_t set)
+{
+    return s->journal->instances[__builtin_ctzll(set)].requests.keys;
+}
+
+/* False for a key that is meant to expire, and for a lock that is taken for one job. */
+static bool is_kept(const struct survey *s, const struct app_keys *keys,
+                    const struct leased_key *key)
+{
+    const struct slice directory = key_directory(stable_part(key->key));
+    const int64_t now_ns = journal_now(s->journal);
+    const struct leased_key_end end = leased_key_end(keys, key, now_ns);
+    size_t releases = 0;
+    for (size_t i = 0; i < MIN(keys->leased.count, (size_t)CANDIDATES_MAX); i++) {
+        const struct leased_key *other = keys->leased.items[i];
+        releases += slice_eq(key_directory(stable_part(other->key)), directory) &&
+                    leased_key_end(keys, other, now_ns).is_release;
+    }
+    const bool is_old = key->from_ns + RECENT_NS < MIN(end.time_ns, now_ns);
+    return (key->lease->is_kept_alive || key->is_repeated) && end.time_ns >= s->fault_ns &&
+           (releases < 2 || (is_old && !end.is_release));
+}
+
+/* False if one key has only replaced the other. */
+static bool were_kept_together(const struct leased_key *a, const struct leased_key *b)
+{
+    const int64_t from_ns = MAX(a->from_ns, b->from_ns);
+    const bool were_renewed = MIN(a->lease->refreshed_ns, b->lease->refreshed_ns) > from_ns;
+    return from_ns < MIN(a->to_ns, b->to_ns) &&
+           (a->lease == b->lease || were_renewed || from_ns < MIN(a->from_ns, b->from_ns) + SEC_NS);
+}
+
+/* True if a key with another name was under the prefix together with this one. */
+static bool has_neighbour(const struct app_keys *keys, const struct leased_key *key,
+                          struct slice prefix)
+{
+    for (size_t i = 0; i < MIN(keys->leased.count, (size_t)CANDIDATES_MAX); i++) {
+        const struct leased_key *other = keys->leased.items[i];
+        if (key_has_prefix(other->key, prefix) && were_kept_together(key, other) &&
+            !slice_eq(stable_part(other->key), stable_part(key->key))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns how many keys the instance has put under the prefix when it first registered. */
+static uint64_t count_first_keys(const struct survey *s, const struct app_keys *keys,
+                                 struct slice prefix)
+{
+    int64_t until_ns = INT64_MAX;
+    uint64_t count = 0;
+    for (size_t i = 0; i < keys->leased.count && keys->leased.items[i]->from_ns < until_ns; i++) {
+        const struct leased_key *key = keys->leased.items[i];
+        if (key_has_prefix(key->key, prefix)) {
+            const struct leased_key_end end = leased_key_end(keys, key, journal_now(s->journal));
+            until_ns = MIN(until_ns, key->from_ns + SEC_NS);
+            count += end.time_ns >= until_ns && !(end.is_release && end.time_ns < s->fault_ns);
+        }
+    }
+    return count;
+}
+
+/* True if only one instance can have the key, because others write it too or have no such key. */
+static bool is_exclusive(const struct survey *s, struct slice key, const struct holding *holding)
+{
+    size_t writers = 0;
+    for (uint64_t rest = s->running; rest != 0; rest &= rest - 1) {
+        bool has_key = false;
+        bool has_any = false;
+        ARRAY_EACH (other, keys_of(s, rest)->leased) {
+            has_key = has_key || slice_eq((*other)->key, key);
+            has_any = has_any || key_has_prefix((*other)->key, holding->prefix);
+        }
+        if (!has_any) {
+            return true;
+        }
+        writers += has_key;
+    }
+    return writers > 1;
+}
+
+static void suggest_leased(const struct survey *s, const struct app_keys *keys)
+{
+    for (size_t i = 0; i < MIN(keys->leased.count, (size_t)CANDIDATES_MAX); i++) {
+        const struct leased_key *key = keys->leased.items[i];
+        if (!is_kept(s, keys, key)) {
+            continue;
+        }
+        struct holding holding = {.kind = HOLDING_LEASED, .prefix = stable_part(key->key)};
+        const struct slice directory = key_directory(holding.prefix);
+        if (directory.len > 1 && !has_neighbour(keys, key, directory)) {
+            holding.prefix = directory;
+        }
+        const uint64_t each = count_first_keys(s, keys, holding.prefix);
+        if (is_exclusive(s, key->key, &holding)) {
+            holding.count = MAX(each, 1U);
+        } else if (each > 1) {
+            holding.count = each * s->app->count;
+        }
+        holding_line_add(&s->note->line, holding, s->journal->mem);
+    }
+}
+
+/* Watches ---------------------------------------------------------------------------------------*/
+
+/* False for a watch that the program has finished with, or that waits for a lock. */
+static bool is_standing(const struct survey *s, const struct app_requests *all,
+                        const struct watched_range *range)
+{
+    const struct app_watch *last = &all->watches.items[range->last->index];
+    const bool is_closed = last->to_ns != INT64_MAX && last->why_lost == NULL;
+    const bool is_one_off =
+        is_closed && range->first == range->last &&
+        (range->first->created_ns > s->fault_ns || last->event_ns + SEC_NS > last->to_ns);
+    ARRAY_EACH (contest, all->keys->contests) {
+        if (key_span_is_single(range->span) && !range->first->is_of_own_key &&
+            (*contest)->lost_ns != INT64_MAX && key_span_has((*contest)->span, range->span.begin)) {
+            return false;
+        }
+    }
+    return last->to_ns >= s->fault_ns && !is_one_off && !app_keys_has_won(all->keys, last);
+}
+
+static bool is_watched_by_all(const struct survey *s, struct slice prefix)
+{
+    for (uint64_t rest = s->running; rest != 0; rest &= rest - 1) {
+        bool is_watched = false;
+        ARRAY_EACH (range, keys_of(s, rest)->ranges) {
+            is_watched = is_watched || key_has_prefix((*range)->span.begin, prefix);
+        }
+        if (!is_watched) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void suggest_watches(const struct survey *s, const struct app_requests *all)
+{
+    for (size_t i = 0; i < MIN(all->keys->ranges.count, (size_t)CANDIDATES_MAX); i++) {
+        const struct watched_range *range = all->keys->ranges.items[i];
+        const struct slice prefix = stable_part(key_span_prefix(range->span));
+        if (is_standing(s, all, range) && is_watched_by_all(s, prefix)) {
+            const bool is_listed = instance_has_listed(all->keys, range->span);
+            const struct holding holding = {.kind = is_listed ? HOLDING_MIRROR : HOLDING_WATCH,
+                                            .prefix = prefix};
+            holding_line_add(&s->note->line, holding, s->journal->mem);
+        }
+    }
+}
+
+/* The note --------------------------------------------------------------------------------------*/
+
+/* Names the first instance that lacks it. */
+static void find_loss(const struct survey *s, const struct holding *holding)
+{
+    struct journal *journal = s->journal;
+    const struct key_span span = key_span_of_prefix(holding->prefix, journal->mem);
+    for (uint64_t rest = s->running; rest != 0; rest &= rest - 1) {
+        const size_t i = (size_t)__builtin_ctzll(rest);
+        const bool is_shared = holding->count > 0;
+        const struct holding_status status =
+            holding->kind == HOLDING_LEASED
+                ? leased_status(journal, is_shared ? app_instances(s->app) : bit(i), holding)
+                : watch_status(journal, i, holding->kind, span, journal_now(journal) - RECENT_NS);
+        if (status.state == HOLDING_SKIPPED ||
+            (status.state == HOLDING_LOST && status.lost_ns + SEC_NS < journal_now(journal))) {
+            const char *who = is_shared ? s->app->name : journal->instances[i].name;
+            text_list_add(&s->note->losses, holding_complaint(journal, who, holding, &status),
+                          journal->mem);
+            return;
+        }
+    }
+}
+
+static bool has_any_check(const struct journal *journal)
+{
+    bool has_check =
+        journal->holding_checks.count > 0 || app_commands_has_single(&journal->options.apps);
+    for (size_t i = 0; i < journal->s->instance_count; i++) {
+        const struct app_spec *app = &journal->s->apps[journal->s->instances[i].app];
+        has_check |= app->checks[APP_NEVER].count > 0 || app->checks[APP_FINALLY].count > 0 ||
+                     app->patterns[SIGN_LEADS] != NULL || journal->instances[i].calls > 0 ||
+                     journal->instances[i].wrote_assertions;
+    }
+    return has_check;
+}
+
+static struct holding_note *note_of(struct journal *journal, const struct app_spec *app)
+{
+    ARRAY_EACH (note, journal->holding_notes) {
+        if ((*note)->app == app->name) {
+            return *note;
+        }
+    }
+    struct holding_note *note = mem_alloc(journal->mem, sizeof(*note));
+    *PUSH(journal, journal->holding_notes) = note;
+    return note;
+}
+
+void holding_note_update(struct journal *journal, const struct app_spec *app, uint64_t running)
+{
+    const int64_t fault_ns = journal_first_fault_ns(journal);
+    const struct survey s = {journal, app, running, MIN(fault_ns, journal->end_ns),
+                             note_of(journal, app)};
+    *s.note = (struct holding_note){.app = app->name,
+                                    .needs_name = holdings_owner(journal->s, slice_str("")) != app,
+                                    .has_no_check = !has_any_check(journal)};
+    bool warns = app->checks_recovery && fault_ns != INT64_MAX;
+    ARRAY_EACH (check, journal->holding_checks) {
+        warns &= (*check)->app != app;
+    }
+    for (size_t i = app->first; i < app->first + app->count; i++) {
+        suggest_leased(&s, journal->instances[i].requests.keys);
+        suggest_watches(&s, &journal->instances[i].requests);
+    }
+    for (size_t i = 0; i < s.note->line.count && warns; i++) {
+        find_loss(&s, &s.note->line.items[i]);
+    }
+}

@@ -1,0 +1,145 @@
+/* Says what an instance has lost, when, and during which faults. */
+#include "base/each.h"
+#include "base/macros.h"
+#include "journal/holdings.h"
+#include "journal/journal.h"
+
+#define FAULTS_SHOWN    2
+#define KEY_BYTES_SHOWN 120
+
+static const char *time_text(struct journal *journal, int64_t time_ns)
+{
+    struct buf text = {.mem = journal->mem};
+    format_time(journal, time_ns, &text);
+    buf_add_str(&text, "s");
+    return buf_cstr(&text);
+}
+
+static const char *key_text(struct journal *journal, struct slice key)
+{
+    key.len = MIN(key.len, (size_t)KEY_BYTES_SHOWN);
+    return key.len > 0 ? holding_key_text(key, journal->mem) : "\"\"";
+}
+
+const char *holding_complaint(struct journal *journal, const char *who,
+                              const struct holding *holding, const struct holding_status *status)
+{
+    const char *prefix = key_text(journal, holding->prefix);
+    if (status->state == HOLDING_SKIPPED) {
+        return journal_text(journal,
+                            "%s has skipped revisions of %s: it knew them up to %lld, watched from "
+                            "%lld at %s, and has not read the whole range since",
+                            who, key_text(journal, status->key), (long long)status->seen_revision,
+                            (long long)status->start_revision,
+                            time_text(journal, status->skipped_ns));
+    }
+    if (holding->kind != HOLDING_LEASED) {
+        return journal_text(journal, "%s has had no watch of %s since %s", who,
+                            key_text(journal, status->key), time_text(journal, status->lost_ns));
+    }
+    if (holding->count > 0) {
+        return journal_text(journal, "%s has %llu leased key%s under %s instead of %llu", who,
+                            (unsigned long long)status->count, status->count == 1 ? "" : "s",
+                            prefix, (unsigned long long)holding->count);
+    }
+    return status->why != NULL
+               ? journal_text(journal, "%s has had no leased key under %s since %s", who, prefix,
+                              time_text(journal, status->lost_ns))
+               : journal_text(journal, "%s has no leased key under %s", who, prefix);
+}
+
+/* The target of a fault is a list of names. */
+static bool hits(const struct fault *fault, const char *name)
+{
+    for (const char *at = fault->target; name != NULL && *at != '\0'; at += strspn(at, " ,|")) {
+        const struct slice word = slice_of(at, strcspn(at, " ,|"));
+        if (slice_eq_str(word, name)) {
+            return true;
+        }
+        at += word.len;
+    }
+    return false;
+}
+
+enum suspicion {
+    FAULT_UNRELATED,
+    FAULT_EARLIER,
+    FAULT_BRIEF, /* for less than half of the time in which a lease was not renewed */
+    FAULT_AT_THE_TIME,
+    FAULT_ON_THE_PATH, /* at the time, and of the instance or the member of its watch */
+    FAULT_AT_THE_INSTANT
+};
+
+static enum suspicion suspicion_of(const struct journal *journal, const struct fault *fault,
+                                   const struct holding_status *status)
+{
+    const int64_t open_ns = fault->once ? fault->from_ns : journal->end_ns;
+    if (!fault_harms(fault) || fault->from_ns > status->lost_ns) {
+        return FAULT_UNRELATED;
+    }
+    const int64_t to_ns = MIN(fault->to_ns != NEVER_NS ? fault->to_ns : open_ns, status->lost_ns);
+    const int64_t overlap_ns = to_ns - MAX(fault->from_ns, status->sound_ns);
+    const bool is_on_path =
+        hits(fault, status->member) || hits(fault, journal->instances[status->instance].name);
+    if (overlap_ns < 0) {
+        return FAULT_EARLIER;
+    }
+    if (is_on_path && fault->from_ns + 10 * MS_NS > status->lost_ns) {
+        return FAULT_AT_THE_INSTANT;
+    }
+    if (2 * overlap_ns < status->lost_ns - status->sound_ns) {
+        return FAULT_BRIEF;
+    }
+    return is_on_path ? FAULT_ON_THE_PATH : FAULT_AT_THE_TIME;
+}
+
+static void add_faults(struct journal *journal, const struct holding_status *status,
+                       struct buf *out)
+{
+    enum suspicion most = FAULT_UNRELATED;
+    ARRAY_EACH (fault, journal->faults) {
+        most = MAX(most, suspicion_of(journal, fault, status));
+    }
+    if (most == FAULT_UNRELATED) {
+        buf_add_str(out, ", before any fault");
+        return;
+    }
+    const char *joint = most == FAULT_EARLIER ? ", after" : ", during";
+    size_t left = most == FAULT_EARLIER ? 1 : FAULTS_SHOWN;
+    for (size_t i = journal->faults.count; i-- > 0 && left > 0;) {
+        const struct fault *fault = &journal->faults.items[i];
+        if (suspicion_of(journal, fault, status) == most) {
+            buf_printf(out, "%s `", joint);
+            format_names(journal, fault->title != NULL ? fault->title : fault->kind, out);
+            buf_printf(out, "` of %s", time_text(journal, fault->from_ns));
+            joint = " and";
+            left--;
+        }
+    }
+}
+
+const char *holding_cause(struct journal *journal, const struct holding_status *status)
+{
+    struct buf text = {.mem = journal->mem};
+    if (status->state == HOLDING_TOO_MANY) {
+        return "each of them has a lease of a running instance";
+    }
+    if (status->why == NULL) {
+        return status->state == HOLDING_SKIPPED
+                   ? "that was its first watch"
+                   : "its calls show no loss; a restore or another client may have removed a key";
+    }
+    buf_printf(&text, "%s lost ", journal->instances[status->instance].name);
+    if (status->member != NULL) {
+        buf_printf(&text, "its watch on %s", status->member);
+    } else {
+        buf_add_str(&text, key_text(journal, status->key));
+    }
+    buf_printf(&text, " at %s", time_text(journal, status->lost_ns));
+    add_faults(journal, status, &text);
+    buf_printf(&text, ": %s", status->why);
+    if (status->is_compacted && status->state == HOLDING_LOST) {
+        buf_add_str(&text, "; its last watch asked for a compacted revision");
+    }
+    return buf_cstr(&text);
+}

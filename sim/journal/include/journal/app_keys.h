@@ -1,0 +1,110 @@
+/* The keys in the calls of an instance: which it has put with a lease, watched, and read at which
+ * revision. The decoder of app_requests.h records them. All processes of an instance count as one
+ * program, and each start of the instance as a new `process`. */
+#ifndef JOURNAL_APP_KEYS_H
+#define JOURNAL_APP_KEYS_H
+
+#include "journal/app_requests.h"
+#include "journal/key_span.h"
+
+/* A lease that the instance has been granted, has renewed, or has named in a write. */
+struct used_lease {
+    int64_t id;
+    int64_t ttl_ns;       /* 0: no response has shown it */
+    int64_t refreshed_ns; /* when it was last granted or renewed */
+    int64_t ended_ns;     /* when it was revoked, or found missing; 0: it was not */
+    size_t renewals;
+    size_t process;     /* the last that has used it */
+    bool is_kept_alive; /* a renewal was sent */
+    bool is_revoked;
+};
+
+/* The time for which a key had one lease of the instance. */
+struct leased_key {
+    struct slice key;
+    const struct used_lease *lease;
+    int64_t from_ns;
+    int64_t to_ns;   /* when the instance changed the key; INT64_MAX: it has not */
+    const char *why; /* of that */
+    bool is_deleted;
+    bool is_repeated; /* it has replaced an earlier lease of the key */
+};
+
+/* All watches of one range. */
+struct watched_range {
+    struct key_span span;
+    const struct key_watch *first;
+    const struct key_watch *last;
+};
+
+struct key_watch {
+    struct watched_range *range;
+    size_t index; /* in app_requests.watches */
+    size_t process;
+    const void *connection;
+    int64_t created_ns;
+    uint64_t cluster_id;
+    int64_t start_revision;   /* of its first possible event */
+    int64_t created_revision; /* of the member at that time */
+    int64_t seen_revision;    /* up to which events and progress notifications have come */
+    bool is_from_now;
+    bool is_compacted;
+    bool is_of_own_key; /* it watches a single key, which had a lease of the instance */
+};
+
+/* The newest response that had all keys of a range. */
+struct key_read {
+    struct key_span span;
+    uint64_t cluster_id;
+    int64_t revision;
+    bool is_brief; /* it has asked for no values, or for at most one key */
+};
+
+/* The attempts to get a lock: to create a leased key, or to own the oldest key of a range. */
+struct lock_contest {
+    struct key_span span;
+    int64_t lost_ns; /* the first response that showed another holder; INT64_MAX: none did */
+    int64_t won_ns;  /* the last one that showed the instance as the holder; 0: none did */
+};
+
+struct app_keys {
+    ARRAY(struct leased_key *) leased; /* by time, as are the watches */
+    ARRAY(struct key_watch *) watches;
+    ARRAY(struct watched_range *) ranges;
+    ARRAY(struct key_read *) reads;
+    ARRAY(struct lock_contest *) contests;
+    ARRAY(int64_t) process_ends; /* their number is that of the running process */
+    bool has_unread_message;     /* one was too large, compressed or malformed */
+
+    /* Private fields. */
+    struct mem *mem;
+    struct buf scratch;
+    struct map leases_by_id;
+    struct map leased_by_key; /* the newest */
+    struct map sent_puts;     /* by key and lease */
+    struct map watches_by_request;
+    struct map ranges_by_span;
+    struct map reads_by_span;
+    struct map contests_by_span;
+};
+
+struct app_keys *app_keys_new(struct mem *mem);
+/* Returns the lease if the running process has used it; otherwise NULL. */
+const struct used_lease *app_keys_lease(const struct app_keys *keys, int64_t id);
+/* True if the instance has sent a write of the key with this lease, whatever its result. */
+bool app_keys_has_put(const struct app_keys *keys, struct slice key, int64_t lease);
+/* True if the watch has waited for a lock that the instance has won since. */
+bool app_keys_has_won(const struct app_keys *keys, const struct app_watch *watch);
+
+struct leased_key_end {
+    int64_t time_ns; /* INT64_MAX: the instance still has the key */
+    const char *why;
+    bool is_release; /* the instance has deleted the key, or revoked its live lease */
+};
+
+/* Returns what the calls show. A lease outlives its TTL while the cluster has no leader, and other
+ * clients can delete the key, so only a read of the cluster is certain. */
+struct leased_key_end leased_key_end(const struct app_keys *keys, const struct leased_key *key,
+                                     int64_t now_ns);
+
+#endif

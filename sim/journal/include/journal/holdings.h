@@ -1,0 +1,98 @@
+/* Whether instances have what `holds` declares, and what to suggest to an application without it.
+ * The phase in run/phases/holdings.c fills journal.holding_checks and journal.holding_notes. */
+#ifndef JOURNAL_HOLDINGS_H
+#define JOURNAL_HOLDINGS_H
+
+#include "base/json.h"
+#include "journal/app_keys.h"
+#include "scenario/holdings.h"
+
+enum holding_state {
+    HOLDING_NO_CLUSTER, /* it was not checked, because the cluster did not serve */
+    HOLDING_UNREAD,     /* the calls that would show it cannot be read */
+    HOLDING_NOT_RUNNING,
+    HOLDING_NEVER_HELD,
+    HOLDING_LOST,
+    HOLDING_SKIPPED,     /* the watch is there, but has skipped revisions */
+    HOLDING_TOO_MANY,    /* leased keys */
+    HOLDING_UNCONFIRMED, /* the key is there, but its lease may be about to expire */
+    HOLDING_HELD
+};
+
+struct holding_status {
+    enum holding_state state;
+    bool was_ever_lost;
+    uint64_t count; /* of leased keys */
+    /* The other fields describe the last loss. */
+    size_t instance;
+    struct slice key; /* the leased key, or the beginning of the watched range */
+    int64_t lost_ns;
+    int64_t sound_ns;   /* a fault between this time and that one has caused it */
+    const char *member; /* that had the watch; NULL: none */
+    const char *why;    /* NULL: the calls show no loss */
+    bool is_compacted;  /* so the last attempt to replace the watch was canceled */
+    /* Of HOLDING_SKIPPED. */
+    int64_t skipped_ns;
+    int64_t seen_revision;
+    int64_t start_revision;
+};
+
+/* One prefix of one instance, or with a count, of all instances of an application. */
+struct holding_check {
+    const struct app_spec *app;
+    struct holding holding;
+    struct key_span span;
+    uint64_t instances;
+    struct holding_status status;
+    int64_t waited_ns;
+    int64_t present_ns;    /* since when each read has found its leased keys; 0: the last has not */
+    bool was_present;      /* some read has */
+    bool has_lapsed;       /* after that */
+    bool outlasted_outage; /* its lease did not expire in the final outage */
+};
+
+/* held_watches.c */
+/* A watch that the program has closed itself counts if it is one of several since `since_ns`. */
+struct holding_status watch_status(const struct journal *journal, size_t instance,
+                                   enum holding_kind kind, struct key_span span, int64_t since_ns);
+/* True if the instance has read all keys of the span. */
+bool instance_has_listed(const struct app_keys *keys, struct key_span span);
+
+/* held_keys.c */
+/* Returns what the calls of these instances show of their leased keys. */
+struct holding_status leased_status(const struct journal *journal, uint64_t instances,
+                                    const struct holding *holding);
+/* Sets the check's status from a RangeResponse with the keys of its prefix. Renewals count from
+ * `since_ns` on. */
+void leased_check_update(const struct journal *journal, struct holding_check *check,
+                         const void *response, int64_t since_ns);
+
+/* holding_text.c: for HOLDING_LOST, HOLDING_SKIPPED and HOLDING_TOO_MANY. */
+/* Returns what is wrong and since when, as a sentence about `who`. */
+const char *holding_complaint(struct journal *journal, const char *who,
+                              const struct holding *holding, const struct holding_status *status);
+/* Returns how it was lost, and during which faults. */
+const char *holding_cause(struct journal *journal, const struct holding_status *status);
+
+/* holding_notes.c -------------------------------------------------------------------------------*/
+
+/* What an application was seen to hold. No verdict depends on it. */
+struct holding_note {
+    const char *app;
+    bool needs_name;          /* in --holds */
+    bool has_no_check;        /* and neither has another application */
+    struct holding_list line; /* to suggest */
+    struct text_list losses;  /* a sentence for each of those that an instance lacks at the end */
+};
+
+/* Adds or replaces the application's note. `running` is a set of its instances. */
+void holding_note_update(struct journal *journal, const struct app_spec *app, uint64_t running);
+/* Adds a suggestion to a sorted line, and joins prefixes to keep the line short. */
+void holding_line_add(struct holding_list *line, struct holding holding, struct mem *mem);
+/* Return the note's line as options, and as the key `holds`. */
+const char *holding_note_options(const struct holding_note *note, struct mem *mem);
+const char *holding_note_key(const struct holding_note *note, struct mem *mem);
+/* Adds the note's fields to an open object. */
+void holding_note_json(const struct holding_note *note, struct mem *mem, struct json *j);
+
+#endif

@@ -1,0 +1,97 @@
+/* The lines of a run about `holds`: what was held, and warnings with the line to paste. */
+#include "journal/holdings.h"
+
+#include "base/each.h"
+#include "base/text.h"
+#include "impl.h"
+
+#define LOSSES_SHOWN 3
+#define INDENT       11
+
+static void add_line(const char *label, const char *text, struct buf *out)
+{
+    buf_printf(out, "%-*s", INDENT, label);
+    text_wrap(out, text, INDENT, 100 - INDENT);
+}
+
+static void print_held(const struct journal *journal, struct buf *out)
+{
+    size_t held = 0;
+    size_t regained = 0;
+    ARRAY_EACH (item, journal->holding_checks) {
+        const struct holding_check *check = *item;
+        if (check->status.state == HOLDING_HELD) {
+            held++;
+            regained += check->status.was_ever_lost || check->app->has_final_outage;
+        }
+    }
+    if (held > 0 && journal_worst_failure(journal) == NULL) {
+        buf_printf(out, "%-*s%zu of %zu held at the end, %zu of them after a loss\n", INDENT,
+                   "holds", held, journal->holding_checks.count, regained);
+    }
+}
+
+void print_holdings(const struct journal *journal, struct buf *out)
+{
+    print_held(journal, out);
+    ARRAY_EACH (item, journal->holding_notes) {
+        const struct holding_note *note = *item;
+        for (size_t i = 0; i < note->losses.count && i < LOSSES_SHOWN; i++) {
+            add_line(i == 0 ? "warning:" : "", note->losses.items[i], out);
+        }
+        if (note->losses.count > LOSSES_SHOWN) {
+            buf_printf(out, "%*sand %zu more\n", INDENT, "", note->losses.count - LOSSES_SHOWN);
+        }
+        if (note->losses.count > 0) {
+            add_line("", "to make that a failure, add the option, or the key under `apps`:", out);
+            buf_printf(out, "%*s%s\n%*s%s\n", INDENT + 2, "",
+                       holding_note_options(note, journal->mem), INDENT + 2, "",
+                       holding_note_key(note, journal->mem));
+        }
+    }
+}
+
+static void json_checks(const struct journal *journal, struct json *j)
+{
+    static const char *const states[] = {[HOLDING_NO_CLUSTER] = "no-cluster",
+                                         [HOLDING_UNREAD] = "unread",
+                                         [HOLDING_NOT_RUNNING] = "not-running",
+                                         [HOLDING_NEVER_HELD] = "never-held",
+                                         [HOLDING_LOST] = "lost",
+                                         [HOLDING_SKIPPED] = "skipped",
+                                         [HOLDING_TOO_MANY] = "too-many",
+                                         [HOLDING_UNCONFIRMED] = "unconfirmed",
+                                         [HOLDING_HELD] = "held"};
+    json_key_array(j, "holds");
+    ARRAY_EACH (item, journal->holding_checks) {
+        const struct holding_check *check = *item;
+        json_object(j);
+        json_key_cstr(j, "application", check->app->name);
+        if (check->holding.count == 0) {
+            json_key_cstr(j, "instance",
+                          journal->instances[__builtin_ctzll(check->instances)].name);
+        }
+        json_key_cstr(j, "holds", holding_text(&check->holding, journal->mem));
+        json_key_cstr(j, "state", states[check->status.state]);
+        json_key_bool(j, "was_lost", check->status.was_ever_lost);
+        json_object_end(j);
+    }
+    json_array_end(j);
+}
+
+void json_holdings(const struct journal *journal, struct json *j)
+{
+    if (journal->holding_checks.count > 0) {
+        json_checks(journal, j);
+    }
+    if (journal->holding_notes.count == 0) {
+        return;
+    }
+    json_key_array(j, "suggested_holds");
+    ARRAY_EACH (note, journal->holding_notes) {
+        json_object(j);
+        holding_note_json(*note, journal->mem, j);
+        json_object_end(j);
+    }
+    json_array_end(j);
+}

@@ -1,0 +1,375 @@
+/* Checks `holds` after the faults, and carries out the final outage.
+ *
+ * Random faults do not make a given lease expire in every run, or a compaction pass a given watch.
+ * The final outage does: it cuts the instances off until their leased keys are gone, compacts the
+ * history, and resets their connections. While a mirror reconnects, it also writes after each of
+ * its requests, so that a gap between a read and the next watch is never empty. */
+#include "holdings.h"
+
+#include "base/each.h"
+#include "base/macros.h"
+#include "journal/holdings.h"
+#include "pb/rpc.pb-c.h"
+#include "phases/request.h"
+#include "timeline/instances.h"
+
+#define LOOK_AGAIN_NS SEC_NS
+#define OUTAGE_LABEL  "final-outage"
+#define OUTAGE_KEY    "quorate-final-outage"
+/* A watch may begin at the compacted revision, and an instance may be one revision ahead. */
+#define OUTAGE_WRITES 3
+/* Responses to a mirror that reconnects are delayed for long enough that a write overtakes them. */
+#define GAP_DELAY_NS   (100 * MS_NS)
+#define GAP_LOOK_NS    (20 * MS_NS)
+#define GAP_WRITES_MAX 200
+#define GAP_WAIT_NS    (150 * SEC_NS) /* more than the longest back-off of gRPC */
+
+struct waiting {
+    const struct phase_host *host;
+    struct timeline *t;
+    struct journal *journal;
+    struct final_request *request;
+    int64_t limit_ns;
+    int64_t since_ns; /* when the last fault ended */
+};
+
+static void add_checks(struct timeline *t, const struct app_spec *app,
+                       const struct holding *holding)
+{
+    const bool is_read = journal_can(t->journal, HAS_VIRTUAL_TIME) && t->member_count > 0 &&
+                         (t->journal->system->lacks & NEEDS_ETCD_API) == 0;
+    for (size_t i = 0; i < app->count && (i == 0 || holding->count == 0); i++) {
+        struct holding_check *check = mem_alloc(t->mem, sizeof(*check));
+        *check = (struct holding_check){
+            .app = app,
+            .holding = *holding,
+            .span = key_span_of_prefix(holding->prefix, t->mem),
+            .instances = holding->count > 0 ? app_instances(app) : bit(app->first + i),
+            .status.state = is_read ? HOLDING_NO_CLUSTER : HOLDING_UNREAD};
+        *PUSH(t, t->journal->holding_checks) = check;
+    }
+}
+
+void holdings_plan(struct timeline *t)
+{
+    for (size_t i = 0; i < t->s->app_count; i++) {
+        const struct holding_list list =
+            holdings_of(t->s, &t->s->apps[i], &t->journal->options.apps, t->mem);
+        ARRAY_EACH (holding, list) {
+            add_checks(t, &t->s->apps[i], holding);
+        }
+    }
+}
+
+/* Returns those of the instances that run or are about to, and brings their watches up to date. */
+static uint64_t look_at_instances(struct timeline *t, uint64_t set)
+{
+    uint64_t running = 0;
+    for (size_t i = 0; i < t->s->instance_count; i++) {
+        const struct instance *instance = &t->instances[i];
+        if ((set & bit(i)) != 0 && (instance_goes_on(instance) || instance->starts_again)) {
+            task_report_broken_connections(instance->process.task);
+            running |= bit(i);
+        }
+    }
+    return running;
+}
+
+void holdings_survey(struct timeline *t)
+{
+    for (size_t i = 0; i < t->s->app_count && t->member_count > 0; i++) {
+        const struct app_spec *app = &t->s->apps[i];
+        const bool is_service = app->tool == APP_NO_TOOL && !app_serves_load(t->s, i);
+        const uint64_t running = is_service ? look_at_instances(t, app_instances(app)) : 0;
+        if (running != 0) {
+            holding_note_update(t->journal, app, running);
+        }
+    }
+}
+
+/* One look --------------------------------------------------------------------------------------*/
+
+static void pass_time(const struct waiting *w, int64_t duration_ns)
+{
+    const int64_t until_ns = journal_now(w->journal) + duration_ns;
+    do {
+        w->journal->stopping = false;
+        phase_advance(w->host, until_ns);
+    } while (w->journal->stopping && journal_now(w->journal) < until_ns &&
+             applications_go_on(w->t));
+}
+
+static bool send_request(const struct waiting *w, enum final_kind kind, const char *argument)
+{
+    uint64_t voters = 0;
+    for (size_t i = 0; i < w->journal->member_count; i++) {
+        const struct member_view *m = &w->journal->members[i];
+        const bool is_voter =
+            m->epoch == w->journal->epoch && config_votes(&w->journal->newest, m->id);
+        voters |= m->running && is_voter ? bit(i) : 0;
+    }
+    w->request->kind = kind;
+    w->request->key = argument;
+    return voters != 0 && final_request_repeat(w->host, w->request, voters);
+}
+
+/* Returns the keys under the prefix, which the caller frees; NULL: the cluster does not serve. */
+static Etcdserverpb__RangeResponse *read_prefix(const struct waiting *w, struct slice prefix)
+{
+    const struct call_log *log = &w->journal->calls;
+    if (!send_request(w, FINAL_READ_PREFIX, journal_copy(w->journal, prefix))) {
+        return NULL;
+    }
+    for (size_t i = log->calls.count; i-- > 0;) {
+        const struct call *call = &log->calls.items[i];
+        if (call->route->client == w->request->client && call->method == METHOD_RANGE) {
+            return call_response(call, w->t->mem);
+        }
+    }
+    return NULL;
+}
+
+/* Updates the status of each check. Returns false if the cluster does not serve. */
+static bool look(const struct waiting *w)
+{
+    Etcdserverpb__RangeResponse *keys = NULL;
+    struct slice prefix = slice_str("");
+    ARRAY_EACH (item, w->journal->holding_checks) {
+        struct holding_check *check = *item;
+        if (look_at_instances(w->t, check->instances) == 0) {
+            check->status = (struct holding_status){.state = HOLDING_NOT_RUNNING};
+            continue;
+        }
+        if (check->holding.kind != HOLDING_LEASED) {
+            check->status = watch_status(w->journal, (size_t)__builtin_ctzll(check->instances),
+                                         check->holding.kind, check->span, w->since_ns);
+            continue;
+        }
+        if (keys == NULL || !slice_eq(prefix, check->holding.prefix)) {
+            pb_free(w->t->mem, (void *)keys);
+            prefix = check->holding.prefix;
+            keys = read_prefix(w, prefix);
+        }
+        if (keys == NULL) {
+            return false;
+        }
+        leased_check_update(w->journal, check, keys, w->since_ns);
+    }
+    pb_free(w->t->mem, (void *)keys);
+    return applications_go_on(w->t);
+}
+
+static size_t count_in_state(const struct waiting *w, enum holding_state state)
+{
+    size_t count = 0;
+    ARRAY_EACH (check, w->journal->holding_checks) {
+        count += (*check)->status.state == state;
+    }
+    return count;
+}
+
+static bool is_all_held(const struct waiting *w)
+{
+    return count_in_state(w, HOLDING_HELD) + count_in_state(w, HOLDING_NOT_RUNNING) ==
+           w->journal->holding_checks.count;
+}
+
+/* A key that has just appeared needs time to be confirmed or to expire, so the limit is twice as
+ * long while there is one. Returns false if the cluster does not serve. */
+static bool await_all(struct waiting *w, int64_t began_ns)
+{
+    int64_t waited_ns = 0;
+    bool is_close = false;
+    w->since_ns = began_ns;
+    do {
+        const int64_t pause_ns = is_close ? 0 : MIN(waited_ns / 8, w->limit_ns - waited_ns);
+        pass_time(w, MAX(pause_ns, LOOK_AGAIN_NS));
+        if (!look(w)) {
+            return false;
+        }
+        waited_ns = journal_now(w->journal) - began_ns;
+        is_close = count_in_state(w, HOLDING_UNCONFIRMED) > 0;
+    } while (!is_all_held(w) && waited_ns < w->limit_ns * (is_close ? 2 : 1));
+    ARRAY_EACH (check, w->journal->holding_checks) {
+        (*check)->waited_ns = waited_ns;
+    }
+    return is_all_held(w) || send_request(w, FINAL_READ, OUTAGE_KEY);
+}
+
+/* The final outage ------------------------------------------------------------------------------*/
+
+static void block(struct machine *instance, struct machine *member)
+{
+    const struct net_fault blocked = {.blocked = true};
+    machine_link_fault(instance, member, OUTAGE_LABEL, &blocked);
+    machine_link_fault(member, instance, OUTAGE_LABEL, &blocked);
+}
+
+static void delay_responses(struct machine *instance, struct machine *member)
+{
+    const struct net_fault delay = {.delay_min_ns = GAP_DELAY_NS, .delay_max_ns = GAP_DELAY_NS};
+    machine_link_fault(member, instance, OUTAGE_LABEL, &delay);
+}
+
+static void visit_links(struct timeline *t, uint64_t instances,
+                        void (*visit)(struct machine *instance, struct machine *member))
+{
+    for (; instances != 0; instances &= instances - 1) {
+        for (size_t i = 0; i < t->member_count; i++) {
+            if (t->members[i].host != NULL) {
+                visit(t->instances[__builtin_ctzll(instances)].machine, t->members[i].host);
+            }
+        }
+    }
+}
+
+/* Returns the index of the fault in the journal. */
+static size_t begin_outage(const struct waiting *w, uint64_t instances)
+{
+    struct buf names = {.mem = w->t->mem};
+    for (uint64_t rest = instances; rest != 0; rest &= rest - 1) {
+        buf_printf(&names, "%s%s", rest != instances ? ", " : "",
+                   w->journal->instances[__builtin_ctzll(rest)].name);
+    }
+    struct fault *fault =
+        journal_add_fault(w->journal, OUTAGE_LABEL, "partition", buf_cstr(&names));
+    fault->title = journal_text(w->journal, "final outage: isolate %s", fault->target);
+    journal_add_row(w->journal, ROW_PLAIN, "settle", fault->title);
+    visit_links(w->t, instances, block);
+    return w->journal->faults.count - 1;
+}
+
+static bool await_expiries(const struct waiting *w)
+{
+    const int64_t began_ns = journal_now(w->journal);
+    bool has_keys = true;
+    for (int64_t waited_ns = 0; has_keys && waited_ns < w->limit_ns;) {
+        pass_time(w, MAX(waited_ns / 8, 2 * LOOK_AGAIN_NS));
+        if (!look(w)) {
+            return false;
+        }
+        has_keys = false;
+        ARRAY_EACH (item, w->journal->holding_checks) {
+            struct holding_check *check = *item;
+            check->outlasted_outage = check->app->has_final_outage && check->status.count > 0;
+            check->has_lapsed = false;
+            has_keys |= check->outlasted_outage;
+        }
+        waited_ns = journal_now(w->journal) - began_ns;
+    }
+    return true;
+}
+
+static bool compact(const struct waiting *w)
+{
+    for (size_t i = 0; i < OUTAGE_WRITES; i++) {
+        if (!send_request(w, FINAL_PUT, OUTAGE_KEY)) {
+            return false;
+        }
+    }
+    Etcdserverpb__RangeResponse *newest = read_prefix(w, slice_str(OUTAGE_KEY));
+    const long long revision =
+        newest != NULL && newest->header != NULL ? newest->header->revision : 0;
+    pb_free(w->t->mem, (void *)newest);
+    if (revision == 0 ||
+        !send_request(w, FINAL_COMPACT, journal_text(w->journal, "%lld", revision))) {
+        return false;
+    }
+    journal_add_row(w->journal, ROW_PLAIN, "settle",
+                    journal_text(w->journal, "final outage: compact at revision %lld", revision));
+    pass_time(w, LOOK_AGAIN_NS); /* for the other members */
+    return true;
+}
+
+/* Returns the instances of the outage that have yet to watch a mirror again. */
+static uint64_t unwatched_mirrors(const struct waiting *w)
+{
+    uint64_t instances = 0;
+    ARRAY_EACH (item, w->journal->holding_checks) {
+        const struct holding_check *check = *item;
+        if (check->app->has_final_outage && check->holding.kind == HOLDING_MIRROR &&
+            look_at_instances(w->t, check->instances) != 0) {
+            const struct holding_status status = watch_status(
+                w->journal, check->status.instance, HOLDING_WATCH, check->span, w->since_ns);
+            const bool may_await_reset = journal_now(w->journal) < w->since_ns + LOOK_AGAIN_NS;
+            instances |= status.state != HOLDING_HELD || may_await_reset ? check->instances : 0;
+        }
+    }
+    return instances;
+}
+
+static size_t count_requests(const struct waiting *w, uint64_t instances)
+{
+    size_t count = 0;
+    for (; instances != 0; instances &= instances - 1) {
+        count += w->journal->instances[__builtin_ctzll(instances)].requests.list.count;
+    }
+    return count;
+}
+
+static bool write_into_gaps(const struct waiting *w)
+{
+    const uint64_t instances = unwatched_mirrors(w);
+    size_t followed = count_requests(w, instances);
+    size_t writes = 0;
+    bool has_served = true;
+    visit_links(w->t, instances, delay_responses);
+    while (has_served && writes < GAP_WRITES_MAX && applications_go_on(w->t) &&
+           journal_now(w->journal) < w->since_ns + GAP_WAIT_NS && unwatched_mirrors(w) != 0) {
+        const size_t sent = count_requests(w, instances);
+        pass_time(w, GAP_LOOK_NS);
+        if (sent > followed) {
+            followed = sent;
+            writes++;
+            has_served = send_request(w, FINAL_PUT, OUTAGE_KEY);
+        }
+    }
+    (void)platform_heal_links(w->t->platform, OUTAGE_LABEL);
+    return has_served;
+}
+
+/* Returns false if the cluster does not serve. */
+static bool run_outage(struct waiting *w)
+{
+    uint64_t instances = 0;
+    bool has_watch = false;
+    ARRAY_EACH (check, w->journal->holding_checks) {
+        if ((*check)->app->has_final_outage) {
+            instances |= look_at_instances(w->t, (*check)->instances);
+            has_watch |= (*check)->holding.kind != HOLDING_LEASED;
+        }
+    }
+    if (instances == 0) {
+        return true;
+    }
+    const size_t fault = begin_outage(w, instances);
+    const bool has_served = await_expiries(w) && (!has_watch || compact(w));
+    (void)platform_heal_links(w->t->platform, OUTAGE_LABEL);
+    visit_links(w->t, instances, machine_link_reset);
+    w->journal->faults.items[fault].to_ns = journal_now(w->journal);
+    journal_add_row(w->journal, ROW_PLAIN, "settle",
+                    "final outage: heal, and reset the connections");
+    w->since_ns = journal_now(w->journal);
+    return has_served && write_into_gaps(w) && await_all(w, w->since_ns);
+}
+
+void holdings_await(const struct phase_host *host, int64_t began_ns)
+{
+    struct timeline *t = host->timeline;
+    struct waiting w = {.host = host,
+                        .t = t,
+                        .journal = t->journal,
+                        .limit_ns = MAX(RECOVERY_FURTHER_NS, t->s->settle_ns)};
+    if (count_in_state(&w, HOLDING_NO_CLUSTER) == 0 || !t->s->settle) {
+        return;
+    }
+    w.request = final_request_new(t, "holds");
+    journal_add_row(w.journal, ROW_PLAIN, "settle", "no fault is left; checks `holds`");
+    const bool has_served = await_all(&w, began_ns) && (!is_all_held(&w) || run_outage(&w));
+    ARRAY_EACH (check, w.journal->holding_checks) {
+        /* A member that has not recovered may be the one that the instance needs. */
+        if (!has_served || (!w.journal->settle.done && (*check)->status.state != HOLDING_HELD)) {
+            (*check)->status.state = HOLDING_NO_CLUSTER;
+        }
+    }
+}

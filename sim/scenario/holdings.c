@@ -1,0 +1,285 @@
+/* Reads and writes `holds` and --holds. */
+#include "scenario/holdings.h"
+
+#include "base/array.h"
+#include "base/each.h"
+#include "base/text.h"
+#include "holdings_key.h"
+#include "write.h"
+
+#define COUNT_MAX 1000000
+
+const char *const holding_kind_names[HOLDING_KINDS] = {"leased", "watch", "mirror"};
+
+/* Replaces each \xNN by its byte. */
+static struct slice prefix_of(struct slice text, struct mem *mem)
+{
+    struct buf bytes = {.mem = mem};
+    for (size_t i = 0; i < text.len; i++) {
+        uint64_t byte = 0;
+        const bool is_escape = i + 3 < text.len && slice_starts_with(slice_from(text, i), "\\x") &&
+                               slice_hex_to_u64(slice_of(text.ptr + i + 2, 2), &byte) == 0;
+        buf_add_u8(&bytes, is_escape ? (uint8_t)byte : text.ptr[i]);
+        i += is_escape ? 3 : 0;
+    }
+    return slice_of(buf_cstr(&bytes), bytes.len);
+}
+
+const char *holding_key_text(struct slice key, struct mem *mem)
+{
+    struct buf text = {.mem = mem};
+    for (size_t i = 0; i < key.len; i++) {
+        const uint8_t byte = key.ptr[i];
+        const bool is_plain = byte > ' ' && byte < 0x7f && strchr("\\=,", byte) == NULL;
+        buf_printf(&text, is_plain ? "%c" : "\\x%02x", byte);
+    }
+    return buf_cstr(&text);
+}
+
+/* The option ------------------------------------------------------------------------------------*/
+
+/* Returns the NAME of a value, which may be empty, and sets *kind to its KIND. */
+static struct slice name_of(const char *text, struct slice *kind)
+{
+    const size_t end = strcspn(text, "=");
+    size_t start = end;
+    while (start > 0 && text[start - 1] != '.') {
+        start--;
+    }
+    *kind = slice_of(text + start, end - start);
+    return slice_of(text, start > 0 ? start - 1 : 0);
+}
+
+bool holding_parse(const char *text, struct slice *name, struct holding *holding, struct mem *mem)
+{
+    struct slice kind;
+    const char *first = strchr(text, '=');
+    const char *last = strrchr(text, '=');
+    *name = name_of(text, &kind);
+    *holding = (struct holding){0};
+    while (holding->kind < HOLDING_KINDS &&
+           !slice_eq_str(kind, holding_kind_names[holding->kind])) {
+        holding->kind++;
+    }
+    if (first == NULL || holding->kind == HOLDING_KINDS) {
+        return false;
+    }
+    struct slice prefix = slice_str(first + 1);
+    uint64_t count = 0;
+    if (last != first && slice_to_u64(slice_str(last + 1), &count) == 0) {
+        if (holding->kind != HOLDING_LEASED || count == 0 || count > COUNT_MAX) {
+            return false;
+        }
+        holding->count = count;
+        prefix.len = (size_t)(last - first - 1);
+    }
+    if (prefix.len > HOLDING_PREFIX_MAX || slice_starts_with(prefix, "{/")) {
+        return false;
+    }
+    holding->prefix = prefix_of(prefix, mem);
+    return true;
+}
+
+const char *holding_text(const struct holding *holding, struct mem *mem)
+{
+    struct buf text = {.mem = mem};
+    buf_printf(&text, "%s=%s", holding_kind_names[holding->kind],
+               holding_key_text(holding->prefix, mem));
+    if (holding->count > 0) {
+        buf_printf(&text, "=%llu", (unsigned long long)holding->count);
+    }
+    return buf_cstr(&text);
+}
+
+void holdings_write_options(const struct holding_list *list, const char *name, struct buf *out)
+{
+    struct buf value = {.mem = out->mem};
+    ARRAY_EACH (holding, *list) {
+        buf_add_str(&value, value.len > 0 ? "," : "");
+        if (name != NULL) {
+            buf_printf(&value, "%s.", name);
+        }
+        buf_add_str(&value, holding_text(holding, out->mem));
+    }
+    if (value.len > 0) {
+        buf_add_str(out, "--holds ");
+        text_shell_word(out, buf_cstr(&value));
+    }
+    buf_fini(&value);
+}
+
+const struct app_spec *holdings_owner(const struct scenario *s, struct slice name)
+{
+    const bool means_any = name.len == 0 && s->app_count == scenario_tool_count(s) + 1;
+    name = name.len > 0 ? name : slice_str("service");
+    for (size_t i = 0; i < s->app_count; i++) {
+        if (s->apps[i].tool == APP_NO_TOOL && (means_any || slice_eq_str(name, s->apps[i].name))) {
+            return &s->apps[i];
+        }
+    }
+    return NULL;
+}
+
+/* A later count for the same prefix replaces the earlier one. */
+static void add(struct holding_list *list, struct holding holding, struct mem *mem)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        struct holding *other = &list->items[i];
+        if (other->kind == holding.kind && slice_eq(other->prefix, holding.prefix) &&
+            (other->count > 0) == (holding.count > 0)) {
+            *other = holding;
+            return;
+        }
+    }
+    *ARRAY_PUSH(mem, *list) = holding;
+}
+
+struct holding_list holdings_of(const struct scenario *s, const struct app_spec *app,
+                                const struct app_commands *commands, struct mem *mem)
+{
+    struct holding_list list = {0};
+    ARRAY_EACH (holding, app->holds) {
+        add(&list, *holding, mem);
+    }
+    ARRAY_EACH (text, commands->holds) {
+        struct slice name;
+        struct holding holding;
+        if (holding_parse(*text, &name, &holding, mem) && holdings_owner(s, name) == app) {
+            add(&list, holding, mem);
+        }
+    }
+    return list;
+}
+
+size_t holdings_without_owner(const struct app_commands *commands, const struct scenario *s,
+                              struct buf *out)
+{
+    const bool has_apps = s->app_count > scenario_tool_count(s);
+    size_t count = 0;
+    ARRAY_EACH (text, commands->holds) {
+        struct slice kind;
+        const struct slice name = name_of(*text, &kind);
+        if (holdings_owner(s, name) != NULL) {
+            continue;
+        }
+        const struct position at = has_apps ? s->apps[0].at : (struct position){1, 1};
+        buf_printf(out, "%s:%d:%d: --holds %s ", s->path, at.line, at.column, *text);
+        if (!has_apps) {
+            buf_add_str(out, "needs a program that keeps running, not a command after `--`; use "
+                             "the scenario `service` with --app service=COMMAND\n");
+        } else {
+            buf_printf(out, "names no application under `apps`; write it as in --holds %s.%s\n",
+                       s->apps[0].name, (const char *)kind.ptr);
+        }
+        count++;
+    }
+    return count;
+}
+
+/* The key ---------------------------------------------------------------------------------------*/
+
+static void read_prefix(struct parser *p, struct holding_list *list, struct holding holding,
+                        const struct tree *t)
+{
+    if (t->kind != TREE_SCALAR || t->len > HOLDING_PREFIX_MAX) {
+        diagnostic_add(p->m, t->at, "`%s` takes prefixes of up to %d bytes, as in [/a/, /b/]",
+                       holding_kind_names[holding.kind], HOLDING_PREFIX_MAX);
+    } else if (list->count == HOLDINGS_MAX) {
+        diagnostic_add(p->m, t->at, "`holds` has at most %d prefixes", HOLDINGS_MAX);
+    } else {
+        holding.prefix = prefix_of(slice_of(t->text, t->len), p->mem);
+        add(list, holding, p->mem);
+    }
+}
+
+static void read_kind(struct parser *p, struct holding_list *list, enum holding_kind kind,
+                      const struct tree *t)
+{
+    const bool is_list = t->kind == TREE_LIST && t->count > 0;
+    for (size_t i = 0; i < (is_list ? t->count : 1); i++) {
+        const struct tree *item = is_list ? t->items[i] : t;
+        struct holding holding = {.kind = kind};
+        if (item->kind != TREE_MAP || item->count == 0 || kind != HOLDING_LEASED) {
+            read_prefix(p, list, holding, item);
+            continue;
+        }
+        for (size_t k = 0; k < item->count; k++) {
+            if (value_number(p, item->items[k], "the number of leased keys", 1, COUNT_MAX,
+                             &holding.count)) {
+                read_prefix(p, list, holding, item->keys[k]);
+            }
+        }
+    }
+}
+
+static void read_leased(struct parser *p, void *into, const struct tree *t)
+{
+    read_kind(p, into, HOLDING_LEASED, t);
+}
+
+static void read_watch(struct parser *p, void *into, const struct tree *t)
+{
+    read_kind(p, into, HOLDING_WATCH, t);
+}
+
+static void read_mirror(struct parser *p, void *into, const struct tree *t)
+{
+    read_kind(p, into, HOLDING_MIRROR, t);
+}
+
+static const struct key_rule holds_keys[] = {
+    {"leased", read_leased, "text | {1..1000000} | [text | {1..1000000}]",
+     "Prefixes under which each running instance has a key with a live lease; {PREFIX: N} gives "
+     "the exact number for all instances together"},
+    {"watch", read_watch, "texts", "Prefixes of which a member holds each instance's watch"},
+    {"mirror", read_mirror, "texts",
+     "Like `watch`; and if a new watch skips revisions, the instance reads the whole range again"},
+};
+
+void holdings_read(struct parser *p, void *into, const struct tree *t)
+{
+    (void)MAP_READ(p, t, "`holds`", holds_keys, &((struct app_spec *)into)->holds);
+    if (!p->s->settle && !p->s->from.given) {
+        diagnostic_add(p->m, t->at, "`holds` needs a recovery phase; remove `settle: none`");
+    }
+}
+
+void holdings_schema(struct json *j)
+{
+    SCHEMA_TABLE(j, "holds", "", holds_keys);
+}
+
+/* Returns the number of prefixes. */
+static size_t write_prefixes(const struct holding_list *list, enum holding_kind kind,
+                             struct buf *out)
+{
+    size_t count = 0;
+    ARRAY_EACH (holding, *list) {
+        if (holding->kind != kind) {
+            continue;
+        }
+        buf_printf(out, "%s%s", count++ > 0 ? ", " : "", holding->count > 0 ? "{" : "");
+        write_text(out, holding_key_text(holding->prefix, out->mem));
+        if (holding->count > 0) {
+            buf_printf(out, ": %llu}", (unsigned long long)holding->count);
+        }
+    }
+    return count;
+}
+
+void holdings_write_key(const struct holding_list *list, struct buf *out)
+{
+    const char *separator = "";
+    buf_add_str(out, "holds: {");
+    for (enum holding_kind kind = 0; kind < HOLDING_KINDS; kind++) {
+        struct buf prefixes = {.mem = out->mem};
+        const size_t count = write_prefixes(list, kind, &prefixes);
+        if (count > 0) {
+            buf_printf(out, count > 1 ? "%s%s: [%s]" : "%s%s: %s", separator,
+                       holding_kind_names[kind], buf_cstr(&prefixes));
+            separator = ", ";
+        }
+        buf_fini(&prefixes);
+    }
+    buf_add_str(out, "}");
+}

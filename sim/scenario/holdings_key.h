@@ -1,0 +1,11 @@
+/* What apps.c needs for the key `holds`. */
+#ifndef SCENARIO_HOLDINGS_KEY_H
+#define SCENARIO_HOLDINGS_KEY_H
+
+#include "schema.h"
+
+/* `into` is a struct app_spec. */
+void holdings_read(struct parser *p, void *into, const struct tree *t);
+void holdings_schema(struct json *j);
+
+#endif

@@ -1,0 +1,47 @@
+/* What an application must hold after the faults: the key `holds`, and the option --holds. */
+#ifndef SCENARIO_HOLDINGS_H
+#define SCENARIO_HOLDINGS_H
+
+#include "scenario/app.h"
+
+#define HOLDINGS_MAX       64   /* of one application's key, and of the option */
+#define HOLDING_PREFIX_MAX 1024 /* bytes */
+
+enum holding_kind {
+    HOLDING_LEASED,
+    HOLDING_WATCH,
+    HOLDING_MIRROR,
+    HOLDING_KINDS
+};
+
+extern const char *const holding_kind_names[HOLDING_KINDS];
+
+struct holding {
+    enum holding_kind kind;
+    struct slice prefix;
+    uint64_t count; /* of the leased keys of all instances together; 0: each instance has one */
+    bool is_joined; /* in a suggestion: it stands for many longer prefixes */
+};
+
+/* Reads a value of --holds, [NAME.]KIND=PREFIX[=COUNT]. Returns false if it is malformed. */
+bool holding_parse(const char *text, struct slice *name, struct holding *holding, struct mem *mem);
+/* Returns KIND=PREFIX[=COUNT], as holding_parse reads it. */
+const char *holding_text(const struct holding *holding, struct mem *mem);
+/* Returns a key or prefix with \xNN for the bytes that the option or a terminal would misread. */
+const char *holding_key_text(struct slice key, struct mem *mem);
+/* Append the list as options for a shell, or as the key `holds`. `name` may be NULL. */
+void holdings_write_options(const struct holding_list *list, const char *name, struct buf *out);
+void holdings_write_key(const struct holding_list *list, struct buf *out);
+
+/* Returns the application that --holds means by this name; NULL: there is none. An empty name means
+ * the only one, or else the one named `service`. */
+const struct app_spec *holdings_owner(const struct scenario *s, struct slice name);
+/* Returns what the scenario and the options together declare for an application. */
+struct holding_list holdings_of(const struct scenario *s, const struct app_spec *app,
+                                const struct app_commands *commands, struct mem *mem);
+/* Appends an error for each --holds that would check nothing in the scenario, and returns their
+ * number. */
+size_t holdings_without_owner(const struct app_commands *commands, const struct scenario *s,
+                              struct buf *out);
+
+#endif

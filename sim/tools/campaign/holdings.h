@@ -1,0 +1,14 @@
+/* Sums up, for applications without `holds`, what they have lost and which line would check it. */
+#ifndef CAMPAIGN_HOLDINGS_H
+#define CAMPAIGN_HOLDINGS_H
+
+#include "impl.h"
+
+/* Appends the notes of a run as a text for holdings_add. */
+void holdings_pack(const struct journal *journal, struct buf *out);
+void holdings_add(struct campaign *c, uint64_t seed, const char *packed);
+void holdings_tell(const struct campaign *c, struct buf *out);
+void holdings_json(const struct campaign *c, struct json *j);
+void holdings_free(struct campaign *c);
+
+#endif

@@ -1,0 +1,165 @@
+"""Right and wrong ways to hold something, over etcd's JSON API: habits.py HABIT...
+
+Each habit is a thread that uses the prefix /HABIT/. It is called again after each loss, and `again` is true once it has
+held something.
+"""
+import base64
+import http.client
+import json
+import os
+import sys
+import threading
+import time
+
+HOST = os.environ["ETCDCTL_ENDPOINTS"].split(",")[0].split("//")[1]
+own = threading.local()
+
+
+def encoded(name):
+    return base64.b64encode((own.prefix + name).encode()).decode()
+
+
+def whole():
+    return {"key": encoded(""), "range_end": base64.b64encode((own.prefix[:-1] + "0").encode()).decode()}
+
+
+def post(path, *bodies, timeout=1):
+    link = http.client.HTTPConnection(HOST, timeout=timeout)
+    link.request("POST", "/v3/" + path, "".join(map(json.dumps, bodies)).encode())
+    response = link.getresponse()
+    if response.status != 200:
+        raise OSError(response.read())
+    return response
+
+
+def call(path, **body):
+    return json.load(post(path, body))
+
+
+def after(response):
+    return int(response["header"]["revision"]) + 1
+
+
+def read(**options):
+    return call("kv/range", **{**whole(), **options})
+
+
+def watch(*ranges, start=0, then=lambda: None, timeout=None):
+    """Returns the response that cancels the watch."""
+    with post("watch", *({"create_request": {**keys, "start_revision": start}} for keys in ranges), timeout=timeout) as lines:
+        for line in lines:
+            own.has_held = True
+            then()
+            if b"canceled" in line:
+                return json.loads(line)["result"]
+    raise OSError("closed")
+
+
+def grant():
+    return call("lease/grant", TTL=12)["ID"]
+
+
+def register(name="me", lease=None):
+    lease = lease or grant()
+    call("kv/put", key=encoded(name), lease=lease)
+    own.has_held = True
+    return lease
+
+
+def renew(lease):
+    return "TTL" in call("lease/keepalive", ID=lease)["result"]
+
+
+def keep(lease):
+    while renew(lease):
+        time.sleep(4)
+
+
+def rest():
+    time.sleep(10**6)
+
+
+def fill():
+    for name in "abc":
+        call("kv/put", key=encoded(name))
+
+
+def paged(again):
+    fill()
+    start = after(read(limit=2))
+    read(key=encoded("b\0"), limit=2, revision=start - 1)
+    watch(whole(), start=start)
+
+
+def first_page(again):
+    fill()
+    watch(whole(), start=after(read(limit=2 if again else 0)))
+
+
+def from_compaction(again):
+    start = 2 if again else after(read())
+    watch(whole(), start=watch(whole(), start=start)["compact_revision"])
+
+
+def elected(again):
+    lease = grant()
+    if call("kv/txn", compare=[{"key": encoded("leader"), "target": "CREATE", "create_revision": 0}],
+            success=[{"request_put": {"key": encoded("leader"), "lease": lease}}]).get("succeeded"):
+        keep(lease)
+    time.sleep(4)
+
+
+def overwritten(again):
+    lease = register()
+    if again:
+        call("kv/put", key=encoded("me"))
+    keep(lease)
+
+
+def unique():
+    return os.urandom(4).hex()
+
+
+HABITS = {
+    "kept": lambda again: keep(register(unique())),
+    "fresh": lambda again: (register(), time.sleep(4)),
+    "elected": elected,
+    "forgotten": lambda again: rest() if again else keep(register(unique())),
+    "unrenewed": lambda again: (renew(register()), rest()) if again else keep(register()),
+    "keyless": lambda again: keep(grant() if again else register()),
+    "overwritten": overwritten,
+    "halved": lambda again: keep(register("1", None if again else register("2"))),
+
+    "display": lambda again: watch(whole()),
+    "short": lambda again: watch(whole(), timeout=0.5),
+    "keys": lambda again: watch({"key": encoded("a")}, {"key": encoded("b")}),
+    "onekey": lambda again: watch(*({"key": encoded(name)} for name in ("a" if again else "ab"))),
+    "narrowed": lambda again: watch({"key": encoded("a")} if again else whole()),
+    "stuck": lambda again: (watch(whole(), start=1), time.sleep(20)),
+
+    "listed": lambda again: watch(whole(), start=after(read())),
+    "later": lambda again: watch(whole(), then=read),
+    "txn": lambda again: watch(whole(), start=after(call("kv/txn", success=[{"request_range": whole()}]))),
+    "paged": paged,
+    "now": lambda again: watch(whole(), start=0 if again else after(read())),
+    "counted": lambda again: watch(whole(), start=after(read(count_only=again))),
+    "limited": lambda again: watch(whole(), start=after(read(limit=int(again)))),
+    "firstpage": first_page,
+    "compacted": from_compaction,
+    "racy": lambda again: (read(), watch(whole(), start=0 if again else 1)),
+}
+
+
+def follow(habit):
+    own.prefix, own.has_held = f"/{habit}/", False
+    while True:
+        try:
+            HABITS[habit](own.has_held)
+        except (OSError, ValueError, KeyError, http.client.HTTPException):
+            pass
+        time.sleep(1)
+
+
+for habit in sys.argv[1:]:
+    threading.Thread(target=follow, args=(habit,), daemon=True).start()
+rest()

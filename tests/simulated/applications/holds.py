@@ -1,0 +1,139 @@
+"""The key `holds`, the option --holds, and the line that a run suggests: holds.py QUORATE [TEST]."""
+import json
+import re
+import shlex
+import shutil
+import unittest
+
+import runs
+
+QUICK = "boot: quick\nflags: {heartbeat-interval: 200}\nuntil: "
+CUT = ("at: 6s, partition: {isolate: w}, for: 20s", "at: 24s, ctl: put a 1", "ctl: put a 2", "compact: newest",
+       "at: 27s, restart: n1")
+WATCHES = "while :; do etcdctl watch --prefix /a/; sleep 1; done"
+REGISTERS = "lease=$(etcdctl lease grant %d | cut -d' ' -f2); etcdctl put /a/$lease up --lease=$lease; "
+
+
+class Case(runs.Case):
+    def habits(self, names):
+        shutil.copy(runs.HERE / "habits.py", self.dir)
+        return "--app", f"w=/usr/bin/python3 -S habits.py {names}"
+
+    def outage(self, keys="", others=""):
+        return self.scenario(f"w: {{final-outage: true, {keys}}}, {others}", more=QUICK + "2s")
+
+    def states(self, *words, code):
+        report = json.loads(self.quorate("run", *words, "--json", code=code))
+        return {check["holds"]: check["state"] for check in report["holds"]}
+
+    def said(self, *words, code=0):
+        return " ".join(self.quorate(*words, code=code).split())
+
+
+class Kinds(Case):
+    def check(self, state, code, **habits):
+        lines = [f"{kind}=/{name}/" for kind, names in habits.items() for name in names.split()]
+        found = self.states(self.outage(), *self.habits(" ".join(habits.values())), "--holds", ",".join(lines), code=code)
+        self.assertEqual(found, dict.fromkeys(lines, state))
+
+    def test_correct_habits_pass(self):
+        self.check("held", 0, leased="kept fresh elected", watch="display short keys", mirror="listed later txn paged")
+
+    def test_lost_keys_and_watches_fail(self):
+        self.check("lost", 7, leased="forgotten unrenewed keyless overwritten", watch="onekey narrowed stuck")
+
+    def test_skipped_revisions_fail_without_a_writer(self):
+        self.check("skipped", 7, mirror="now counted limited firstpage compacted")
+
+    def test_a_write_falls_between_a_read_and_a_watch_from_now(self):
+        self.check("skipped", 7, mirror="racy")
+
+    def test_a_count_is_exact_and_for_all_instances(self):
+        scenario = self.outage("instances: 2, holds: {leased: {/elected/: 1, /kept/: 1}}")
+        self.assertEqual(self.states(scenario, *self.habits("elected kept"), code=7),
+                         {"leased=/elected/=1": "held", "leased=/kept/=1": "too-many"})
+
+    def test_a_wider_watch_that_the_library_resumes_is_a_mirror(self):
+        scenario = self.scenario("w: {holds: {mirror: /a/b/}}", "at: 1s, ctl: put /a/c 1", "at: 2s, crash: n1, for: 1s",
+                                 more=QUICK + "4s")
+        self.assertIn("1 of them after a loss", self.said("run", scenario, "--app", f"w={WATCHES}"))
+
+    def test_the_key_of_the_previous_process_does_not_count(self):
+        scenario = self.scenario("w: {holds: {leased: /a/}}", "at: 1s, crash: w, for: 1s", more=QUICK + "3s")
+        said = self.said("run", scenario, "--app", f"w=if mkdir $QUORATE_DIR/once; then {REGISTERS % 9999} fi; sleep 9999",
+                         code=7)
+        self.assertIn("during `crash w", said)
+
+    def test_a_service_may_register_again_by_a_restart(self):
+        self.quorate("run", self.outage("restart: 1s"), "--holds", "leased=/a/", "--app",
+                     f"w=set -e; {REGISTERS % 3} etcdctl lease keep-alive $lease")
+
+    def test_a_waiter_of_etcdctl_lock_needs_no_watch_once_it_has_the_lock(self):
+        scenario = self.scenario("first: {}, w: {}", "at: 3s, partition: {isolate: w}, for: 30s", "at: 26s, stop: first",
+                                 "at: 30s, ctl: put a 1", "ctl: put a 2", "compact: newest", more=QUICK + "50s")
+        said = self.said("run", scenario, "--app", "first=etcdctl lock job", "--app", "w=while sleep 1; do etcdctl lock job; done")
+        self.assertNotIn("warning:", said)
+
+
+class Undecided(Case):
+    def test_a_wrong_prefix_was_never_held(self):
+        said = self.said("run", self.outage(), *self.habits("display"), "--holds", "watch=/other/", code=6)
+        self.assertRegex(said, "it never held that .* its calls fit --holds watch=/display/")
+
+    def test_a_lease_that_outlives_the_run_proves_nothing(self):
+        self.assertEqual(self.states(self.outage(), "--holds", "leased=/a/", "--app", f"w={REGISTERS % 9999} sleep 9999", code=6),
+                         {"leased=/a/": "unconfirmed"})
+
+    def test_calls_through_a_proxy_are_not_read(self):
+        said = self.said("run", self.outage(others="lb: {}"), "--holds", "w.watch=/a/", "--app",
+                         "lb=etcd gateway start --listen-addr=$QUORATE_HOST:2379 --endpoints=$ETCDCTL_ENDPOINTS", "--app",
+                         "w=sleep 1; curl -sN $QUORATE_HOSTS_LB:2379/v3/watch -d '{\"create_request\": {\"key\": \"L2Ev\"}}'",
+                         code=6)
+        self.assertIn("its calls could not be read", said)
+
+
+class Suggestions(Case):
+    def test_the_suggested_line_catches_what_the_warning_names(self):
+        app = self.habits("forgotten elected display now")
+        scenario = self.scenario("w: {instances: 2}", *CUT, more=QUICK + "50s")
+        said = self.quorate("campaign", scenario, "--seeds", "1..2", "--jobs", "1", "--brief", *app)
+        self.assertIn("warning: at the end of 2 runs", said)
+        self.assertIn("covered: w has no `holds`", said)
+        option = re.search("--holds .*", said)[0]
+        self.assertEqual(self.states(scenario, *app, *shlex.split(option), code=7), {
+            "leased=/elected/=1": "held", "leased=/forgotten/": "lost", "watch=/display/": "held", "mirror=/now/": "skipped"})
+        self.assertIn("holds: {leased: [{/elected/: 1}, /forgotten/], watch: /display/, mirror: /now/}", said)
+
+    def test_a_run_warns_of_one_of_two_keys_and_joins_many_prefixes(self):
+        said = self.said("run", self.scenario("w: {}", *CUT, more=QUICK + "50s"),
+                         *self.habits("halved keys onekey display narrowed"))
+        self.assertIn("warning: w has 1 leased key under /halved/ instead of 2", said)
+        self.assertIn("w.1 has had no watch of /", said)
+        self.assertLessEqual(said.count("watch="), 4)
+
+
+class Inputs(Case):
+    def test_an_option_that_would_check_nothing_is_refused(self):
+        for value in "lease=/a/", "watch", "watch=/a/=2", "leased=/a/=0":
+            self.assertIn("mirror=PREFIX", self.said("run", "service", "--app", "service=true", "--holds", value, code=2))
+        for verb in ["run"], ["campaign", "--seeds", "1..1"]:
+            self.assertIn("keeps running", self.said(*verb, "test-suite", "--holds", "watch=/a/", "--", "true", code=2))
+        self.assertIn("--holds w.watch=/a/", self.said("run", self.outage(others="v: {}"), "--app", "w=true", "--app", "v=true",
+                                                       "--holds", "watch=/a/", code=2))
+
+    def test_a_suite_takes_the_form_of_the_scenario(self):
+        test = {"scenarios": [self.outage()], "app": [self.habits("elected keys")[1]],
+                "holds": {"leased": {"/elected/": 1}, "watch": ["/keys/a", "/keys/c"]}}
+        (self.dir / "quorate.yaml").write_text(json.dumps({"tests": {"w": test}}))
+        self.assertIn("--holds leased=/elected/=1 --holds watch=/keys/a --holds watch=/keys/c", self.said("test", code=6))
+
+    def test_a_replay_keeps_the_option_and_a_recording_needs_it(self):
+        app = self.habits("listed")
+        self.quorate("run", self.outage(), *app, "--holds", "mirror=/listed/", "--db", "r.db")
+        self.assertIn("the same run as recorded", self.said("replay", "--db", "r.db", *app))
+        self.quorate("record", "t.yaml", *app, "--holds", "mirror=/listed/", "-o", "r.yaml")
+        self.assertIn("needs --holds", self.said("campaign", "r.yaml", "--seeds", "1..1", *app, code=6))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -137,9 +137,10 @@ def run_suite():
     print(f"{passed} passed, {2 - passed} skipped")
 
 
-if HABIT.endswith("suite"):
-    run_suite()
-else:
-    for habit in HABIT.split("+"):
-        _thread.start_new_thread(keep_polling if habit == "poll" else keep_watching, ())
-    time.sleep(10**6)
+if __name__ == "__main__":
+    if HABIT.endswith("suite"):
+        run_suite()
+    else:
+        for habit in HABIT.split("+"):
+            _thread.start_new_thread(keep_polling if habit == "poll" else keep_watching, ())
+        time.sleep(10**6)

@@ -39,6 +39,7 @@ class Runner:
         for name in "driver", "driver-without-status":
             shutil.copy(HERE / "driver", self.directory / name)
         shutil.copy(HERE / "client.py", self.directory)
+        shutil.copy(HERE / "holder.py", self.directory)
         shutil.copy(quorate.parent / "quorated", self.directory)
 
     def second_etcd(self, etcd, breakage):

@@ -13,6 +13,7 @@ import tables
 from runner import Runner
 
 SAMPLE_PER_SUBJECT = 3
+SAMPLE_PER_HOLDER = 1  # each waits ten simulated minutes
 
 
 def sample(cases, seed):
@@ -23,7 +24,8 @@ def sample(cases, seed):
     for subject in tables.SUBJECTS:
         uses = collections.Counter(case.sabotage for case in picked)
         own = [case for case in first_of_each if case.subject == subject]
-        picked += sorted(own, key=lambda case: uses[case.sabotage])[:SAMPLE_PER_SUBJECT]
+        count = SAMPLE_PER_HOLDER if subject.endswith("-holder") else SAMPLE_PER_SUBJECT
+        picked += sorted(own, key=lambda case: uses[case.sabotage])[:count]
     return picked
 
 

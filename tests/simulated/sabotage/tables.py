@@ -14,6 +14,8 @@ SABOTAGES = {
     "behind": (),
     "crashes": (),
 }
+# What a service does wrong after a loss, and the kind of `holds` that it breaks.
+LAPSES = {"unregistered": "leased", "unrenewed": "leased", "unwatched": "watch", "unlisted": "mirror"}
 SETTINGS = "plain", "tls-1.2", "tls-1.3", "login", "second-application", "no-status"
 
 PYTHON = "/usr/bin/python3 -S"
@@ -97,6 +99,18 @@ def service(habit, protocol):
     return make
 
 
+def holder(protocol):
+    def make(sabotage, setting, is_twin):
+        kind = LAPSES[sabotage]
+        # Without the check of recovery, only `holds` can fail the run.
+        keys = {"holds": {kind: "/a/"}, "final-outage": True, "recovery-check": False}
+        run = base(setting, ["n1"], [], apps={"service": keys}, until="3s", flags={"heartbeat-interval": 200})
+        words = [PYTHON, "holder.py", kind, protocol, "none" if is_twin else sabotage, "root:secret" * (setting == "login")]
+        run.words += ["--app", "service=sleep 1; exec " + " ".join(words)]
+        return run
+    return make
+
+
 def suite(sabotage, setting, is_twin):
     # Beside an application, a command that only asks for faults is that application's test, and need not connect.
     asks = setting != "second-application"
@@ -143,6 +157,8 @@ SUBJECTS = {
     "json-service": (service("poll", "json"), list(SABOTAGES), ETCD_SETTINGS),
     "grpc-service": (service("poll", "grpc"), without(SABOTAGES, "http"), ETCD_SETTINGS),
     "watching-service": (service("watch", "json"), without(SABOTAGES, "behind"), ETCD_SETTINGS),
+    "json-holder": (holder("json"), list(LAPSES), ETCD_SETTINGS),
+    "grpc-holder": (holder("grpc"), list(LAPSES), ETCD_SETTINGS),
     "suite": (suite, without(SABOTAGES, "behind"), ETCD_SETTINGS),
     "built-in-client": (built_in_client, list(CLIENT_STEPS), ETCD_SETTINGS),
 }
@@ -165,5 +181,5 @@ def cases():
     for subject, (_, sabotages, settings) in SUBJECTS.items():
         for sabotage, setting in itertools.product(sabotages, settings):
             # A store can refuse a request by itself, without a login.
-            if setting in (SABOTAGES[sabotage] or SETTINGS) or subject == "store-member":
+            if setting in (SABOTAGES.get(sabotage) or SETTINGS) or subject == "store-member":
                 yield Case(subject, sabotage, setting)

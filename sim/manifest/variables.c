@@ -172,7 +172,8 @@ static void read_all_from(struct reading *r, const struct tree *source,
             manifest_format(r->mem, "%s%s", field_text(r, source, "prefix", ""), entry->key);
         if (tree_get(tree_get(object->tree, "binaryData"), entry->key) == NULL) {
             add(r, source,
-                (struct manifest_variable){.name = name, .value = (const char *)entry->bytes.ptr},
+                (struct manifest_variable){
+                    .name = name, .value = (const char *)entry->bytes.ptr, .is_imported = true},
                 c);
         }
     }

@@ -93,15 +93,17 @@ static void on_stuck(struct engine_event *event)
         return;
     }
     const int64_t now_ns = journal_now(t->journal);
-    if (t->journal->phase != RUN_TIMELINE || pods_are_ready(t, pods->replicas) ||
-        steps_are_due(t) || pods_are_stopping(pods)) {
+    const bool is_idle =
+        pods_are_ready(t, pods->replicas) && members_have_joined(t, pods->replicas);
+    if (t->journal->phase != RUN_TIMELINE || is_idle || steps_are_due(t) ||
+        pods_are_stopping(pods)) {
         pods->progress_ns = now_ns;
     }
     if (now_ns - pods->progress_ns < PATIENCE_NS + pods_delay_ns(pods)) {
         pods_schedule(t, event, SEC_NS, on_stuck);
     } else if (t->journal->until_ns == INT64_MAX && t->journal->options.console == NULL) {
         journal_add_row(t->journal, ROW_PLAIN, "timeline",
-                        "ends, because the pods do not become ready");
+                        "ends, because the pods do not become ready and serve");
         t->journal->stopping = true;
     }
 }

@@ -81,6 +81,8 @@ void pod_configure(struct pod *pod, const struct manifest_container *container);
 void pod_add_present_replicas(struct pod *pod);
 /* Applies pod_expand to the words of a chart. */
 struct text_list pod_expand_all(struct pod *pod, struct text_list words);
+/* In a probe the kubelet expands only each `value` as it is written; valueFrom gives nothing. */
+struct text_list pod_expand_probe(struct pod *pod, struct text_list words);
 
 /* controller.c */
 /* Has an absent or deleted pod created as soon as the StatefulSet's policy allows it. */

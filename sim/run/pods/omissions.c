@@ -19,7 +19,6 @@ static const char *name_of(enum manifest_occasion occasion)
     case MANIFEST_ON_INSTALL: return "install";
     case MANIFEST_ON_UPGRADE: return "upgrade";
     case MANIFEST_ON_DELETION: return "deletion";
-    case MANIFEST_ON_LOST_VOLUME: return "lost-volume";
     default: return "failure";
     }
 }

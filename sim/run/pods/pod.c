@@ -17,6 +17,7 @@
 
 /* A container gets this long after SIGTERM, even if its hook has used up the grace period. */
 #define GRACE_MIN_NS (2 * SEC_NS)
+#define STOP_MAX_NS  (10 * MIN_NS) /* of a chart's grace period that are simulated */
 
 void pod_tell(struct pod *pod, const char *text)
 {
@@ -295,6 +296,17 @@ static void on_pre_stop_done(struct pod_handler *handler, const char *failure)
     send_sigterm(pod);
 }
 
+static void on_stop_too_long(struct engine_event *event)
+{
+    struct pod *pod = container_of(event, struct pod, due);
+    pods_omit(pod->t->pods, "delay",
+              journal_text(pod->t->journal,
+                           "%s has not stopped after %lld minutes; render the chart with a shorter "
+                           "terminationGracePeriodSeconds",
+                           pod->m->spec->name, (long long)(STOP_MAX_NS / MIN_NS)));
+    pod->t->journal->stopping = pod->t->journal->halted = true;
+}
+
 static void terminate(struct pod *pod, int64_t grace_ns)
 {
     if (pod->is_terminating) {
@@ -302,7 +314,11 @@ static void terminate(struct pod *pod, int64_t grace_ns)
     }
     pod->is_terminating = true;
     cancel_handlers(pod);
-    pods_schedule(pod->t, &pod->due, grace_ns, on_grace_over);
+    if (pod->t->pods->chart != NULL && grace_ns > STOP_MAX_NS) {
+        pods_schedule(pod->t, &pod->due, STOP_MAX_NS, on_stop_too_long);
+    } else {
+        pods_schedule(pod->t, &pod->due, grace_ns, on_grace_over);
+    }
     pod_add_present_replicas(pod);
     pod_handler_start(&pod->pre_stop, &pod_container(pod)->pre_stop, 0);
 }

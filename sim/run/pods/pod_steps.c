@@ -30,12 +30,20 @@ static void scale(struct timeline *t, uint64_t set, bool adds)
     }
 }
 
+/* Other pods are deleted by hand, and their operator waits for each member. */
+static bool is_rolled_by_controller(const struct manifest *manifest)
+{
+    return !manifest->updates_on_delete && manifest->partition == 0;
+}
+
 static void stop(struct timeline *t, const struct member *m, bool is_rolling)
 {
     struct pod *pod = &t->pods->all[m->index];
     const bool has_controller = t->pods->chart != NULL;
     if (pod_is_wanted(pod)) {
-        const bool is_update = has_controller && is_rolling && pods_are_ready(t, t->pods->replicas);
+        const bool is_update = has_controller && is_rolling &&
+                               is_rolled_by_controller(t->pods->manifest) &&
+                               pods_are_ready(t, t->pods->replicas);
         pod_delete(pod, is_update ? POD_EVENT_UPDATED : POD_EVENT_DELETED);
     } else if (!has_controller || pod->state == POD_ABSENT) {
         pod_delete(pod, POD_EVENT_SCALED_DOWN);
@@ -52,9 +60,6 @@ static void power_off(struct timeline *t, const struct member *m)
 static void lose_volume(struct timeline *t, const struct member *m)
 {
     struct pod *pod = &t->pods->all[m->index];
-    if (pod->generation > 0) {
-        pods_meet(t->pods, MANIFEST_ON_LOST_VOLUME);
-    }
     if (pod->state != POD_ABSENT) {
         pod_halt(pod);
         pod_delete(pod, POD_EVENT_DELETED);
@@ -69,7 +74,9 @@ static bool has_sigterm(const struct timeline *t, const struct member *m)
 
 static bool may_roll_on(const struct timeline *t, uint64_t restarted)
 {
-    return pods_are_ready(t, t->pods->manifest->is_ordered ? t->pods->replicas : restarted);
+    const struct manifest *manifest = t->pods->manifest;
+    return pods_are_ready(t, manifest->is_ordered ? t->pods->replicas : restarted) &&
+           (is_rolled_by_controller(manifest) || members_have_joined(t, restarted));
 }
 
 static void send_signal(struct timeline *t, const struct member *m, enum task_signal signal)

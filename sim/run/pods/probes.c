@@ -36,21 +36,32 @@ static void on_period(struct engine_event *event)
             probe->failing_since_ns = journal_now(pod->t->journal);
         }
         struct manifest_handler handler = spec->handler;
-        handler.command = pod_expand_all(pod, handler.command);
+        handler.command = pod_expand_probe(pod, handler.command);
         pod_handler_start(&probe->handler, &handler, spec->timeout_ns);
     }
+}
+
+/* The kubelet can try a readiness probe as soon as it is allowed. The timers of the other probes
+ * have any phase. */
+static int64_t phase_ns(const struct pod *pod, enum pod_probe_kind kind)
+{
+    struct rng rng = rng_stream(pod->t->journal->options.seed, names[kind],
+                                (uint64_t)pod->started_ns + pod->ordinal);
+    return kind == POD_PROBE_READINESS ? 0
+                                       : rng_range(&rng, 0, spec_of(&pod->probes[kind])->period_ns);
 }
 
 /* Returns false if the container has no such probe. */
 static bool begin(struct pod *pod, enum pod_probe_kind kind)
 {
     struct pod_probe *probe = &pod->probes[kind];
-    const struct manifest_probe *spec = spec_of(probe);
-    if (is_given(probe)) {
-        pods_schedule(pod->t, &probe->next, MAX(spec->initial_delay_ns, spec->period_ns),
-                      on_period);
+    if (!is_given(probe)) {
+        return false;
     }
-    return is_given(probe);
+    const int64_t age_ns = journal_now(pod->t->journal) - pod->started_ns;
+    const int64_t wait_ns = MAX(0, spec_of(probe)->initial_delay_ns - age_ns);
+    pods_schedule(pod->t, &probe->next, wait_ns + phase_ns(pod, kind), on_period);
+    return true;
 }
 
 static void finish_startup(struct pod *pod)

@@ -126,7 +126,27 @@ const char *pod_field_value(struct pod *pod, enum pod_field field)
     }
 }
 
-const char *pod_expand(struct pod *pod, const char *text)
+/* Returns the value for $(NAME); NULL: it stays as it is. */
+typedef const char *lookup_function(const struct pod *pod, struct slice name);
+
+static const char *present_value(const struct pod *pod, struct slice name)
+{
+    const struct env_var *var = find(pod, name);
+    return var != NULL && (size_t)(var - pod->vars.items) < pod->expandable ? var->value : NULL;
+}
+
+static const char *written_value(const struct pod *pod, struct slice name)
+{
+    const char *value = NULL;
+    ARRAY_EACH (variable, pod->manifest->container.variables) {
+        if (!variable->is_imported && slice_eq_str(name, variable->name)) {
+            value = variable->expands ? variable->value : "";
+        }
+    }
+    return value;
+}
+
+static const char *expand(struct pod *pod, const char *text, lookup_function *lookup)
 {
     struct buf out = {.mem = pod->t->mem};
     while (*text != '\0') {
@@ -137,10 +157,9 @@ const char *pod_expand(struct pod *pod, const char *text)
             continue;
         }
         const size_t len = (size_t)(end + 1 - text);
-        const struct env_var *var = find(pod, slice_of(text + 2, len - 3));
-        if (var != NULL && (size_t)(var - pod->vars.items) < pod->expandable &&
-            out.len < EXPANDED_MAX) {
-            buf_add_str(&out, var->value);
+        const char *value = lookup(pod, slice_of(text + 2, len - 3));
+        if (value != NULL && out.len < EXPANDED_MAX) {
+            buf_add_str(&out, value);
         } else {
             buf_add(&out, text, len);
         }
@@ -149,14 +168,26 @@ const char *pod_expand(struct pod *pod, const char *text)
     return buf_cstr(&out);
 }
 
-struct text_list pod_expand_all(struct pod *pod, struct text_list words)
+static struct text_list expand_all(struct pod *pod, struct text_list words, lookup_function *lookup)
 {
     struct text_list expanded = {0};
-    if (pod->t->pods->chart == NULL) {
-        return words;
-    }
     for (size_t i = 0; i < words.count; i++) {
-        text_list_add(&expanded, pod_expand(pod, words.items[i]), pod->t->mem);
+        text_list_add(&expanded, expand(pod, words.items[i], lookup), pod->t->mem);
     }
     return expanded;
+}
+
+const char *pod_expand(struct pod *pod, const char *text)
+{
+    return expand(pod, text, present_value);
+}
+
+struct text_list pod_expand_all(struct pod *pod, struct text_list words)
+{
+    return pod->t->pods->chart != NULL ? expand_all(pod, words, present_value) : words;
+}
+
+struct text_list pod_expand_probe(struct pod *pod, struct text_list words)
+{
+    return expand_all(pod, words, written_value);
 }

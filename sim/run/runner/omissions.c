@@ -27,7 +27,7 @@ void omissions_check(struct run *run)
     }
     int64_t since_ns = pods->omissions.count > 0 ? pods->omissions.items[0].since_ns : INT64_MAX;
     ARRAY_EACH (f, journal->failures) {
-        if (f->verdict == VERDICT_STALLED) {
+        if (f->verdict >= VERDICT_UNMET) {
             const size_t known = pods->omissions.count;
             pods_meet(pods, MANIFEST_ON_FAILURE);
             since_ns = pods->omissions.count > known

@@ -9,6 +9,7 @@ from chart_case import DELETION, ETCD, IDLE, QUORATE, STALLED, UNDECIDED, Case, 
 
 RENDER = pathlib.Path(__file__).resolve().parents[3] / "examples/charts/render"
 UNMET = 7
+ROLLING = "timeline: [{at: 1s, rolling-restart: {member: all, by: stop, down: 1s}}]"
 HEALTH = {"httpGet": {"path": "/health", "port": 2379}, "periodSeconds": 1}
 PEERS = ",".join(f"etcd-{i}=http://etcd-{i}.etcd.default.svc.cluster.local:2380" for i in range(3))
 ONE_OF_THREE = f"exec {ETCD.replace('etcd-0', '$HOSTNAME')} --initial-cluster={PEERS}"
@@ -42,6 +43,11 @@ class Probes(Case):
         times = [time for time, _ in rows(said, "(?:its pod is|is not) ready")]
         self.assertEqual([round(time - times[0]) for time in times], [0, 9, 12])
 
+    def test_a_probe_expands_only_written_values(self):
+        env = [{"name": "A", "value": "a"}, {"name": "B", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}]
+        main = container(f"exec {ETCD}", env=env, livenessProbe=probe("echo [$(A)] [$(B)] [$B]; false"))
+        self.check(IDLE, manifest(main), "[a] [] [etcd-0]", code=STALLED)
+
 
 class Containers(Case):
     def test_init_containers_run_again_after_a_power_failure_but_not_after_a_crash(self):
@@ -61,6 +67,12 @@ class Containers(Case):
         said = self.check(DELETION, text, "4.000 etcd-0 its preStop hook still runs")
         self.assertNotIn("is killed", said)
 
+    def test_a_stop_that_would_take_a_day_is_undecided(self):
+        main = container(f"exec {ETCD} --heartbeat-interval=500 --election-timeout=2500",
+                         lifecycle={"preStop": {"sleep": {"seconds": 80000}}})
+        self.check(DELETION, manifest(main, terminationGracePeriodSeconds=86400), "has not stopped after 10 minutes",
+                   code=UNDECIDED)
+
     def test_only_earlier_variables_of_the_manifest_are_expanded(self):
         env = [{"name": "A", "value": "a$(B)"}, {"name": "B", "value": "b$(A)"}]
         main = container(f"echo '$(B) $$(A) $(HOSTNAME)' \"[$QUORATE_REPLICAS]\"; exec {ETCD}", env=env)
@@ -74,8 +86,14 @@ class Controller(Case):
 
     def test_a_rolling_restart_goes_downwards_after_min_ready_seconds(self):
         text = manifest(container(ONE_OF_THREE), replicas=3, stateful_set={"minReadySeconds": 2})
-        said = self.check("timeline: [{at: 1s, rolling-restart: {member: all, by: stop, down: 1s}}]", text, replicas=3)
+        said = self.check(ROLLING, text, replicas=3)
         self.assertEqual([round(rows(said, f"restart etcd-{i}")[0][0]) for i in range(3)], [7, 4, 1])
+
+    def test_a_probe_that_always_succeeds_fails_only_an_automatic_update(self):
+        main = container(f"sleep 1; {ONE_OF_THREE}", readinessProbe=probe("true", periodSeconds=10))
+        for strategy, code in ("RollingUpdate", UNMET), ("OnDelete", 0):
+            text = manifest(main, replicas=3, stateful_set={"updateStrategy": {"type": strategy}})
+            self.check(ROLLING, text, replicas=3, code=code)
 
     def grow(self, edit, *lines, code=0):
         scenario = "spares: [etcd-3]\ntimeline: [{at: 1s, start: etcd-3}, {when: ready(all), within: 5m}]"

@@ -30,7 +30,8 @@ struct manifest_variable {
     const char *name;
     const char *value; /* NULL with a field */
     enum pod_field field;
-    bool expands; /* $(NAME) in the value stands for an earlier variable */
+    bool expands;     /* $(NAME) in the value stands for an earlier variable */
+    bool is_imported; /* by envFrom */
 };
 
 struct manifest_file {
@@ -134,8 +135,7 @@ enum manifest_occasion {
     MANIFEST_ON_INSTALL = 1,
     MANIFEST_ON_UPGRADE = 2, /* a change of the replicas */
     MANIFEST_ON_DELETION = 4,
-    MANIFEST_ON_LOST_VOLUME = 8,
-    MANIFEST_ON_FAILURE = 16 /* it can only explain why pods do not serve */
+    MANIFEST_ON_FAILURE = 8 /* it can only explain why a run fails */
 };
 
 /* A part of the manifest that is not simulated, and could change a result. */

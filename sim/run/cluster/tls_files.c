@@ -1,5 +1,6 @@
 /* Writes the files for TLS, and names them in the flags of members. */
 #include "base/url.h"
+#include "cluster/pod_names.h"
 #include "impl.h"
 #include "scenario/service_addresses.h"
 #include "tls_state.h"
@@ -65,6 +66,12 @@ static struct hosts hosts_of(const struct member *m)
     }
     if (s->pod_domain != NULL && m->spec->dns_name != NULL) {
         add_short_names(m->cluster, m->spec->dns_name, &hosts);
+    }
+    /* The issuer of a chart's certificates cannot know the addresses of its pods. */
+    if (s->pod_domain != NULL && !pods_have_chart(&m->cluster->journal->options.apps.member)) {
+        for (unsigned n = 0; n < POD_ADDRESSES; n++) {
+            *PUSH(m->cluster, hosts) = member_pod_address(m, n);
+        }
     }
     for (size_t i = 0; i < s->step_count; i++) {
         const struct action *a = &s->steps[i].action;

@@ -2,8 +2,6 @@
 #include "base/each.h"
 #include "network_state.h"
 
-#define ADDRESSES_OF_NODE 252 /* from .2; then they are used again, as by the host-local plugin */
-
 const char *network_text(struct pod_network *network, const char *format, ...)
 {
     struct buf text = {.mem = network->t->mem};
@@ -83,8 +81,7 @@ void pod_assign_address(struct pod *pod)
         return;
     }
     do {
-        pod->address = network_text(network, "10.244.%zu.%u", index + 1,
-                                    2 + network->addresses_used[index]++ % ADDRESSES_OF_NODE);
+        pod->address = member_pod_address(pod->m, network->addresses_used[index]++);
     } while (machine_find(pod->t->platform, pod->address) != NULL);
     struct pod_interface interface = {
         .address = pod->address,

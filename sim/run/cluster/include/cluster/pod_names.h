@@ -4,6 +4,14 @@
 
 #include "cluster/cluster.h"
 
+#define POD_ADDRESSES 252 /* of one node; then they are used again, as by the host-local plugin */
+
+/* Returns the n-th address that pods of this member get. */
+static inline const char *member_pod_address(const struct member *m, unsigned n)
+{
+    return journal_text(m->cluster->journal, "10.244.%zu.%u", m->index + 1, 2 + n % POD_ADDRESSES);
+}
+
 struct pod_names {
     const char *address; /* of its present pod; NULL: it has none */
     /* The other names and addresses that mean only this member, whether or not they lead to it now.

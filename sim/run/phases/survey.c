@@ -53,34 +53,63 @@ const char *survey_hindrance(const struct member *m)
     return NULL;
 }
 
-/* etcd only logs a misspelt setting. */
-static void warn_of_unknown_variables(struct journal *journal, const struct member *m)
+/* Appends the names that the member logs as unknown and the list lacks. Returns true if it logs
+ * any. */
+static bool add_unknown_variables(struct journal *journal, const struct member *m,
+                                  struct text_list *names)
 {
+    bool has_any = false;
     for (struct slice rest = task_output(m->node, ENV_STDERR); rest.len > 0;) {
         const struct slice line = slice_cut(&rest, '\n');
         const ptrdiff_t at = text_find(line, "ETCD_");
-        if (at >= 0 && text_find(line, "unrecognized environment variable") >= 0) {
-            struct slice assignment = slice_from(line, (size_t)at);
-            const char *name = journal_value(journal, slice_cut(&assignment, '='));
-            journal_add_caveat(
-                journal, CAVEAT_UNFINISHED,
-                journal_text(journal, "%s ignores the unknown variable %s", m->spec->name, name),
-                1);
+        if (at < 0 || text_find(line, "unrecognized environment variable") < 0) {
+            continue;
+        }
+        struct slice assignment = slice_from(line, (size_t)at);
+        const char *name = journal_value(journal, slice_cut(&assignment, '='));
+        size_t known = 0;
+        while (known < names->count && strcmp(names->items[known], name) != 0) {
+            known++;
+        }
+        if (known == names->count) {
+            text_list_add(names, name, journal->mem);
+        }
+        has_any = true;
+    }
+    return has_any;
+}
+
+/* etcd only logs a misspelt setting. Scripts also export many ETCD_ variables of their own. */
+static void warn_of_unknown_variables(const struct timeline *t)
+{
+    struct text_list names = {0};
+    struct buf text = {.mem = t->journal->mem};
+    size_t members = 0;
+    for (const struct member *m = t->members; m < t->members + t->member_count; m++) {
+        if (m->view->running && add_unknown_variables(t->journal, m, &names)) {
+            buf_printf(&text, "%s%s", members++ > 0 ? ", " : "", m->spec->name);
         }
     }
+    if (members == 0) {
+        return;
+    }
+    buf_printf(&text, " %s the unknown variable%s", members > 1 ? "ignore" : "ignores",
+               names.count > 1 ? "s" : "");
+    for (size_t i = 0; i < names.count; i++) {
+        buf_printf(&text, "%s %s", i > 0 ? "," : "", names.items[i]);
+    }
+    journal_add_caveat(t->journal, CAVEAT_UNFINISHED, buf_cstr(&text), 1);
 }
 
 static void read_logs(const struct timeline *t)
 {
     const char **all = mem_zalloc(t->mem, SCENARIO_MEMBERS_MAX, sizeof(all[0]));
     for (size_t i = 0; i < t->member_count; i++) {
-        if (t->members[i].view->running) {
-            warn_of_unknown_variables(t->journal, &t->members[i]);
-        }
         all[i] =
             (t->journal->survey.serving & bit(i)) == 0 ? survey_hindrance(&t->members[i]) : NULL;
     }
     t->journal->runbook->hindrances = all;
+    warn_of_unknown_variables(t);
 }
 
 void phase_survey_members(const struct phase_host *host)

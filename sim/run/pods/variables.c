@@ -8,6 +8,7 @@
 
 /* Linux executes no program with a longer argument or variable. */
 #define EXPANDED_MAX 131072
+#define RUNTIME_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 static const char *list_peers(struct timeline *t)
 {
@@ -97,6 +98,9 @@ void pod_configure(struct pod *pod, const struct manifest_container *container)
     }
     for (size_t i = 0; image != NULL && i < image->env.count; i++) {
         set_default(pod, image->env.items[i].name, image->env.items[i].value);
+    }
+    if (pod->t->pods->chart != NULL) {
+        set_default(pod, "PATH", RUNTIME_PATH);
     }
 }
 

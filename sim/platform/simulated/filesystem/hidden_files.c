@@ -53,13 +53,30 @@ static void note_lack(struct filesystem *fs, enum lack_kind kind, const char *na
     }
 }
 
+static const char *const directories[] = {USER_PROGRAMS, "/usr/bin",       "/usr/sbin",      "/bin",
+                                          "/sbin",       "/usr/local/bin", "/usr/local/sbin"};
+
+static bool has_command(struct filesystem *fs, const char *name)
+{
+    char path[PATH_MAX];
+    if (setup_of(fs) == NULL) {
+        return user_files_have_program(fs->options.user_files, name);
+    }
+    for (size_t i = 0; i < COUNT(directories); i++) {
+        fmt(path, sizeof(path), "%s/%s", directories[i], name);
+        const struct user_file *file =
+            is_user_path(fs, path) ? user_file_at(fs->options.user_files, path) : NULL;
+        if (file != NULL && is_user_path(fs, file->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A command that is missing in an image is missing in production, too. One that the program has
  * removed still lies below the disk. */
 static void note_command(struct filesystem *fs, const char *path)
 {
-    static const char *const directories[] = {USER_PROGRAMS,    "/usr/bin", "/usr/sbin",
-                                              "/bin",           "/sbin",    "/usr/local/bin",
-                                              "/usr/local/sbin"};
     const char *slash = strrchr(path, '/');
     char in_path[PATH_MAX];
     struct object object;
@@ -68,8 +85,7 @@ static void note_command(struct filesystem *fs, const char *path)
             continue;
         }
         fmt(in_path, sizeof(in_path), USER_PROGRAMS "%s", slash);
-        if (!user_files_have_program(fs->options.user_files, slash + 1) &&
-            installed_file_find(fs, in_path, &object) != 0) {
+        if (!has_command(fs, slash + 1) && installed_file_find(fs, in_path, &object) != 0) {
             const bool is_tool = installed_files_refuse(fs->options.installed, slash + 1);
             note_lack(fs, is_tool ? LACK_TOOL : LACK_COMMAND, slash + 1);
         }

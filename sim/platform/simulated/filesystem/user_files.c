@@ -347,6 +347,15 @@ bool is_hidden_path(const struct filesystem *fs, const char *path)
            !is_shown(fs->options.user_files, path);
 }
 
+/* Of this machine, a chart's container sees only the system. */
+static bool is_personal(const struct user_files *files, const char *path)
+{
+    static const char *const personal[] = {"/root", "/home", USER_PROGRAMS, USER_PYTHON,
+                                           USER_PARENTS};
+    return is_within_any(path, personal, COUNT(personal)) ||
+           (strlen(files->home) > 1 && path_is_within(path, files->home));
+}
+
 bool is_user_path(struct filesystem *fs, const char *path)
 {
     char top[NAME_MAX + 2];
@@ -359,6 +368,9 @@ bool is_user_path(struct filesystem *fs, const char *path)
     }
     if (is_within_any(path, hidden, COUNT(hidden))) {
         return is_shown(fs->options.user_files, path) && input_find(fs, path, &fixed) != 0;
+    }
+    if (setup_of(fs) != NULL && is_personal(fs->options.user_files, path)) {
+        return is_shown(fs->options.user_files, path);
     }
     size_t len = 1 + strcspn(path + 1, "/");
     len = len < sizeof(top) ? len : sizeof(top) - 1;

@@ -57,10 +57,25 @@ void refusals_note_request(struct native *native, const struct lack *lack, bool 
     }
 }
 
+/* A search of PATH tries other directories before the one that has the program. */
+static void forget_search(struct lacks *lacks, const char *last_part)
+{
+    for (size_t i = lacks->asked.count; i-- > 0;) {
+        const struct lack *lack = lacks->asked.items[i];
+        const char *slash = lack->kind == LACK_IMAGE_FILE ? strrchr(lack->name, '/') : NULL;
+        if (slash != NULL && strcmp(slash, last_part) == 0) {
+            lacks_forget(lacks, lack);
+        }
+    }
+}
+
 void refusals_note_exec(struct native *native, const char *path)
 {
     struct lacks *lacks = native_lacks(native);
     const char *slash = strrchr(path, '/');
+    if (lacks != NULL && slash != NULL) {
+        forget_search(lacks, slash);
+    }
     if (lacks != NULL && !lacks->has_server && slash != NULL && native->installation != NULL &&
         installed_files_refuse(native->installation->files, slash + 1)) {
         const struct lack lack = lack_of(LACK_TOOL, slash + 1, 0);

@@ -221,3 +221,14 @@ const struct oracle_sample *journal_sample_at(const struct journal *journal, int
     BISECT(at, journal->oracle.samples.count, samples[at].time_ns <= time_ns);
     return at > 0 ? &samples[at - 1] : NULL;
 }
+
+const struct epoch *journal_second_cluster(const struct journal *journal)
+{
+    size_t served = 0;
+    for (size_t i = 0; i < journal->epochs.count; i++) {
+        if (journal->epochs.items[i].served && ++served == 2) {
+            return &journal->epochs.items[i];
+        }
+    }
+    return NULL;
+}

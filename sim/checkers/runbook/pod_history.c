@@ -100,6 +100,20 @@ bool pod_deletion_overlaps(const struct facts *facts, const struct pod_event *de
     return false;
 }
 
+/* Returns the members that were leaders at some moment between these times. */
+static uint64_t leaders_between(const struct journal *journal, int64_t from_ns, int64_t to_ns)
+{
+    uint64_t leaders = 0;
+    ARRAY_EACH (change, journal->roles) {
+        if (change->time_ns <= to_ns && !change->down && change->role == OBS_LEADER) {
+            leaders |= bit(change->member);
+        } else if (change->time_ns < from_ns) {
+            leaders &= ~bit(change->member);
+        }
+    }
+    return leaders;
+}
+
 bool pod_was_hindered(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns)
 {
     const struct journal *journal = facts->journal;
@@ -118,7 +132,8 @@ bool pod_was_hindered(const struct facts *facts, size_t member, int64_t from_ns,
     }
     /* A slow leader holds up all members. */
     return unaffected < oracle_quorum(sample->newest.voter_count) ||
-           facts_meet(facts, SLOWS_MEMBER | STRAINS_DISK | HOLDS_THREAD, from_ns, to_ns);
+           facts_may_affect(facts, leaders_between(journal, from_ns, to_ns),
+                            SLOWS_MEMBER | STRAINS_DISK | HOLDS_THREAD, from_ns, to_ns);
 }
 
 static void note_requests(const struct instance_view *view, bool is_pod, enum call_method method,

@@ -21,7 +21,7 @@ bool pod_met_fault(const struct journal *journal, size_t member, unsigned effect
  * another one by until_ns. */
 bool pod_deletion_overlaps(const struct facts *facts, const struct pod_event *deletion,
                            int64_t until_ns);
-/* True if a fault has hit the pod, or has kept it from a quorum, between these times. */
+/* True if a fault has hit the pod, slowed the leader or kept the pod from a quorum in this time. */
 bool pod_was_hindered(const struct facts *facts, size_t member, int64_t from_ns, int64_t to_ns);
 
 /* A request that may have changed the membership. */

@@ -52,13 +52,66 @@ static void fail(struct journal *journal, struct remains *remains)
     rule_broken(journal, RULE_POD_COMPLETE, breach);
 }
 
-/* True if the absent members can be those that the scenario itself has added. */
+static member_id_t id_at(const struct oracle_config *config, size_t i)
+{
+    return i < config->voter_count ? config->voters[i] : config->learners[i - config->voter_count];
+}
+
+static size_t size_of(const struct oracle_config *config)
+{
+    return config->voter_count + config->learner_count;
+}
+
+/* Returns the first configuration that lists the member; NULL: none. */
+static const struct config_change *arrival_of(const struct journal *journal, member_id_t id)
+{
+    ARRAY_EACH (change, journal->configs) {
+        if (config_has(&change->config, id)) {
+            return change;
+        }
+    }
+    return NULL;
+}
+
+/* True if the scenario has sent the last additions before the member arrived: one for each member
+ * that has arrived since the last of them. */
+static bool was_added_by_scenario(const struct journal *journal, member_id_t id)
+{
+    const struct config_change *arrival = arrival_of(journal, id);
+    if (arrival == NULL) {
+        return false;
+    }
+    struct member_request request =
+        member_request_before(journal, METHOD_MEMBER_ADD, arrival->time_ns);
+    const int64_t last_ns = request.sent_ns;
+    for (const struct config_change *change = journal->configs.items; change <= arrival; change++) {
+        for (size_t i = 0; i < size_of(&change->config) && change->time_ns >= last_ns; i++) {
+            if (arrival_of(journal, id_at(&change->config, i)) != change) {
+                continue;
+            }
+            if (!member_request_is_of_scenario(request)) {
+                return false;
+            }
+            request = member_request_before(journal, METHOD_MEMBER_ADD, request.sent_ns - 1);
+        }
+    }
+    return true;
+}
+
+/* True if EXEMPTION_ADDED_BY_SCENARIO covers these members, and each that has no machine. */
 static bool are_of_scenario(const struct journal *journal, uint64_t absent)
 {
+    const struct member_survey *survey = &journal->survey;
+    for (size_t i = 0; i < size_of(&survey->config); i++) {
+        const member_id_t id = id_at(&survey->config, i);
+        const size_t member = member_with_id(journal, survey->ids, id);
+        if ((member == SIZE_MAX || (absent & bit(member)) != 0) &&
+            !was_added_by_scenario(journal, id)) {
+            return false;
+        }
+    }
     return scale_down_of(journal, absent) == NULL &&
-           (absent & pod_replicas_at(journal, INT64_MAX)) == 0 &&
-           member_request_is_of_scenario(
-               member_request_before(journal, METHOD_MEMBER_ADD, journal->survey.time_ns));
+           (absent & pod_replicas_at(journal, INT64_MAX)) == 0;
 }
 
 void check_pod_outcome(const struct facts *facts)
@@ -80,6 +133,8 @@ void check_pod_outcome(const struct facts *facts)
             journal_text(journal, "a fault hit the scale-down, and nothing has removed %s since",
                          names_of(journal, exempt));
         rule_exempted_as(journal, RULE_POD_COMPLETE, EXEMPTION_FAULT_IN_SCALE_DOWN, text, 1);
+    } else if (remains.words.len > 0) {
+        rule_exempted(journal, RULE_POD_COMPLETE, EXEMPTION_ADDED_BY_SCENARIO);
     } else {
         rule_held(journal, RULE_POD_COMPLETE);
     }

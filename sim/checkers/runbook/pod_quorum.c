@@ -64,7 +64,27 @@ static bool exempts_deletion(struct walk *w, const struct pod_event *deletion, i
     return false;
 }
 
-/* The same for the restart from which the pod is returning, if there is one. */
+/* True if the successor of the deleted pod has been ready, and has served as a voter. */
+static bool has_returned(struct walk *w, const struct pod_event *deletion)
+{
+    const struct pod_walk *pods = container_of(w, struct pod_walk, walk);
+    const size_t member = deletion->member;
+    const struct pod_event *ready =
+        pod_event_before(w->journal, KIND(POD_EVENT_READY), member, w->now.sample->time_ns);
+    if (ready == NULL || ready < deletion) {
+        return false;
+    }
+    for (const struct oracle_sample *s = w->now.sample;
+         s > pods->first && s->time_ns > ready->time_ns; s--) {
+        if ((s[-1].running & s[-1].published & bit(member)) != 0 &&
+            config_votes(&s[-1].newest, s[-1].ids[member])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Like exempts_deletion, for the restart from which the pod is returning, if there is one. */
 static bool exempts_return(struct walk *w, size_t member)
 {
     const struct pod_event *deletion =
@@ -72,7 +92,7 @@ static bool exempts_return(struct walk *w, size_t member)
     const struct pod_event *resize =
         pod_event_before(w->journal, KIND(POD_EVENT_REPLICAS), SIZE_MAX, w->now.sample->time_ns);
     return deletion != NULL && deletion->kind != POD_EVENT_SCALED_DOWN &&
-           (resize == NULL || resize < deletion) &&
+           (resize == NULL || resize < deletion) && !has_returned(w, deletion) &&
            exempts_deletion(w, deletion, deletion->time_ns);
 }
 
@@ -372,8 +392,12 @@ static bool is_to_blame(const struct walk_step *step)
 static void check_steps(struct pod_walk *pods)
 {
     struct walk *w = &pods->walk;
+    const struct epoch *second = journal_second_cluster(w->journal);
     w->now = walk_state_of(w, pods->first);
     for (struct walk_step step; walk_next(w, &step); pods->exemption = EXEMPTION_FAULT_OUTAGE) {
+        if (second != NULL && w->now.sample->time_ns > second->served_ns) {
+            return; /* that breaks another rule, and the pods have no common quorum any more */
+        }
         if (is_to_blame(&step)) {
             fail(w, change_of(step.cause));
         } else if (step.is_lost) {

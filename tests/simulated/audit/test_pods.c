@@ -6,6 +6,7 @@
 #define ONE_POD     HEAD "members: [n1]\nboot: quick\nprobe: {put: 200ms}\n"
 #define PODS(names) HEAD "pods: {}\nmembers: [" names "]\nboot: quick\nprobe: {put: 200ms}\n"
 #define RESTART     "timeline: [{at: 500ms, restart: {member: n1, by: stop, down: 100ms}}]\n"
+#define ADD_LEARNER "member add x --learner --peer-urls=http://10.0.0.9:2380"
 #define ETCD                                                                                \
     "exec etcd --logger zap --data-dir /data/etcd --listen-peer-urls http://0.0.0.0:2380 "  \
     "--listen-client-urls http://0.0.0.0:2379 --advertise-client-urls $QUORATE_CLIENT_URL " \
@@ -85,6 +86,18 @@ static void test_only_the_restart_of_one_of_three_pods_has_to_keep_the_quorum(vo
     teardown(&f);
 }
 
+static void test_only_the_scenario_may_add_a_member_without_a_pod(void **state)
+{
+    struct fixture f;
+    (void)state;
+    passes(PODS("n1") "timeline: [{at: 200ms, ctl: '" ADD_LEARNER "'}]");
+    EXEMPTED(EXEMPTION_ADDED_BY_SCENARIO);
+    run_pods(&f, PODS("n1") "until: 2s", "(sleep 1; etcdctl " ADD_LEARNER ") & " ETCD);
+    assert_failure(&f, "pod/complete/absent", "a member has a peer URL");
+    BEYOND(EXEMPTION_ADDED_BY_SCENARIO);
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +105,7 @@ int main(void)
         cmocka_unit_test(test_a_command_that_removes_the_data_starts_a_second_cluster),
         cmocka_unit_test(test_a_member_without_a_pod_fails_unless_a_fault_has_hit_the_scale_down),
         cmocka_unit_test(test_only_the_restart_of_one_of_three_pods_has_to_keep_the_quorum),
+        cmocka_unit_test(test_only_the_scenario_may_add_a_member_without_a_pod),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

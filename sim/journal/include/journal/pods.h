@@ -45,5 +45,7 @@ struct journal;
 
 /* Sets the time of the event. */
 void journal_add_pod_event(struct journal *journal, struct pod_event event);
+/* Returns the second cluster that has served clients; NULL: none. */
+const struct epoch *journal_second_cluster(const struct journal *journal);
 
 #endif

@@ -55,8 +55,9 @@ const struct stack_sample *stack_sample_near(const struct journal *journal, size
 
 bool failure_is_stall(const struct failure *f)
 {
-    /* A silent stream is its own cause, whatever the goroutines wait for. */
-    return f->verdict == VERDICT_STALLED && f->layout.tail == 0 &&
+    /* A silent stream is its own cause, whatever the goroutines wait for. So is a pod's defect. */
+    const bool is_of_pod = f->row == rule_at(RULE_POD_SERVES) && f->origin.why != NULL;
+    return f->verdict == VERDICT_STALLED && f->layout.tail == 0 && !is_of_pod &&
            f->row != rule_at(RULE_SILENT_STREAM);
 }
 
@@ -97,7 +98,7 @@ void stalls_name_causes(struct journal *journal)
 {
     for (size_t i = 0; i < journal->failures.count && journal->audit.stacks.count > 0; i++) {
         struct failure *f = &journal->failures.items[i];
-        if (failure_is_stall(f)) {
+        if (failure_is_stall(f) && f->row != rule_at(RULE_POD_SERVES)) {
             f->cause = failure_cause_named(slice_str(stuck_function(journal, f)));
         }
     }

@@ -65,6 +65,11 @@ static void on_failed(struct node *node, bool in_background, bool printed_traceb
                                 .printed_traceback = printed_traceback});
 }
 
+static void on_detached(struct node *node, int code, void *data)
+{
+    report(data, node, (struct task_report){.kind = REPORT_CHILD_LEFT, .number = code});
+}
+
 static void on_stopped(struct node *node, int role, int code, void *data)
 {
     report(data, node, (struct task_report){.kind = REPORT_STOPPED + role, .number = code});
@@ -162,6 +167,7 @@ bool applications_start(struct simulated_task *t, struct node_start *node)
                                            .reported = on_reported,
                                            .crashed = on_crashed,
                                            .failed = on_failed,
+                                           .detached = on_detached,
                                            .stopped = on_stopped,
                                            .asked = on_asked,
                                            .server_executed = on_server_executed,

@@ -3,11 +3,11 @@
 
 #include "base/duration.h"
 #include "base/macros.h"
+#include "journal/pods.h"
 #include "journal/rule_results.h"
 #include "phases/phases.h"
 
 #define LIMIT_NS  (90 * SEC_NS) /* in which a pod starts five times */
-#define EXITS_MAX 4
 #define LOOK_NS   (250 * MS_NS)
 #define STEADY_NS SEC_NS /* for which all pods have to serve */
 
@@ -27,21 +27,9 @@ static bool all_serve(const struct timeline *t)
     return t->pods->chart == NULL || pods_are_ready(t, t->pods->replicas);
 }
 
-/* True if some pods do not serve, and all of these exit again and again. */
 static bool is_hopeless(const struct timeline *t)
 {
-    size_t loops = 0;
-    for (size_t i = 0; i < t->member_count; i++) {
-        const struct pod *pod = &t->pods->all[i];
-        if (!pod_is_wanted(pod) || pod_serves(pod) || pod->is_requested) {
-            continue;
-        }
-        if (pod->state != POD_WAITS || pod->exits < EXITS_MAX) {
-            return false;
-        }
-        loops++;
-    }
-    return loops > 0 && t->s->settle_ns <= LIMIT_NS;
+    return pods_are_hopeless(t->pods) && t->s->settle_ns <= LIMIT_NS;
 }
 
 /* The time limit of a chart begins anew with each pod that its controller creates. */
@@ -86,30 +74,37 @@ void phase_await_pods(const struct phase_host *host)
         phase_advance(host, began_ns + waited_ns);
         steady_ns = all_serve(t) ? steady_ns + LOOK_NS : 0;
     } while (goes_on(t) && steady_ns < STEADY_NS && (has_time_left(t, began_ns) || steady_ns > 0) &&
-             !is_hopeless(t));
+             !is_hopeless(t) && !pods_have_split(t->pods));
+    if (pods_have_split(t->pods) && !all_serve(t)) {
+        return;
+    }
     if (goes_on(t) && pods_check(t, journal_text(journal, "%llds after all faults have ended",
                                                  (long long)(waited_ns / SEC_NS)))) {
         rule_held(journal, RULE_POD_SERVES);
+        pods_note_late_recovery(t->pods);
+        pods_check_client_urls(t->pods);
     }
 }
 
 void phase_count_clusters(const struct phase_host *host)
 {
     struct journal *journal = host->timeline->journal;
-    size_t served = 0;
-    for (size_t i = 0; i < journal->epochs.count && host->timeline->pods != NULL; i++) {
-        const struct epoch *epoch = &journal->epochs.items[i];
-        served += epoch->served;
-        if (epoch->served && served == 2) {
-            const char *text =
-                journal_text(journal, "%s has started a second cluster, which has served clients",
-                             journal->members[epoch->member].spec->name);
-            rule_broken(journal, RULE_POD_ONE_CLUSTER,
-                        (struct breach){.text = text, .members = bit(epoch->member)})
-                ->time_ns = epoch->served_ns;
-        }
+    if (host->timeline->pods == NULL) {
+        return;
     }
-    if (served == 1) {
+    const struct epoch *second = journal_second_cluster(journal);
+    bool has_served = false;
+    for (size_t i = 0; i < journal->epochs.count; i++) {
+        has_served |= journal->epochs.items[i].served;
+    }
+    if (second != NULL) {
+        const char *text =
+            journal_text(journal, "%s has started a second cluster, which has served clients",
+                         journal->members[second->member].spec->name);
+        rule_broken(journal, RULE_POD_ONE_CLUSTER,
+                    (struct breach){.text = text, .members = bit(second->member)})
+            ->time_ns = second->served_ns;
+    } else if (has_served) {
         rule_held(journal, RULE_POD_ONE_CLUSTER);
     }
 }

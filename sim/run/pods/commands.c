@@ -1,6 +1,7 @@
 /* Runs commands in the container of a pod, and keeps their output. */
 #include <ctype.h>
 
+#include "base/each.h"
 #include "impl.h"
 #include "journal/exit_output.h"
 #include "pods/container.h"
@@ -9,6 +10,12 @@
 #define TAIL_LINES 8
 #define TAIL_BYTES 16384
 #define LINES_KEPT 1000
+#define TASKS_MAX  16 /* of one command */
+
+struct pod_task {
+    struct task *task;
+    struct app_decoder decoder;
+};
 
 /* Appends the line without the escape sequences that colour it. */
 static void add_plain(struct buf *out, struct slice line)
@@ -31,7 +38,7 @@ static void on_line(struct task *task, struct slice line, void *data)
     struct pod_command *command = data;
     struct pod *pod = command->pod;
     struct journal *journal = pod->t->journal;
-    if (journal->phase == RUN_OVER || line.len == 0) {
+    if (journal->phase == RUN_OVER || line.len == 0 || task != command->task) {
         return;
     }
     buf_clear(&command->last_line);
@@ -55,15 +62,39 @@ const char *pod_tail(struct pod *pod)
                         last_lines_of(slice_str(buf_cstr(&pod->tail)), TAIL_LINES));
 }
 
-static void make_task(struct pod_command *command)
+static struct pod_task *make_task(struct pod_command *command)
 {
     const struct pod *pod = command->pod;
     struct timeline *t = pod->t;
     struct instance_view *view = mem_zalloc(t->mem, 1, sizeof(*view));
     view->name = journal_text(t->journal, "%s %s", pod->m->spec->name, command->role);
     *PUSH(t, t->journal->pod_commands) = view;
-    command->task = task_new(pod->m->host, view->name);
-    app_decoder_init(&command->decoder, t->journal, view);
+    struct pod_task *made = mem_zalloc(t->mem, 1, sizeof(*made));
+    made->task = task_new(pod->m->host, view->name);
+    app_decoder_init(&made->decoder, t->journal, view);
+    *PUSH(t, command->tasks) = made;
+    return made;
+}
+
+static struct pod_task *idle_task(struct pod_command *command)
+{
+    struct timeline *t = command->pod->t;
+    ARRAY_EACH (one, command->tasks) {
+        if ((*one)->task->state != TASK_RUNNING) {
+            return *one;
+        }
+    }
+    if (command->tasks.count < TASKS_MAX) {
+        return make_task(command);
+    }
+    pods_omit(
+        t->pods, "processes",
+        journal_text(t->journal,
+                     "%d runs of the %s have left processes behind; let it wait for its children",
+                     TASKS_MAX, command->role));
+    command->task = NULL;
+    pod_command_signal(command, SIGNAL_KILL);
+    return command->tasks.items[0];
 }
 
 void pod_command_init(struct pod_command *command, struct pod *pod, const char *role)
@@ -74,16 +105,15 @@ void pod_command_init(struct pod_command *command, struct pod *pod, const char *
 bool pod_command_run(struct pod_command *command, struct text_list args, struct task_start start)
 {
     struct pod *pod = command->pod;
-    if (command->task == NULL) {
-        make_task(command);
-    }
+    struct pod_task *idle = idle_task(command);
+    command->task = idle->task;
     buf_clear(&command->last_line);
     start.external = true;
     start.args = args.items;
     start.arg_count = args.count;
     start.vars = pod->vars.items;
     start.var_count = pod->vars.count;
-    start.listener = app_decoder_begin(&command->decoder);
+    start.listener = app_decoder_begin(&idle->decoder);
     start.printed = on_line;
     start.data = command;
     container_enter(pod, pod_container(pod), &start);
@@ -92,14 +122,22 @@ bool pod_command_run(struct pod_command *command, struct text_list args, struct 
 
 void pod_command_signal(struct pod_command *command, enum task_signal signal)
 {
-    if (command->task != NULL) {
-        task_signal(command->task, signal);
+    ARRAY_EACH (one, command->tasks) {
+        task_signal((*one)->task, signal);
     }
 }
 
-const char *pod_command_exit(const struct pod_command *command)
+void pod_command_note_end(struct pod_command *command, const struct task *task)
 {
-    const int code = command->task->exit_code;
-    return journal_text(command->pod->t->journal, code >= 0 ? "with code %d" : "by signal %d",
+    ARRAY_EACH (one, command->tasks) {
+        if ((*one)->task == task) {
+            app_decoder_end(&(*one)->decoder);
+        }
+    }
+}
+
+const char *pod_exit_words(const struct pod *pod, int code)
+{
+    return journal_text(pod->t->journal, code >= 0 ? "with code %d" : "by signal %d",
                         code >= 0 ? code : -code);
 }

@@ -8,6 +8,8 @@
 #define PATIENCE_NS (90 * SEC_NS)
 /* The longest wait for a failing probe to restart its container. */
 #define KILL_WAIT_MAX_NS (10 * MIN_NS)
+/* For so long, an init container that has not failed counts as progress. */
+#define INIT_NS (3 * MIN_NS)
 
 static int64_t probe_delay_ns(const struct manifest_probe *probe, uint32_t results)
 {
@@ -85,10 +87,45 @@ bool pods_are_stopping(const struct pods *pods)
     return false;
 }
 
+static bool has_fresh_init(const struct pods *pods)
+{
+    for (const struct pod *pod = pods->all; pod < pods->all + pods->t->member_count; pod++) {
+        if (pod->state == POD_RUNS && pod_initializes(pod) && pod->exits == 0 &&
+            journal_now(pods->t->journal) - pod->started_ns < INIT_NS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void note_progress(struct pods *pods)
+{
+    struct journal *journal = pods->t->journal;
+    pods->progress_ns = journal_now(journal);
+    if (journal->phase == RUN_BOOTING) { /* zero_ns is the deadline of the warm-up */
+        journal->zero_ns =
+            MAX(journal->zero_ns, pods->progress_ns + PATIENCE_NS + pods_delay_ns(pods));
+    }
+}
+
+/* Probes do not delay a container that exits by itself. */
+static int64_t patience_ns(const struct pods *pods)
+{
+    if (pods_have_split(pods)) {
+        return SEC_NS;
+    }
+    return PATIENCE_NS + (pods_are_hopeless(pods) ? 0 : pods_delay_ns(pods));
+}
+
 static void on_stuck(struct engine_event *event)
 {
     struct pods *pods = container_of(event, struct pods, stuck);
     struct timeline *t = pods->t;
+    if (t->journal->phase != RUN_OVER && has_fresh_init(pods)) {
+        note_progress(pods);
+        pods_schedule(t, event, SEC_NS, on_stuck);
+        return;
+    }
     if (t->journal->phase > RUN_TIMELINE) {
         return;
     }
@@ -99,23 +136,21 @@ static void on_stuck(struct engine_event *event)
         pods_are_stopping(pods)) {
         pods->progress_ns = now_ns;
     }
-    if (now_ns - pods->progress_ns < PATIENCE_NS + pods_delay_ns(pods)) {
+    if (now_ns - pods->progress_ns < patience_ns(pods)) {
         pods_schedule(t, event, SEC_NS, on_stuck);
     } else if (t->journal->until_ns == INT64_MAX && t->journal->options.console == NULL) {
         journal_add_row(t->journal, ROW_PLAIN, "timeline",
-                        "ends, because the pods do not become ready and serve");
+                        pods_have_split(pods)
+                            ? "ends, because the pods have formed a second cluster"
+                            : "ends, because the pods do not become ready and serve");
         t->journal->stopping = true;
+        pods->given_up_ns = now_ns;
     }
 }
 
 static void create(struct pods *pods, struct pod *pod)
 {
-    struct journal *journal = pods->t->journal;
-    pods->progress_ns = journal_now(journal);
-    if (journal->phase == RUN_BOOTING) { /* zero_ns is the deadline of the warm-up */
-        journal->zero_ns =
-            MAX(journal->zero_ns, pods->progress_ns + PATIENCE_NS + pods_delay_ns(pods));
-    }
+    note_progress(pods);
     pod_create(pod, pod->ordinal < pods->manifest->partition ? pods->installed : pods->manifest);
 }
 

@@ -1,4 +1,7 @@
-/* Carries out what a hook or a probe asks for: a command, a request or a sleep. */
+/* Carries out what a hook or a probe asks for: a command, a request or a sleep.
+ *
+ * As with containerd, a chart's command is done when its first process has exited and its output is
+ * closed. Its other processes run until the container ends. */
 #include "impl.h"
 #include "pods/net_probe.h"
 #include "timeline/instances.h"
@@ -10,7 +13,10 @@ void pod_handler_cancel(struct pod_handler *handler)
     }
     handler->is_busy = false;
     engine_cancel(handler->command.pod->t->engine, &handler->due);
-    pod_command_signal(&handler->command, SIGNAL_KILL);
+    if (handler->awaits_command) {
+        handler->awaits_command = false;
+        task_signal(handler->command.task, SIGNAL_KILL);
+    }
     if (handler->net != NULL) {
         net_probe_cancel(handler->net);
     }
@@ -39,26 +45,40 @@ static void on_response(void *data, const char *failure)
     report(handler, failure != NULL ? journal_text(journal, "fails: %s", failure) : NULL, 0);
 }
 
-static const char *exit_failure(const struct pod_command *command)
+static const char *exit_failure(const struct pod_command *command, int code)
 {
     struct timeline *t = command->pod->t;
     if (command->last_line.len == 0) {
-        return journal_text(t->journal, "exits %s", pod_command_exit(command));
+        return journal_text(t->journal, "exits %s", pod_exit_words(command->pod, code));
     }
-    return journal_text(t->journal, "exits %s: %s", pod_command_exit(command),
+    return journal_text(t->journal, "exits %s: %s", pod_exit_words(command->pod, code),
                         app_shown(t, buf_slice(&command->last_line)));
+}
+
+static void finish_command(struct pod_command *command, const struct task *task, int code)
+{
+    struct pod_handler *handler = container_of(command, struct pod_handler, command);
+    if (handler->awaits_command && task == command->task) {
+        handler->awaits_command = false;
+        report(handler, code != 0 ? exit_failure(command, code) : NULL, 0);
+    }
 }
 
 static void on_command_ended(struct task *task, void *data)
 {
     struct pod_command *command = data;
-    struct pod_handler *handler = container_of(command, struct pod_handler, command);
-    if (command->pod->t->journal->phase == RUN_OVER) {
-        return;
+    if (command->pod->t->journal->phase != RUN_OVER) {
+        pod_command_note_end(command, task);
+        finish_command(command, task, task->exit_code);
     }
-    app_decoder_end(&command->decoder);
-    if (handler->is_busy) {
-        report(handler, task->exit_code != 0 ? exit_failure(command) : NULL, 0);
+}
+
+/* For a chart this report waits until the output is closed, and has the exit code. */
+static void on_command_report(struct task *task, const struct task_report *what, void *data)
+{
+    struct pod_command *command = data;
+    if (what->kind == REPORT_CHILD_LEFT && command->pod->t->journal->phase != RUN_OVER) {
+        finish_command(command, task, what->number);
     }
 }
 
@@ -74,8 +94,10 @@ void pod_handler_start(struct pod_handler *handler, const struct manifest_handle
     case HANDLER_NONE: report(handler, NULL, 0); break;
     case HANDLER_SLEEP: report(handler, NULL, spec->sleep_ns); break;
     case HANDLER_EXEC:
-        if (!pod_command_run(&handler->command, spec->command,
-                             (struct task_start){.ended = on_command_ended})) {
+        handler->awaits_command = pod_command_run(
+            &handler->command, spec->command,
+            (struct task_start){.ended = on_command_ended, .reported = on_command_report});
+        if (!handler->awaits_command) {
             report(handler, "cannot start", 0);
         }
         break;

@@ -53,9 +53,11 @@ void pod_tell(struct pod *pod, const char *text);
 void pod_command_init(struct pod_command *command, struct pod *pod, const char *role);
 /* `start` has what is particular to the command. Returns false if the machine has no power. */
 bool pod_command_run(struct pod_command *command, struct text_list args, struct task_start start);
+void pod_command_note_end(struct pod_command *command, const struct task *task);
+/* Also reaches the processes that earlier runs have left. */
 void pod_command_signal(struct pod_command *command, enum task_signal signal);
 /* Returns words such as "with code 1". */
-const char *pod_command_exit(const struct pod_command *command);
+const char *pod_exit_words(const struct pod *pod, int code);
 /* Returns the last lines that its containers and hooks have printed. */
 const char *pod_tail(struct pod *pod);
 

@@ -31,3 +31,13 @@ void pods_meet(struct pods *pods, enum manifest_occasion occasion)
         }
     }
 }
+
+void pods_note_late_recovery(struct pods *pods)
+{
+    if (pods->given_up_ns != 0 && !pods_have_split(pods) && pods->omissions.count == 0) {
+        pods_omit(pods, "delay",
+                  "the pods served only after the timeline had stopped waiting for them; render "
+                  "the chart with shorter waits");
+        pods->omissions.items[0].since_ns = pods->given_up_ns;
+    }
+}

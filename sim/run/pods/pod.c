@@ -169,12 +169,12 @@ static void follow_policy(struct pod *pod)
     pod->exits = journal_now(journal) - pod->started_ns < BACKOFF_RESET_NS ? pod->exits + 1 : 1;
     if (policy == POLICY_NEVER || (policy == POLICY_ON_FAILURE && task->exit_code == 0)) {
         pod_tell(pod, journal_text(journal, "its command exits %s, and is not restarted",
-                                   pod_command_exit(&pod->container)));
+                                   pod_exit_words(pod, task->exit_code)));
         set_state(pod, POD_ENDED);
         return;
     }
     pod_tell(pod, journal_text(journal, "%s exits %s, and restarts in %llds",
-                               pod_container_words(pod), pod_command_exit(&pod->container),
+                               pod_container_words(pod), pod_exit_words(pod, task->exit_code),
                                (long long)(backoff_ns(pod->exits) / SEC_NS)));
     set_state(pod, POD_WAITS);
     pods_schedule(pod->t, &pod->due, backoff_ns(pod->exits), on_start_due);
@@ -200,15 +200,25 @@ static void cancel_handlers(struct pod *pod)
     pod_handler_cancel(&pod->pre_stop);
 }
 
+static void kill_leftovers(struct pod *pod)
+{
+    pod_command_signal(&pod->post_start.command, SIGNAL_KILL);
+    pod_command_signal(&pod->pre_stop.command, SIGNAL_KILL);
+    for (size_t i = 0; i < POD_PROBE_KINDS; i++) {
+        pod_command_signal(&pod->probes[i].handler.command, SIGNAL_KILL);
+    }
+}
+
 static void on_container_ended(struct task *task, void *data)
 {
     struct pod *pod = ((struct pod_command *)data)->pod;
     if (pod->t->journal->phase == RUN_OVER) {
         return;
     }
-    app_decoder_end(&pod->container.decoder);
+    pod_command_note_end(&pod->container, task);
     engine_digest(pod->t->engine, (uint64_t)task->exit_code);
     cancel_handlers(pod);
+    kill_leftovers(pod);
     if (!pod_initializes(pod)) {
         pod_record(pod, (struct pod_event){.kind = POD_EVENT_EXITED});
     }
@@ -292,6 +302,8 @@ static void on_pre_stop_done(struct pod_handler *handler, const char *failure)
     const char *name = pod->t->pods->chart != NULL ? "preStop hook" : "--pre-stop command";
     if (failure != NULL) {
         pod_tell(pod, journal_text(pod->t->journal, "its %s %s", name, failure));
+        journal_add_caveat(pod->t->journal, CAVEAT_UNFINISHED,
+                           journal_text(pod->t->journal, "a %s has failed", name), 1);
     }
     send_sigterm(pod);
 }
@@ -347,6 +359,7 @@ void pod_delete(struct pod *pod, enum pod_event_kind reason)
         finish_deletion(pod);
         return;
     }
+    pod->was_ready = pod->is_ready;
     set_state(pod, POD_STOPS);
     terminate(pod, pod->manifest->grace_ns);
 }

@@ -2,8 +2,12 @@
 #include "base/each.h"
 #include "impl.h"
 #include "journal/exit_output.h"
+#include "journal/member_sets.h"
 #include "journal/rule_results.h"
 #include "pods/container.h"
+
+#define EXITS_MAX 4
+#define SPLIT_NS  (10 * SEC_NS)
 
 static bool has_serving_voter(const struct pod *pod)
 {
@@ -21,8 +25,46 @@ bool pod_serves(const struct pod *pod)
     return has_serving_voter(pod) && pod->is_ready && pod_probes_succeed(pod);
 }
 
+bool pods_are_hopeless(const struct pods *pods)
+{
+    size_t loops = 0;
+    for (size_t i = 0; i < pods->t->member_count; i++) {
+        const struct pod *pod = &pods->all[i];
+        if (!pod_is_wanted(pod) || pod_serves(pod) || pod->is_requested) {
+            continue;
+        }
+        if (pod->state != POD_WAITS || pod->exits < EXITS_MAX) {
+            return false;
+        }
+        loops++;
+    }
+    return loops > 0;
+}
+
+bool pods_have_split(const struct pods *pods)
+{
+    const struct epoch *second = journal_second_cluster(pods->t->journal);
+    return second != NULL && journal_now(pods->t->journal) - second->served_ns >= SPLIT_NS;
+}
+
+/* Returns the voters whose pods a scale-down has deleted, if the others are no quorum. */
+static uint64_t needed_without_pod(const struct pods *pods)
+{
+    const struct journal *journal = pods->t->journal;
+    const size_t count = journal->newest.voter_count;
+    uint64_t voters = 0;
+    for (size_t i = 0; i < journal->member_count; i++) {
+        if (pods->all[i].generation > 0 && !pod_is_wanted(&pods->all[i]) &&
+            config_votes(&journal->newest, journal->members[i].id)) {
+            voters |= bit(i);
+        }
+    }
+    return count - (size_t)__builtin_popcountll(voters) < oracle_quorum(count) ? voters : 0;
+}
+
 /* What is wrong with a pod. Earlier kinds can cause later ones in other pods. */
 enum defect {
+    DEFECT_NOT_REMOVED,
     DEFECT_CRASH_LOOP,
     DEFECT_EXITED,
     DEFECT_INIT,
@@ -41,6 +83,7 @@ static const struct {
     const char *name;
     const char *words;
 } defects[] = {
+    [DEFECT_NOT_REMOVED] = {"not-removed", "lacks the quorum that a scale-down took away"},
     [DEFECT_CRASH_LOOP] = {"crash-loop", "is in a crash loop"},
     [DEFECT_EXITED] = {"exited", "has exited for good"},
     [DEFECT_INIT] = {"init", "has not finished its init containers"},
@@ -69,6 +112,9 @@ static enum defect defect_of(const struct pod *pod)
     }
     if (has_serving_voter(pod)) {
         return DEFECT_PROBE;
+    }
+    if (needed_without_pod(pod->t->pods) != 0 && pod->etcd_exit == NULL) {
+        return DEFECT_NOT_REMOVED;
     }
     if (pod->state == POD_WAITS || pod->exits > 1) {
         return pod->kill_reason != NULL ? DEFECT_KILLED : DEFECT_CRASH_LOOP;
@@ -129,6 +175,34 @@ static void explain_readiness(const struct pod *pod, struct buf *text)
     }
 }
 
+static void explain_membership(const struct pod *pod, struct buf *text)
+{
+    const struct journal *journal = pod->t->journal;
+    const struct member_view *m = pod->m->view;
+    EACH_MEMBER (i, needed_without_pod(pod->t->pods)) {
+        buf_printf(text, "\n%s has no pod any more, but nothing has removed its member",
+                   journal->members[i].spec->name);
+    }
+    if (m->running && m->epoch < journal->epochs.count && m->epoch > journal->epoch) {
+        buf_add_str(text,
+                    "\nits etcd has bootstrapped another cluster instead of joining this one");
+    }
+}
+
+/* If all pods run a well configured etcd, the cause may lie within etcd. */
+static struct failure_origin origin_of(const struct pod *pod, enum defect defect)
+{
+    const struct journal *journal = pod->t->journal;
+    if (defect == DEFECT_NOT_SERVING && (pod->t->pods->replicas & ~journal_running(journal)) == 0) {
+        return (struct failure_origin){0};
+    }
+    if (defect == DEFECT_NOT_REMOVED) {
+        return (struct failure_origin){.culprit = "the scale-down",
+                                       .why = "leaves voters without pods"};
+    }
+    return (struct failure_origin){.culprit = pod->m->spec->name, .why = defects[defect].words};
+}
+
 static void fail(struct pod *pod, enum defect defect, const char *when)
 {
     struct journal *journal = pod->t->journal;
@@ -144,10 +218,11 @@ static void fail(struct pod *pod, enum defect defect, const char *when)
         buf_printf(&text, "\nits etcd has exited with code %d: %s", pod->etcd_code, pod->etcd_exit);
         buf_add_u8(&place, '-');
         last_words_name(slice_str(pod->etcd_exit), pod->etcd_code, &place);
-    } else if (defect <= DEFECT_EXITED) {
+    } else if (defect == DEFECT_CRASH_LOOP || defect == DEFECT_EXITED) {
         buf_printf(&text, "\n%s has exited with code %d", pod_container_words(pod),
                    pod->container.task->exit_code);
     }
+    explain_membership(pod, &text);
     if (pod_data_loss(pod) != NULL) {
         buf_printf(&text, "\nit has lost its data: %s", pod_data_loss(pod));
     }
@@ -168,7 +243,8 @@ static void fail(struct pod *pod, enum defect defect, const char *when)
     rule_broken(journal, RULE_POD_SERVES,
                 (struct breach){.text = buf_cstr(&text),
                                 .place = buf_cstr(&place),
-                                .members = bit(pod->m->index)});
+                                .members = bit(pod->m->index),
+                                .origin = origin_of(pod, defect)});
 }
 
 /* Reports only the pod that most likely causes the defects of the others. */

@@ -63,8 +63,7 @@ static bool selects(const struct manifest_service *service, const struct pod *po
 
 bool service_has_endpoint(const struct manifest_service *service, const struct pod *pod)
 {
-    return selects(service, pod) &&
-           (service->publishes_not_ready || (pod->is_ready && pod->state != POD_STOPS));
+    return selects(service, pod) && (service->publishes_not_ready || pod->is_ready);
 }
 
 /* Without a ready endpoint, kube-proxy uses the terminating ones that still serve. */
@@ -74,7 +73,8 @@ static uint64_t machines_behind(const struct timeline *t, const struct manifest_
     uint64_t serving = 0;
     for (const struct pod *pod = t->pods->all; pod < t->pods->all + t->member_count; pod++) {
         ready |= service_has_endpoint(service, pod) ? bit(pod->m->host->index) : 0;
-        serving |= selects(service, pod) && pod->is_ready ? bit(pod->m->host->index) : 0;
+        const bool drains = pod->state == POD_STOPS && pod->was_ready;
+        serving |= selects(service, pod) && drains ? bit(pod->m->host->index) : 0;
     }
     return ready != 0 ? ready : serving;
 }

@@ -6,6 +6,7 @@ import re
 import shutil
 import subprocess
 import unittest
+import unittest.mock
 
 from chart_case import (DATA, DELETION, ETCD, HOST, IDLE, SETTINGS, STALLED, UNDECIDED, UNSAFE, Case, container, hook,
                         manifest, mount)
@@ -94,6 +95,16 @@ class Images(Case):
     def test_a_command_that_is_found_later_in_path_is_no_lack(self):
         main = container("", command=["etcd", "--data-dir=/proc/etcd"], env=[{"name": "PATH", "value": "/a:/usr/local/bin"}])
         self.check(IDLE, manifest(main), "cannot access data directory", code=ABORTED)
+
+    def test_a_container_has_neither_the_path_nor_the_home_of_this_machine(self):
+        (self.dir / "shims").mkdir()
+        for directory in self.dir, self.dir / "shims":
+            shutil.copy("/bin/true", directory / "own-tool")
+        self.enterContext(unittest.mock.patch.dict(os.environ, PATH=f"{self.dir}/shims:{self.dir}:{os.environ['PATH']}"))
+        look = f"echo $PATH; echo sees $(ls -A {os.path.expanduser('~')} /up 2>/dev/null | grep -v :).; "
+        self.check(IDLE, manifest(container(f"{look}env etcd --version; cat /tmp/etcd; exec {ETCD}")),
+                   " /usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin ", "sees .")
+        self.check(IDLE, manifest(container(f"own-tool; exec {ETCD}")), "own-tool", "--image", code=UNDECIDED)
 
     def test_an_image_has_its_links_and_owners(self):
         root = self.dir / "image"

@@ -5,7 +5,7 @@ import re
 import subprocess
 import unittest
 
-from chart_case import DELETION, ETCD, IDLE, QUORATE, STALLED, UNDECIDED, Case, container, hook, manifest
+from chart_case import DELETION, ETCD, IDLE, QUORATE, STALLED, UNDECIDED, UNSAFE, Case, container, hook, manifest
 
 RENDER = pathlib.Path(__file__).resolve().parents[3] / "examples/charts/render"
 UNMET = 7
@@ -77,6 +77,47 @@ class Containers(Case):
         env = [{"name": "A", "value": "a$(B)"}, {"name": "B", "value": "b$(A)"}]
         main = container(f"echo '$(B) $$(A) $(HOSTNAME)' \"[$QUORATE_REPLICAS]\"; exec {ETCD}", env=env)
         self.check(IDLE, manifest(main), "ba$(B) $(A) $(HOSTNAME) []")
+
+
+class Children(Case):
+    def test_a_hook_lasts_while_a_child_holds_its_output(self):
+        main = container(f"exec {ETCD}", lifecycle=hook("(sleep 1; etcdctl put a b && echo stored) & exit 3"))
+        said = self.check(DELETION, manifest(main), "exits with code 3: stored", "a preStop hook has failed")
+        self.assertEqual(round(rows(said, "its preStop hook")[0][0]), 2)
+
+    def test_other_children_run_until_the_container_ends(self):
+        ticks = "for n in 1 2 3; do sleep 2; echo tick $n >/proc/1/fd/1; done >/proc/1/fd/1 2>&1 &"
+        main = container(f"exec {ETCD}", lifecycle={"postStart": hook(ticks)["preStop"]},
+                         readinessProbe=probe("(sleep 1.5; touch /tmp/up) >/dev/null 2>&1 & test -e /tmp/up"))
+        said = self.check(DELETION + "\nuntil: 10s", manifest(main), options=("--manifest", "m.yaml", "--twice"))
+        self.assertEqual([said.count(f"tick {n}") for n in (1, 3)], [2, 1], said)
+
+
+class Patience(Case):
+    CALM = f"exec {ETCD} --heartbeat-interval=500 --election-timeout=2500"
+    WAIT = "timeline: [{at: 1s, restart: {member: etcd-0, by: stop, down: 1s}}, {when: ready(all), within: 1h}]"
+    AGAIN = "[ ! -d /var/run/etcd/data ] ||"
+
+    def test_a_slow_start_is_no_failure(self):
+        slow = f"{self.AGAIN} sleep 120"
+        self.check(self.WAIT, manifest(container(self.CALM), initContainers=[container(slow, name="init")]))
+        self.check(self.WAIT, manifest(container(f"{slow}; {self.CALM}", readinessProbe=HEALTH)), "pod/manifest/delay",
+                   code=UNDECIDED)
+
+    def test_a_crash_loop_does_not_wait_for_probes(self):
+        main = container(f"{self.AGAIN} exit 1; {self.CALM}", startupProbe={**HEALTH, "failureThreshold": 500})
+        said = self.check(self.WAIT, manifest(main), "fingerprint: pod/serves/crash-loop ", code=STALLED)
+        self.assertLess(rows(said, "ends, because")[0][0], 100)
+
+    def test_a_second_cluster_ends_the_wait(self):
+        main = container(self.CALM.replace("etcd-0", "$HOSTNAME"))
+        said = self.check("spares: [etcd-1]\ntimeline: [{at: 1s, start: etcd-1}, {when: joined(etcd-1), within: 1h}]",
+                          manifest(main), "pod/one-cluster", code=UNSAFE)
+        self.assertLess(rows(said, "ends, because")[0][0], 30)
+
+    def test_probes_may_leave_only_so_many_processes(self):
+        main = container(self.CALM, readinessProbe=probe("sleep 99 >/dev/null 2>&1 &"))
+        self.check("until: 20s", manifest(main), "pod/manifest/processes", code=UNDECIDED)
 
 
 class Controller(Case):

@@ -76,11 +76,15 @@ perl -MSocket -e 'socket(S, AF_INET, SOCK_RAW, 1);
 
 
 class Certificates(Case):
-    def test_those_of_quorate_are_valid_for_short_names(self):
+    def test_those_of_quorate_are_valid_for_short_names_and_for_each_address(self):
         flags = "".join(f" --{side}cert-file $d/cert.pem --{side}key-file $d/key.pem --{side}trusted-ca-file $d/ca.pem"
                         for side in ("", "peer-"))
-        self.check_script(RESTART, "d=/etc/tls\n" + (BOTH + ETCD).replace("http:", "https:") + flags,
-                          options=["--tls"], replicas=2)
+        ask = """d=/etc/tls
+(until etcdctl --cacert $d/ca.pem --cert $d/cert.pem --key $d/key.pem --endpoints https://$QUORATE_HOST:2379 get a; do :; done
+echo $QUORATE_HOST is valid) &
+"""
+        self.check_script(RESTART.replace("at: 100ms", "at: 3s") + "  - {after: 4s}", ask + (BOTH + ETCD).replace("http:", "https:") + flags,
+                          "10.244.1.2 is valid", "10.244.1.3 is valid", options=["--tls"], replicas=2)
 
 
 class Services(Case):
@@ -96,6 +100,21 @@ look 10-244-1-2.default.pod
                    "before front gives 7", "after ready=10.244.1.2;", "after front gives 0", "front:2379 gives 28",
                    ".pod=10.244.1.2;", 'to etcd-0: DeleteRange key="via-front"',
                    options=("--manifest", "m.yaml", "--trace"))
+
+    def test_the_last_pod_is_reached_while_it_terminates(self):
+        self.check(RESTART, chart(ETCD, [FRONT], lifecycle=chart_case.hook(LOOK + "get front")), "front gives 0")
+
+
+class Warnings(Case):
+    def test_unknown_variables_share_one_warning(self):
+        said = self.check("until: 1s", chart("export ETCD_A=1 ETCD_B=1\n" + BOTH + ETCD, replicas=2),
+                          "etcd-0, etcd-1 ignore the unknown variables ETCD_", replicas=2)
+        self.assertEqual(said.count("unknown variable"), 1)
+        self.assertNotIn("cannot reach", said)
+
+    def test_a_client_url_has_to_lead_to_etcd(self):
+        for wrong in ".etcd:2397", ".none:2379":
+            self.check("until: 1s", chart(ETCD.replace(".etcd:2379", wrong)), "cannot reach etcd-0 at its advertise-client-urls")
 
 
 class Endpoints(Case):

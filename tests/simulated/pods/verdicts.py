@@ -15,6 +15,8 @@ CTL = "etcdctl --endpoints etcd-0.$QUORATE_DOMAIN:2379"
 JOIN = (f"if [ $QUORATE_REVISION != 1 ]; then until {CTL} member add $QUORATE_NAME --peer-urls $QUORATE_PEER_URL; "
         "do sleep 1; done; export ETCD_INITIAL_CLUSTER_STATE=existing; fi; ")
 LEAVE = f"{CTL} member remove $({CTL} member list | grep $QUORATE_NAME, | cut -d, -f1)"
+LAX = ETCD + " --strict-reconfig-check=false"
+RESTART = "timeline: [{at: 1s, restart: {member: etcd-2, by: stop, down: 1s}}]"
 ROLL = "timeline: [{at: 1s, rolling-restart: {member: [etcd-2, etcd-1], by: stop, down: 1s}}]"
 HEALTH = "{httpGet: {path: /health, port: 2379}, periodSeconds: 2}"
 
@@ -55,10 +57,60 @@ class Sizes(Case):
 
 class Hooks(Case):
     def test_a_hook_may_not_remove_a_voter_that_the_quorum_needs(self):
-        said = self.run_pods(3, "timeline: [{at: 1s, restart: {member: etcd-2, by: stop, down: 1s}}]",
-                             "--start-command", ETCD, "--restart", "never",
+        said = self.run_pods(3, RESTART, "--start-command", ETCD, "--restart", "never",
                              "--pre-stop", LEAVE.replace("$QUORATE_NAME", "etcd-1"), fails="serves")
-        self.assertIn("pod/quorum/", said)
+        self.assertIn("pod/quorum/few-voters", said)
+
+
+class Causes(Case):
+    def finds(self, cause, scenario, script, *options, count=3, fails=None):
+        said = self.run_pods(count, scenario, "--start-command", script, *options, fails=fails or f"quorum/{cause}")
+        self.assertIn(f"pod/quorum/{cause}", said)
+
+    def test_a_pod_removes_another_member_while_its_own_is_down(self):
+        leave = LEAVE.replace("$QUORATE_NAME", "etcd-1")
+        self.finds("remove", RESTART, f"[ ! -d /data/etcd ] || {leave}; sleep 1; {LAX}", "--restart", "never", fails="serves")
+
+    def test_a_learner_is_promoted_after_its_stop(self):
+        script = f"""[ $QUORATE_REVISION != 1 ] || {LAX}
+set -- $({CTL} member add etcd-1 --learner --peer-urls $QUORATE_PEER_URL)
+({ETCD} --initial-cluster-state existing) &
+trap 'kill $!' TERM; wait; wait; {CTL} member promote $2"""
+        self.finds("promote", "spares: [etcd-1]\ntimeline: [{at: 20s, start: etcd-1}, {after: 4s, stop: etcd-1}]", script,
+                   count=1)
+
+    def test_pods_end_their_etcd_after_they_have_returned_together(self):
+        self.finds("exit", RESTART.replace("etcd-2", "all") + "\nuntil: 25s",
+                   f"[ -d /data/etcd ] && mkdir /data/once && {ETCD.replace('exec', 'exec timeout 10')}; {ETCD}")
+
+    def test_a_pod_is_deleted_beside_a_voter_that_has_never_started(self):
+        self.finds("not-started", RESTART, LAX, "--pre-stop", f"{CTL} member add x --peer-urls http://10.0.0.9:2380; sleep 1")
+
+    def test_a_pod_stops_while_another_one_is_down(self):
+        halt = f'until [ "$({CTL} get halt)" ]; do sleep 1; done; kill $!; sleep 6'
+        self.finds("stop", RESTART, f"if [ $QUORATE_NAME = etcd-1 ]; then ({ETCD}) & {halt}; fi; {ETCD}",
+                   "--pre-stop", f"{CTL} put halt 1; sleep 4")
+
+
+class SlowMembers(Case):
+    def test_only_a_slow_leader_excuses_the_scale_down_of_another_pod(self):
+        for slow, fails in ("etcd-0", None), ("etcd-1", "complete/not-removed"):
+            self.run_pods(3, f"leader: etcd-0\ntimeline: [{{at: 0s, disk: {{member: {slow}, slow: 10ms}}, for: 2s}}, "
+                             "{at: 1s, stop: etcd-2}]", "--start-command", ETCD, fails=fails)
+
+
+class Additions(Case):
+    def test_a_member_of_the_scenario_does_not_excuse_that_of_a_pod(self):
+        add = f"(sleep 3; {CTL} member add x --learner --peer-urls=http://10.0.0.9:2380) & "
+        self.run_pods(2, "timeline: [{at: 5s, ctl: 'member add y --peer-urls=http://10.0.0.8:2380'}]",
+                      "--start-command", add + LAX, fails="complete/absent")
+
+
+class Pages(Case):
+    def test_a_stall_names_the_scale_down_and_no_goroutines(self):
+        said = self.run_chart("timeline: [{at: 1s, stop: [etcd-1, etcd-2]}]\nuntil: 15s", [], "serves/not-removed\n")
+        self.assertIn("db-1 has no pod any more", said)
+        self.assertNotIn("goroutine", said)
 
 
 class EndStates(Case):

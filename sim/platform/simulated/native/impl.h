@@ -203,7 +203,7 @@ void printing_add(struct native *native, enum env_output to, struct slice text);
 /* Ends the lines that the program has left unfinished at its exit. */
 void printing_end(struct native *native);
 
-/* reports.c: receives STUB_REPORT, STUB_ENDED and STUB_CHILD_FAILED. */
+/* reports.c: receives STUB_REPORT, STUB_ENDED, STUB_CHILD_FAILED and STUB_DETACHED. */
 void reports_receive(struct native *native, const struct stub_message *message);
 
 /* sockets.c */

@@ -100,6 +100,8 @@ void reports_receive(struct native *native, const struct stub_message *message)
     } else if (message->kind == STUB_CHILD_FAILED && options->failed != NULL) {
         options->failed(native->node, message->args[1] != 0, message->args[2] != 0,
                         (int)message->args[0], options->data);
+    } else if (message->kind == STUB_DETACHED && options->detached != NULL) {
+        options->detached(native->node, (int)message->args[0], options->data);
     } else if (options->stopped != NULL && message->len == 0) {
         options->stopped(native->node, (int)message->args[1], (int)message->args[0], options->data);
     } else if (options->crashed != NULL && message->len == sizeof(struct stub_crash)) {

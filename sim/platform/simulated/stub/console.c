@@ -82,13 +82,41 @@ static uint32_t output_events(struct file *file)
     return POLLOUT | POLLWRNORM;
 }
 
+static const struct file_ops log_ops = {.mode = S_IFCHR, .write = print, .ready = output_events};
+static int open_outputs;
+
+static void close_output(struct file *file)
+{
+    (void)file;
+    open_outputs--;
+    processes_report_detachment();
+}
+
+bool console_has_writers(void)
+{
+    return open_outputs > 0;
+}
+
+struct file *console_of_container(long number)
+{
+    static struct file *logs[2];
+    struct file **log = &logs[number - 1];
+    if (*log == NULL) {
+        *log = file_new(&log_ops, O_WRONLY, (void *)number);
+        (*log)->type = S_IFIFO;
+    }
+    return *log;
+}
+
 /* Many programs take a character device for a terminal, and colour their logs. So the outputs of
  * an application look like pipes, which they are on real processes. */
 static void open_output(long number)
 {
     static const struct file_ops device = {.mode = S_IFCHR, .write = print};
-    static const struct file_ops pipe = {.mode = S_IFCHR, .write = print, .ready = output_events};
+    static const struct file_ops pipe = {
+        .mode = S_IFCHR, .write = print, .ready = output_events, .close = close_output};
     if (SHARED->start.is_application) {
+        open_outputs++;
         file_of(file_open(&pipe, O_WRONLY, (void *)number))->type = S_IFIFO;
     } else {
         file_open(&device, O_WRONLY, (void *)number);

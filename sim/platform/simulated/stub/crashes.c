@@ -106,7 +106,7 @@ void crash_note_end(const struct process *process, int code)
             process->parent->printed_traceback |= process->printed_traceback;
         }
     }
-    if (code == 0 && process->id == PID && !process->was_told_to_stop &&
+    if (code == 0 && process->id == PID && !IS_HOOK && !process->was_told_to_stop &&
         has_others_running(process)) {
         mail_post(STUB_CHILD_FAILED, 0)->args[0] = 0;
     }

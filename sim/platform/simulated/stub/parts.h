@@ -93,6 +93,10 @@ long aio_call(long number, const long *args);
 void console_open(void);
 /* True for the first stdout and stderr of the program. */
 bool console_is_output(const struct file *file);
+/* True while a process of an application has one of these two open. */
+bool console_has_writers(void);
+/* For a hook: returns stdout (1) or stderr (2) of its container's command. */
+struct file *console_of_container(long number);
 void console_receive(const struct stub_message *message);
 
 /* reports.c */

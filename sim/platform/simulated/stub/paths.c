@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "file.h"
+#include "parts.h"
 #include "thread.h"
 
 long working_dir_number(void)
@@ -40,6 +41,17 @@ static long descriptor_named(const char *text)
     return *text == '\0' ? fd : -1;
 }
 
+static struct file *file_named(const char *text)
+{
+    static const char *const logs[] = {"/proc/1/fd/1", "/proc/1/fd/2"};
+    for (long i = 0; i < 2 && IS_HOOK; i++) {
+        if (strcmp(text, logs[i]) == 0) {
+            return console_of_container(i + 1);
+        }
+    }
+    return file_of(descriptor_named(text));
+}
+
 struct path path_at(long fd, long text, long flags)
 {
     struct path path = {.dir = working_dir_number(),
@@ -72,7 +84,7 @@ struct path path_at(long fd, long text, long flags)
             path.error = dir == NULL ? -EBADF : -ENOTDIR;
         }
     }
-    struct file *named = file_of(descriptor_named(path.text));
+    struct file *named = file_named(path.text);
     if (named != NULL) {
         /* unlink and rename must not take it for the name of that file. */
         struct path own = path_of_file(named);

@@ -87,10 +87,6 @@ static uint64_t step(uint64_t dir, const char **text)
                    : 0;
     }
     if (number >= 0) {
-        /* The output of a hook already goes where that of process 1 does. */
-        if (IS_HOOK && number == INIT_PID && text_begins(*text, "/fd/")) {
-            number = PID;
-        }
         process_require_visible(number);
         return place == PROC_ROOT && number > 0 && process_find((int)number) != NULL
                    ? number_for((uint64_t)number, 0, PROC_PROCESS)

@@ -180,6 +180,8 @@ bool process_can_clone(long flags);
 long process_clone(long flags, long stack, uint32_t *parent_id, uint32_t *child_id);
 /* `code` is the exit status, or minus a signal. This may free `current`. */
 void process_end(struct process *process, int code);
+/* Sends STUB_DETACHED if a hook's first process has exited, and no other one holds its output. */
+void processes_report_detachment(void);
 /* Stops all of its threads by this signal, or continues them with SIGCONT. */
 void process_set_stopped(struct process *process, int signal);
 /* True if no process of the group has a parent in another group of the same session. */

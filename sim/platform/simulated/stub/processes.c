@@ -16,6 +16,7 @@
 struct process processes[STUB_PROCESSES_MAX];
 struct process *processes_end = processes;
 static int first_code;
+static bool has_first_ended;
 
 static struct process *process_new(struct space *own)
 {
@@ -148,17 +149,29 @@ static void report(struct process *process, int code, int status)
     }
 }
 
-/* The program ends with its first process; after a signal of the supervisor, with its last. */
+void processes_report_detachment(void)
+{
+    if (IS_HOOK && has_first_ended && !console_has_writers()) {
+        mail_post(STUB_DETACHED, 0)->args[0] = first_code;
+    }
+}
+
+/* The program ends with its first process. A hook ends with its last, and so does any program after
+ * a signal of the supervisor. */
 static void end_program_if_over(const struct process *ended, int code)
 {
     first_code = ended->id == PID ? code : first_code;
-    bool is_stopping = stopping_has_begun();
-    bool is_over = is_stopping || ended->id == PID;
-    for (const struct process *other = processes; is_stopping && other < processes_end; other++) {
+    const bool awaits_all = IS_HOOK || stopping_has_begun();
+    bool is_over = awaits_all || ended->id == PID;
+    for (const struct process *other = processes; awaits_all && other < processes_end; other++) {
         is_over = is_over && (other == ended || other->state != PROCESS_RUNS);
     }
     if (is_over) {
         stub_end(STUB_EXITED, first_code);
+    }
+    if (ended->id == PID) {
+        has_first_ended = true;
+        processes_report_detachment();
     }
 }
 

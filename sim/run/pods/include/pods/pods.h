@@ -22,10 +22,10 @@ enum pod_state {
 /* The processes of a container, a hook or a probe. */
 struct pod_command {
     struct pod *pod;
-    const char *role;  /* in the name of its task */
-    struct task *task; /* NULL until it first runs */
-    struct app_decoder decoder;
-    bool is_quiet; /* only its last line is kept */
+    const char *role;               /* in the name of its task */
+    struct task *task;              /* of its last run; NULL: there was none */
+    ARRAY(struct pod_task *) tasks; /* also those in which earlier runs have left processes */
+    bool is_quiet;                  /* only its last line is kept */
     struct buf last_line;
 };
 
@@ -36,6 +36,7 @@ struct pod_handler {
     struct engine_event due;
     const char *failure; /* that `due` reports; NULL: a success */
     bool is_busy;
+    bool awaits_command;
     void (*done)(struct pod_handler *handler, const char *failure);
 };
 
@@ -58,6 +59,7 @@ struct pod {
     struct pod_files *files; /* see container.h */
     enum pod_state state;
     bool is_ready;
+    bool was_ready; /* when its deletion began */
     int64_t ready_ns;
     int64_t earliest_ns; /* at which the controller can create it again */
     bool is_requested;   /* it is absent, and waits for the controller */
@@ -101,6 +103,7 @@ struct pods {
     struct engine_event reconcile;
     struct engine_event stuck;
     int64_t progress_ns; /* when the controller last created a pod, or had nothing to wait for */
+    int64_t given_up_ns; /* when the timeline ended because pods did not serve; 0: it did not */
     ARRAY(struct pod_omission) omissions; /* that the run has met, in that order */
 };
 
@@ -132,11 +135,22 @@ int64_t pods_delay_ns(const struct pods *pods);
 /* omissions.c */
 /* Adds the parts of the manifest that matter on this occasion to pods->omissions. */
 void pods_meet(struct pods *pods, enum manifest_occasion occasion);
+/* To be called if all pods serve in the end. A timeline that gave up on them has then tested too
+ * little. */
+void pods_note_late_recovery(struct pods *pods);
+
+/* client_urls.c */
+/* Warns of the members whose advertised client URLs lead to no etcd. */
+void pods_check_client_urls(const struct pods *pods);
 
 /* pod_health.c */
 /* True if it runs a voter of the current cluster, which has a leader and serves clients, and if its
  * probes succeed. */
 bool pod_serves(const struct pod *pod);
+/* True if some pods do not serve, and all of these exit again and again. */
+bool pods_are_hopeless(const struct pods *pods);
+/* True if a second cluster has served for so long that the run can show nothing new. */
+bool pods_have_split(const struct pods *pods);
 /* Breaks the rule `pod/serves` and returns false unless each wanted pod serves. `when` ends the
  * first line of the failure. */
 bool pods_check(struct timeline *t, const char *when);

@@ -72,6 +72,8 @@ enum stub_kind {
      * background, and 1 if it has printed a Python traceback. With the code 0, the first process
      * has exited and left a child running. */
     STUB_CHILD_FAILED,
+    /* The exit code of a hook's first process. Others still run, but have closed its output. */
+    STUB_DETACHED,
     /* The lengths of a label, a client's random and a secret of TLS, which are the payload. */
     STUB_SECRET,
     /* With shares_sockets, for each UDP socket: its port, or 0 for an ephemeral one. A claim is

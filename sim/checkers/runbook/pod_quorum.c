@@ -322,6 +322,12 @@ static void fail(const struct walk *w, const struct pod_change *c)
         return;
     }
     struct breach breach = walk_breach(w, c->culprit, &c->change);
+    if (quorum_exists_with(w->journal, &w->now, w->now.sample->running, w->now.sample->open)) {
+        breach.why = journal_text(
+            w->journal,
+            "%s\nthe timeline and plots count every process as up, even one that starts or stops",
+            breach.why);
+    }
     breach.place = flaw.place;
     breach.details = flaw.advice;
     breach.origin.from_ns = breach.origin.acted_ns = c->change.time_ns;

@@ -111,9 +111,9 @@ class Pods(Case):
     def test_etcd_sees_the_files_of_the_image(self):
         self.bundle({"uid": 10001}, ":", "etcd")
         self.write("b/rootfs/etc/etcd.yml", "name: e-0\ndata-dir: '/state/data'\n" + "".join(
-            f"{key}: http://10.0.0.1:{port}\n" for key, port in (
-                ("listen-client-urls", 2379), ("advertise-client-urls", 2379), ("listen-peer-urls", 2380),
-                ("initial-advertise-peer-urls", 2380))))
+            f"{key}: http://{address}\n" for key, address in (
+                ("listen-client-urls", "0.0.0.0:2379"), ("advertise-client-urls", "e-0:2379"),
+                ("listen-peer-urls", "0.0.0.0:2380"), ("initial-advertise-peer-urls", "e-0:2380"))))
         self.pod("exec etcd --config-file /etc/etcd.yml", "--image", "member=b", root="b/rootfs")
 
 

@@ -88,6 +88,26 @@ void app_keys_note_request(struct app_decoder *d, const ProtobufCMessage *reques
 
 /* Reads -----------------------------------------------------------------------------------------*/
 
+/* Notes the leased keys of other clients that are older than the instance's own. A plain list
+ * without a key of the instance shows no queue. Returns false if there is none. */
+static bool note_rivals(const struct reading *r, const Etcdserverpb__RangeResponse *a, bool is_list)
+{
+    int64_t own_revision = INT64_MAX;
+    bool has_rival = false;
+    for (size_t i = 0; i < a->n_kvs; i++) {
+        if (app_keys_has_put(r->keys, pb_slice(a->kvs[i]->key), a->kvs[i]->lease)) {
+            own_revision = MIN(own_revision, a->kvs[i]->create_revision);
+        }
+    }
+    for (size_t i = 0; i < a->n_kvs && (!is_list || own_revision != INT64_MAX); i++) {
+        if (a->kvs[i]->lease != 0 && a->kvs[i]->create_revision < own_revision) {
+            app_keys_add_rival(r->keys, pb_slice(a->kvs[i]->key), r->now_ns);
+            has_rival = true;
+        }
+    }
+    return has_rival;
+}
+
 /* The owner of the oldest key of a range has the lock. etcd's recipe asks for that key, or for the
  * keys that are older than its own. */
 static void note_oldest(const struct reading *r, struct key_span span,
@@ -104,7 +124,9 @@ static void note_oldest(const struct reading *r, struct key_span span,
     const bool is_won = oldest != NULL
                             ? app_keys_has_put(r->keys, pb_slice(oldest->key), oldest->lease)
                             : q->max_create_revision != 0 && a->n_kvs == 0;
-    if (is_won || is_by_age || q->max_create_revision != 0) {
+    const bool is_of_recipe = is_by_age || q->max_create_revision != 0;
+    const bool has_rival = note_rivals(r, a, !is_of_recipe && !key_span_is_single(span));
+    if (is_won || (is_of_recipe && has_rival)) {
         app_keys_add_contest(r->keys, span, is_won, r->now_ns);
     }
 }
@@ -133,6 +155,7 @@ static void note_range(const struct reading *r, const Etcdserverpb__RangeRequest
     app_keys_add_read(
         r->keys, (struct key_read){.span = span,
                                    .cluster_id = r->header->cluster_id,
+                                   .process = r->keys->process_ends.count,
                                    .revision = q->revision > 0 ? q->revision : r->header->revision,
                                    .is_brief = q->keys_only || (q->limit == 1 && !is_single)});
 }
@@ -174,8 +197,12 @@ static void note_attempts(const struct reading *r, const Etcdserverpb__TxnReques
         }
         const struct slice key = pb_slice(op->request_put->key);
         for (size_t k = 0; k < q->n_compare; k++) {
-            if (slice_eq(pb_slice(q->compare[k]->key), key)) {
-                app_keys_add_contest(r->keys, single(r, key), is_success == succeeded, r->now_ns);
+            if (!slice_eq(pb_slice(q->compare[k]->key), key)) {
+                continue;
+            }
+            app_keys_add_contest(r->keys, single(r, key), is_success == succeeded, r->now_ns);
+            if (is_success != succeeded) {
+                app_keys_add_rival(r->keys, key, r->now_ns);
             }
         }
     }

@@ -32,6 +32,10 @@ void app_keys_put(struct app_keys *keys, struct slice key, int64_t lease, int64_
 void app_keys_delete(struct app_keys *keys, struct key_span span, int64_t now_ns);
 bool app_keys_has_leased(const struct app_keys *keys, struct slice key, int64_t now_ns);
 void app_keys_add_read(struct app_keys *keys, struct key_read read);
+/* Notes another client's key that would keep the instance from getting a lock. */
+void app_keys_add_rival(struct app_keys *keys, struct slice key, int64_t now_ns);
+/* Returns INT64_MAX if it was never noted. */
+int64_t app_keys_rival_since(const struct app_keys *keys, struct slice key);
 void app_keys_add_contest(struct app_keys *keys, struct key_span span, bool is_won, int64_t now_ns);
 struct key_span app_keys_copy_span(struct app_keys *keys, struct key_span span);
 

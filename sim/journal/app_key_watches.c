@@ -1,6 +1,5 @@
 /* Records the range of each watch of an instance, and the revisions that it has delivered. */
 #include "app_key_calls.h"
-#include "base/each.h"
 #include "base/macros.h"
 #include "journal/journal.h"
 
@@ -18,6 +17,20 @@ static struct watched_range *range_of(struct app_keys *keys, struct key_span spa
     return range;
 }
 
+static unsigned events_of(const Etcdserverpb__WatchCreateRequest *create)
+{
+    unsigned filtered = 0;
+    for (size_t i = 0; i < create->n_filters; i++) {
+        if (create->filters[i] == ETCDSERVERPB__WATCH_CREATE_REQUEST__FILTER_TYPE__NOPUT) {
+            filtered |= WATCHES_PUTS;
+        } else if (create->filters[i] ==
+                   ETCDSERVERPB__WATCH_CREATE_REQUEST__FILTER_TYPE__NODELETE) {
+            filtered |= WATCHES_DELETIONS;
+        }
+    }
+    return WATCHES_ALL & ~filtered;
+}
+
 void app_keys_request_watch(struct app_decoder *d, size_t request,
                             const Etcdserverpb__WatchCreateRequest *create)
 {
@@ -31,6 +44,7 @@ void app_keys_request_watch(struct app_decoder *d, size_t request,
     *watch = (struct key_watch){.range = range_of(keys, span),
                                 .process = keys->process_ends.count,
                                 .start_revision = MAX(create->start_revision, 1),
+                                .events = events_of(create),
                                 .is_from_now = create->start_revision == 0,
                                 .is_of_own_key =
                                     key_span_is_single(span) &&
@@ -51,12 +65,16 @@ static void begin(struct app_decoder *d, struct key_watch *watch,
         watch->start_revision = MIN(header->revision, INT64_MAX - 1) + 1;
     }
     watch->seen_revision = watch->start_revision - 1;
-    if (watch->range->first == NULL) {
-        watch->range->first = watch;
-        *PUSH(all->keys, all->keys->ranges) = watch->range;
+    struct watched_range *range = watch->range;
+    if (range->first == NULL) {
+        range->first = watch;
+        range->index = all->keys->ranges.count;
+        *PUSH(all->keys, all->keys->ranges) = range;
+        span_index_add(&all->keys->range_index, range->span, range, all->keys->mem);
+    } else {
+        range->last->next = watch;
     }
-    watch->range->last = watch;
-    *PUSH(all->keys, all->keys->watches) = watch;
+    range->last = watch;
 }
 
 void app_keys_note_watch(struct app_decoder *d, size_t request,
@@ -71,7 +89,7 @@ void app_keys_note_watch(struct app_decoder *d, size_t request,
         watch->is_compacted = response->compact_revision != 0;
     } else if (response->header == NULL) {
         app_keys_note_unread(d);
-    } else if (response->created) {
+    } else if (response->created && watch->created_ns == 0) {
         begin(d, watch, response->header);
     } else {
         const size_t count = response->n_events;
@@ -83,14 +101,26 @@ void app_keys_note_watch(struct app_decoder *d, size_t request,
     }
 }
 
+bool app_keys_has_lost_to(const struct app_keys *keys, struct slice key)
+{
+    SPANS_AT (entry, keys->contests, key) {
+        const struct lock_contest *contest = entry->item;
+        if (contest->lost_ns != INT64_MAX) {
+            return app_keys_rival_since(keys, key) != INT64_MAX;
+        }
+    }
+    return false;
+}
+
 /* A waiter watches the key of the holder, or of the waiter before it. A watch of a whole range may
  * serve more than the lock, so it counts only if the instance was waiting for all of its life. */
-static bool has_waited_for(const struct key_watch *watch, int64_t to_ns,
-                           const struct lock_contest *contest)
+static bool has_waited_for(const struct app_keys *keys, const struct key_watch *watch,
+                           int64_t to_ns, const struct lock_contest *contest)
 {
     const struct key_span span = watch->range->span;
     if (key_span_is_single(span)) {
-        return key_span_has(contest->span, span.begin) && contest->won_ns >= watch->created_ns;
+        const int64_t behind_ns = app_keys_rival_since(keys, span.begin);
+        return behind_ns < MIN(to_ns, contest->won_ns) && contest->won_ns >= watch->created_ns;
     }
     const bool is_of_lock = slice_eq(span.begin, contest->span.begin) ||
                             slice_eq(span.begin, key_directory(contest->span.begin));
@@ -104,8 +134,8 @@ bool app_keys_has_won(const struct app_keys *keys, const struct app_watch *watch
     if (own == NULL || own->created_ns == 0 || own->is_of_own_key) {
         return false;
     }
-    ARRAY_EACH (contest, keys->contests) {
-        if (has_waited_for(own, watch->to_ns, *contest)) {
+    SPANS_IN (entry, keys->contests, own->range->span) {
+        if (has_waited_for(keys, own, watch->to_ns, entry->item)) {
             return true;
         }
     }

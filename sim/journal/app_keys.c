@@ -1,6 +1,5 @@
 /* The tables of an instance's leases, leased keys, reads and locks. */
 #include "app_key_calls.h"
-#include "base/each.h"
 #include "base/hash.h"
 #include "base/macros.h"
 #include "journal/journal.h"
@@ -9,6 +8,7 @@ struct app_keys *app_keys_new(struct mem *mem)
 {
     struct app_keys *keys = mem_zalloc(mem, 1, sizeof(*keys));
     keys->mem = keys->scratch.mem = mem;
+    map_init(&keys->rivals, mem);
     map_init(&keys->leases_by_id, mem);
     map_init(&keys->leased_by_key, mem);
     map_init(&keys->sent_puts, mem);
@@ -125,6 +125,9 @@ void app_keys_put(struct app_keys *keys, struct slice key, int64_t lease, int64_
                                       .to_ns = INT64_MAX,
                                       .is_repeated = old != NULL};
         *PUSH(keys, keys->leased) = leased;
+        /* The copy of the key is followed by a zero. */
+        const struct key_span span = {leased->key, slice_of(leased->key.ptr, key.len + 1)};
+        span_index_add(&keys->undeleted, span, leased, keys->mem);
         map_put(&keys->leased_by_key, hash64(key.ptr, key.len, 0), leased);
     }
 }
@@ -144,10 +147,9 @@ void app_keys_delete(struct app_keys *keys, struct key_span span, int64_t now_ns
         note_deleted(find_leased(keys, span.begin), now_ns);
         return;
     }
-    ARRAY_EACH (leased, keys->leased) {
-        if (key_span_has(span, (*leased)->key)) {
-            note_deleted(*leased, now_ns);
-        }
+    SPANS_IN (entry, keys->undeleted, span) {
+        note_deleted(entry->item, now_ns);
+        span_index_remove(&keys->undeleted, entry);
     }
 }
 
@@ -178,16 +180,32 @@ struct leased_key_end leased_key_end(const struct app_keys *keys, const struct l
 
 void app_keys_add_read(struct app_keys *keys, struct key_read read)
 {
-    const uint64_t hash = key_span_hash(read.span, hash64_mix(read.cluster_id, read.is_brief));
+    const uint64_t source = hash64_mix(read.cluster_id, read.process);
+    const uint64_t hash = key_span_hash(read.span, hash64_mix(source, read.is_brief));
     struct key_read *known = map_get(&keys->reads_by_span, hash);
     if (known == NULL) {
         known = mem_alloc(keys->mem, sizeof(*known));
         *known = read;
         known->span = app_keys_copy_span(keys, read.span);
-        *PUSH(keys, keys->reads) = known;
+        span_index_add(&keys->reads, known->span, known, keys->mem);
         map_put(&keys->reads_by_span, hash, known);
     }
     known->revision = MAX(known->revision, read.revision);
+}
+
+int64_t app_keys_rival_since(const struct app_keys *keys, struct slice key)
+{
+    const int64_t *since_ns = map_get(&keys->rivals, hash64(key.ptr, key.len, 0));
+    return since_ns != NULL ? *since_ns : INT64_MAX;
+}
+
+void app_keys_add_rival(struct app_keys *keys, struct slice key, int64_t now_ns)
+{
+    if (app_keys_rival_since(keys, key) == INT64_MAX) {
+        int64_t *since_ns = mem_alloc(keys->mem, sizeof(*since_ns));
+        *since_ns = now_ns;
+        map_put(&keys->rivals, hash64(key.ptr, key.len, 0), since_ns);
+    }
 }
 
 void app_keys_add_contest(struct app_keys *keys, struct key_span span, bool is_won, int64_t now_ns)
@@ -197,7 +215,7 @@ void app_keys_add_contest(struct app_keys *keys, struct key_span span, bool is_w
     if (contest == NULL) {
         contest = mem_alloc(keys->mem, sizeof(*contest));
         *contest = (struct lock_contest){app_keys_copy_span(keys, span), INT64_MAX, 0};
-        *PUSH(keys, keys->contests) = contest;
+        span_index_add(&keys->contests, contest->span, contest, keys->mem);
         map_put(&keys->contests_by_span, hash, contest);
     }
     if (is_won) {

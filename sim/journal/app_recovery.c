@@ -169,7 +169,7 @@ static bool is_held(const struct journal *journal, const struct app_requests *al
 
 /* Returns the first of the lost watches that no other has replaced; NULL: there is none. A new
  * watch that the program has closed itself was a replacement, and one that waited for a lock needs
- * none once the lock is won. Sets *has_lost if it has lost any, and *has_won if a lock excuses one.
+ * none once the lock is won. Sets *has_lost if it has lost any, and *has_won if a lock exempts one.
  */
 static const struct app_watch *unreplaced_watch(const struct journal *journal,
                                                 const struct app_requests *all, bool *has_lost,

@@ -108,8 +108,10 @@ void leased_check_update(const struct journal *journal, struct holding_check *ch
         const Mvccpb__KeyValue *kv = range->kvs[i];
         const struct used_lease *lease = kv->lease != 0 ? own_lease(journal, check, kv) : NULL;
         if (lease != NULL && key_span_has(check->span, pb_slice(kv->key))) {
+            lease = best_known(journal, lease);
+            status.ttl_ns = MAX(status.ttl_ns, lease->ttl_ns);
             status.count++;
-            confirmed += is_confirmed(journal, check, best_known(journal, lease), since_ns);
+            confirmed += is_confirmed(journal, check, lease, since_ns);
         }
     }
     if (status.count == wanted || (status.count > wanted && check->holding.count == 0)) {

@@ -1,239 +1,120 @@
-/* Whether a member holds an instance's watch of a prefix, and whether that watch has missed
- * nothing.
+/* Which of an instance's watches a prefix of `holds` needs.
  *
- * The watch of a prefix is the narrowest one that covers it. If the instance has only watched parts
- * of the prefix, such as single keys, it needs each part that it has not given up itself.
- *
- * A watch is complete if the instance knows the range up to the revision before the watch's first:
- * from reads at that revision or a later one, or from an earlier complete watch. The order of the
- * read and the watch does not matter. Neither does it matter whether a key has changed in a skipped
- * revision, because the instance cannot know that. */
+ * The watch of a prefix is the narrowest one that covers it. If the instance only watches parts of
+ * the prefix, such as single keys, it needs each part, also after a restart. The rule
+ * application/holds lists the exemptions. */
 #include "base/each.h"
 #include "base/macros.h"
-#include "journal/holdings.h"
+#include "held_ranges.h"
 #include "journal/journal.h"
 
-/* etcd cancels a watch of a compacted revision up to 100 ms after it has created it. */
-#define SETTLED_NS (250 * MS_NS)
-/* A program that closes a watch so soon after an event has got what it was waiting for. */
-#define REACTION_NS SEC_NS
-#define ANY_CLUSTER 0
+#define AT_ONCE_NS SEC_NS
 
-struct inquiry {
-    const struct journal *journal;
-    const struct app_requests *all;
+/* What one call of watch_status knows of a range. */
+struct part {
+    struct holding_status status;
+    bool is_needed;
+};
+
+/* For one start of the instance. */
+struct turnover {
+    size_t dropped; /* lost parts that it was the last to watch */
+    size_t added;   /* other parts that a later one was the first to watch */
+};
+
+struct selection {
+    struct watch_inquiry q;
     const struct app_keys *keys;
-    struct key_span prefix;
-    bool is_mirror;
-    int64_t since_ns;
+    struct part *parts;         /* as in keys->ranges */
+    struct turnover *turnovers; /* by process */
+    struct holding_exemptions exempted;
 };
 
-static const struct app_watch *life_of(const struct inquiry *q, const struct key_watch *watch)
+/* Closed watches --------------------------------------------------------------------------------*/
+
+/* True if the program has closed the watch itself, and has kept running. */
+static bool is_closed(const struct app_requests *all, const struct key_watch *watch)
 {
-    return &q->all->watches.items[watch->index];
+    const struct app_watch *life = &all->watches.items[watch->index];
+    const bool has_exited = watch->process < all->keys->process_ends.count;
+    const int64_t exit_ns = has_exited ? all->keys->process_ends.items[watch->process] : INT64_MAX;
+    return life->why_lost == NULL && life->to_ns < exit_ns - AT_ONCE_NS;
 }
 
-static bool is_current(const struct inquiry *q, const struct key_watch *watch)
+bool watched_range_is_finished(const struct journal *journal, const struct app_requests *all,
+                               const struct watched_range *range)
 {
-    return watch->process == q->keys->process_ends.count;
-}
-
-static int64_t end_of(const struct inquiry *q, const struct key_watch *watch)
-{
-    return MIN(life_of(q, watch)->to_ns,
-               is_current(q, watch) ? INT64_MAX : q->keys->process_ends.items[watch->process]);
-}
-
-static bool has_worked(const struct inquiry *q, const struct key_watch *watch)
-{
-    const int64_t age_ns = MIN(end_of(q, watch), journal_now(q->journal)) - watch->created_ns;
-    return life_of(q, watch)->event_ns != 0 || watch->start_revision > watch->created_revision ||
-           (age_ns >= SETTLED_NS && !watch->is_compacted);
-}
-
-/* Reads -----------------------------------------------------------------------------------------*/
-
-/* Returns the highest revision such that each key of the span was read at it or later; 0: some key
- * was never read. */
-static int64_t covered_revision(const struct app_keys *keys, struct key_span span,
-                                uint64_t cluster_id, bool takes_brief)
-{
-    int64_t revision = INT64_MAX;
-    while (true) {
-        const struct key_read *best = NULL;
-        ARRAY_EACH (item, keys->reads) {
-            const struct key_read *read = *item;
-            if ((best == NULL || read->revision > best->revision) &&
-                (cluster_id == ANY_CLUSTER || read->cluster_id == cluster_id) &&
-                (takes_brief || !read->is_brief) && key_span_has(read->span, span.begin)) {
-                best = read;
-            }
+    const struct app_watch *last = &all->watches.items[range->last->index];
+    const struct key_watch *first = range->first; /* of the last process */
+    int64_t pause_ns = 0; /* a fault can also end a loop between two of its watches */
+    for (const struct key_watch *watch = range->first; watch != NULL; watch = watch->next) {
+        if (!is_closed(all, watch)) {
+            return false;
         }
-        if (best == NULL) {
-            return 0;
+        if (watch->process != range->last->process) {
+            first = watch->next;
+        } else if (watch->next != NULL) {
+            pause_ns =
+                MAX(pause_ns, watch->next->created_ns - key_watch_end(all, watch) + AT_ONCE_NS);
         }
-        revision = MIN(revision, best->revision);
-        if (key_span_covers(best->span, span)) {
-            return revision;
-        }
-        span.begin = best->span.end;
     }
-}
-
-bool instance_has_listed(const struct app_keys *keys, struct key_span span)
-{
-    return covered_revision(keys, span, ANY_CLUSTER, false) > 0;
-}
-
-/* A brief read does not replace the full one with which the instance has once loaded the range.
- * Revision 1 has no keys. */
-static int64_t read_revision(const struct app_keys *keys, struct key_span span, uint64_t cluster_id)
-{
-    const int64_t revision =
-        covered_revision(keys, span, cluster_id, !instance_has_listed(keys, span));
-    return MAX(revision, 1);
-}
-
-/* One range -------------------------------------------------------------------------------------*/
-
-/* Up to which revision the instance knows a range. A restore uses revisions again, so a watch from
- * "now" needs knowledge of its own cluster. */
-struct knowledge {
-    int64_t revision;
-    uint64_t cluster_id;
-    int64_t cluster_revision;
-    const struct key_watch *longest; /* of the complete watches, the one that has ended last */
-};
-
-static int64_t known_before(const struct knowledge *known, const struct key_watch *watch)
-{
-    return watch->is_from_now ? known->cluster_revision : known->revision;
-}
-
-/* True if a complete watch was still delivering when this one began. */
-static bool takes_over(const struct inquiry *q, const struct key_watch *old,
-                       const struct key_watch *watch)
-{
-    return old != NULL && watch->is_from_now && end_of(q, old) >= watch->created_ns &&
-           (life_of(q, old)->why_lost == NULL || old->connection == watch->connection);
-}
-
-/* Takes the watches in the order of their creation. Returns true if this one is complete. */
-static bool learn(const struct inquiry *q, struct key_span span, const struct key_watch *watch,
-                  struct knowledge *known)
-{
-    if (watch->cluster_id != known->cluster_id) {
-        known->cluster_id = watch->cluster_id;
-        known->cluster_revision = read_revision(q->keys, span, watch->cluster_id);
+    if (first == range->last && last->to_ns < last->event_ns + AT_ONCE_NS) {
+        return true;
     }
-    if (watch->start_revision - 1 > known_before(known, watch) &&
-        !takes_over(q, known->longest, watch)) {
-        return false;
-    }
-    if (has_worked(q, watch)) {
-        const int64_t revision = MAX(watch->seen_revision, watch->created_revision);
-        known->revision = MAX(known->revision, revision);
-        known->cluster_revision = MAX(known->cluster_revision, revision);
-        if (known->longest == NULL || end_of(q, watch) >= end_of(q, known->longest)) {
-            known->longest = watch;
+    ARRAY_EACH (fault, journal->faults) {
+        if (fault_harms(fault) && fault->from_ns >= first->created_ns &&
+            fault->from_ns <= last->to_ns + pause_ns) {
+            return false;
         }
     }
     return true;
 }
 
-/* Returns 2 for a watch that a member holds, and 1 for one of a loop of short watches. */
-static size_t weight_of(const struct inquiry *q, const struct key_watch *watch)
+/* Which ranges are needed -----------------------------------------------------------------------*/
+
+static bool is_under_held_range(const struct selection *s, const struct watched_range *range)
 {
-    if (!is_current(q, watch) || !has_worked(q, watch) || life_of(q, watch)->why_lost != NULL) {
-        return 0;
+    const struct key_span span = key_span_intersection(range->span, s->q.prefix);
+    SPANS_AT (entry, s->keys->range_index, span.begin) {
+        const struct watched_range *other = entry->item;
+        if (key_span_covers(other->span, span) &&
+            s->parts[other->index].status.state == HOLDING_HELD) {
+            return true;
+        }
     }
-    if (end_of(q, watch) == INT64_MAX && watch->created_ns + SEC_NS <= journal_now(q->journal)) {
-        return 2;
-    }
-    return end_of(q, watch) >= q->since_ns ? 1 : 0;
+    return false;
 }
 
-static void describe_loss(const struct inquiry *q, const struct key_watch *watch,
-                          struct holding_status *status)
+/* Returns false if no exemption applies to this lost range. */
+static bool exempt(struct selection *s, const struct watched_range *range)
 {
-    const struct app_watch *life = life_of(q, watch);
-    status->lost_ns = status->sound_ns = MIN(end_of(q, watch), journal_now(q->journal));
-    status->member = q->all->list.items[life->request].member;
-    status->why = life->why_lost != NULL ? life->why_lost : "the program closed the watch";
-}
-
-static struct holding_status range_status(const struct inquiry *q,
-                                          const struct watched_range *range)
-{
-    const struct key_span span = key_span_intersection(range->span, q->prefix);
-    struct holding_status status = {.key = span.begin, .is_compacted = range->last->is_compacted};
-    struct knowledge known = {.revision = read_revision(q->keys, span, ANY_CLUSTER)};
-    const struct key_watch *last = range->first;
-    size_t weight = 0;
-    size_t complete_weight = 0;
-    ARRAY_EACH (item, q->keys->watches) {
-        const struct key_watch *watch = *item;
-        if (watch->range != range) {
-            continue;
-        }
-        if (!q->is_mirror || learn(q, span, watch, &known)) {
-            complete_weight += weight_of(q, watch);
-            status.skipped_ns = has_worked(q, watch) ? 0 : status.skipped_ns;
-        } else if (status.skipped_ns == 0) {
-            status.skipped_ns = watch->created_ns;
-            status.seen_revision = known_before(&known, watch);
-            status.start_revision = watch->start_revision;
-        }
-        weight += weight_of(q, watch);
-        status.was_ever_lost |= life_of(q, watch)->why_lost != NULL;
-        last = has_worked(q, watch) && end_of(q, watch) >= end_of(q, last) ? watch : last;
-    }
-    if (complete_weight >= 2) {
-        status.state = HOLDING_HELD;
-    } else if (weight >= 2 && status.skipped_ns != 0) {
-        status.state = HOLDING_SKIPPED;
-        status.lost_ns = status.sound_ns = status.skipped_ns;
-        if (known.longest != NULL) {
-            describe_loss(q, known.longest, &status);
-        }
-    } else {
-        status.state = HOLDING_LOST;
-        describe_loss(q, last, &status);
-    }
-    return status;
-}
-
-/* Which ranges count ----------------------------------------------------------------------------*/
-
-/* True if the program has ended its watch of the range, and no fault can be the reason. */
-static bool is_given_up(const struct inquiry *q, const struct watched_range *range)
-{
-    const struct app_watch *life = life_of(q, range->last);
-    const int64_t fault_ns = journal_first_fault_ns(q->journal);
-    if (!is_current(q, range->last)) {
+    const struct app_requests *all = s->q.all;
+    const struct holding_status *status = &s->parts[range->index].status;
+    if (app_keys_has_won(s->keys, &all->watches.items[range->last->index])) {
+        s->exempted.has_won = true;
         return true;
     }
-    if (life->to_ns == INT64_MAX || life->why_lost != NULL) {
-        return life->why_lost != NULL && app_keys_has_won(q->keys, life);
+    if (watched_range_is_finished(s->q.journal, all, range) ||
+        (!status->was_ever_lost && is_closed(all, range->last) && is_under_held_range(s, range))) {
+        s->exempted.closed = range;
+        return true;
     }
-    const bool is_one_off =
-        range->first == range->last &&
-        (range->first->created_ns > fault_ns || life->to_ns < life->event_ns + REACTION_NS);
-    return life->to_ns < fault_ns || is_one_off;
+    return false;
 }
 
 /* True if the program has changed over from this range to another, or has a narrower one for the
  * prefix. */
-static bool is_superseded(const struct inquiry *q, const struct watched_range *range)
+static bool is_superseded(const struct selection *s, const struct watched_range *range)
 {
-    const struct key_span span = key_span_intersection(range->span, q->prefix);
-    ARRAY_EACH (item, q->keys->ranges) {
-        const struct watched_range *other = *item;
-        if (other == range || !key_span_covers(other->span, span) || is_given_up(q, other)) {
+    const struct key_span span = key_span_intersection(range->span, s->q.prefix);
+    SPANS_AT (entry, s->keys->range_index, span.begin) {
+        const struct watched_range *other = entry->item;
+        if (other == range || !key_span_covers(other->span, span) ||
+            !s->parts[other->index].is_needed) {
             continue;
         }
-        const bool is_later = other->first->created_ns >= end_of(q, range->last);
-        const bool is_earlier = range->first->created_ns >= end_of(q, other->last);
+        const bool is_later = other->first->created_ns >= key_watch_end(s->q.all, range->last);
+        const bool is_earlier = range->first->created_ns >= key_watch_end(s->q.all, other->last);
         if (is_later || (!is_earlier && key_span_covers(range->span, other->span))) {
             return true;
         }
@@ -241,37 +122,94 @@ static bool is_superseded(const struct inquiry *q, const struct watched_range *r
     return false;
 }
 
+/* Selects among the ranges that cover the prefix, or among the others. Returns false if none of
+ * them is needed. */
+static bool select_ranges(struct selection *s, bool is_whole)
+{
+    bool has_any = false;
+    SPANS_IN (entry, s->keys->range_index, s->q.prefix) {
+        const struct watched_range *range = entry->item;
+        if (key_span_covers(range->span, s->q.prefix) == is_whole) {
+            s->parts[range->index] = (struct part){watched_range_status(&s->q, range), true};
+        }
+    }
+    for (size_t i = 0; i < s->keys->ranges.count; i++) {
+        if (s->parts[i].is_needed && s->parts[i].status.state == HOLDING_LOST) {
+            s->parts[i].is_needed = !exempt(s, s->keys->ranges.items[i]);
+        }
+    }
+    for (size_t i = 0; i < s->keys->ranges.count; i++) {
+        if (s->parts[i].is_needed) {
+            s->parts[i].is_needed = !is_superseded(s, s->keys->ranges.items[i]);
+            has_any = true;
+        }
+    }
+    return has_any;
+}
+
+/* The name of a key may contain an ID of the process, so a restart only has to keep the number of
+ * parts. */
+static void exempt_renamed(struct selection *s)
+{
+    for (size_t i = 0; i < s->keys->ranges.count; i++) {
+        const struct watched_range *range = s->keys->ranges.items[i];
+        if (s->parts[i].is_needed && s->parts[i].status.state == HOLDING_LOST) {
+            s->turnovers[range->last->process].dropped++;
+        } else if (s->parts[i].is_needed && range->first->process > 0) {
+            s->turnovers[range->first->process - 1].added++;
+        }
+    }
+    for (size_t i = s->keys->process_ends.count; i-- > 0;) {
+        s->turnovers[i].added += s->turnovers[i + 1].added;
+    }
+    for (size_t i = 0; i < s->keys->ranges.count; i++) {
+        const struct watched_range *range = s->keys->ranges.items[i];
+        const struct turnover *turnover = &s->turnovers[range->last->process];
+        if (s->parts[i].is_needed && s->parts[i].status.state == HOLDING_LOST &&
+            turnover->added >= turnover->dropped) {
+            s->parts[i].is_needed = false;
+            s->exempted.renamed = range;
+        }
+    }
+}
+
+/* Returns the status of the first needed range that is not held. If all ranges are exempt, the
+ * instance has no watch in the prefix, and the last loss counts. */
+static struct holding_status worst_status(const struct selection *s)
+{
+    struct holding_status needed = {.state = HOLDING_NEVER_HELD};
+    struct holding_status latest = needed;
+    bool was_ever_lost = s->exempted.renamed != NULL;
+    for (size_t i = 0; i < s->keys->ranges.count; i++) {
+        const struct part *part = &s->parts[i];
+        if (part->status.lost_ns > latest.lost_ns) {
+            latest = part->status;
+        }
+        if (part->is_needed &&
+            (needed.state == HOLDING_NEVER_HELD || needed.state == HOLDING_HELD)) {
+            needed = part->status;
+            was_ever_lost |= needed.was_ever_lost;
+        }
+    }
+    needed.was_ever_lost = was_ever_lost;
+    needed.exempted = s->exempted;
+    return needed.state != HOLDING_NEVER_HELD ? needed : latest;
+}
+
 struct holding_status watch_status(const struct journal *journal, size_t instance,
                                    enum holding_kind kind, struct key_span span, int64_t since_ns)
 {
     const struct app_requests *all = &journal->instances[instance].requests;
-    const struct inquiry q = {journal, all, all->keys, span, kind == HOLDING_MIRROR, since_ns};
-    struct holding_status status = {.state = HOLDING_NEVER_HELD};
-    const struct watched_range *latest = NULL;
-    bool has_whole = false;
-    bool was_ever_lost = false;
-    ARRAY_EACH (range, q.keys->ranges) {
-        has_whole = has_whole || key_span_covers((*range)->span, span);
+    struct selection s = {.q = {journal, all, span, kind == HOLDING_MIRROR, since_ns},
+                          .keys = all->keys};
+    s.parts = mem_zalloc(journal->mem, s.keys->ranges.count, sizeof(*s.parts));
+    s.turnovers = mem_zalloc(journal->mem, s.keys->process_ends.count + 1, sizeof(*s.turnovers));
+    if (!select_ranges(&s, true) && select_ranges(&s, false)) {
+        exempt_renamed(&s);
     }
-    ARRAY_EACH (item, q.keys->ranges) {
-        const struct watched_range *range = *item;
-        if (has_whole ? !key_span_covers(range->span, span)
-                      : !key_span_overlaps(range->span, span)) {
-            continue;
-        }
-        if (latest == NULL || end_of(&q, range->last) > end_of(&q, latest->last)) {
-            latest = range;
-        }
-        const bool is_open = status.state == HOLDING_NEVER_HELD || status.state == HOLDING_HELD;
-        if (is_open && !is_given_up(&q, range) && !is_superseded(&q, range)) {
-            status = range_status(&q, range);
-            was_ever_lost |= status.was_ever_lost;
-        }
-    }
-    if (status.state == HOLDING_NEVER_HELD && latest != NULL) {
-        status = range_status(&q, latest);
-    }
-    status.was_ever_lost |= was_ever_lost;
+    struct holding_status status = worst_status(&s);
     status.instance = instance;
+    mem_free(journal->mem, s.parts);
+    mem_free(journal->mem, s.turnovers);
     return status;
 }

@@ -7,7 +7,7 @@
 
 #include "base/each.h"
 #include "base/macros.h"
-#include "journal/holdings.h"
+#include "held_ranges.h"
 #include "journal/journal.h"
 
 #define PREFIXES_MAX    4   /* of one kind in a line */
@@ -260,17 +260,12 @@ static bool is_standing(const struct survey *s, const struct app_requests *all,
                         const struct watched_range *range)
 {
     const struct app_watch *last = &all->watches.items[range->last->index];
-    const bool is_closed = last->to_ns != INT64_MAX && last->why_lost == NULL;
-    const bool is_one_off =
-        is_closed && range->first == range->last &&
-        (range->first->created_ns > s->fault_ns || last->event_ns + SEC_NS > last->to_ns);
-    ARRAY_EACH (contest, all->keys->contests) {
-        if (key_span_is_single(range->span) && !range->first->is_of_own_key &&
-            (*contest)->lost_ns != INT64_MAX && key_span_has((*contest)->span, range->span.begin)) {
-            return false;
-        }
-    }
-    return last->to_ns >= s->fault_ns && !is_one_off && !app_keys_has_won(all->keys, last);
+    const bool is_of_waiter = key_span_is_single(range->span) && !range->first->is_of_own_key &&
+                              app_keys_has_lost_to(all->keys, range->span.begin);
+    const bool is_in_loop =
+        range->first != range->last && last->to_ns >= journal_now(s->journal) - RECENT_NS;
+    return last->to_ns >= s->fault_ns && !is_of_waiter && !app_keys_has_won(all->keys, last) &&
+           (is_in_loop || !watched_range_is_finished(s->journal, all, range));
 }
 
 static bool is_watched_by_all(const struct survey *s, struct slice prefix)
@@ -293,8 +288,9 @@ static void suggest_watches(const struct survey *s, const struct app_requests *a
         const struct watched_range *range = all->keys->ranges.items[i];
         const struct slice prefix = stable_part(key_span_prefix(range->span));
         if (is_standing(s, all, range) && is_watched_by_all(s, prefix)) {
-            const bool is_listed = instance_has_listed(all->keys, range->span);
-            const struct holding holding = {.kind = is_listed ? HOLDING_MIRROR : HOLDING_WATCH,
+            const bool is_mirror =
+                range->first->events == WATCHES_ALL && instance_has_listed(all->keys, range->span);
+            const struct holding holding = {.kind = is_mirror ? HOLDING_MIRROR : HOLDING_WATCH,
                                             .prefix = prefix};
             holding_line_add(&s->note->line, holding, s->journal->mem);
         }

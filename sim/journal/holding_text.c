@@ -15,7 +15,7 @@ static const char *time_text(struct journal *journal, int64_t time_ns)
     return buf_cstr(&text);
 }
 
-static const char *key_text(struct journal *journal, struct slice key)
+const char *holding_short_key(struct journal *journal, struct slice key)
 {
     key.len = MIN(key.len, (size_t)KEY_BYTES_SHOWN);
     return key.len > 0 ? holding_key_text(key, journal->mem) : "\"\"";
@@ -24,18 +24,19 @@ static const char *key_text(struct journal *journal, struct slice key)
 const char *holding_complaint(struct journal *journal, const char *who,
                               const struct holding *holding, const struct holding_status *status)
 {
-    const char *prefix = key_text(journal, holding->prefix);
+    const char *prefix = holding_short_key(journal, holding->prefix);
     if (status->state == HOLDING_SKIPPED) {
         return journal_text(journal,
                             "%s has skipped revisions of %s: it knew them up to %lld, watched from "
                             "%lld at %s, and has not read the whole range since",
-                            who, key_text(journal, status->key), (long long)status->seen_revision,
-                            (long long)status->start_revision,
+                            who, holding_short_key(journal, status->key),
+                            (long long)status->seen_revision, (long long)status->start_revision,
                             time_text(journal, status->skipped_ns));
     }
     if (holding->kind != HOLDING_LEASED) {
         return journal_text(journal, "%s has had no watch of %s since %s", who,
-                            key_text(journal, status->key), time_text(journal, status->lost_ns));
+                            holding_short_key(journal, status->key),
+                            time_text(journal, status->lost_ns));
     }
     if (holding->count > 0) {
         return journal_text(journal, "%s has %llu leased key%s under %s instead of %llu", who,
@@ -133,13 +134,13 @@ const char *holding_cause(struct journal *journal, const struct holding_status *
     if (status->member != NULL) {
         buf_printf(&text, "its watch on %s", status->member);
     } else {
-        buf_add_str(&text, key_text(journal, status->key));
+        buf_add_str(&text, holding_short_key(journal, status->key));
     }
     buf_printf(&text, " at %s", time_text(journal, status->lost_ns));
     add_faults(journal, status, &text);
     buf_printf(&text, ": %s", status->why);
-    if (status->is_compacted && status->state == HOLDING_LOST) {
-        buf_add_str(&text, "; its last watch asked for a compacted revision");
+    if (status->flaw != NULL && status->state == HOLDING_LOST) {
+        buf_printf(&text, "; its last watch %s", status->flaw);
     }
     return buf_cstr(&text);
 }

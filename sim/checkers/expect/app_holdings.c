@@ -1,4 +1,4 @@
-/* Reports what instances lack of that which `holds` declares, and what the run cannot tell. */
+/* Reports each declared key or watch that an instance lacks, or that the run has not tested. */
 #include "base/duration.h"
 #include "base/macros.h"
 #include "impl.h"
@@ -61,7 +61,6 @@ static void fail_lacking(struct journal *journal, const struct holding_check *ch
                         .instance = view->name,
                         .origin = {.from_ns = status->sound_ns,
                                    .to_ns = MAX(status->lost_ns, status->skipped_ns),
-
                                    .why = "did not restore what `holds` declares"}});
 }
 
@@ -111,11 +110,37 @@ static struct siblings siblings_of(const struct journal *journal, const struct h
     return all;
 }
 
+static void note_unwatched(struct journal *journal, const struct holding_check *check,
+                           enum exemption_name exemption, const struct watched_range *range,
+                           const char *reason)
+{
+    if (range != NULL) {
+        const char *text =
+            journal_text(journal, "%s no longer watches %s, which `%s` allows: %s",
+                         check->app->name, holding_short_key(journal, range->span.begin),
+                         holding_text(&check->holding, journal->mem), reason);
+        rule_exempted_as(journal, RULE_APPLICATION_HOLDS, exemption, text, 1);
+    }
+}
+
+static void note_exemptions(struct journal *journal, const struct holding_check *check)
+{
+    const struct holding_exemptions *exempted = &check->status.exempted;
+    note_unwatched(journal, check, EXEMPTION_WATCH_CLOSED, exempted->closed,
+                   "it closed that watch itself, and has another");
+    note_unwatched(journal, check, EXEMPTION_WATCH_RENAMED, exempted->renamed,
+                   "it has watched other keys instead since a restart");
+    if (exempted->has_won) {
+        rule_exempted(journal, RULE_APPLICATION_HOLDS, EXEMPTION_LOCK_WON);
+    }
+}
+
 static void note_held(struct journal *journal, const struct holding_check *check)
 {
     const char *what = holding_text(&check->holding, journal->mem);
     const bool was_lost = check->app->has_final_outage || siblings_of(journal, check).losers > 0;
     rule_held(journal, RULE_APPLICATION_HOLDS);
+    note_exemptions(journal, check);
     if (check->outlasted_outage) {
         fail_untested(journal, check, "its lease did not expire in the final outage",
                       "use a shorter TTL, or raise `settle` above it");

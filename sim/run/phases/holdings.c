@@ -14,6 +14,7 @@
 #include "timeline/instances.h"
 
 #define LOOK_AGAIN_NS SEC_NS
+#define RECHECK_NS    (60 * SEC_NS)
 #define OUTAGE_LABEL  "final-outage"
 #define OUTAGE_KEY    "quorate-final-outage"
 /* A watch may begin at the compacted revision, and an instance may be one revision ahead. */
@@ -30,7 +31,8 @@ struct waiting {
     struct journal *journal;
     struct final_request *request;
     int64_t limit_ns;
-    int64_t since_ns; /* when the last fault ended */
+    int64_t healed_ns; /* when the last fault ended */
+    int64_t since_ns;  /* from when renewals and closed watches count */
 };
 
 static void add_checks(struct timeline *t, const struct app_spec *app,
@@ -191,9 +193,22 @@ static bool await_all(struct waiting *w, int64_t began_ns)
         is_close = count_in_state(w, HOLDING_UNCONFIRMED) > 0;
     } while (!is_all_held(w) && waited_ns < w->limit_ns * (is_close ? 2 : 1));
     ARRAY_EACH (check, w->journal->holding_checks) {
-        (*check)->waited_ns = waited_ns;
+        (*check)->waited_ns = journal_now(w->journal) - w->healed_ns;
     }
     return is_all_held(w) || send_request(w, FINAL_READ, OUTAGE_KEY);
+}
+
+/* A new watch or keep-alive may end soon, as with a context that has a deadline, and a second
+ * leader may come late. Returns false if the cluster does not serve. */
+static bool recheck(struct waiting *w)
+{
+    int64_t pause_ns = RECHECK_NS;
+    ARRAY_EACH (check, w->journal->holding_checks) {
+        pause_ns = MAX(pause_ns, 2 * (*check)->status.ttl_ns);
+    }
+    pass_time(w, MIN(pause_ns, w->limit_ns));
+    journal_add_row(w->journal, ROW_PLAIN, "settle", "checks `holds` again");
+    return await_all(w, journal_now(w->journal));
 }
 
 /* The final outage ------------------------------------------------------------------------------*/
@@ -312,10 +327,17 @@ static bool write_into_gaps(const struct waiting *w)
     const uint64_t instances = unwatched_mirrors(w);
     size_t followed = count_requests(w, instances);
     size_t writes = 0;
+    int64_t look_ns = 0;
     bool has_served = true;
     visit_links(w->t, instances, delay_responses);
     while (has_served && writes < GAP_WRITES_MAX && applications_go_on(w->t) &&
-           journal_now(w->journal) < w->since_ns + GAP_WAIT_NS && unwatched_mirrors(w) != 0) {
+           journal_now(w->journal) < w->since_ns + GAP_WAIT_NS) {
+        if (journal_now(w->journal) >= look_ns) {
+            if (unwatched_mirrors(w) == 0) {
+                break;
+            }
+            look_ns = journal_now(w->journal) + LOOK_AGAIN_NS;
+        }
         const size_t sent = count_requests(w, instances);
         pass_time(w, GAP_LOOK_NS);
         if (sent > followed) {
@@ -349,7 +371,7 @@ static bool run_outage(struct waiting *w)
     w->journal->faults.items[fault].to_ns = journal_now(w->journal);
     journal_add_row(w->journal, ROW_PLAIN, "settle",
                     "final outage: heal, and reset the connections");
-    w->since_ns = journal_now(w->journal);
+    w->since_ns = w->healed_ns = journal_now(w->journal);
     return has_served && write_into_gaps(w) && await_all(w, w->since_ns);
 }
 
@@ -359,13 +381,15 @@ void holdings_await(const struct phase_host *host, int64_t began_ns)
     struct waiting w = {.host = host,
                         .t = t,
                         .journal = t->journal,
+                        .healed_ns = began_ns,
                         .limit_ns = MAX(RECOVERY_FURTHER_NS, t->s->settle_ns)};
     if (count_in_state(&w, HOLDING_NO_CLUSTER) == 0 || !t->s->settle) {
         return;
     }
     w.request = final_request_new(t, "holds");
     journal_add_row(w.journal, ROW_PLAIN, "settle", "no fault is left; checks `holds`");
-    const bool has_served = await_all(&w, began_ns) && (!is_all_held(&w) || run_outage(&w));
+    const bool has_served = await_all(&w, began_ns) && (!is_all_held(&w) || run_outage(&w)) &&
+                            (!is_all_held(&w) || recheck(&w));
     ARRAY_EACH (check, w.journal->holding_checks) {
         /* A member that has not recovered may be the one that the instance needs. */
         if (!has_served || (!w.journal->settle.done && (*check)->status.state != HOLDING_HELD)) {

@@ -4,6 +4,7 @@ Each habit is a thread that uses the prefix /HABIT/. It is called again after ea
 held something.
 """
 import base64
+import contextlib
 import http.client
 import json
 import os
@@ -120,7 +121,62 @@ def unique():
     return os.urandom(4).hex()
 
 
+def key(name):
+    return {"key": encoded(name)}
+
+
+def briefly(*durations):
+    for seconds in durations:
+        with contextlib.suppress(TimeoutError):
+            watch(whole(), timeout=seconds)
+
+
+def beside(work):
+    def run(prefix):
+        own.prefix = prefix
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            work()
+    threading.Thread(target=run, args=(own.prefix,), daemon=True).start()
+
+
+def tiring(again):
+    lease = register()
+    if not again:
+        return keep(lease)
+    for _ in range(4):
+        renew(lease)
+        time.sleep(4)
+    rest()
+
+
+def usurper(again):
+    if os.environ["QUORATE_INSTANCE"] != "1":
+        time.sleep(20) if again else watch(whole())
+    keep(register(unique()))
+
+
+def registry(again):
+    """Its key is the oldest of a list, but it has never waited for the key that it watches."""
+    if not again:
+        register(lease=call("lease/grant", TTL=9999)["ID"])
+        beside(lambda: watch(key("config")))
+    read()
+
+
+def waits(again):
+    if not again:
+        beside(lambda: briefly(0.7, 0.7))
+    watch({"key": "Lw==", "range_end": "MA=="})
+
+
+def split(again):
+    watch({**whole(), "filters": ["NOPUT"]}, {**whole(), "filters": ["NODELETE"]}, start=after(read()))
+
+
 HABITS = {
+    "tiring": tiring,
+    "usurper": usurper,
+    "registry": registry,
     "kept": lambda again: keep(register(unique())),
     "fresh": lambda again: (register(), time.sleep(4)),
     "elected": elected,
@@ -132,14 +188,23 @@ HABITS = {
 
     "display": lambda again: watch(whole()),
     "short": lambda again: watch(whole(), timeout=0.5),
-    "keys": lambda again: watch({"key": encoded("a")}, {"key": encoded("b")}),
-    "onekey": lambda again: watch(*({"key": encoded(name)} for name in ("a" if again else "ab"))),
-    "narrowed": lambda again: watch({"key": encoded("a")} if again else whole()),
+    "keys": lambda again: watch(key("a"), key("b")),
+    "onekey": lambda again: watch(*map(key, "a" if again else "ab")),
+    "narrowed": lambda again: watch(key("a") if again else whole()),
+    "waits": waits,
+    "widefirst": lambda again: watch(key("a"), key("b")) if again else briefly(0.3),
+    "deadline": lambda again: (briefly(30), rest()) if again else watch(whole()),
+    "twice": lambda again: (briefly(0.3, 0.3), rest()) if again else watch(whole()),
+    "future": lambda again: watch(whole(), start=10**9 * again),
+    "puts": lambda again: watch({**whole(), "filters": ["NODELETE"]}),
+    "deaf": lambda again: watch({**whole(), "filters": ["NOPUT", "NODELETE"] * again}),
     "stuck": lambda again: (watch(whole(), start=1), time.sleep(20)),
 
     "listed": lambda again: watch(whole(), start=after(read())),
     "later": lambda again: watch(whole(), then=read),
     "txn": lambda again: watch(whole(), start=after(call("kv/txn", success=[{"request_range": whole()}]))),
+    "split": split,
+    "undeleting": lambda again: watch({**whole(), "filters": ["NODELETE"] * again}, start=after(read())),
     "paged": paged,
     "now": lambda again: watch(whole(), start=0 if again else after(read())),
     "counted": lambda again: watch(whole(), start=after(read(count_only=again))),

@@ -29,18 +29,20 @@ class Case(runs.Case):
     def said(self, *words, code=0):
         return " ".join(self.quorate(*words, code=code).split())
 
-
-class Kinds(Case):
     def check(self, state, code, **habits):
         lines = [f"{kind}=/{name}/" for kind, names in habits.items() for name in names.split()]
         found = self.states(self.outage(), *self.habits(" ".join(habits.values())), "--holds", ",".join(lines), code=code)
         self.assertEqual(found, dict.fromkeys(lines, state))
 
+
+class Kinds(Case):
     def test_correct_habits_pass(self):
-        self.check("held", 0, leased="kept fresh elected", watch="display short keys", mirror="listed later txn paged")
+        self.check("held", 0, leased="kept fresh elected", watch="display short keys widefirst puts",
+                   mirror="listed later txn paged split")
 
     def test_lost_keys_and_watches_fail(self):
-        self.check("lost", 7, leased="forgotten unrenewed keyless overwritten", watch="onekey narrowed stuck")
+        self.check("lost", 7, leased="forgotten unrenewed keyless overwritten", watch="onekey narrowed stuck future deaf",
+                   mirror="undeleting")
 
     def test_skipped_revisions_fail_without_a_writer(self):
         self.check("skipped", 7, mirror="now counted limited firstpage compacted")
@@ -73,6 +75,29 @@ class Kinds(Case):
                                  "at: 30s, ctl: put a 1", "ctl: put a 2", "compact: newest", more=QUICK + "50s")
         said = self.said("run", scenario, "--app", "first=etcdctl lock job", "--app", "w=while sleep 1; do etcdctl lock job; done")
         self.assertNotIn("warning:", said)
+
+
+class Lapses(Case):
+    def test_what_comes_back_only_for_a_while_is_lost(self):
+        self.check("lost", 7, leased="tiring", watch="deadline twice")
+
+    def test_a_second_leader_may_come_late(self):
+        scenario = self.outage("instances: 2, holds: {leased: {/usurper/: 1}}")
+        self.assertEqual(self.states(scenario, *self.habits("usurper"), code=7), {"leased=/usurper/=1": "too-many"})
+
+    def test_the_oldest_key_of_a_list_is_no_lock(self):
+        scenario = self.scenario("w: {}", "at: 3s, crash: n1, for: 1s", more=QUICK + "8s")
+        self.assertIn("application/recovered", self.said("run", scenario, *self.habits("registry"), code=6))
+
+    def test_closed_watches_yield_to_a_wider_one_whatever_the_faults(self):
+        scenario = self.scenario("w: {holds: {watch: /waits/}}", "at: 1s, pause: n1, for: 100ms", more=QUICK + "4s")
+        self.assertIn("it closed that watch itself", self.said("run", scenario, *self.habits("waits")))
+
+    def test_a_mirror_has_to_read_again_after_a_restart(self):
+        scenario = self.scenario("w: {holds: {mirror: /a/}}", "ctl: put /a/b 1", "at: 3s, crash: w, for: 1s", more=QUICK + "6s")
+        for condition, state, code in ("true", "held", 0), ("mkdir $QUORATE_DIR/once", "skipped", 7):
+            app = f"w=sleep 1; {condition} && etcdctl get --prefix /a/; {WATCHES}"
+            self.assertEqual(self.states(scenario, "--app", app, code=code), {"mirror=/a/": state})
 
 
 class Undecided(Case):

@@ -5,7 +5,7 @@
 #define JOURNAL_APP_KEYS_H
 
 #include "journal/app_requests.h"
-#include "journal/key_span.h"
+#include "journal/span_index.h"
 
 /* A lease that the instance has been granted, has renewed, or has named in a write. */
 struct used_lease {
@@ -33,13 +33,21 @@ struct leased_key {
 /* All watches of one range. */
 struct watched_range {
     struct key_span span;
+    size_t index; /* in app_keys.ranges */
     const struct key_watch *first;
-    const struct key_watch *last;
+    struct key_watch *last;
+};
+
+enum watched_events {
+    WATCHES_PUTS = 1,
+    WATCHES_DELETIONS = 2,
+    WATCHES_ALL = 3
 };
 
 struct key_watch {
     struct watched_range *range;
-    size_t index; /* in app_requests.watches */
+    const struct key_watch *next; /* of that range */
+    size_t index;                 /* in app_requests.watches */
     size_t process;
     const void *connection;
     int64_t created_ns;
@@ -47,6 +55,7 @@ struct key_watch {
     int64_t start_revision;   /* of its first possible event */
     int64_t created_revision; /* of the member at that time */
     int64_t seen_revision;    /* up to which events and progress notifications have come */
+    unsigned events;          /* enum watched_events: what its filters let through */
     bool is_from_now;
     bool is_compacted;
     bool is_of_own_key; /* it watches a single key, which had a lease of the instance */
@@ -56,6 +65,7 @@ struct key_watch {
 struct key_read {
     struct key_span span;
     uint64_t cluster_id;
+    size_t process;
     int64_t revision;
     bool is_brief; /* it has asked for no values, or for at most one key */
 };
@@ -68,17 +78,19 @@ struct lock_contest {
 };
 
 struct app_keys {
-    ARRAY(struct leased_key *) leased; /* by time, as are the watches */
-    ARRAY(struct key_watch *) watches;
+    ARRAY(struct leased_key *) leased; /* by time, as are the ranges */
     ARRAY(struct watched_range *) ranges;
-    ARRAY(struct key_read *) reads;
-    ARRAY(struct lock_contest *) contests;
+    struct span_index range_index;
+    struct span_index reads;     /* of struct key_read */
     ARRAY(int64_t) process_ends; /* their number is that of the running process */
     bool has_unread_message;     /* one was too large, compressed or malformed */
 
     /* Private fields. */
     struct mem *mem;
     struct buf scratch;
+    struct span_index contests;  /* of struct lock_contest */
+    struct span_index undeleted; /* the leased keys that no deletion of a range has hit */
+    struct map rivals;           /* by key: when it was first seen ahead of the instance */
     struct map leases_by_id;
     struct map leased_by_key; /* the newest */
     struct map sent_puts;     /* by key and lease */
@@ -93,6 +105,8 @@ struct app_keys *app_keys_new(struct mem *mem);
 const struct used_lease *app_keys_lease(const struct app_keys *keys, int64_t id);
 /* True if the instance has sent a write of the key with this lease, whatever its result. */
 bool app_keys_has_put(const struct app_keys *keys, struct slice key, int64_t lease);
+/* True if a response has shown the key ahead of the instance, which was trying to get a lock. */
+bool app_keys_has_lost_to(const struct app_keys *keys, struct slice key);
 /* True if the watch has waited for a lock that the instance has won since. */
 bool app_keys_has_won(const struct app_keys *keys, const struct app_watch *watch);
 

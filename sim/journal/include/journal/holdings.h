@@ -19,10 +19,19 @@ enum holding_state {
     HOLDING_HELD
 };
 
+/* The ranges that an instance no longer watches, and need not: one of each kind, or NULL. */
+struct holding_exemptions {
+    const struct watched_range *closed;
+    const struct watched_range *renamed;
+    bool has_won;
+};
+
 struct holding_status {
     enum holding_state state;
     bool was_ever_lost;
     uint64_t count; /* of leased keys */
+    int64_t ttl_ns; /* the longest of their leases */
+    struct holding_exemptions exempted;
     /* The other fields describe the last loss. */
     size_t instance;
     struct slice key; /* the leased key, or the beginning of the watched range */
@@ -30,7 +39,7 @@ struct holding_status {
     int64_t sound_ns;   /* a fault between this time and that one has caused it */
     const char *member; /* that had the watch; NULL: none */
     const char *why;    /* NULL: the calls show no loss */
-    bool is_compacted;  /* so the last attempt to replace the watch was canceled */
+    const char *flaw;   /* of the last attempt to replace the watch; NULL: none */
     /* Of HOLDING_SKIPPED. */
     int64_t skipped_ns;
     int64_t seen_revision;
@@ -55,8 +64,10 @@ struct holding_check {
 /* A watch that the program has closed itself counts if it is one of several since `since_ns`. */
 struct holding_status watch_status(const struct journal *journal, size_t instance,
                                    enum holding_kind kind, struct key_span span, int64_t since_ns);
-/* True if the instance has read all keys of the span. */
-bool instance_has_listed(const struct app_keys *keys, struct key_span span);
+/* True if the program has closed each watch of the range itself: before another fault began, or
+ * its only one right after an event. */
+bool watched_range_is_finished(const struct journal *journal, const struct app_requests *all,
+                               const struct watched_range *range);
 
 /* held_keys.c */
 /* Returns what the calls of these instances show of their leased keys. */
@@ -68,6 +79,8 @@ void leased_check_update(const struct journal *journal, struct holding_check *ch
                          const void *response, int64_t since_ns);
 
 /* holding_text.c: for HOLDING_LOST, HOLDING_SKIPPED and HOLDING_TOO_MANY. */
+/* Returns the beginning of a key, for a message. */
+const char *holding_short_key(struct journal *journal, struct slice key);
 /* Returns what is wrong and since when, as a sentence about `who`. */
 const char *holding_complaint(struct journal *journal, const char *who,
                               const struct holding *holding, const struct holding_status *status);

@@ -268,6 +268,31 @@ static void test_a_declared_watch_has_to_be_held_and_is_tested_by_its_loss(void 
     BEYOND(EXEMPTION_NEVER_LOST);
 }
 
+#define KEEPS_A1 "quoratectl watch a1 & "
+
+static void test_a_part_of_a_prefix_may_be_closed_before_a_fault(void **state)
+{
+    (void)state;
+    write_scenario("holds: {watch: a}", "{at: 4s, crash: n3, for: 1s}", "");
+    write_file("w.sh", KEEPS_A1 "timeout $1 quoratectl watch a2; wait");
+    pass_with("bash w.sh 2", EXEMPTION_WATCH_CLOSED);
+    EXEMPTED(EXEMPTION_WATCH_CLOSED);
+    assert_int_equal(run("run t.yaml --app w='bash w.sh 6'"), 7);
+    BEYOND(EXEMPTION_WATCH_CLOSED);
+}
+
+static void test_a_restart_has_to_keep_the_number_of_watched_parts(void **state)
+{
+    (void)state;
+    write_scenario("holds: {watch: a}", "{at: 4s, crash: w, for: 1s}", "");
+    write_file("w.sh", KEEPS_A1 "mkdir $QUORATE_DIR/once && set a2; quoratectl watch $1");
+    pass_with("bash w.sh a3", EXEMPTION_WATCH_RENAMED);
+    EXEMPTED(EXEMPTION_WATCH_RENAMED);
+    assert_int_equal(run("run t.yaml --app w='bash w.sh b'"), 7);
+    assert_says("no watch of a2");
+    BEYOND(EXEMPTION_WATCH_RENAMED);
+}
+
 #define LOCK_LEASE "$(quoratectl lease grant 9999 | cut -d' ' -f2)"
 #define TRY_LOCK                                                                  \
     "printf 'create(\"a\") = \"0\"\\n\\nput a w --lease=%s\\n\\n\\n' " LOCK_LEASE \
@@ -388,6 +413,8 @@ int main(void)
         cmocka_unit_test(test_a_cluster_that_does_not_recover_cannot_serve_the_service),
         cmocka_unit_test(test_the_rule_is_unchecked_if_the_calls_cannot_be_read),
         cmocka_unit_test(test_a_declared_watch_has_to_be_held_and_is_tested_by_its_loss),
+        cmocka_unit_test(test_a_part_of_a_prefix_may_be_closed_before_a_fault),
+        cmocka_unit_test(test_a_restart_has_to_keep_the_number_of_watched_parts),
         cmocka_unit_test(test_a_waiter_that_has_won_its_lock_needs_no_watch),
         cmocka_unit_test(test_only_a_recording_without_faults_need_not_meet_one),
         cmocka_unit_test(test_a_suite_that_skips_its_tests_is_undecided),

@@ -1,0 +1,240 @@
+/* Whether a member holds an instance's watch of one range, and whether that watch has missed
+ * nothing.
+ *
+ * A watch is complete if the instance knows the range up to the revision before the watch's first:
+ * from reads at that revision or a later one, or from an earlier complete watch. The order of the
+ * read and the watch does not matter. Neither does it matter whether a key has changed in a skipped
+ * revision, because the instance cannot know that. */
+#include "held_ranges.h"
+
+#include "base/macros.h"
+#include "journal/journal.h"
+
+/* etcd cancels a watch of a compacted revision up to 100 ms after it has created it. */
+#define SETTLED_NS (250 * MS_NS)
+
+static const struct app_watch *life_of(const struct watch_inquiry *q, const struct key_watch *watch)
+{
+    return &q->all->watches.items[watch->index];
+}
+
+static bool is_current(const struct watch_inquiry *q, const struct key_watch *watch)
+{
+    return watch->process == q->all->keys->process_ends.count;
+}
+
+int64_t key_watch_end(const struct app_requests *all, const struct key_watch *watch)
+{
+    const int64_t to_ns = all->watches.items[watch->index].to_ns;
+    return watch->process < all->keys->process_ends.count
+               ? MIN(to_ns, all->keys->process_ends.items[watch->process])
+               : to_ns;
+}
+
+/* True if the watch would miss the cluster's next write. */
+static bool is_ahead(const struct watch_inquiry *q, const struct key_watch *watch)
+{
+    int64_t revision = watch->created_revision;
+    for (size_t i = 0; i < q->journal->member_count; i++) {
+        const struct member_view *m = &q->journal->members[i];
+        revision = MAX(revision, m->epoch == q->journal->epoch ? m->revision : 0);
+    }
+    return watch->start_revision - 1 > revision;
+}
+
+static bool has_worked(const struct watch_inquiry *q, const struct key_watch *watch)
+{
+    const int64_t age_ns =
+        MIN(key_watch_end(q->all, watch), journal_now(q->journal)) - watch->created_ns;
+    if (watch->start_revision > watch->created_revision) {
+        return !is_ahead(q, watch);
+    }
+    return life_of(q, watch)->event_ns != 0 || (age_ns >= SETTLED_NS && !watch->is_compacted);
+}
+
+/* Reads -----------------------------------------------------------------------------------------*/
+
+/* Returns the highest revision such that each key of the span was read at it or later; 0: some key
+ * was never read. With `like`, only the reads of that watch's process and cluster count. */
+static int64_t covered_revision(const struct app_keys *keys, struct key_span span,
+                                const struct key_watch *like, bool takes_brief)
+{
+    int64_t revision = INT64_MAX;
+    while (true) {
+        const struct key_read *best = NULL;
+        SPANS_AT (entry, keys->reads, span.begin) {
+            const struct key_read *read = entry->item;
+            if ((best == NULL || read->revision > best->revision) &&
+                (like == NULL ||
+                 (read->cluster_id == like->cluster_id && read->process == like->process)) &&
+                (takes_brief || !read->is_brief)) {
+                best = read;
+            }
+        }
+        if (best == NULL) {
+            return 0;
+        }
+        revision = MIN(revision, best->revision);
+        if (key_span_covers(best->span, span)) {
+            return revision;
+        }
+        span.begin = best->span.end;
+    }
+}
+
+bool instance_has_listed(const struct app_keys *keys, struct key_span span)
+{
+    return covered_revision(keys, span, NULL, false) > 0;
+}
+
+/* A brief read does not replace the full one with which the instance has once loaded the range.
+ * Revision 1 has no keys. */
+static int64_t read_revision(const struct app_keys *keys, struct key_span span,
+                             const struct key_watch *like)
+{
+    const int64_t revision = covered_revision(keys, span, like, !instance_has_listed(keys, span));
+    return MAX(revision, 1);
+}
+
+/* One range -------------------------------------------------------------------------------------*/
+
+/* Up to which revision the instance knows a range. A restore uses revisions again, and a restart
+ * empties a cache, so a watch from "now" needs knowledge of its own cluster and process. */
+struct knowledge {
+    int64_t revision;
+    int64_t own_revision; /* in the cluster and the process of `previous` */
+    const struct key_watch *previous;
+    const struct key_watch *longest; /* of the complete watches, the one that has ended last */
+};
+
+static int64_t known_before(const struct knowledge *known, const struct key_watch *watch)
+{
+    return watch->is_from_now ? known->own_revision : known->revision;
+}
+
+/* True if a complete watch was still delivering when this one began. */
+static bool takes_over(const struct watch_inquiry *q, const struct key_watch *old,
+                       const struct key_watch *watch)
+{
+    return old != NULL && watch->is_from_now && key_watch_end(q->all, old) >= watch->created_ns &&
+           (life_of(q, old)->why_lost == NULL || old->connection == watch->connection);
+}
+
+/* Takes the watches in the order of their creation. Returns true if this one is complete. */
+static bool learn(const struct watch_inquiry *q, struct key_span span,
+                  const struct key_watch *watch, struct knowledge *known)
+{
+    if (known->previous == NULL || watch->cluster_id != known->previous->cluster_id ||
+        watch->process != known->previous->process) {
+        known->own_revision = read_revision(q->all->keys, span, watch);
+    }
+    known->previous = watch;
+    if (watch->start_revision - 1 > known_before(known, watch) &&
+        !takes_over(q, known->longest, watch)) {
+        return false;
+    }
+    if (has_worked(q, watch)) {
+        const int64_t revision = MAX(watch->seen_revision, watch->created_revision);
+        known->revision = MAX(known->revision, revision);
+        known->own_revision = MAX(known->own_revision, revision);
+        if (known->longest == NULL ||
+            key_watch_end(q->all, watch) >= key_watch_end(q->all, known->longest)) {
+            known->longest = watch;
+        }
+    }
+    return true;
+}
+
+/* Returns 2 for a watch that a member holds, and 1 for one of a loop of short watches. */
+static size_t weight_of(const struct watch_inquiry *q, const struct key_watch *watch)
+{
+    if (!is_current(q, watch) || !has_worked(q, watch) || life_of(q, watch)->why_lost != NULL) {
+        return 0;
+    }
+    if (key_watch_end(q->all, watch) == INT64_MAX &&
+        watch->created_ns + SEC_NS <= journal_now(q->journal)) {
+        return 2;
+    }
+    return key_watch_end(q->all, watch) >= q->since_ns ? 1 : 0;
+}
+
+static void describe_loss(const struct watch_inquiry *q, const struct key_watch *watch,
+                          struct holding_status *status)
+{
+    const struct app_watch *life = life_of(q, watch);
+    status->lost_ns = status->sound_ns = MIN(key_watch_end(q->all, watch), journal_now(q->journal));
+    status->member = q->all->list.items[life->request].member;
+    status->why = life->why_lost;
+    if (key_watch_end(q->all, watch) == INT64_MAX) {
+        status->lost_ns = status->sound_ns = watch->created_ns;
+        status->why = "that watch cannot deliver each change";
+    } else if (status->why == NULL) {
+        status->why = is_current(q, watch) ? "the program closed the watch"
+                                           : "the program closed the watch, or exited";
+    }
+}
+
+static const char *flaw_of(const struct watch_inquiry *q, const struct key_watch *watch,
+                           unsigned events)
+{
+    if (watch->is_compacted) {
+        return "asked for a compacted revision";
+    }
+    if (is_ahead(q, watch)) {
+        return "starts at a revision that the cluster has not reached";
+    }
+    return (watch->events & events) == 0 ? "filters out the events that it needs" : NULL;
+}
+
+/* Only the watches that deliver one of these kinds of events count. */
+static struct holding_status status_for(const struct watch_inquiry *q,
+                                        const struct watched_range *range, unsigned events)
+{
+    const struct key_span span = key_span_intersection(range->span, q->prefix);
+    struct holding_status status = {.key = span.begin, .flaw = flaw_of(q, range->last, events)};
+    struct knowledge known = {.revision = read_revision(q->all->keys, span, NULL)};
+    const struct key_watch *last = range->first;
+    size_t weight = 0;
+    size_t complete_weight = 0;
+    for (const struct key_watch *watch = range->first; watch != NULL; watch = watch->next) {
+        if ((watch->events & events) == 0) {
+            continue;
+        }
+        if (!q->is_mirror || learn(q, span, watch, &known)) {
+            complete_weight += weight_of(q, watch);
+            status.skipped_ns = has_worked(q, watch) ? 0 : status.skipped_ns;
+        } else if (status.skipped_ns == 0) {
+            status.skipped_ns = watch->created_ns;
+            status.seen_revision = known_before(&known, watch);
+            status.start_revision = watch->start_revision;
+        }
+        weight += weight_of(q, watch);
+        status.was_ever_lost |= life_of(q, watch)->why_lost != NULL;
+        last = has_worked(q, watch) && key_watch_end(q->all, watch) >= key_watch_end(q->all, last)
+                   ? watch
+                   : last;
+    }
+    if (complete_weight >= 2) {
+        status.state = HOLDING_HELD;
+    } else if (weight >= 2 && status.skipped_ns != 0) {
+        status.state = HOLDING_SKIPPED;
+        status.lost_ns = status.sound_ns = status.skipped_ns;
+        if (known.longest != NULL) {
+            describe_loss(q, known.longest, &status);
+        }
+    } else {
+        status.state = HOLDING_LOST;
+        describe_loss(q, last, &status);
+    }
+    return status;
+}
+
+struct holding_status watched_range_status(const struct watch_inquiry *q,
+                                           const struct watched_range *range)
+{
+    if (!q->is_mirror) {
+        return status_for(q, range, WATCHES_ALL);
+    }
+    const struct holding_status of_puts = status_for(q, range, WATCHES_PUTS);
+    return of_puts.state == HOLDING_HELD ? status_for(q, range, WATCHES_DELETIONS) : of_puts;
+}

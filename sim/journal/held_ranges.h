@@ -1,0 +1,24 @@
+/* The state of an instance's watches of one range. */
+#ifndef JOURNAL_HELD_RANGES_H
+#define JOURNAL_HELD_RANGES_H
+
+#include "journal/holdings.h"
+
+/* The arguments of watch_status. */
+struct watch_inquiry {
+    const struct journal *journal;
+    const struct app_requests *all;
+    struct key_span prefix;
+    bool is_mirror;
+    int64_t since_ns;
+};
+
+/* Returns INT64_MAX while a member holds the watch. */
+int64_t key_watch_end(const struct app_requests *all, const struct key_watch *watch);
+/* The range must overlap the prefix. The state is held, lost or skipped. */
+struct holding_status watched_range_status(const struct watch_inquiry *q,
+                                           const struct watched_range *range);
+/* True if the instance has read all keys of the span. */
+bool instance_has_listed(const struct app_keys *keys, struct key_span span);
+
+#endif

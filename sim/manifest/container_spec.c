@@ -1,4 +1,7 @@
 /* Reads a container, with its probes and lifecycle hooks. */
+#include <linux/capability.h>
+#include <strings.h>
+
 #include "reading.h"
 
 #define HANDLERS         "exec httpGet tcpSocket grpc sleep"
@@ -105,17 +108,54 @@ static void read_probe(struct reading *r, const struct tree *t, struct manifest_
     probe->failure_threshold = positive(r, t, "failureThreshold", 3);
 }
 
+static bool lists(struct text_list names, const char *name)
+{
+    for (size_t i = 0; i < names.count; i++) {
+        if (strcasecmp(names.items[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A runtime applies ALL first, then the single additions, and then the single drops. */
+static uint32_t dropped_capabilities(struct reading *r, const struct tree *t)
+{
+    static const char *const names[] = {[CAP_CHOWN] = "CHOWN",
+                                        [CAP_DAC_OVERRIDE] = "DAC_OVERRIDE",
+                                        [CAP_FOWNER] = "FOWNER",
+                                        [CAP_SETGID] = "SETGID",
+                                        [CAP_SETUID] = "SETUID"};
+    const struct text_list added = field_texts(r, t, "add");
+    const struct text_list dropped = field_texts(r, t, "drop");
+    uint32_t bits = 0;
+    for (size_t i = 0; i < COUNT(names); i++) {
+        if (names[i] != NULL &&
+            (lists(dropped, names[i]) || (lists(dropped, "ALL") && !lists(added, names[i])))) {
+            bits |= CAP_TO_MASK(i);
+        }
+    }
+    if (lists(added, "DAC_READ_SEARCH") && (bits & CAP_TO_MASK(CAP_DAC_OVERRIDE)) != 0) {
+        reading_omit(r, t, MANIFEST_ON_FAILURE, "the capability DAC_READ_SEARCH is not simulated");
+    }
+    return bits;
+}
+
 static void read_security(struct reading *r, const struct tree *own, struct manifest_container *c)
 {
     const struct tree *of_pod = field_map(r, r->pod_spec, "securityContext");
-    fields_allow(r, own, "runAsUser runAsGroup runAsNonRoot readOnlyRootFilesystem",
-                 "allowPrivilegeEscalation capabilities privileged procMount seccompProfile "
+    fields_allow(r, own,
+                 "runAsUser runAsGroup runAsNonRoot readOnlyRootFilesystem capabilities privileged",
+                 "allowPrivilegeEscalation procMount seccompProfile "
                  "seLinuxOptions appArmorProfile windowsOptions");
     c->user = field_integer(r, own, "runAsUser", INT32_MAX,
                             field_integer(r, of_pod, "runAsUser", INT32_MAX, MANIFEST_NO_ID));
     c->group = field_integer(r, own, "runAsGroup", INT32_MAX,
                              field_integer(r, of_pod, "runAsGroup", INT32_MAX, MANIFEST_NO_ID));
     c->has_read_only_root = field_bool(r, own, "readOnlyRootFilesystem", false);
+    if (!field_bool(r, own, "privileged", false)) {
+        c->dropped_capabilities = dropped_capabilities(r, field_map(r, own, "capabilities"));
+    }
 }
 
 static void check_resources(struct reading *r, const struct tree *t)

@@ -68,7 +68,8 @@ void reading_omit(struct reading *r, const struct tree *at, unsigned occasions, 
     va_start(args, format);
     const char *text = message(r->mem, r->current, at, format, args);
     va_end(args);
-    *ARRAY_PUSH(r->mem, r->manifest->omissions) = (struct manifest_omission){text, occasions};
+    *ARRAY_PUSH(r->mem, r->manifest->omissions) =
+        (struct manifest_omission){.text = text, .occasions = occasions};
 }
 
 void reading_warn(struct reading *r, const char *format, ...)

@@ -47,9 +47,11 @@ static void prepare_of_chart(struct pod *pod, const struct manifest_container *c
     const struct app_image *image = container_image(pod, container);
     const uint32_t group = pod->manifest->fs_group;
     files->setup = &pod->files->setup;
-    *files->setup = (struct container_setup){.has_read_only_root = container->has_read_only_root,
-                                             .has_true_owners = has_true_owners(image),
-                                             .further_group = group != MANIFEST_NO_ID ? group : 0};
+    *files->setup =
+        (struct container_setup){.has_read_only_root = container->has_read_only_root,
+                                 .dropped_capabilities = container->dropped_capabilities,
+                                 .has_true_owners = has_true_owners(image),
+                                 .further_group = group != MANIFEST_NO_ID ? group : 0};
     files->first_user = container_user(pod, container);
     files->first_group = container_group(pod, container);
     volumes_prepare(pod, container);

@@ -111,6 +111,7 @@ struct manifest_container {
     uint32_t user;
     uint32_t group;
     bool has_read_only_root;
+    uint32_t dropped_capabilities; /* a bit for each, by its number in Linux */
     struct manifest_handler post_start;
     struct manifest_handler pre_stop;
     struct manifest_probe probes[POD_PROBE_KINDS];
@@ -142,6 +143,7 @@ enum manifest_occasion {
 struct manifest_omission {
     const char *text; /* what it is and where it stands, and what the user can do */
     unsigned occasions;
+    const char *service; /* it counts only after a connection to this one; NULL: always */
 };
 
 struct manifest {

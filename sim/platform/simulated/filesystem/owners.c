@@ -1,5 +1,6 @@
 /* Who owns a file, and who may use it. Only the machines of runbooks, pods and images have several
  * users. On all others, each program has the permissions of the owner. */
+#include <linux/capability.h>
 #include <sys/inotify.h>
 #include <unistd.h>
 
@@ -43,6 +44,12 @@ static bool caller_is_in(const struct filesystem *fs, uint32_t group)
                                                         : group == group_of(fs, fs->user);
 }
 
+static bool caller_has(const struct filesystem *fs, unsigned capability)
+{
+    return fs->user == 0 && (setup_of(fs) == NULL ||
+                             (setup_of(fs)->dropped_capabilities & CAP_TO_MASK(capability)) == 0);
+}
+
 bool object_allows(const struct filesystem *fs, const struct object *object, uint32_t wanted)
 {
     const struct ownership own = object_ownership(fs, object);
@@ -50,7 +57,10 @@ bool object_allows(const struct filesystem *fs, const struct object *object, uin
     if (!has_root_user(fs)) {
         return (wanted & ~granted) == 0;
     }
-    if (fs->user == 0) {
+    const bool has_true_owner =
+        object->source == SOURCE_DISK ||
+        (has_root(fs) && setup_of(fs) != NULL && setup_of(fs)->has_true_owners);
+    if (has_true_owner ? caller_has(fs, CAP_DAC_OVERRIDE) : fs->user == 0) {
         const bool can_run = object->type == S_IFDIR || (own.permissions & 0111) != 0;
         granted = (can_run ? X_OK : 0) | R_OK | (object_can_change(object) ? W_OK : granted);
     } else if (object->user_file != NULL && !has_root(fs)) {
@@ -63,7 +73,7 @@ bool object_allows(const struct filesystem *fs, const struct object *object, uin
 
 bool caller_owns(const struct filesystem *fs, const struct object *object)
 {
-    return fs->user == 0 || fs->user == object_ownership(fs, object).user;
+    return caller_has(fs, CAP_FOWNER) || fs->user == object_ownership(fs, object).user;
 }
 
 int64_t call_change_owner(struct call *call)
@@ -80,7 +90,7 @@ int64_t call_change_owner(struct call *call)
     const uint32_t group = args[2] != -1 ? (uint32_t)args[2] : before.group;
     const bool gives_away =
         user != before.user || (group != before.group && !caller_is_in(fs, group));
-    if (!caller_owns(fs, &object) || (fs->user != 0 && gives_away)) {
+    if (!caller_has(fs, CAP_CHOWN) && (fs->user != before.user || gives_away)) {
         return -EPERM;
     }
     if (user == before.user && group == before.group) {

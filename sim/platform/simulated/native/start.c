@@ -1,5 +1,6 @@
 /* Starts a process: its arguments, environment and random streams. */
 #include <errno.h>
+#include <linux/capability.h>
 
 #include "base/fmt.h"
 #include "base/turn.h"
@@ -117,6 +118,10 @@ static void describe(struct native *native, const struct exec *exec, struct stub
             start->is_in_pod = true;
             start->is_init = files->setup->first_task == node_number(native->node);
             start->has_sudo = false;
+            start->lacks_setuid =
+                (files->setup->dropped_capabilities & CAP_TO_MASK(CAP_SETUID)) != 0;
+            start->lacks_setgid =
+                (files->setup->dropped_capabilities & CAP_TO_MASK(CAP_SETGID)) != 0;
             start->further_group = files->setup->further_group;
         }
     }

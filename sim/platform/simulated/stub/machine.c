@@ -34,7 +34,8 @@ int group_of(int user)
 
 static bool may_change_groups(void)
 {
-    return SHARED->start.has_users && (SHARED->start.has_sudo || SHARED->start.user == 0);
+    return SHARED->start.has_users && !SHARED->start.lacks_setgid &&
+           (SHARED->start.has_sudo || SHARED->start.user == 0);
 }
 
 static long get_groups(long room, uint32_t *groups)
@@ -112,7 +113,8 @@ static long become_user(const long *ids, int count)
 {
     struct process_heritage *own = &current->process->heritage;
     const int effective = (int)ids[count > 1 ? 1 : 0];
-    if (!SHARED->start.has_users || (own->has_left_root && !SHARED->start.has_sudo)) {
+    if (!SHARED->start.has_users || SHARED->start.lacks_setuid ||
+        (own->has_left_root && !SHARED->start.has_sudo)) {
         return keeps_id(ids, count, USER) ? 0 : -EPERM;
     }
     if (effective != -1) {

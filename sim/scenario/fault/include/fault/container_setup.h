@@ -35,8 +35,9 @@ struct volume_mount {
 struct container_setup {
     ARRAY(struct volume_mount) mounts; /* each after those above it */
     bool has_read_only_root;
-    bool has_true_owners;   /* the image was unpacked with its owners and modes */
-    uint32_t further_group; /* of all processes; 0: none */
+    bool has_true_owners;          /* the image was unpacked with its owners and modes */
+    uint32_t further_group;        /* of all processes; 0: none */
+    uint32_t dropped_capabilities; /* a bit for each, by its number in Linux */
     /* The platform sets these. */
     uint32_t first_task; /* the number of the one that has process 1; 0: none has started */
     bool is_mounted;

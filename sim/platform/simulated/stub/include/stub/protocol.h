@@ -212,6 +212,8 @@ struct stub_start {
     bool is_init;  /* the first process has the ID 1 */
     /* It runs in a chart's container: as its command, or without `is_init` as a hook or probe. */
     bool is_in_pod;
+    bool lacks_setuid; /* the capability, even as root */
+    bool lacks_setgid;
     uint32_t further_group; /* of all its processes; 0: none */
     /* A variable of the first program that gets another value: its address in the ELF file, or 0.
      */

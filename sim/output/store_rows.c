@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/probe.h"
+#include "resultdb/privacy.h"
 
 #define OP_BYTES 128 /* size of a request's row in the database without its texts, in bytes */
 
@@ -447,6 +448,9 @@ void run_save_summary(const struct scenario *sc, uint64_t seed, const char *buil
     struct buf knobs;
     buf_init(&knobs, mem_pool_mem(pool));
     write_knobs(sc, sum, build, whole, &knobs);
+    if (pods_have_chart(&sum->apps.member)) {
+        resultdb_make_private(store); /* pods can print the chart's secrets in any encoding */
+    }
     RESULTDB_ROW(store, RESULTDB_RUN, resultdb_int(number), resultdb_text(resultdb_id(store)),
                  resultdb_text(sc->name), resultdb_int((int64_t)seed), resultdb_text(build),
                  resultdb_text(sc->path), whole ? resultdb_slice(sc->text) : resultdb_text(""),

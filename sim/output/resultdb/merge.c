@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "impl.h"
+#include "resultdb/privacy.h"
 
 struct merging {
     struct resultdb *store;
@@ -277,6 +278,10 @@ int resultdb_merge(struct resultdb *store, const char *path, struct resultdb_mer
     if (err == 0 && is_own_file(store, path)) {
         err = count_contents(store, merged);
     } else if (err == 0) {
+        struct stat status;
+        if (stat(path, &status) == 0 && (status.st_mode & (S_IRWXG | S_IRWXO)) == 0) {
+            resultdb_make_private(store);
+        }
         err = resultdb_sql(store, "BEGIN IMMEDIATE");
         err = err == 0 ? copy_all(store, merged) : err;
         err = err == 0 ? count_contents(store, merged) : err;

@@ -472,7 +472,7 @@ static int run_cases(struct running *c, struct scenario *first)
         worst = worse(worst, run_platforms(c));
     }
     if (!found) {
-        cmd_say(stderr, "quorate: %s has no case \"%s\"\n", c->path, c->only);
+        input_run_refuse_case(first, c->path, c->only);
         return EXIT_INVALID;
     }
     if (c->cases > c->platforms.count && !c->json && !c->trace) {

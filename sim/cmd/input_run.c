@@ -41,6 +41,15 @@ bool input_run_is_case(const struct scenario *s, const char *name)
            (s->case_name != NULL && scenario_case_has_name(s->case_name, name));
 }
 
+void input_run_refuse_case(const struct scenario *first, const char *path, const char *name)
+{
+    cmd_say(stderr, "quorate: %s has no case \"%s\"; %s\n", path, name,
+            first->case_name != NULL ? "its cases are:" : "leave out --case");
+    for (const struct scenario *s = first; s != NULL && s->case_name != NULL; s = s->next) {
+        cmd_say(stderr, "  %s\n", s->name);
+    }
+}
+
 static int choose_case(struct input_run *subject)
 {
     struct scenario *found = subject->s;
@@ -49,7 +58,7 @@ static int choose_case(struct input_run *subject)
         found = found->next;
     }
     if (found == NULL) {
-        cmd_say(stderr, "quorate: %s has no case \"%s\"\n", subject->s->path, name);
+        input_run_refuse_case(subject->s, subject->s->path, name);
         return ERR_USAGE;
     }
     if (name == NULL && found->next != NULL) {

@@ -25,6 +25,8 @@ int input_run_open(struct input_run *subject, const char *word, struct mem *mem)
 struct run_options input_run_options(const struct input_run *subject);
 /* True if the value of --case names this case: as CASE, or as SCENARIO.CASE like a run's ID. */
 bool input_run_is_case(const struct scenario *s, const char *name);
+/* Prints that no case has this name, and the names that they have. */
+void input_run_refuse_case(const struct scenario *first, const char *path, const char *name);
 void input_run_close(struct input_run *subject);
 
 /* The options that select the run, for the tables of the commands. */

@@ -248,7 +248,11 @@ static bool inherit_options(const struct run_inputs *stored, struct run_inputs *
         is_built_in || target_names_simulator(given->on) ? TRUSTED_IN_SIMULATOR : TRUSTED_ALWAYS;
     ARRAY_EACH (row, run_input_table) {
         const struct text_list values = run_input_get(row, stored, mem);
+        const struct pod_commands *pods = &given->apps.member;
+        const bool is_of_chart = row->object != NULL && strcmp(row->object, "chart") == 0;
         if (values.count == 0 || run_input_get(row, given, mem).count > 0 ||
+            (is_of_chart && !pods_have_chart(pods)) ||
+            (strcmp(row->option, "--generated") == 0 && pods->render == NULL) ||
             (row->is_from_config && has_own_config) ||
             (is_built_in && (row->group & RUN_INPUTS_SERVER) != 0)) {
             continue;
@@ -285,7 +289,8 @@ int saved_run_choose_platform(struct saved_run *kept, struct platforms *platform
         return ERR_USAGE;
     }
     const char *generated = stored->apps.member.generated;
-    if (generated != NULL && strcmp(generated, platforms->given.apps.member.generated) == 0) {
+    const char *wanted = platforms->given.apps.member.generated;
+    if (generated != NULL && wanted != NULL && strcmp(generated, wanted) == 0) {
         platforms->generated = resultdb_read_artifact(kept->db, run, "generated", mem);
     }
     int err = platforms_open(platforms, 1, mem);

@@ -1,45 +1,12 @@
-/* Finds what a manifest has only within URLs: the namespace, the cluster domain and etcd's ports.
- */
+/* Finds etcd's ports in the pod's URLs, and checks the namespace and the cluster domain in them. */
 #include <stdlib.h>
 
 #include "reading.h"
 
 #define USUAL_DOMAIN   "cluster.local"
-#define NAMESPACE_MAX  63
 #define POD_DOMAIN_MAX 180
 #define MATCHES_MAX    64 /* that are examined */
 #define VARIABLE_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
-
-/* Returns the NAME of the first SERVICE.NAME.svc in the object, or NULL. */
-static const char *namespace_in(struct reading *r, const struct object *object)
-{
-    const char *prefix = manifest_format(r->mem, "%s.", r->manifest->service_name);
-    for (const char *at = tree_words(object->tree, r->mem); (at = strstr(at, prefix)) != NULL;) {
-        at += strlen(prefix);
-        const size_t len = strspn(at, LABEL_BYTES);
-        if (len > 0 && len <= NAMESPACE_MAX && strncmp(at + len, ".svc", strlen(".svc")) == 0) {
-            return mem_strdup(r->mem, at, len);
-        }
-    }
-    return NULL;
-}
-
-void addresses_find_namespace(struct reading *r)
-{
-    const char *name =
-        r->set->namespace_name != NULL ? r->set->namespace_name : namespace_in(r, r->set);
-    ARRAY_EACH (o, r->objects) {
-        if (name == NULL && strcmp(o->kind, "ConfigMap") == 0) {
-            name = namespace_in(r, o);
-        }
-    }
-    if (name != NULL && r->set->namespace_name == NULL && strcmp(name, "default") != 0) {
-        reading_warn(
-            r, "the pods run in the namespace %s, which their URLs name; --namespace sets another",
-            name);
-    }
-    r->manifest->namespace_name = name != NULL ? name : "default";
-}
 
 /* If the text begins with a variable of etcd's container, returns its value instead. */
 static const char *resolved(const struct reading *r, const char *text)
@@ -57,6 +24,38 @@ static const char *resolved(const struct reading *r, const char *text)
     return text;
 }
 
+/* Returns the start of the label or the variable that ends before `end`. */
+static const char *part_before(const struct reading *r, const char *end)
+{
+    while (end > r->pod_text && strchr(VARIABLE_BYTES "-$(){}", end[-1]) != NULL) {
+        end--;
+    }
+    return end;
+}
+
+static struct slice label_at(const struct reading *r, const char *text)
+{
+    text = resolved(r, text);
+    return slice_of(text, strspn(text, LABEL_BYTES));
+}
+
+/* Returns the NAME of the first SERVICE.NAME.svc that can be of the pods' own Service. */
+static const char *find_namespace(struct reading *r)
+{
+    const char *at = r->pod_text;
+    for (int i = 0; i < MATCHES_MAX && (at = strstr(at, ".svc")) != NULL; i++) {
+        const char *start = part_before(r, at++);
+        const struct slice name = label_at(r, start);
+        if (name.len > 0 && start > r->pod_text && start[-1] == '.') {
+            const char *service = part_before(r, start - 1);
+            if (*service == '$' || slice_eq_str(label_at(r, service), r->manifest->service_name)) {
+                return mem_strdup(r->mem, (const char *)name.ptr, name.len);
+            }
+        }
+    }
+    return r->manifest->namespace_name;
+}
+
 static const char *find_domain(struct reading *r)
 {
     const char *at = strstr(r->pod_text, USUAL_DOMAIN) == NULL ? r->pod_text : "";
@@ -68,12 +67,24 @@ static const char *find_domain(struct reading *r)
             len += 1 + strspn(text + len + 1, LABEL_BYTES);
         }
         if (len > 0) {
-            const char *domain = mem_strdup(r->mem, text, len);
-            reading_warn(r, "the cluster domain is %s, which the URLs of the pods name", domain);
-            return domain;
+            return mem_strdup(r->mem, text, len);
         }
     }
     return USUAL_DOMAIN;
+}
+
+/* Only the user can tell a typing error from the names of their cluster. */
+static void check_names(struct reading *r)
+{
+    const struct manifest *m = r->manifest;
+    const char *name = r->set->namespace_name != NULL ? m->namespace_name : find_namespace(r);
+    const char *domain = r->cluster_domain != NULL ? m->cluster_domain : find_domain(r);
+    if (strcmp(name, m->namespace_name) != 0 || strcmp(domain, m->cluster_domain) != 0) {
+        reading_omit(r, r->container, ALWAYS,
+                     "the pods run in %s.svc.%s, but their URLs have %s.svc.%s; correct them, or "
+                     "pass --namespace %s.svc.%s",
+                     m->namespace_name, m->cluster_domain, name, domain, name, domain);
+    }
 }
 
 /* Returns the port of the first URL in a list that other pods can reach; 0: unknown. */
@@ -111,8 +122,11 @@ static uint16_t port_of_setting(const struct reading *r, const char *name)
 static uint16_t find_port(struct reading *r, const char *role, const char *variable, uint16_t usual)
 {
     const struct tree *declared = field_maps(r, r->container, "ports");
-    uint16_t port = port_of_setting(r, manifest_format(r->mem, "listen-%s-urls", role));
-    bool has_usual = declared == NULL;
+    const char *flag = manifest_format(r->mem, "listen-%s-urls", role);
+    const bool is_set = strstr(r->pod_text, flag) != NULL || strstr(r->pod_text, variable) != NULL;
+    uint16_t port = port_of_setting(r, flag);
+    bool has_usual = declared == NULL &&
+                     (!is_set || text_has_name(r->pod_text, manifest_format(r->mem, "%d", usual)));
     port = port != 0 ? port : port_of_setting(r, variable);
     TREE_EACH (t, declared) {
         const uint16_t number = (uint16_t)field_integer(r, t, "containerPort", UINT16_MAX, 0);
@@ -132,7 +146,8 @@ static uint16_t find_port(struct reading *r, const char *role, const char *varia
 void addresses_find_domain_and_ports(struct reading *r)
 {
     struct manifest *m = r->manifest;
-    m->cluster_domain = find_domain(r);
+    m->cluster_domain = r->cluster_domain != NULL ? r->cluster_domain : USUAL_DOMAIN;
+    check_names(r);
     m->client_port = find_port(r, "client", "ETCD_LISTEN_CLIENT_URLS", SCENARIO_CLIENT_PORT);
     m->peer_port = find_port(r, "peer", "ETCD_LISTEN_PEER_URLS", SCENARIO_PEER_PORT);
     if (m->client_port == m->peer_port) {

@@ -4,6 +4,7 @@
 #include "scenario/pod_naming.h"
 
 #define USUAL_REPLICAS 3
+#define UPGRADE        "--is-upgrade"
 #define SIZES          (SCENARIO_MEMBERS_MAX + 1)
 
 /* It is not made yet if it has neither a manifest nor a reason. */
@@ -13,9 +14,17 @@ struct rendering {
     uint64_t checksum;
 };
 
-struct release {
-    struct reading *reading; /* of the installation */
+/* What the command prints for one size. */
+struct output {
+    struct reading *reading; /* NULL: it has not run */
+    size_t asked;            /* QUORATE_REPLICAS */
+    int64_t second;          /* in which it ended */
+    bool is_repeated;
     struct generated_values generated;
+};
+
+struct release {
+    struct output output; /* of the installation */
     struct rendering installation;
     struct rendering upgrades[SIZES];
 };
@@ -25,7 +34,10 @@ struct chart {
     struct chart_options options;
     const struct manifest *first; /* it gives the pods their names */
     struct release releases[SIZES];
-    struct reading *upgrades[SIZES]; /* before any generated values are put in */
+    struct output upgrades[SIZES]; /* without the values of an installation */
+    bool has_checked_upgrades;
+    const char *no_upgrades; /* why the command cannot render them */
+    const char *cluster_domain;
     struct generated_store store;
     const char *exceeded; /* the error after which the command is not run again */
     struct text_list warned;
@@ -50,11 +62,15 @@ static bool is_rendered(const struct chart *chart)
     return chart->options.apps.member.render != NULL;
 }
 
-static struct reading *read_all(struct chart *chart, size_t replicas, bool is_upgrade)
+static struct reading *read_all(struct chart *chart, size_t replicas, const char *upgrade)
 {
     struct reading *r = mem_alloc(chart->mem, sizeof(*r));
-    *r = (struct reading){.mem = chart->mem, .options = &chart->options, .error = chart->exceeded};
-    if (is_rendered(chart) && r->error == NULL && !render_objects(r, replicas, is_upgrade)) {
+    *r = (struct reading){.mem = chart->mem,
+                          .options = &chart->options,
+                          .error = chart->exceeded,
+                          .cluster_domain = chart->cluster_domain,
+                          .is_upgrade = *upgrade != '\0'};
+    if (is_rendered(chart) && r->error == NULL && !render_objects(r, replicas, upgrade)) {
         chart->exceeded = r->error;
     }
     ARRAY_EACH (file, chart->options.files) {
@@ -111,39 +127,84 @@ static struct rendering rendering_of(struct chart *chart, struct reading *r, siz
                               .checksum = generated_checksum(r, generated)};
 }
 
-/* `r` was rendered for `asked` replicas. A second rendering shows what the chart generates. */
-static void install(struct chart *chart, size_t replicas, struct reading *r, size_t asked)
+static void render_once(struct chart *chart, struct output *output, size_t replicas,
+                        const char *upgrade)
 {
-    struct release *release = &chart->releases[replicas];
-    const bool may_generate =
-        is_rendered(chart) && (chart->first == NULL || chart->store.id != NULL);
-    if (r->error == NULL && r->manifest->replicas == replicas && may_generate) {
-        struct reading *again = read_all(chart, asked, false);
-        r->error = again->error;
-        release->generated = generated_find(r, again);
+    if (output->reading == NULL) {
+        output->reading = read_all(chart, replicas, upgrade);
+        output->asked = replicas;
+        output->second = render_second();
     }
-    if (r->error == NULL && release->generated.count > 0) {
-        warn(chart, generated_store_exchange(&chart->store, replicas, release->generated));
-        generated_restore(r, release->generated);
-    }
-    release->reading = r;
-    release->installation = rendering_of(chart, r, replicas, release->generated);
 }
 
-/* Returns why the command cannot render upgrades, or NULL. */
+/* A second rendering shows what the chart generates. The ID of the values is in the options of
+ * runs, so it cannot begin to exist after the chart is opened. */
+static void repeat(struct chart *chart, struct output *output)
+{
+    struct reading *r = output->reading;
+    const bool can_store = chart->first == NULL || chart->store.id != NULL;
+    if (!is_rendered(chart) || output->is_repeated || r->error != NULL) {
+        return;
+    }
+    output->is_repeated = true;
+    if (can_store) {
+        render_await_end_of(output->second);
+    }
+    struct reading *again = read_all(chart, output->asked, r->is_upgrade ? UPGRADE : "");
+    r->error = again->error;
+    output->generated = generated_find(r, again);
+    if (output->generated.count > 0 && !can_store) {
+        reading_fail(r, NULL,
+                     "the chart generates values with %zu replicas but not with %zu, so runs could "
+                     "not be repeated; give it fixed values",
+                     output->asked, chart->first->replicas);
+    }
+    if (r->error == NULL && output->generated.count > 0) {
+        warn(chart, generated_store_exchange(&chart->store, output->asked, r->is_upgrade,
+                                             output->generated));
+        generated_restore(r, output->generated);
+    }
+}
+
+static void install(struct chart *chart, size_t replicas)
+{
+    struct release *release = &chart->releases[replicas];
+    repeat(chart, &release->output);
+    release->installation =
+        rendering_of(chart, release->output.reading, replicas, release->output.generated);
+}
+
+/* A chart may print the same for an upgrade. Then an unknown flag shows whether the variable
+ * reaches Helm. Returns why the command cannot render upgrades, or NULL. */
 static const char *check_upgrade_variable(struct chart *chart)
 {
-    const char *command = chart->options.apps.member.render;
-    if (render_mentions(command, "QUORATE_UPGRADE", chart->mem)) {
+    const struct output *first = &chart->releases[chart->first->replicas].output;
+    struct reading *upgraded = chart->upgrades[first->asked].reading;
+    if (upgraded->error != NULL ||
+        generated_differ_beyond(upgraded, first->reading, first->generated) ||
+        generated_differ_beyond(first->reading, upgraded, first->generated) ||
+        read_all(chart, first->asked, "--no-such-flag")->error != NULL) {
         return NULL;
     }
-    if (render_mentions(command, "helm ", chart->mem)) {
+    if (upgraded->set->template_name != NULL) {
         return "this case upgrades the release, but --render does not tell Helm so; add "
                "$QUORATE_UPGRADE to `helm template`";
     }
-    warn(chart, "--render does not mention $QUORATE_UPGRADE, so an upgrade may get the manifest of "
-                "a first installation");
+    warn(chart, "$QUORATE_UPGRADE has no effect on --render, so an upgrade gets the manifest of a "
+                "first installation");
     return NULL;
+}
+
+static void keep_installed_hooks(struct reading *r, const struct reading *installed)
+{
+    ARRAY_EACH (o, installed->objects) {
+        if (o->is_used && hook_events(o) != NULL) {
+            struct object *own = object_find(r, o->kind, o->name);
+            if (own == NULL || hook_is_only_installed(own)) {
+                *(own != NULL ? own : ARRAY_PUSH(r->mem, r->objects)) = *o;
+            }
+        }
+    }
 }
 
 static struct rendering upgrade(struct chart *chart, const struct release *release, size_t replicas)
@@ -154,28 +215,52 @@ static struct rendering upgrade(struct chart *chart, const struct release *relea
         scaled->replicas = replicas;
         return (struct rendering){.manifest = scaled};
     }
-    const char *why = check_upgrade_variable(chart);
-    if (why != NULL) {
-        return (struct rendering){.why = why};
+    if (!chart->has_checked_upgrades) {
+        chart->has_checked_upgrades = true;
+        chart->no_upgrades = check_upgrade_variable(chart);
     }
-    if (chart->upgrades[replicas] == NULL) {
-        chart->upgrades[replicas] = read_all(chart, replicas, true);
+    struct output *output = &chart->upgrades[replicas];
+    const struct output *installed = &release->output;
+    repeat(chart, output);
+    struct reading r = *output->reading;
+    if (r.error != NULL || chart->no_upgrades != NULL) {
+        return (struct rendering){.why = r.error != NULL ? r.error : chart->no_upgrades};
     }
-    struct reading r = *chart->upgrades[replicas];
-    if (r.error == NULL && release->generated.count > 0) {
-        r.warnings = (struct text_list){0};
-        objects_copy(&r);
-        generated_keep(&r, release->reading, release->generated);
+    r.warnings = (struct text_list){0};
+    r.missing_secrets.items = NULL;
+    r.missing_secrets.cap = 0;
+    objects_copy(&r);
+    keep_installed_hooks(&r, installed->reading);
+    generated_keep(&r, installed->reading, installed->generated, output->generated);
+    validation_check_upgrade(&r, installed->reading);
+    struct generated_values all = {0};
+    ARRAY_EACH (value, installed->generated) {
+        *ARRAY_PUSH(chart->mem, all) = *value;
     }
-    return rendering_of(chart, &r, replicas, release->generated);
+    ARRAY_EACH (value, output->generated) {
+        *ARRAY_PUSH(chart->mem, all) = *value;
+    }
+    return rendering_of(chart, &r, replicas, all);
+}
+
+/* Splits NAME[.svc.DOMAIN]. Returns false if it has another form. */
+static bool take_namespace(struct chart *chart, const char *text)
+{
+    const char *rest = strstr(text, ".svc.");
+    const char *name = rest != NULL ? mem_strdup(chart->mem, text, (size_t)(rest - text)) : text;
+    chart->options.apps.member.namespace_name = name;
+    chart->cluster_domain = rest != NULL ? rest + strlen(".svc.") : NULL;
+    return text_is_label(name) && text[strspn(text, LABEL_BYTES ".")] == '\0' &&
+           strstr(text, "..") == NULL && text[strlen(text) - 1] != '.';
 }
 
 /* These options can also come from a results file. Returns an error text, or NULL. */
 static const char *take_options(struct chart *chart)
 {
     const struct pod_commands *given = &chart->options.apps.member;
-    if (given->namespace_name != NULL && !text_is_label(given->namespace_name)) {
-        return "--namespace takes a DNS label of lower-case letters, digits and `-`";
+    if (given->namespace_name != NULL && !take_namespace(chart, given->namespace_name)) {
+        return "--namespace takes a DNS label of lower-case letters, digits and `-`, or "
+               "NAME.svc.DOMAIN";
     }
     for (size_t i = 0; i < given->left_out.count; i++) {
         if (strchr(given->left_out.items[i], '/') == NULL || i == 64) {
@@ -199,25 +284,33 @@ struct chart *chart_open(const struct chart_options *options, struct mem *mem, c
         return NULL;
     }
     size_t asked = USUAL_REPLICAS;
-    struct reading *r = read_all(chart, asked, false);
+    struct reading *r = read_all(chart, asked, "");
     *why = chart->releases[asked].installation.why = r->error;
     if (r->error != NULL && is_rendered(chart)) {
         asked = 1; /* some charts are only for a single member */
-        r = read_all(chart, asked, false);
+        r = read_all(chart, asked, "");
     }
     if (r->error != NULL) {
         return NULL;
     }
-    install(chart, r->manifest->replicas, r, asked);
+    chart->releases[r->manifest->replicas].output =
+        (struct output){.reading = r, .asked = asked, .second = render_second()};
+    if (is_rendered(chart)) {
+        render_once(chart, &chart->upgrades[asked], asked, UPGRADE);
+        repeat(chart, &chart->upgrades[asked]);
+    }
+    install(chart, r->manifest->replicas);
     *why = r->error;
     chart->first = r->manifest;
     ARRAY_EACH (omission, chart->first->omissions) {
-        if ((omission->occasions & MANIFEST_ON_INSTALL) == 0) { /* each run names the others */
+        if ((omission->occasions & MANIFEST_ON_INSTALL) == 0 && omission->service == NULL) {
+            /* The runs name the others. */
             warn(chart, omission->text);
         }
     }
     for (size_t i = 0; i < given->left_out.count; i++) {
-        if ((r->left_out >> i & 1) == 0) {
+        const bool is_for_upgrades = text_has_any(given->left_out.items[i], "Renewal/|Lookup/");
+        if ((r->left_out >> i & 1) == 0 && !is_for_upgrades) {
             warn(chart, manifest_format(
                             mem, "--leave-out %s matches nothing in the manifest for %zu replicas",
                             given->left_out.items[i], r->manifest->replicas));
@@ -265,7 +358,14 @@ void chart_prepare(struct chart *chart, const struct scenario *s)
     }
     struct release *release = &chart->releases[s->listed_count];
     if (!is_made(&release->installation)) {
-        install(chart, s->listed_count, read_all(chart, s->listed_count, false), s->listed_count);
+        render_once(chart, &release->output, s->listed_count, "");
+        install(chart, s->listed_count);
+    }
+    /* All first renderings come before the second ones, which may have to wait. */
+    for (size_t size = 0; size < SIZES && release->installation.manifest != NULL; size++) {
+        if (may_scale_to(s, size) && is_rendered(chart)) {
+            render_once(chart, &chart->upgrades[size], size, UPGRADE);
+        }
     }
     for (size_t size = 0; size < SIZES && release->installation.manifest != NULL; size++) {
         if (may_scale_to(s, size) && !is_made(&release->upgrades[size])) {

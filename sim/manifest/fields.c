@@ -1,5 +1,6 @@
 /* Reads the fields of Kubernetes objects by their types. */
 #define _GNU_SOURCE /* for memmem */
+#include <math.h>
 #include <stdlib.h>
 
 #include "base/hash.h"
@@ -48,6 +49,7 @@ const struct tree *field_maps(struct reading *r, const struct tree *map, const c
 struct text_list field_texts(struct reading *r, const struct tree *map, const char *key)
 {
     struct text_list texts = {0};
+    field_expect_text(r, field_of(r, map, key, TREE_LIST), key);
     TREE_EACH (item, field_of(r, map, key, TREE_LIST)) {
         if (item->kind == TREE_MAP || item->kind == TREE_LIST) {
             reading_fail(r, item, "an item of `%s` must be text, not %s; put it in quotes", key,
@@ -113,6 +115,14 @@ const char *field_relative_path(struct reading *r, const struct tree *at, const 
     return buf_cstr(&clean);
 }
 
+static void refuse_quotes(struct reading *r, const struct tree *map, const char *key)
+{
+    const struct tree *t = tree_get(map, key);
+    if (t != NULL && t->quote != 0) {
+        reading_fail(r, t, "Kubernetes rejects text for `%s`; remove the quotes", key);
+    }
+}
+
 /* As in YAML 1.1, a leading zero makes a number octal. */
 uint32_t field_integer(struct reading *r, const struct tree *map, const char *key, uint32_t max,
                        uint32_t usual)
@@ -132,6 +142,7 @@ uint32_t field_integer(struct reading *r, const struct tree *map, const char *ke
                      max, text);
         return usual;
     }
+    refuse_quotes(r, map, key);
     return (uint32_t)value;
 }
 
@@ -168,12 +179,36 @@ static bool is_false(const char *text)
     return words_include("false False FALSE no No NO n N off Off OFF", text);
 }
 
+static bool is_boolean(const char *text)
+{
+    return is_false(text) || words_include("true True TRUE yes Yes YES y Y on On ON", text);
+}
+
+static bool is_number(const char *text)
+{
+    char *end = NULL;
+    const double value = strtod(text, &end);
+    return end != text && *end == '\0' && isfinite(value);
+}
+
+void field_expect_text(struct reading *r, const struct tree *t, const char *key)
+{
+    if (t != NULL && t->kind == TREE_SCALAR && t->quote == 0 &&
+        (is_boolean(t->text) || is_number(t->text))) {
+        reading_fail(r, t, "Kubernetes takes only text in `%s`; put %s in quotes", key, t->text);
+    }
+    TREE_EACH (item, t) {
+        field_expect_text(r, item, key);
+    }
+}
+
 bool field_bool(struct reading *r, const struct tree *map, const char *key, bool usual)
 {
     const char *text = field_text(r, map, key, usual ? "true" : "false");
-    if (!is_false(text) && !words_include("true True TRUE yes Yes YES y Y on On ON", text)) {
+    if (!is_boolean(text)) {
         reading_fail(r, tree_get(map, key), "`%s` must be true or false, not \"%s\"", key, text);
     }
+    refuse_quotes(r, map, key);
     return !is_false(text);
 }
 
@@ -221,6 +256,18 @@ bool text_has_any(const char *text, const char *parts)
     for (struct slice rest = slice_str(parts); rest.len > 0;) {
         const struct slice part = slice_cut(&rest, '|');
         if (memmem(text, len, part.ptr, part.len) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool text_has_name(const char *text, const char *name)
+{
+    const size_t len = strlen(name);
+    for (const char *at = text; len > 0 && (at = strstr(at, name)) != NULL; at += len) {
+        if ((at == text || strchr(LABEL_BYTES, at[-1]) == NULL) &&
+            (at[len] == '\0' || strchr(LABEL_BYTES, at[len]) == NULL)) {
             return true;
         }
     }

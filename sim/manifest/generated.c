@@ -1,6 +1,8 @@
 /* Finds generated values by comparing two renderings, and carries them over to others. */
 #include "generated.h"
 
+#include <ctype.h>
+
 #include "base/hash.h"
 #include "base/map.h"
 
@@ -46,7 +48,7 @@ static uint64_t path_of_item(const struct tree *t, size_t index, uint64_t path)
 
 static void collect(struct leaves *leaves, struct tree *t, struct leaf leaf)
 {
-    if (t->kind == TREE_SCALAR) {
+    if (t->kind == TREE_SCALAR || t->kind == TREE_NULL) {
         struct leaf *kept = mem_alloc(leaves->mem, sizeof(*kept));
         *kept = leaf;
         kept->scalar = t;
@@ -81,11 +83,20 @@ static struct leaves leaves_of(struct reading *r)
     return leaves;
 }
 
+/* The hours and minutes of a timestamp are generated too, although two renderings share them. */
+static bool is_within_time(struct slice text, size_t at)
+{
+    const uint8_t *c = text.ptr + at;
+    return at > 0 && at + 2 < text.len && strchr(": ", *c) != NULL && isdigit(c[-1]) &&
+           isdigit(c[1]) && isdigit(c[2]) && (at + 3 == text.len || !isdigit(c[3]));
+}
+
 /* Removes and returns the next word, or a single separator. */
 static struct slice next_word(struct slice *rest)
 {
     size_t len = 0;
-    while (len < rest->len && strchr(SEPARATORS, rest->ptr[len]) == NULL) {
+    while (len < rest->len &&
+           (strchr(SEPARATORS, rest->ptr[len]) == NULL || is_within_time(*rest, len))) {
         len++;
     }
     const struct slice word = slice_of(rest->ptr, MAX(len, (size_t)1));
@@ -108,6 +119,7 @@ static struct generated_value difference(const struct leaf *leaf, struct slice o
                       is_fixed && strchr(SEPARATORS, *word.ptr) == NULL ? slice_str(MARK) : word);
     }
     const bool is_partial = own.len == 0 && other.len == 0 && fixed >= FIXED_BYTES_LEAST &&
+                            !leaf->is_metadata &&
                             !slice_starts_with(text_trim(whole), "-----BEGIN");
     return (struct generated_value){leaf->path, is_partial ? buf_slice(&pattern) : whole,
                                     is_partial};
@@ -139,8 +151,6 @@ struct generated_values generated_find(struct reading *r, struct reading *again)
     const struct leaves own = leaves_of(r);
     const struct leaves others = leaves_of(again);
     struct generated_values values = {0};
-    struct text_list names = {0};
-    const struct object *named = NULL;
     for (size_t i = 0; i < own.list.count && r->error == NULL; i++) {
         const struct leaf *leaf = own.list.items[i];
         const struct leaf *other = map_get(&others.by_path, leaf->path);
@@ -152,18 +162,7 @@ struct generated_values generated_find(struct reading *r, struct reading *again)
                          leaf->object->kind);
         } else if (!slice_eq(bytes_of(leaf), bytes_of(other))) {
             *ARRAY_PUSH(r->mem, values) = difference(leaf, bytes_of(other), r->mem);
-            if (named != leaf->object && !leaf->is_metadata) {
-                named = leaf->object;
-                text_list_add(&names, manifest_format(r->mem, "%s/%s", named->kind, named->name),
-                              r->mem);
-            }
         }
-    }
-    if (names.count > 0) {
-        reading_warn(r,
-                     "the chart generates values in %s. Simulated upgrades keep them; real ones do "
-                     "so only if the chart uses `lookup`",
-                     text_list_join(names, ", ", r->mem));
     }
     return values;
 }
@@ -176,6 +175,7 @@ static const struct leaf *put(const struct leaves *leaves, struct generated_valu
         const struct leaf *leaf = map_get(&leaves->by_path, value->path);
         struct buf text = {.mem = leaves->mem};
         if (leaf != NULL && merge(value, bytes_of(leaf), true, &text)) {
+            leaf->scalar->kind = TREE_SCALAR;
             leaf->scalar->text = buf_cstr(&text);
             leaf->scalar->len = text.len;
         } else if (leaf != NULL) {
@@ -196,72 +196,104 @@ void generated_restore(struct reading *r, struct generated_values values)
     (void)stateful_set_read(r);
 }
 
-static bool has_changed(const struct object *object, const struct reading *installed)
+/* What an upgrade does with the generated values of an object. */
+enum fate {
+    FATE_UNKNOWN,
+    FATE_KEPT,
+    FATE_RENEWED
+};
+
+static enum fate fate_of(struct reading *r, const struct object *o)
 {
-    const struct object *before = object_find(installed, object->kind, object->name);
-    return before == NULL || tree_hash(before->tree) != tree_hash(object->tree);
+    const char *name = manifest_format(r->mem, "%s/%s", o->kind, o->name);
+    if (hook_is_only_installed(o) || reading_leaves_out(r, "Renewal", name)) {
+        return FATE_KEPT;
+    }
+    return reading_leaves_out(r, "Lookup", name) ? FATE_RENEWED : FATE_UNKNOWN;
 }
 
-/* A generated annotation of the pods is the checksum of generated data, and changes only with that.
- * Without such data, its purpose is an update at each upgrade. */
-static bool has_new_annotation(const struct reading *r, const struct reading *installed,
-                               const struct leaves *leaves, struct generated_values values)
+static const struct generated_value *value_at(struct generated_values values, uint64_t path)
 {
-    bool has_checksum = false;
-    bool has_data = false;
-    bool has_new_data = false;
     ARRAY_EACH (value, values) {
-        const struct leaf *leaf = map_get(&leaves->by_path, value->path);
-        if (leaf != NULL && leaf->is_metadata) {
-            if (leaf->scalar->len < 32 ||
-                strspn(leaf->scalar->text, "0123456789abcdef") < leaf->scalar->len) {
-                return true;
-            }
-            has_checksum = true;
-        } else if (leaf != NULL && leaf->object != r->set) {
-            has_data = true;
-            has_new_data = has_new_data || has_changed(leaf->object, installed);
+        if (value->path == path) {
+            return value;
         }
     }
-    return has_checksum && (!has_data || has_new_data);
+    return NULL;
 }
 
-void generated_keep(struct reading *r, struct reading *installed, struct generated_values values)
+/* Returns true after an omission that covers the whole object. */
+static bool assess(struct reading *r, const struct leaf *leaf, bool is_restored, bool grows)
+{
+    const struct object *o = r->current = leaf->object;
+    const enum fate fate = fate_of(r, o);
+    if (fate == FATE_UNKNOWN) {
+        reading_omit(r, leaf->scalar, MANIFEST_ON_UPGRADE,
+                     "the chart generates this value, and Helm's `lookup` is not simulated; pass "
+                     "--leave-out Renewal/%s/%s if an upgrade keeps it, or --leave-out "
+                     "Lookup/%s/%s if it gets a new one",
+                     o->kind, o->name, o->kind, o->name);
+        return true;
+    }
+    if (fate == FATE_KEPT && !is_restored && !hook_is_only_installed(o)) {
+        reading_omit(r, leaf->scalar, MANIFEST_ON_UPGRADE,
+                     "the upgrade cannot keep this generated value, which has another form in the "
+                     "installation; give the chart a fixed one");
+        return true;
+    }
+    if (fate == FATE_RENEWED && o == r->set) {
+        r->manifest->template_hash += r->manifest->replicas; /* timestamps can be equal */
+    }
+    const bool is_certificate = text_find(bytes_of(leaf), "BEGIN CERTIFICATE") >= 0;
+    if (is_certificate && fate == FATE_KEPT && grows && !hook_is_only_installed(o)) {
+        reading_omit(r, leaf->scalar, MANIFEST_ON_FAILURE,
+                     "the upgrade keeps the generated certificates, which may not name the new "
+                     "pods; give the chart fixed ones");
+    }
+    return false;
+}
+
+void generated_keep(struct reading *r, struct reading *installed, struct generated_values values,
+                    struct generated_values own)
 {
     const struct leaves leaves = leaves_of(r);
-    const struct leaves before = leaves_of(installed);
-    const struct leaf *unfit = put(&leaves, values);
+    struct generated_values kept = {0};
+    ARRAY_EACH (value, values) {
+        const struct leaf *leaf = map_get(&leaves.by_path, value->path);
+        if (leaf != NULL && fate_of(r, leaf->object) != FATE_RENEWED) {
+            *ARRAY_PUSH(r->mem, kept) = *value;
+        }
+    }
+    const struct leaf *unfit = put(&leaves, kept);
     if (!stateful_set_read(r)) {
         return;
     }
-    if (has_new_annotation(r, installed, &leaves, values)) {
-        r->manifest->template_hash += 1 + r->manifest->replicas;
-    }
+    const bool grows = r->manifest->replicas > installed->manifest->replicas;
+    const struct object *named = NULL;
     for (size_t i = 0; i < leaves.list.count; i++) {
         const struct leaf *leaf = leaves.list.items[i];
-        if (strcmp(leaf->object->kind, "Secret") == 0 &&
-            map_get(&before.by_path, leaf->path) == NULL) {
-            unfit = leaf;
+        const bool was_generated = value_at(values, leaf->path) != NULL;
+        if (leaf->object != named && (was_generated || value_at(own, leaf->path) != NULL) &&
+            assess(r, leaf, was_generated && leaf != unfit, grows)) {
+            named = leaf->object;
         }
     }
-    if (unfit != NULL) {
-        r->current = unfit->object;
-        reading_omit(r, unfit->scalar, MANIFEST_ON_UPGRADE,
-                     "the upgrade changes the %s %s, whose generated values `lookup` may or may "
-                     "not keep; give the chart fixed values",
-                     unfit->object->kind, unfit->object->name);
-    }
-    ARRAY_EACH (value, values) {
-        const struct leaf *leaf = map_get(&leaves.by_path, value->path);
-        if (leaf != NULL && r->manifest->replicas > installed->manifest->replicas &&
-            text_find(value->bytes, "BEGIN CERTIFICATE") >= 0) {
-            r->current = leaf->object;
-            reading_omit(r, leaf->scalar, MANIFEST_ON_FAILURE,
-                         "the upgrade keeps the generated certificates, which may not name the new "
-                         "pods; give the chart fixed ones");
-            return;
+}
+
+bool generated_differ_beyond(struct reading *r, struct reading *other,
+                             struct generated_values values)
+{
+    const struct leaves own = leaves_of(r);
+    const struct leaves others = leaves_of(other);
+    for (size_t i = 0; i < own.list.count; i++) {
+        const struct leaf *leaf = own.list.items[i];
+        const struct leaf *twin = map_get(&others.by_path, leaf->path);
+        if (twin == NULL ||
+            (!slice_eq(bytes_of(leaf), bytes_of(twin)) && value_at(values, leaf->path) == NULL)) {
+            return true;
         }
     }
+    return false;
 }
 
 uint64_t generated_checksum(struct reading *r, struct generated_values values)

@@ -19,12 +19,17 @@ struct generated_values {
 
 /* generated.c. Only the objects that the pods use count. */
 
-/* Returns what differs in another rendering with the same input, and warns of it. */
+/* Returns what differs in another rendering with the same input. */
 struct generated_values generated_find(struct reading *r, struct reading *again);
 /* Puts the values into the objects, and reads those again. */
 void generated_restore(struct reading *r, struct generated_values values);
-/* Likewise for an upgrade, which keeps the values of its installation. */
-void generated_keep(struct reading *r, struct reading *installed, struct generated_values values);
+/* Gives an upgrade the values of its installation where it is known to keep them, and makes an
+ * omission where that is unknown. `own` are those that the upgrade generates. */
+void generated_keep(struct reading *r, struct reading *installed, struct generated_values values,
+                    struct generated_values own);
+/* True if two renderings differ in more than these values. */
+bool generated_differ_beyond(struct reading *r, struct reading *other,
+                             struct generated_values values);
 /* Returns a checksum of the manifest without these values. */
 uint64_t generated_checksum(struct reading *r, struct generated_values values);
 
@@ -40,6 +45,6 @@ const char *generated_store_open(struct generated_store *store, const char *id, 
 /* Replaces the values that are stored for this size, and adds the others. Returns a warning, or
  * NULL. */
 const char *generated_store_exchange(struct generated_store *store, size_t replicas,
-                                     struct generated_values values);
+                                     bool is_upgrade, struct generated_values values);
 
 #endif

@@ -160,22 +160,18 @@ static void check_stand_in(struct reading *r, const struct tree *t, const struct
     for (size_t i = 0; i < POD_PROBE_KINDS; i++) {
         occasions |= occasions_of_command(image, c, c->probes[i].handler.command, ALWAYS);
     }
-    if (occasions != 0) {
+    if (t != r->container && image->kind == IMAGE_OTHER && (occasions & ALWAYS) != 0) {
+        reading_omit(r, tree_get(t, "image"), occasions,
+                     "the init container %s runs %s of %s; pass --image %s=DIR, or --leave-out "
+                     "Container/%s to test without it",
+                     c->name, c->args.items[0], image->reference, c->name, c->name);
+    } else if (occasions != 0) {
         reading_omit(r, tree_get(t, "image"), occasions,
                      "the container %s runs other programs than etcd's, and %s %s; pass --image "
                      "%s=DIR, or --leave-out Image/%s to use those of this machine",
                      c->name, image->reference,
                      image->kind == IMAGE_RELEASE ? "has no shell" : "is not given", c->name,
                      c->name);
-    }
-}
-
-static void choose_shell(struct text_list command, struct mem *mem)
-{
-    if (command.count > 0 && words_include("sh ash", last_name(command.items[0])) &&
-        (strcmp(last_name(command.items[0]), "ash") == 0 ||
-         text_has_any(text_list_join(command, " ", mem), SHELL_EXTENSIONS))) {
-        command.items[0] = "bash";
     }
 }
 
@@ -189,24 +185,89 @@ static bool is_extended_script(const struct manifest_file *file)
            text_has_any((const char *)file->bytes.ptr, SHELL_EXTENSIONS);
 }
 
-/* The image's `sh` may understand more than that of this machine. */
+/* Returns the mounted file at this path, or NULL. */
+static const struct manifest_file *file_at(struct reading *r, const struct manifest_container *c,
+                                           const char *path)
+{
+    ARRAY_EACH (mount, c->mounts) {
+        const size_t len = strlen(mount->path);
+        if (strncmp(path, mount->path, len) != 0 || strchr("/", path[len]) == NULL) {
+            continue;
+        }
+        const char *inner = manifest_format(
+            r->mem, "%s%s", mount->sub_path != NULL ? mount->sub_path : "", path + len);
+        ARRAY_EACH (file, r->manifest->volumes.items[mount->volume].files) {
+            if (strcmp(file->path, inner + strspn(inner, "/")) == 0) {
+                return file;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Lets bash run the command if it needs that. Returns the mounted script that it runs, or NULL. */
+static const struct manifest_file *
+choose_shell(struct reading *r, const struct manifest_container *c, struct text_list command)
+{
+    if (command.count == 0) {
+        return NULL;
+    }
+    const char *program = last_name(command.items[0]);
+    const bool is_shell = words_include("sh ash bash", program);
+    const struct manifest_file *script =
+        file_at(r, c, command.items[is_shell ? command.count - 1 : 0]);
+    if (is_shell &&
+        (strcmp(program, "ash") == 0 || (script != NULL && is_extended_script(script)) ||
+         text_has_any(text_list_join(command, " ", r->mem), SHELL_EXTENSIONS))) {
+        command.items[0] = "bash";
+    }
+    return script;
+}
+
+static void set_bash_as_interpreter(struct manifest_file *file, struct mem *mem)
+{
+    static const char *const lines[] = {"#!/bin/sh", "#! /bin/sh", "#!/bin/ash",
+                                        "#!/usr/bin/env sh"};
+    for (size_t i = 0; i < COUNT(lines); i++) {
+        if (slice_starts_with(file->bytes, lines[i])) {
+            file->bytes = slice_str(manifest_format(
+                mem, "#!/bin/bash%s", (const char *)file->bytes.ptr + strlen(lines[i])));
+        }
+    }
+}
+
+/* The image's `sh` may understand more than that of this machine. A script that another one starts
+ * may still get the latter. */
 static void stand_in_for_shell(struct reading *r, const struct tree *t,
                                struct manifest_container *c)
 {
-    choose_shell(c->args, r->mem);
-    choose_shell(c->post_start.command, r->mem);
-    choose_shell(c->pre_stop.command, r->mem);
-    for (size_t i = 0; i < POD_PROBE_KINDS; i++) {
-        choose_shell(c->probes[i].handler.command, r->mem);
-    }
+    const struct manifest_file *scripts[] = {
+        choose_shell(r, c, c->args),
+        choose_shell(r, c, c->post_start.command),
+        choose_shell(r, c, c->pre_stop.command),
+        choose_shell(r, c, c->probes[POD_PROBE_STARTUP].handler.command),
+        choose_shell(r, c, c->probes[POD_PROBE_LIVENESS].handler.command),
+        choose_shell(r, c, c->probes[POD_PROBE_READINESS].handler.command)};
     ARRAY_EACH (mount, c->mounts) {
-        ARRAY_EACH (file, r->manifest->volumes.items[mount->volume].files) {
-            if (is_extended_script(file)) {
-                reading_omit(
-                    r, tree_get(t, "image"), ALWAYS,
-                    "the script %s uses extensions of the image's `sh`; pass --image %s=DIR",
-                    file->path, c->name);
-                return;
+        struct manifest_volume *volume = &r->manifest->volumes.items[mount->volume];
+        for (size_t i = 0; i < volume->files.count; i++) {
+            struct manifest_file *file = &volume->files.items[i];
+            if (!is_extended_script(file) ||
+                (mount->sub_path != NULL &&
+                 !slice_starts_with(slice_str(file->path), mount->sub_path))) {
+                continue;
+            }
+            bool gets_bash = reading_leaves_out(r, "Image", c->name);
+            for (size_t j = 0; j < COUNT(scripts); j++) {
+                gets_bash |= scripts[j] == file && r->options->apps.image_count == 0;
+            }
+            if (gets_bash) {
+                set_bash_as_interpreter(file, r->mem);
+            } else {
+                reading_omit(r, tree_get(t, "image"), ALWAYS,
+                             "the script %s uses extensions of the image's `sh`; pass --image "
+                             "%s=DIR, or --leave-out Image/%s to use bash",
+                             file->path, c->name, c->name);
             }
         }
     }
@@ -246,7 +307,7 @@ void images_resolve(struct reading *r, const struct tree *t, struct manifest_con
     } else if (r->manifest->omissions.count == omissions) {
         check_stand_in(r, t, &image, c);
     }
-    if (image.given == NULL && image.has_extended_sh && !reading_leaves_out(r, "Image", c->name)) {
+    if (image.given == NULL && (image.has_extended_sh || reading_leaves_out(r, "Image", c->name))) {
         stand_in_for_shell(r, t, c);
     }
     check_user(r, t, &image, c);

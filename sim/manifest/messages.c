@@ -59,7 +59,7 @@ void reading_omit(struct reading *r, const struct tree *at, unsigned occasions, 
 {
     unsigned covered = 0;
     ARRAY_EACH (omission, r->manifest->omissions) {
-        covered |= omission->occasions;
+        covered |= omission->service == NULL ? omission->occasions : 0;
     }
     if (r->manifest->omissions.count >= OMISSIONS_MAX && (occasions & ~covered) == 0) {
         return;

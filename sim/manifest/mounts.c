@@ -1,9 +1,10 @@
 /* Reads the mounts of a container, and the volumes that they name. */
 #include "reading.h"
 
-#define MOUNTS_MAX 64
-#define MODE_MAX   0777
-#define USUAL_MODE 0644
+#define MOUNTS_MAX     64
+#define DATA_MIB_LEAST 128 /* etcd preallocates two WAL files of 64 MB */
+#define MODE_MAX       0777
+#define USUAL_MODE     0644
 
 /* A later file replaces an earlier one with its path. */
 static void add_file(struct reading *r, const struct tree *at, struct manifest_file file,
@@ -152,6 +153,43 @@ static const struct tree *find_volume(struct reading *r, const char *name)
     return NULL;
 }
 
+static void check_claim(struct reading *r, const struct tree *spec, const char *name)
+{
+    fields_allow(r, spec, "accessModes volumeMode",
+                 "resources storageClassName selector volumeAttributesClassName");
+    if (field_is(r, spec, "volumeMode", "Block", "Filesystem")) {
+        reading_fail(
+            r, tree_get(spec, "volumeMode"),
+            "Kubernetes starts no pod with the Block volume %s in `volumeMounts`; use Filesystem",
+            name);
+    }
+    if (strcmp(tree_words(tree_get(spec, "accessModes"), r->mem), "ReadOnlyMany ") == 0 &&
+        !reading_leaves_out(r, "Field", "accessModes")) {
+        reading_omit(r, tree_get(spec, "accessModes"), ALWAYS,
+                     "ReadOnlyMany is not simulated; for a writable claim, pass --leave-out "
+                     "Field/accessModes");
+    }
+}
+
+/* Data in an emptyDir beside a claim shows by its loss, so only the claims count then. */
+static void check_size(struct reading *r, const char *name)
+{
+    const bool has_claims =
+        field_maps(r, tree_get(r->set->tree, "spec"), "volumeClaimTemplates") != NULL;
+    const char *key = has_claims ? "storage" : "sizeLimit";
+    const struct tree *map =
+        has_claims
+            ? tree_get(tree_get(tree_get(find_claim(r, name), "spec"), "resources"), "requests")
+            : tree_get(find_volume(r, name), "emptyDir");
+    const uint64_t bytes = (field_quantity(r, map, key) + 999) / 1000;
+    if (bytes > 0 && bytes < DATA_MIB_LEAST << 20 && !reading_leaves_out(r, "Field", key)) {
+        reading_omit(r, tree_get(map, key), ALWAYS,
+                     "the size of the volume %s is not simulated, and etcd's data needs %dMi; to "
+                     "test without it, pass --leave-out Field/%s",
+                     name, DATA_MIB_LEAST, key);
+    }
+}
+
 /* Reads the volume at its first mount. A claim template replaces a volume of its name. */
 static size_t volume_index(struct reading *r, const struct tree *mount, const char *name)
 {
@@ -166,9 +204,7 @@ static size_t volume_index(struct reading *r, const struct tree *mount, const ch
     struct manifest_volume *volume = ARRAY_PUSH(r->mem, m->volumes);
     *volume = (struct manifest_volume){.name = name, .kind = MANIFEST_CLAIM};
     if (claim != NULL) {
-        fields_allow(
-            r, field_map(r, claim, "spec"), "",
-            "accessModes resources storageClassName selector volumeMode volumeAttributesClassName");
+        check_claim(r, field_map(r, claim, "spec"), name);
     } else if (t != NULL) {
         read_volume(r, t, volume);
     } else {
@@ -202,5 +238,8 @@ void mounts_read(struct reading *r, const struct tree *t, struct manifest_contai
         mount->sub_path = *sub_path != '\0' ? sub_path : NULL;
         mount->expands = expression != NULL;
         mount->is_read_only = field_bool(r, item, "readOnly", false);
+        if (t == r->container && !mount->is_read_only) {
+            check_size(r, name);
+        }
     }
 }

@@ -61,9 +61,10 @@ static void decode(struct reading *r, struct object *object)
 {
     const char *encoded = strcmp(object->kind, "Secret") == 0 ? "data" : "binaryData";
     struct tree *t = object->tree = copy_tree(r->mem, object->tree);
-    for (size_t i = 0; i < t->count; i++) {
+    for (size_t i = 0; t->items != NULL && i < t->count; i++) {
         const char *key = t->keys[i]->text;
         if (words_include("stringData data binaryData", key) && field_map(r, t, key) != NULL) {
+            field_expect_text(r, tree_get(t, key), key);
             read_data(r, t->items[i], strcmp(key, encoded) == 0);
         }
     }
@@ -102,6 +103,12 @@ static void keep(struct reading *r, struct object *object)
     if (r->error != NULL || reading_leaves_out(r, object->kind, object->name)) {
         return;
     }
+    const bool is_simulated =
+        words_include("ConfigMap Secret Service StatefulSet NetworkPolicy", object->kind);
+    if (is_simulated && !hook_leaves_object(object, r->is_upgrade)) {
+        *ARRAY_PUSH(r->mem, r->absent_hooks) = *object;
+        return;
+    }
     if (words_include("ConfigMap Secret", object->kind)) {
         decode(r, object);
     }
@@ -109,6 +116,12 @@ static void keep(struct reading *r, struct object *object)
     struct object *earlier = words_include("Job Pod", object->kind)
                                  ? NULL
                                  : find_in(r, object->namespace_name, object->kind, object->name);
+    if (is_simulated && earlier != NULL && earlier->source == object->source &&
+        hook_events(object) == NULL && hook_events(earlier) == NULL &&
+        (earlier->namespace_name == NULL) == (object->namespace_name == NULL)) {
+        reading_fail(r, NULL, "the %s %s already exists at line %d; remove one of the two",
+                     object->kind, object->name, earlier->tree->at.line);
+    }
     *(earlier != NULL ? earlier : ARRAY_PUSH(r->mem, r->objects)) = *object;
 }
 
@@ -208,6 +221,16 @@ static const struct object *find_creator(const struct reading *r, const char *na
     return NULL;
 }
 
+const char *object_absence(const struct reading *r, const char *kind, const char *name)
+{
+    ARRAY_EACH (o, r->absent_hooks) {
+        if (strcmp(o->kind, kind) == 0 && strcmp(o->name, name) == 0) {
+            return "is a hook that Helm has not run or has deleted again; make it a plain object";
+        }
+    }
+    return "is not in the manifest; supply it with a further --manifest";
+}
+
 const struct object *object_referred(struct reading *r, const char *kind,
                                      const struct tree *reference)
 {
@@ -228,9 +251,8 @@ const struct object *object_referred(struct reading *r, const char *kind,
                      "Secret with a further --manifest",
                      name, creator->kind, creator->name);
     } else if (!field_bool(r, reference, "optional", false)) {
-        reading_omit(r, reference, ALWAYS,
-                     "the %s %s is not in the manifest; supply it with a further --manifest", kind,
-                     name);
+        reading_omit(r, reference, ALWAYS, "the %s %s %s", kind, name,
+                     object_absence(r, kind, name));
     } else {
         reading_warn(r, "the pods run without the optional %s %s, which is not in the manifest",
                      kind, name);

@@ -21,7 +21,7 @@ struct object {
     const char *template_name; /* from Helm's comment; NULL: none */
     struct tree *tree;         /* its base64 is decoded */
     bool is_used;              /* the pods depend on it */
-    unsigned traits;           /* other_objects.c keeps them here; 0: not examined */
+    unsigned traits;           /* workloads.c keeps them here; 0: not examined */
 };
 
 /* A mounted Secret that is not in the manifest. */
@@ -34,8 +34,11 @@ struct missing_secret {
 struct reading {
     struct mem *mem;
     const struct chart_options *options;
+    const char *cluster_domain; /* of --namespace; NULL: not given */
+    bool is_upgrade;
     ARRAY(struct object) objects;
-    const struct object *current; /* the one that messages refer to */
+    ARRAY(struct object) absent_hooks; /* they do not exist while the pods run */
+    const struct object *current;      /* the one that messages refer to */
     const char *error;
     struct text_list warnings;
     uint64_t left_out; /* a bit for each --leave-out that has matched */
@@ -93,6 +96,10 @@ bool field_is(struct reading *r, const struct tree *map, const char *key, const 
 /* Makes an omission of each field with a value that neither list of words has. */
 void fields_allow(struct reading *r, const struct tree *map, const char *simulated,
                   const char *harmless);
+/* Fails if YAML makes a number or a boolean of `t`, or of one of its items. `t` may be NULL. */
+void field_expect_text(struct reading *r, const struct tree *t, const char *key);
+/* True if the text has the name, and not only as a part of a longer DNS label. */
+bool text_has_name(const char *text, const char *name);
 bool text_is_label(const char *text);
 /* The words are separated by blanks. */
 bool words_include(const char *words, const char *word);
@@ -125,17 +132,39 @@ struct object *object_find(const struct reading *r, const char *kind, const char
  * is an omission. */
 const struct object *object_referred(struct reading *r, const char *kind,
                                      const struct tree *reference);
+/* Returns why object_find finds none and what to do, as a predicate. */
+const char *object_absence(const struct reading *r, const char *kind, const char *name);
 struct data_entries object_entries(struct reading *r, const struct object *object);
 /* Returns the value that `selector` names by its `key`, or NULL. */
 const struct tree *object_value(struct reading *r, const struct object *object,
                                 const struct tree *selector, bool is_optional);
 const struct tree *object_pod_spec(const struct object *object);
 
+/* hooks.c */
+/* Returns the events of Helm at which the object is created; NULL: it is no hook. */
+const char *hook_events(const struct object *o);
+/* `events` are separated by `|`. */
+bool hook_runs_at(const struct object *o, const char *events);
+/* False for a hook that has not run, or that Helm has deleted again. */
+bool hook_leaves_object(const struct object *o, bool is_upgrade);
+/* True if an upgrade leaves the object as it was installed. */
+bool hook_is_only_installed(const struct object *o);
+
+/* validation.c */
+/* Fails if the API server would reject an object that the pods use, or their pods or claims. */
+void validation_check(struct reading *r);
+/* Fails if it would reject the change from the installed objects. */
+void validation_check_upgrade(struct reading *r, const struct reading *installed);
+
+/* workloads.c */
+/* Returns how the pods of another object could act on etcd, as a predicate; NULL: they cannot. */
+const char *workload_reach(struct reading *r, const struct object *o);
+bool workload_mounts_claim(struct reading *r, const struct object *o);
+
 /* Makes r->manifest of the objects. Returns false after an error. */
 bool stateful_set_read(struct reading *r);
 /* Sets r->set and r->container. */
 void selection_make(struct reading *r);
-void addresses_find_namespace(struct reading *r);
 void addresses_find_domain_and_ports(struct reading *r);
 void container_spec_read(struct reading *r, const struct tree *t, struct manifest_container *c);
 /* Returns the port of etcd's container that a field gives by number or name; 0: none. */
@@ -150,6 +179,8 @@ struct manifest_variable variables_downward(struct reading *r, const struct tree
                                             const struct tree *container);
 void mounts_read(struct reading *r, const struct tree *t, struct manifest_container *c);
 void service_specs_read(struct reading *r);
+/* Names a Service that would not bring its clients to etcd. */
+void client_services_check(struct reading *r);
 /* Returns a bit for each pod that has all these labels, or that a label selector matches. */
 uint64_t labels_match(struct reading *r, const struct tree *labels);
 uint64_t labels_select(struct reading *r, const struct tree *selector);

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "child/child.h"
@@ -13,7 +14,6 @@
 #define SECONDS_MAX      60
 #define ERRORS_BYTES_MAX (1 << 20)
 #define SHOWN_BYTES_MAX  700
-#define SCRIPT_BYTES_MAX (256 << 10)
 
 /* Returns a file for standard error that cannot grow, or -1. */
 static int open_errors(void)
@@ -39,8 +39,9 @@ static const char *read_errors(const char *path, struct mem *mem)
     return len > 0 ? mem_strdup(mem, words + len - shown, shown - 1) : "it printed no error";
 }
 
-bool render_objects(struct reading *r, size_t replicas, bool is_upgrade)
+bool render_objects(struct reading *r, size_t replicas, const char *upgrade)
 {
+    const bool is_upgrade = r->is_upgrade;
     const int errors = open_errors();
     if (errors < 0) {
         reading_fail(r, NULL, "--render cannot run: %s", strerror(errno));
@@ -50,9 +51,8 @@ bool render_objects(struct reading *r, size_t replicas, bool is_upgrade)
     const char *const args[] = {
         "/bin/sh", "-c", "exec /bin/sh -c \"$0\" 2<>\"$1\"", r->options->apps.member.render,
         path,      NULL};
-    const char *const vars[] = {
-        manifest_format(r->mem, "QUORATE_REPLICAS=%zu", replicas),
-        is_upgrade ? "QUORATE_UPGRADE=--is-upgrade" : "QUORATE_UPGRADE=", NULL};
+    const char *const vars[] = {manifest_format(r->mem, "QUORATE_REPLICAS=%zu", replicas),
+                                manifest_format(r->mem, "QUORATE_UPGRADE=%s", upgrade), NULL};
     const char *title = manifest_format(r->mem, "--render with %s%s%s", vars[0],
                                         is_upgrade ? " " : "", is_upgrade ? vars[1] : "");
     struct buf output = {.mem = r->mem};
@@ -74,17 +74,16 @@ bool render_objects(struct reading *r, size_t replicas, bool is_upgrade)
     return code != -SIGKILL;
 }
 
-bool render_mentions(const char *command, const char *text, struct mem *mem)
+int64_t render_second(void)
 {
-    static const char separators[] = " \t\n\"';|&()<>";
-    bool is_found = strstr(command, text) != NULL;
-    for (const char *at = command; !is_found && *(at += strspn(at, separators)) != '\0';) {
-        const char *path = mem_strdup(mem, at, strcspn(at, separators));
-        struct buf script = {.mem = mem};
-        is_found = outfile_read(path, SCRIPT_BYTES_MAX, &script) &&
-                   strstr(buf_cstr(&script), text) != NULL;
-        buf_fini(&script);
-        at += strlen(path);
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return now.tv_sec;
+}
+
+void render_await_end_of(int64_t second)
+{
+    while (render_second() == second) {
+        nanosleep(&(struct timespec){.tv_nsec = ONE_SECOND_NS / 50}, NULL);
     }
-    return is_found;
 }

@@ -6,8 +6,9 @@
 
 /* Adds the objects that the command prints, or sets r->error. Returns false if it exceeded a limit.
  */
-bool render_objects(struct reading *r, size_t replicas, bool is_upgrade);
-/* True if the command, or a script that it names, contains the text. */
-bool render_mentions(const char *command, const char *text, struct mem *mem);
+bool render_objects(struct reading *r, size_t replicas, const char *upgrade);
+/* Returns the second of the wall clock. A timestamp in a chart differs only after its end. */
+int64_t render_second(void);
+void render_await_end_of(int64_t second);
 
 #endif

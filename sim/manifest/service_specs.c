@@ -56,19 +56,6 @@ uint64_t labels_select(struct reading *r, const struct tree *selector)
     return pods;
 }
 
-/* True if the pod's commands, variables or files have the name as a whole word. */
-static bool is_mentioned(const struct reading *r, const char *name)
-{
-    const size_t len = strlen(name);
-    for (const char *at = r->pod_text; (at = strstr(at, name)) != NULL; at += len) {
-        if ((at == r->pod_text || strchr(LABEL_BYTES, at[-1]) == NULL) &&
-            strchr(LABEL_BYTES, at[len]) == NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void read_ports(struct reading *r, const struct tree *spec, struct manifest_service *service)
 {
     TREE_EACH (t, field_maps(r, spec, "ports")) {
@@ -88,6 +75,20 @@ static void read_ports(struct reading *r, const struct tree *spec, struct manife
     }
 }
 
+static void omit_routing(struct reading *r, const struct tree *spec, const char *key)
+{
+    const size_t index = r->manifest->omissions.count;
+    if (!reading_leaves_out(r, "Field", key)) {
+        reading_omit(r, tree_get(spec, key), MANIFEST_ON_FAILURE,
+                     "`%s` is not simulated; to let the Service %s pick any ready pod, pass "
+                     "--leave-out Field/%s",
+                     key, r->current->name, key);
+    }
+    if (index < r->manifest->omissions.count) {
+        r->manifest->omissions.items[index].service = r->current->name;
+    }
+}
+
 static void check_routing(struct reading *r, const struct tree *spec,
                           const struct manifest_service *service)
 {
@@ -101,19 +102,17 @@ static void check_routing(struct reading *r, const struct tree *spec,
     }
     for (size_t i = 0; i < COUNT(addresses); i++) {
         const char *address = field_text(r, spec, addresses[i], NULL);
-        if (address != NULL && is_mentioned(r, address)) {
+        if (address != NULL && text_has_name(r->pod_text, address)) {
             reading_omit(r, tree_get(spec, addresses[i]), ALWAYS,
                          "the Service %s does not get the fixed address %s, which the pods use",
                          service->name, address);
         }
     }
-    if ((field_is(r, spec, "sessionAffinity", "ClientIP", "None") ||
-         field_is(r, spec, "internalTrafficPolicy", "Local", "Cluster")) &&
-        is_mentioned(r, service->name)) {
-        reading_omit(r, spec, MANIFEST_ON_FAILURE,
-                     "the Service %s picks any ready pod: `sessionAffinity` and "
-                     "`internalTrafficPolicy` are not simulated",
-                     service->name);
+    if (field_is(r, spec, "sessionAffinity", "ClientIP", "None")) {
+        omit_routing(r, spec, "sessionAffinity");
+    }
+    if (field_is(r, spec, "internalTrafficPolicy", "Local", "Cluster")) {
+        omit_routing(r, spec, "internalTrafficPolicy");
     }
 }
 
@@ -127,7 +126,7 @@ static void read_service(struct reading *r, struct object *o)
     const bool governs = strcmp(o->name, r->manifest->service_name) == 0;
     struct manifest_service service = {.ordinals = selects ? labels_match(r, selector) : 0};
     if (service.ordinals == 0 && !(selects && governs)) {
-        if (is_mentioned(r, o->name)) {
+        if (text_has_name(r->pod_text, o->name)) {
             reading_omit(r, NULL, MANIFEST_ON_FAILURE,
                          "the pods name the Service %s, whose endpoints are not simulated; to test "
                          "without it, pass --leave-out Service/%s",
@@ -164,9 +163,9 @@ void service_specs_read(struct reading *r)
     if (governing != NULL && governing->len > 0 &&
         object_find(r, "Service", r->manifest->service_name) == NULL) {
         reading_omit(r, governing, MANIFEST_ON_FAILURE,
-                     "the Service %s, which gives the pods their names, is not in the manifest; "
-                     "supply it with a further --manifest",
-                     r->manifest->service_name);
+                     "the Service %s, which gives the pods their names, %s",
+                     r->manifest->service_name,
+                     object_absence(r, "Service", r->manifest->service_name));
     }
     for (size_t i = 0; i < r->objects.count && r->error == NULL; i++) {
         r->current = &r->objects.items[i];

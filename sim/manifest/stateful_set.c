@@ -66,6 +66,20 @@ static void check_injection(struct reading *r, const struct tree *map)
     }
 }
 
+/* A further group gives access, so its absence can only cause a failure. */
+static void check_groups(struct reading *r, const struct tree *security)
+{
+    TREE_EACH (group, tree_get(security, "supplementalGroups")) {
+        if (strcmp(group->text, field_text(r, security, "fsGroup", "")) != 0 &&
+            !reading_leaves_out(r, "Field", "supplementalGroups")) {
+            reading_omit(r, group, MANIFEST_ON_FAILURE,
+                         "`supplementalGroups` are not simulated; to test without them, pass "
+                         "--leave-out Field/supplementalGroups");
+            return;
+        }
+    }
+}
+
 static void read_pod(struct reading *r)
 {
     const struct tree *spec = r->pod_spec;
@@ -93,6 +107,7 @@ static void read_pod(struct reading *r)
         reading_omit(r, tree_get(spec, "dnsPolicy"), ALWAYS,
                      "only the `dnsPolicy` ClusterFirst is simulated");
     }
+    check_groups(r, security);
     check_injection(r, field_map(r, r->pod_metadata, "labels"));
     check_injection(r, field_map(r, r->pod_metadata, "annotations"));
 }
@@ -175,7 +190,7 @@ bool stateful_set_read(struct reading *r)
     m->service_name = field_text(r, spec, "serviceName", NULL) != NULL
                           ? field_label(r, spec, "serviceName")
                           : "no-service";
-    addresses_find_namespace(r);
+    m->namespace_name = r->set->namespace_name != NULL ? r->set->namespace_name : "default";
     read_controller(r, spec);
     fields_allow(r, tree_get(spec, "template"), "metadata spec", "");
     read_pod(r);
@@ -190,6 +205,8 @@ bool stateful_set_read(struct reading *r)
     addresses_find_domain_and_ports(r);
     images_compare_versions(r);
     service_specs_read(r);
+    validation_check(r);
+    client_services_check(r);
     network_policies_check(r);
     other_objects_check(r);
     r->current = r->set;

@@ -101,6 +101,21 @@ static struct text_list names_of(struct reading *r, const struct missing_secret 
     return names;
 }
 
+/* The kubelet verifies no certificate, so only a peer or another program of the pod can. */
+static bool may_verify_names(const struct reading *r)
+{
+    const struct manifest_container *c = &r->manifest->container;
+    const char *slash = strrchr(c->args.items[0], '/');
+    bool has_programs = strcmp(slash != NULL ? slash + 1 : c->args.items[0], "etcd") != 0 ||
+                        r->manifest->init_containers.count > 0 ||
+                        c->post_start.kind == HANDLER_EXEC || c->pre_stop.kind == HANDLER_EXEC;
+    for (size_t i = 0; i < POD_PROBE_KINDS; i++) {
+        has_programs |= c->probes[i].handler.kind == HANDLER_EXEC;
+    }
+    return has_programs ||
+           text_has_any(r->pod_text, "peer-cert-file|PEER_CERT_FILE|peer-transport-security");
+}
+
 /* Returns false if the Secret has other files than those of TLS. */
 static bool issue(struct reading *r, const struct missing_secret *secret)
 {
@@ -128,6 +143,9 @@ static bool issue(struct reading *r, const struct missing_secret *secret)
     }
     reading_warn(r, "the Secret %s has the certificates of --tls, so the real ones are not tested",
                  name);
+    if (!may_verify_names(r)) {
+        return true;
+    }
     reading_omit(r, t, MANIFEST_ON_FAILURE,
                  "the real certificates of the Secret %s may have other names than those of --tls; "
                  "supply it with a further --manifest",

@@ -277,7 +277,8 @@ static const struct run_input rows[] = {
      .object = "chart",
      .key = "namespace",
      .trust = TRUSTED_ALWAYS,
-     .help = "the namespace of objects that name none (default: that in their URLs, or default)"},
+     .help = "the namespace of objects that name none (default: default); NAME.svc.DOMAIN also "
+             "sets the cluster domain"},
     {.option = "--leave-out",
      .placeholder = "KIND/NAME",
      .type = RUN_INPUT_LIST,

@@ -54,7 +54,13 @@ static bool next_event(struct reading *r, yaml_event_t *event)
     const char *problem = r->parser.problem != NULL ? r->parser.problem : "malformed";
     yaml_mark_t mark = r->parser.problem_mark;
     if (r->parser.error == YAML_READER_ERROR) {
-        mark = r->parser.mark;
+        const unsigned char *text = r->parser.input.string.start;
+        mark = (yaml_mark_t){0};
+        for (size_t i = 0; i < r->parser.problem_offset; i++) {
+            const bool begins_character = (text[i] & 0xC0) != 0x80;
+            mark.line += text[i] == '\n';
+            mark.column = text[i] == '\n' ? 0 : mark.column + begins_character;
+        }
     }
     if (strstr(problem, "cannot start any token") != NULL) {
         problem = "this character is not allowed here; indent with spaces, not with tabs";
@@ -153,6 +159,9 @@ static struct tree *read_scalar(struct reading *r, const yaml_event_t *event)
     t->text = mem_strdup(r->mem, value, len);
     t->len = len;
     t->nodes += r->documents != NULL ? len / NODE_BYTES : 0;
+    if (event->data.scalar.tag != NULL && r->documents != NULL) {
+        plain = strcmp((const char *)event->data.scalar.tag, YAML_STR_TAG) != 0;
+    }
     t->quote = plain ? 0 : 1;
     t->one_line = event->start_mark.line == event->end_mark.line;
     if (plain && (len == 0 || strcmp(t->text, "~") == 0 || strcmp(t->text, "null") == 0)) {

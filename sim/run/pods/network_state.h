@@ -22,6 +22,7 @@ struct pod_network {
     bool is_published[SCENARIO_MEMBERS_MAX]; /* the pod has existed with its present address */
     ARRAY(struct cluster_ip) cluster_ips;
     unsigned cluster_ips_used;
+    ARRAY(struct service_use *) uses;
     ARRAY(const char *) records; /* the names that are in DNS */
 };
 

@@ -1,6 +1,7 @@
 /* Notes the parts of a chart that a run depends on, and that are not simulated. */
 #include "base/each.h"
 #include "impl.h"
+#include "pods/network.h"
 
 void pods_omit(struct pods *pods, const char *occasion, const char *text)
 {
@@ -26,7 +27,8 @@ static const char *name_of(enum manifest_occasion occasion)
 void pods_meet(struct pods *pods, enum manifest_occasion occasion)
 {
     ARRAY_EACH (omission, pods->manifest->omissions) {
-        if ((omission->occasions & occasion) != 0) {
+        if ((omission->occasions & occasion) != 0 &&
+            (omission->service == NULL || pods_have_dialed(pods, omission->service))) {
             pods_omit(pods, name_of(occasion), omission->text);
         }
     }

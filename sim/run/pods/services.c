@@ -13,6 +13,11 @@ struct cluster_ip {
     const char *address;
 };
 
+struct service_use {
+    const char *service;
+    bool was_dialed;
+};
+
 /* Addresses -------------------------------------------------------------------------------------*/
 
 const char *service_address(struct pod_network *network, const struct manifest_service *service)
@@ -88,6 +93,30 @@ static void on_api_server_dialed(void *data)
         "simulate\nconfigure the pods to do without it, or test them in a real cluster");
 }
 
+static struct service_use *use_of(struct pod_network *network, const char *service)
+{
+    for (size_t i = 0; i < network->uses.count; i++) {
+        if (strcmp(network->uses.items[i]->service, service) == 0) {
+            return network->uses.items[i];
+        }
+    }
+    struct service_use *use = mem_zalloc(network->t->mem, 1, sizeof(*use));
+    use->service = service;
+    *PUSH(network->t, network->uses) = use;
+    return use;
+}
+
+static void on_service_dialed(void *data)
+{
+    struct service_use *use = data;
+    use->was_dialed = true;
+}
+
+bool pods_have_dialed(const struct pods *pods, const char *service)
+{
+    return pods->network != NULL && use_of(pods->network, service)->was_dialed;
+}
+
 void services_publish(struct pod_network *network)
 {
     struct timeline *t = network->t;
@@ -103,7 +132,9 @@ void services_publish(struct pod_network *network)
             *PUSH(t, ports) = (struct service_port){.address = service_address(network, service),
                                                     .port = port->port,
                                                     .target_port = port->target,
-                                                    .machines = machines_behind(t, service)};
+                                                    .machines = machines_behind(t, service),
+                                                    .dialed = on_service_dialed,
+                                                    .data = use_of(network, service->name)};
         }
     }
     network->ops->set_service_ports(t->platform, ports.items, ports.count);

@@ -102,10 +102,12 @@ class Rows(Case):
     def check_chart_options(self):
         self.env["XDG_CACHE_HOME"] = str(self.dir / "cache")
         self.write(f"{ODD}/set.yaml", """
-            {kind: StatefulSet, metadata: {name: db}, spec: {template: {spec: {hostPID: true, containers: [{
+            {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {selector: {matchLabels: {a: b}},
+              template: {metadata: {labels: {a: b}}, spec: {hostPID: true, containers: [{
               name: etcd, image: etcd, envFrom: [{secretRef: {name: s}}], command: [etcd, --data-dir=/tmp/d,
                 '--listen-client-urls=http://0.0.0.0:2379', '--advertise-client-urls=http://db-0:2379']}]}}}}""")
-        render = f'echo "{{kind: Secret, metadata: {{name: s}}, stringData: {{ETCD_INITIAL_CLUSTER_TOKEN: t$$}}}}" # {ODD}'
+        render = ('echo "{apiVersion: v1, kind: Secret, metadata: {name: s}, '
+                  f'stringData: {{ETCD_INITIAL_CLUSTER_TOKEN: t$$}}}}" # {ODD}')
         stored = self.repeat(ONE.replace("members: 1", "pods: {}\nmembers: [etcd-0]"), ON, [
             "--render", render, "--manifest", f"{ODD}/set.yaml", "--container", "db/etcd", "--namespace", "n",
             "--leave-out", "Field/hostPID"])

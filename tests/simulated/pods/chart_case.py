@@ -13,6 +13,7 @@ HEAD = "version: 2\nscenario: s\nboot: quick\nprobe: {put: 500ms}\npods: {}\n"
 IDLE = "until: 1s"
 DELETION = "timeline: [{at: 1s, stop: etcd-0, for: 1s}, {after: 4s}]"
 HOST = "etcd-0.etcd.default.svc.cluster.local"
+CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
 SETTINGS = {"name": "etcd-0", "data-dir": "/var/run/etcd/data", "heartbeat-interval": 30, "election-timeout": 150,
             "listen-peer-urls": "http://0.0.0.0:2380", "initial-advertise-peer-urls": f"http://{HOST}:2380",
             "listen-client-urls": "http://0.0.0.0:2379", "advertise-client-urls": f"http://{HOST}:2379",
@@ -45,7 +46,7 @@ def manifest(main, files=None, mode=0o644, volumes=(), replicas=1, stateful_set=
         {"kind": "Service", "spec": {"clusterIP": "None", "publishNotReadyAddresses": True, "selector": labels}},
         {"kind": "StatefulSet", "apiVersion": "apps/v1", "spec": {
             "serviceName": "etcd", "replicas": replicas, "selector": {"matchLabels": labels},
-            "volumeClaimTemplates": [{"metadata": {"name": "data"}}], **(stateful_set or {}),
+            "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": CLAIM}], **(stateful_set or {}),
             "template": {"metadata": {"labels": labels}, "spec": {"containers": [main], "volumes": volumes, **pod}}}}]
     return "\n---\n".join(json.dumps({"apiVersion": "v1", "metadata": {"name": "etcd"}, **one}) for one in objects)
 

@@ -14,6 +14,7 @@ INVALID, UNMET = 2, 7
 GROWTH = "spares: [etcd-1]\ntimeline: [{at: 200ms, start: etcd-1}]\nuntil: 2s"
 SED = """sed "s/\\"SIZE\\"/$QUORATE_REPLICAS/; s/SIZE/$QUORATE_REPLICAS/; s/TOKEN/t$$/" m.yaml"""
 RENDER = "--render", f"echo $QUORATE_REPLICAS$QUORATE_UPGRADE >>../calls; {SED}"
+BRIEFLY = *RENDER, "--until", "1s", "--trace"
 POD = container(f'echo "$HOSTNAME has $CONFIG"; [ $HOSTNAME = etcd-0 ] && exec {ETCD}; sleep 99',
                 envFrom=[{"configMapRef": {"name": "etcd"}}])
 FIXED = manifest(POD, replicas="SIZE")
@@ -43,6 +44,7 @@ class Options(Case):
                 (("--leave-out", "Job/a"), "need --manifest FILE or --render"),
                 ((*RENDER, "--generated", "../x"), "16 hexadecimal digits"),
                 (("--render", "echo no chart >&2; exit 9"), "QUORATE_REPLICAS=3 exited with code 9: no chart"),
+                (("--manifest", "m.yaml", "--namespace", "a.b"), "NAME.svc.DOMAIN"),
                 (("--render", "yes"), "printed more than 16 MiB")]:
             self.check(IDLE, FIXED, words, code=INVALID, options=options)
 
@@ -53,6 +55,8 @@ class Options(Case):
         steps = ("vary: {pod: [etcd-0]}\n"
                  "timeline: [{when: running(etcd-0), within: 1s, restart: {member: '${pod}', by: stop}}]")
         self.check(steps, text, f"{name}-0", options=("--manifest", "m.yaml", "--case", "etcd-0"))
+        self.check(steps, text, "its cases are: s.etcd-0", code=INVALID,
+                   options=("--manifest", "m.yaml", "--case", "x"))
 
 
 class Sizes(Case):
@@ -62,13 +66,18 @@ class Sizes(Case):
         self.check(IDLE, three, "$QUORATE_REPLICAS", code=UNDECIDED, options=("--render", "cat m.yaml"))
         self.check(GROWTH, FIXED, "exited with code 1", code=UNDECIDED,
                    options=("--render", f"[ $QUORATE_REPLICAS != 2 ] && {SED}"))
-        self.check(GROWTH, FIXED, "add $QUORATE_UPGRADE", code=UNDECIDED,
-                   options=("--render", f"helm() {{ {SED}; }}; helm template"))
+        self.check(GROWTH, FIXED.replace("---", "---\n# Source: a.yaml"), "add $QUORATE_UPGRADE", code=UNDECIDED,
+                   options=("--render", f": $QUORATE_UPGRADE; {SED}"))
 
     def test_a_hook_is_named_and_only_its_cases_are_undecided(self):
         text = manifest(POD) + "\n--- {kind: Job, metadata: {name: j, annotations: {helm.sh/hook: pre-upgrade}}}"
         self.check(IDLE, text, "warning: m.yaml:6:5: the pre-upgrade hook Job j")
         self.check(GROWTH, text, code=UNDECIDED, options=("--manifest", "m.yaml", "--until", "1s"))
+
+    def test_an_upgrade_cannot_change_what_is_immutable(self):
+        frozen = manifest(POD, {"A": "nSIZE"}, replicas="SIZE").replace('"data": {', '"immutable": true, "data": {')
+        for text, field in (FIXED.replace("1Gi", "SIZEGi"), "volumeClaimTemplates"), (frozen, "data"):
+            self.check(GROWTH, text, f"`{field}` is immutable", code=UNDECIDED, options=RENDER)
 
     def test_a_suite_renders_before_its_runs(self):
         (self.dir / "m.yaml").write_text(FIXED)
@@ -76,21 +85,37 @@ class Sizes(Case):
         (self.dir / "quorate.yaml").write_text(
             f"tests:\n  chart: {{scenarios: [s.yaml], on: 'sim:etcd', seeds: 1..3, render: '{RENDER[1]}'}}\n")
         self.quorate("test", "--jobs", "1")
-        self.assertEqual(self.calls.read_text().split(), ["3", "3", "1"])
+        self.assertEqual(self.calls.read_text().split(), ["3", "3--is-upgrade", "3--is-upgrade", "3", "1", "1"])
 
 
 class Generated(Case):
     def test_an_upgrade_keeps_only_the_generated_words(self):
-        said = self.check(GROWTH, GENERATING, "`lookup`", options=(*RENDER, "--until", "1s", "--trace"))
+        said = self.check(GROWTH, GENERATING, options=(*BRIEFLY, "--leave-out", "Renewal/ConfigMap/etcd"))
         token = re.search(r"etcd-0 has given-password (t\d+) 1", said)[1]
         self.assertIn(f"etcd-1 has given-password {token} 2", said)
         [stored] = self.cache.glob("quorate/generated/*")
         self.assertEqual(stored.stat().st_mode & 0o077, 0)
         self.assertNotIn(b"given", base64.b64decode(stored.read_text().split()[-1]))
 
+    def test_only_the_user_knows_whether_an_upgrade_keeps_them(self):
+        self.check(GROWTH, GENERATING, "Lookup/ConfigMap/etcd", code=UNDECIDED, options=BRIEFLY)
+        hook = '"annotations": {"helm.sh/hook": "pre-install"}, "name"'
+        said = self.check(GROWTH, GENERATING.replace('"name"', hook, 1), options=BRIEFLY)
+        self.assertRegex(said, r"etcd-1 has given-password t\d+ 1")
+
+    def test_a_timestamp_that_only_upgrades_have_is_repeated(self):
+        options = ("--render", SED.replace("$$", "${QUORATE_UPGRADE:+$(date +%s)}"), *BRIEFLY[2:],
+                   "--leave-out", "Lookup/ConfigMap/etcd")
+        line = re.search(r"etcd-1 has given-password t\d+", self.check(GROWTH, GENERATING, options=options))[0]
+        [stored] = self.cache.glob("quorate/generated/*")
+        self.check(GROWTH, GENERATING, line, options=(*options, "--generated", stored.name))
+
     def test_another_machine_replays_a_failure(self):
         self.check(IDLE + "\nexpect: [{at: end, keys: {a: b}}]", GENERATING, "--generated", code=UNMET,
                    options=(*RENDER, "--db", "../r.db"))
+        self.quorate("merge", "-o", "../all.db", "../r.db")
+        for name in "r.db", "all.db":
+            self.assertEqual((self.dir.parent / name).stat().st_mode & 0o077, 0)
         shutil.rmtree(self.cache)
         self.calls.unlink()
         replay = "replay", "--db", "../r.db"
@@ -99,6 +124,28 @@ class Generated(Case):
         self.assertIn("the same run as recorded", self.quorate(*replay, *RENDER, code=UNMET))
         (self.dir / "m.yaml").write_text(GENERATING.replace("given", "other"))
         self.assertIn("the manifest: its content has changed", self.quorate(*replay, *RENDER, code=UNMET))
+        (self.dir / "fixed.yaml").write_text(manifest(POD))
+        self.assertNotIn("--generated", self.quorate(*replay, "--manifest", "fixed.yaml", code=UNMET))
+
+
+class Fields(Case):
+    def test_root_lacks_dropped_capabilities(self):
+        script = ("cd /tmp; touch f; chmod 0 f; cat f; a=$?; chown 7 f; b=$?; perl -e '$> = 7; exit !$>'; "
+                  f"echo codes $a $b $?; exec {ETCD}")
+        for added, codes in ([], "1 1 1"), (["CHOWN", "SETUID"], "1 0 0"):
+            pod = container(script, securityContext={"capabilities": {"drop": ["ALL"], "add": added}})
+            self.check(IDLE, manifest(pod), f"codes {codes}")
+
+    def test_bash_runs_a_mounted_script_for_busybox(self):
+        pod = container("/s/run", [chart_case.DATA, chart_case.mount("files", "/s")], image="busybox")
+        self.check(IDLE, manifest(pod, {"run": f"#!/bin/sh\n[[ a ]] && exec {ETCD}"}, mode=0o755))
+
+    def test_affinity_counts_only_after_a_connection(self):
+        front = ("\n--- {apiVersion: v1, kind: Service, metadata: {name: front}, "
+                 "spec: {selector: {app: etcd}, sessionAffinity: ClientIP, ports: [{port: 2379}]}}")
+        for program, code in ("echo", UNMET), ("curl", UNDECIDED):
+            text = manifest(container(f"{program} front:2379; exec {ETCD}")) + front
+            self.check(IDLE + "\nexpect: [{at: end, keys: {a: b}}]", text, code=code)
 
 
 if __name__ == "__main__":

@@ -37,7 +37,7 @@ uint64_t chart_checksum(const struct chart *chart);
 void chart_add_checksums(const struct chart *chart, const struct scenario *s, struct buf *out);
 /* Returns the value for --generated; NULL: the chart generates nothing. */
 const char *chart_generated_id(const struct chart *chart);
-/* Returns what the ID stands for. It has no value that was given to the chart. */
+/* Returns what the ID stands for. */
 struct slice chart_generated(const struct chart *chart);
 
 #endif

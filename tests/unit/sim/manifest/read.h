@@ -13,9 +13,15 @@
 #include "base/macros.h"
 #include "manifest/chart.h"
 
-#define ALWAYS                     (MANIFEST_ON_INSTALL | MANIFEST_ON_UPGRADE)
-#define OBJECT(kind, name, fields) "--- {kind: " kind ", metadata: {name: " name "}, " fields "}\n"
-#define PODS(container)            "spec: {template: {spec: {containers: [{" container "}]}}}"
+#define ALWAYS (MANIFEST_ON_INSTALL | MANIFEST_ON_UPGRADE)
+#define OBJECT(kind, name, fields) \
+    "--- {apiVersion: v1, kind: " kind ", metadata: {name: " name "}, " fields "}\n"
+#define PODS(container) "spec: {template: {spec: {containers: [{" container "}]}}}"
+#define MOUNT           "volumeMounts: [{name: v, mountPath: /v}]"
+#define FRONT(fields)   OBJECT("Service", "front", "spec: {selector: {app: db}, " fields "}")
+#define CLAIM(size, fields)                                                              \
+    "volumeClaimTemplates: [{metadata: {name: v}, spec: {accessModes: [ReadWriteOnce], " \
+    "resources: {requests: {storage: " size "}}, " fields "}}]"
 
 /* Fields are added to the usual ones, and replace those with their keys. */
 struct parts {
@@ -25,6 +31,8 @@ struct parts {
     const char *objects;
     const char *left_out;
     const char *chosen;
+    const char *namespace_name;
+    bool has_tls;
     const struct app_image *image;
 };
 
@@ -53,11 +61,13 @@ static inline const char *or_empty(const char *text)
 
 static inline const struct manifest *try_parts(void **state, struct parts parts, const char **why)
 {
-    static const struct target target = {.name = "sim:etcd", .version = "etcd 3.4.23"};
+    const struct target target = {
+        .tls = parts.has_tls, .name = "sim:etcd", .version = "etcd 3.4.23"};
     struct buf text = {.mem = mem_pool_mem(*state)};
     struct chart_options options = {.target = &target, .has_flag = has_flag};
     buf_printf(&text,
-               "{kind: StatefulSet, metadata: {name: db}, spec: {replicas: 3, serviceName: peers,\n"
+               "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {"
+               "selector: {matchLabels: {app: db}}, replicas: 3, serviceName: peers,\n"
                " template: {metadata: {labels: {app: db}}, spec: {containers: [\n"
                " &c {name: etcd, image: etcd, %s}],\n %s}},\n %s}}\n%s%s",
                or_empty(parts.container), or_empty(parts.pod), or_empty(parts.set),
@@ -66,6 +76,7 @@ static inline const struct manifest *try_parts(void **state, struct parts parts,
     *ARRAY_PUSH(text.mem, options.files) = (struct manifest_source){"m", buf_slice(&text)};
     text_list_add(&options.apps.member.manifests, "m", text.mem);
     options.apps.member.container = parts.chosen;
+    options.apps.member.namespace_name = parts.namespace_name;
     if (parts.left_out != NULL) {
         text_list_add(&options.apps.member.left_out, parts.left_out, text.mem);
     }

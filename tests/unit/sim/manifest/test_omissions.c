@@ -1,11 +1,22 @@
 /* On which occasions each part of a manifest that is not simulated matters. */
 #include "read.h"
 
-#define HOOK(events)       OBJECT("Job", "j, annotations: {helm.sh/hook: '" events "'}", PODS("image: a"))
-#define CRON(args)         OBJECT("CronJob", "c", "spec: {jobTemplate: {" PODS("args: [" args "]") "}}")
-#define POLICY(name, spec) OBJECT("NetworkPolicy", name, "spec: {" spec "}")
-#define CLIENT             OBJECT("Deployment", "d", PODS("args: [etcd], envFrom: [{configMapRef: {name: c}}]"))
-#define MOUNT              "volumeMounts: [{name: v, mountPath: /v}]"
+#define HOOK(events) OBJECT("Job", "j, annotations: {helm.sh/hook: '" events "'}", PODS("image: a"))
+#define CRON(fields) \
+    OBJECT("CronJob", "defrag", "spec: {jobTemplate: {" PODS("args: [defrag]") "}, " fields "}")
+#define POLICY(name, spec) \
+    OBJECT("NetworkPolicy", name, "apiVersion: networking.k8s.io/v1, spec: {" spec "}")
+#define CLIENT    OBJECT("Deployment", "d", PODS("args: [etcd], envFrom: [{configMapRef: {name: c}}]"))
+#define OTHER_JOB OBJECT("Job", "etcd", PODS("args: [web]")) OBJECT("Service", "web", "")
+#define RIGHTS(resource)                                        \
+    OBJECT("Role", "r", "rules: [{resources: [" resource "]}]") \
+    OBJECT("RoleBinding", "b", "subjects: [{name: default}], roleRef: {kind: Role, name: r}")
+#define HOOKED(annotations)                           \
+    .container = "envFrom: [{secretRef: {name: s}}]", \
+    .objects = OBJECT("Secret", "s, annotations: {helm.sh/hook: " annotations "}", "")
+#define CERTIFIED(flag)                               \
+    .container = MOUNT ", args: [" flag "=/v/a.crt]", \
+    .pod = "volumes: [{name: v, secret: {secretName: s}}]", .has_tls = true
 
 static const struct {
     struct parts parts;
@@ -49,11 +60,35 @@ static const struct {
     {{.objects = HOOK("test, pre-delete")}, 0},
     {{.objects = HOOK("pre-install")}, MANIFEST_ON_FAILURE},
     {{.objects = HOOK("post-install")}, MANIFEST_ON_INSTALL},
-    {{.objects = HOOK("post-install") CLIENT}, 0},
+    {{.objects = HOOK("post-install") CLIENT OBJECT("ConfigMap", "c", "")}, MANIFEST_ON_INSTALL},
     {{.objects = HOOK("pre-upgrade")}, MANIFEST_ON_UPGRADE},
-    {{.objects = CRON("etcdctl, defrag")}, 0},
-    {{.objects = CRON("etcdctl, member, remove")}, ALWAYS},
-    {{.objects = CLIENT OBJECT("ConfigMap", "c", "data: {a: etcdctl member add}")}, ALWAYS},
+    {{.objects = CRON("schedule: 0 0 29 2 *")}, ALWAYS},
+    {{.objects = CRON("schedule: 0 0 30 2 *")}, 0},
+    {{.objects = CRON("suspend: true")}, 0},
+    {{.objects = CLIENT}, ALWAYS},
+    {{.objects = CLIENT, .left_out = "Workloads/all"}, 0},
+    {{.objects = CLIENT OBJECT("ConfigMap", "c", "data: {a: db-0.peers}")}, ALWAYS},
+    {{.objects = OTHER_JOB RIGHTS("leases")}, 0},
+    {{.objects = OTHER_JOB RIGHTS("pods")}, ALWAYS},
+    {{HOOKED("pre-install")}, 0},
+    {{HOOKED("test")}, ALWAYS},
+    {{HOOKED("pre-install, helm.sh/hook-delete-policy: hook-succeeded")}, ALWAYS},
+    {{CERTIFIED("--cert-file")}, 0},
+    {{CERTIFIED("--peer-cert-file")}, MANIFEST_ON_FAILURE},
+    {{.objects = FRONT("ports: [{port: 80, targetPort: 2379}]")}, 0},
+    {{.objects = FRONT("ports: [{name: a, port: 2379}, {name: b, port: 9}]")}, 0},
+    {{.objects = FRONT("ports: [{port: 2379, targetPort: 2397}]")}, ALWAYS},
+    {{.objects = FRONT("ports: [{port: 80, targetPort: typo}]")}, ALWAYS},
+    {{.objects = FRONT("ports: [{port: 2379}], selector: {app: typo}")}, ALWAYS},
+    {{.container = "args: [a.$(SET).prod.svc]"}, ALWAYS},
+    {{.container = "args: [a.peers.prod.svc]", .namespace_name = "prod"}, 0},
+    {{.container = "args: [tracing.other.svc]"}, 0},
+    {{.container = "args: [a.peers.default.svc.cluster.locl]"}, ALWAYS},
+    {{.container = "args: ['--listen-client-urls=http://0.0.0.0:$((B+1))']"}, MANIFEST_ON_FAILURE},
+    {{.pod = "securityContext: {supplementalGroups: [7]}"}, MANIFEST_ON_FAILURE},
+    {{.pod = "securityContext: {supplementalGroups: [7], fsGroup: 7}"}, 0},
+    {{.container = MOUNT, .set = CLAIM("1Mi", "")}, ALWAYS},
+    {{.container = MOUNT, .pod = "volumes: [{name: v, emptyDir: {sizeLimit: 10Mi}}]"}, ALWAYS},
     {{.objects = POLICY("a", "podSelector: {}")}, ALWAYS},
     {{.objects = POLICY("a", "podSelector: {matchLabels: {app: x}}")}, 0},
     {{.objects = POLICY("a", "") POLICY("b", "ingress: [{ports: [{port: 2380}]}]")}, 0},

@@ -5,7 +5,8 @@
 #define DATA                                                                                  \
     OBJECT("ConfigMap", "c",                                                                  \
            "data: {<<: {A: merged, B: merged}, A: '1'}, binaryData: {bin: AAE=}")             \
-    "--- {kind: List, items: [{kind: Secret, metadata: {name: s}, data: {p: b2xk, q: cQ==}, " \
+    "--- {kind: List, items: [{apiVersion: v1, kind: Secret, metadata: {name: s}, data: {p: " \
+    "b2xk, q: cQ==}, "                                                                        \
     "stringData: {p: new}}]}\n"
 
 static void test_variables_are_resolved_in_order(void **state)
@@ -51,7 +52,7 @@ static void test_projected_files_have_their_paths_and_modes(void **state)
     assert_int_equal(files[3].field, POD_FIELD_NAME);
 }
 
-static void test_names_and_ports_come_from_urls(void **state)
+static void test_ports_come_from_urls(void **state)
 {
     const struct manifest *m = read_parts(
         state,
@@ -61,6 +62,7 @@ static void test_names_and_ports_come_from_urls(void **state)
                 "'--initial-cluster=a=http://db-0.peers.prod.svc.k8s.example:7001'],"
                 "env: [{name: P, value: '4001'}], ports: [{name: peer, containerPort: 7001}], "
                 "readinessProbe: {tcpSocket: {port: peer}}",
+            .namespace_name = "prod.svc.k8s.example",
             .objects = OBJECT("Service", "one",
                               "spec: {selector: {statefulset.kubernetes.io/pod-name: db-2}, ports: "
                               "[{port: 80, targetPort: peer}]}")});
@@ -123,6 +125,23 @@ static void test_errors_have_their_place(void **state)
     } rows[] = {
         {{.set = "replicas: many"}, "m:5:12: `replicas` must be a number"},
         {{.set = "selector: {matchLabels: {app: x}}"}, "m:5:12: `selector` does not match"},
+        {{.set = "selector: {}"}, "m:5:12: Kubernetes rejects this StatefulSet: `selector`"},
+        {{.set = "replicas: '3'"}, "remove the quotes"},
+        {{.set = "updateStrategy: {type: OnDelete, rollingUpdate: {}}"},
+         "not for the type OnDelete"},
+        {{.set = CLAIM("", "")}, "needs `requests.storage`"},
+        {{.set = CLAIM("1Gi", "volumeMode: Block"), .container = MOUNT}, "Block volume"},
+        {{.container = "env: [{name: A, value: !!str 1}, {name: B, value: 2}]"}, "put 2 in quotes"},
+        {{.container = "args: [yes]"}, "put yes in quotes"},
+        {{.container = "livenessProbe: {tcpSocket: {port: 1}, successThreshold: 2}"}, "must be 1"},
+        {{.container = "ports: [{name: etcd-client-port, containerPort: 1}]"}, "at most 15"},
+        {{.container = "resources: {requests: {cpu: 2}, limits: {cpu: 1}}"}, "above its limit"},
+        {{.pod = "initContainers: [{name: etcd, image: busybox}]"}, "must be unique"},
+        {{.pod = "nodeSelector: {a: b+c}"}, "at most 63"},
+        {{.objects = FRONT("ports: [{port: 1}, {port: 2}]")}, "only a single port"},
+        {{.objects = FRONT("clusterIP: None, type: NodePort")}, "if it is headless"},
+        {{.objects = FRONT("") FRONT("")}, "already exists at line 7"},
+        {{.objects = "# \1"}, "m:7:3: not YAML"},
         {{.container = "command: etcd"}, "m:3:40: `command` must be a list"},
         {{.container = "livenessProbe: {}"}, "exactly one of"},
         {{.container = "volumeMounts: [{name: v, mountPath: /v}]"}, "has \"v\""},
@@ -162,7 +181,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_variables_are_resolved_in_order),
         cmocka_unit_test(test_projected_files_have_their_paths_and_modes),
-        cmocka_unit_test(test_names_and_ports_come_from_urls),
+        cmocka_unit_test(test_ports_come_from_urls),
         cmocka_unit_test(test_commands_follow_the_image),
         cmocka_unit_test(test_only_an_unambiguous_container_is_chosen),
         cmocka_unit_test(test_errors_have_their_place),

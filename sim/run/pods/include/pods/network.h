@@ -11,6 +11,8 @@ void pod_assign_address(struct pod *pod);
  * whenever one is created, changes its readiness, begins to stop or is gone, or pods->manifest
  * changes. */
 void pods_publish(struct timeline *t);
+/* True if anything has connected to the cluster IP of the Service. */
+bool pods_have_dialed(const struct pods *pods, const char *service);
 /* Passes the variables by which the kubelet tells a container of the present Services. The texts
  * live as long as the run. */
 void pods_service_variables(struct pod *pod,

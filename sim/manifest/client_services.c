@@ -1,0 +1,116 @@
+/* Finds Services that lead nowhere. Quorate's clients connect to the pods, so no run would show
+ * that. */
+#include "reading.h"
+
+/* True if the selector matches the pods of any workload in the namespace of the Service. */
+static bool selects_pods(struct reading *r, const struct object *service,
+                         const struct tree *selector)
+{
+    ARRAY_EACH (o, r->objects) {
+        const struct tree *pod =
+            strcmp(o->kind, "Pod") == 0 ? o->tree : tree_get(tree_get(o->tree, "spec"), "template");
+        const struct tree *labels = tree_get(tree_get(pod, "metadata"), "labels");
+        bool matches =
+            labels != NULL && object_is_in_namespace(r, o) == object_is_in_namespace(r, service);
+        for (size_t i = 0; i < selector->count && matches; i++) {
+            const struct tree *own = tree_get(labels, selector->keys[i]->text);
+            matches = own != NULL && strcmp(own->text, selector->items[i]->text) == 0;
+        }
+        if (matches) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *target_key(struct reading *r, const struct tree *port)
+{
+    return strcmp(field_text(r, port, "targetPort", "0"), "0") != 0 ? "targetPort" : "port";
+}
+
+static bool is_client_port(struct reading *r, const struct tree *port, const char *key)
+{
+    return container_spec_port(r, port, key) == r->manifest->client_port;
+}
+
+/* A listener of the pod has its port in a command, a variable or a file, or is a sidecar's. */
+static bool may_have_listener(struct reading *r, const struct tree *port)
+{
+    static const char *const lists[] = {"containers", "initContainers"};
+    const char *key = target_key(r, port);
+    const uint16_t target = container_spec_port(r, port, key);
+    for (size_t i = 0; i < COUNT(lists); i++) {
+        TREE_EACH (t, field_maps(r, r->pod_spec, lists[i])) {
+            if (t != r->container && words_include(tree_words(tree_get(t, "ports"), r->mem),
+                                                   field_text(r, port, key, ""))) {
+                return true;
+            }
+        }
+    }
+    if (target == r->manifest->peer_port) {
+        return !is_client_port(r, port, "port");
+    }
+    return target == r->manifest->client_port ||
+           (target != 0 && text_has_name(r->pod_text, manifest_format(r->mem, "%d", target)));
+}
+
+static bool has_way_for_clients(const struct manifest *m)
+{
+    ARRAY_EACH (service, m->services) {
+        ARRAY_EACH (port, service->ports) {
+            if (!service->is_headless && port->target == m->client_port) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static void report(struct reading *r, const struct tree *at, const char *defect)
+{
+    reading_omit(r, at, ALWAYS,
+                 "the Service %s %s, so its clients would not reach etcd; correct it, or pass "
+                 "--leave-out Service/%s",
+                 r->current->name, defect, r->current->name);
+}
+
+static void check_service(struct reading *r, const struct object *o, const struct tree *spec)
+{
+    const struct tree *selector = field_map(r, spec, "selector");
+    if (selector == NULL || selector->count == 0 ||
+        field_text(r, spec, "externalName", NULL) != NULL) {
+        return;
+    }
+    const bool is_own = o->is_used && labels_match(r, selector) != 0;
+    const bool is_empty = !o->is_used && !selects_pods(r, o, selector);
+    const bool forwards = is_own && strcmp(field_text(r, spec, "clusterIP", ""), "None") != 0;
+    const bool has_way = has_way_for_clients(r->manifest);
+    TREE_EACH (port, field_maps(r, spec, "ports")) {
+        if (is_empty &&
+            (is_client_port(r, port, "port") || is_client_port(r, port, target_key(r, port)))) {
+            report(r, selector, "selects no pod");
+            return;
+        }
+        if (!forwards || may_have_listener(r, port)) {
+            continue;
+        }
+        const char *defect = manifest_format(
+            r->mem, "leads to the port `%s`, at which nothing is set to listen for clients",
+            field_text(r, port, target_key(r, port), ""));
+        if (is_client_port(r, port, "port") || !has_way) {
+            report(r, port, defect);
+        } else {
+            reading_warn(r, "the Service %s %s", o->name, defect);
+        }
+    }
+}
+
+void client_services_check(struct reading *r)
+{
+    ARRAY_EACH (o, r->objects) {
+        if (strcmp(o->kind, "Service") == 0) {
+            r->current = o;
+            check_service(r, o, field_map(r, o->tree, "spec"));
+        }
+    }
+}

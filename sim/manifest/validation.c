@@ -1,0 +1,313 @@
+/* The checks by which the API server rejects an object or its update, beyond the types of the
+ * fields that are read. */
+#include "reading.h"
+
+#define PORT_NAME_MAX   15
+#define LABEL_VALUE_MAX 63
+#define DATA_BYTES_MAX  (1 << 20)
+
+static bool has(const struct tree *map, const char *key)
+{
+    const struct tree *t = tree_get(map, key);
+    return t != NULL && (t->len > 0 || t->count > 0);
+}
+
+/* The place is the field, or else its map. */
+static void reject_if(struct reading *r, bool is_wrong, const struct tree *map, const char *key,
+                      const char *rule)
+{
+    const struct tree *t = tree_get(map, key);
+    if (is_wrong) {
+        reading_fail(r, t != NULL ? t : map, "Kubernetes rejects this %s: `%s` %s",
+                     r->current->kind, key, rule);
+    }
+}
+
+static void require(struct reading *r, const struct tree *map, const char *key)
+{
+    reject_if(r, !has(map, key), map, key, "is missing");
+}
+
+static bool agree(struct reading *r, const struct tree *a, const struct tree *b, const char *key,
+                  const char *usual)
+{
+    return strcmp(field_text(r, a, key, usual), field_text(r, b, key, usual)) == 0;
+}
+
+/* The two lists may be the same. */
+static void check_unique(struct reading *r, const struct tree *list, const struct tree *others,
+                         const char *key)
+{
+    TREE_EACH (item, list) {
+        TREE_EACH (other, has(item, key) && r->error == NULL ? others : NULL) {
+            const bool is_pair = list != others || other_index < item_index;
+            reject_if(r, is_pair && agree(r, item, other, key, ""), item, key, "must be unique");
+        }
+    }
+}
+
+static void check_labels(struct reading *r, const struct tree *map, const char *key)
+{
+    const struct tree *labels = field_map(r, map, key);
+    field_expect_text(r, labels, key);
+    TREE_EACH (value, labels) {
+        const char *text = value->text;
+        const bool is_valid =
+            value->len == 0 ||
+            (value->len <= LABEL_VALUE_MAX &&
+             strspn(text, LABEL_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZ_.") == value->len &&
+             strchr("-_.", *text) == NULL && strchr("-_.", text[value->len - 1]) == NULL);
+        reject_if(r, !is_valid || value->count > 0, labels, labels->keys[value_index]->text,
+                  "must be at most 63 letters and digits, with `-`, `_` or `.` between them");
+    }
+}
+
+static void check_metadata(struct reading *r, const struct tree *metadata)
+{
+    check_labels(r, metadata, "labels");
+    field_expect_text(r, field_map(r, metadata, "annotations"), "annotations");
+}
+
+static void check_probe(struct reading *r, const struct tree *container, const char *key)
+{
+    static const char grace[] = "terminationGracePeriodSeconds";
+    const struct tree *probe = field_map(r, container, key);
+    if (strcmp(key, "readinessProbe") == 0) {
+        reject_if(r, has(probe, grace), probe, grace, "is not for readiness probes");
+    } else {
+        reject_if(r, field_integer(r, probe, "successThreshold", INT32_MAX, 1) > 1, probe,
+                  "successThreshold", "must be 1 in a liveness or startup probe");
+        reject_if(r, field_seconds(r, probe, grace, 1) == 0, probe, grace, "must be above 0");
+    }
+}
+
+static void check_ports(struct reading *r, const struct tree *ports)
+{
+    check_unique(r, ports, ports, "name");
+    TREE_EACH (port, ports) {
+        const char *name = field_text(r, port, "name", "none");
+        reject_if(r,
+                  !text_is_label(name) || strlen(name) > PORT_NAME_MAX ||
+                      strstr(name, "--") != NULL || name[strspn(name, "-0123456789")] == '\0',
+                  port, "name",
+                  "must be at most 15 lower-case letters, digits and single `-`, with a letter");
+        reject_if(r, field_integer(r, port, "containerPort", UINT16_MAX, 0) == 0, port,
+                  "containerPort", "must be from 1 to 65535");
+        reject_if(r, !words_include("TCP UDP SCTP", field_text(r, port, "protocol", "TCP")), port,
+                  "protocol", "must be TCP, UDP or SCTP");
+    }
+}
+
+static void check_container(struct reading *r, const struct tree *t, bool runs_once)
+{
+    static const char *const handlers[] = {"startupProbe", "livenessProbe", "readinessProbe",
+                                           "lifecycle"};
+    const struct tree *mounts = field_maps(r, t, "volumeMounts");
+    const struct tree *requests = field_map(r, field_map(r, t, "resources"), "requests");
+    const struct tree *limits = field_map(r, field_map(r, t, "resources"), "limits");
+    for (size_t i = 0; i < COUNT(handlers); i++) {
+        reject_if(r, runs_once && has(t, handlers[i]), t, handlers[i],
+                  "is not for init containers");
+        check_probe(r, t, handlers[i]);
+    }
+    TREE_EACH (variable, field_maps(r, t, "env")) {
+        field_expect_text(r, tree_get(variable, "value"), "value");
+    }
+    check_ports(r, field_maps(r, t, "ports"));
+    check_unique(r, mounts, mounts, "mountPath");
+    TREE_EACH (mount, mounts) {
+        reject_if(r, *field_text(r, mount, "subPath", "") == '/', mount, "subPath",
+                  "must be relative");
+        reject_if(r, has(mount, "subPath") && has(mount, "subPathExpr"), mount, "subPath",
+                  "excludes `subPathExpr`");
+    }
+    TREE_EACH (request, requests) {
+        const char *key = requests->keys[request_index]->text;
+        reject_if(r,
+                  field_quantity(r, requests, key) > field_quantity(r, limits, key) &&
+                      has(limits, key),
+                  requests, key, "must not be above its limit");
+    }
+    reject_if(
+        r,
+        !words_include("Always IfNotPresent Never", field_text(r, t, "imagePullPolicy", "Never")),
+        t, "imagePullPolicy", "must be Always, IfNotPresent or Never");
+}
+
+static void check_pod(struct reading *r)
+{
+    const struct tree *containers = field_maps(r, r->pod_spec, "containers");
+    const struct tree *inits = field_maps(r, r->pod_spec, "initContainers");
+    const struct tree *volumes = field_maps(r, r->pod_spec, "volumes");
+    check_metadata(r, r->pod_metadata);
+    check_labels(r, r->pod_spec, "nodeSelector");
+    reject_if(r, has(r->pod_spec, "activeDeadlineSeconds"), r->pod_spec, "activeDeadlineSeconds",
+              "is not for its pods");
+    check_unique(r, containers, containers, "name");
+    check_unique(r, inits, inits, "name");
+    check_unique(r, inits, containers, "name");
+    check_unique(r, volumes, volumes, "name");
+    TREE_EACH (t, containers) {
+        check_container(r, t, false);
+    }
+    TREE_EACH (t, inits) {
+        check_container(r, t, !has(t, "restartPolicy"));
+    }
+    TREE_EACH (volume, volumes) {
+        size_t sources = 0;
+        TREE_EACH (field, volume) {
+            sources += field->kind == TREE_MAP;
+            reject_if(r, sources > 1, volume, volume->keys[field_index]->text,
+                      "is a second source of its volume");
+        }
+    }
+}
+
+static void check_set(struct reading *r, const struct tree *spec)
+{
+    const struct tree *selector = field_map(r, spec, "selector");
+    const struct tree *strategy = field_map(r, spec, "updateStrategy");
+    reject_if(r, !has(selector, "matchLabels") && !has(selector, "matchExpressions"), spec,
+              "selector", "needs `matchLabels` with labels of the template");
+    check_labels(r, selector, "matchLabels");
+    reject_if(r, r->manifest->updates_on_delete && field_map(r, strategy, "rollingUpdate") != NULL,
+              strategy, "rollingUpdate", "is not for the type OnDelete");
+    TREE_EACH (claim, field_maps(r, spec, "volumeClaimTemplates")) {
+        const struct tree *own = field_map(r, claim, "spec");
+        check_metadata(r, field_map(r, claim, "metadata"));
+        require(r, claim, "spec");
+        require(r, own, "accessModes");
+        const struct text_list modes = field_texts(r, own, "accessModes");
+        for (size_t i = 0; i < modes.count; i++) {
+            reject_if(r,
+                      !words_include("ReadWriteOnce ReadWriteOncePod ReadWriteMany ReadOnlyMany",
+                                     modes.items[i]),
+                      own, "accessModes", "takes modes such as ReadWriteOnce");
+        }
+        reject_if(r,
+                  field_quantity(r, field_map(r, field_map(r, own, "resources"), "requests"),
+                                 "storage") == 0,
+                  own, "resources", "needs `requests.storage`");
+    }
+    check_pod(r);
+}
+
+static bool is_headless(struct reading *r, const struct tree *spec)
+{
+    return strcmp(field_text(r, spec, "clusterIP", ""), "None") == 0;
+}
+
+static void check_service(struct reading *r, const struct tree *spec)
+{
+    const struct tree *ports = field_maps(r, spec, "ports");
+    const char *type = field_text(r, spec, "type", "ClusterIP");
+    const bool is_internal = strcmp(type, "ClusterIP") == 0;
+    check_labels(r, spec, "selector");
+    reject_if(r, !is_internal && !words_include("NodePort LoadBalancer", type), spec, "type",
+              "must be ClusterIP, NodePort or LoadBalancer");
+    reject_if(r, is_headless(r, spec) && !is_internal, spec, "type",
+              "must be ClusterIP if it is headless");
+    reject_if(r, !is_headless(r, spec) && ports == NULL, spec, "ports", "is missing");
+    check_unique(r, ports, ports, "name");
+    TREE_EACH (port, ports) {
+        if (ports->count > 1 || has(port, "name")) {
+            reject_if(r, !text_is_label(field_text(r, port, "name", "")), port, "name",
+                      "must be a DNS label, and only a single port may lack it");
+        }
+        reject_if(r, is_internal && field_integer(r, port, "nodePort", UINT16_MAX, 0) != 0, port,
+                  "nodePort", "is not for the type ClusterIP");
+        for (size_t i = 0; i < port_index && r->error == NULL; i++) {
+            reject_if(r,
+                      agree(r, port, ports->items[i], "port", "") &&
+                          agree(r, port, ports->items[i], "protocol", "TCP"),
+                      port, "port", "must be unique");
+        }
+    }
+}
+
+static void check_data(struct reading *r, const struct object *o)
+{
+    const struct data_entries entries = object_entries(r, o);
+    size_t bytes = 0;
+    ARRAY_EACH (entry, entries) {
+        bytes += entry->bytes.len;
+    }
+    reject_if(r, bytes > DATA_BYTES_MAX, o->tree, "data", "may have at most 1 MiB");
+}
+
+void validation_check(struct reading *r)
+{
+    ARRAY_EACH (o, r->objects) {
+        if (!o->is_used || !words_include("StatefulSet Service ConfigMap Secret", o->kind)) {
+            continue;
+        }
+        r->current = o;
+        const char *version = field_text(r, o->tree, "apiVersion", "");
+        const struct tree *spec = field_map(r, o->tree, "spec");
+        check_metadata(r, tree_get(o->tree, "metadata"));
+        if (o == r->set) {
+            const bool is_custom = strchr(version, '.') != NULL;
+            reject_if(r, !is_custom && strcmp(version, "apps/v1") != 0, o->tree, "apiVersion",
+                      "must be apps/v1");
+            check_set(r, spec);
+            continue;
+        }
+        reject_if(r, strcmp(version, "v1") != 0, o->tree, "apiVersion", "must be v1");
+        if (strcmp(o->kind, "Service") == 0) {
+            check_service(r, spec);
+        } else {
+            check_data(r, o);
+        }
+    }
+}
+
+/* Upgrades --------------------------------------------------------------------------------------*/
+
+#define IMMUTABLE "is immutable, but the upgrade changes it; render it alike for all sizes"
+
+static void keep_field(struct reading *r, const struct tree *now, const struct tree *before,
+                       const char *key)
+{
+    reject_if(r,
+              (has(now, key) || has(before, key)) &&
+                  tree_hash(tree_get(now, key)) != tree_hash(tree_get(before, key)),
+              now, key, IMMUTABLE);
+}
+
+static void check_update(struct reading *r, const struct object *o, const struct tree *before)
+{
+    const struct tree *spec = tree_get(o->tree, "spec");
+    const struct tree *former = tree_get(before, "spec");
+    if (strcmp(o->kind, "StatefulSet") == 0) {
+        keep_field(r, spec, former, "selector");
+        keep_field(r, spec, former, "serviceName");
+        keep_field(r, spec, former, "volumeClaimTemplates");
+        reject_if(r, !agree(r, spec, former, "podManagementPolicy", "OrderedReady"), spec,
+                  "podManagementPolicy", IMMUTABLE);
+    } else if (strcmp(o->kind, "Service") == 0) {
+        reject_if(r, has(spec, "clusterIP") && !agree(r, spec, former, "clusterIP", ""), spec,
+                  "clusterIP", IMMUTABLE);
+    } else if (strcmp(o->kind, "Job") == 0) {
+        keep_field(r, spec, former, "template");
+    } else if (o->is_used) {
+        reject_if(r, !agree(r, o->tree, before, "type", "Opaque"), o->tree, "type", IMMUTABLE);
+        if (field_bool(r, before, "immutable", false)) {
+            keep_field(r, o->tree, before, "immutable");
+            keep_field(r, o->tree, before, "data");
+            keep_field(r, o->tree, before, "stringData");
+            keep_field(r, o->tree, before, "binaryData");
+        }
+    }
+}
+
+/* Helm replaces a hook, and does not update it. */
+void validation_check_upgrade(struct reading *r, const struct reading *installed)
+{
+    ARRAY_EACH (o, r->objects) {
+        const struct object *before = object_find(installed, o->kind, o->name);
+        if (before != NULL && hook_events(o) == NULL && object_is_in_namespace(installed, o)) {
+            r->current = o;
+            check_update(r, o, before->tree);
+        }
+    }
+}

@@ -92,11 +92,21 @@ static int check_holding(const struct app_commands *apps, const char *text, stru
         cmd_say(stderr, "quorate: --holds is given more than %d times\n", HOLDINGS_MAX);
         return ERR_USAGE;
     }
-    return holding_parse(text, &name, &holding, mem)
-               ? 0
-               : option_refuse("--holds",
-                               "leased=PREFIX, leased=PREFIX=COUNT, watch=PREFIX or mirror=PREFIX",
-                               text);
+    if (!holding_parse(text, &name, &holding, mem)) {
+        return option_refuse(
+            "--holds", "leased=PREFIX[=COUNT] (1 to 1000000), watch=PREFIX or mirror=PREFIX", text);
+    }
+    for (size_t i = 0; i < apps->holds.count; i++) {
+        struct slice other_name;
+        struct holding other;
+        if (holding_parse(apps->holds.items[i], &other_name, &other, mem) &&
+            slice_eq(name, other_name) && holdings_contradict(&holding, &other)) {
+            cmd_say(stderr, "quorate: --holds gives two counts for one prefix; keep %s or %s\n",
+                    apps->holds.items[i], text);
+            return ERR_USAGE;
+        }
+    }
+    return 0;
 }
 
 /* Checks what the row's type leaves open. Returns 0, or ERR_USAGE after a message. */

@@ -92,7 +92,7 @@ static int explain_difference(const struct replay *r, const struct run *run, con
         run_inputs_of(NULL, &r->kept.run.inputs.apps, r->kept.s, r->mem);
     run_inputs_write(&stored, RUN_INPUTS_APPS, &then);
     if (strcmp(buf_cstr(&apps), buf_cstr(&then)) != 0) {
-        cmd_say(stdout, "recorded with other binaries:%s\n",
+        cmd_say(stdout, "recorded with other commands or options:%s\n",
                 then.len > 0 ? buf_cstr(&then) : " none");
         return verdict_exit(verdict);
     }

@@ -117,7 +117,8 @@ void suite_file_write_form(const struct option *option, struct buf *out)
         buf_add_str(out, "true`");
     } else if (takes_pairs(option)) {
         const char *equals = strchr(option->value, '=');
-        buf_printf(out, "{NAME: %s}`", equals + strspn(equals, "=]"));
+        const char *name = option->input == run_input_named("--holds") ? "KIND" : "NAME";
+        buf_printf(out, "{%s: %s}`", name, equals + strspn(equals, "=]"));
     } else {
         buf_printf(out, takes_several(option) ? "[%s]`" : "%s`", option->value);
     }

@@ -19,12 +19,23 @@ static bool is_in_scene(const struct history *h, const char *name)
     return false;
 }
 
+static bool heals(const struct scenario *s, const struct row *row, size_t step)
+{
+    if (row->event != ROW_SAYS_ACTION || s->steps[row->step].action.kind != ACTION_HEAL) {
+        return row->event == ROW_SAYS_HEALED && row->step == step;
+    }
+    const struct action *heal = &s->steps[row->step].action;
+    const struct action *fault = &s->steps[step].action;
+    const bool is_of_links = fault->kind == ACTION_PARTITION || fault->kind == ACTION_LINK;
+    return heal->heal_all ? is_of_links : heal->heal_step == step;
+}
+
 /* Returns when the fault of a row has ended, if a later row says that; otherwise INT64_MAX. */
 static int64_t healed_ns(const struct history *h, const struct row *fault)
 {
     const struct row *end = h->journal->rows.items + h->journal->rows.count;
     for (const struct row *row = fault + 1; row < end && fault->event == ROW_SAYS_ACTION; row++) {
-        if (row->event == ROW_SAYS_HEALED && row->step == fault->step) {
+        if (heals(h->journal->s, row, fault->step)) {
             return row->time_ns;
         }
     }

@@ -33,6 +33,7 @@ static void add_instance(const struct journal *journal, size_t instance, struct 
             status->lost_ns = end.time_ns;
             status->sound_ns = MIN(MAX(key->lease->refreshed_ns, key->from_ns), end.time_ns);
             status->why = end.why;
+            status->is_deleted = is_replaced && key->is_deleted;
         }
     }
 }

@@ -7,6 +7,7 @@
  * revision, because the instance cannot know that. */
 #include "held_ranges.h"
 
+#include "base/assert.h"
 #include "base/macros.h"
 #include "journal/journal.h"
 
@@ -196,6 +197,7 @@ static struct holding_status status_for(const struct watch_inquiry *q,
     const struct key_watch *last = range->first;
     size_t weight = 0;
     size_t complete_weight = 0;
+    ASSERT(last != NULL);
     for (const struct key_watch *watch = range->first; watch != NULL; watch = watch->next) {
         if ((watch->events & events) == 0) {
             continue;

@@ -3,6 +3,7 @@
  * The watch of a prefix is the narrowest one that covers it. If the instance only watches parts of
  * the prefix, such as single keys, it needs each part, also after a restart. The rule
  * application/holds lists the exemptions. */
+#include "base/assert.h"
 #include "base/each.h"
 #include "base/macros.h"
 #include "held_ranges.h"
@@ -58,6 +59,7 @@ bool watched_range_is_finished(const struct journal *journal, const struct app_r
                 MAX(pause_ns, watch->next->created_ns - key_watch_end(all, watch) + AT_ONCE_NS);
         }
     }
+    ASSERT(first != NULL);
     if (first == range->last && last->to_ns < last->event_ns + AT_ONCE_NS) {
         return true;
     }
@@ -189,6 +191,8 @@ static struct holding_status worst_status(const struct selection *s)
             (needed.state == HOLDING_NEVER_HELD || needed.state == HOLDING_HELD)) {
             needed = part->status;
             was_ever_lost |= needed.was_ever_lost;
+        } else if (part->is_needed && part->status.state == HOLDING_LOST) {
+            needed.further_ranges++;
         }
     }
     needed.was_ever_lost = was_ever_lost;

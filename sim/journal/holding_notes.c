@@ -231,6 +231,20 @@ static bool is_exclusive(const struct survey *s, struct slice key, const struct 
     return writers > 1;
 }
 
+/* True if an instance lacks the key because it has deleted it, as when it releases a lock. */
+static bool is_released(const struct survey *s, const struct holding *holding)
+{
+    for (uint64_t rest = s->running; rest != 0; rest &= rest - 1) {
+        const uint64_t instances =
+            holding->count > 0 ? app_instances(s->app) : bit((size_t)__builtin_ctzll(rest));
+        const struct holding_status status = leased_status(s->journal, instances, holding);
+        if (status.state == HOLDING_LOST && status.is_deleted) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void suggest_leased(const struct survey *s, const struct app_keys *keys)
 {
     for (size_t i = 0; i < MIN(keys->leased.count, (size_t)CANDIDATES_MAX); i++) {
@@ -249,7 +263,9 @@ static void suggest_leased(const struct survey *s, const struct app_keys *keys)
         } else if (each > 1) {
             holding.count = each * s->app->count;
         }
-        holding_line_add(&s->note->line, holding, s->journal->mem);
+        if (!is_released(s, &holding)) {
+            holding_line_add(&s->note->line, holding, s->journal->mem);
+        }
     }
 }
 
@@ -299,6 +315,20 @@ static void suggest_watches(const struct survey *s, const struct app_requests *a
 
 /* The note --------------------------------------------------------------------------------------*/
 
+/* True if `holds` has decided about this key or watch. */
+static bool is_declared(const struct survey *s, enum holding_kind kind, struct slice key)
+{
+    ARRAY_EACH (check, s->journal->holding_checks) {
+        const struct holding *declared = &(*check)->holding;
+        if ((*check)->app == s->app &&
+            (declared->kind == HOLDING_LEASED) == (kind == HOLDING_LEASED) &&
+            (key_has_prefix(key, declared->prefix) || key_has_prefix(declared->prefix, key))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Names the first instance that lacks it. */
 static void find_loss(const struct survey *s, const struct holding *holding)
 {
@@ -311,6 +341,9 @@ static void find_loss(const struct survey *s, const struct holding *holding)
             holding->kind == HOLDING_LEASED
                 ? leased_status(journal, is_shared ? app_instances(s->app) : bit(i), holding)
                 : watch_status(journal, i, holding->kind, span, journal_now(journal) - RECENT_NS);
+        if (is_declared(s, holding->kind, status.key)) {
+            continue;
+        }
         if (status.state == HOLDING_SKIPPED ||
             (status.state == HOLDING_LOST && status.lost_ns + SEC_NS < journal_now(journal))) {
             const char *who = is_shared ? s->app->name : journal->instances[i].name;
@@ -354,15 +387,15 @@ void holding_note_update(struct journal *journal, const struct app_spec *app, ui
     *s.note = (struct holding_note){.app = app->name,
                                     .needs_name = holdings_owner(journal->s, slice_str("")) != app,
                                     .has_no_check = !has_any_check(journal)};
-    bool warns = app->checks_recovery && fault_ns != INT64_MAX;
+    bool has_faults = fault_ns != INT64_MAX;
     ARRAY_EACH (check, journal->holding_checks) {
-        warns &= (*check)->app != app;
+        has_faults |= (*check)->app == app && app->has_final_outage;
     }
     for (size_t i = app->first; i < app->first + app->count; i++) {
         suggest_leased(&s, journal->instances[i].requests.keys);
         suggest_watches(&s, &journal->instances[i].requests);
     }
-    for (size_t i = 0; i < s.note->line.count && warns; i++) {
+    for (size_t i = 0; i < s.note->line.count && has_faults && app->checks_recovery; i++) {
         find_loss(&s, &s.note->line.items[i]);
     }
 }

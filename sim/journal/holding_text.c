@@ -34,9 +34,13 @@ const char *holding_complaint(struct journal *journal, const char *who,
                             time_text(journal, status->skipped_ns));
     }
     if (holding->kind != HOLDING_LEASED) {
-        return journal_text(journal, "%s has had no watch of %s since %s", who,
+        const char *more = status->further_ranges > 0
+                               ? journal_text(journal, ", and lacks %zu more under %s",
+                                              status->further_ranges, prefix)
+                               : "";
+        return journal_text(journal, "%s has had no watch of %s since %s%s", who,
                             holding_short_key(journal, status->key),
-                            time_text(journal, status->lost_ns));
+                            time_text(journal, status->lost_ns), more);
     }
     if (holding->count > 0) {
         return journal_text(journal, "%s has %llu leased key%s under %s instead of %llu", who,
@@ -112,7 +116,7 @@ static void add_faults(struct journal *journal, const struct holding_status *sta
         if (suspicion_of(journal, fault, status) == most) {
             buf_printf(out, "%s `", joint);
             format_names(journal, fault->title != NULL ? fault->title : fault->kind, out);
-            buf_printf(out, "` of %s", time_text(journal, fault->from_ns));
+            buf_printf(out, "` (began at %s)", time_text(journal, fault->from_ns));
             joint = " and";
             left--;
         }

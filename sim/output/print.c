@@ -159,16 +159,22 @@ static void print_counted(struct printing *t, const char *title, const char *tex
     print_list(t, title, buf_cstr(&t->scratch));
 }
 
+/* True for the caveats that even short outputs print. */
+static bool is_prominent(const struct caveat *caveat)
+{
+    return caveat_distorts_metrics(caveat->kind) || caveat->kind == CAVEAT_APPLICATION;
+}
+
 /* True for the caveats that short outputs only count. */
 static bool is_minor(const struct caveat *caveat)
 {
-    return !caveat_is_not_done(caveat->kind) && !caveat_distorts_metrics(caveat->kind);
+    return !caveat_is_not_done(caveat->kind) && !is_prominent(caveat);
 }
 
-static void print_distortions(struct printing *t)
+static void print_prominent_caveats(struct printing *t)
 {
     ARRAY_EACH (caveat, t->journal->caveats) {
-        if (caveat_distorts_metrics(caveat->kind)) {
+        if (is_prominent(caveat)) {
             print_counted(t, "caveat", caveat->text, caveat->count);
         }
     }
@@ -538,7 +544,7 @@ static void print_notes(struct printing *t, const struct print_options *options,
 {
     const struct journal *journal = t->journal;
     print_outcome_lines(outcome, t->out);
-    print_distortions(t);
+    print_prominent_caveats(t);
     print_epochs(journal, t->out);
     print_concise_figures(journal, t->out);
     print_applications(journal, false, t->out);
@@ -637,7 +643,7 @@ void output_print(const struct journal *journal, const struct print_options *opt
         print_failed_requests(&t);
         print_caveat_count(&t);
     }
-    print_distortions(&t);
+    print_prominent_caveats(&t);
     print_not_done(&t);
     print_reach(&t);
     print_holdings(journal, out);

@@ -66,8 +66,8 @@ bool holding_parse(const char *text, struct slice *name, struct holding *holding
     }
     struct slice prefix = slice_str(first + 1);
     uint64_t count = 0;
-    if (last != first && slice_to_u64(slice_str(last + 1), &count) == 0) {
-        if (holding->kind != HOLDING_LEASED || count == 0 || count > COUNT_MAX) {
+    if (last != first && slice_to_u64(slice_str(last + 1 + strspn(last + 1, "-")), &count) == 0) {
+        if (holding->kind != HOLDING_LEASED || last[1] == '-' || count == 0 || count > COUNT_MAX) {
             return false;
         }
         holding->count = count;
@@ -120,7 +120,12 @@ const struct app_spec *holdings_owner(const struct scenario *s, struct slice nam
     return NULL;
 }
 
-/* A later count for the same prefix replaces the earlier one. */
+bool holdings_contradict(const struct holding *a, const struct holding *b)
+{
+    return a->count > 0 && b->count > 0 && a->count != b->count && slice_eq(a->prefix, b->prefix);
+}
+
+/* The count of an option replaces that of the scenario. */
 static void add(struct holding_list *list, struct holding holding, struct mem *mem)
 {
     for (size_t i = 0; i < list->count; i++) {
@@ -188,6 +193,11 @@ static void read_prefix(struct parser *p, struct holding_list *list, struct hold
         diagnostic_add(p->m, t->at, "`holds` has at most %d prefixes", HOLDINGS_MAX);
     } else {
         holding.prefix = prefix_of(slice_of(t->text, t->len), p->mem);
+        ARRAY_EACH (other, *list) {
+            if (holdings_contradict(other, &holding)) {
+                diagnostic_add(p->m, t->at, "`leased` has two counts for this prefix; keep one");
+            }
+        }
         add(list, holding, p->mem);
     }
 }

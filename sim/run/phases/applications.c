@@ -54,6 +54,9 @@ static void await_recoveries(const struct phase_host *host)
         holdings_survey(t);
         holdings_await(host, began_ns);
     }
+    if (applications_go_on(t) && t->journal->holding_checks.count > 0) {
+        holdings_survey(t); /* the final outage also takes what is not declared */
+    }
 }
 
 void phase_finish_applications(const struct phase_host *host)

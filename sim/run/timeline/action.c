@@ -749,7 +749,12 @@ void action_undo(struct timeline *t, size_t index)
 {
     const struct action *a = &t->s->steps[index].action;
     const struct play *play = &plays[a->kind];
-    if (action_rows[a->kind].end == ENDS_BY_HEAL && play->undo == NULL && a->kind != ACTION_HOLD) {
+    const struct step_state *st = &t->steps[index];
+    const bool is_healed =
+        st->fault_count > 0 &&
+        t->journal->faults.items[st->fault + st->fault_count - 1].to_ns != NEVER_NS;
+    if (action_rows[a->kind].end == ENDS_BY_HEAL && play->undo == NULL && a->kind != ACTION_HOLD &&
+        !is_healed) {
         struct buf title = {.mem = t->mem};
         const char *label = t->s->steps[index].label;
         const char *text =

@@ -120,7 +120,8 @@ bool is_usual_probe(const char *path)
                                              "/etc/gnutls",          "/etc/mtab",
                                              "/etc/ssh/ssh_host_",   "/etc/gcrypt",
                                              "/etc/crypto-policies", "/proc/PID/",
-                                             "/sys/fs/selinux",      "/dev/"};
+                                             "/sys/fs/selinux",      "/dev/",
+                                             "/var/run/log",         "/var/run/syslog"};
     for (size_t i = 0; i < COUNT(beginnings); i++) {
         if (slice_starts_with(slice_str(path), beginnings[i])) {
             return true;

@@ -1,11 +1,16 @@
 #include "holdings.h"
 
 #include "base/each.h"
+#include "base/macros.h"
 #include "journal/holdings.h"
 #include "journal/journal.h"
 
+#define WARNINGS_MAX 8
+
 /* The first character of a packed line. The lines after an application's name are about it. */
 enum {
+    LINE_ALL_HELD = 'H',
+    LINE_WARNING = 'w',
     LINE_APPLICATION = 'a',
     LINE_NEEDS_NAME = 'n',
     LINE_NO_CHECK = 'c',
@@ -19,14 +24,39 @@ struct holding_sum {
     uint64_t runs_with_loss;
 };
 
+struct warning_sum {
+    const char *text;
+    uint64_t runs;
+    uint64_t seed; /* the lowest */
+};
+
 struct holding_sums {
     struct mem_pool *pool;
     struct mem *mem;
     ARRAY(struct holding_sum) apps;
+    uint64_t runs_all_held;
+    /* The first by their texts, whatever the order of the runs. One more shows that there are more.
+     */
+    ARRAY(struct warning_sum) warnings;
 };
 
 void holdings_pack(const struct journal *journal, struct buf *out)
 {
+    size_t held = 0;
+    size_t needed = 0;
+    ARRAY_EACH (check, journal->holding_checks) {
+        held += (*check)->status.state == HOLDING_HELD;
+        needed += (*check)->status.state != HOLDING_NOT_RUNNING;
+    }
+    if (held > 0 && held == needed && journal_worst_failure(journal) == NULL) {
+        buf_printf(out, "%c\n", LINE_ALL_HELD);
+    }
+    ARRAY_EACH (caveat, journal->caveats) {
+        if (caveat->kind == CAVEAT_APPLICATION) {
+            buf_printf(out, "%c%.*s\n", LINE_WARNING, (int)strcspn(caveat->text, "\n"),
+                       caveat->text);
+        }
+    }
     ARRAY_EACH (item, journal->holding_notes) {
         const struct holding_note *note = *item;
         buf_printf(out, "%c%s\n", LINE_APPLICATION, note->app);
@@ -45,14 +75,37 @@ void holdings_pack(const struct journal *journal, struct buf *out)
     }
 }
 
-static struct holding_sum *sum_named(struct campaign *c, const char *name)
+static struct holding_sums *sums_of(struct campaign *c)
 {
     if (c->holdings == NULL) {
         struct mem_pool *pool = mem_pool_new(UINT64_MAX, -1);
         c->holdings = mem_alloc(mem_pool_mem(pool), sizeof(*c->holdings));
         *c->holdings = (struct holding_sums){.pool = pool, .mem = mem_pool_mem(pool)};
     }
-    struct holding_sums *sums = c->holdings;
+    return c->holdings;
+}
+
+static void add_warning(struct holding_sums *sums, uint64_t seed, const char *text)
+{
+    size_t at = 0;
+    while (at < sums->warnings.count && strcmp(sums->warnings.items[at].text, text) < 0) {
+        at++;
+    }
+    if (at < sums->warnings.count && strcmp(sums->warnings.items[at].text, text) == 0) {
+        sums->warnings.items[at].runs++;
+        sums->warnings.items[at].seed = MIN(sums->warnings.items[at].seed, seed);
+    } else if (at <= WARNINGS_MAX) {
+        if (sums->warnings.count <= WARNINGS_MAX) {
+            (void)PUSH(sums, sums->warnings);
+        }
+        struct warning_sum *sum = &sums->warnings.items[at];
+        memmove(sum + 1, sum, (sums->warnings.count - 1 - at) * sizeof(*sum));
+        *sum = (struct warning_sum){mem_strdup(sums->mem, text, strlen(text)), 1, seed};
+    }
+}
+
+static struct holding_sum *sum_named(struct holding_sums *sums, const char *name)
+{
     for (size_t i = 0; i < sums->apps.count; i++) {
         if (strcmp(sums->apps.items[i].note.app, name) == 0) {
             return &sums->apps.items[i];
@@ -86,7 +139,11 @@ void holdings_add(struct campaign *c, uint64_t seed, const char *packed)
         buf_clear(&line);
         buf_add_slice(&line, slice_cut(&rest, '\n'));
         if (*buf_cstr(&line) == LINE_APPLICATION) {
-            sum = sum_named(c, buf_cstr(&line) + 1);
+            sum = sum_named(sums_of(c), buf_cstr(&line) + 1);
+        } else if (*buf_cstr(&line) == LINE_ALL_HELD) {
+            sums_of(c)->runs_all_held++;
+        } else if (*buf_cstr(&line) == LINE_WARNING) {
+            add_warning(sums_of(c), seed, buf_cstr(&line) + 1);
         } else if (sum != NULL) {
             add_line(sum, seed, buf_cstr(&line), c->holdings->mem);
         }
@@ -122,9 +179,33 @@ static void tell_sum(const struct campaign *c, const struct holding_sum *sum, st
     }
 }
 
+static void tell_warnings(const struct holding_sums *sums, struct buf *out)
+{
+    for (size_t i = 0; i < sums->warnings.count && i < WARNINGS_MAX; i++) {
+        const struct warning_sum *sum = &sums->warnings.items[i];
+        struct buf text = {.mem = sums->mem};
+        buf_add_str(&text, "in ");
+        campaign_plural(sum->runs, "run", &text);
+        buf_printf(&text, " (seed %llu), %s", (unsigned long long)sum->seed, sum->text);
+        tell_labelled(0, "warning: ", buf_cstr(&text), out);
+    }
+    if (sums->warnings.count > WARNINGS_MAX) {
+        buf_add_str(out, "         and more, which `quorate run` prints for each seed\n");
+    }
+}
+
 void holdings_tell(const struct campaign *c, struct buf *out)
 {
-    for (size_t i = 0; c->holdings != NULL && i < c->holdings->apps.count; i++) {
+    if (c->holdings == NULL) {
+        return;
+    }
+    if (c->holdings->runs_all_held > 0) {
+        buf_add_str(out, "holds:   all that is declared was held at the end of ");
+        campaign_plural(c->holdings->runs_all_held, "passing run", out);
+        buf_add_str(out, "\n");
+    }
+    tell_warnings(c->holdings, out);
+    for (size_t i = 0; i < c->holdings->apps.count; i++) {
         tell_sum(c, &c->holdings->apps.items[i], out);
     }
 }
@@ -134,6 +215,16 @@ void holdings_json(const struct campaign *c, struct json *j)
     if (c->holdings == NULL) {
         return;
     }
+    json_key_u64(j, "runs_with_all_held", c->holdings->runs_all_held);
+    json_key_array(j, "application_warnings");
+    ARRAY_EACH (sum, c->holdings->warnings) {
+        json_object(j);
+        json_key_cstr(j, "text", sum->text);
+        json_key_u64(j, "runs", sum->runs);
+        json_key_u64(j, "seed", sum->seed);
+        json_object_end(j);
+    }
+    json_array_end(j);
     json_key_array(j, "suggested_holds");
     ARRAY_EACH (sum, c->holdings->apps) {
         json_object(j);

@@ -1,4 +1,5 @@
-/* Sums up, for applications without `holds`, what they have lost and which line would check it. */
+/* Sums up what applications have held and lost, which line of `holds` would check it, and the other
+ * warnings about them. */
 #ifndef CAMPAIGN_HOLDINGS_H
 #define CAMPAIGN_HOLDINGS_H
 

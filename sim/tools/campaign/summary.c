@@ -308,7 +308,7 @@ static void tell_worth(const struct campaign *c, bool verbose, struct buf *out)
     }
     tell_app_calls(c, 2, "calls      ", out);
     for (enum caveat_kind kind = 0; kind < CAVEAT_COUNT; kind++) {
-        if (c->caveats[kind] > 0) {
+        if (c->caveats[kind] > 0 && kind != CAVEAT_APPLICATION) { /* holdings_tell has those */
             tell_caveat(c, kind, out);
         }
     }

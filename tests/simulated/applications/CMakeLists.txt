@@ -18,7 +18,7 @@ quorate_python_tests(credentials.py integration EXTENDED Clusters WrongCertifica
 quorate_python_tests(upgrades.py integration SLOW Releases)
 quorate_python_tests(debian_tools.py slow)
 quorate_python_tests(host_tools.py slow INTEGRATION Commands)
-quorate_python_tests(holds.py integration EXTENDED Lapses)
+quorate_python_tests(holds.py integration EXTENDED Lapses Messages)
 quorate_python_tests(inputs.py integration)
 quorate_python_tests(machine.py integration)
 quorate_python_tests(membership.py integration)

@@ -137,6 +137,49 @@ class Suggestions(Case):
         self.assertLessEqual(said.count("watch="), 4)
 
 
+class Messages(Case):
+    def test_what_is_not_declared_still_gets_its_warning(self):
+        said = self.said("run", self.outage(), *self.habits("forgotten now"), "--holds", "watch=/now/")
+        self.assertIn("warning: w.1 has had no leased key under /forgotten/", said)
+        self.assertNotIn("skipped revisions", said)
+
+    def test_a_released_lock_is_not_suggested(self):
+        scenario = self.scenario("w: {instances: 2}", "at: 2s, pause: n1, for: 100ms", more=QUICK + "12s")
+        app = "w=sleep $QUORATE_INSTANCE; etcdctl lock /l sleep $((QUORATE_INSTANCE == 1 ? 4 : 999)); sleep 999"
+        self.assertNotIn("leased", self.said("run", scenario, "--app", app))
+
+    def test_lost_watches_are_counted(self):
+        self.assertIn("and lacks 1 more under /", self.said("run", self.outage(), *self.habits("deaf future display"),
+                                                            "--holds", "watch=/", code=7))
+
+    def test_short_outputs_have_the_warnings_about_applications(self):
+        calm = self.scenario("w: {holds: {watch: /a/}}", more=QUICK + "2s")
+        suite = "etcdctl put a b; sh -c 'kill -SEGV $$'; true"
+        tests = {"calm": {"scenarios": [calm], "app": {"w": WATCHES}}, "suite": {"scenarios": ["controlled"], "command": suite}}
+        (self.dir / "quorate.yaml").write_text(json.dumps({"tests": tests}))
+        self.assertRegex(self.said("test"), "no fault took .* died by signal 11")
+        for verb in "run --brief", "campaign --seeds 1..2 --brief", "campaign --seeds 1..2":
+            self.assertIn("died by signal 11", self.said(*verb.split(), "controlled", "--", "sh", "-c", suite))
+            said = self.said(*verb.split(), calm, "--app", f"w={WATCHES}")
+            self.assertIn("no fault took", said)
+            self.assertIn("held at the end", said)
+
+    def test_a_fault_is_healed_once_and_the_system_log_is_no_hidden_input(self):
+        scenario = self.scenario("w: {}", "at: 1s, partition: {isolate: w}, for: 2s", "at: 2s, heal: ", more=QUICK + "5s")
+        said = self.said("run", scenario, "--verbose", "--app", "w=sleep 4; test -e /var/run/log; exit 1", code=7)
+        self.assertNotRegex(said, "heal isolate|--host-file")
+
+    def test_errors_name_the_option_and_its_form(self):
+        words = self.outage(), *self.habits("keys"), "--holds"
+        self.assertIn("two counts", self.said("run", *words, "leased=/a/=1,leased=/a/=2", code=2))
+        self.assertIn("1 to 1000000", self.said("run", *words, "leased=/a/=-1", code=2))
+        self.quorate("run", *words, "watch=/keys/", "--db", "r.db")
+        self.assertIn("other commands or options", self.said("replay", "--db", "r.db", *words[1:], "watch=/b/", code=6))
+        self.assertIn("two counts", self.said("run", self.outage("holds: {leased: [{/a/: 1}, {/a/: 2}]}"), code=2))
+        (self.dir / "quorate.yaml").write_text("tests: {a: {scenarios: [service], holds: {watch: [[a]]}}}")
+        self.assertIn("{KIND: PREFIX}", self.said("test", code=2))
+
+
 class Inputs(Case):
     def test_an_option_that_would_check_nothing_is_refused(self):
         for value in "lease=/a/", "watch", "watch=/a/=2", "leased=/a/=0":

@@ -36,10 +36,12 @@ struct holding_status {
     size_t instance;
     struct slice key; /* the leased key, or the beginning of the watched range */
     int64_t lost_ns;
-    int64_t sound_ns;   /* a fault between this time and that one has caused it */
-    const char *member; /* that had the watch; NULL: none */
-    const char *why;    /* NULL: the calls show no loss */
-    const char *flaw;   /* of the last attempt to replace the watch; NULL: none */
+    int64_t sound_ns;      /* a fault between this time and that one has caused it */
+    const char *member;    /* that had the watch; NULL: none */
+    const char *why;       /* NULL: the calls show no loss */
+    const char *flaw;      /* of the last attempt to replace the watch; NULL: none */
+    bool is_deleted;       /* by the instance, while the lease was live */
+    size_t further_ranges; /* in the prefix that are lost, too */
     /* Of HOLDING_SKIPPED. */
     int64_t skipped_ns;
     int64_t seen_revision;

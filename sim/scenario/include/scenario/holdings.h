@@ -43,5 +43,7 @@ struct holding_list holdings_of(const struct scenario *s, const struct app_spec 
  * number. */
 size_t holdings_without_owner(const struct app_commands *commands, const struct scenario *s,
                               struct buf *out);
+/* True if they give different counts for one prefix. */
+bool holdings_contradict(const struct holding *a, const struct holding *b);
 
 #endif

@@ -84,7 +84,7 @@ class Rows(Case):
         self.make_image(f"root {ODD}")
         stored = self.repeat(ONE + "apps: {w: {exit: 3}}\n", [], [
             "--app", f"w=echo '{ODD}'", "--image", f"w=root {ODD}", "--host-file", f"{self.dir}/{ODD}/known",
-            "--holds", "watch=" + ODD.replace(",", "\\,"), "--wait", "5s", "--", "etcdctl", "put", ODD, ""], code=7)
+            "--holds", f",watch={ODD}", "--wait", "5s", "--", "etcdctl", "put", ODD, ""], code=7)
         self.assertEqual(stored["holds_list"], [f"watch={ODD}"])
         self.assertEqual((stored["apps"], stored["host_file_list"], stored["command"]),
                          ({"w": f"echo '{ODD}'"}, [f"{self.dir}/{ODD}/known"], ["etcdctl", "put", ODD, ""]))

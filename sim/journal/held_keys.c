@@ -115,7 +115,8 @@ void leased_check_update(const struct journal *journal, struct holding_check *ch
             confirmed += is_confirmed(journal, check, lease, since_ns);
         }
     }
-    if (status.count == wanted || (status.count > wanted && check->holding.count == 0)) {
+    const bool allows_more = check->holding.count == 0 || check->holding.allows_more;
+    if (status.count == wanted || (status.count > wanted && allows_more)) {
         status.state = confirmed >= wanted ? HOLDING_HELD : HOLDING_UNCONFIRMED;
         check->present_ns = check->present_ns != 0 ? check->present_ns : journal_now(journal);
         check->was_present = true;

@@ -43,9 +43,10 @@ const char *holding_complaint(struct journal *journal, const char *who,
                             time_text(journal, status->lost_ns), more);
     }
     if (holding->count > 0) {
-        return journal_text(journal, "%s has %llu leased key%s under %s instead of %llu", who,
+        return journal_text(journal, "%s has %llu leased key%s under %s instead of %s%llu", who,
                             (unsigned long long)status->count, status->count == 1 ? "" : "s",
-                            prefix, (unsigned long long)holding->count);
+                            prefix, holding->allows_more ? "at least " : "",
+                            (unsigned long long)holding->count);
     }
     return status->why != NULL
                ? journal_text(journal, "%s has had no leased key under %s since %s", who, prefix,

@@ -36,6 +36,24 @@ const char *holding_key_text(struct slice key, struct mem *mem)
     return buf_cstr(&text);
 }
 
+/* Reads N or N+. */
+static bool read_count(struct slice text, struct holding *holding)
+{
+    const bool allows_more = text.len > 0 && text.ptr[text.len - 1] == '+';
+    uint64_t count = 0;
+    if (slice_to_u64(slice_of(text.ptr, allows_more ? text.len - 1 : text.len), &count) != 0) {
+        return false;
+    }
+    holding->count = count;
+    holding->allows_more = allows_more;
+    return true;
+}
+
+static bool has_valid_count(const struct holding *holding)
+{
+    return holding->kind == HOLDING_LEASED && holding->count > 0 && holding->count <= COUNT_MAX;
+}
+
 /* The option ------------------------------------------------------------------------------------*/
 
 /* Returns the NAME of a value, which may be empty, and sets *kind to its KIND. */
@@ -65,12 +83,10 @@ bool holding_parse(const char *text, struct slice *name, struct holding *holding
         return false;
     }
     struct slice prefix = slice_str(first + 1);
-    uint64_t count = 0;
-    if (last != first && slice_to_u64(slice_str(last + 1 + strspn(last + 1, "-")), &count) == 0) {
-        if (holding->kind != HOLDING_LEASED || last[1] == '-' || count == 0 || count > COUNT_MAX) {
+    if (last != first && read_count(slice_str(last + 1 + strspn(last + 1, "-")), holding)) {
+        if (last[1] == '-' || !has_valid_count(holding)) {
             return false;
         }
-        holding->count = count;
         prefix.len = (size_t)(last - first - 1);
     }
     if (prefix.len > HOLDING_PREFIX_MAX || slice_starts_with(prefix, "{/")) {
@@ -86,7 +102,8 @@ const char *holding_text(const struct holding *holding, struct mem *mem)
     buf_printf(&text, "%s=%s", holding_kind_names[holding->kind],
                holding_key_text(holding->prefix, mem));
     if (holding->count > 0) {
-        buf_printf(&text, "=%llu", (unsigned long long)holding->count);
+        buf_printf(&text, "=%llu%s", (unsigned long long)holding->count,
+                   holding->allows_more ? "+" : "");
     }
     return buf_cstr(&text);
 }
@@ -122,7 +139,9 @@ const struct app_spec *holdings_owner(const struct scenario *s, struct slice nam
 
 bool holdings_contradict(const struct holding *a, const struct holding *b)
 {
-    return a->count > 0 && b->count > 0 && a->count != b->count && slice_eq(a->prefix, b->prefix);
+    return a->count > 0 && b->count > 0 &&
+           (a->count != b->count || a->allows_more != b->allows_more) &&
+           slice_eq(a->prefix, b->prefix);
 }
 
 /* The count of an option replaces that of the scenario. */
@@ -214,9 +233,14 @@ static void read_kind(struct parser *p, struct holding_list *list, enum holding_
             continue;
         }
         for (size_t k = 0; k < item->count; k++) {
-            if (value_number(p, item->items[k], "the number of leased keys", 1, COUNT_MAX,
-                             &holding.count)) {
+            const struct tree *count = item->items[k];
+            if (count->kind == TREE_SCALAR && read_count(slice_str(count->text), &holding) &&
+                has_valid_count(&holding)) {
                 read_prefix(p, list, holding, item->keys[k]);
+            } else {
+                diagnostic_add(p->m, count->at,
+                               "the number of leased keys is from 1 to %d; N+ means at least N",
+                               COUNT_MAX);
             }
         }
     }
@@ -238,9 +262,9 @@ static void read_mirror(struct parser *p, void *into, const struct tree *t)
 }
 
 static const struct key_rule holds_keys[] = {
-    {"leased", read_leased, "text | {1..1000000} | [text | {1..1000000}]",
+    {"leased", read_leased, "text | {1..1000000 | text} | [text | {1..1000000 | text}]",
      "Prefixes under which each running instance has a key with a live lease; {PREFIX: N} gives "
-     "the exact number for all instances together"},
+     "the exact number for all instances together, and N+ a minimum"},
     {"watch", read_watch, "texts", "Prefixes of which a member holds each instance's watch"},
     {"mirror", read_mirror, "texts",
      "Like `watch`; and if a new watch skips revisions, the instance reads the whole range again"},
@@ -271,7 +295,8 @@ static size_t write_prefixes(const struct holding_list *list, enum holding_kind 
         buf_printf(out, "%s%s", count++ > 0 ? ", " : "", holding->count > 0 ? "{" : "");
         write_text(out, holding_key_text(holding->prefix, out->mem));
         if (holding->count > 0) {
-            buf_printf(out, ": %llu}", (unsigned long long)holding->count);
+            buf_printf(out, ": %llu%s}", (unsigned long long)holding->count,
+                       holding->allows_more ? "+" : "");
         }
     }
     return count;

@@ -15,6 +15,7 @@
 
 #define LOOK_AGAIN_NS SEC_NS
 #define RECHECK_NS    (60 * SEC_NS)
+#define EXPIRY_NS     (5 * SEC_NS) /* after its TTL, in which both sides give a lease up */
 #define OUTAGE_LABEL  "final-outage"
 #define OUTAGE_KEY    "quorate-final-outage"
 /* A watch may begin at the compacted revision, and an instance may be one revision ahead. */
@@ -198,14 +199,20 @@ static bool await_all(struct waiting *w, int64_t began_ns)
     return is_all_held(w) || send_request(w, FINAL_READ, OUTAGE_KEY);
 }
 
+static int64_t longest_ttl(const struct waiting *w, uint64_t instances)
+{
+    int64_t ttl_ns = 0;
+    ARRAY_EACH (check, w->journal->holding_checks) {
+        ttl_ns = MAX(ttl_ns, ((*check)->instances & instances) != 0 ? (*check)->status.ttl_ns : 0);
+    }
+    return ttl_ns;
+}
+
 /* A new watch or keep-alive may end soon, as with a context that has a deadline, and a second
  * leader may come late. Returns false if the cluster does not serve. */
 static bool recheck(struct waiting *w)
 {
-    int64_t pause_ns = RECHECK_NS;
-    ARRAY_EACH (check, w->journal->holding_checks) {
-        pause_ns = MAX(pause_ns, 2 * (*check)->status.ttl_ns);
-    }
+    const int64_t pause_ns = MAX(RECHECK_NS, 2 * longest_ttl(w, UINT64_MAX));
     pass_time(w, MIN(pause_ns, w->limit_ns));
     journal_add_row(w->journal, ROW_PLAIN, "settle", "checks `holds` again");
     return await_all(w, journal_now(w->journal));
@@ -254,6 +261,18 @@ static size_t begin_outage(const struct waiting *w, uint64_t instances)
     return w->journal->faults.count - 1;
 }
 
+static void end_outage(struct waiting *w, uint64_t instances, size_t fault)
+{
+    (void)platform_heal_links(w->t->platform, OUTAGE_LABEL);
+    visit_links(w->t, instances, machine_link_reset);
+    w->since_ns = w->healed_ns = w->journal->faults.items[fault].to_ns = journal_now(w->journal);
+    journal_add_row(w->journal, ROW_PLAIN, "settle",
+                    "final outage: heal, and reset the connections");
+    ARRAY_EACH (check, w->journal->holding_checks) {
+        (*check)->has_lapsed = false;
+    }
+}
+
 static bool await_expiries(const struct waiting *w)
 {
     const int64_t began_ns = journal_now(w->journal);
@@ -267,7 +286,6 @@ static bool await_expiries(const struct waiting *w)
         ARRAY_EACH (item, w->journal->holding_checks) {
             struct holding_check *check = *item;
             check->outlasted_outage = check->app->has_final_outage && check->status.count > 0;
-            check->has_lapsed = false;
             has_keys |= check->outlasted_outage;
         }
         waited_ns = journal_now(w->journal) - began_ns;
@@ -366,13 +384,40 @@ static bool run_outage(struct waiting *w)
     }
     const size_t fault = begin_outage(w, instances);
     const bool has_served = await_expiries(w) && (!has_watch || compact(w));
-    (void)platform_heal_links(w->t->platform, OUTAGE_LABEL);
-    visit_links(w->t, instances, machine_link_reset);
-    w->journal->faults.items[fault].to_ns = journal_now(w->journal);
-    journal_add_row(w->journal, ROW_PLAIN, "settle",
-                    "final outage: heal, and reset the connections");
-    w->since_ns = w->healed_ns = journal_now(w->journal);
+    end_outage(w, instances, fault);
     return has_served && write_into_gaps(w) && await_all(w, w->since_ns);
+}
+
+/* Returns false if the cluster does not serve. */
+static bool isolate_one(struct waiting *w, size_t instance)
+{
+    const int64_t ttl_ns = longest_ttl(w, bit(instance));
+    if (!is_all_held(w) || ttl_ns == 0 || ttl_ns > w->limit_ns ||
+        look_at_instances(w->t, bit(instance)) == 0) {
+        return true;
+    }
+    const size_t fault = begin_outage(w, bit(instance));
+    pass_time(w, ttl_ns + EXPIRY_NS);
+    const bool has_served = look(w);
+    end_outage(w, bit(instance), fault);
+    return has_served && await_all(w, w->since_ns);
+}
+
+/* An outage of all instances also ends the leader's lease, which wakes each waiter. In turns, each
+ * instance may have just taken over from the one before, so the last has a second turn as a waiter.
+ * Returns false if the cluster does not serve. */
+static bool isolate_each(struct waiting *w)
+{
+    for (size_t i = 0; i < w->t->s->app_count; i++) {
+        const struct app_spec *app = &w->t->s->apps[i];
+        for (size_t turn = 0; app->has_final_outage && app->count > 1 && turn <= app->count;
+             turn++) {
+            if (!isolate_one(w, app->first + MIN(turn, app->count - 1))) {
+                return false;
+            }
+        }
+    }
+    return true;
 }
 
 void holdings_await(const struct phase_host *host, int64_t began_ns)
@@ -388,7 +433,8 @@ void holdings_await(const struct phase_host *host, int64_t began_ns)
     }
     w.request = final_request_new(t, "holds");
     journal_add_row(w.journal, ROW_PLAIN, "settle", "no fault is left; checks `holds`");
-    const bool has_served = await_all(&w, began_ns) && (!is_all_held(&w) || run_outage(&w)) &&
+    const bool has_served = await_all(&w, began_ns) && isolate_each(&w) &&
+                            (!is_all_held(&w) || run_outage(&w)) &&
                             (!is_all_held(&w) || recheck(&w));
     ARRAY_EACH (check, w.journal->holding_checks) {
         /* A member that has not recovered may be the one that the instance needs. */

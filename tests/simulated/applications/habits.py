@@ -155,6 +155,19 @@ def usurper(again):
     keep(register(unique()))
 
 
+def zombie(again):
+    """As a waiter, it does not notice that its lease has expired."""
+    lease = register(unique())
+    first = read(sort_target="CREATE", sort_order="ASCEND")["kvs"][0]
+    while first["lease"] != lease:
+        time.sleep(4)
+        with contextlib.suppress(OSError):
+            renew(lease)
+            if "kvs" not in call("kv/range", key=first["key"]):
+                break
+    keep(lease)
+
+
 def registry(again):
     """Its key is the oldest of a list, but it has never waited for the key that it watches."""
     if not again:
@@ -176,6 +189,7 @@ def split(again):
 HABITS = {
     "tiring": tiring,
     "usurper": usurper,
+    "zombie": zombie,
     "registry": registry,
     "kept": lambda again: keep(register(unique())),
     "fresh": lambda again: (register(), time.sleep(4)),

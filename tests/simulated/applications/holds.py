@@ -55,6 +55,11 @@ class Kinds(Case):
         self.assertEqual(self.states(scenario, *self.habits("elected kept"), code=7),
                          {"leased=/elected/=1": "held", "leased=/kept/=1": "too-many"})
 
+    def test_a_count_with_a_plus_is_a_minimum(self):
+        scenario = self.outage("instances: 2, holds: {leased: {/kept/: 1+}}")
+        self.assertEqual(self.states(scenario, *self.habits("elected kept"), "--holds", "leased=/elected/=2+", code=7),
+                         {"leased=/kept/=1+": "held", "leased=/elected/=2+": "lost"})
+
     def test_a_wider_watch_that_the_library_resumes_is_a_mirror(self):
         scenario = self.scenario("w: {holds: {mirror: /a/b/}}", "at: 1s, ctl: put /a/c 1", "at: 2s, crash: n1, for: 1s",
                                  more=QUICK + "4s")
@@ -84,6 +89,12 @@ class Lapses(Case):
     def test_a_second_leader_may_come_late(self):
         scenario = self.outage("instances: 2, holds: {leased: {/usurper/: 1}}")
         self.assertEqual(self.states(scenario, *self.habits("usurper"), code=7), {"leased=/usurper/=1": "too-many"})
+
+    def test_a_waiter_is_cut_off_while_the_leader_stays(self):
+        for late in 1, 2:
+            app = self.habits("zombie")[1].replace("w=", f"w=[ $QUORATE_INSTANCE = {late} ] && sleep 1; ")
+            self.assertIn(f"w.{late} has had no leased key",
+                          self.said("run", self.outage("instances: 2, holds: {leased: /zombie/}"), "--app", app, code=7))
 
     def test_the_oldest_key_of_a_list_is_no_lock(self):
         scenario = self.scenario("w: {}", "at: 3s, crash: n1, for: 1s", more=QUICK + "8s")

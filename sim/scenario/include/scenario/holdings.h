@@ -19,8 +19,9 @@ extern const char *const holding_kind_names[HOLDING_KINDS];
 struct holding {
     enum holding_kind kind;
     struct slice prefix;
-    uint64_t count; /* of the leased keys of all instances together; 0: each instance has one */
-    bool is_joined; /* in a suggestion: it stands for many longer prefixes */
+    uint64_t count;   /* of the leased keys of all instances together; 0: each instance has one */
+    bool allows_more; /* the count is a minimum */
+    bool is_joined;   /* in a suggestion: it stands for many longer prefixes */
 };
 
 /* Reads a value of --holds, [NAME.]KIND=PREFIX[=COUNT]. Returns false if it is malformed. */

@@ -108,10 +108,12 @@ static void add_entry_point(struct reading *r, const struct tree *t, const struc
     }
     text_list_add(&c->args, image->kind == IMAGE_TOOLS ? "sh" : "etcd", r->mem);
     if (image->kind == IMAGE_OTHER) {
+        const bool is_main = t == r->container;
         reading_omit(r, tree_get(t, "image"), ALWAYS,
                      "the container %s runs the entry point of %s; unpack that image into an OCI "
-                     "bundle, and pass --image %s=DIR",
-                     c->name, image->reference, c->name);
+                     "bundle, and pass --image %s=DIR, or --leave-out %s/%s to %s",
+                     c->name, image->reference, c->name, is_main ? "Image" : "Container", c->name,
+                     is_main ? "run plain etcd in its place" : "test without it");
     } else if (args.count > 0 && image->kind != IMAGE_ETCD) {
         reading_omit(r, tree_get(t, "args"), ALWAYS,
                      "%s has no ENTRYPOINT, so Kubernetes would take the first of `args` for the "

@@ -1,6 +1,7 @@
 /* The output of a run on a terminal, at most 100 columns wide. Equal runs give equal output, except
  * for the last line. */
 #include "impl.h"
+#include "output/left_out.h"
 
 #include "base/duration.h"
 #include "base/each.h"
@@ -596,6 +597,7 @@ static void print_concise(struct printing *t, const struct print_options *option
     t->out = &notes;
     print_notes(t, options, outcome, verdict);
     print_holdings(journal, &notes);
+    left_out_print(journal->options.apps.member.left_out, "left out   ", &notes);
     t->out = out;
     buf_add_str(&end, "outcome: ");
     output_outcome_line(outcome, strlen("outcome: "), &end);
@@ -647,6 +649,7 @@ void output_print(const struct journal *journal, const struct print_options *opt
     print_not_done(&t);
     print_reach(&t);
     print_holdings(journal, out);
+    left_out_print(journal->options.apps.member.left_out, "left out   ", out);
     if (!options->brief) {
         print_command_output(journal, out);
     }
@@ -763,6 +766,7 @@ void output_json(const struct journal *journal, const char *build, struct buf *o
     json_holdings(journal, &j);
     json_shares(&sum, &j);
     json_caveats(journal, &j);
+    left_out_json(journal->options.apps.member.left_out, &j);
     json_refusals(journal, &j);
     json_hidden_inputs(journal, &j);
     json_silent_members(journal, &j);

@@ -5,6 +5,7 @@
 #include "campaign/baseline.h"
 #include "holdings.h"
 #include "impl.h"
+#include "output/left_out.h"
 #include "output/listed_origin.h"
 #include "rules/table.h"
 #include "scenario/printed_command.h"
@@ -374,6 +375,7 @@ void campaign_tell_failures(const struct campaign *c, struct buf *out)
     states_tell_resolved(c, SIZE_MAX, out);
     tell_failures(c, out);
     buf_add_str(out, "\n");
+    left_out_print(c->options.apps.member.left_out, "warning: ", out);
     holdings_tell(c, out);
     stalls_tell(c, out);
     known_tell(c, out);

@@ -2,6 +2,7 @@
 #include "base/each.h"
 #include "holdings.h"
 #include "impl.h"
+#include "output/left_out.h"
 
 static void add_scenarios(const struct campaign *c, struct json *j)
 {
@@ -161,6 +162,7 @@ void campaign_json(const struct campaign *c, struct buf *out)
     reach_json(c, &j);
     gaps_json(c, &j);
     goals_json(c, &j);
+    left_out_json(c->options.apps.member.left_out, &j);
     holdings_json(c, &j);
     functions_json(c, &j);
     if (c->baseline != NULL) {

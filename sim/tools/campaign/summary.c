@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "holdings.h"
 #include "impl.h"
+#include "output/left_out.h"
 #include "rules/explain.h"
 #include "rules/table.h"
 
@@ -519,6 +520,7 @@ void campaign_tell(const struct campaign *c, bool verbose, struct buf *out)
     gaps_tell(c, out);
     failures_tell(c, verbose, out);
     buf_add_str(out, "\n");
+    left_out_print(c->options.apps.member.left_out, "warning: ", out);
     holdings_tell(c, out);
     stalls_tell(c, out);
     known_tell(c, out);

@@ -38,6 +38,17 @@ class Case(chart_case.Case):
 
 
 class Options(Case):
+    def test_a_pass_names_what_is_left_out(self):
+        text = manifest({"name": "etcd", "image": "example.com/own/etcd", "args": chart_case.ETCD.split()[1:],
+                         "volumeMounts": [chart_case.DATA]})
+        self.check(IDLE, text, "or --leave-out Image/etcd", code=UNDECIDED)
+        options = "s.yaml", "--on", "sim:etcd", "--manifest", "m.yaml", "--leave-out", "Image/etcd"
+        (self.dir / "quorate.yaml").write_text(
+            "tests:\n  chart: {scenarios: [s.yaml], on: 'sim:etcd', seeds: 1..1, manifest: [m.yaml], leave-out: [Image/etcd]}\n")
+        for words in ("run", *options, "--brief"), ("campaign", *options, "--seeds", "1..1"), ("test",):
+            self.assertIn("the verdict does not cover Image/etcd", self.quorate(*words))
+        self.assertIn('"left_out":["Image/etcd"]', self.quorate("run", *options, "--json"))
+
     def test_conflicts_and_failing_commands_are_explained(self):
         for options, words in [
                 (("--manifest", "m.yaml", "--grace", "1s"), "leave out --start-command"),

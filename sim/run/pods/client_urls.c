@@ -43,18 +43,20 @@ static bool has_usable_url(const struct pods *pods, const char *urls)
 void pods_check_client_urls(const struct pods *pods)
 {
     struct journal *journal = pods->t->journal;
+    struct buf text = {.mem = journal->mem};
     for (uint64_t rest = pods->replicas; rest != 0 && pods->network != NULL; rest &= rest - 1) {
         const struct pod *pod = &pods->all[__builtin_ctzll(rest)];
         const char *urls = flag_of(pod, "advertise-client-urls");
         if (*urls != '\0' && !has_usable_url(pods, urls)) {
-            journal_add_caveat(
-                journal, CAVEAT_UNFINISHED,
-                journal_text(
-                    journal,
-                    "clients in the cluster cannot reach %s at its advertise-client-urls %s",
-                    pod->m->spec->name, urls),
-                1);
-            return;
+            buf_printf(
+                &text,
+                text.len == 0
+                    ? "clients in the cluster cannot reach %s at its advertise-client-urls %s"
+                    : ", nor %s at %s",
+                pod->m->spec->name, urls);
         }
+    }
+    if (text.len > 0) {
+        journal_add_caveat(journal, CAVEAT_UNFINISHED, buf_cstr(&text), 1);
     }
 }

@@ -115,6 +115,7 @@ class Warnings(Case):
     def test_a_client_url_has_to_lead_to_etcd(self):
         for wrong in ".etcd:2397", ".none:2379":
             self.check("until: 1s", chart(ETCD.replace(".etcd:2379", wrong)), "cannot reach etcd-0 at its advertise-client-urls")
+        self.check("until: 1s", chart(BOTH + ETCD.replace(".etcd:2379", ".none:2379"), replicas=2), "nor etcd-1 at", replicas=2)
 
 
 class Endpoints(Case):

@@ -1,11 +1,14 @@
 /* The files of a pod that the cluster supplies: its service account, and the certificates that a
  * Job or cert-manager would issue. */
+#include <ctype.h>
+
 #include "reading.h"
 
 #define ACCOUNT_PATH "/var/run/secrets/kubernetes.io/serviceaccount"
 #define PATH_BYTES   LABEL_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZ_./"
 #define NAMES_MAX    256
 #define SECRETS_MAX  16
+#define SETTING_MAX  40
 
 /* The etcd container follows the init containers. */
 static struct manifest_container *container_at(struct manifest *m, size_t index)
@@ -49,7 +52,7 @@ static void add_account(struct reading *r)
 
 /* Certificates ----------------------------------------------------------------------------------*/
 
-static enum pod_field content_of(struct reading *r, const char *path)
+static enum pod_field content_by_name(struct reading *r, const char *path)
 {
     const char *slash = strrchr(path, '/');
     const char *name = manifest_format(r->mem, "^%s$", slash != NULL ? slash + 1 : path);
@@ -61,6 +64,67 @@ static enum pod_field content_of(struct reading *r, const char *path)
     }
     return text_has_any(name, "^ca.|^ca-|^ca_|-ca.|_ca.|cacert|CA") ? POD_FIELD_TLS_CA
                                                                     : POD_FIELD_TLS_CERTIFICATE;
+}
+
+/* Returns what the flag, variable or YAML key before `value`, a place in `text`, expects. */
+static enum pod_field content_by_setting(const char *text, const char *value)
+{
+    char word[SETTING_MAX + 1] = "";
+    char *name = word + SETTING_MAX;
+    while (value > text && strchr("=: \"'", value[-1]) != NULL) {
+        value--;
+    }
+    for (; value > text && name > word && strchr(PATH_BYTES, value[-1]) != NULL; value--) {
+        *--name = (char)(value[-1] == '_' ? '-' : tolower(value[-1]));
+    }
+    if (text_has_any(name, "trusted-ca-file|-cacert")) {
+        return POD_FIELD_TLS_CA;
+    }
+    static const char *const prefixes[] = {"--", "etcd-", "peer-", "client-"};
+    for (size_t i = 0; i < COUNT(prefixes); i++) {
+        name += slice_starts_with(slice_str(name), prefixes[i]) ? strlen(prefixes[i]) : 0;
+    }
+    if (strcmp(name, "key-file") == 0) {
+        return POD_FIELD_TLS_KEY;
+    }
+    return strcmp(name, "cert-file") == 0 ? POD_FIELD_TLS_CERTIFICATE : POD_FIELD_NONE;
+}
+
+/* Returns a bit for each pod_field that a setting expects of this file of the mounted volume. */
+static unsigned uses_of(const struct reading *r, const struct manifest_mount *mount,
+                        const char *name)
+{
+    if (mount->sub_path != NULL && strcmp(mount->sub_path, name) != 0) {
+        return 0;
+    }
+    struct buf path = {.mem = r->mem};
+    unsigned uses = 0;
+    buf_add_str(&path, mount->path);
+    if (mount->sub_path == NULL) {
+        buf_printf(&path, "/%s", name);
+    }
+    for (const char *at = r->pod_text; path.len > 0 && (at = strstr(at, buf_cstr(&path))) != NULL;
+         at += path.len) {
+        if (at[path.len] == '\0' || strchr(PATH_BYTES, at[path.len]) == NULL) {
+            uses |= 1U << content_by_setting(r->pod_text, at);
+        }
+    }
+    buf_fini(&path);
+    return uses & ~(1U << POD_FIELD_NONE);
+}
+
+/* The name decides only if the use does not: cert-manager calls a CA's certificate tls.crt too. */
+static enum pod_field content_of(struct reading *r, const struct missing_secret *secret,
+                                 const char *name)
+{
+    unsigned uses = 0;
+    for (size_t i = 0; i <= r->manifest->init_containers.count; i++) {
+        ARRAY_EACH (mount, container_at(r->manifest, i)->mounts) {
+            uses |= mount->volume == secret->volume ? uses_of(r, mount, name) : 0;
+        }
+    }
+    return __builtin_popcount(uses) == 1 ? (enum pod_field)__builtin_ctz(uses)
+                                         : content_by_name(r, name);
 }
 
 static void add_names_of_mount(struct reading *r, const struct manifest_mount *mount,
@@ -123,9 +187,11 @@ static bool issue(struct reading *r, const struct missing_secret *secret)
     const char *name = field_text(r, t, "secretName", field_text(r, t, "name", ""));
     const struct text_list names = names_of(r, secret);
     struct manifest_volume *volume = &r->manifest->volumes.items[secret->volume];
+    enum pod_field contents[NAMES_MAX] = {0};
     bool is_of_tls = names.count > 0 && names.count < NAMES_MAX;
     for (size_t i = 0; i < names.count && is_of_tls; i++) {
-        is_of_tls = content_of(r, names.items[i]) != POD_FIELD_NONE;
+        contents[i] = content_of(r, secret, names.items[i]);
+        is_of_tls = contents[i] != POD_FIELD_NONE;
     }
     if (!is_of_tls) {
         return false;
@@ -139,7 +205,7 @@ static bool issue(struct reading *r, const struct missing_secret *secret)
     }
     for (size_t i = 0; i < names.count; i++) {
         *ARRAY_PUSH(r->mem, volume->files) = (struct manifest_file){
-            .path = names.items[i], .field = content_of(r, names.items[i]), .mode = secret->mode};
+            .path = names.items[i], .field = contents[i], .mode = secret->mode};
     }
     reading_warn(r, "the Secret %s has the certificates of --tls, so the real ones are not tested",
                  name);

@@ -149,6 +149,61 @@ static bool has_defect(const struct journal *journal, const struct member_view *
            (has_crashed || last_words_are_a_defect(slice_str(m->final_lines), m->exit_code));
 }
 
+/* The start command has chosen etcd's user and the owners of its files. */
+static bool is_denied_in_pod(const struct journal *journal, const struct member_view *m)
+{
+    return members_are_pods(&journal->options.apps.member) && m->exit_code == 1 &&
+           text_find(last_words_error(slice_str(m->last_lines)), ": permission denied") >= 0;
+}
+
+/* True if the error is that of reading a file of TLS that one of the member's flags names. */
+static bool cannot_read_tls_file(const struct member_view *m, struct slice error, struct mem *mem)
+{
+    static const char *const flags[] = {
+        "cert-file",           "key-file",        "trusted-ca-file",
+        "peer-cert-file",      "peer-key-file",   "peer-trusted-ca-file",
+        "client-cert-file",    "client-key-file", "peer-client-cert-file",
+        "peer-client-key-file"};
+    struct buf words = {.mem = mem};
+    bool found = false;
+    for (size_t i = 0; i < COUNT(flags) && !found; i++) {
+        const char *path = member_view_flag(m, NULL, flags[i]);
+        if (path != NULL && *path != '\0') {
+            buf_clear(&words);
+            buf_printf(&words, " %s: ", path);
+            found = text_find(error, buf_cstr(&words)) >= 0;
+        }
+    }
+    buf_fini(&words);
+    return found;
+}
+
+/* True if etcd refuses a file, directory or address that its pod has given it. These are settings
+ * that can change while the flags stay. `pod/serves` checks whether the pod recovers. */
+static bool refuses_pod(const struct journal *journal, const struct member_view *m)
+{
+    static const char *const refusals[] = {"tls: failed to find",
+                                           "tls: failed to parse",
+                                           "tls: private key",
+                                           "tls: found a certificate",
+                                           "cannot listen on TLS",
+                                           "KeyFile and CertFile",
+                                           "bind: cannot assign requested address"};
+    const struct slice words = slice_str(m->last_lines);
+    const struct slice error = last_words_error(words);
+    if (!members_are_pods(&journal->options.apps.member) || m->exit_code != 1 ||
+        is_denied_in_pod(journal, m)) {
+        return false;
+    }
+    for (size_t i = 0; i < COUNT(refusals); i++) {
+        if (text_find(error, refusals[i]) >= 0) {
+            return true;
+        }
+    }
+    return cannot_read_tls_file(m, error, journal->mem) ||
+           (!m->ever_booted && text_find(error, "cannot access data directory") >= 0);
+}
+
 /* Returns why a member may have ended with an error; EXEMPTION_NONE: it may not. */
 static enum exemption_name exemption_of_error(const struct journal *journal,
                                               const struct member_view *m, const char *why)
@@ -169,12 +224,14 @@ static enum exemption_name exemption_of_error(const struct journal *journal,
     const bool refuses_data =
         (replaced && last_words_refuse_data(words)) ||
         (m->lost_directory && text_find(last_words_error(words), "no such file or directory") >= 0);
-    return reports_disk_fault(m)                               ? EXEMPTION_DISK_FAULT
-           : last_words_panic(words).len > 0                   ? EXEMPTION_NONE
-           : !m->ever_booted && last_words_refuse_start(words) ? EXEMPTION_NEVER_JOINED
-           : stopped_as_removed(journal, m, why)               ? EXEMPTION_REMOVED_AT_START
-           : refuses_data                                      ? EXEMPTION_DATA_REPLACED
-                                                               : EXEMPTION_NONE;
+    const bool refuses_settings =
+        (!m->ever_booted && last_words_refuse_start(words)) || refuses_pod(journal, m);
+    return reports_disk_fault(m)                 ? EXEMPTION_DISK_FAULT
+           : last_words_panic(words).len > 0     ? EXEMPTION_NONE
+           : refuses_settings                    ? EXEMPTION_NEVER_JOINED
+           : stopped_as_removed(journal, m, why) ? EXEMPTION_REMOVED_AT_START
+           : refuses_data                        ? EXEMPTION_DATA_REPLACED
+                                                 : EXEMPTION_NONE;
 }
 
 /* The same for an end without an error, of a member that the newest configuration has. */
@@ -333,13 +390,6 @@ static void fail_exit(struct journal *journal, const struct member_view *m, cons
             journal_text(journal, "%s/%s", failure->row->id, buf_cstr(&plain.place)), former.name);
     }
     failure->exited = memcpy(mem_alloc(journal->mem, sizeof(*m)), m, sizeof(*m));
-}
-
-/* The start command has chosen etcd's user and the owners of its files. */
-static bool is_denied_in_pod(const struct journal *journal, const struct member_view *m)
-{
-    return members_are_pods(&journal->options.apps.member) && m->exit_code == 1 &&
-           text_find(last_words_error(slice_str(m->last_lines)), ": permission denied") >= 0;
 }
 
 void check_exit(struct journal *journal, const struct member_view *m, bool expected)

@@ -105,15 +105,20 @@ static void lead_clients(const struct member *m, bool are_rejected)
     machine_divert_clients(m->host, from, to);
 }
 
-static void set_problem(struct member *m, const struct member_tls *own)
+static bool is_same_problem(const char *a, const char *b)
+{
+    return a != NULL && b != NULL ? strcmp(a, b) == 0 : a == b;
+}
+
+static void set_problem(struct member *m, struct member_tls *own)
 {
     struct member_view *view = m->view;
     const char *problem = own->client_problem != NULL ? own->client_problem : own->peer_problem;
-    const char *before = view->tls_problem;
     const bool was_deaf = view->deaf_to_clients;
-    const bool is_same =
-        problem != NULL && before != NULL ? strcmp(problem, before) == 0 : problem == before;
-    if (!is_same) {
+    const bool is_same = is_same_problem(problem, view->tls_problem);
+    /* A problem has not ended just because the other side is down. */
+    if (!is_same_problem(problem, own->shown_problem) && (problem != NULL || own->opponents == 0)) {
+        own->shown_problem = problem;
         journal_add_member_row(m->cluster->journal, ROW_PLAIN, ROW_SAYS_OTHER, m->index,
                                problem != NULL ? problem
                                                : "is no longer rejected for its certificates");

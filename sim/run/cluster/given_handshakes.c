@@ -246,6 +246,7 @@ static void check_pairs(const struct check *c, uint64_t members)
         }
     }
     EACH_MEMBER (a, members) {
+        c->tls->members[a].opponents = (c->tls->members[a].opponents & ~members) | opponents[a];
         EACH_MEMBER (b, opponents[a]) {
             if (__builtin_popcountll(opponents[a]) >= __builtin_popcountll(opponents[b])) {
                 c->tls->members[a].peer_problem =

@@ -32,6 +32,8 @@ struct member_tls {
     /* Why handshakes fail, as for member_view.tls_problem. */
     const char *client_problem;
     const char *peer_problem;
+    const char *shown_problem; /* the last one in the timeline; NULL: none, or it has ended */
+    uint64_t opponents;        /* the members with which handshakes failed when both last ran */
 };
 
 struct given_tls {

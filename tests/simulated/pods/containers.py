@@ -94,7 +94,7 @@ class Images(Case):
 
     def test_a_command_that_is_found_later_in_path_is_no_lack(self):
         main = container("", command=["etcd", "--data-dir=/proc/etcd"], env=[{"name": "PATH", "value": "/a:/usr/local/bin"}])
-        self.check(IDLE, manifest(main), "cannot access data directory", code=ABORTED)
+        self.check(IDLE, manifest(main), "cannot access data directory", code=STALLED)
 
     def test_a_container_has_neither_the_path_nor_the_home_of_this_machine(self):
         (self.dir / "shims").mkdir()
@@ -151,6 +151,31 @@ class Security(Case):
                         volumes=[{"name": "tls", "secret": {"secretName": "issued"}}])
         self.check(IDLE, text, "pass --tls", code=UNDECIDED)
         self.check(IDLE, text, "the real ones are not tested", options=("--manifest", "m.yaml", "--tls"))
+
+    def test_the_flag_says_what_a_missing_file_holds(self):
+        etcd = f"{ETCD.replace('http:', 'https:')} --peer-auto-tls --cert-file /own/keystone.crt --key-file=/own/private"
+        main = container(f"exec {etcd}", [DATA, mount("own", "/own"), mount("issuer", "/issuer")],
+                         env=[{"name": "ETCD_TRUSTED_CA_FILE", "value": "/issuer/tls.crt"}])
+        volumes = [{"name": name, "secret": {"secretName": name}} for name in ("own", "issuer")]
+        self.check(IDLE, manifest(main, volumes=volumes), options=("--manifest", "m.yaml", "--tls"))
+
+    def test_a_missing_certificate_is_a_crash_loop(self):
+        etcd = f"{ETCD.replace('http:', 'https:')} --auto-tls --peer-cert-file /no.crt --peer-key-file /no.key"
+        self.check(IDLE, manifest(container(f"exec {etcd}")), "is in a crash loop", "open /no.crt", code=STALLED)
+        self.check(IDLE, manifest(container(f"mkdir /var/run/etcd/once && exec {etcd}; exec {ETCD}")))
+
+    def test_a_certificate_stays_rejected_while_its_peer_is_down(self):
+        peers = ",".join(SETTINGS["initial-cluster"].replace("etcd-0", name) for name in ("etcd-0", "etcd-1"))
+        etcd = f"{ETCD.replace('etcd-0', '$HOSTNAME')} --initial-cluster={peers}".replace("http:", "https:")
+        main = container(f"timeout -s KILL 0.$((3 + 3 * ${{HOSTNAME#etcd-}})) {etcd} --auto-tls"
+                         " --peer-cert-file /tls/crt --peer-key-file /tls/key", [DATA, mount("files", "/tls")])
+        text = manifest(main, self.certificates("other"), replicas=2, stateful_set={"podManagementPolicy": "Parallel"})
+        said = self.check(IDLE, text, "fails TLS handshakes", code=STALLED, replicas=2)
+        self.assertNotIn("no longer rejected", said)
+
+    def test_a_panic_is_more_than_a_crash_loop(self):
+        damage = "d=/var/run/etcd/data/member/snap; mkdir -p $d; seq 9999 >$d/db"
+        self.check(IDLE, manifest(container(f"{damage}; exec {ETCD}")), "panic", "node/exit", code=ABORTED)
 
     def test_certificates_that_etcd_makes(self):
         self.check(DELETION, manifest(container(f"exec {ETCD.replace('http:', 'https:')} --auto-tls --peer-auto-tls")))

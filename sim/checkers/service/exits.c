@@ -224,14 +224,22 @@ static enum exemption_name exemption_of_error(const struct journal *journal,
     const bool refuses_data =
         (replaced && last_words_refuse_data(words)) ||
         (m->lost_directory && text_find(last_words_error(words), "no such file or directory") >= 0);
-    const bool refuses_settings =
-        (!m->ever_booted && last_words_refuse_start(words)) || refuses_pod(journal, m);
-    return reports_disk_fault(m)                 ? EXEMPTION_DISK_FAULT
-           : last_words_panic(words).len > 0     ? EXEMPTION_NONE
-           : refuses_settings                    ? EXEMPTION_NEVER_JOINED
-           : stopped_as_removed(journal, m, why) ? EXEMPTION_REMOVED_AT_START
-           : refuses_data                        ? EXEMPTION_DATA_REPLACED
-                                                 : EXEMPTION_NONE;
+    if (reports_disk_fault(m)) {
+        return EXEMPTION_DISK_FAULT;
+    }
+    if (last_words_panic(words).len > 0) {
+        return EXEMPTION_NONE;
+    }
+    if (!m->ever_booted && last_words_refuse_start(words)) {
+        return EXEMPTION_NEVER_JOINED;
+    }
+    if (refuses_pod(journal, m)) {
+        return EXEMPTION_GIVEN_BY_POD;
+    }
+    if (stopped_as_removed(journal, m, why)) {
+        return EXEMPTION_REMOVED_AT_START;
+    }
+    return refuses_data ? EXEMPTION_DATA_REPLACED : EXEMPTION_NONE;
 }
 
 /* The same for an end without an error, of a member that the newest configuration has. */

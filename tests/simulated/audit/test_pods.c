@@ -44,6 +44,22 @@ static void test_a_command_that_removes_the_data_starts_a_second_cluster(void **
     teardown(&f);
 }
 
+static void test_a_pod_may_lack_a_certificate_once_but_not_have_a_corrupt_database(void **state)
+{
+    struct fixture f;
+    (void)state;
+    run_pods(&f, ONE_POD RESTART,
+             "test -d /data/etcd && mkdir /data/once && export ETCD_CERT_FILE=/no.crt "
+             "ETCD_KEY_FILE=/no.key "
+             "&& tls=--listen-client-urls=https://0.0.0.0:2379; " ETCD " $tls");
+    assert_null(journal_worst_failure(run_journal(f.run)));
+    teardown(&f);
+    EXEMPTED(EXEMPTION_GIVEN_BY_POD);
+    run_pods(&f, ONE_POD RESTART, "yes | head -c 32768 >/data/etcd/member/snap/db; " ETCD);
+    BEYOND(EXEMPTION_GIVEN_BY_POD);
+    teardown(&f);
+}
+
 static void passes(const char *scenario)
 {
     struct fixture f;
@@ -101,6 +117,7 @@ static void test_only_the_scenario_may_add_a_member_without_a_pod(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_pod_may_lack_a_certificate_once_but_not_have_a_corrupt_database),
         cmocka_unit_test(test_a_command_that_works_only_once_is_a_crash_loop),
         cmocka_unit_test(test_a_command_that_removes_the_data_starts_a_second_cluster),
         cmocka_unit_test(test_a_member_without_a_pod_fails_unless_a_fault_has_hit_the_scale_down),

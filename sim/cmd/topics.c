@@ -94,10 +94,11 @@ static const struct shipped_campaign campaigns[] = {
      .needs = "Tests that post steps, such as `crash: leader`, to the URL in QUORATE_CONTROL.",
      .command = "quorate run controlled --on sim:etcd -- COMMAND"},
     {.name = "start-scripts",
-     .purpose = "the script that starts your members",
+     .purpose = "your Helm chart or start script",
      .tests = "The first start, restarts, a lost volume, growing and shrinking, as in a "
               "StatefulSet. Each pod must end as a voter that serves, in a single cluster.",
-     .needs = "etcd in PATH, and a script that executes `etcd`.",
+     .needs = "etcd in PATH, and a script that executes `etcd`; or a chart, with --render in place "
+              "of --start-command.",
      .command = "quorate campaign start-scripts --on sim:etcd --start-command SCRIPT --seeds 1..3"},
     {.name = "runbook",
      .run = "quorate runbook",

@@ -278,10 +278,7 @@ int resultdb_merge(struct resultdb *store, const char *path, struct resultdb_mer
     if (err == 0 && is_own_file(store, path)) {
         err = count_contents(store, merged);
     } else if (err == 0) {
-        struct stat status;
-        if (stat(path, &status) == 0 && (status.st_mode & (S_IRWXG | S_IRWXO)) == 0) {
-            resultdb_make_private(store);
-        }
+        resultdb_inherit_privacy(store);
         err = resultdb_sql(store, "BEGIN IMMEDIATE");
         err = err == 0 ? copy_all(store, merged) : err;
         err = err == 0 ? count_contents(store, merged) : err;

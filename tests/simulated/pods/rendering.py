@@ -121,6 +121,15 @@ class Generated(Case):
         [stored] = self.cache.glob("quorate/generated/*")
         self.check(GROWTH, GENERATING, line, options=(*options, "--generated", stored.name))
 
+    def test_a_merge_without_a_chart_keeps_the_mode_of_its_output(self):
+        (self.dir / "plain.yaml").write_text("version: 2\nscenario: s\nmembers: 1\nprobe: {put: 200ms}\nuntil: 1s")
+        self.quorate("run", "plain.yaml", "--db", "a.db")
+        self.quorate("merge", "-o", "all.db", "a.db")
+        (self.dir / "a.db").chmod(0o600)
+        (self.dir / "all.db").chmod(0o664)
+        self.quorate("merge", "-o", "all.db", "a.db")
+        self.assertEqual((self.dir / "all.db").stat().st_mode & 0o777, 0o664)
+
     def test_another_machine_replays_a_failure(self):
         self.check(IDLE + "\nexpect: [{at: end, keys: {a: b}}]", GENERATING, "--generated", code=UNMET,
                    options=(*RENDER, "--db", "../r.db"))

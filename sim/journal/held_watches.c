@@ -19,7 +19,7 @@ struct part {
 
 /* For one start of the instance. */
 struct turnover {
-    size_t dropped; /* lost parts that it was the last to watch */
+    size_t dropped; /* lost parts that it has watched */
     size_t added;   /* other parts that a later one was the first to watch */
 };
 
@@ -157,12 +157,16 @@ static void exempt_renamed(struct selection *s)
         const struct watched_range *range = s->keys->ranges.items[i];
         if (s->parts[i].is_needed && s->parts[i].status.state == HOLDING_LOST) {
             s->turnovers[range->last->process].dropped++;
+            if (range->first->process > 0) { /* the sums below count it from its first process */
+                s->turnovers[range->first->process - 1].dropped--;
+            }
         } else if (s->parts[i].is_needed && range->first->process > 0) {
             s->turnovers[range->first->process - 1].added++;
         }
     }
     for (size_t i = s->keys->process_ends.count; i-- > 0;) {
         s->turnovers[i].added += s->turnovers[i + 1].added;
+        s->turnovers[i].dropped += s->turnovers[i + 1].dropped;
     }
     for (size_t i = 0; i < s->keys->ranges.count; i++) {
         const struct watched_range *range = s->keys->ranges.items[i];

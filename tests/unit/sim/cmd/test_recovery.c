@@ -291,6 +291,12 @@ static void test_a_restart_has_to_keep_the_number_of_watched_parts(void **state)
     assert_int_equal(run("run t.yaml --app w='bash w.sh b'"), 7);
     assert_says("no watch of a2");
     BEYOND(EXEMPTION_WATCH_RENAMED);
+    write_scenario("holds: {watch: a}", "{at: 2s, crash: w, for: 1s}, {at: 5s, crash: w, for: 1s}",
+                   "");
+    write_file("w.sh",
+               "cd $QUORATE_DIR; if mkdir 1; then set a2 a3; elif mkdir 2; then set a2; fi; "
+               "for key; do quoratectl watch $key & done; wait");
+    assert_int_equal(run("run t.yaml --app w='bash w.sh a4'"), 7);
 }
 
 #define LOCK_LEASE "$(quoratectl lease grant 9999 | cut -d' ' -f2)"

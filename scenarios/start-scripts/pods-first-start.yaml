@@ -21,5 +21,4 @@ timeline:
   - {if: trouble == deletion, when: running(etcd-0), within: 2m, after: 50ms, stop: etcd-0, for: 5s}
   - {if: trouble == partition, at: 15s}
   - {when: ready(all), within: 1h}
-  - {when: joined(leader), within: 2m}
   - {after: 10s}

@@ -117,7 +117,7 @@ static bool are_of_scenario(const struct journal *journal, uint64_t absent)
 void check_pod_outcome(const struct facts *facts)
 {
     struct journal *journal = facts->journal;
-    if (journal->pods->events.count == 0 || !journal->survey.is_taken) {
+    if (!journal->pods->have_all_served || !journal->survey.is_taken) {
         return; /* the run has no pods, or has ended before they all served */
     }
     const uint64_t exempt = left_by_faults(facts);

@@ -192,7 +192,7 @@ static bool refuses_pod(const struct journal *journal, const struct member_view 
     const struct slice words = slice_str(m->last_lines);
     const struct slice error = last_words_error(words);
     if (!members_are_pods(&journal->options.apps.member) || m->exit_code != 1 ||
-        is_denied_in_pod(journal, m)) {
+        !journal->s->settle || is_denied_in_pod(journal, m)) {
         return false;
     }
     for (size_t i = 0; i < COUNT(refusals); i++) {

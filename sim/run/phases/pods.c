@@ -81,6 +81,7 @@ void phase_await_pods(const struct phase_host *host)
     if (goes_on(t) && pods_check(t, journal_text(journal, "%llds after all faults have ended",
                                                  (long long)(waited_ns / SEC_NS)))) {
         rule_held(journal, RULE_POD_SERVES);
+        journal->pods->have_all_served = true;
         pods_note_late_recovery(t->pods);
         pods_check_client_urls(t->pods);
     }

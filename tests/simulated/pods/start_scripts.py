@@ -119,6 +119,16 @@ class Restarts(Case):
         self.assertIn("n1 has exited for good", said)
         self.assertNotIn("restarts in", said)
 
+    THREE = "members: [n1, n2, n3]\ntimeline: [{at: 500ms, restart: {member: n3, by: stop, down: 100ms}}, {after: 1s}]\n"
+
+    def test_a_pod_that_has_exited_is_not_also_called_absent(self):
+        self.run_pods(self.THREE, f"mkdir once || exit 3; exec {ETCD}", "--restart", "never", "--known", "pod/serves/exited")
+
+    def test_a_refused_certificate_fails_a_run_that_awaits_no_recovery(self):
+        tls = "--cert-file=/no.crt --key-file=/no.key --listen-client-urls=https://0.0.0.0:2379"
+        said = self.run_pods(self.THREE + "settle: none", f'mkdir once || set -- {tls}; exec {ETCD} "$@"', code=5)
+        self.assertIn("node/exit", said)
+
 
 class Names(Case):
     def test_the_domain_lists_the_pods_that_exist(self):

@@ -39,6 +39,7 @@ struct pod_record {
     /* These continue the oracle's samples up to the survey, because pods go on changing the cluster
      * after the timeline. */
     ARRAY(struct oracle_sample) later_samples;
+    bool have_all_served; /* after the faults */
 };
 
 struct journal;

@@ -11,11 +11,12 @@ import sys
 import tempfile
 import time
 from pathlib import Path
+from typing import Any
 
-import yaml
+import yaml  # type: ignore
 
 
-def isolate():
+def isolate() -> None:
     """Runs the script again in its own namespaces, so that its processes, names and files end with it."""
     if len(sys.argv) < 2:
         sys.exit(sys.modules["__main__"].__doc__)
@@ -28,18 +29,18 @@ def isolate():
     subprocess.check_call(["ip", "link", "set", "lo", "up"])
 
 
-def hosts():
+def hosts() -> Path:
     return Path(os.environ["PODS_DIR"], "hosts")
 
 
-def render(*options):
+def render(*options: str) -> list["Pod"]:
     """Returns the pods of the chart in the script's first argument, not yet started."""
     text = subprocess.check_output(["helm", "template", "db", sys.argv[1], *options])
     objects = {item["kind"]: item for item in yaml.safe_load_all(text) if item}
     return [Pod(objects, ordinal) for ordinal in range(objects["StatefulSet"]["spec"]["replicas"])]
 
 
-def start(pods):
+def start(pods: list["Pod"]) -> None:
     """Starts the pods together, and waits until each is ready or has exited, for up to 20 s."""
     for pod in pods:
         pod.start()
@@ -51,14 +52,13 @@ def start(pods):
 
 
 class Pod:
-    def __init__(self, objects, ordinal):
+    def __init__(self, objects: dict[str, Any], ordinal: int) -> None:
         stateful_set = objects["StatefulSet"]
         self.spec = stateful_set["spec"]["template"]["spec"]
         self.container = self.spec["containers"][0]
         self.name = f"{stateful_set['metadata']['name']}-{ordinal}"
         self.address = f"127.0.0.{10 + ordinal}"
         self.dir = hosts().parent / self.name
-        self.process = None
         variables = dict(objects["ConfigMap"]["data"]) if "envFrom" in self.container else {}
         # The only `valueFrom` in these charts is the pod's name.
         variables.update({item["name"]: item.get("value", self.name) for item in self.container["env"]})
@@ -70,19 +70,19 @@ class Pod:
             with hosts().open("a") as file:
                 file.write(line)
 
-    def expand(self, text):
+    def expand(self, text: str) -> str:
         mounts = {mount["mountPath"]: str(self.dir / mount["name"]) for mount in self.container["volumeMounts"]}
         text = re.sub("|".join(mounts), lambda path: mounts[path[0]], text)
         return re.sub(r"\$\((\w+)\)", lambda name: self.env[name[1]], text).replace("0.0.0.0", self.address)
 
-    def command(self, container):
+    def command(self, container: dict[str, Any]) -> list[str]:
         program, *arguments = container.get("command", ["etcd"]) + container.get("args", [])
         return [Path(program).name, *map(self.expand, arguments)]
 
-    def run(self, command):
+    def run(self, command: list[str]) -> subprocess.CompletedProcess[str]:
         return subprocess.run(command, env=self.env, text=True, capture_output=True)
 
-    def start(self):
+    def start(self) -> None:
         for mount in self.container["volumeMounts"]:
             (self.dir / mount["name"]).mkdir(parents=True, exist_ok=True)
         for container in self.spec.get("initContainers", []):
@@ -90,17 +90,17 @@ class Pod:
         with (self.dir / "log").open("w") as log:
             self.process = subprocess.Popen(self.command(self.container), env=self.env, stderr=log)
 
-    def stop(self):
+    def stop(self) -> None:
         self.process.terminate()
         self.process.wait(30)
 
-    def delete(self):
+    def delete(self) -> None:
         self.stop()
         for volume in self.spec["volumes"]:
             if "emptyDir" in volume:
                 shutil.rmtree(self.dir / volume["name"])
 
-    def passes(self, kind):
+    def passes(self, kind: str) -> bool:
         probe = self.container[f"{kind}Probe"]
         if "exec" in probe:
             command = self.command(probe["exec"])
@@ -109,18 +109,18 @@ class Pod:
             command = ["curl", "--fail", f"{self.address}:{ports[probe['httpGet']['port']]}{probe['httpGet']['path']}"]
         return self.run(["timeout", str(probe["timeoutSeconds"]), *command]).returncode == 0
 
-    def state(self):
+    def state(self) -> str:
         if self.passes("startup") and self.passes("readiness"):
             return "is ready"
         if self.process.poll() is None:
             return "is not ready"
-        errors = re.findall(r'"error":"([^"]*)"', (self.dir / "log").read_text()) or ["no error"]
+        errors: list[str] = re.findall(r'"error":"([^"]*)"', (self.dir / "log").read_text()) or ["no error"]
         return "has exited: " + errors[-1].split(": ")[-1]
 
-    def etcdctl(self, *arguments):
+    def etcdctl(self, *arguments: str) -> str:
         """Returns the output, or the last line of the error."""
         result = self.run(["etcdctl", *arguments])
         return result.stderr.splitlines()[-1] if result.returncode else result.stdout.strip()
 
-    def get(self, key):
+    def get(self, key: str) -> str:
         return self.etcdctl("get", key, "--print-value-only") or "(no key)"

@@ -115,6 +115,8 @@ static void note_oldest(const struct reading *r, struct key_span span,
 {
     const bool is_by_age = q->sort_target == ETCDSERVERPB__RANGE_REQUEST__SORT_TARGET__CREATE &&
                            q->sort_order != ETCDSERVERPB__RANGE_REQUEST__SORT_ORDER__DESCEND;
+    const bool is_of_recipe = is_by_age || q->max_create_revision != 0;
+    const bool has_rival = note_rivals(r, a, !is_of_recipe && !key_span_is_single(span));
     const Mvccpb__KeyValue *oldest = NULL;
     for (size_t i = 0; i < a->n_kvs && (is_by_age || !a->more); i++) {
         if (oldest == NULL || a->kvs[i]->create_revision < oldest->create_revision) {
@@ -124,8 +126,6 @@ static void note_oldest(const struct reading *r, struct key_span span,
     const bool is_won = oldest != NULL
                             ? app_keys_has_put(r->keys, pb_slice(oldest->key), oldest->lease)
                             : q->max_create_revision != 0 && a->n_kvs == 0;
-    const bool is_of_recipe = is_by_age || q->max_create_revision != 0;
-    const bool has_rival = note_rivals(r, a, !is_of_recipe && !key_span_is_single(span));
     if (is_won || (is_of_recipe && has_rival)) {
         app_keys_add_contest(r->keys, span, is_won, r->now_ns);
     }

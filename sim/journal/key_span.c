@@ -43,16 +43,6 @@ bool key_span_covers(struct key_span outer, struct key_span inner)
     return slice_cmp(outer.begin, inner.begin) <= 0 && ends_no_earlier(outer, inner);
 }
 
-bool key_span_overlaps(struct key_span a, struct key_span b)
-{
-    return key_span_has(a, b.begin) || key_span_has(b, a.begin);
-}
-
-bool key_span_eq(struct key_span a, struct key_span b)
-{
-    return slice_eq(a.begin, b.begin) && slice_eq(a.end, b.end);
-}
-
 bool key_span_is_single(struct key_span span)
 {
     return span.end.len == span.begin.len + 1 && span.end.ptr[span.begin.len] == 0 &&

@@ -14,8 +14,6 @@ struct key_span key_span_of(struct slice key, struct slice range_end, struct buf
 struct key_span key_span_of_prefix(struct slice prefix, struct mem *mem);
 bool key_span_has(struct key_span span, struct slice key);
 bool key_span_covers(struct key_span outer, struct key_span inner);
-bool key_span_overlaps(struct key_span a, struct key_span b);
-bool key_span_eq(struct key_span a, struct key_span b);
 bool key_span_is_single(struct key_span span);
 /* The spans must overlap. */
 struct key_span key_span_intersection(struct key_span a, struct key_span b);

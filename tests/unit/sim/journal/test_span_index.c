@@ -21,6 +21,11 @@ static struct key_span random_span(uint64_t seed)
                              slice_of(begin + 1 + bits % 3, bits % 31 != 0 ? 1 : 0)};
 }
 
+static bool overlap(struct key_span a, struct key_span b)
+{
+    return key_span_has(a, b.begin) || key_span_has(b, a.begin);
+}
+
 static void test_it_finds_what_a_scan_finds(void **state)
 {
     (void)state;
@@ -33,7 +38,7 @@ static void test_it_finds_what_a_scan_finds(void **state)
         size_t at_key = 0;
         span_index_add(&index, random_span(i), &is_removed[i], mem_pool_mem(pool));
         for (size_t k = 0; k <= i; k++) {
-            overlapping += !is_removed[k] && key_span_overlaps(random_span(k), query);
+            overlapping += !is_removed[k] && overlap(random_span(k), query);
             at_key += !is_removed[k] && key_span_has(random_span(k), query.begin);
         }
         SPANS_AT (entry, index, query.begin) {
@@ -41,7 +46,7 @@ static void test_it_finds_what_a_scan_finds(void **state)
             at_key--;
         }
         SPANS_IN (entry, index, query) {
-            assert_true(key_span_overlaps(entry->span, query));
+            assert_true(overlap(entry->span, query));
             overlapping--;
             if (i % 20 == 0) {
                 *(bool *)entry->item = true;

@@ -4,11 +4,11 @@
 
 # These run once for each command, run or step.
 set(QUORATE_UNOPTIMISED
-    core/ctl sim/cmd.* sim/scenario.* sim/diagnosis.* sim/output sim/output/report sim/systems/etcd/tools
+    core/ctl sim/cmd.* sim/scenario.* sim/manifest sim/diagnosis.* "sim/output(/report|/outfile)?"
     "sim/run/(timeline|pods|operator|hosts|nemesis|phases).*"
     "sim/tools/(campaign|comparison|plan|runbook|settings|shrink)"
     "sim/platform/(certificates|child|processes|target|simulated/debugger)"
-    "sim/checkers/(expect|figures|runbook)" sim/systems/etcd/bugs)
+    "sim/checkers/(expect|figures|runbook)" "sim/systems/etcd/(bugs|tools)")
 # These run for each request, mostly wait for the kernel, or pass over the journal of a run.
 set(QUORATE_LIGHTLY_OPTIMISED
     "core/(backup|bolt|names|uv)" sim/workloads.* sim/output/resultdb sim/tools/checkup

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Runs the examples of a page of the manual in a directory that has only examples/: examples.py QUORATE PAGE [--write]
 
-A block ```yaml is written to SCENARIO.yaml. In a block ```console each line `$ COMMAND` is run, and must print the
-lines below it, where a line `...` stands for any lines. It must exit 0, unless it ends in `# exit N`. `$ NAME='VALUE'`
-sets a variable; $OLD and $NEW are the etcd in PATH. A scenario that no command names has to pass on `sim`.
+A block ```yaml is written to SCENARIO.yaml, or to quorate.yaml if it has `tests`. In a block ```console each line
+`$ COMMAND` is run, and must print the lines below it, where a line `...` stands for any lines. It must exit 0, unless it
+ends in `# exit N`. `$ NAME='VALUE'` sets a variable; $OLD and $NEW are the etcd in PATH. A scenario that no command
+names has to pass on `sim`.
 
 --write pastes what the commands print, and names the etcd that it used. README.md in this directory has the details."""
 
@@ -62,6 +63,9 @@ class Page:
 
     def run_block(self, block):
         language, text = block.groups()
+        if language == "yaml" and re.search(r"^tests:", text, re.M):
+            pathlib.Path("quorate.yaml").write_text(text)
+            return block[0]
         if language == "yaml":
             file = re.search(r"^scenario: (\S+)", text, re.M)[1] + ".yaml"
             pathlib.Path(file).write_text(text)

@@ -93,7 +93,8 @@ trap 'kill $!' TERM; wait; wait; {CTL} member promote $2"""
 
     def test_an_earlier_restart_of_all_pods_does_not_excuse_a_removal(self):
         leave = LEAVE.replace("$QUORATE_NAME", "etcd-1")
-        steps = "{at: 1s, restart: {member: all, by: stop, down: 1s}}, {at: 12s"
+        # The first restart has to be over. The leader can take 7 s to stop, and a member 7 s more to repeat its publish.
+        steps = "{at: 1s, restart: {member: all, by: stop, down: 1s}}, {at: 25s"
         script = f"echo >>/data/starts; [ $(wc -l </data/starts) != 3 ] || {leave}; sleep 1; {LAX}"
         self.finds("remove", RESTART.replace("{at: 1s", steps), script, "--volume", "/data", "--restart", "never",
                    fails="serves")

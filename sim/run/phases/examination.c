@@ -234,8 +234,7 @@ static void fail(const struct examiner *e)
 static bool keeps_three_voters(const struct examiner *e)
 {
     return e->request->kind == FINAL_REMOVE && e->journal->system->needs_three_voters &&
-           e->journal->newest.voter_count <= 3 && e->request->error != NULL &&
-           strstr(e->request->error, DRIVER_FAILED) != NULL;
+           e->journal->newest.voter_count <= 3 && e->request->was_refused;
 }
 
 /* Repeats the request until it succeeds, or fails the run. Its limit begins at `since_ns`. */

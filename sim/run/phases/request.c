@@ -18,7 +18,10 @@ static void on_response(struct task *task, void *data)
         request->over_ns = journal_now(journal);
         journal->stopping = true;
     } else if (request->via != 0) {
+        const struct call *last = command_calls(request->client).last;
         request->failures++;
+        request->was_refused =
+            last != NULL && last->end == CALL_END_ERROR && last->status == GRPC_FAILED_PRECONDITION;
         request->error = journal_copy(journal, last_lines_of(task_output(task, ENV_STDERR), 1));
         engine_set(journal->engine, &request->due, journal_now(journal) + RETRY_NS);
     }
@@ -116,6 +119,7 @@ void final_request_begin(struct final_request *request, uint64_t via)
     struct journal *journal = request->timeline->journal;
     request->via = via;
     request->error = NULL;
+    request->was_refused = false;
     engine_set(journal->engine, &request->due, journal_now(journal));
 }
 

@@ -97,7 +97,7 @@ def handle(request):
     if not leads and not (op == "get" and "follower-reads" in HAS and len(alive) > 1 and stuck != "refuses"):
         return {"result": "failed", "error": "not the leader"}
     if op == "remove":  # only the end of a run asks for it, so the member can stay
-        return {"no-changes": {"result": "unknown", "error": "timed out"},
+        return {"no-changes": {"result": "unknown", "error": "removal failed: timed out"},
                 "keeps-three": {"result": "failed", "error": "too few voters"}}.get(DEFECT, {})
     if op == "get":
         written, value = data.get(request["key"], [0, None])

@@ -31,6 +31,7 @@ struct final_request {
     size_t attempts;
     size_t failures;
     const char *error; /* of the last attempt that has failed; NULL: none has */
+    bool was_refused;  /* of a store: its driver's result for that attempt was `failed` */
 };
 
 /* The request lives as long as the timeline. The caller sets `kind` and `key`. */

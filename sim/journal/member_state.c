@@ -1,5 +1,7 @@
 #include "journal/member_state.h"
 
+#include <strings.h>
+
 #include "base/bisect.h"
 #include "base/bits.h"
 #include "base/fmt.h"
@@ -66,16 +68,18 @@ void member_state_add_lease(struct member_state *state, int64_t id)
     member_state_add(state, STATE_LEASE, name, "granted")->lease = id;
 }
 
-static void add_list(struct member_state *state, enum state_kind kind, struct slice name,
-                     const char *title, char *const *words, size_t count)
+static struct state_item *add_list(struct member_state *state, enum state_kind kind,
+                                   struct slice name, const char *title, char *const *words,
+                                   size_t count)
 {
     struct buf value = {.mem = state->mem};
     buf_add_str(&value, title);
     for (size_t i = 0; i < count; i++) {
         buf_printf(&value, " %s", words[i]);
     }
-    member_state_add(state, kind, name, buf_cstr(&value));
+    struct state_item *item = member_state_add(state, kind, name, buf_cstr(&value));
     buf_fini(&value);
+    return item;
 }
 
 void member_state_add_user(struct member_state *state, struct slice name, char *const *roles,
@@ -115,15 +119,24 @@ void member_state_add_alarm(struct member_state *state, const Etcdserverpb__Alar
 
 void member_state_add_member(struct member_state *state, const Etcdserverpb__Member *member)
 {
-    add_list(state, STATE_MEMBER, state_name_of_id(state->mem, member->id),
-             member->islearner ? STATE_LEARNER : STATE_VOTER, member->peerurls, member->n_peerurls);
+    struct listed_member *listed = mem_zalloc(state->mem, 1, sizeof(*listed));
+    listed->is_learner = member->islearner;
+    for (size_t i = 0; i < member->n_peerurls; i++) {
+        const char *url = member->peerurls[i];
+        text_list_add(&listed->peer_urls, mem_strdup(state->mem, url, strlen(url)), state->mem);
+    }
+    struct state_item *item = add_list(
+        state, STATE_MEMBER, state_name_of_id(state->mem, member->id),
+        member->islearner ? "a learner at" : "a voter at", member->peerurls, member->n_peerurls);
+    item->member = listed;
 }
 
 void member_state_add_authentication(struct member_state *state, bool enabled)
 {
     state->covered |= bit(STATE_SETTING);
-    member_state_add(state, STATE_SETTING, slice_str("authentication"),
-                     enabled ? "enabled" : "disabled");
+    struct state_item *item = member_state_add(state, STATE_SETTING, slice_str("authentication"),
+                                               enabled ? "enabled" : "disabled");
+    item->is_enabled = enabled;
 }
 
 void member_state_add_response(struct member_state *state, const struct client_method *method,
@@ -194,13 +207,36 @@ void member_state_finish(struct member_state *state)
     }
 }
 
-const char *member_state_find(const struct member_state *state, enum state_kind kind,
-                              struct slice name)
+const struct state_item *member_state_item(const struct member_state *state, enum state_kind kind,
+                                           struct slice name)
 {
     const struct state_item wanted = {.kind = kind, .name = name};
     const struct state_item *items = state->items.items;
     size_t at;
     BISECT(at, state->items.count, compare(&items[at], &wanted, NULL) < 0);
-    return at < state->items.count && compare(&items[at], &wanted, NULL) == 0 ? items[at].value
-                                                                              : NULL;
+    return at < state->items.count && compare(&items[at], &wanted, NULL) == 0 ? &items[at] : NULL;
+}
+
+const char *member_state_find(const struct member_state *state, enum state_kind kind,
+                              struct slice name)
+{
+    const struct state_item *item = member_state_item(state, kind, name);
+    return item != NULL ? item->value : NULL;
+}
+
+const struct listed_member *member_state_member(const struct member_state *state, uint64_t id)
+{
+    const struct state_item *item =
+        member_state_item(state, STATE_MEMBER, state_name_of_id(state->mem, id));
+    return item != NULL ? item->member : NULL;
+}
+
+bool listed_member_has_url(const struct listed_member *member, const char *url)
+{
+    for (size_t i = 0; i < member->peer_urls.count; i++) {
+        if (strcasecmp(member->peer_urls.items[i], url) == 0) {
+            return true;
+        }
+    }
+    return false;
 }

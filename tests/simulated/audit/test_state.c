@@ -139,6 +139,20 @@ static void test_changes_other_than_keys_are_missed_after_a_power_failure(void *
     teardown(&f);
 }
 
+static void test_a_lost_update_is_missed_if_the_old_url_begins_with_the_new_one(void **state)
+{
+    struct fixture f;
+    (void)state;
+    setup(&f,
+          HEAD "members: [n1]\nflags: {unsafe-no-fsync: true}\ntimeline:\n"
+               "  - {at: 35s, ctl: \"member update ${n1.id} --peer-urls=http://10.0.0.1:238\"}\n"
+               "  - {power-off: n1, for: 1s}\nuntil: 40s\n",
+          false);
+    go_on(&f, "sim:etcd");
+    assert_failure(&f, "audit/acknowledged/member", "is a voter at http://10.0.0.1:2380");
+    teardown(&f);
+}
+
 static void test_a_member_with_a_corrupt_value_disagrees(void **state)
 {
     struct fixture f;
@@ -197,6 +211,7 @@ int main(void)
         cmocka_unit_test(test_the_state_audit_reads_all_pages_and_writes_nothing),
         cmocka_unit_test(test_the_audit_can_be_switched_off),
         cmocka_unit_test(test_changes_other_than_keys_are_missed_after_a_power_failure),
+        cmocka_unit_test(test_a_lost_update_is_missed_if_the_old_url_begins_with_the_new_one),
         cmocka_unit_test(test_a_member_with_a_corrupt_value_disagrees),
         cmocka_unit_test(test_the_full_audit_finishes_an_interrupted_move),
         cmocka_unit_test(test_values_of_the_initial_data_stay_out_of_the_journal),

@@ -4,6 +4,7 @@
 
 #include "base/array.h"
 #include "base/slice.h"
+#include "base/text_list.h"
 #include "scenario/scenario.h"
 
 enum state_kind {
@@ -16,6 +17,12 @@ enum state_kind {
     STATE_SETTING, /* whether authentication is enabled */
     STATE_HISTORY, /* the revisions since the last compaction; only databases show them */
     STATE_KINDS
+};
+
+/* A member in a member list. */
+struct listed_member {
+    bool is_learner;
+    struct text_list peer_urls;
 };
 
 /* Two sources that disagree on one item of the replicated state. */
@@ -31,6 +38,9 @@ struct state_difference {
     struct slice name;
     const char *found; /* at `member`; NULL: the item is missing */
     const char *expected;
+    /* What `found` and `expected` say of a STATE_MEMBER; otherwise NULL. */
+    const struct listed_member *found_member;
+    const struct listed_member *expected_member;
 };
 
 /* The goroutines of a member that were not idle at some time, as lines of text. */

@@ -9,9 +9,11 @@
 
 struct state_item {
     enum state_kind kind;
+    bool is_enabled; /* of STATE_SETTING */
     struct slice name;
     const char *value; /* in words; NULL: a deletion, which member_state_finish applies */
     int64_t lease;     /* with which the item expires; 0: none */
+    const struct listed_member *member; /* of STATE_MEMBER; otherwise NULL */
 };
 
 /* Everything is allocated from `mem`, and freed with its pool. */
@@ -40,20 +42,21 @@ void member_state_add_authentication(struct member_state *state, bool enabled);
 void member_state_add_response(struct member_state *state, const struct client_method *method,
                                const void *request, const void *response);
 
-/* Sorts the items. To be called before member_state_find. */
+/* Sorts the items. To be called before an item is looked up. */
 void member_state_finish(struct member_state *state);
-/* Returns the value of an item, or NULL. */
+/* These return an item, its value, and a member; NULL if the state lacks it. */
+const struct state_item *member_state_item(const struct member_state *state, enum state_kind kind,
+                                           struct slice name);
 const char *member_state_find(const struct member_state *state, enum state_kind kind,
                               struct slice name);
+const struct listed_member *member_state_member(const struct member_state *state, uint64_t id);
+/* Ignores case, because servers store the scheme in lower case. */
+bool listed_member_has_url(const struct listed_member *member, const char *url);
 
 /* Return the names of items: of a lease or member, and of an alarm. */
 struct slice state_name_of_id(struct mem *mem, uint64_t id);
 struct slice state_name_of_alarm(struct mem *mem, Etcdserverpb__AlarmType type, uint64_t member);
 /* Returns "key", "lease" and so on. */
 const char *state_kind_name(enum state_kind kind);
-
-/* The value of a member is one of these, followed by its peer URLs, each after a blank. */
-#define STATE_VOTER   "a voter at"
-#define STATE_LEARNER "a learner at"
 
 #endif

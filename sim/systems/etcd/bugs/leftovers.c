@@ -23,13 +23,14 @@ static bool was_requested(const struct journal *journal, enum call_method method
 static bool lacks_changes(const struct journal *journal, const struct state_difference *d,
                           uint64_t id)
 {
-    bool stored_learner = slice_starts_with(slice_str(d->found), STATE_LEARNER);
-    bool served_learner = slice_starts_with(slice_str(d->expected), STATE_LEARNER);
-    bool same_urls =
-        strcmp(d->found + strlen(stored_learner ? STATE_LEARNER : STATE_VOTER),
-               d->expected + strlen(served_learner ? STATE_LEARNER : STATE_VOTER)) == 0;
+    const struct listed_member *stored = d->found_member;
+    const struct listed_member *served = d->expected_member;
+    bool same_urls = stored->peer_urls.count == served->peer_urls.count;
+    for (size_t i = 0; same_urls && i < stored->peer_urls.count; i++) {
+        same_urls = strcmp(stored->peer_urls.items[i], served->peer_urls.items[i]) == 0;
+    }
     /* An update also makes a learner appear as a voter: update-forgets-learner. */
-    return (stored_learner || !served_learner) &&
+    return (stored->is_learner || !served->is_learner) &&
            (was_requested(journal, METHOD_MEMBER_UPDATE, id) ||
             (same_urls && was_requested(journal, METHOD_MEMBER_PROMOTE, id)));
 }
@@ -38,7 +39,8 @@ static struct bug_match stale_record(const struct bug *bug, struct journal *jour
                                      const struct symptom *s)
 {
     const struct state_difference *d = s->difference;
-    bool fits = d->found != NULL && d->expected != NULL && lacks_changes(journal, d, s->member_id);
+    bool fits = d->found_member != NULL && d->expected_member != NULL &&
+                lacks_changes(journal, d, s->member_id);
     return fits ? on_member(bug, journal, s) : NO_MATCH;
 }
 

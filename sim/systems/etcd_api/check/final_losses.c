@@ -2,7 +2,6 @@
  * the final audit has read. A change is required if every other change of its item had ended before
  * it was sent, because then it is certainly the last. A restore or a forced cluster may lose
  * changes without breaking a rule, but the outcome counts them. */
-#define _GNU_SOURCE
 #include "base/duration.h"
 #include "base/macros.h"
 #include "base/sort.h"
@@ -14,8 +13,9 @@ struct change {
     const struct call *call;
     enum state_kind kind;
     struct slice name;
-    const char *part; /* of the item's value afterwards; NULL: the item is removed */
-    int64_t ttl_s;    /* of a granted lease */
+    bool removes;
+    const char *peer_url; /* the first one of an updated member; NULL: none */
+    int64_t ttl_s;        /* of a granted lease */
 };
 
 struct changes {
@@ -53,7 +53,7 @@ static void describe_alarm(struct change *c, const Etcdserverpb__AlarmRequest *r
                       request->alarm == ETCDSERVERPB__ALARM_TYPE__CORRUPT;
     if ((raises || clears) && is_defined) {
         c->name = state_name_of_alarm(mem, request->alarm, request->memberid);
-        c->part = raises ? "" : NULL;
+        c->removes = clears;
     }
 }
 
@@ -61,7 +61,7 @@ static void describe_alarm(struct change *c, const Etcdserverpb__AlarmRequest *r
 static struct change change_of(struct journal *journal, const struct call *call)
 {
     struct mem *mem = journal->mem;
-    struct change c = {.call = call, .kind = kind_of(call->method), .part = ""};
+    struct change c = {.call = call, .kind = kind_of(call->method)};
     const void *request = call_request(call, mem);
     const void *response = call_response(call, mem);
     const Etcdserverpb__LeaseGrantResponse *granted = response;
@@ -78,27 +78,24 @@ static struct change change_of(struct journal *journal, const struct call *call)
     case METHOD_LEASE_REVOKE:
         c.name = state_name_of_id(
             mem, (uint64_t)((const Etcdserverpb__LeaseRevokeRequest *)request)->id);
-        c.part = NULL;
+        c.removes = true;
         break;
     case METHOD_USER_ADD:
         c.name = slice_str(((const Etcdserverpb__AuthUserAddRequest *)request)->name);
         break;
     case METHOD_USER_DELETE:
         c.name = slice_str(((const Etcdserverpb__AuthUserDeleteRequest *)request)->name);
-        c.part = NULL;
+        c.removes = true;
         break;
     case METHOD_ROLE_ADD:
         c.name = slice_str(((const Etcdserverpb__AuthRoleAddRequest *)request)->name);
         break;
     case METHOD_ROLE_DELETE:
         c.name = slice_str(((const Etcdserverpb__AuthRoleDeleteRequest *)request)->role);
-        c.part = NULL;
+        c.removes = true;
         break;
     case METHOD_AUTH_ENABLE:
-    case METHOD_AUTH_DISABLE:
-        c.name = slice_str("authentication");
-        c.part = call->method == METHOD_AUTH_ENABLE ? "enabled" : "disabled";
-        break;
+    case METHOD_AUTH_DISABLE: c.name = slice_str("authentication"); break;
     case METHOD_ALARM: describe_alarm(&c, request, mem); break;
     case METHOD_MEMBER_ADD:
         if (added != NULL && added->member != NULL) {
@@ -108,11 +105,11 @@ static struct change change_of(struct journal *journal, const struct call *call)
     case METHOD_MEMBER_REMOVE:
     case METHOD_MEMBER_PROMOTE:
         c.name = state_name_of_id(mem, target_of(journal, call));
-        c.part = call->method == METHOD_MEMBER_PROMOTE ? STATE_VOTER : NULL;
+        c.removes = call->method == METHOD_MEMBER_REMOVE;
         break;
     case METHOD_MEMBER_UPDATE:
         c.name = state_name_of_id(mem, update->id);
-        c.part = update->n_peerurls > 0 ? update->peerurls[0] : "";
+        c.peer_url = update->n_peerurls > 0 ? update->peerurls[0] : NULL;
         break;
     default: break;
     }
@@ -157,7 +154,7 @@ static bool grants_lasting_lease(const struct journal *journal, const struct cha
 static bool may_be_undone(const struct facts *facts, const struct change *c)
 {
     if (c->kind == STATE_ALARM) {
-        return c->part == NULL; /* a member raises it again while its cause lasts */
+        return c->removes; /* a member raises it again while its cause lasts */
     }
     return c->call->method == METHOD_LEASE_GRANT &&
            (!grants_lasting_lease(facts->journal, c) || facts_had(facts, SHIFTS_CLOCK, NOT_YET_NS));
@@ -192,11 +189,26 @@ static bool precedes_recovery(const struct journal *journal, const struct call *
                             call->sent_ns) != journal->epoch;
 }
 
+/* `item` is NULL if the state lacks it. */
+static bool shows_change(const struct state_item *item, const struct change *c)
+{
+    if (item == NULL) {
+        return c->removes;
+    }
+    switch (c->call->method) {
+    case METHOD_AUTH_ENABLE: return item->is_enabled;
+    case METHOD_AUTH_DISABLE: return !item->is_enabled;
+    case METHOD_MEMBER_PROMOTE: return !item->member->is_learner;
+    case METHOD_MEMBER_UPDATE:
+        return c->peer_url == NULL || listed_member_has_url(item->member, c->peer_url);
+    default: return !c->removes;
+    }
+}
+
 static void check(struct journal *journal, const struct change *c)
 {
-    const char *value = member_state_find(journal->audit.state, c->kind, c->name);
-    bool is_kept =
-        c->part == NULL ? value == NULL : value != NULL && strcasestr(value, c->part) != NULL;
+    const struct state_item *item = member_state_item(journal->audit.state, c->kind, c->name);
+    const bool is_kept = shows_change(item, c);
     /* A recovery is meant to replace the members, and their alarms with them. */
     if (journal->epochs.count > 1 && (c->kind == STATE_MEMBER || c->kind == STATE_ALARM)) {
         return;
@@ -209,10 +221,10 @@ static void check(struct journal *journal, const struct change *c)
         rule_held(journal, RULE_AUDIT_KEPT);
     } else if (journal->audit.lost[c->kind] == 1) {
         const char *kind = state_kind_name(c->kind);
-        const char *what =
-            journal_text(journal, "the %s acknowledged at %ss is lost: in the end, the %s %s is %s",
-                         call_method_name(c->call->method), failure_time(journal, c->call->end_ns),
-                         kind, journal_copy(journal, c->name), value != NULL ? value : "missing");
+        const char *what = journal_text(
+            journal, "the %s acknowledged at %ss is lost: in the end, the %s %s is %s",
+            call_method_name(c->call->method), failure_time(journal, c->call->end_ns), kind,
+            journal_copy(journal, c->name), item != NULL ? item->value : "missing");
         rule_broken(journal, RULE_AUDIT_KEPT,
                     (struct breach){.what = what, .place = kind, .call = c->call});
     }

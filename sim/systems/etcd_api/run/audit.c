@@ -75,11 +75,10 @@ static void finish_moves(struct auditing *a)
     }
     for (size_t i = 0; i < t->member_count; i++) {
         const struct member_view *m = t->members[i].view;
-        const char *listed =
-            member_state_find(state, STATE_MEMBER, state_name_of_id(a->mem, m->id));
+        const struct listed_member *listed = member_state_member(state, m->id);
         if (listed != NULL && !m->copied && !m->scripted &&
             config_votes(&a->journal->newest, m->id) &&
-            strstr(listed, settle_peer_url(t, m)) == NULL) {
+            !listed_member_has_url(listed, settle_peer_url(t, m))) {
             settle_update_member(t, m, NULL);
             auditing_wait(a, a->timeout_ns / 10);
         }
@@ -148,7 +147,6 @@ static void keep_asked_stacks(struct auditing *a)
 /* The audit has read each member, so a single quorum is enough. */
 static void examine(struct auditing *a)
 {
-    struct timeline *t = a->host->timeline;
     struct journal *journal = a->journal;
     struct examination plan = {0};
     examination_report_reads(a->host, journal->audit.read);
@@ -158,11 +156,9 @@ static void examine(struct auditing *a)
     EACH_MEMBER (i, journal->audit.read) {
         const struct member_view *m = &journal->members[i];
         if (auditing_is_healthy(a, i)) {
-            const char *listed = member_state_find(journal->audit.state, STATE_MEMBER,
-                                                   state_name_of_id(a->mem, m->id));
-            const char *alone = journal_text(journal, STATE_VOTER " %s", settle_peer_url(t, m));
+            const struct listed_member *listed = member_state_member(journal->audit.state, m->id);
             plan.voters |= bit(i);
-            plan.updatable |= strcmp(listed, alone) == 0 ? bit(i) : 0;
+            plan.updatable |= !listed->is_learner && listed->peer_urls.count == 1 ? bit(i) : 0;
         }
     }
     examine_quorums(a->host, &plan);

@@ -16,12 +16,11 @@ bool auditing_is_healthy(const struct auditing *a, size_t member)
 {
     const struct member *m = &a->cluster->members[member];
     const struct member_view *v = m->view;
-    const char *listed =
-        member_state_find(a->journal->audit.state, STATE_MEMBER, state_name_of_id(a->mem, v->id));
+    const struct listed_member *listed = member_state_member(a->journal->audit.state, v->id);
     return v->running && !v->paused && !v->stopping && !v->wiped && !v->copied &&
            !v->misaddressed && !v->deaf_to_clients && !v->disk_is_damaged && !v->disk_has_failed &&
            !m->rejects_log && machine_disk_is(m->host, DISK_IS_WELL) && listed != NULL &&
-           strstr(listed, settle_peer_url(a->host->timeline, v)) != NULL;
+           listed_member_has_url(listed, settle_peer_url(a->host->timeline, v));
 }
 
 /* Returns the learners that were read, and lack what was committed in the settle phase. */

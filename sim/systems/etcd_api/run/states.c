@@ -36,10 +36,13 @@ static void compare(struct state_difference d, const struct member_state *found,
     }
     kinds &= found->covered & expected->covered;
     ARRAY_EACH (item, expected->items) {
+        const struct state_item *other = member_state_item(found, item->kind, item->name);
         d.kind = item->kind;
         d.name = item->name;
         d.expected = item->value;
-        d.found = member_state_find(found, item->kind, item->name);
+        d.found = other != NULL ? other->value : NULL;
+        d.expected_member = item->member;
+        d.found_member = other != NULL ? other->member : NULL;
         bool has_expired = lasting != NULL && d.found == NULL && item->lease != 0 &&
                            map_get(lasting, (uint64_t)item->lease) == NULL;
         if ((kinds & bit(d.kind)) != 0 && !same_value(d.found, d.expected) && !has_expired) {
@@ -51,6 +54,8 @@ static void compare(struct state_difference d, const struct member_state *found,
         d.name = item->name;
         d.expected = member_state_find(expected, item->kind, item->name);
         d.found = item->value;
+        d.expected_member = NULL;
+        d.found_member = item->member;
         if ((kinds & bit(d.kind)) != 0 && d.expected == NULL) {
             *ARRAY_PUSH(found->mem, *out) = d;
         }

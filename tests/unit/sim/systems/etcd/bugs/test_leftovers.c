@@ -46,11 +46,16 @@ ISOLATED(snapshot_interrupts_a_compaction, "compact-never-returns", "3.5.30")
     audit_finds(RULE_AUDIT_GOROUTINES, "etcdserver.(*EtcdServer).Compact/receive");
 }
 
+static const char *urls_of_n2[] = {"http://n2"};
+static const struct listed_member learner_n2 = {.is_learner = true, .peer_urls = {urls_of_n2, 1}};
+static const struct listed_member voter_n2 = {.peer_urls = {urls_of_n2, 1}};
 static const struct state_difference stored_as_learner = {.between = DIFFERS_ON_DISK,
                                                           .kind = STATE_MEMBER,
                                                           .name = {(const uint8_t *)"b", 1},
-                                                          .found = STATE_LEARNER " http://n2",
-                                                          .expected = STATE_VOTER " http://n2"};
+                                                          .found = "a learner at http://n2",
+                                                          .expected = "a voter at http://n2",
+                                                          .found_member = &learner_n2,
+                                                          .expected_member = &voter_n2};
 
 static void test_only_a_promotion_explains_a_voter_that_is_stored_as_a_learner(void **state)
 {

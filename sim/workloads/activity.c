@@ -46,27 +46,34 @@ void *activity_unpack(struct activity *a, const ProtobufCMessageDescriptor *type
     return pb_unpack(mem, type, bytes, &pb_limits_response, message) == 0 ? *message : NULL;
 }
 
-void activity_check(struct activity *a, enum load_check subject, bool held, const char *format, ...)
+void activity_check_exchange(struct activity *a, enum load_check subject, bool held,
+                             struct load_exchange exchange, struct slice text)
 {
     struct env *env = a->actor->env;
-    struct buf text = {.mem = env->mem};
     struct buf line = {.mem = env->mem};
-    va_list args;
-    if (!held || subject >= LOAD_CHECK_HEALTH) {
-        va_start(args, format);
-        buf_vprintf(&text, format, args);
-        va_end(args);
-    }
     text_printable(&line, slice_of(text.ptr, text.len < CHECK_BYTES ? text.len : CHECK_BYTES));
     for (size_t i = 0; i < line.len; i++) {
         line.ptr[i] = line.ptr[i] == '\n' ? '|' : line.ptr[i];
     }
     note_send(env, (struct load_note){.kind = LOAD_NOTE_CHECK,
                                       .subject = subject,
+                                      .exchange = exchange,
                                       .held = held,
                                       .text = buf_slice(&line)});
-    buf_fini(&text);
     buf_fini(&line);
+}
+
+void activity_check(struct activity *a, enum load_check subject, bool held, const char *format, ...)
+{
+    struct buf text = {.mem = a->actor->env->mem};
+    va_list args;
+    if (!held) {
+        va_start(args, format);
+        buf_vprintf(&text, format, args);
+        va_end(args);
+    }
+    activity_check_exchange(a, subject, held, (struct load_exchange){0}, buf_slice(&text));
+    buf_fini(&text);
 }
 
 ProtobufCBinaryData activity_text(struct activity *a, const char *format, ...)

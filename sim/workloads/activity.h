@@ -156,10 +156,12 @@ struct login_words activity_login(const struct activity *a);
 void activity_answer(struct activity *a, const struct client_method *method,
                      enum grpc_status status, struct slice bytes);
 void activity_add_part(struct activity *a, struct activity_part *part);
-/* Reports a check (load/note.h). The text of a check that has held is left out, except from
- * LOAD_CHECK_HEALTH on. */
+/* Reports a check (load/note.h). The text of a check that has held is left out. */
 void activity_check(struct activity *a, enum load_check subject, bool held, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+/* Reports a check of an HTTP exchange, always with its text. */
+void activity_check_exchange(struct activity *a, enum load_check subject, bool held,
+                             struct load_exchange exchange, struct slice text);
 
 /* Remembers the revisions, keys and leases in a response. */
 void activity_see(struct activity *a, const void *response);

@@ -233,6 +233,7 @@ static void on_done(struct exchange *e)
     struct page_request *p = e->data;
     struct activity *a = e->activity;
     struct buf summary = {.mem = a->actor->env->mem};
+    struct load_exchange end = {0};
     /* A member may close the connection as soon as it has sent the status of an error. */
     bool has_response =
         e->complete || e->status >= 400 || (e->status != 0 && p->may_be_silent && e->late);
@@ -243,15 +244,17 @@ static void on_done(struct exchange *e)
         buf_printf(&summary, "%s: ", grpc_status_name((enum grpc_status)e->grpc_status));
         summarize(buf_slice(&e->grpc_message), &summary);
     } else if (has_response) {
+        end.status = e->status;
         buf_printf(&summary, "%d:%s ", e->status, p->headers);
     } else {
-        buf_add_str(&summary, e->late || !e->sent ? LOAD_NO_RESPONSE : LOAD_CONNECTION_CLOSED);
+        end.is_silent = e->late || !e->sent;
+        buf_add_str(&summary, end.is_silent ? LOAD_NO_RESPONSE : "connection closed");
     }
     if (has_response && !p->is_oversized &&
         (e->status != 200 || ((p->page->flags & (STREAMS | VARIES | RANGE)) == 0))) {
         summarize(buf_slice(&e->answer), &summary);
     }
-    activity_check(a, LOAD_CHECK_RESPONSE, held, "%s", buf_cstr(&summary));
+    activity_check_exchange(a, LOAD_CHECK_RESPONSE, held, end, buf_slice(&summary));
     buf_fini(&summary);
     wire_close(e->wire);
     p->next(a);
@@ -312,8 +315,11 @@ void round_send_page(struct activity *a, int64_t timeout_ns, activity_step *next
             e->method = "OPTIONS";
         }
     }
-    activity_check(a, LOAD_CHECK_REQUEST, true, "%.*s %s %s %s", (int)endpoint.len,
-                   (const char *)endpoint.ptr, p->kind, e->method, buf_cstr(&p->words));
+    const ProtobufCBinaryData url =
+        activity_text(a, "%.*s", (int)endpoint.len, (const char *)endpoint.ptr);
+    const struct load_exchange sent = {.endpoint = (const char *)url.data, .kind = p->kind};
+    activity_check_exchange(a, LOAD_CHECK_REQUEST, true, sent,
+                            pb_slice(activity_text(a, "%s %s", e->method, buf_cstr(&p->words))));
     buf_fini(&p->words);
     e->header = on_header;
     e->done = on_done;

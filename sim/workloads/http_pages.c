@@ -90,9 +90,10 @@ static void on_health(struct exchange *e)
                    wire_endpoint(e->wire), e->target, e->status, (int)answer.len,
                    (const char *)answer.ptr);
     if (known) {
-        activity_check(a, LOAD_CHECK_HEALTH, healthy, "%lld %s %s",
-                       (long long)(env_now_ns(a->actor->env) - e->sent_ns), wire_endpoint(e->wire),
-                       e->target);
+        const struct load_exchange exchange = {.endpoint = wire_endpoint(e->wire),
+                                               .target = e->target,
+                                               .took_ns = env_now_ns(a->actor->env) - e->sent_ns};
+        activity_check_exchange(a, LOAD_CHECK_HEALTH, healthy, exchange, slice_str(""));
     }
 }
 

@@ -8,7 +8,6 @@
 #include "journal/call_parts.h"
 #include "journal/crash_lines.h"
 #include "journal/exit_output.h"
-#include "journal/http_requests.h"
 #include "journal/incident.h"
 #include "pb/rpc.pb-c.h"
 #include "scenario/driver.h"
@@ -256,7 +255,7 @@ static const char *pending_page(struct journal *journal)
     if (count == 0 || journal->client_checks.items[count - 1].subject != LOAD_CHECK_REQUEST) {
         return NULL;
     }
-    return journal_copy(journal, http_request_of(&journal->client_checks.items[count - 1]).words);
+    return journal->client_checks.items[count - 1].text;
 }
 
 /* Returns the last request of `random-edges` if it is still waiting for its response; otherwise

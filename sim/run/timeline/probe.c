@@ -146,6 +146,19 @@ static void ended(struct journal *journal, const struct load_client *client,
     }
 }
 
+static const char *shared_or_null(struct journal *journal, const char *text)
+{
+    return text != NULL ? journal_shared(journal, slice_str(text)) : NULL;
+}
+
+static struct load_exchange copy_exchange(struct journal *journal, struct load_exchange exchange)
+{
+    exchange.endpoint = shared_or_null(journal, exchange.endpoint);
+    exchange.target = shared_or_null(journal, exchange.target);
+    exchange.kind = shared_or_null(journal, exchange.kind);
+    return exchange;
+}
+
 static void on_note(void *data, const void *told)
 {
     struct load_client *client = data;
@@ -166,6 +179,7 @@ static void on_note(void *data, const void *told)
             .client = client->name,
             .subject = note->subject,
             .held = note->held,
+            .exchange = copy_exchange(t->journal, note->exchange),
             .text = note->text.len > 0 ? journal_copy(t->journal, note->text) : ""};
         break;
     }

@@ -289,9 +289,9 @@ static void add_pages(struct packer *p, int64_t until_ns, struct buf *out)
         if (request != NULL && response->time_ns < p->expiry_ns) {
             buf_add_u8(out, RESPONSES_PAGE);
             buf_add_u8(out, false);
-            add_bytes(out, http_request_of(request).words);
+            add_bytes(out, slice_str(request->text));
             add_bytes(out, slice_str(response->text));
-            add_bytes(out, http_request_of(request).kind);
+            add_bytes(out, slice_str(request->exchange.kind));
         }
     }
 }

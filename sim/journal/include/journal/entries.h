@@ -183,6 +183,7 @@ struct client_check {
     enum load_check subject;
     bool held;
     const char *text;
+    struct load_exchange exchange;
 };
 
 struct fault {

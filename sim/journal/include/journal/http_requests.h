@@ -4,21 +4,6 @@
 
 #include "journal/journal.h"
 
-struct http_request {
-    struct slice endpoint; /* the member's client URL, also for its peer port */
-    struct slice kind;
-    struct slice words;
-};
-
-/* Splits the text of a LOAD_CHECK_REQUEST. */
-static inline struct http_request http_request_of(const struct client_check *check)
-{
-    struct http_request request = {.words = slice_str(check->text)};
-    request.endpoint = slice_cut(&request.words, ' ');
-    request.kind = slice_cut(&request.words, ' ');
-    return request;
-}
-
 /* Returns the request that a LOAD_CHECK_RESPONSE ends; NULL for other checks. */
 static inline const struct client_check *journal_request_of(const struct journal *journal,
                                                             const struct client_check *response)

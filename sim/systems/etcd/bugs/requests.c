@@ -13,12 +13,12 @@ static bool has_odd_watch(const struct journal *journal, size_t member, int64_t 
         if (sent == NULL || sent->time_ns < process->from_ns) {
             continue;
         }
-        const struct http_request request = http_request_of(sent);
-        bool is_odd = slice_eq_str(request.kind, "websocket-watch")
-                          ? slice_starts_with(slice_str(response->text), "101:")
-                          : slice_eq_str(request.kind, "gateway-watch-broken") &&
-                                strcmp(response->text, LOAD_NO_RESPONSE) == 0;
-        if (is_odd && slice_eq_str(request.endpoint, journal->members[member].spec->client_url)) {
+        const struct load_exchange *request = &sent->exchange;
+        bool is_odd = strcmp(request->kind, "websocket-watch") == 0
+                          ? response->exchange.status == 101
+                          : strcmp(request->kind, "gateway-watch-broken") == 0 &&
+                                response->exchange.is_silent;
+        if (is_odd && strcmp(request->endpoint, journal->members[member].spec->client_url) == 0) {
             return true;
         }
     }

@@ -24,20 +24,17 @@ struct health {
 
 static struct health health_of(struct journal *journal, const struct client_check *check)
 {
-    struct slice rest = slice_str(check->text);
-    uint64_t took_ns = 0;
-    (void)slice_to_u64(slice_cut(&rest, ' '), &took_ns);
-    const char *endpoint = journal_shared(journal, slice_cut(&rest, ' '));
-    struct health h = {.member = journal_find_endpoint(journal, endpoint),
-                       .page = (const char *)rest.ptr,
-                       .from_ns = check->time_ns - (int64_t)took_ns,
+    const struct slice target = slice_str(check->exchange.target);
+    struct health h = {.member = journal_find_endpoint(journal, check->exchange.endpoint),
+                       .page = check->exchange.target,
+                       .from_ns = check->time_ns - check->exchange.took_ns,
                        .to_ns = check->time_ns};
     uint64_t minor = h.member != SIZE_MAX ? etcd_minor_of(journal, h.member, h.from_ns) : 0;
-    bool is_readyz = slice_starts_with(rest, "/readyz");
+    bool is_readyz = slice_starts_with(target, "/readyz");
     h.refuses_learner = is_readyz;
     /* Releases of etcd 3.4 differ in the parameters that they know, and older /readyz accept
      * learners. */
-    h.is_defined = minor != 4 || slice_find(rest, '?') < 0;
+    h.is_defined = minor != 4 || slice_find(target, '?') < 0;
     h.may_accept_learner = minor == 4 || minor == 5;
     h.needs_leader = strstr(h.page, "serializable=true") == NULL &&
                      strstr(h.page, "exclude=linearizable_read") == NULL;

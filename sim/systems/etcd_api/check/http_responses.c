@@ -46,10 +46,9 @@ static void check_response(const struct facts *facts, const struct client_check 
                            const struct client_check *response)
 {
     struct journal *journal = facts->journal;
-    const struct http_request sent = http_request_of(request);
-    size_t member = journal_find_endpoint(journal, journal_shared(journal, sent.endpoint));
-    const char *place = journal_shared(journal, sent.kind);
-    bool is_silent = strcmp(response->text, LOAD_NO_RESPONSE) == 0;
+    size_t member = journal_find_endpoint(journal, request->exchange.endpoint);
+    const char *place = request->exchange.kind;
+    bool is_silent = response->exchange.is_silent;
     if (member == SIZE_MAX || !rule_needs(journal, RULE_HTTP_RESPONSE, NEED_PROMPT_MEMBER,
                                           had_to_respond(facts, member, request->time_ns,
                                                          response->time_ns, is_silent))) {
@@ -62,10 +61,10 @@ static void check_response(const struct facts *facts, const struct client_check 
     if (was_reported(journal, place)) {
         return;
     }
-    const char *details = journal_text(
-        journal, "%s sent this at %s, and %s %s: %s", request->client,
-        failure_time(journal, request->time_ns), journal->members[member].spec->name,
-        is_silent ? "did not respond" : "closed the connection", journal_copy(journal, sent.words));
+    const char *details =
+        journal_text(journal, "%s sent this at %s, and %s %s: %s", request->client,
+                     failure_time(journal, request->time_ns), journal->members[member].spec->name,
+                     is_silent ? "did not respond" : "closed the connection", request->text);
     struct failure *f =
         rule_broken(journal, RULE_HTTP_RESPONSE,
                     (struct breach){.details = details, .place = place, .members = bit(member)});

@@ -76,19 +76,26 @@ extern const struct env_program load_program;
 enum load_check {
     LOAD_CHECK_HTTP,
     LOAD_CHECK_COMMAND,
-    /* It has held if the member has said that it is healthy. Its text has the nanoseconds since the
-     * request, the endpoint and the page. */
-    LOAD_CHECK_HEALTH,
-    /* An HTTP request that is no call of the API is being sent. The text has the member's client
-     * URL, a word for the kind of request, and the request. */
+    LOAD_CHECK_HEALTH, /* it has held if the member has said that it is healthy */
+    /* An HTTP request that is no call of the API is being sent. The text describes it. */
     LOAD_CHECK_REQUEST,
-    /* The end of the client's last such request. It has held if the text is a response, in words
-     * that do not vary between runs; otherwise the text is one of the two below. */
+    /* The end of the client's last such request. It has held unless a response is missing. The
+     * text does not vary between runs. */
     LOAD_CHECK_RESPONSE
 };
 
-#define LOAD_CONNECTION_CLOSED "connection closed"
-#define LOAD_NO_RESPONSE       "no response"
+/* The HTTP exchange that a check is about. */
+struct load_exchange {
+    const char *endpoint; /* HEALTH, REQUEST: the member's client URL, also for its peer port */
+    const char *target;   /* HEALTH: the path and the query */
+    int64_t took_ns;      /* HEALTH */
+    const char *kind;     /* REQUEST: one word, for fingerprints */
+    /* RESPONSE. Neither is set where an oversized request leaves the result to timing. */
+    int status;     /* 0: none, or one of gRPC */
+    bool is_silent; /* the member has neither responded nor closed the connection */
+};
+
+#define LOAD_NO_RESPONSE "no response"
 
 enum load_outcome {
     LOAD_OK,

@@ -34,6 +34,7 @@ struct load_note {
     int64_t revision;          /* END: of the answer; 0: none */
     const struct slice *partial_result; /* END: of the served calls of a failed request, or NULL */
     enum load_check subject;            /* CHECK */
+    struct load_exchange exchange;      /* CHECK */
     bool held;                          /* CHECK, HOLD */
     struct load_login *login;           /* LOGIN */
 };

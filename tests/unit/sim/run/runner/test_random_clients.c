@@ -170,6 +170,8 @@ static void test_a_lock_that_is_refused_is_reported_with_the_error(void **state)
     teardown(&f);
 }
 
+#define N3_URL "http://10.0.0.3:2379"
+
 static struct client_check forged_check;
 
 static void forge_check(struct engine_event *event)
@@ -185,6 +187,10 @@ static void play_with_check(struct fixture *f, const char *text, enum load_check
 {
     setup(f, text, false);
     forged_check = (struct client_check){.subject = subject, .held = held, .text = check};
+    if (subject == LOAD_CHECK_HEALTH) {
+        forged_check.exchange =
+            (struct load_exchange){.endpoint = N3_URL, .target = check, .took_ns = 1000};
+    }
     f->event.run = forge_check;
     engine_set(f->run->engine, &f->event, f->run->journal->zero_ns + 7 * SEC_NS);
     go(f);
@@ -209,7 +215,9 @@ static void test_failed_comparisons_of_clients_fail_the_run(void **state)
     teardown(&f);
 }
 
-static const char *forged_response;
+static const struct load_exchange silence = {.is_silent = true};
+static const struct load_exchange closed_connection = {.is_silent = false};
+static struct load_exchange forged_response;
 
 /* Adds a request to n3 and its end, which have taken two seconds. */
 static void forge_exchange(struct engine_event *event)
@@ -219,16 +227,17 @@ static void forge_exchange(struct engine_event *event)
                                  .client = "load-1.1",
                                  .subject = LOAD_CHECK_REQUEST,
                                  .held = true,
-                                 .text = "http://10.0.0.3:2379 health GET /health"};
+                                 .text = "GET /health",
+                                 .exchange = {.endpoint = N3_URL, .kind = "health"}};
     *PUSH(j, j->client_checks) = check;
     check.time_ns = journal_now(j);
     check.subject = LOAD_CHECK_RESPONSE;
     check.held = false;
-    check.text = forged_response;
+    check.exchange = forged_response;
     *PUSH(j, j->client_checks) = check;
 }
 
-static void play_with_response(struct fixture *f, const char *text, const char *response)
+static void play_with_response(struct fixture *f, const char *text, struct load_exchange response)
 {
     setup(f, text, false);
     forged_response = response;
@@ -243,22 +252,21 @@ static void test_http_requests_need_a_response_unless_a_fault_prevents_it(void *
 {
     struct fixture f;
     (void)state;
-    play_with_response(&f, IDLE, LOAD_NO_RESPONSE);
+    play_with_response(&f, IDLE, silence);
     assert_told(&f, "n3 did not respond: GET /health");
     BROKEN(RULE_HTTP_RESPONSE);
     teardown(&f);
 
-    play_with_response(&f, NO_QUORUM, LOAD_CONNECTION_CLOSED);
+    play_with_response(&f, NO_QUORUM, closed_connection);
     assert_told(&f, "n3 closed the connection: GET /health");
     BROKEN(RULE_HTTP_RESPONSE);
     teardown(&f);
 
-    play_with_response(&f, NO_QUORUM, LOAD_NO_RESPONSE);
+    play_with_response(&f, NO_QUORUM, silence);
     UNCHECKED(RULE_HTTP_RESPONSE, NEEDS_PROMPT_MEMBER);
     teardown(&f);
 
-    play_with_response(&f, IDLE "timeline: [{at: 6s, crash: n3, for: 100ms}]\n",
-                       LOAD_CONNECTION_CLOSED);
+    play_with_response(&f, IDLE "timeline: [{at: 6s, crash: n3, for: 100ms}]\n", closed_connection);
     UNCHECKED(RULE_HTTP_RESPONSE, NEEDS_PROMPT_MEMBER);
     teardown(&f);
 }
@@ -266,8 +274,7 @@ static void test_http_requests_need_a_response_unless_a_fault_prevents_it(void *
 #define ALARMED                                                                                 \
     IDLE "timeline: [{at: 1s, via: n3, calls: [{Alarm: {action: ACTIVATE, memberID: 7, alarm: " \
          "NOSPACE}}]}]\n"
-#define ISOLATED   IDLE "timeline: [{at: 1s, partition: {isolate: n3}, keep: clients}]\n"
-#define PAGE(page) "1000 http://10.0.0.3:2379 " page
+#define ISOLATED IDLE "timeline: [{at: 1s, partition: {isolate: n3}, keep: clients}]\n"
 
 static void test_health_agrees_with_leaders_and_alarms(void **state)
 {
@@ -276,13 +283,12 @@ static void test_health_agrees_with_leaders_and_alarms(void **state)
         const char *page;
         bool healthy;
         const char *failure; /* NULL: the answer is right */
-    } cases[] = {
-        {IDLE, PAGE("/health"), false, "has failed although it was healthy"},
-        {ISOLATED, PAGE("/readyz"), true, "has succeeded although it had no leader"},
-        {ISOLATED, PAGE("/health?serializable=true"), true, NULL},
-        {ALARMED, PAGE("/health?exclude=CORRUPT"), true, "has succeeded although it had ack"},
-        {ALARMED, PAGE("/health?exclude=NOSPACE"), false, "has failed although it was healthy"},
-        {ALARMED, PAGE("/health"), false, NULL}};
+    } cases[] = {{IDLE, "/health", false, "has failed although it was healthy"},
+                 {ISOLATED, "/readyz", true, "has succeeded although it had no leader"},
+                 {ISOLATED, "/health?serializable=true", true, NULL},
+                 {ALARMED, "/health?exclude=CORRUPT", true, "has succeeded although it had ack"},
+                 {ALARMED, "/health?exclude=NOSPACE", false, "has failed although it was healthy"},
+                 {ALARMED, "/health", false, NULL}};
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct fixture f;

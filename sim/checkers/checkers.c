@@ -31,15 +31,16 @@ static const char *missing_precondition(struct journal *journal, enum rule_name 
 /* Adds the checker to the caveat of this reason. */
 static void report_skip(struct journal *journal, const char *name, const char *reason)
 {
-    const char *start = journal_text(journal, "checkers skipped because %s:", reason);
     for (size_t i = 0; i < journal->caveats.count; i++) {
         struct caveat *caveat = &journal->caveats.items[i];
-        if (slice_starts_with(slice_str(caveat->text), start)) {
+        if (caveat->skip_reason != NULL && strcmp(caveat->skip_reason, reason) == 0) {
             caveat->text = journal_text(journal, "%s, %s", caveat->text, name);
             return;
         }
     }
-    journal_add_caveat(journal, CAVEAT_NOT_CHECKED, journal_text(journal, "%s %s", start, name), 1);
+    journal_add_caveat(journal, CAVEAT_NOT_CHECKED,
+                       journal_text(journal, "checkers skipped because %s: %s", reason, name), 1);
+    journal->caveats.items[journal->caveats.count - 1].skip_reason = reason;
 }
 
 static struct checker_result run_checker(const struct facts *facts, const struct checker *checker)

@@ -66,8 +66,9 @@ enum caveat_kind {
 struct caveat {
     enum caveat_kind kind;
     const char *text;
-    size_t count;    /* how often it applied */
-    bool is_routine; /* every run with an application has it, so only --verbose prints it */
+    size_t count;            /* how often it applied */
+    bool is_routine;         /* every run with an application has it, so only --verbose prints it */
+    const char *skip_reason; /* of the skipped checkers that it lists; otherwise NULL */
 };
 
 /* True for the kinds that outputs show in the list of what was not done. */

@@ -156,7 +156,11 @@ static void give_up(struct timeline *t, size_t index)
         buf_printf(&text, "no fault: the failpoint was reached only %llu times",
                    (unsigned long long)st->record->passes);
         journal_add_row(t->journal, ROW_STORY, "step", buf_cstr(&text))->event = ROW_SAYS_HARMLESS;
-        step_not_done(t, index, NOT_DONE_NO_EFFECT, FAILPOINT_NOT_REACHED);
+        struct not_done *entry =
+            step_not_done(t, index, NOT_DONE_NO_EFFECT, "was not reached within its time limit");
+        if (entry != NULL) {
+            entry->is_disarmed = true;
+        }
         return;
     }
     buf_clear(&why);

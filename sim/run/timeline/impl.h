@@ -132,8 +132,9 @@ void steps_stop_if_blocked(struct timeline *t);
 
 /* not_done.c */
 /* Lists a step of the file, or a literal one, as not done; `why` follows its title. Does nothing
- * for a step that the run has added by itself. */
-void step_not_done(struct timeline *t, size_t index, enum not_done_kind kind, const char *why);
+ * for a step that the run has added by itself, and then returns NULL instead of the entry. */
+struct not_done *step_not_done(struct timeline *t, size_t index, enum not_done_kind kind,
+                               const char *why);
 /* Tells whoever has asked for a literal step why it was not carried out. */
 void step_refuse(struct timeline *t, size_t index, const char *why);
 /* To be called when a member has crashed at the place that a step has named. */

@@ -1,22 +1,24 @@
 /* Lists the steps that were not carried out as written. */
 #include "impl.h"
 
-void step_not_done(struct timeline *t, size_t index, enum not_done_kind kind, const char *why)
+struct not_done *step_not_done(struct timeline *t, size_t index, enum not_done_kind kind,
+                               const char *why)
 {
     const struct step *step = &t->s->steps[index];
     struct buf title = {.mem = t->mem};
     /* Whoever has asked for a step learns at once that it was skipped. */
     const bool is_known = step->is_literal && t->steps[index].record->fired_ns == NEVER_NS;
     if (is_known || (index >= t->journal->given->step_count && !step->is_literal)) {
-        return;
+        return NULL;
     }
     /* A recorded file may skip its steps. */
     kind = kind == NOT_DONE_SKIPPED && step->drawn ? NOT_DONE_LIMITED : kind;
-    journal_not_done(t->journal, kind, step->is_literal && !step->is_asked ? 0 : step->at.line,
-                     journal_text(t->journal, "%s\"%s\" %s",
-                                  step->is_literal ? "the requested step " : "",
-                                  scenario_step_title(t->s, index, &title), why));
+    struct not_done *entry = journal_not_done(
+        t->journal, kind, step->is_literal && !step->is_asked ? 0 : step->at.line,
+        journal_text(t->journal, "%s\"%s\" %s", step->is_literal ? "the requested step " : "",
+                     scenario_step_title(t->s, index, &title), why));
     buf_fini(&title);
+    return entry;
 }
 
 void step_refuse(struct timeline *t, size_t index, const char *why)

@@ -82,6 +82,8 @@ struct run_result {
     char *drawn;                        /* the texts of sum.drawn */
     char *drawn_flags;
     char *not_done;
+    bool has_disarmed_failpoint;
+    char *other_not_done;   /* the lines of `not_done` without such failpoints */
     char *notes;            /* of output_campaign_notes; may be NULL */
     size_t most_concurrent; /* as in driver_record */
     bool has_pauses;        /* likewise */
@@ -421,7 +423,7 @@ size_t tables_count_parts(const struct campaign *c);
 size_t table_size(const struct campaign *c, size_t part);
 /* Counts what a run has not done. A failpoint that it has not reached is normal in a sweep, so that
  * goes into the table's sum. */
-void tables_add_not_done(struct campaign *c, struct part *part, const char *lines);
+void tables_add_not_done(struct campaign *c, struct part *part, const struct run_result *result);
 void tables_tell(const struct campaign *c, struct buf *out);
 void tables_tell_briefly(const struct campaign *c, struct buf *out);
 void tables_json(const struct campaign *c, struct json *j);

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "base/each.h"
 #include "base/hash.h"
 #include "base/mem_words.h"
 #include "base/probe.h"
@@ -168,6 +169,22 @@ static void add_environment(const struct run *run, bool is_wanted, struct buf *o
     buf_fini(&cpu);
 }
 
+/* Appends run_result.has_disarmed_failpoint and other_not_done. */
+static void add_disarmed(const struct journal *journal, struct buf *out)
+{
+    struct buf others = {.mem = out->mem};
+    bool has_disarmed = false;
+    ARRAY_EACH (entry, journal->not_done) {
+        has_disarmed |= entry->is_disarmed;
+        if (!entry->is_disarmed) {
+            buf_printf(&others, "%s\n", entry->text);
+        }
+    }
+    buf_add_u8(out, has_disarmed);
+    add_text(out, buf_cstr(&others));
+    buf_fini(&others);
+}
+
 void job_report(struct campaign *c, const struct job *job, struct run *run, struct buf *out)
 {
     const struct run_options options = run_journal(run)->options;
@@ -191,6 +208,7 @@ void job_report(struct campaign *c, const struct job *job, struct run *run, stru
     add_text(out, buf_cstr(&reason));
     add_text(out, stored_id != NULL ? stored_id : "");
     add_text(out, sum.not_done);
+    add_disarmed(run_journal(run), out);
     add_notes(run_journal(run), c->options.known, out);
     if (sum.drawn.focus != FOCUS_NONE) {
         add_text(out, sum.drawn.text);
@@ -317,6 +335,8 @@ int job_read(struct mem *mem, struct slice answer, struct run_result *out)
     out->reason = take_text(mem, &r);
     out->stored_id = take_text(mem, &r);
     out->sum.not_done = out->not_done = take_text(mem, &r);
+    out->has_disarmed_failpoint = read_u8(&r) != 0;
+    out->other_not_done = take_text(mem, &r);
     out->notes = take_text(mem, &r);
     struct slice most_concurrent = read_bytes(&r, sizeof(out->most_concurrent));
     if (!r.failed) {
@@ -458,6 +478,7 @@ void result_drop(struct mem *mem, struct run_result *o)
     mem_free(mem, o->reason);
     mem_free(mem, o->stored_id);
     mem_free(mem, o->not_done);
+    mem_free(mem, o->other_not_done);
     mem_free(mem, o->notes);
     mem_free(mem, o->drawn);
     mem_free(mem, o->drawn_flags);

@@ -31,22 +31,12 @@ size_t table_size(const struct campaign *c, size_t part)
     return end - part;
 }
 
-void tables_add_not_done(struct campaign *c, struct part *part, const char *lines)
+void tables_add_not_done(struct campaign *c, struct part *part, const struct run_result *result)
 {
-    struct buf others = {.mem = c->mem};
-    bool is_not_reached = false;
-    for (struct slice rest = slice_str(lines != NULL ? lines : ""); rest.len > 0;) {
-        struct slice line = slice_cut(&rest, '\n');
-        if (part->s->rounds.cases > 0 && text_find(line, FAILPOINT_NOT_REACHED) >= 0) {
-            is_not_reached = true;
-        } else {
-            buf_add_slice(&others, line);
-            buf_add_u8(&others, '\n');
-        }
-    }
+    const bool is_not_reached = part->s->rounds.cases > 0 && result->has_disarmed_failpoint;
     part->not_reached += is_not_reached;
-    not_done_sums_add(&part->not_done, buf_cstr(&others), c->mem);
-    buf_fini(&others);
+    not_done_sums_add(&part->not_done,
+                      is_not_reached ? result->other_not_done : result->sum.not_done, c->mem);
 }
 
 static struct table_sums sums_of(const struct campaign *c, size_t first)

@@ -267,7 +267,7 @@ void tally_add(struct campaign *c, uint64_t number, const struct run_result *o)
     struct part *part = add_verdict(c, number, o);
     part->reaches[sum->reach]++;
     part->steps_fired |= sum->steps_fired;
-    tables_add_not_done(c, part, sum->not_done);
+    tables_add_not_done(c, part, o);
     outcome_sums_add(&part->outcomes, &o->outcome, NULL, number_seed(c, number));
     outcome_sums_add(&c->outcomes, &o->outcome, c->parts.count > 1 ? part->s->name : NULL,
                      number_seed(c, number));

@@ -27,6 +27,7 @@ struct not_done {
     const char *text; /* with the line */
     size_t count;
     const char *flag; /* the name of a dropped flag; otherwise NULL */
+    bool is_disarmed; /* a failpoint that was not reached `within` its time */
 };
 
 /* Adds an entry and its caveat; equal ones are counted. The text is copied. It says in one line

@@ -40,9 +40,6 @@ static inline bool failpoint_is_optional(const struct failpoint *at)
     return at->within_ns != 0 && at->function == NULL && !at->distinct;
 }
 
-/* The text in a run's `not_done` list for a failpoint that `within` has disarmed. */
-#define FAILPOINT_NOT_REACHED "was not reached within its time limit"
-
 /* What a trap has seen of the files whose paths differ only in numbers and random parts. */
 struct file_history {
     uint64_t shape;

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cmd.h"
 #include "server/flags.h"
+#include "target/flag_trials.h"
 
 #define WIDTH     100
 #define INDENT    12
@@ -80,33 +81,33 @@ static void set(struct reading *r, const char *name, const char *value)
                           .value = mem_strdup(mem, value, strlen(value))};
 }
 
-/* Returns NULL if all servers of the run take the flag, or else the reason. */
-static const char *refusal(const struct reading *r, const char *name, const char *value)
+/* Tries the flag on all servers of the run, and appends the reason of the first refusal. */
+static enum flag_trial try_on_all(const struct reading *r, const char *name, const char *value,
+                                  struct buf *why)
 {
     const struct flag flag = {.name = name, .value = value};
-    struct buf why = {.mem = r->why->mem};
-    for (size_t i = 0; i <= r->target->program_count; i++) {
-        if (!target_accepts(i == 0 ? r->target : &r->target->programs[i - 1], &flag, &why)) {
-            return buf_cstr(&why);
-        }
+    enum flag_trial trial = flag_try(r->target, &flag, why);
+    for (size_t i = 0; i < r->target->program_count && trial == TRIAL_ACCEPTED; i++) {
+        trial = flag_try(&r->target->programs[i], &flag, why);
     }
-    return NULL;
+    return trial;
 }
 
 static void pass_on(struct reading *r, const char *name, const char *value, size_t line)
 {
     struct buf time = {.mem = r->why->mem};
-    const char *reason = refusal(r, name, value);
+    struct buf reason = {.mem = r->why->mem};
+    struct buf ignored = {.mem = r->why->mem};
+    const enum flag_trial trial = try_on_all(r, name, value, &reason);
     buf_printf(&time, "%sns", value);
-    if (target_ignores(r->target, slice_str(name)) ||
-        (reason != NULL && strstr(reason, "not defined") != NULL)) {
+    if (target_ignores(r->target, slice_str(name)) || trial == TRIAL_UNDEFINED) {
         buf_printf(&r->warnings, "%s:%zu: %s is left out: %s has no such setting\n", r->path, line,
                    name, r->target->version);
-    } else if (settings_is_unresolved(value) && (!r->is_key || reason != NULL)) {
+    } else if (settings_is_unresolved(value) && (!r->is_key || trial != TRIAL_ACCEPTED)) {
         refuse(r, line, name,
                "its value has an unresolved variable; write out the value, or pass the file that "
                "defines it");
-    } else if (reason == NULL) {
+    } else if (trial == TRIAL_ACCEPTED) {
         if (settings_is_unresolved(value)) {
             buf_printf(&r->warnings,
                        "%s:%zu: %s has an unresolved variable, which is passed to etcd literally\n",
@@ -114,10 +115,10 @@ static void pass_on(struct reading *r, const char *name, const char *value, size
         }
         set(r, name, value);
     } else if (r->is_key && value[strspn(value, "0123456789")] == '\0' &&
-               refusal(r, name, buf_cstr(&time)) == NULL) {
+               try_on_all(r, name, buf_cstr(&time), &ignored) == TRIAL_ACCEPTED) {
         set(r, name, buf_cstr(&time)); /* a file has times in nanoseconds, without a unit */
     } else {
-        refuse(r, line, name, reason);
+        refuse(r, line, name, buf_cstr(&reason));
     }
 }
 

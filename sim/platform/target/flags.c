@@ -309,37 +309,42 @@ void target_keep_known_flags(const struct target *target, struct flag_list *flag
     }
 }
 
-bool target_accepts(const struct target *target, const struct flag *flag, struct buf *why)
+enum flag_trial flag_try(const struct target *target, const struct flag *flag, struct buf *why)
 {
     struct buf arg = {.mem = why->mem};
     const char *text = NULL;
     if (leads_outside(target, flag->name)) {
         buf_printf(why, "--%s: the run itself chooses the addresses and files of members",
                    flag->name);
-        return false;
+        return TRIAL_REFUSED;
     }
     if (strstr(flag->name, "auto-tls") != NULL) {
         buf_printf(why, "--%s: use --tls instead, or write `tls: true` into the scenario",
                    flag->name);
-        return false;
+        return TRIAL_REFUSED;
     }
     buf_printf(&arg, "\n--%s=%s\n", flag->name, flag->value);
     if (strstr(buf_cstr(target->tried), buf_cstr(&arg)) != NULL ||
         target_ignores(target, slice_str(flag->name))) {
-        return true;
+        return TRIAL_ACCEPTED;
     }
     const char *word = mem_strdup(why->mem, buf_cstr(&arg) + 1, arg.len - 2);
     if (ask_server(target, "--version", spelled(target, word, why->mem), NULL, why->mem, &text) ==
         0) {
         buf_add_slice(target->tried, buf_slice(&arg));
-        return true;
+        return TRIAL_ACCEPTED;
     }
     if (strstr(text, ARCH_VARIABLE) != NULL) {
         text += strcspn(text, "\n");
         text += strspn(text, "\n");
     }
     buf_printf(why, "%s refuses the flag: %.*s", target->version, (int)strcspn(text, "\n"), text);
-    return false;
+    return strstr(text, UNDEFINED) != NULL ? TRIAL_UNDEFINED : TRIAL_REFUSED;
+}
+
+bool target_accepts(const struct target *target, const struct flag *flag, struct buf *why)
+{
+    return flag_try(target, flag, why) == TRIAL_ACCEPTED;
 }
 
 bool etcd_has_flag(const struct target *target, const char *name)

@@ -284,6 +284,7 @@ class Settings(Case):
     def test_a_file_that_cannot_work_is_refused(self):
         for text, reason in (("force-new-cluster: true\nproxy: 'on'\n", r"yml:1: force-new-cluster.*\n.*yml:2: proxy"),
                              ("snapshot-count: many\n", r"yml:1: snapshot-count: .*invalid value"),
+                             ("snapshot-count: not defined\n", r"yml:1: snapshot-count: .*invalid value"),
                              ("auto-compaction-mode: Periodic\n", "yml:1: auto-compaction-mode: .*only periodic"),
                              ("election-timeout: 499\n", "does not start with election-timeout 499"),
                              ("NAME=a\n", "must be a file for"), ("kind: Pod\n", "no setting of etcd"),

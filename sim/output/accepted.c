@@ -48,6 +48,15 @@ static bool has_failure_after_stall(const struct journal *journal)
     return stall_ns < failure_ns;
 }
 
+static bool is_first_of_fingerprint(const struct journal *journal, const struct failure *f)
+{
+    const struct failure *first = journal->failures.items;
+    while (strcmp(first->checker, f->checker) != 0) {
+        first++;
+    }
+    return first == f;
+}
+
 static void print_expectations(const struct journal *journal, enum expectations expectations,
                                struct buf *out)
 {
@@ -59,7 +68,7 @@ static void print_expectations(const struct journal *journal, enum expectations 
     const char *separator = ": ";
     buf_add_str(&text, words[expectations]);
     ARRAY_EACH (f, journal->failures) {
-        if (rule_is_expectation(f->row) && strstr(buf_cstr(&text), f->checker) == NULL) {
+        if (rule_is_expectation(f->row) && is_first_of_fingerprint(journal, f)) {
             buf_printf(&text, "%s%s", separator, f->checker);
             separator = ", ";
         }

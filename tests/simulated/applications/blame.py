@@ -44,6 +44,11 @@ class KnownStalls(Case):
         self.assertRegex(said, rf"(?s)fingerprint: application/exit/code-1\n.*warning: .*{STALL}.*"
                                r"expected: not all your expectations held: application/exit/code-1\n")
 
+    def test_a_fingerprint_is_listed_although_another_begins_with_it(self):
+        file = known_bug(self, STALL, WARN + "apps: {w: {instances: 2}}\n")
+        line = f"w={GET}; [ $QUORATE_INSTANCE = 1 ] && exit 12; sleep 1; exit 1"
+        self.assertRegex(self.quorate("run", *file, "--app", line, code=7), r"held:\s+\S+/code-12,\s+\S+/code-1\b")
+
     def test_a_stall_that_is_no_known_bug_fails(self):
         file = plain(self, WARN + "timeline: [{at: 1s, crash: all}]\nsettle: 1ms")
         self.assertEqual(result(self, file, "--on", "sim:etcd", code=3)["accepted"], [])

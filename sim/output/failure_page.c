@@ -337,22 +337,6 @@ static size_t rank_of_note(struct slice label, size_t earlier)
     return (is_minor ? RANK_MINOR : RANK_CONTEXT) + 8 * earlier;
 }
 
-/* True for a line `ended` whose reason the failure's message has. */
-static bool is_told_exit(const struct page *p, struct slice entry)
-{
-    const ptrdiff_t colon = text_find(entry, ": ");
-    if (!slice_starts_with(entry, "ended ") || p->d->failure->verdict != VERDICT_ABORTED ||
-        colon < 0 || text_find(slice_of(entry.ptr, (size_t)colon), " times") >= 0) {
-        return false;
-    }
-    struct slice words = slice_from(entry, strlen("ended "));
-    struct slice title = slice_str(p->d->text);
-    struct slice reason = slice_from(entry, (size_t)colon + strlen(": "));
-    return slice_eq(text_word(&words), text_word(&title)) &&
-           strstr(p->d->text,
-                  first_line(p, mem_strdup(p->mem, (const char *)reason.ptr, reason.len))) != NULL;
-}
-
 static void add_entries(struct page *p, enum page_part part, struct slice rest)
 {
     ARRAY(struct slice) labels = {0};
@@ -361,9 +345,6 @@ static void add_entries(struct page *p, enum page_part part, struct slice rest)
         struct slice words = entry;
         const struct slice label = text_word(&words);
         size_t earlier = 0;
-        if (is_told_exit(p, entry)) {
-            continue;
-        }
         for (size_t i = 0; i < labels.count; i++) {
             earlier += slice_eq(labels.items[i], label) ? 1 : 0;
         }

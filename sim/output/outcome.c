@@ -26,10 +26,18 @@ static void print_lines(struct buf *lines, struct buf *out)
     buf_fini(&text);
 }
 
-void print_outcome_lines(const struct run_outcome *outcome, struct buf *out)
+const char *member_with_shown_exit(const struct journal *journal)
+{
+    const struct failure *f = journal_worst_failure(journal);
+    const bool is_shown =
+        f != NULL && f->row == rule_at(RULE_NODE_EXIT) && f->exited != NULL && *f->details != '\0';
+    return is_shown ? f->exited->spec->name : NULL;
+}
+
+void print_outcome_lines(const struct run_outcome *outcome, const char *omitted, struct buf *out)
 {
     struct buf lines = {.mem = out->mem};
-    outcome_write_lines(outcome, &lines);
+    outcome_write_lines(outcome, omitted, &lines);
     print_lines(&lines, out);
     buf_fini(&lines);
 }
@@ -105,7 +113,7 @@ void run_save_outcome(const struct run_outcome *o, const struct target *target, 
     json_init(&j, &harms);
     outcome_harms_json(o, &j);
     outcome_write_summary(o, SIZE_MAX, &summary);
-    outcome_write_lines(o, &lines);
+    outcome_write_lines(o, NULL, &lines);
     RESULTDB_ROW(store, RESULTDB_OUTCOME, resultdb_int(number),
                  resultdb_text(output_server(target)), resultdb_text(grade_name(outcome_grade(o))),
                  resultdb_slice(buf_slice(&summary)), resultdb_slice(buf_slice(&harms)),

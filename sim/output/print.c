@@ -545,7 +545,7 @@ static void print_notes(struct printing *t, const struct print_options *options,
                         const struct run_outcome *outcome, enum verdict verdict)
 {
     const struct journal *journal = t->journal;
-    print_outcome_lines(outcome, t->out);
+    print_outcome_lines(outcome, member_with_shown_exit(journal), t->out);
     print_prominent_caveats(t);
     print_epochs(journal, t->out);
     print_concise_figures(journal, t->out);
@@ -641,7 +641,7 @@ void output_print(const struct journal *journal, const struct print_options *opt
     if (!options->without_answer) {
         output_answer(journal->given, journal->failures.count > 0, out);
     }
-    print_outcome_lines(&outcome, out);
+    print_outcome_lines(&outcome, NULL, out);
     if (options->brief) {
         print_failed_requests(&t);
         print_caveat_count(&t);

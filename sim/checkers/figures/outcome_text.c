@@ -227,7 +227,7 @@ static void write_service(const struct run_outcome *o, struct buf *out)
     buf_printf(out, "%s\n", words != NULL ? sequel : "");
 }
 
-void outcome_write_lines(const struct run_outcome *o, struct buf *out)
+void outcome_write_lines(const struct run_outcome *o, const char *omitted, struct buf *out)
 {
     write_service(o, out);
     if (o->recovery != RECOVERY_UNKNOWN && o->recovery != RECOVERY_NO_CLUSTER) {
@@ -235,7 +235,10 @@ void outcome_write_lines(const struct run_outcome *o, struct buf *out)
         write_losses(o, out);
     }
     for (size_t i = 0; i < o->exit_count && i < OUTCOME_EXITS_MAX; i++) {
-        write_exit(&o->exits[i], out);
+        const struct outcome_exit *e = &o->exits[i];
+        if (omitted == NULL || e->times > 1 || strcmp(e->member, omitted) != 0) {
+            write_exit(e, out);
+        }
     }
     if (o->exit_count > OUTCOME_EXITS_MAX) {
         write_amount("ended\t# more member~\n", (int64_t)(o->exit_count - OUTCOME_EXITS_MAX), out);

@@ -47,7 +47,8 @@ static const struct layer layers[] = {
      NULL, 40000},
     {"evidence",
      "SELECT from_ns AS at, to_ns, kind, who, text FROM evidence WHERE run = ?1 AND "
-     "(kind != 'act' OR text NOT LIKE 'no single %')",
+     "(kind != 'act' OR EXISTS (SELECT 1 FROM evidence WHERE run = ?1 AND kind = 'failure' AND "
+     "who != ''))",
      "SELECT time_ns AS at, time_ns, 'failure', '', text FROM violation WHERE run = ?1 AND "
      "checker = (SELECT fingerprint FROM run WHERE run = ?1)",
      1000},

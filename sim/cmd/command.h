@@ -109,6 +109,8 @@ extern const struct command command_completion;
 
 /* Exit codes of the commands that run scenarios: one for each verdict. */
 extern const struct exit_code exits_of_verdicts[];
+/* Returns the text of one of them without the names of its verdicts. */
+const char *verdict_exit_meaning(int code);
 
 /* Returns how many of the first words are the name of the command; 0 if they are not. */
 int command_named_by(const struct command *command, int count, char **words);

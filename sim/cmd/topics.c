@@ -268,22 +268,10 @@ static void write_campaign_json(const struct shipped_campaign *c, struct buf *ou
     buf_add_str(out, "\n");
 }
 
-/* Returns the help text of the verdict's exit code, without the names that it begins with. */
-static const char *meaning_of(const struct verdict_advice *v)
-{
-    for (const struct exit_code *e = exits_of_verdicts; e->text != NULL; e++) {
-        const char *colon = strstr(e->text, ": ");
-        if (e->code == v->code && colon != NULL) {
-            return colon + 2;
-        }
-    }
-    return "";
-}
-
 static void write_verdict_text(const struct verdict_advice *v, struct buf *out)
 {
     buf_printf(out, "%s: a verdict, with exit code %d\n", v->name, v->code);
-    write_paragraph(out, "meaning", meaning_of(v));
+    write_paragraph(out, "meaning", verdict_exit_meaning(v->code));
     write_paragraph(out, "next", v->next);
 }
 
@@ -295,7 +283,7 @@ static void write_verdict_json(const struct verdict_advice *v, struct buf *out)
     json_key_object(&j, "verdict");
     json_key_cstr(&j, "name", v->name);
     json_key_i64(&j, "exit", v->code);
-    json_key_cstr(&j, "meaning", meaning_of(v));
+    json_key_cstr(&j, "meaning", verdict_exit_meaning(v->code));
     json_key_cstr(&j, "next", v->next);
     json_object_end(&j);
     json_object_end(&j);

@@ -223,14 +223,15 @@ int target_find_store(const char *name, target_describe_fn *describe, struct tar
     }
     buf_printf(&title, "simulated %.*s", (int)d.name.len, (const char *)d.name.ptr);
     /* The run records the checksums of the files that the driver uses, as for an application. */
-    *target = (struct target){.name = name,
-                              .label = PROGRAM_FIRST,
-                              .path = path,
-                              .title = buf_cstr(&title),
-                              .version = strchr(buf_cstr(&title), ' ') + 1,
-                              .checksums = "",
-                              .lacks = abilities_lacking(d.driver),
-                              .driver = d.driver,
-                              .simulated = true};
+    *target =
+        (struct target){.name = name,
+                        .label = PROGRAM_FIRST,
+                        .path = path,
+                        .title = buf_cstr(&title),
+                        .version = mem_strdup(title.mem, (const char *)d.name.ptr, d.name.len),
+                        .checksums = "",
+                        .lacks = abilities_lacking(d.driver),
+                        .driver = d.driver,
+                        .simulated = true};
     return 0;
 }

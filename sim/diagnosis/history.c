@@ -263,18 +263,19 @@ static struct past_events events_of(struct history *h)
         buf_cstr(&h->left_out)};
     for (size_t i = 0; i < events.count; i++) {
         const struct history_item *item = &h->items.items[i];
-        events.items[i] =
-            (struct past_event){.time_ns = item->time_ns,
-                                .text = item->text,
-                                .is_failed = item->clue == CLUE_FAILED || item->clue == CLUE_CLIENT,
-                                .is_in_proof = is_in_proof(scene, item),
-                                .is_long_proof = item->clue == CLUE_PROOF && scene->proof != NULL &&
-                                                 scene->proof->calls.count > FEW_PROOFS,
-                                .call = item->call,
-                                .message = item->message,
-                                .line = item->line,
-                                .printed = item->printed,
-                                .is_in_timeline = item->is_in_timeline};
+        events.items[i] = (struct past_event){
+            .time_ns = item->time_ns,
+            .text = item->text,
+            .is_failed = item->clue == CLUE_FAILED || item->clue == CLUE_CLIENT,
+            .is_first_step = item->beginning == BEGINS_HERE && item->row != NULL,
+            .is_in_proof = is_in_proof(scene, item),
+            .is_long_proof = item->clue == CLUE_PROOF && scene->proof != NULL &&
+                             scene->proof->calls.count > FEW_PROOFS,
+            .call = item->call,
+            .message = item->message,
+            .line = item->line,
+            .printed = item->printed,
+            .is_in_timeline = item->is_in_timeline};
     }
     return events;
 }
@@ -328,6 +329,7 @@ struct past_events scene_events(struct scene *scene)
     (void)choose(&c, CLUE_FAILED);
     (void)choose(&c, CLUE_EARLIER);
     choose_beginning(&c, BEGINS_HERE);
+    choose_beginning(&c, BEGINS_NEARBY);
     if (!scene->diverged.explains) {
         choose_clues(&c);
     }

@@ -10,7 +10,8 @@
 /* How close to an item the failure begins. */
 enum beginning {
     BEGINS_ELSEWHERE,
-    BEGINS_LATER, /* but before any further step */
+    BEGINS_LATER,  /* the item ranks after the clues of the topic */
+    BEGINS_NEARBY, /* it ranks before them */
     BEGINS_HERE
 };
 

@@ -160,6 +160,17 @@ void history_add_row(struct history *h, const struct row *row, enum clue clue)
     item->is_in_timeline = row->kind == ROW_PLAIN;
 }
 
+/* True for a row that history_add_beginning lists in any case. */
+static bool is_first_step(const struct scene *scene, size_t row)
+{
+    for (size_t i = 0; i < scene->first_steps.count; i++) {
+        if (scene->first_steps.items[i].row == row) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void add_rows(struct history *h)
 {
     size_t cut[CLUE_COUNT] = {0};
@@ -170,7 +181,7 @@ static void add_rows(struct history *h)
             continue;
         }
         if (!history_wants(h, clue, row->time_ns)) {
-            cut[clue]++;
+            cut[clue] += is_first_step(h->scene, i) ? 0 : 1;
         } else if (clue != CLUE_MEMBERSHIP || !repeats_config(h, row)) {
             history_add_row(h, row, clue);
         }

@@ -55,8 +55,7 @@ static void inquire(struct inquiry *q)
         inquire_instance(q);
     } else if (search == SEARCH_CHECKER) {
         return;
-    } else if (search == SEARCH_RUN || f->verdict == VERDICT_UNDECIDED ||
-               f->verdict == VERDICT_NONDETERMINISTIC) {
+    } else if (scene_is_whole_run(q->scene)) {
         inquire_run(q);
     } else if (inquire_raft(q)) {
         return;

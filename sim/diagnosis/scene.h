@@ -110,7 +110,8 @@ struct scene {
     const char *operations; /* see scene_operations */
     struct divergence_told diverged;
     struct failure_origin origin; /* complete; see scene_set_origin */
-    bool is_past;                 /* the checker has noticed the failure after `time_ns` */
+    struct first_steps first_steps;
+    bool is_past; /* the checker has noticed the failure after `time_ns` */
 };
 
 /* operations.c */
@@ -153,6 +154,13 @@ void scene_find_divergence(struct scene *scene);
 void scene_find_origin(struct scene *scene);
 /* Sets the origin of the diagnosis, and its words. */
 void scene_tell_origin(const struct scene *scene, struct diagnosis *d);
+
+/* first_steps.c; the origin has to be set. */
+struct first_steps scene_first_steps(const struct scene *scene);
+/* True if the failure is about the run as a whole, so that nothing has led to it. */
+bool scene_is_whole_run(const struct scene *scene);
+/* Returns the last step other than a command up to this time; NULL: there is none. */
+const struct row *scene_last_step(const struct scene *scene, int64_t time_ns);
 
 /* history.c */
 /* Returns the clues of the topic. */

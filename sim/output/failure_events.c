@@ -7,6 +7,7 @@
 #define EVENT_LINES      3
 #define SHORT_LINES      2 /* for an event on a short page */
 #define LOGGED_LINES     4
+#define FIRST_STEP_RANKS 4 /* further steps of the same moment have to fit */
 #define BACKGROUND_SHOWN 6 /* of the events without a rank, on a short page */
 #define DAMAGES_SHOWN    6
 
@@ -92,6 +93,9 @@ static size_t rank_of_event(const struct findings *found, const struct past_even
         if (found->damages.items[i] == event->line) {
             return rank_of_damage(found, i);
         }
+    }
+    if (event->is_first_step && event->rank <= FIRST_STEP_RANKS) {
+        return RANK_ALWAYS;
     }
     if (event->rank != 0) {
         return event->is_failed && event->rank == 1 ? RANK_ALWAYS : RANK_PROVES + 2 * event->rank;

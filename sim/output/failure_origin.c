@@ -1,7 +1,30 @@
 /* The origin of a failure as JSON, and as sentences for summaries of many runs. */
+#include "base/each.h"
 #include "base/json.h"
 #include "failure.h"
 #include "output/listed_origin.h"
+
+static void json_first_steps(const struct diagnosis *d, struct json *j)
+{
+    static const char *const relations[] = {[STEP_AT_BEGINNING] = "at",
+                                            [STEP_IN_FORCE] = "in-force",
+                                            [STEP_FIRST_WITHIN] = "within",
+                                            [STEP_LAST_BEFORE] = "before"};
+    struct buf text = {.mem = d->journal->mem};
+    json_key_array(j, "steps");
+    ARRAY_EACH (first, d->first_steps) {
+        const struct row *row = &d->journal->rows.items[first->row];
+        buf_clear(&text);
+        format_names(d->journal, row->text, &text);
+        json_object(j);
+        json_key_i64(j, "time_ns", journal_time(d->journal, row->time_ns));
+        json_key_cstr(j, "step", buf_cstr(&text));
+        json_key_cstr(j, "relation", relations[first->relation]);
+        json_object_end(j);
+    }
+    json_array_end(j);
+    buf_fini(&text);
+}
 
 void json_origin(const struct journal *journal, const struct failure *f, struct json *j)
 {
@@ -22,6 +45,7 @@ void json_origin(const struct journal *journal, const struct failure *f, struct 
     }
     json_array_end(j);
     json_key_cstr(j, "why", d->culprit);
+    json_first_steps(d, j);
     if (*d->network != '\0') {
         json_key_cstr(j, "network", d->network);
     }

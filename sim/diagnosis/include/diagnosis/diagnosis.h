@@ -21,6 +21,7 @@ struct past_event {
     struct exchange_text text;
     size_t rank;        /* 1 for the most telling one, and so on; 0: it is only background */
     bool is_failed;     /* a call of the client that failed */
+    bool is_first_step; /* the failure begins at this step */
     bool is_in_proof;   /* one of the calls of the proof */
     bool is_long_proof; /* and one that is not worth listing twice */
     /* What it is, so that nobody has to show it twice. */
@@ -35,6 +36,26 @@ struct past_events {
     struct past_event *items; /* in the order of time */
     size_t count;
     const char *left_out; /* of the lists that were cut, such as "earlier steps (12)"; or "" */
+};
+
+/* How a step relates to the beginning of a failure's interval. */
+enum step_relation {
+    STEP_AT_BEGINNING,
+    STEP_IN_FORCE,     /* the newest fault that had not ended by then */
+    STEP_FIRST_WITHIN, /* the first fault in the interval, which a request or election can precede
+                        */
+    STEP_LAST_BEFORE
+};
+
+struct first_step {
+    size_t row; /* an index of journal.rows */
+    enum step_relation relation;
+};
+
+struct first_steps {
+    struct first_step *items; /* in the order of time */
+    size_t count;
+    size_t cap;
 };
 
 /* Which parts of the calls that contradict each other matter. */
@@ -109,6 +130,7 @@ struct diagnosis {
     const char *operations; /* of a transaction, which its wrong error is about; may be "" */
 
     struct failure_origin origin;
+    struct first_steps first_steps;
     bool is_only_symptom; /* the interval is that of a stall, whose cause may be older */
     bool is_leak;         /* its verdict is `stalled`, although the cluster may have served */
     const char *when;     /* "from 1.000s to 2.000s" */

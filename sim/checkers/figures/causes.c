@@ -54,7 +54,7 @@ static struct wait_cause cause_of(struct explaining *x, const struct op *op,
         wait_parts_add(&x->parts, x->journal->mem, cause, until_ns - now_ns);
         now_ns = until_ns;
     }
-    struct wait_part longest = {{CAUSE_UNKNOWN, 0}, 0};
+    struct wait_part longest = {{CAUSE_UNKNOWN, 0}, 0, NULL};
     bool was_sent = call != NULL && call->sent_order != CALL_NONE;
     ARRAY_EACH (part, x->parts) {
         enum cause kind = part->cause.kind;

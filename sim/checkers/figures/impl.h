@@ -248,7 +248,9 @@ enum cause {
     CAUSE_REJOINING,
     /* The following ones do not explain why a request has failed. */
     CAUSE_OLD_REQUEST,
+    CAUSE_ERROR, /* requests end with an error instead of waiting */
     CAUSE_NO_REQUEST,
+    CAUSE_NO_WRITE,
     CAUSE_UNKNOWN
 };
 
@@ -270,6 +272,7 @@ struct wait_parts {
     struct wait_part {
         struct wait_cause cause;
         int64_t ns;
+        const struct call *failed; /* of CAUSE_ERROR, which has a part for each error */
     } * items;
     size_t count;
     size_t cap;

@@ -256,7 +256,7 @@ void wait_parts_add(struct wait_parts *parts, struct mem *mem, struct wait_cause
             return;
         }
     }
-    *ARRAY_PUSH(mem, *parts) = (struct wait_part){cause, ns};
+    *ARRAY_PUSH(mem, *parts) = (struct wait_part){cause, ns, NULL};
 }
 
 /* The words after a duration, and after "the failed requests". An @ stands for the members. */
@@ -287,6 +287,8 @@ static const struct {
     [CAUSE_REJOINING] = {"until@ followed the leader",
                          "were sent to@, which did not follow the leader yet"},
     [CAUSE_OLD_REQUEST] = {"in which the client waited for a request from before the election", ""},
+    [CAUSE_ERROR] = {"in which requests failed with", ""},
+    [CAUSE_NO_WRITE] = {"in which the client sent no write", ""},
     [CAUSE_NO_REQUEST] = {"in which the client sent no request", ""},
     [CAUSE_UNKNOWN] = {"in which the cluster had a leader but did not serve the request, as with a "
                        "slow disk, CPU or link",

@@ -412,6 +412,15 @@ CREATE TABLE IF NOT EXISTS call ( -- each call of the API, also those of which a
     response     TEXT NOT NULL     -- with its fields, or the error
 );
 
+CREATE TABLE IF NOT EXISTS stream ( -- the messages of streams after the first request, such as the events of a watch; long texts are shortened
+    run          INTEGER NOT NULL, -- run.run
+    call         INTEGER NOT NULL, -- call.n
+    client       TEXT NOT NULL,    -- who called
+    time_ns      INTEGER NOT NULL, -- when the client received or sent it
+    received     INTEGER NOT NULL, -- 1: a response; 0: a request
+    text         TEXT NOT NULL     -- its method and fields
+);
+
 CREATE TABLE IF NOT EXISTS message ( -- the Raft messages between members of simulated etcd
     run          INTEGER NOT NULL, -- run.run
     n            INTEGER NOT NULL, -- in the order of sending, from 1, as in the trace

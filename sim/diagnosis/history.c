@@ -246,7 +246,9 @@ static void sort(struct history *h)
 static bool is_in_proof(const struct scene *scene, const struct history_item *item)
 {
     for (size_t i = 0; scene->proof != NULL && i < scene->proof->calls.count; i++) {
-        if (item->order != 0 && scene->proof->calls.items[i].sent_ns == item->time_ns) {
+        const struct contradicting_call *told = &scene->proof->calls.items[i];
+        if ((item->order != 0 && told->sent_ns == item->time_ns) ||
+            (item->message != CALL_NONE && item->message == told->message)) {
             return true;
         }
     }

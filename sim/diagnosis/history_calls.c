@@ -166,6 +166,7 @@ static void write_stream(struct history *h, const struct call *call)
     size_t events = 0;
     int64_t revision = 0;
     int64_t created = 0;
+    int64_t last_ns = 0;
     for (uint32_t i = call->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
         const Etcdserverpb__WatchResponse *response =
             log->messages.items[i].received
@@ -174,15 +175,23 @@ static void write_stream(struct history *h, const struct call *call)
         if (created == 0 && response != NULL && response->created && response->header != NULL) {
             created = response->header->revision;
         }
-        events += response != NULL ? response->n_events : 0;
+        if (response != NULL && response->n_events > 0) {
+            events += response->n_events;
+            last_ns = log->messages.items[i].at_ns;
+        }
         revision =
             response != NULL && response->header != NULL ? response->header->revision : revision;
     }
     if (created != 0) {
         buf_printf(&h->text, "created at revision %lld, ", (long long)created);
     }
-    buf_printf(&h->text, "%zu event%s by revision %lld; ", events, events == 1 ? "" : "s",
+    buf_printf(&h->text, "%zu event%s by revision %lld", events, events == 1 ? "" : "s",
                (long long)revision);
+    if (events > 0) {
+        buf_add_str(&h->text, ", the last at ");
+        format_time(h->journal, last_ns, &h->text);
+    }
+    buf_add_str(&h->text, "; ");
 }
 
 void history_add_call(struct history *h, uint32_t index, enum clue clue, const char *mark)

@@ -9,6 +9,7 @@
 #define LINES_SHOWN  3 /* of each instance */
 #define OTHERS_SHOWN 3 /* instances, beside the one that has failed */
 #define CALLS_SHOWN  5
+#define EVENTS_SHOWN 3 /* responses of each stream of watches */
 #define WRITES_SHOWN 8 /* of other instances */
 
 struct key_gathering {
@@ -76,25 +77,60 @@ static bool is_listed(const struct history *h, const struct call *call)
     return false;
 }
 
-/* A stream is shown with its last response up to `until_ns`. */
+/* Returns the first response from this message on, up to `until_ns`; NULL: there is none. */
+static const struct call_message *next_response(const struct call_log *log, uint32_t index,
+                                                int64_t until_ns)
+{
+    while (index != CALL_NONE && !log->messages.items[index].received) {
+        index = log->messages.items[index].next;
+    }
+    return index != CALL_NONE && log->messages.items[index].at_ns <= until_ns
+               ? &log->messages.items[index]
+               : NULL;
+}
+
+/* Adds the last responses of a stream after its first one, each at the time when it arrived. */
+static void add_responses(struct history *h, const struct call *call,
+                          const struct call_message *first, int64_t until_ns)
+{
+    const struct call_log *log = call->route->client->log;
+    const struct call_message *newest[EVENTS_SHOWN] = {NULL};
+    const size_t most = call->method == METHOD_WATCH ? EVENTS_SHOWN : 1;
+    size_t count = 0;
+    for (const struct call_message *m = next_response(log, first->next, until_ns); m != NULL;
+         m = next_response(log, m->next, until_ns)) {
+        newest[count++ % most] = m;
+    }
+    for (size_t i = 1; i <= MIN(count, most); i++) {
+        const struct call_message *m = newest[(count - i) % most];
+        history_write_sender(h, call, "from");
+        buf_printf(&h->text, "%s ", call_method_name(call->method));
+        call_write_message(log, m, &h->brief, &h->text);
+        history_note(h, CLUE_INSTANCE, m->at_ns)->routine = true;
+    }
+    if (call->method == METHOD_WATCH) {
+        history_leave_out(h, count - MIN(count, most), "earlier responses to a watch",
+                          call->route->client->name);
+    }
+}
+
 static void add_call(struct history *h, const struct call *call, int64_t until_ns)
 {
     const struct call_log *log = call->route->client->log;
-    const struct call_message *last = NULL;
+    const struct call_message *first = next_response(log, call->first_message, until_ns);
+    if (first != NULL) {
+        add_responses(h, call, first, until_ns);
+    }
     history_write_sender(h, call, "to");
     call_write_request(call, &h->brief, &h->text);
     struct history_item *item = history_note(h, CLUE_INSTANCE, call->sent_ns);
     item->routine = true;
-    for (uint32_t i = call->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
-        const struct call_message *m = &log->messages.items[i];
-        last = m->received && m->at_ns <= until_ns ? m : last;
-    }
-    if (last != NULL || call->end_ns != INT64_MAX) {
-        format_time(h->journal, last != NULL ? last->at_ns : call->end_ns, &h->text);
+    if (first != NULL || call->end_ns != INT64_MAX) {
+        format_time(h->journal, first != NULL ? first->at_ns : call->end_ns, &h->text);
         buf_add_u8(&h->text, ' ');
     }
-    if (last != NULL) {
-        call_write_message(log, last, &h->brief, &h->text);
+    if (first != NULL) {
+        call_write_message(log, first, &h->brief, &h->text);
     } else {
         const Etcdserverpb__TxnResponse *txn =
             call->method == METHOD_TXN ? call_response(call, h->scene->mem) : NULL;

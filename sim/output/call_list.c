@@ -91,7 +91,8 @@ static void write_time(const struct run_calls *calls, int64_t time_ns, struct bu
     buf_fini(&text);
 }
 
-static void write_call(const struct run_calls *calls, size_t index, struct buf *out)
+static void write_call(const struct run_calls *calls, const struct call_filter *f, size_t index,
+                       struct buf *out)
 {
     const struct call_log *log = log_at(calls, index);
     const struct call *call = call_at(calls, index);
@@ -103,13 +104,23 @@ static void write_call(const struct run_calls *calls, size_t index, struct buf *
     }
     buf_add_str(out, ": ");
     call_write_request(call, NULL, out);
+    size_t outside = 0;
     for (uint32_t i = call->first_message; i != CALL_NONE; i = log->messages.items[i].next) {
+        const int64_t time_ns = log->messages.items[i].at_ns - calls->zero_ns;
+        if (time_ns < f->from_ns || time_ns > f->until_ns) {
+            outside++;
+            continue;
+        }
         buf_add_u8(out, '\n');
         write_time(calls, log->messages.items[i].at_ns, out);
         buf_add_str(out, log->messages.items[i].received ? "  -> " : "  sends ");
         call_write_message(log, &log->messages.items[i], NULL, out);
     }
     buf_add_u8(out, '\n');
+    if (outside > 0) {
+        write_time(calls, INT64_MAX, out);
+        buf_printf(out, "  (%zu message%s at other times)\n", outside, outside == 1 ? "" : "s");
+    }
     write_time(calls, call->end_ns, out);
     buf_add_str(out, "  -> ");
     call_write_end(call, NULL, out);
@@ -224,7 +235,7 @@ size_t call_list_write(const struct run_calls *calls, const struct call_filter *
         if (json) {
             json_call(calls, i, out->mem, &j);
         } else {
-            write_call(calls, i, out);
+            write_call(calls, filter, i, out);
         }
     }
     if (json) {

@@ -1,4 +1,5 @@
 /* The commands of steps, with all that they have printed. */
+#include "arrivals.h"
 #include "base/json.h"
 #include "impl.h"
 #include "journal/call_parts.h"
@@ -60,7 +61,28 @@ void commands_write_calls(const struct journal *journal, struct buf *out)
     }
 }
 
-static void json_command(const struct journal *journal, const struct row *row, struct json *j)
+static void json_responses(const struct journal *journal, const struct arrivals *arrivals,
+                           size_t op, struct json *j)
+{
+    struct buf text = {.mem = journal->mem};
+    json_key_array(j, "responses");
+    for (size_t i = arrivals->of_op[op].first; i <= arrivals->of_op[op].last; i++) {
+        const struct arrival *arrival = &arrivals->list.items[i];
+        if (arrival->op == op) {
+            buf_clear(&text);
+            arrival_write(journal, arrival, &text);
+            json_object(j);
+            json_key_i64(j, "time_ns", journal_time(journal, arrival->message->at_ns));
+            json_key_cstr(j, "text", buf_cstr(&text));
+            json_object_end(j);
+        }
+    }
+    json_array_end(j);
+    buf_fini(&text);
+}
+
+static void json_command(const struct journal *journal, const struct arrivals *arrivals,
+                         const struct row *row, struct json *j)
 {
     static const char *const outcomes[] = {"ok", "refused", "unknown"};
     const struct op *op = &journal->ops.items[row->op];
@@ -74,16 +96,21 @@ static void json_command(const struct journal *journal, const struct row *row, s
     if (row->printed != NULL) {
         json_key_cstr(j, "further_output", row->printed);
     }
+    if (arrivals->of_op[row->op].count > 0) {
+        json_responses(journal, arrivals, row->op, j);
+    }
     json_object_end(j);
 }
 
 void json_commands(const struct journal *journal, struct json *j)
 {
+    struct arrivals arrivals = arrivals_of(journal);
     json_key_array(j, "commands");
     for (size_t i = 0; i < journal->rows.count; i++) {
         if (journal->rows.items[i].op != SIZE_MAX) {
-            json_command(journal, &journal->rows.items[i], j);
+            json_command(journal, &arrivals, &journal->rows.items[i], j);
         }
     }
     json_array_end(j);
+    arrivals_fini(&arrivals, journal);
 }

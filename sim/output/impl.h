@@ -38,6 +38,7 @@ void save_instances(const struct journal *journal, struct resultdb *store, int64
 /* store_calls.c */
 /* Returns how many of the oldest calls are not stored. */
 size_t calls_left_out(const struct journal *journal);
+size_t stream_messages_left_out(const struct journal *journal);
 void save_calls(const struct journal *journal, struct resultdb *store, int64_t number);
 
 /* store_messages.c: returns the number of older messages that it has left out. */

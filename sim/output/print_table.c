@@ -2,6 +2,7 @@
  * voters, the size of a quorum, and the number of members that ran. */
 #include "impl.h"
 
+#include "arrivals.h"
 #include "base/duration.h"
 #include "journal/call_fields.h"
 
@@ -12,6 +13,8 @@
 #define FOLD_MIN 4
 /* a prediction of the oracle that is replaced within this time is not shown */
 #define QUIET_NS (100 * MS_NS)
+/* outside of a story, a command shows so many responses of its streams, and the last one */
+#define ARRIVALS_SHOWN 4
 
 static void print_numbers(struct printing *t, const struct row *row, struct buf *line)
 {
@@ -156,9 +159,10 @@ static const char *after_header(const struct op *op, const char *output)
 }
 
 /* Appends the output of a command. A step with `calls` tells when it sent its first one, if it
- * waited before that, and outside of a story has its last response in place of its JSON. */
+ * waited before that, and outside of a story has its last response in place of its JSON.
+ * `arrived` is its last response that has a row of its own; it may be NULL. */
 static void print_result(struct printing *t, const struct row *row, const char *output,
-                         struct buf *out)
+                         const struct call_message *arrived, struct buf *out)
 {
     const struct journal *journal = t->journal;
     const struct call *calls = journal->calls.calls.items;
@@ -172,6 +176,16 @@ static void print_result(struct printing *t, const struct row *row, const char *
         last = i;
     }
     const struct op *op = &journal->ops.items[row->op];
+    if (output != NULL && arrived != NULL && !t->story &&
+        (last == SIZE_MAX || last == arrived->call)) {
+        return;
+    }
+    if (output != NULL && *output != '\0' &&
+        (op->return_ns == NEVER_NS || (arrived != NULL && t->story))) {
+        buf_add_str(out, "its output until ");
+        format_time(journal, op->return_ns == NEVER_NS ? journal->end_ns : op->return_ns, out);
+        buf_add_str(out, ":\n");
+    }
     const char *fields = output != NULL && !t->story ? after_header(op, output) : NULL;
     if (output == NULL) {
         buf_add_str(out, op->result);
@@ -216,8 +230,9 @@ static void print_via(const struct journal *journal, uint64_t via, struct buf *o
 }
 
 /* Writes the row of a command with its outcome and duration, such as "put color blue  ok  3ms". */
-static void print_op(struct printing *t, const struct row *row)
+static void print_op(struct printing *t, const struct row *row, const struct arrivals *arrivals)
 {
+    const struct command_arrivals *own = &arrivals->of_op[row->op];
     const struct op *op = &t->journal->ops.items[row->op];
     struct buf text;
     struct buf detail;
@@ -250,13 +265,50 @@ static void print_op(struct printing *t, const struct row *row)
         buf_add_str(&detail, "\n");
     }
     print_further_output(t, row, &detail);
-    print_result(t, row, output, &detail);
+    print_result(t, row, output, own->count > 0 ? arrivals->list.items[own->last].message : NULL,
+                 &detail);
     if (row->detail != NULL) {
         buf_printf(&detail, "\n%s", row->detail);
     }
     print_row(t, row, buf_cstr(&text), buf_cstr(&detail));
     buf_fini(&text);
     buf_fini(&detail);
+}
+
+/* `skipped` responses of the same command before this one have no row. */
+static void print_arrival(struct printing *t, const struct arrival *arrival, size_t skipped)
+{
+    const struct op *op = &t->journal->ops.items[arrival->op];
+    struct buf text = {.mem = t->journal->mem};
+    size_t bytes = 0;
+    format_time(t->journal, arrival->message->at_ns, &text);
+    buf_printf(t->out, "%8s  %-8s ", buf_cstr(&text), "stream");
+    buf_clear(&text);
+    const bool is_cut = text_break(op->arg, TEXT_WIDTH / 2, &bytes) != NULL;
+    buf_printf(&text, "%.*s%s (of ", (int)bytes, op->arg, is_cut ? " ..." : "");
+    format_time(t->journal, op->call_ns, &text);
+    buf_add_str(&text, "): ");
+    arrival_write(t->journal, arrival, &text);
+    if (skipped > 0) {
+        buf_printf(&text, "\nafter %zu more, which --verbose shows", skipped);
+    }
+    text_wrap(t->out, buf_cstr(&text), ROW_INDENT, PRINT_WIDTH - ROW_INDENT);
+    buf_fini(&text);
+}
+
+/* Writes the responses from *next on that have arrived before this time. */
+static void print_arrivals(struct printing *t, const struct arrivals *arrivals, size_t *next,
+                           int64_t before_ns)
+{
+    for (; *next < arrivals->list.count && arrivals->list.items[*next].message->at_ns < before_ns;
+         ++*next) {
+        const struct arrival *arrival = &arrivals->list.items[*next];
+        if (t->story || arrival->number <= ARRIVALS_SHOWN) {
+            print_arrival(t, arrival, 0);
+        } else if (arrival->number == arrivals->of_op[arrival->op].count) {
+            print_arrival(t, arrival, arrival->number - ARRIVALS_SHOWN - 1);
+        }
+    }
 }
 
 static void print_prediction(struct printing *t, const struct row *row, enum oracle_state after)
@@ -433,8 +485,11 @@ void print_rows(struct printing *t)
     if (t->story) {
         print_warm_up(t);
     }
+    struct arrivals arrivals = arrivals_of(journal);
+    size_t arrived = 0;
     for (size_t i = 0; i < journal->rows.count; i++) {
         const struct row *row = &journal->rows.items[i];
+        print_arrivals(t, &arrivals, &arrived, row->time_ns);
         if (row->kind == ROW_ORACLE) {
             enum oracle_state after = state_after(journal, row);
             if (row->time_ns > journal->zero_ns && after != state &&
@@ -452,7 +507,7 @@ void print_rows(struct printing *t)
         } else if (row->op != SIZE_MAX) {
             size_t last = i;
             size_t equal = count_equal(t, i, &last);
-            print_op(t, row);
+            print_op(t, row, &arrivals);
             if (equal >= FOLD_MIN) {
                 print_folded(t, equal, &journal->rows.items[last]);
                 i = last;
@@ -467,4 +522,6 @@ void print_rows(struct printing *t)
             buf_fini(&detail);
         }
     }
+    print_arrivals(t, &arrivals, &arrived, INT64_MAX);
+    arrivals_fini(&arrivals, journal);
 }

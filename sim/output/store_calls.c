@@ -1,4 +1,4 @@
-/* Writes the calls of a run into the table `call` of a results file. */
+/* Writes the calls of a run into the tables `call` and `stream` of a results file. */
 #include "impl.h"
 
 #include "journal/call_text.h"
@@ -6,17 +6,32 @@
 #define ROW_BYTES  256 /* about the size of a row in the database */
 #define TEXT_BYTES 240
 
-/* The newest calls of each log get an eighth of keep_bytes. */
-static size_t first_stored(const struct journal *journal, const struct call_log *log)
+/* Returns the first of `count` rows that is stored. The newest get keep_bytes / divisor. */
+static size_t first_stored(const struct journal *journal, size_t count, uint64_t divisor)
 {
-    const uint64_t most = journal->options.keep_bytes / 8 / ROW_BYTES;
-    const size_t count = log->calls.count;
+    const uint64_t most = journal->options.keep_bytes / divisor / ROW_BYTES;
     return journal->options.keep_bytes == 0 || count <= most ? 0 : count - (size_t)most;
+}
+
+static size_t first_call(const struct journal *journal, const struct call_log *log)
+{
+    return first_stored(journal, log->calls.count, 8);
+}
+
+static size_t first_message(const struct journal *journal, const struct call_log *log)
+{
+    return first_stored(journal, log->messages.count, 16);
 }
 
 size_t calls_left_out(const struct journal *journal)
 {
-    return first_stored(journal, &journal->calls) + first_stored(journal, &journal->instance_calls);
+    return first_call(journal, &journal->calls) + first_call(journal, &journal->instance_calls);
+}
+
+size_t stream_messages_left_out(const struct journal *journal)
+{
+    return first_message(journal, &journal->calls) +
+           first_message(journal, &journal->instance_calls);
 }
 
 static struct resultdb_value shortened(struct buf *text)
@@ -31,13 +46,33 @@ static struct resultdb_value shortened(struct buf *text)
     return resultdb_slice(buf_slice(text));
 }
 
+static void save_streams(const struct journal *journal, const struct call_log *log,
+                         size_t calls_before, struct resultdb *store, int64_t number)
+{
+    const struct subjects brief = {.names_of = journal};
+    struct buf text = {.mem = journal->mem};
+    for (size_t i = first_message(journal, log); i < log->messages.count; i++) {
+        const struct call_message *m = &log->messages.items[i];
+        const struct call *call = &log->calls.items[m->call];
+        buf_clear(&text);
+        buf_printf(&text, "%s ", call_method_name(call->method));
+        call_write_message(log, m, &brief, &text);
+        RESULTDB_ROW(store, RESULTDB_STREAM, resultdb_int(number),
+                     resultdb_int((int64_t)(calls_before + m->call) + 1),
+                     resultdb_text(call->route->client->name),
+                     resultdb_int(journal_time(journal, m->at_ns)),
+                     resultdb_int(m->received ? 1 : 0), shortened(&text));
+    }
+    buf_fini(&text);
+}
+
 static void save_log(const struct journal *journal, const struct call_log *log, size_t calls_before,
                      struct resultdb *store, int64_t number)
 {
     const struct subjects brief = {.names_of = journal};
     struct buf request = {.mem = journal->mem};
     struct buf response = {.mem = journal->mem};
-    for (size_t i = first_stored(journal, log); i < log->calls.count; i++) {
+    for (size_t i = first_call(journal, log); i < log->calls.count; i++) {
         const struct call *call = &log->calls.items[i];
         const int64_t sent_ns = call->sent_ns != INT64_MAX ? call->sent_ns : call->queued_ns;
         buf_clear(&request);
@@ -56,6 +91,7 @@ static void save_log(const struct journal *journal, const struct call_log *log, 
     }
     buf_fini(&request);
     buf_fini(&response);
+    save_streams(journal, log, calls_before, store, number);
 }
 
 void save_calls(const struct journal *journal, struct resultdb *store, int64_t number)

@@ -47,14 +47,27 @@ static void save_failure(const struct saving *s)
     }
 }
 
+static void save_stream_response(const struct saving *s, const struct contradicting_call *call)
+{
+    struct buf text = {.mem = s->d->journal->mem};
+    buf_printf(&text, "%s from %s: %s", call->client, call->member, call->answer);
+    save(s, (struct evidence_row){"proof", call->answered_ns, call->answered_ns, call->client,
+                                  buf_cstr(&text), NULL});
+    buf_fini(&text);
+}
+
 static void save_proof(const struct saving *s)
 {
     ARRAY_EACH (call, s->d->proof.calls->calls) {
         const int64_t end_ns = call->answered_ns != INT64_MAX ? call->answered_ns : call->sent_ns;
+        const bool is_stream = call->message != CALL_NONE && call->answered_ns != INT64_MAX;
         struct buf request = {.mem = s->d->journal->mem};
         buf_printf(&request, "%s to %s: %s", call->client, call->member, call->request);
         save(s, (struct evidence_row){"proof", call->sent_ns, end_ns, call->client,
-                                      buf_cstr(&request), call->answer});
+                                      buf_cstr(&request), is_stream ? NULL : call->answer});
+        if (is_stream) {
+            save_stream_response(s, call);
+        }
         buf_fini(&request);
     }
 }

@@ -372,6 +372,7 @@ static void save_metrics(struct saving *s)
                 s->journal->stored.kept_from > 0 ? s->journal->stored.kept_from - 1 : 0);
     save_metric(s, "left-out.requests", first_op(s->journal));
     save_metric(s, "left-out.calls", calls_left_out(s->journal));
+    save_metric(s, "left-out.stream", stream_messages_left_out(s->journal));
 }
 
 void run_tested_build(const struct target *target, const struct app_commands *apps,

@@ -25,6 +25,8 @@ static const struct layer layers[] = {
      "SELECT call_ns AS at, return_ns, client, '', outcome, kind || ' ' || arg, "
      "substr(result, 1, " TEXT_MAX "), 0 FROM op WHERE run = ?1",
      120000},
+    {"streams", "SELECT time_ns AS at, client, received, text, call FROM stream WHERE run = ?1",
+     NULL, 40000},
     {"messages",
      "SELECT sent_ns AS at, received_ns, sender, receiver, type, text, n FROM message "
      "WHERE run = ?1",

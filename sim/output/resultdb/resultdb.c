@@ -9,12 +9,12 @@
 #define BUSY_MS (10 * 60 * 1000)
 
 const struct resultdb_shape resultdb_tables[RESULTDB_TABLE_COUNT] = {
-    {"run", 25},   {"step", 11},    {"event", 7},        {"op", 10},       {"fault", 7},
-    {"role", 6},   {"config", 7},   {"availability", 7}, {"violation", 7}, {"probe", 3},
-    {"metric", 3}, {"artifact", 3}, {"figure", 4},       {"electing", 4},  {"library", 2},
-    {"rule", 6},   {"excuse", 3},   {"instance", 5},     {"bug", 10},      {"outcome", 12},
-    {"hold", 5},   {"failure", 5},  {"call", 10},        {"message", 8},   {"evidence", 6},
-    {"origin", 7}, {"bound", 6},    {"attempt_run", 3},
+    {"run", 25},   {"step", 11},    {"event", 7},        {"op", 10},         {"fault", 7},
+    {"role", 6},   {"config", 7},   {"availability", 7}, {"violation", 7},   {"probe", 3},
+    {"metric", 3}, {"artifact", 3}, {"figure", 4},       {"electing", 4},    {"library", 2},
+    {"rule", 6},   {"excuse", 3},   {"instance", 5},     {"bug", 10},        {"outcome", 12},
+    {"hold", 5},   {"failure", 5},  {"call", 10},        {"message", 8},     {"evidence", 6},
+    {"origin", 7}, {"bound", 6},    {"stream", 6},       {"attempt_run", 3},
 };
 
 int resultdb_connect(const char *path, int flags, sqlite3 **db)

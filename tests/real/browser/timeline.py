@@ -92,6 +92,19 @@ class Timeline(unittest.TestCase):
         self.assertRegex(self.text("failure"), r"^from 4\.5\d+ s to [\d.]+ s, n1: linearizability")
         self.screenshot("failure")
 
+    def test_an_event_of_a_watch_is_a_mark_at_its_arrival(self):
+        pathlib.Path("watch.yaml").write_text(
+            "version: 2\nscenario: watch\nmembers: 1\nuntil: 4s\nexpect: [{at: end, time-without-leader: <= 1s}]\n"
+            "timeline: [{at: 0s, ctl: watch a}, {at: 1s, ctl: put a 1}, {at: 2s, crash: n1}]\n")
+        quorate("run watch.yaml --db watch.db", 7)
+        quorate("report --db watch.db -o watch")
+        self.open("watch")
+        self.assertIn("step: crash n1", self.text("evidence"))
+        self.press("#show-all")
+        self.click_on("item.kind == 'stream' && item.text.includes('events')")
+        self.assertRegex(self.text("details"), r"received at 1\.0\d+ s")
+        self.screenshot("stream")
+
     def test_a_message_into_a_partition_is_shown_as_never_received(self):
         self.open("etcd")
         self.browser.value("show(0.999e9, 1.01e9) ?? 0")

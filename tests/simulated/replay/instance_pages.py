@@ -82,6 +82,13 @@ class Facts(Case):
         self.assertRegex(page, r"w\.1: a watch was closed .*; it created no other")
         self.assertLess(self.interval(page)[0], 1)
 
+    def test_an_event_is_listed_when_it_arrived(self):
+        page = self.page("""
+            def one(): watch(1); print("bad")
+            def two(): sleep(0.4); put("i/a")""")
+        sent, arrived = re.search(r" (\S+) w\.1 to n1: Watch .* (\S+) w\.1 from n1: Watch [^{]*{events", page).groups()
+        self.assertGreater(float(arrived) - float(sent), 0.2)
+
     def test_a_list_that_is_cut_says_so(self):
         page = self.page("""
             def one(): [get("a") for _ in range(12)]; print("bad")""")

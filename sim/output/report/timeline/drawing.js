@@ -122,8 +122,12 @@ function drawBox(c, item, top, height, colour, label) {
     shapes.push({item, x1, y1: top, x2, y2: top + height});
 }
 
+function callTop(item) {
+    return item.lane.kind === 'client' ? item.lane.top + 4 + item.row * ROW : item.lane.top + 56;
+}
+
 function drawCall(c, call) {
-    const top = call.lane.kind === 'client' ? call.lane.top + 4 + call.row * ROW : call.lane.top + 56;
+    const top = callTop(call);
     const label = `${call.member ? `${call.member}: ` : ''}${call.text} \u2192 ${call.response}`;
     drawBox(c, call, top, ROW - 3, CALL_COLOURS[call.outcome] || UNKNOWN_COLOUR, label);
     if (call.proves && xOf(call.to) - xOf(call.from) <= 30) {
@@ -168,6 +172,8 @@ function drawItem(c, item, isSparse) {
         return drawBox(c, item, item.lane.top + 4 + item.row * ROW, ROW - 3, '#f2a98b', item.text);
     case 'call':
         return drawCall(c, item);
+    case 'stream':
+        return drawBox(c, item, callTop(item) - 2, ROW + 1, KINDS.stream.colour);
     case 'message':
     case 'heartbeat':
         return drawArrow(c, item, isSparse);
@@ -218,7 +224,7 @@ function draw() {
     width = Math.max(document.getElementById('view').clientWidth, LEFT + 50);
     shapes = [];
     const visible = Object.fromEntries(Object.keys(KINDS).map(kind => [kind, visibleItems(kind)]));
-    const height = layOut(visible.call);
+    const height = layOut([...visible.call, ...visible.stream]);
     const c = contextOf('lanes', height);
     if (failure) {
         c.fillStyle = '#fceeed';
@@ -226,9 +232,13 @@ function draw() {
     }
     drawAxis(c, height);
     drawLanes(c);
-    Object.values(visible).forEach(list => drawItems(c, list));
     const all = Object.values(visible).flat();
-    all.filter(outlineColour).forEach(item => drawItem(c, item, false));
+    const {stream, ...others} = visible;
+    // The marks of a stream lie above its call, even if that is outlined.
+    for (const lists of [Object.values(others), [stream]]) {
+        lists.forEach(list => drawItems(c, list));
+        lists.flat().filter(outlineColour).forEach(item => drawItem(c, item, false));
+    }
     if (failure) {
         c.fillStyle = EVIDENCE_COLOUR;
         c.fillRect(xOf(failure.to), 0, 1, height);

@@ -9,12 +9,14 @@ const KINDS = {
     heartbeat: {label: 'heartbeats', colour: '#9a9a9a', shown: false},
     message: {label: 'Raft messages', colour: '#0072b2', shown: true},
     call: {label: 'calls', colour: '#009e73', shown: true},
+    stream: {label: 'stream messages', colour: '#00523c', shown: true},
     event: {label: 'events', colour: '#1c1c1c', shown: true},
     fsync: {label: 'fsyncs', colour: '#7b3fa0', shown: true},
     log: {label: 'log lines', colour: '#946200', shown: true},
 };
 const LAYER_NAMES = {calls: 'calls', messages: 'Raft messages', fsyncs: 'fsyncs', logs: 'log lines',
-                     lines: 'lines of applications', events: 'events', evidence: 'rows of evidence'};
+                     lines: 'lines of applications', events: 'events', evidence: 'rows of evidence',
+                     streams: 'stream messages'};
 const ROWS_MAX = {faults: 8, client: 4};
 
 const lanes = new Map();
@@ -88,6 +90,14 @@ for (const [kind, layer] of [['fsync', 'fsyncs'], ['log', 'logs'], ['log', 'line
 items.fault.forEach(stack);
 items.call.forEach(stack);
 
+// A message of a stream is a mark on the bar of its call. A large run may lack that call.
+const callsByNumber = new Map(items.call.map(call => [call.number, call]));
+for (const [from, client, received, text, number] of data.layers.streams.rows) {
+    const {row = 0, member, peer} = callsByNumber.get(number) ?? {};
+    items.stream.push({kind: 'stream', from, to: from, lane: clientLane(client), row, client, member, peer, received,
+                       text, number});
+}
+
 // The evidence names things by their times. A message also counts at the time at which it arrived.
 const proofTimes = new Set(evidence.filter(row => row.kind === 'proof').map(row => row.from));
 const evidenceTimes = new Set([...evidence.map(row => row.from), failure?.to]);
@@ -121,6 +131,8 @@ function describe(item) {
     case 'call':
         return `${item.number ? `call ${item.number}, ` : ''}${item.client}${item.member ? ` to ${item.member}` : ''}\n` +
                `${item.text}\n-> ${item.response || item.outcome}\nsent at ${at}, ${item.open ? 'never ended' : `ended after ${took}`}`;
+    case 'stream':
+        return `call ${item.number}, ${item.client}\n${item.text}\n${item.received ? 'received' : 'sent'} at ${at}`;
     case 'message':
     case 'heartbeat':
         return `message ${item.number}, ${item.lane.name} to ${item.peer.name}\n${item.text}\n` +

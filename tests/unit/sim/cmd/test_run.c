@@ -71,7 +71,7 @@ static void test_running_watch_is_shown_with_its_events(void **state)
                          "  - {at: 2s, ctl: put a 1}\n");
     assert_int_equal(quorate("run t.yaml"), 0);
     assert_says("watch a                                     still runs ");
-    assert_says("\"PUT\\na\\n1\"\n");
+    assert_says("  stream   watch a (of 1.000): revision 2 {events: ");
     assert_says("watch b                                     no output ");
 }
 

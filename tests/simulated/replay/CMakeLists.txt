@@ -17,6 +17,7 @@ quorate_python_tests(inspection.py quick INTEGRATION Debug Files
 
 quorate_python_tests(origins.py integration QUICK Etcd)
 quorate_python_tests(instance_pages.py integration)
+quorate_python_tests(explanations.py quick INTEGRATION Etcd)
 quorate_python_tests(failed_warm_ups.py integration)
 quorate_python_tests(stopped_runs.py integration)
 quorate_python_tests(output_files.py quick INTEGRATION Reports)

@@ -1,0 +1,131 @@
+"""The step at which a failure begins, the cause of an outage, and the times of stream responses:
+explanations.py QUORATE [TEST]."""
+import contextlib
+import json
+import re
+import sqlite3
+import unittest
+
+import replay_case
+
+THREE = "members: [n1, n2, n3]\nleader: n1\n"
+NO_SPACE = '"etcdserver: mvcc: database space exceeded"'
+
+
+class Case(replay_case.Case):
+    ON = ()
+
+    def run_it(self, *words, code=0):
+        return self.quorate("run", "own.yaml", *self.ON, *words, code=code)
+
+    def query(self, sql):
+        with contextlib.closing(sqlite3.connect(self.dir / "r.db")) as db:
+            return db.execute(sql).fetchall()
+
+    def first_steps(self):
+        """Returns origin.steps, after checking that a long page, a short one and the results file have its faults."""
+        steps = json.loads(self.run_it("--json", "--db", "r.db", code=7))["origin"]["steps"]
+        pages = [self.run_it(*words, code=7).split("what led to it\n")[1].split("\n\n")[0] for words in ([], ["--brief"])]
+        for step in (one for one in steps if one["relation"] != "before"):
+            for text in *pages, str(self.query(f"SELECT text FROM evidence WHERE from_ns = {step['time_ns']}")):
+                self.assertIn(step["step"], text)
+        return [(step["relation"], step["step"]) for step in steps]
+
+    def why(self, code=0):
+        text = re.sub(r"\s+", " ", self.run_it(code=code))
+        self.assertNotIn("sent no", text)
+        return text
+
+
+class BuiltIn(Case):
+    def test_the_evidence_has_the_fault_at_which_a_metric_begins(self):
+        self.scenario("members: [n1, n2, n3]\nload: {rate: 2/s open}\nuntil: 20s\n"
+                      "expect: [{at: end, time-without-leader: <= 5s}]",
+                      "at: 4.6s, crash: [n1, n2, n3], for: 5s", "at: 11.5s, crash: leader", "at: 14s, crash: leader",
+                      "at: 17s, crash: follower")
+        self.assertEqual(self.first_steps(), [("at", "crash n1, n2, n3")])
+
+    def test_an_outage_under_a_full_quota_names_the_error(self):
+        self.scenario("members: 1\nflags: {quota-backend-bytes: 1}\nprobe: {put: 200ms}\nuntil: 3s\nsettle: none",
+                      "at: 1s, ctl: get a, expect: ok")
+        self.assertIn(f"s in which requests failed with {NO_SPACE}", self.why())
+
+    def test_an_event_is_shown_when_it_arrived(self):
+        self.scenario("members: 1\nuntil: 3s", "at: 500ms, ctl: watch a", "at: 1s, ctl: put a one", "at: 2s, ctl: put a two")
+        rows = re.split(r"\n +(?=\d\.\d{3}  )", self.run_it("--db", "r.db").split("\n\n")[1])
+        for value, time in ("one", "1.0"), ("two", "2.0"):
+            self.assertEqual([row[:3] for row in rows if value in row and "watch a" in row], [time])
+        watch = json.loads(self.run_it("--json"))["commands"][0]
+        self.assertEqual(watch["output"], "PUT\na\none\nPUT\na\ntwo\n")
+        times = [response["time_ns"] for response in watch["responses"]]
+        self.assertEqual([time // 10**8 for time in times], [10, 20])
+        stored = self.query("SELECT time_ns FROM stream s JOIN call c ON c.n = s.call "
+                            "WHERE c.client = 'ctl-1' AND text LIKE '%events%'")
+        self.assertEqual([time for time, in stored], times)
+        window = self.quorate("replay", "--db", "r.db", "--calls", "--from", "1.5s", "--until", "2.5s")
+        self.assertRegex(window, r'2\.0\d+ +-> .*events.*"two"')
+        self.assertNotIn('"one"', window)
+
+
+class Etcd(Case):
+    ON = replay_case.ETCD
+    test_first_fault = BuiltIn.test_the_evidence_has_the_fault_at_which_a_metric_begins
+    test_full_quota = BuiltIn.test_an_outage_under_a_full_quota_names_the_error
+    test_event = BuiltIn.test_an_event_is_shown_when_it_arrived
+
+
+class Variants(Case):
+    LATER = [f"at: {second}s, pause: n1, for: 10ms" for second in range(3, 11)]
+
+    def test_the_evidence_has_all_steps_of_that_moment(self):
+        self.scenario(THREE + "until: 12s\nexpect: [{at: end, time-without-leader: <= 5s}]",
+                      "at: 1s, crash: n2", "at: 1s, crash: n3", *self.LATER)
+        self.assertEqual([step for _, step in self.first_steps()][:2], ["crash n2", "crash n3"])
+
+    def test_the_first_failed_request_does_not_displace_the_fault(self):
+        self.scenario(THREE + "load: {rate: 2/s open, endpoints: n1}\nuntil: 12s\nexpect: [{at: end, served: 100%}]",
+                      "at: 1.1s, crash: [n2, n3]", *self.LATER)
+        self.assertIn(("in-force", "crash n2, n3"), self.first_steps())
+
+    def test_the_evidence_has_the_first_random_fault(self):
+        self.scenario("members: 1\nnemesis: {crash: {mean-every: 2s, for: 500ms}}\nuntil: 40s\n"
+                      "expect: [{at: end, time-without-leader: <= 10ms}]")
+        _, step = self.first_steps()[0]
+        self.assertIn("crash", step)
+        self.assertTrue(self.query("SELECT * FROM evidence WHERE text LIKE 'step: crash%' AND "
+                                   "from_ns = (SELECT min(from_ns) FROM fault WHERE kind = 'crash')"))
+
+    def test_an_outage_by_another_refusal_names_the_error(self):
+        alarm = "at: 1s, calls: [{Alarm: {action: ACTIVATE, memberID: 1, alarm: %s}}]"
+        auth = "at: 0s, ctl: user add root:x", "ctl: user grant-role root root", "ctl: auth enable"
+        for head, steps, error in [
+                ("load: {rate: 5/s}", [alarm % "CORRUPT"], "corrupt cluster"),
+                ("load: {rate: 5/s, mix: {put: 1}}", [alarm % "NOSPACE"], "database space exceeded"),
+                ("load: {rate: 5/s, user: 'u:x'}", auth, "authentication failed"),
+                ("load: {rate: 5/s, user: 'u:x'}", ["at: 0s, ctl: user add u:x", *auth], "permission denied"),
+                ("probe: {put: 200ms}", auth, "user name is empty"),
+                ("flags: {max-request-bytes: 1000}\nload: {rate: 5/s, mix: {put: 1}, values: 2000}",
+                 ["at: 0s, ctl: put a 1"], "request is too large")]:
+            with self.subTest(error):
+                self.scenario(f"members: 1\nuntil: 4s\nsettle: none\n{head}\n"
+                              "expect: [{at: end, longest-write-outage: <= 1s}]", *steps)
+                self.assertRegex(self.why(7), f's in which requests failed with "[^"]*{error}')
+
+    def test_a_pause_after_a_timeout_is_still_a_pause(self):
+        self.scenario(THREE + "load: {rate: 1/s, mix: {put: 1}, timeout: 100ms, endpoints: n3}\nuntil: 6s",
+                      "at: 1s, pause: n3, for: 4s")
+        self.assertRegex(self.run_it(), r"sent\s+no\s+write")
+
+    def test_renewals_and_repeated_commands_have_rows_of_their_own(self):
+        self.scenario("members: 1\nuntil: 9s", "at: 0s, calls: [{LeaseGrant: {ID: 7, TTL: 3}}]",
+                      "at: 100ms, ctl: lease keep-alive 7", "at: 200ms, ctl: lock m", "every: 1s, ctl: put a 1",
+                      "every: 3s, calls: [{Watch: {create_request: {key: a}}}, 1500ms]")
+        text = self.run_it()
+        self.assertEqual(len(re.findall(r"stream +lease keep-alive 7", text)), 5)
+        self.assertRegex(text, r"after \d+ more, which --verbose shows")
+        self.assertGreater(len(set(re.findall(r"stream +Watch \(of (\S+)\)", text))), 1)
+        self.assertNotRegex(text, r"stream +(lock|put)")
+
+
+if __name__ == "__main__":
+    unittest.main()
